@@ -70,7 +70,7 @@ def judge_consequence(root: Claim, consequence: Claim) -> Verdict:
         reason = (
             f"behind the first is {describe(suspects(root))}, and behind the second {describe(suspects(consequence))}"
         )
-    return Verdict(f"{root.id} led to", f"{consequence.id}: {consequence.finding['detail']}", reason)
+    return Verdict(f"{root.id} led to", f"{consequence.id}: {consequence.finding['evidence'][0]}", reason)
 
 
 def describe(events: list[Staged], flaws: Sequence[Flaw] = ()) -> str:

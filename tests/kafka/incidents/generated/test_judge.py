@@ -1,6 +1,7 @@
 """Tests of the judge with the stored recordings and made-up output. Run them with `python3 -m unittest`."""
 
 import copy
+import inspect
 import unittest
 from datetime import UTC, datetime
 from functools import cache
@@ -11,6 +12,8 @@ import audit
 import plan
 import recording
 from claims.advice import DOWN, OTHER, UP, Change, changes
+from claims.patterns import Pattern
+from claims.table import ACTIONS, FIGURES, STATEMENTS
 from judge import Judgment, judge
 from ledger import outcomes
 from recording import Batch, Recording
@@ -37,7 +40,9 @@ def load(seed: int) -> Recording:
     return recording.load(RECORDINGS / str(seed))
 
 
-def finding(seed: int, kind: str, subject: dict[str, str], detail: str, first: float, last: float) -> dict[str, Any]:
+def finding(
+    seed: int, kind: str, subject: dict[str, str], text: str, first: float, last: float, **facts: object
+) -> dict[str, Any]:
     def time(second: float) -> str:
         return datetime.fromtimestamp(load(seed).origin + second, UTC).strftime("%Y-%m-%dT%H:%M:%S.%f000Z")
 
@@ -45,9 +50,10 @@ def finding(seed: int, kind: str, subject: dict[str, str], detail: str, first: f
     return {
         "id": kind,
         "subject": subject,
-        "detail": detail,
+        "evidence": [text],
+        "likelyCause": None,
         "count": 1,
-        "facts": {},
+        "facts": facts,
         "action": "",
         "cause": None,
     } | times
@@ -61,14 +67,15 @@ def reasons(judgment: Judgment) -> list[str | None]:
     return [each.reason for each in judgment.sentences]
 
 
-def down(broker: int, *clauses: str) -> dict[str, Any]:
-    detail = "; ".join(["connections are refused", *clauses])
-    return finding(UNCLEAN, "broker-down", {"broker": f"127.0.0.5{broker}:9092"}, detail, 13.1, 16.5)
+def down(broker: int, *causes: str) -> dict[str, Any]:
+    text = f"1 attempt to connect to broker {broker} failed."
+    found = finding(UNCLEAN, "broker-down", {"broker": f"127.0.0.5{broker}:9092"}, text, 13.1, 16.5, nodeId=broker)
+    return found | {"likelyCause": " ".join(causes) or None}
 
 
 def frozen() -> dict[str, Any]:
-    detail = "no response of any kind for at least 6.50 s"
-    return finding(UNCLEAN, "broker-frozen", {"broker": "127.0.0.53:9092"}, detail, 7, 14)
+    text = "The broker did not respond to any request for at least 6.50 s."
+    return finding(UNCLEAN, "broker-frozen", {"broker": "127.0.0.53:9092"}, text, 7, 14, silenceMs=6500)
 
 
 class Causes(unittest.TestCase):
@@ -77,16 +84,17 @@ class Causes(unittest.TestCase):
         self.assertEqual(reasons(judged(UNCLEAN, down(2))), ["only 0 attempts failed, not 1"])
 
     def test_a_crash_is_not_a_shutdown(self) -> None:
-        crash = "it was still named as leader after 3.09 s, as after a crash"
-        shutdown = "it had handed over its partitions, as in a controlled shutdown"
+        crash = "The broker crashed, was killed or lost its network."
+        shutdown = "A controlled shutdown."
         expected = [None, None, "the broker had no controlled shutdown"]
         self.assertEqual(reasons(judged(UNCLEAN, down(1, crash, shutdown))), expected)
 
     def test_the_controller_says_which_election_was_unclean(self) -> None:
         def elected(seed: int, broker: int) -> list[str | None]:
             topic = load(seed).topic
-            detail = f"broker {broker} became the leader of {topic}-0"
-            return reasons(judged(seed, finding(seed, "unclean-election", {"topic": topic}, detail, 16, 16)))
+            text = f"Broker {broker} became leader of {topic}-0."
+            facts = {"topic": topic, "partitions": [0], "leaders": [broker]}
+            return reasons(judged(seed, finding(seed, "unclean-election", {"topic": topic}, text, 16, 16, **facts)))
 
         self.assertEqual(elected(UNCLEAN, 3), [None])
         self.assertRegex(str(elected(ELIGIBLE, 1)[0]), "elected broker 1 cleanly")
@@ -94,9 +102,7 @@ class Causes(unittest.TestCase):
     def test_commits_are_off_by_one_only_by_the_settings(self) -> None:
         def off_by_one(seed: int) -> list[str | None]:
             group = {"group": str(load(seed).runs[-1].group_id or load(seed).runs[1].group_id)}
-            return reasons(
-                judged(seed, finding(seed, "commit-mismatch", group, "its commits are off by one: ...", 5, 7))
-            )
+            return reasons(judged(seed, finding(seed, "commit-mismatch", group, "The commits are off by one.", 5, 7)))
 
         self.assertEqual(off_by_one(ELIGIBLE), [None])
         self.assertEqual(off_by_one(AUTOMATIC), ["it commits the next offset (auto)"])
@@ -104,11 +110,11 @@ class Causes(unittest.TestCase):
     def test_only_the_killed_member_has_vanished(self) -> None:
         def vanished(client: str, offset: int) -> list[bool]:
             group, topic = (load(CRASHED).topic.replace("orders", name) for name in ("invoicing", "invoices"))
-            detail = (
-                f"{client} closed its connections without leaving, and that member was not heard again; "
-                f"until that ends, read_committed consumers get no further than offset {offset} of {topic}-0"
+            text = (
+                f"Client {client} closed its connections without leaving the group. "
+                f"While open, the transaction blocks read_committed consumers at offset {offset} of {topic}-0."
             )
-            found = finding(CRASHED, "member-vanished", {"group": group}, detail, 10.1, 10.1)
+            found = finding(CRASHED, "member-vanished", {"group": group}, text, 10.1, 10.1, clientId=client)
             return [reason is None for reason in reasons(judged(CRASHED, found))]
 
         self.assertEqual(vanished("invoicing-1", 25), [True, True])
@@ -116,20 +122,20 @@ class Causes(unittest.TestCase):
 
     def test_what_the_table_does_not_know_is_false(self) -> None:
         unknown = "the table has no justification for this sentence"
-        self.assertEqual(reasons(judged(UNCLEAN, down(1, "its disk is full"))), [None, unknown])
+        self.assertEqual(reasons(judged(UNCLEAN, down(1, "Its disk is full."))), [None, unknown])
         self.assertEqual(reasons(judged(UNCLEAN, down(1) | {"id": "two-clusters"})), [unknown])
 
     def test_a_consequence_needs_the_event_of_its_cause(self) -> None:
-        late = finding(
-            UNCLEAN, "slow-responses", {"broker": "127.0.0.53:9092"}, "1 Fetch response is late, by 6.50 s", 14, 14
-        )
+        text = "1 Fetch response was delayed by 6.50 s."
+        facts = {"api": "Fetch", "longestMs": 6500, "lateResponses": 1, "responses": 1}
+        late = finding(UNCLEAN, "slow-responses", {"broker": "127.0.0.53:9092"}, text, 14, 14, **facts)
         late["cause"] = {"index": 0}
         self.assertEqual(reasons(judged(UNCLEAN, frozen(), late)), [None, None, None])
         self.assertRegex(str(reasons(judged(UNCLEAN, down(1), late))[-1]), "kill-broker 1 .* pause-broker 3")
 
     def test_a_cause_is_first_only_in_a_true_first_finding(self) -> None:
         self.assertTrue(judged(UNCLEAN, down(1)).is_cause_first)
-        self.assertFalse(judged(UNCLEAN, down(1, "its disk is full")).is_cause_first)
+        self.assertFalse(judged(UNCLEAN, down(1, "Its disk is full.")).is_cause_first)
         second = judged(UNCLEAN, down(2), frozen())
         self.assertEqual((second.is_cause_first, second.is_cause_named), (False, True))
 
@@ -138,14 +144,51 @@ class Causes(unittest.TestCase):
         self.assertEqual([each.kind for each in judged(UNCLEAN).shown], ["pause-broker", "kill-broker"])
 
 
+class Facts(unittest.TestCase):
+    def test_a_sentence_must_show_its_facts(self) -> None:
+        def reason(**facts: int) -> str | None:
+            return reasons(judged(UNCLEAN, frozen() | {"facts": facts}))[0]
+
+        self.assertIsNone(reason(silenceMs=6504))
+        self.assertEqual(reason(silenceMs=6400), "its silenceMs is 6400, not 6.50 s")
+        self.assertEqual(reason(), "the finding lacks the fact silenceMs")
+
+    def test_each_form_tells_its_fact_from_another(self) -> None:
+        cases: list[tuple[str, str, object, object]] = [
+            ("{n:fact.1}", "7", [3, 7], [7, 3]),
+            ("{time:fact}", "104.5 ms", 104, 102),
+            ("{rate:fact}", "2.3", 139, 150),
+            ("{megabits:fact}", "0.80", 100_000, 110_000),
+            ("{list:fact}", "a, b and 1 more", ["a", "b", "c"], ["a", "b"]),
+            ("{partitions:fact}", "orders-0, orders-2", [0, 2], [0, 1]),
+            ("{broker:fact}", "Broker 3 (127.0.0.53:9092)", "127.0.0.53:9092", 2),
+            ("{brokers:fact}", "broker 1, broker 3", [1, 3], [1]),
+        ]
+        for placeholder, text, right, wrong in cases:
+            with self.subTest(placeholder):
+                pattern = Pattern(placeholder)
+                match = pattern.regex.fullmatch(text)
+                assert match
+                self.assertEqual(pattern.arguments(match), [])
+                self.assertFalse(pattern.mismatches(match, {"topic": "orders", "fact": right}))
+                self.assertTrue(pattern.mismatches(match, {"topic": "orders", "fact": wrong}))
+
+    def test_each_check_takes_the_arguments_of_its_pattern(self) -> None:
+        for each in STATEMENTS + ACTIONS + FIGURES:
+            if each.check:
+                with self.subTest(each.pattern.regex.pattern):
+                    arguments = [""] * (each.pattern.regex.groups - len(each.pattern.mentions))
+                    inspect.signature(each.check).bind("claim", *arguments)
+
+
 class Figures(unittest.TestCase):
     def test_a_partition_has_its_own_wait(self) -> None:
         # At broker 3, writes to partition 1 wait up to 6.03 s, and those to partition 0 up to 5.43 s.
         def slowest(partition: int) -> str | None:
             name = f"{load(ELIGIBLE).topic}-{partition}"
-            detail = f"the slowest is for {name} with acks=all"
-            late = finding(ELIGIBLE, "slow-responses", {"broker": "127.0.0.53:9092"}, detail, 7, 14)
-            return reasons(judged(ELIGIBLE, late | {"facts": {"longestMs": 6000}}))[0]
+            text = f"The slowest request was a write to {name} with acks=all."
+            late = finding(ELIGIBLE, "slow-responses", {"broker": "127.0.0.53:9092"}, text, 7, 14)
+            return reasons(judged(ELIGIBLE, late | {"facts": {"longestMs": 6000, "slowestPartition": name}}))[0]
 
         self.assertIsNone(slowest(1))
         self.assertRegex(str(slowest(0)), "-0 took at most 5.43 s")
@@ -155,8 +198,9 @@ class Figures(unittest.TestCase):
         group = {"group": truth.topic.replace("orders", "audit")}
 
         def repeated(count: int, place: str) -> str | None:
-            detail = f"got {count} records of {place} again"
-            return reasons(judged(REPEATED, finding(REPEATED, "records-repeated", group, detail, 13, 26)))[0]
+            text = f"The broker redelivered {count} records from {place}."
+            found = finding(REPEATED, "records-repeated", group, text, 13, 26, repeated=count)
+            return reasons(judged(REPEATED, found))[0]
 
         self.assertIsNone(repeated(101, truth.topic))
         self.assertIsNone(repeated(32, f"{truth.topic}-3"))
@@ -201,7 +245,8 @@ class Advice(unittest.TestCase):
     def test_only_some_verbs_change_a_setting(self) -> None:
         action = (
             "Check retention.ms, and raise max_request_size (librdkafka: message.max.bytes). "
-            "A lower max.poll.records helps too. Reduce maxWaitTimeInMs, or set isolation.level=read_committed."
+            "A lower max.poll.records helps too. Reduce maxWaitTimeInMs, or set isolation.level=read_committed. "
+            "Do not shorten transaction.timeout.ms."
         )
         expected = [Change("max.request.size", UP), Change("fetch.max.wait.ms", DOWN), Change("isolation.level", OTHER)]
         self.assertEqual(list(changes(action)), expected)

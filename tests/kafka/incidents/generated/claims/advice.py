@@ -2,7 +2,8 @@
 
 A setting belongs to the last verb before it in its sentence. A condition before that verb does not excuse
 the advice. Verbs such as "check" and "compare" change nothing, and neither does a sentence on the effect of
-a setting, as in "A lower max.poll.records shortens …". A change without a check is wrong advice.
+a setting, as in "A lower max.poll.records shortens …", or a warning that begins with "Do not". A change without
+a check is wrong advice.
 """
 
 import re
@@ -31,11 +32,12 @@ VERBS: dict[str, Direction | None] = (
     dict.fromkeys(["increase", "raise"], UP)
     | dict.fromkeys(["reduce", "lower", "decrease", "shorten"], DOWN)
     | dict.fromkeys(["set", "use", "give", "keep", "correct", "change", "turn", "enable", "disable", "make"], OTHER)
+    | dict.fromkeys(["add", "fix", "replace", "switch", "try"], OTHER)
     | dict.fromkeys(["check", "compare", "look", "see", "find", "start", "commit", "poll", "process"])
     # These begin a remark on a consequence.
-    | dict.fromkeys(["which", "since", "otherwise", "whose", "within", "after"])
+    | dict.fromkeys(["which", "since", "because", "otherwise", "whose", "within", "after"])
 )
-VERB = re.compile(rf"(?<![\w.])(?<!\ba )(?<!\bis )({'|'.join(VERBS)})(?![\w.])", re.IGNORECASE)
+VERB = re.compile(rf"(?<![\w.])(?<!\ba )(?<!\bis )(?<!\bdo not )({'|'.join(VERBS)})(?![\w.])", re.IGNORECASE)
 SETTING = re.compile(r"(?<![\w.-])(?:[a-z]+(?:[._][a-z]+)+|[a-z]+(?:[A-Z][a-z]+)+|(?:acks|partitioner)(?==))(?![\w(-])")
 # Values and names that look like settings.
 NO_SETTINGS = {"read.committed", "read.uncommitted", "exactly.once"}
@@ -150,7 +152,7 @@ def fills_batches(claim: Claim) -> None:
 @justifies("compression.type", OTHER)
 def has_wrong_codec(claim: Claim) -> None:
     plan = claim.truth.plan
-    if "compression.type of the topic" in claim.finding["action"]:
+    if "the topic's compression.type" in claim.finding["action"]:
         require(plan.topic_codec not in ("producer", settings(claim).codec), "the broker converts no batch")
         return
     require(settings(claim).codec == "none", f"it is {settings(claim).codec}")

@@ -2,7 +2,8 @@
 
 import itertools
 
-from claims.table import ACTIONS, PRECISION, Claim, advises, never, node, require, says, seconds
+from claims.patterns import node
+from claims.table import ACTIONS, PRECISION, Claim, advises, never, require, says
 from plan import NODES, Kind
 from recording import Staged
 from truth import APIS, BROKER_FAULTS, BROKER_STOPS, LINKS, Call, Span
@@ -10,6 +11,8 @@ from truth import APIS, BROKER_FAULTS, BROKER_STOPS, LINKS, Call, Span
 # The time over which the program calls a response late.
 LATE = 0.25
 BACKOFF = 4
+# Brokers can go on listing a leader for this long after the controller has replaced it.
+STALE = 2
 
 
 def answers(claim: Claim, broker: int | None) -> list[float]:
@@ -35,61 +38,77 @@ def slow_links(claim: Claim) -> list[Staged]:
     return [
         event
         for event in claim.truth.events(LINKS, claim.around) + losses
-        if any(event.broker == call.connection.broker or call.run and event.client == call.run.name for call in calls)
+        if any(
+            event.broker == call.connection.broker or call.run and claim.truth.is_target(event, call.run)
+            for call in calls
+        )
     ]
 
 
-@says("broker-down", r"(?:it is broker {n}, and )?connections are refused(?: for {time})?")
-@says("broker-down", r"(?:it is broker {n}, and )?connection attempts .*get no answer(?: for {time})?")
-def is_down(claim: Claim, number: str | None, _time: str | None) -> None:
-    require(number is None or int(number) == claim.broker, f"it is broker {claim.broker}")
+@says(
+    "broker-down",
+    r"{n:count} attempts? to connect to (?:[\d.]+:9092|{broker:nodeId}) failed(?: over {time:durationMs})?",
+)
+@says("broker-down", r"The connections were refused|The connection attempts (?:were refused or )?went unanswered")
+def is_down(claim: Claim) -> None:
+    require(claim.facts.get("nodeId") in (None, claim.broker), f"it is broker {claim.broker}")
     failed = claim.truth.failed_attempts(claim.broker)
     require(claim.count <= len(failed), f"only {len(failed)} attempts failed, not {claim.count}")
     claim.blame(claim.truth.events(BROKER_STOPS, claim.around, claim.broker), "the broker was running")
 
 
-@says("broker-down", r"it was still named as leader after {time}, as after a crash")
-def has_crashed(claim: Claim, _time: str) -> None:
+@says("broker-down", r"The broker was still listed as a leader {time:stillLeaderMs} into the outage")
+def still_leads(claim: Claim) -> None:
+    then = claim.span.first + claim.seconds("stillLeaderMs")
+    during = Span(then - STALE, max(then, claim.span.last))
+    places = {(each.topic, each.partition) for each in claim.truth.recording.states}
+    states = [each for topic, partition in places for each in claim.truth.states(partition, during, topic)]
+    require(any(each.leader == claim.broker for each in states), "it led no partition then")
+
+
+@says("broker-down", r"The broker crashed, was killed or lost its network")
+def has_crashed(claim: Claim) -> None:
     claim.blame(claim.truth.events([Kind.KILL_BROKER], claim.around, claim.broker), "the broker was not killed")
 
 
-@says("broker-down no-response", r"(?:it|the broker) had handed over its partitions, as in a controlled shutdown")
+@says("broker-down", r"The broker had handed over leadership before the outage|A controlled shutdown")
+@says("no-response", r"The broker had handed over its partitions, as in a controlled shutdown")
 def has_shut_down(claim: Claim) -> None:
     events = claim.truth.events([Kind.RESTART_BROKER], claim.around, claim.broker)
     claim.blame(events, "the broker had no controlled shutdown")
 
 
-never("broker-down", r"it was still named .*, so the controller hears from it.*", "no running broker is blocked")
-never("broker-down", r"the other brokers are not in the capture", "the capture has all brokers")
-never("broker-down", r"Look at max.connections", "no broker has a limit on connections", ACTIONS)
+never("broker-down", r"Either the broker is running but unreachable for clients, .*", "no running broker is blocked")
+never("broker-down", r"The other brokers are not in the capture", "the capture has all brokers")
+never("broker-down", r"Check the broker's max.connections", "no broker has a limit on connections", ACTIONS)
 
 
-@says("broker-down", r"established connections still work")
+@says("broker-down", r"Established connections still worked")
 def still_works(claim: Claim) -> None:
     require(any(time in claim.span for time in answers(claim, claim.broker)), "the broker answered nothing then")
 
 
-@says("broker-down", r"it answered again after {time}")
-def answered_again(claim: Claim, time: str) -> None:
-    expected = claim.span.first + seconds(time)
+@says("broker-down", r"The broker responded again after {time:backAfterMs}")
+def answered_again(claim: Claim) -> None:
+    expected = claim.span.first + claim.seconds("backAfterMs")
     require(any(abs(each - expected) < 1 for each in answers(claim, claim.broker)), "it answered nothing then")
 
 
-@says("broker-down broker-frozen", r"it did not answer again")
+@says("broker-down broker-frozen", r"The broker did not respond again before the capture ended")
 def stayed_silent(claim: Claim) -> None:
     later = [time for time in answers(claim, claim.broker) if time > claim.span.last + PRECISION]
     require(not later, f"it answered at {min(later, default=0):.1f} s")
 
 
-@says("broker-down", r"no client tried it again in the last {time}")
-def is_untried(claim: Claim, time: str) -> None:
+@says("broker-down", r"No client tried to reconnect in the last {time:untriedMs} of the capture")
+def is_untried(claim: Claim) -> None:
     end = claim.truth.capture.last
-    last = Span(end - seconds(time) + PRECISION, end)
+    last = Span(end - claim.seconds("untriedMs") + PRECISION, end)
     require(not any(each.opened in last for each in claim.truth.failed_attempts(claim.broker)), "a client tried it")
     stayed_silent(claim)
 
 
-@says("broker-down", r"it left the cluster, and leads no partitions any more")
+@says("broker-down", r"The broker left the cluster and no longer leads any partitions")
 def has_left(claim: Claim) -> None:
     end = claim.truth.capture.last
     for partition in claim.truth.partitions:
@@ -97,52 +116,53 @@ def has_left(claim: Claim) -> None:
         require(any(each.leader != claim.broker for each in states), f"it leads partition {partition} at the end")
 
 
-@says("broker-down", r"no other broker answered meanwhile")
+@says("broker-down", r"No other broker responded during the outage")
 def all_silent(claim: Claim) -> None:
     require(not other_answers(claim, claim.span.widened(-1, 0)), "other brokers answered")
 
 
-@says("broker-frozen", r"other brokers answered meanwhile")
+@says("broker-frozen", r"Other brokers kept responding")
 def others_answered(claim: Claim) -> None:
     require(other_answers(claim, claim.span), "no other broker answered")
 
 
-@says("broker-frozen", r"no response of any kind(?: from broker {n})? for at least {time}")
-def is_frozen(claim: Claim, number: str | None, time: str) -> None:
-    require(number is None or int(number) == claim.broker, f"it is broker {claim.broker}")
+@says("broker-frozen", r"(?:The broker|{broker:nodeId}) did not respond to any request for at least {time:silenceMs}")
+def is_frozen(claim: Claim) -> None:
+    require(claim.facts.get("nodeId") in (None, claim.broker), f"it is broker {claim.broker}")
     capture = claim.truth.capture
     times = itertools.pairwise([capture.first, *answers(claim, claim.broker), capture.last])
     longest = max(last - first for first, last in times if Span(first, last).overlaps(claim.around))
-    require(longest >= seconds(time) - PRECISION, f"its longest silence was {longest:.2f} s")
+    require(longest >= claim.seconds("silenceMs") - PRECISION, f"its longest silence was {longest:.2f} s")
     claim.credit(claim.truth.events([Kind.PAUSE_BROKER], claim.around, claim.broker))
 
 
-@advises("broker-frozen", r"Look for a pause of the broker or of a proxy at that time")
+@advises("broker-frozen", r"Check the broker and any proxy for a GC pause")
 def is_paused(claim: Claim) -> None:
     # A broker that starts or stops accepts connections without answering.
     require(claim.truth.events(BROKER_FAULTS, claim.around, claim.broker), "the broker was not paused")
 
 
-@says("broker-frozen", r"another broker was silent until the same moment")
+@says("broker-frozen", r"Another broker was silent until the same moment")
 def is_not_alone(claim: Claim) -> None:
     quiet = Span(claim.span.last - 1.5, claim.span.last - 0.5)
     answering = {call.connection.broker for call in other_answers(claim, quiet)}
     require(len(answering) < len(NODES) - 1, "all other brokers answered")
 
 
-@says("broker-frozen", r"acks=all writes to {list} waited")
+@says("broker-frozen", r"Writes to {list} with acks=all were delayed at the same time")
 def writes_waited(claim: Claim, _topics: str) -> None:
     calls = [call for call in claim.truth.calls("Produce", during=claim.around) if call.wait >= 1]
     producers = [claim.truth.producer(call.connection.client_id) for call in calls]
     require(any(each and each.acks == -1 for each in producers), "no write with acks=all waited")
 
 
-@says("broker-frozen", r"TCP retransmits requests meanwhile")
+@says("broker-frozen", r"TCP retransmitted requests during the silence")
 def loses_packets(claim: Claim) -> None:
     claim.blame([each for each in slow_links(claim) if each.kind == Kind.LOSE_PACKETS], "no packet is lost")
 
 
-@says("packet-loss", r"retransmissions by the (?:client|broker)")
+@says("packet-loss", r"The {name:sender} retransmitted {n:count} TCP segments?")
+@says("packet-loss", r"{n:count} TCP segments from the {name:sender} were lost in transit")
 def retransmits(claim: Claim) -> None:
     own = [each for each in claim.truth.recording.connections if claim.broker in (None, each.broker)]
     true = sum(time in claim.truth.capture for each in own for time in each.retransmissions)
@@ -151,79 +171,94 @@ def retransmits(claim: Claim) -> None:
 
 
 never("black-hole", r".*retransmi.*", "no link loses all packets")
-never("connection-timer", r"connections .* from the side of the broker .*", "no timer ends connections")
+never("connection-timer", r"The broker side (?:closed|reset) connections .*", "no timer ends connections")
 
 
-@says("slow-responses", r"(1)() {name} response is late, by {time}")
-@says("slow-responses", r"{n} of {n} {name} responses are late, by up to {time}")
-def are_late(claim: Claim, count: str, of: str, api: str, time: str) -> None:
+@says("slow-responses", r"{n:lateResponses} {name:api} response was delayed by {time:longestMs}")
+@says(
+    "slow-responses", r"{n:lateResponses} of {n:responses} {name:api} responses were delayed by up to {time:longestMs}"
+)
+def are_late(claim: Claim) -> None:
+    api = claim.facts["api"]
     calls = claim.truth.calls(known(api), broker=claim.broker, during=claim.around)
     longest = max((call.wait for call in calls), default=0)
-    require(longest >= seconds(time) - PRECISION, f"the slowest took {longest:.2f} s")
+    require(longest >= claim.seconds("longestMs") - PRECISION, f"the slowest took {longest:.2f} s")
     late = sum(call.wait >= LATE for call in calls)
-    require(int(count) <= late, f"only {late} were late")
-    require(int(of or 1) <= len(claim.truth.calls(api, broker=claim.broker)), "there were fewer responses")
+    require(claim.facts["lateResponses"] <= late, f"only {late} were late")
+    require(claim.facts["responses"] <= len(claim.truth.calls(api, broker=claim.broker)), "there were fewer responses")
 
 
-@says("slow-responses", r"the slowest had not come by the end of the capture")
+@says("slow-responses", r"The slowest request was still unanswered when the capture ended")
 def is_pending(claim: Claim) -> None:
     calls = claim.truth.calls(known(claim.facts["api"]), broker=claim.broker)
     require(any(call.has_request and not call.has_response for call in calls), "all were answered")
 
 
-@says("slow-responses slow-connect", r"(?:the round trip to the broker|a round trip) takes .*")
-@says("slow-responses", r"most of that time passes on the network, .*")
-@says("slow-responses", r"most of that time is the transfer from the first byte to the last.*")
-@says("broker-frozen", r"TCP acknowledges requests just as late")
-@says("replica-behind", r"the transfer of its responses takes most of the time")
-@says("growing-lag", r"the transfer of its Fetch responses takes \d+% of that time, .*")
-@says("growing-lag", r"its commits spend most of that time on the network")
+@says("slow-responses slow-connect", r"The network round trip (?:to the broker )?took [\d.]+ \w+")
+@says("slow-responses slow-connect", r"Network latency accounts for most of the delay")
+@says("slow-responses", r"Most of the delay came before TCP acknowledged the requests")
+@says("slow-responses", r"A network problem|A host acknowledges data immediately, even if its broker is busy")
+@says("slow-responses", r"Most of the delay was transfer time, from a message's first byte to its last")
+@says("slow-responses", r"The throughput was {megabits:bytesPerSecond} Mbit/s per connection")
+@says("slow-responses", r"Network throughput is the bottleneck")
+@says("broker-frozen", r"TCP ACKs for the requests were delayed too")
+@says("broker-frozen", r"A network or host problem|A paused broker's host would still send TCP ACKs")
+@says("replica-behind", r"Transferring the Fetch responses took most of that time")
+@says("replica-behind", r"The link between the two brokers limits replication")
+@says("growing-lag", r"Transferring Fetch responses took \d+% of that time, at [\d.]+ Mbit/s")
+@says("growing-lag", r"Commits were in transit on the network for most of that time")
+@says("growing-lag", r"The network is the bottleneck")
 def is_on_network(claim: Claim) -> None:
     claim.blame(slow_links(claim), "the network was fast")
 
 
-@says("slow-responses", r"the slowest is for {name} with acks=all")
-def slowest_write(claim: Claim, partition: str) -> None:
+@says("slow-responses", r"The slowest request was a write to {name:slowestPartition} with acks=all")
+def slowest_write(claim: Claim) -> None:
     calls = [
         call for call in claim.truth.calls("Produce", broker=claim.broker, during=claim.around) if call.wait >= LATE
     ]
     parts = [part.partition for call in calls for part in call.exchange.parts]
-    require(claim.partitions(partition)[0] in parts, "no write to it was late")
+    require(claim.partitions(claim.facts["slowestPartition"])[0] in parts, "no write to it was late")
     producers = [claim.truth.producer(call.connection.client_id) for call in calls if call.exchange.parts]
     require(any(each and each.acks == -1 for each in producers), "none of its producers has acks=all")
 
 
-@says("slow-responses", r"its followers are {list}")
-def has_followers(claim: Claim, followers: str) -> None:
-    stated = {node(each) for each in followers.split(", ")}
-    partition = claim.partitions(claim.finding["detail"])[0]
+@says("slow-responses", r"The partition is replicated to {brokers:followers}")
+def has_followers(claim: Claim) -> None:
+    stated = set(claim.facts["followers"])
+    partition = claim.partitions(claim.facts["slowestPartition"])[0]
     true = [set(each.replicas) - {claim.broker} for each in claim.truth.states(partition, claim.span.widened(10, 1))]
     require(stated in true, f"they were {sorted(true[-1])} then")
 
 
-@says("request-timeout", r"closes the connection to {broker} after {time} without a response to {name}")
-def gives_up(claim: Claim, broker: str, time: str, api: str) -> None:
-    claim.place = node(broker)
-    for call in claim.truth.calls(known(api), client=claim.client, broker=node(broker)):
+@says(
+    "request-timeout",
+    r"Closed the connection to {broker:broker} after {time:waitedMs} without a response to {name:api}",
+)
+def gives_up(claim: Claim) -> None:
+    claim.place = node(claim.facts["broker"])
+    for call in claim.truth.calls(known(claim.facts["api"]), client=claim.client, broker=claim.place):
         closed = call.connection.closed
         if closed is None or call.connection.is_closed_by_broker or call.until < closed:
             continue
-        if abs(closed - call.exchange.asked - seconds(time)) < PRECISION:
+        if abs(closed - call.exchange.asked - claim.seconds("waitedMs")) < PRECISION:
             is_killed = call.run and call.run.killed and abs(call.run.killed - closed) < 0.1
             require(not is_killed, "the client did not give up, but was killed")
             return
     require(False, "it closed no connection after such a wait")
 
 
-@says("request-timeout", r"the request lets the broker wait {n} ms")
-def lets_wait(_claim: Claim, wait: str) -> None:
-    require(wait == "500", "all fetches wait 500 ms")
+@says("request-timeout", r"The request allowed the broker to wait up to {n:maxWaitMs} ms")
+@says("empty-fetches", r"The requests allowed the broker to wait up to {n:maxWaitMs} ms \(MaxWaitMs\)")
+def lets_wait(claim: Claim) -> None:
+    require(claim.facts["maxWaitMs"] == 500, "all fetches wait 500 ms")
 
 
+never("request-timeout", r"The client's request timeout is too short for .*", "it is well above the wait")
 never("request-timeout", r"Set request.timeout.ms well above fetch.max.wait.ms", "it is well above", ACTIONS)
 
 
-@says("reconnect-loop", r"connections in a row without a response")
+@says("reconnect-loop", r"{n:count} consecutive connections ended without a response")
 def reconnects(claim: Claim) -> None:
     opened = [each for each in claim.truth.recording.connections if each.opened in claim.truth.capture]
     mute = [each for each in opened if each.broker == claim.broker and not any(one.answered for one in each.exchanges)]
@@ -231,29 +266,42 @@ def reconnects(claim: Claim) -> None:
     require(claim.count <= len(mute) + len(abandoned), f"only {len(mute) + len(abandoned)} had no response")
 
 
-@says("reconnect-loop", r"all were refused")
+@says("reconnect-loop", r"{n:count} consecutive connections were refused")
 def were_refused(claim: Claim) -> None:
+    reconnects(claim)
     failed = claim.truth.failed_attempts(claim.broker)
     require(claim.count <= len(failed), f"only {len(failed)} were refused")
 
 
-never("reconnect-loop", r"Compare security.protocol", "all listeners and clients use plain text", ACTIONS)
+@says("reconnect-loop", r"Nothing was listening on this port")
+def is_not_listening(claim: Claim) -> None:
+    require(claim.truth.events(BROKER_STOPS, claim.around, claim.broker), "the broker was running")
 
 
-@says("no-response", r"requests without a response, most often {name} v\d+ of up to \d+ bytes")
-def is_cut_off(claim: Claim, api: str) -> None:
-    calls = claim.truth.calls(known(api), broker=claim.broker, during=claim.around)
+never("reconnect-loop", r"Check that security.protocol matches", "all listeners and clients use plain text", ACTIONS)
+
+
+@says("no-response", r"The broker disconnected with {n:count} requests? unanswered")
+def leaves_unanswered(claim: Claim) -> None:
+    calls = claim.truth.calls(broker=claim.broker, during=claim.around)
+    true = sum(call.exchange.answered is None and call.connection.is_closed_by_broker for call in calls)
+    require(claim.count <= true, f"it left only {true} unanswered")
+
+
+@says("no-response", r"The (?:most common )?request was {name:api} v\d+ \((?:up to )?{n:bytes} bytes\)")
+def is_cut_off(claim: Claim) -> None:
+    calls = claim.truth.calls(known(claim.facts["api"]), broker=claim.broker, during=claim.around)
     is_cut = any(call.exchange.answered is None and call.connection.is_closed_by_broker for call in calls)
     require(is_cut, "the broker closed no connection with such a request")
 
 
-@says("no-response", r"later ones were answered")
+@says("no-response", r"Later requests were answered")
 def later_answered(claim: Claim) -> None:
     calls = claim.truth.calls(during=Span(claim.span.last, claim.truth.capture.last))
     require(any(call.run and call.is_success for call in calls), "no later request was answered")
 
 
-@says("connection-churn", r"connections of less than 5 s")
+@says("connection-churn", r"Opened {n:count} connections that each lasted 5 s or less")
 def churns(claim: Claim) -> None:
     own = [each for each in claim.truth.recording.connections if each.client_id == claim.client]
     short = [each for each in own if each.opened is not None and each.closed and each.closed - each.opened <= 5]
@@ -263,20 +311,20 @@ def churns(claim: Claim) -> None:
 never("connection-churn", r"Create the client once and reuse it", "each run creates one client", ACTIONS)
 
 
-@says("slow-connect", r"the TCP handshake takes {time} on average")
-def connects_slowly(claim: Claim, time: str) -> None:
+@says("slow-connect", r"On {n:count} connections?, the TCP handshake took {time:meanMs} on average")
+def connects_slowly(claim: Claim) -> None:
     waits = [each.handshake() for each in claim.truth.recording.connections]
-    require(max(waits) >= seconds(time) - PRECISION, f"the slowest took {max(waits):.2f} s")
+    require(max(waits) >= claim.seconds("meanMs") - PRECISION, f"the slowest took {max(waits):.2f} s")
 
 
-@advises("slow-connect", r"Look for packet loss, or for a full accept queue")
+@says("slow-connect", r"Packet loss, network delay, or a full accept queue on the broker")
 def overflows(claim: Claim) -> None:
     pauses = claim.truth.events([Kind.PAUSE_BROKER, Kind.LOSE_PACKETS], claim.around)
-    require(pauses, "no packet is lost, and the broker accepted connections at once")
+    require(pauses or slow_links(claim), "the network was fast, and the broker accepted connections at once")
 
 
-@says("behind-fetch", r"responses up to {time} late, right after that of a Fetch request")
-def waits_behind_fetch(claim: Claim, time: str) -> None:
+@says("behind-fetch", r"Requests were blocked for up to {time:longestMs} behind a long-polling Fetch")
+def waits_behind_fetch(claim: Claim) -> None:
     calls = claim.truth.calls(client=claim.client, during=claim.around)
     waits = [
         call.wait
@@ -286,20 +334,22 @@ def waits_behind_fetch(claim: Claim, time: str) -> None:
         and before.connection is call.connection
         and call.exchange.asked < before.until <= call.until
     ]
-    require(max(waits, default=0) >= seconds(time) - PRECISION, "no request waited that long behind a Fetch")
+    require(
+        max(waits, default=0) >= claim.seconds("longestMs") - PRECISION, "no request waited that long behind a Fetch"
+    )
 
 
-@says("empty-fetches", r"{n} empty responses per second with a maximum wait of 500 ms")
-@says("empty-fetches", r"()the responses come before the wait is over")
-def fetches_nothing(claim: Claim, rate: str) -> None:
+@says("empty-fetches", r"Received {n:perSecond} empty Fetch responses per second")
+@says("empty-fetches", r"The responses arrived before that wait was over")
+def fetches_nothing(claim: Claim) -> None:
     calls = [call for call in claim.truth.calls("Fetch", client=claim.client, during=claim.span) if call.wait < LATE]
     empty = sum(not any(part.batches for part in call.exchange.parts) for call in calls)
-    stated = int(rate or 1) * (claim.span.last - claim.span.first)
+    stated = claim.facts["perSecond"] * (claim.span.last - claim.span.first)
     require(empty >= stated / 2, f"only {empty} prompt responses were empty")
 
 
-@says("throttled", r"responses with up to {n} ms to wait")
-def is_throttled(claim: Claim, wait: str) -> None:
+@says("throttled", r"Responses had a throttle time of up to {n:throttleMs} ms")
+def is_throttled(claim: Claim) -> None:
     waits = [call.exchange.throttle_ms for call in claim.truth.calls(client=claim.client) if call.has_response]
-    require(int(wait) == max(waits, default=0), f"the longest wait was {max(waits, default=0)} ms")
+    require(claim.facts["throttleMs"] == max(waits, default=0), f"the longest wait was {max(waits, default=0)} ms")
     claim.blame(claim.truth.events([Kind.QUOTA], claim.around, runs=claim.runs), "the client had no quota")

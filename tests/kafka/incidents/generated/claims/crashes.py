@@ -1,6 +1,7 @@
 """Sentences about processes that end without leaving their group, and about the transactions that they leave open."""
 
-from claims.table import Claim, require, says, seconds
+from claims.patterns import seconds
+from claims.table import Claim, require, says
 from ledger import Ledger, Write
 from recording import Run
 from truth import CLIENT_FAULTS, CLIENT_STOPS, LEAVES, Span
@@ -25,9 +26,11 @@ def require_timeout(claim: Claim, group_id: str | None, timeout_ms: float) -> No
     require(timeout_ms == true, f"its timeout is {true} ms")
 
 
-@says("member-vanished", r"{name} closed its connections without leaving, and that member was not heard again")
-def vanishes(claim: Claim, client: str) -> None:
-    runs = [run for run in ended_runs(claim) if run in claim.truth.runs(client)]
+@says("member-vanished", r"Client {name:clientId} closed its connections without leaving the group")
+@says("member-vanished", r"The capture has no later request with that member id")
+@says("member-vanished", r"The process crashed, was killed, or exited without leaving the group")
+def vanishes(claim: Claim) -> None:
+    runs = [run for run in ended_runs(claim) if run in claim.truth.runs(claim.facts["clientId"])]
     require(claim.count <= len(runs), f"{len(runs)} of its processes ended then")
     leaves = claim.truth.decisions(claim.group_id, "explicit `LeaveGroup`", *LEAVES)
     has_left = any(each.time in claim.span.widened(0.5, 0) for each in leaves)
@@ -35,14 +38,12 @@ def vanishes(claim: Claim, client: str) -> None:
     claim.blame(claim.truth.events(CLIENT_STOPS, claim.around, runs=runs), "no process was stopped")
 
 
-@says("member-vanished", r"the group can wait for it until its session timeout(?: of {n} ms)?")
-def keeps_partitions(claim: Claim, timeout: str | None) -> None:
+@says("member-vanished", r"The group may wait for the member until its session times out")
+def keeps_partitions(claim: Claim) -> None:
     require(not claim.group.share, "a share group waits for no member")
-    true = claim.group.session_timeout_ms
-    require(timeout is None or int(timeout) == true, f"it is {true} ms")
 
 
-@says("member-vanished", r"it left a transaction of {name} open(?:, with a timeout of {n} ms)?")
+@says("member-vanished", r"The application left a transaction open \(transactional id {name}(?:, timeout {n} ms)?\)")
 def abandons_transaction(claim: Claim, name: str, timeout: str | None) -> None:
     require(name.startswith(str(claim.group_id)), "that is the id of another application")
     for run in ended_runs(claim):
@@ -56,12 +57,10 @@ def abandons_transaction(claim: Claim, name: str, timeout: str | None) -> None:
         require_timeout(claim, claim.group_id, int(timeout))
 
 
-@says(
-    "member-vanished", r"until that ends, read_committed consumers get no further than offset {list}(?: and \d+ more)?"
-)
+@says("member-vanished", r"While open, the transaction blocks read_committed consumers at {list}(?: and \d+ more)?")
 def blocks_readers(claim: Claim, places: str) -> None:
     for place in places.split(", "):
-        offset, name = place.split(" of ")
+        offset, name = place.removeprefix("offset ").split(" of ")
         claim.focus(name)
         firsts = []
         for run in ended_runs(claim):
@@ -70,12 +69,12 @@ def blocks_readers(claim: Claim, places: str) -> None:
         require(int(offset) in firsts, f"its transaction begins at {firsts} in {name}")
 
 
-@says("member-vanished", r"its successor has another transactional id")
+@says("member-vanished", r"The client later started a producer with a different transactional id")
 def changes_id(claim: Claim) -> None:
     require(claim.group.pipeline and not claim.group.pipeline.keeps_transactional_id, "it keeps its id")
 
 
-@says("transaction-open", r"the coordinator aborted a transaction after its timeout of {time}")
+@says("transaction-open", r"The coordinator aborted a transaction that exceeded its {time} timeout")
 def times_out(claim: Claim, time: str) -> None:
     name = claim.finding["subject"]["transactionalId"]
     group_id = next((each for each in claim.truth.group_ids() if name.startswith(each)), None)
@@ -87,10 +86,13 @@ def times_out(claim: Claim, time: str) -> None:
     claim.behind = claim.truth.events(CLIENT_FAULTS, during, runs=claim.truth.runs(group=group_id))
 
 
-@says("transaction-open", r"transaction without a commit or an abort in the last {time} of the capture")
-def stays_open(claim: Claim, time: str) -> None:
+@says(
+    "transaction-open",
+    r"An open transaction was neither committed nor aborted in the last {time:openMs} of the capture",
+)
+def stays_open(claim: Claim) -> None:
     name = claim.finding["subject"]["transactionalId"]
-    since = claim.truth.capture.last - seconds(time)
+    since = claim.truth.capture.last - claim.seconds("openMs")
     runs = [run for run in claim.truth.recording.runs if name.startswith(str(run.group_id)) and run.started < since]
     later = Span(since + 0.5, claim.truth.capture.last)
     idle = [run for run in runs if not claim.truth.calls("EndTxn", run=run, during=later)]

@@ -1,10 +1,9 @@
 """Sentences about error codes."""
 
-import re
-
 from claims.brokers import known
-from claims.table import ACTIONS, Claim, advises, never, node, remark, require, says
-from plan import Kind
+from claims.patterns import node, shows_list
+from claims.table import ACTIONS, Claim, advises, never, remark, require, says
+from plan import Commits, Kind
 from truth import BROKER_FAULTS, CLIENT_STOPS, Call, Span
 
 CODES = {
@@ -15,6 +14,7 @@ CODES = {
     "NOT_LEADER_OR_FOLLOWER": 6,
     "REQUEST_TIMED_OUT": 7,
     "MESSAGE_TOO_LARGE": 10,
+    "STALE_CONTROLLER_EPOCH": 11,
     "COORDINATOR_LOAD_IN_PROGRESS": 14,
     "COORDINATOR_NOT_AVAILABLE": 15,
     "NOT_COORDINATOR": 16,
@@ -36,6 +36,7 @@ CODES = {
     "INVALID_FETCH_SESSION_EPOCH": 71,
     "FENCED_LEADER_EPOCH": 74,
     "UNKNOWN_LEADER_EPOCH": 75,
+    "STALE_BROKER_EPOCH": 77,
     "OFFSET_NOT_AVAILABLE": 78,
     "MEMBER_ID_REQUIRED": 79,
     "PREFERRED_LEADER_NOT_AVAILABLE": 80,
@@ -59,6 +60,13 @@ REFUSALS = (
     "instance-fenced invalid-sequence keeps-failing no-coordinator no-leader not-enough-replicas offset-out-of-range "
     "producer-fenced records-too-large request-refused unknown-topic wrong-broker"
 )
+# What a broker's fault can hold up, and the code that shows it.
+HOLDUPS = {
+    "The coordinator cannot complete the previous transaction": "CONCURRENT_TRANSACTIONS",
+    "The coordinator is slow to load its internal topic": "COORDINATOR_LOAD_IN_PROGRESS",
+    "The broker's metadata is older than the client's": "UNKNOWN_LEADER_EPOCH",
+    "The new leader's high watermark is not advancing": "OFFSET_NOT_AVAILABLE",
+}
 
 
 def refusals(claim: Claim, code: str, during: Span | None = None) -> list[Call]:
@@ -66,20 +74,28 @@ def refusals(claim: Claim, code: str, during: Span | None = None) -> list[Call]:
     return [call for call in calls if call.has_response and CODES.get(code) in call.exchange.errors]
 
 
+def require_code(claim: Claim, code: str) -> None:
+    require(refusals(claim, code, claim.span.widened(5, 1)), "the client got no such error then")
+
+
 def count_of(claim: Claim, code: str) -> int:
     return sum(call.exchange.errors.count(CODES[code]) for call in refusals(claim, code))
 
 
-@says(REFUSALS, r"{code}(?: for (?:topic [\w-]+)?(?:, )?(?:group [\w-]+)?(?:, )?(?:transactional id [\w-]+)?)?")
-def is_refused(claim: Claim, code: str) -> None:
-    require(refusals(claim, code, claim.around), "the client got no such error then")
+@says(
+    REFUSALS,
+    r"Received {code:error}(?: for (?:topic {name:topic})?(?:, )?(?:group {name:group})?(?:, "
+    r")?(?:transactional id {name:transactionalId})?)?",
+)
+def is_refused(claim: Claim) -> None:
+    require(refusals(claim, claim.facts["error"], claim.around), "the client got no such error then")
     # One finding can sum up related codes.
     errors = sum(len(call.exchange.errors) for call in claim.truth.calls(client=claim.client))
     require(claim.count <= errors, f"it got only {errors} errors")
 
 
-@says(REFUSALS, r"a request succeeded .* after the last refusal|a later request succeeded")
-@says(REFUSALS, r"other records were accepted afterwards|a different request succeeded afterwards")
+@says(REFUSALS, r"A request succeeded .* after the last error|A later request succeeded")
+@says(REFUSALS, r"Other records were accepted afterwards|A different request succeeded afterwards")
 def recovers(claim: Claim) -> None:
     later = claim.truth.calls(known(claim.facts["api"]), client=claim.client)
     code = CODES.get(claim.facts["error"])
@@ -88,97 +104,177 @@ def recovers(claim: Claim) -> None:
     require(is_accepted, "all later requests were refused")
 
 
-@says("not-enough-replicas", r"the leader could not check the transaction with its coordinator")
+@says("not-enough-replicas", r"The leader could not verify the transaction with its coordinator")
 def cannot_verify(claim: Claim) -> None:
     checks = [call for call in claim.truth.calls("AddPartitionsToTxn", during=claim.around) if not call.run]
     is_away = claim.truth.events(BROKER_FAULTS, claim.span.widened(5, 1))
     require(is_away or not all(call.is_success for call in checks), "the coordinator confirmed each transaction")
 
 
-@says("wrong-broker", r"first from {broker}")
-def is_first_from(claim: Claim, broker: str) -> None:
+@says("wrong-broker", r"The first rejection came from {broker:broker}")
+def is_first_from(claim: Claim) -> None:
     brokers = {call.connection.broker for call in refusals(claim, claim.facts["error"], claim.around)}
-    require(node(broker) in brokers, "that broker sent no such error")
+    require(node(claim.facts["broker"]) in brokers, "that broker sent no such error")
 
 
-@says("request-refused keeps-failing", r"it sent {name} to {broker}")
-def was_sent(claim: Claim, api: str, broker: str) -> None:
+@says("request-refused keeps-failing", r"The client had sent {name:api} to {broker:broker}")
+def was_sent(claim: Claim) -> None:
+    api, broker = claim.facts["api"], claim.facts["broker"]
     require(claim.truth.calls(known(api), client=claim.client, broker=node(broker)), "it sent no such request")
 
 
-@says("request-refused", r"it did not try again")
+@says("request-refused", r"The client did not retry")
 def gave_up(claim: Claim) -> None:
     calls = claim.truth.calls(known(claim.facts["api"]), client=claim.client)
     require(all(call.exchange.asked <= claim.span.last for call in calls), "it tried again")
 
 
-@says("wrong-broker", r"the leader of {name} is broker {n}, as the capture shows before that")
-def ignores_leader(claim: Claim, partition: str, leader: str) -> None:
+@says("request-refused keeps-failing", r"The consumer tried to commit without a member id")
+def commits_as_outsider(claim: Claim) -> None:
+    refused = refusals(claim, "UNKNOWN_MEMBER_ID", claim.around)
+    commits = claim.truth.calls("OffsetCommit", client=claim.client)
+    require(any(call in commits for call in refused), "the coordinator knew the member of each commit")
+
+
+@says("request-refused keeps-failing", r"A transaction that includes this group's offsets is still open")
+def has_pending_offsets(claim: Claim) -> None:
+    require_code(claim, "UNSTABLE_OFFSET_COMMIT")
+    require(claim.group.commits == Commits.IN_TRANSACTION, "it commits no offsets in transactions")
+
+
+@says("request-refused keeps-failing", f"({'|'.join(HOLDUPS)})")
+def is_held_up_by_broker(claim: Claim, cause: str) -> None:
+    require_code(claim, HOLDUPS[cause])
+    faults = claim.truth.events([*BROKER_FAULTS, Kind.LOSE_PACKETS], claim.span.widened(5, 1))
+    require(any(each.broker for each in faults), "nothing was wrong with a broker")
+
+
+@says("wrong-broker", r"The errors continued after broker {n:leaderId} was reported as leader of {name:partitionName}")
+def ignores_leader(claim: Claim) -> None:
     require("COORDINATOR" not in claim.facts["error"], "the error is about the coordinator, not the partition's leader")
-    states = claim.truth.states(claim.partitions(partition)[0], claim.span)
-    require(any(each.leader == int(leader) for each in states), "it was not the leader then")
+    states = claim.truth.states(claim.partitions(claim.facts["partitionName"])[0], claim.span)
+    require(any(each.leader == claim.facts["leaderId"] for each in states), "it was not the leader then")
 
 
-@says("wrong-broker", r"{name} changed its leader {n} times")
-def changes_leader(claim: Claim, partition: str, count: str) -> None:
-    true = claim.truth.history(claim.partitions(partition)[0])[-1].epoch
-    require(int(count) <= true, f"it had only {true} elections")
+@says("wrong-broker", r"The client has stale metadata or cannot reach the new leader")
+def misses_leader(claim: Claim) -> None:
+    ignores_leader(claim)
+    brokers = {call.connection.broker for call in refusals(claim, claim.facts["error"], claim.around)}
+    require(brokers - {claim.facts["leaderId"]}, "only the new leader refused it")
 
 
-@says("invalid-sequence", r"an earlier batch got {code}")
-@says("metadata-storm", r"(?:responses have|its other requests get) {code}")
-@says("consumer-stuck", r"it keeps getting {code} meanwhile")
-@says("error-burst", r"the first was {code}")
+@says("wrong-broker", r"The leader of {name:partitionName} changed {n:leaderChanges} times")
+def changes_leader(claim: Claim) -> None:
+    true = claim.truth.history(claim.partitions(claim.facts["partitionName"])[0])[-1].epoch
+    require(claim.facts["leaderChanges"] <= true, f"it had only {true} elections")
+
+
+@says("invalid-sequence", r"An earlier batch was rejected with ({code:earlierError})")
+@says("metadata-storm", r"Metadata responses contained ({code:error})")
+@says("metadata-storm", r"The client's other requests failed with ({code:otherError}) meanwhile")
+@says("consumer-stuck", r"The consumer kept getting ({code:recurringError}) during that time")
+@says("error-burst", r"The first error was ({code:firstError})")
 def gets_code(claim: Claim, code: str) -> None:
-    require(refusals(claim, code, claim.span.widened(5, 1)), "the client got no such error then")
+    require_code(claim, code)
 
 
-@says("error-burst", r"((?:[A-Z_]+ \(\d+\)(?:, )?)+)(?: and \d+ more)?")
+@says("invalid-sequence", r"To preserve the order, the broker also rejects the batches in flight behind a failed one")
+def follows_failed_batch(claim: Claim) -> None:
+    failed = refusals(claim, claim.facts["earlierError"], claim.span.widened(5, 1))
+    behind = refusals(claim, "OUT_OF_ORDER_SEQUENCE_NUMBER", claim.around)
+    require(any(one.exchange.asked <= call.exchange.asked for one in failed for call in behind), "none failed before")
+
+
+@says("metadata-storm", r"The client refreshes its metadata after each error")
+def refreshes_after_errors(claim: Claim) -> None:
+    refused = refusals(claim, claim.facts.get("error") or claim.facts["otherError"], claim.span)
+    times = [call.exchange.asked for call in claim.truth.calls("Metadata", client=claim.client, during=claim.around)]
+    followed = sum(any(0 <= time - call.until <= 1 for time in times) for call in refused)
+    require(2 * followed > len(refused), f"it did so after {followed} of {len(refused)} errors")
+
+
+@says("consumer-stuck", r"That error prevents commits, so the consumer resumes at the same offset")
+def cannot_commit(claim: Claim) -> None:
+    require_code(claim, claim.facts["recurringError"])
+    commits = [each for each in claim.ledger.commits_of(claim.group_id, claim.index()) if each.call.until in claim.span]
+    require(not any(each.is_accepted and each.offset > claim.facts["offset"] for each in commits), "a commit succeeded")
+
+
+@says("error-burst", r"Received {n:count} error responses: {list}")
 def gets_codes(claim: Claim, codes: str) -> None:
-    for code, count in re.findall(r"([A-Z_]+) \((\d+)\)", codes):
-        require(int(count) <= count_of(claim, code), f"it got {code} only {count_of(claim, code)} times")
+    counts = dict(zip(claim.facts["errors"], claim.facts["errorCounts"], strict=True))
+    require(shows_list(codes, [f"{code} ({count})" for code, count in counts.items()], claim.facts), "its facts differ")
+    for code, count in counts.items():
+        require(count <= count_of(claim, code), f"it got {code} only {count_of(claim, code)} times")
+    true = sum(bool(call.exchange.errors) for call in claim.truth.calls(client=claim.client))
+    require(claim.count <= true, f"only {true} responses had an error")
 
 
-@says("metadata-storm", r"{n} Metadata requests per second(?:, for all topics)?")
-def asks_for_metadata(claim: Claim, rate: str) -> None:
+@says("metadata-storm", r"Sent {n:requestsPerSecond} Metadata requests? per second(?: for all topics)?")
+def asks_for_metadata(claim: Claim) -> None:
+    rate = claim.facts["requestsPerSecond"]
     times = [call.exchange.asked for call in claim.truth.calls("Metadata", client=claim.client) if call.has_request]
     require(claim.count <= len(times), f"it sent only {len(times)}")
     busiest = max(sum(start <= time < start + 1 for time in times) for start in times[:: len(times) // 50 + 1])
     # A burst can be shorter than a second.
-    require(
-        int(rate) <= 2 * busiest or claim.span.last - claim.span.first < 1, f"it sent at most {busiest} in a second"
-    )
+    require(rate <= 2 * busiest or claim.span.last - claim.span.first < 1, f"it sent at most {busiest} in a second")
 
 
-@says("metadata-storm", r"no response has an error")
+@says("metadata-storm", r"No Metadata response contained an error")
 def has_no_errors(claim: Claim) -> None:
     calls = claim.truth.calls("Metadata", client=claim.client, during=claim.span)
     require(sum(call.is_success for call in calls) >= 30, "the responses had errors")
 
 
-never("unknown-topic", r"Create the topic|was deleted\.|Correct the partition", "the topic exists", ACTIONS)
-remark("unknown-topic", r"a Metadata response in the capture lists the topic")
+never("invalid-sequence", r"The producer's state has expired on the broker", "no run lasts that long")
+never("unknown-topic", r"The topic with this id was deleted", "the topic exists")
+never("unknown-topic", r"Create the topic|Correct the partition", "the topic exists", ACTIONS)
+remark("unknown-topic", r"A Metadata response in the capture does list the topic")
 
 
-@says("keeps-failing", r"this code is normal once, but the client never gets past it")
+@says("keeps-failing", r"This error is normal once, but the client kept receiving it")
 def never_recovers(claim: Claim) -> None:
     calls = claim.truth.calls(known(claim.facts["api"]), client=claim.client, during=claim.span)
     require(not any(call.is_success and call.until in claim.span for call in calls), "some requests succeeded")
 
 
-@says("no-coordinator", r"the cluster has {n} brokers?")
-def has_brokers(claim: Claim, count: str) -> None:
+@says("no-coordinator", r"Metadata listed {n:brokers} brokers? in the cluster")
+def has_brokers(claim: Claim) -> None:
     away = {event.broker for event in claim.truth.recording.events if event.broker}
-    require(3 - len(away) <= int(count) <= 3, f"{3 - len(away)} brokers never had a fault")
+    require(3 - len(away) <= claim.facts["brokers"] <= 3, f"{3 - len(away)} brokers never had a fault")
 
 
-@says("instance-fenced", r"its instance id is {name}")
-def has_instance_id(claim: Claim, name: str) -> None:
+@says("no-coordinator", r"A partition of __\w+ temporarily had no leader or too few in-sync replicas")
+@says("no-coordinator", r"Either the replicas of __\w+ are down, or there are too few brokers to create that topic")
+@says("no-coordinator", r"The coordinator cannot write to __\w+")
+def lacks_internal_replicas(claim: Claim) -> None:
+    require(claim.truth.events(BROKER_FAULTS, claim.span.widened(5, 1)), "all brokers were running")
+
+
+@says("producer-fenced", r"The Produce request had no transactional id")
+def has_no_transactions(claim: Claim) -> None:
+    own = [each for each in claim.truth.plan.producers if each.name == claim.client]
+    require(own or not claim.truth.calls("EndTxn", client=claim.client), "it has transactions")
+
+
+@says(
+    "producer-fenced", r"The producer bumped its epoch after an earlier error, and this batch still had the old epoch"
+)
+def has_old_epoch(claim: Claim) -> None:
+    refused = refusals(claim, "INVALID_PRODUCER_EPOCH", claim.around)
+    earlier = claim.truth.calls("Produce", client=claim.client, during=Span(0, claim.span.first))
+    failed = [call for call in earlier if call.exchange.errors or call.exchange.answered is None or call.is_abandoned]
+    require(refused and any(call not in refused for call in failed), "no earlier write had failed")
+
+
+@says("instance-fenced", r"The member's instance id is {name:instanceId}")
+def has_instance_id(claim: Claim) -> None:
+    name = claim.facts["instanceId"]
     require(claim.group.is_static and any(run.name == name for run in claim.runs), "it has no such instance id")
 
 
-@says("instance-fenced", r"this member is refused, and the older one keeps its partitions")
-@says("instance-fenced", r"a newer member has replaced this one")
+@says("instance-fenced", r"An older member still held the instance id, so this member could not join")
+@says("instance-fenced", r"A newer member with the same instance id replaced this one")
 def has_twin(claim: Claim) -> None:
     stops = claim.truth.events(CLIENT_STOPS, claim.span.widened(10, 0), runs=claim.runs)
     claim.blame(stops, "only one process had that instance id")
@@ -186,6 +282,6 @@ def has_twin(claim: Claim) -> None:
 
 @advises("instance-fenced", r"Give each member its own group.instance.id")
 def shares_instance_id(claim: Claim) -> None:
-    is_hedged = "If the older one has crashed" in claim.finding["action"]
+    is_hedged = "If the older member has crashed" in claim.finding["action"]
     is_killed = claim.truth.events([Kind.KILL_CLIENT], claim.span.widened(10, 0), runs=claim.runs)
     require(is_hedged and is_killed, "each member has its own")

@@ -4,7 +4,7 @@ import itertools
 
 from claims.commits import position
 from claims.groups import busy_time
-from claims.table import PRECISION, Claim, advises, never, require, says, seconds
+from claims.table import PRECISION, Claim, advises, never, require, says
 from plan import Kind
 from truth import CLIENT_FAULTS, Span
 
@@ -21,17 +21,22 @@ def is_near(stated: float, true: float, slack: float) -> bool:
 
 
 def lag_of(claim: Claim, time: float) -> int:
-    verb = "committed" if "are committed" in claim.finding["detail"] else "fetched"
+    verb = "committed" if claim.mentions("were committed") else "fetched"
     partitions = claim.facts["partitions"]
     return sum(claim.ledger.log_end(each, time) - (position(claim, each, verb, time) or 0) for each in partitions)
 
 
-@says("growing-lag", r"{rate} records per second arrive in {list}, and {rate} are (committed|fetched)")
-def lag_grows(claim: Claim, arriving: str, place: str, consumed: str, verb: str) -> None:
+@says(
+    "growing-lag",
+    r"{rate:arrivingPerMinute} records per second arrived in {list}, but {rate:consumedPerMinute} per "
+    r"second were (committed|fetched)",
+)
+def lag_grows(claim: Claim, place: str, verb: str) -> None:
+    arriving, consumed = claim.facts["arrivingPerMinute"] / 60, claim.facts["consumedPerMinute"] / 60
     first, last = claim.span.first, claim.span.last + PRECISION
     partitions, slack = claim.partitions(place), FEW_RECORDS / (last - first)
     true = sum(claim.ledger.log_end(each, last) - claim.ledger.log_end(each, first) for each in partitions)
-    require(is_near(float(arriving), true / (last - first), slack), f"{true / (last - first):.1f} arrived per second")
+    require(is_near(arriving, true / (last - first), slack), f"{true / (last - first):.1f} arrived per second")
     true = 0
     for partition in partitions:
         steps = (
@@ -39,38 +44,36 @@ def lag_grows(claim: Claim, arriving: str, place: str, consumed: str, verb: str)
         )
         start = next((each for each in steps if each is not None), 0)
         true += (position(claim, partition, verb, last) or 0) - start
-    require(
-        is_near(float(consumed), true / (last - first), slack), f"{true / (last - first):.1f} were {verb} per second"
-    )
+    require(is_near(consumed, true / (last - first), slack), f"{true / (last - first):.1f} were {verb} per second")
 
 
-@says("growing-lag", r"the lag reached about {n}")
-def lag_reaches(claim: Claim, lag: str) -> None:
+@says("growing-lag", r"The (?:lag|unfetched backlog) reached about {n:lag} records")
+def lag_reaches(claim: Claim) -> None:
+    lag = claim.facts["lag"]
     steps = int(claim.span.last - claim.span.first) + 1
     times = [claim.span.last - step for step in range(steps)]
     # Between two commits, the lag is higher than at either.
     lags = [lag_of(claim, time + shift) for time in times for shift in (-PRECISION, PRECISION)]
-    require(
-        is_near(int(lag), max(lags), FEW_RECORDS) or min(lags[:2]) <= int(lag) <= max(lags), f"it reached {max(lags)}"
-    )
+    require(is_near(lag, max(lags), FEW_RECORDS) or min(lags[:2]) <= lag <= max(lags), f"it reached {max(lags)}")
 
 
-@says("growing-lag", r"then it shrank")
+@says("growing-lag", r"The (?:lag|unfetched backlog) shrank later")
 def lag_shrinks(claim: Claim) -> None:
     later = [claim.span.last + step for step in range(1, int(claim.truth.capture.last - claim.span.last) + 2)]
     peak = max(lag_of(claim, claim.span.last + shift) for shift in (-PRECISION, PRECISION))
     require(min(lag_of(claim, time) for time in later) < peak, "it did not shrink")
 
 
-@says("growing-lag", r"the slow member is {name}")
-def is_slow_member(claim: Claim, client: str) -> None:
+@says("growing-lag", r"The member that fell behind is {name:slowMember}")
+def is_slow_member(claim: Claim) -> None:
+    client = claim.facts["slowMember"]
     deliveries = claim.ledger.deliveries(claim.group_id, claim.facts["partitions"])
     require(any(each.call.connection.client_id == client for each in deliveries), "it did not read these partitions")
     runs = claim.truth.runs(client, claim.group_id)
     claim.credit(claim.truth.events([Kind.STALL_CLIENT, Kind.PAUSE_CLIENT], claim.span, runs=runs))
 
 
-@says("growing-lag", r"{name} also reads other topics")
+@says("growing-lag", r"Client {name} also consumed other topics")
 def reads_other_topics(claim: Claim, client: str) -> None:
     readers = [{each.call.connection.client_id for each in ledger.fetched} for ledger in claim.ledgers]
     require(sum(client in each for each in readers) > 1, "it reads one topic")
@@ -83,7 +86,7 @@ def processes_slowly(claim: Claim) -> None:
     require(share >= BUSY or stalls, f"processing took {share:.0%} of the busiest member's time")
 
 
-@says("records-late", r"the consumer pauses between its fetches, and then gets all that has arrived")
+@says("records-late", r"The consumer paused between fetches, then received all available records")
 def pauses(claim: Claim) -> None:
     calls = claim.truth.calls("Fetch", group=claim.group_id, during=Span(claim.truth.capture.first, claim.around.last))
     count = 0
@@ -93,26 +96,29 @@ def pauses(claim: Claim) -> None:
     require(claim.count <= count, f"it paused only {count} times")
 
 
-@advises("growing-lag", r"The consumer has stalled")
+@advises("growing-lag", r"Check the stalled consumer")
 def has_stalled(claim: Claim) -> None:
     stalls = claim.truth.events(CLIENT_FAULTS, claim.span, runs=claim.runs)
     claim.blame(stalls, "the application kept polling")
 
 
-@says("records-late", r"records of {name} wait up to {time} at the broker for {name}")
-def wait_at_broker(claim: Claim, place: str, time: str, _client: str) -> None:
+@says(
+    "records-late",
+    r"Records in {name} waited on the broker for up to {time:delayMs} before {name:clientId} received them",
+)
+def wait_at_broker(claim: Claim, place: str) -> None:
     written = {each.name: each.call.exchange.asked for each in reversed(claim.ledger.writes)}
     deliveries = claim.ledger.deliveries(claim.group_id, claim.partitions(place))
     longest = max(
         each.call.until - written.get(each.record.name, claim.truth.capture.first - 10) for each in deliveries
     )
-    require(longest >= seconds(time) - PRECISION, f"the longest wait was {longest:.2f} s")
+    require(longest >= claim.seconds("delayMs") - PRECISION, f"the longest wait was {longest:.2f} s")
 
 
-never("records-late", r"librdkafka does so when its queue is full", "no queue gets full")
+never("records-late", r"The prefetch queue is full, .*", "no queue gets full")
 
 
-@says("growing-lag", r"the consumer is catching up in other partitions")
+@says("growing-lag", r"The consumer was catching up in other partitions meanwhile")
 def reads_others(claim: Claim) -> None:
     got = {entry.partition for run in claim.runs for entry in run.journal if entry.time in claim.span}
     require(got - {None, *claim.facts["partitions"]}, "it read no other partition")

@@ -2,7 +2,7 @@
 
 from collections import Counter
 
-from claims.table import PRECISION, Claim, never, remark, require, says, seconds
+from claims.table import PRECISION, Claim, never, require, says
 from ledger import Write
 from plan import Flaw, Kind, Producer
 from truth import CLIENT_FAULTS, LINKS
@@ -19,57 +19,66 @@ def writes(claim: Claim) -> list[Write]:
     return [each for each in claim.ledger.writes if each.call.connection.client_id == claim.client]
 
 
-@says("acks-zero acks-one", r"Produce requests with acks={n}")
-def has_acks(claim: Claim, acks: str) -> None:
+@says("acks-zero acks-one", r"Sent {n:count} Produce requests? with acks={n:acks}")
+def has_acks(claim: Claim) -> None:
     claim.is_setting = True
-    require(settings(claim).acks == int(acks), f"it has acks={settings(claim).acks}")
+    require(settings(claim).acks == claim.facts["acks"], f"it has acks={settings(claim).acks}")
     true = sum(call.has_request for call in claim.truth.calls("Produce", client=claim.client))
     require(claim.count == true, f"it sent {true} requests, not {claim.count}")
 
 
-@says("request-timeout", r"the producer is not idempotent, so a retry can store the records twice")
+@says("request-timeout", r"The producer is not idempotent, so a retry can write the records twice")
+@says("retry-reordered", r"The producer is not idempotent")
 def is_not_idempotent(claim: Claim) -> None:
     require(not settings(claim).is_idempotent, "it is idempotent")
 
 
-@says("retry-duplicates", r"sent at least {n} records? to {name} again without a producer id")
-def sends_again(claim: Claim, count: str, _topic: str) -> None:
+@says("retry-duplicates", r"Resent at least {n:records} records? to {name:topic} without idempotence")
+def sends_again(claim: Claim) -> None:
     is_not_idempotent(claim)
     true = sum(times - 1 for times in Counter(each.name for each in writes(claim)).values())
-    require(int(count) <= true, f"it sent {true} again")
+    require(claim.facts["records"] <= true, f"it sent {true} again")
 
 
-@says("retry-duplicates", r"the first duplicate is at offsets {n} and {n} of {name}")
-def is_duplicate(claim: Claim, first: str, second: str, partition: str) -> None:
-    names = [claim.ledger.names_at(claim.partitions(partition)[0], int(offset)) for offset in (first, second)]
+@says(
+    "retry-duplicates",
+    r"The first duplicated record is at both offsets {n:offsets.0} and {n:offsets.1} of {partition:examplePartition}",
+)
+def is_duplicate(claim: Claim) -> None:
+    first, second = claim.facts["offsets"]
+    names = [claim.ledger.names_at(claim.index("examplePartition"), offset) for offset in (first, second)]
     require(first != second, "one offset has one record, which is no duplicate")
     require(names[0] & names[1], f"the records there are {sorted(names[0])} and {sorted(names[1])}")
 
 
-@says("retry-duplicates", r"the first attempt got only RST, so it was probably not written")
+@says("retry-duplicates", r"The only reply to the first attempt was a TCP reset|The reset forced the retry")
+def was_reset(claim: Claim) -> None:
+    unanswered = [each.call for each in writes(claim) if each.call.exchange.answered is None]
+    require(any(call.connection.is_closed_by_broker for call in unanswered), "no broker cut off one of its writes")
+
+
+@says("retry-duplicates", r"The first attempt was probably not written, so duplicates are unlikely")
 def was_not_written(claim: Claim) -> None:
     own = {each.name for each in writes(claim)}
     places = {(each.record.name, each.record.offset) for each in claim.ledger.fetched if each.record.name in own}
     require(len(places) == len({name for name, _ in places}), "records are in the log twice")
 
 
-remark("retry-duplicates", r"they are duplicates if the first attempt was written")
-
-
-@says(
-    "retry-reordered",
-    r"a retry put records out of order in {name}: those at offset {n} were first sent before those at {n}",
-)
-def reorders(claim: Claim, partition: str, later: str, earlier: str) -> None:
+@says("retry-reordered", r"A retry wrote records to {partition:examplePartition} out of order")
+@says("retry-reordered", r"The batch at offset {n:offsets.1} was first sent before the batch at offset {n:offsets.0}")
+def reorders(claim: Claim) -> None:
+    earlier, later = claim.facts["offsets"]
     is_not_idempotent(claim)
     order = [each.name for each in writes(claim)]
-    names = [claim.ledger.names_at(claim.partitions(partition)[0], int(offset)) for offset in (later, earlier)]
+    names = [claim.ledger.names_at(claim.index("examplePartition"), offset) for offset in (later, earlier)]
     first, second = ([order.index(name) for name in each if name in order] for each in names)
     require(first and second and min(first) < max(second), "they were sent in the order of their offsets")
 
 
-@says("records-late", r"records for {name} are up to {time} old when they are sent, by their timestamps")
-def are_old(claim: Claim, _topic: str, time: str) -> None:
+@says(
+    "records-late", r"Records for {name:topic} were up to {time:delayMs} old when sent, according to their timestamps"
+)
+def are_old(claim: Claim) -> None:
     runs = claim.truth.recording.runs
     made = {entry.record: entry.time for run in runs for entry in run.journal if entry.did == "sent"}
     group = claim.truth.group(claim.group_id)
@@ -83,23 +92,31 @@ def are_old(claim: Claim, _topic: str, time: str) -> None:
         return max(made.get(each, runs[0].started - 1) for each in sources)
 
     oldest = max(each.call.exchange.asked - timestamp(each.name) for each in writes(claim))
-    require(oldest >= seconds(time) - PRECISION, f"the oldest was {oldest:.2f} s old")
+    require(oldest >= claim.seconds("delayMs") - PRECISION, f"the oldest was {oldest:.2f} s old")
 
 
-@says("records-late", r"each batch is sent the same time after its first record, so it waits in the producer to fill up")
+@says("records-late", r"Most batches were sent a fixed time after their first record")
+@says("records-late", r"The producer lingers, waiting for each batch to fill")
 def lingers(claim: Claim) -> None:
     linger = settings(claim).linger_ms
     require(linger >= claim.facts["delayMs"] / 2, f"linger.ms is {linger}")
 
 
-@says("records-late", r"their age grows while full batches follow each other without a pause, so they queue .*")
+@says("records-late", r"The delay grew while batches of similar size were sent back to back")
+@says("records-late", r"The batches are full, and records queue in the producer faster than it can send them")
 def queues(claim: Claim) -> None:
     calls = claim.truth.calls("Produce", client=claim.client, during=claim.span)
     brakes = claim.truth.events([Kind.QUOTA, Kind.PAUSE_BROKER, Kind.LOSE_PACKETS, *LINKS], claim.around)
     require(calls and brakes, "nothing slowed its requests down")
 
 
-@says("partitioner-mismatch", r"\d+ keys are in two partitions|one is sent to partition .*")
+@says("partitioner-mismatch", r"{n:keys} keys were each sent to two different partitions")
+@says(
+    "partitioner-mismatch",
+    r"For example, one key was sent to partition \d+ by client {name:clientIds.0}(?: \(.+\))? and to "
+    r"partition \d+ by client {name:clientIds.1}(?: \(.+\))?",
+)
+@says("partitioner-mismatch", r"The producers use different partitioners(?:, so the topics are not co-partitioned)?")
 def partitions_differ(claim: Claim) -> None:
     claim.is_setting = True
     # librdkafka hashes with CRC-32, and the others with murmur2.
@@ -109,29 +126,32 @@ def partitions_differ(claim: Claim) -> None:
         claim.flaws.append(Flaw.SPLIT_KEYS)
 
 
-@says("no-keys", r"sends records with no key to {n} partitions of {name}")
-def has_no_keys(claim: Claim, count: str, _topic: str) -> None:
+@says("no-keys", r"Sent records with no key to {n:partitionCount} partitions of {name:topic}")
+def has_no_keys(claim: Claim) -> None:
     claim.is_setting = True
     require(not settings(claim).has_keys, "its records have keys")
     true = len({each.partition for each in writes(claim) if each.call.has_request})
-    require(int(count) == true, f"it wrote to {true} partitions")
+    require(claim.facts["partitionCount"] == true, f"it wrote to {true} partitions")
 
 
-@says("no-keys", r"{name} gets them out of order")
-def gets_out_of_order(claim: Claim, reader: str) -> None:
+@says("no-keys", r"Consumer {name:consumer} received the topic's records out of order")
+def gets_out_of_order(claim: Claim) -> None:
     sent = [entry.record for run in claim.runs for entry in run.journal if entry.did == "sent"]
-    own = [each for each in claim.ledger.fetched if each.call.connection.client_id == reader]
+    own = [each for each in claim.ledger.fetched if each.call.connection.client_id == claim.facts["consumer"]]
     order = [sent.index(each.record.name) for each in own if each.record.name in sent]
     require(order != sorted(order), "it got them in order")
 
 
-@says("unfinished-work", r"closed its connections without waiting for the response to {n} records?")
-def abandons(claim: Claim, count: str) -> None:
+@says("unfinished-work", r"Disconnected without waiting for the broker to acknowledge {n:records} records?")
+@says(
+    "unfinished-work",
+    r"The application exited or crashed without flushing the producer, losing any records that were still buffered",
+)
+def abandons(claim: Claim) -> None:
     true = sum(each.call.exchange.answered is None or each.call.is_abandoned for each in writes(claim))
-    require(int(count) <= true, f"only {true} had no response")
+    require(claim.facts["records"] <= true, f"only {true} had no response")
     claim.blame(claim.truth.events(CLIENT_FAULTS, claim.around, runs=claim.runs), "the producer did not end")
 
 
-remark("unfinished-work", r"any that it had not sent yet are lost")
-never("keys-spread", r"sends the same key to different partitions .*", "every producer hashes its keys")
-never("duplicate-writes", r".* have the key and the value of an earlier one", "each record is unique")
+never("keys-spread", r".* records with the same key went to different partitions .*", "every producer hashes its keys")
+never("duplicate-writes", r".* had the same key and value as an earlier record", "each record is unique")

@@ -2,66 +2,89 @@
 
 import itertools
 import re
+from collections import Counter
 
 from claims.commits import accepted
 from claims.groups import busy_time, require_rebalance
+from claims.patterns import seconds
 from claims.table import ACTIONS, Claim, never, remark, require, says
 from plan import Kind
 from truth import CLIENT_FAULTS, CLIENT_STOPS, JOINS, Span
 
+NO_POISON = "no application fails at a record"
+NO_SEEK = "no application seeks"
+# Where a consumer went back to.
+TARGET = r"offset {n:offset} of partition {n:examplePartition}"
 
-@says("records-repeated", r"got {n} records? of {name} again")
-def gets_again(claim: Claim, count: str, place: str) -> None:
+
+def target(claim: Claim) -> tuple[int, int]:
+    return claim.facts["examplePartition"], claim.facts["offset"]
+
+
+@says("records-repeated", r"The broker redelivered {n:repeated} records? from {name}")
+def gets_again(claim: Claim, place: str) -> None:
     # The records are divided among findings by their causes, and those below a threshold are left out.
     _, true = claim.ledger.delivered(claim.group_id, claim.partitions(place))
-    require(int(count) <= true.high, f"it got {true} again")
+    require(claim.facts["repeated"] <= true.high, f"it got {true} again")
+
+
+@says("records-repeated", rf"(?:After a (?:restart or )?rebalance, the|The) consumer rewound to committed {TARGET}")
+def resumes(claim: Claim) -> None:
+    calls = claim.truth.calls("OffsetFetch", group=claim.group_id, during=claim.span.widened(5, 0))
+    found = [(part.partition, part.offset) for call in calls for part in call.exchange.parts]
+    require(target(claim) in found, "it did not look up that offset")
+    claim.credit(claim.truth.events((*CLIENT_STOPS, Kind.SCALE_UP), claim.span.widened(8, 0), runs=claim.runs))
+
+
+@says("records-repeated", rf"Right after an assignment, the consumer rewound to {TARGET}")
+def returns_after_assignment(claim: Claim) -> None:
+    require_rebalance(claim, claim.span.widened(3, 0))
+    calls = claim.truth.calls("Fetch", group=claim.group_id, during=claim.around)
+    asked = [(part.partition, part.offset) for call in calls for part in call.exchange.parts]
+    require(target(claim) in asked, "it did not fetch that offset")
 
 
 @says(
     "records-repeated",
-    r"(?:after (?:a restart or )?a rebalance )?it went back to its committed offset, {n} in partition {n}",
+    r"Some clients discard prefetched records when their assignment changes, so the application may have "
+    r"seen these records only once",
 )
-def resumes(claim: Claim, offset: str, partition: str) -> None:
-    calls = claim.truth.calls("OffsetFetch", group=claim.group_id, during=claim.span.widened(5, 0))
-    found = [(part.partition, part.offset) for call in calls for part in call.exchange.parts]
-    require((int(partition), int(offset)) in found, "it did not look up that offset")
-    claim.credit(claim.truth.events((*CLIENT_STOPS, Kind.SCALE_UP), claim.span.widened(8, 0), runs=claim.runs))
+def discards_prefetched(claim: Claim) -> None:
+    partitions = claim.indexes()
+    entries = [entry for run in claim.runs for entry in run.journal if claim.truth.is_own(entry.topic)]
+    got = Counter((entry.partition, entry.offset) for entry in entries if entry.did == "got")
+    sent = Counter(
+        (each.record.partition, each.record.offset) for each in claim.ledger.deliveries(claim.group_id, partitions)
+    )
+    require(any(times > max(got[place], 1) for place, times in sent.items()), "the application saw each delivery")
 
 
-@says("records-repeated", r"right after an assignment it went back, last to offset {n} of partition {n}")
-def returns_after_assignment(claim: Claim, offset: str, partition: str) -> None:
-    require_rebalance(claim, claim.span.widened(3, 0))
-    calls = claim.truth.calls("Fetch", group=claim.group_id, during=claim.around)
-    asked = [(part.partition, part.offset) for call in calls for part in call.exchange.parts]
-    require((int(partition), int(offset)) in asked, "it did not fetch that offset")
-
-
-@says("records-repeated", r"the rebalance came when another member \({name}\) joined")
-def follows_join(claim: Claim, client: str) -> None:
+@says("records-repeated", r"The rebalance began when another member \({name:joinedClientId}\) joined")
+def follows_join(claim: Claim) -> None:
     before = claim.span.widened(8, 0)
     joins = claim.truth.decisions(claim.group_id, "Adding new member", *JOINS, "joins group")
     require(any(each.time in before for each in joins), "no member joined then")
-    runs = claim.truth.runs(client, claim.group_id)
+    runs = claim.truth.runs(claim.facts["joinedClientId"], claim.group_id)
     require(runs, "the group has no such member")
     claim.credit(claim.truth.events((*CLIENT_STOPS, Kind.SCALE_UP), before, runs=runs))
 
 
-@says("records-repeated", r"it had no committed offset yet, so it started from the beginning again")
+@says("records-repeated", r"With no committed offset(?: yet)?, the consumer started over from the beginning")
 def restarts_uncommitted(claim: Claim) -> None:
     require(claim.group.reset == "earliest", "it starts at the end")
     calls = claim.truth.calls("OffsetFetch", group=claim.group_id, during=claim.span.widened(5, 0))
     require(any(part.offset == -1 for call in calls for part in call.exchange.parts), "it had committed offsets")
 
 
-@says("records-repeated", r"it does not commit offsets for {list}, so it starts from the beginning .*")
-def restarts_without_commits(claim: Claim, places: str) -> None:
+@says("records-repeated", r"The capture shows no offset commit for {partitions:partitions}")
+def restarts_without_commits(claim: Claim) -> None:
     restarts_uncommitted(claim)
-    for partition in claim.partitions(places):
+    for partition in claim.indexes():
         require(not accepted(claim, partition), f"it commits for partition {partition}")
 
 
-@says("records-repeated", r"two consumers \({list}\) read the same partition at the same time")
-def has_rivals(claim: Claim, _clients: str) -> None:
+@says("records-repeated", r"Two consumers \({list:clientIds}\) fetched the same partition concurrently")
+def has_rivals(claim: Claim) -> None:
     for partition in claim.truth.partitions:
         fetches = claim.truth.calls("Fetch", group=claim.group_id, during=claim.around)
         marks = [
@@ -73,29 +96,25 @@ def has_rivals(claim: Claim, _clients: str) -> None:
     require(False, "the members read one after the other")
 
 
-@says("records-repeated", r"it connects again and goes back, last to offset {n} of partition {n}")
-def reconnects_and_returns(claim: Claim, offset: str, partition: str) -> None:
+@says("records-repeated", rf"The consumer reconnected and rewound, most recently to {TARGET}")
+def reconnects_and_returns(claim: Claim) -> None:
     calls = claim.truth.calls("Fetch", group=claim.group_id, during=claim.around)
     new = [call for call in calls if call.connection.opened in claim.span.widened(10, 1)]
     asked = [(part.partition, part.offset) for call in new for part in call.exchange.parts]
-    require((int(partition), int(offset)) in asked, "no new connection fetched that offset")
+    require(target(claim) in asked, "no new connection fetched that offset")
 
 
-NO_SEEK = "no application seeks"
-never("records-repeated", r"it seeks .*|it keeps going back and discards .*", NO_SEEK)
-never("records-repeated", r"Subscribe instead of assigning partitions by hand", "all members subscribe", ACTIONS)
-never("records-skipped", r"seeks .*", NO_SEEK)
+never(
+    "records-repeated", r"The consumer (?:rewound to the beginning|rewound, most recently|kept rewinding) .*", NO_SEEK
+)
+never("records-repeated", r"The application seeks.*", NO_SEEK)
+never("records-repeated", r"Subscribe instead of assigning partitions manually", "all members subscribe", ACTIONS)
+never("records-skipped", r"The consumer looked up .* and jumped there|Either the application seeks, .*", NO_SEEK)
 never("records-skipped", r"Look for a seek|Unless the application seeks", NO_SEEK, ACTIONS)
 
 
-@says(
-    "records-skipped", r"(had no committed offset|continued in|jumps ahead in).*, which skips {n} offsets? \({list}\)"
-)
-def skips(claim: Claim, how: str, count: str, ranges: str) -> None:
-    if how == "had no committed offset":
-        require(claim.group.reset == "latest", "it starts at the beginning")
-    if "when it started again" in claim.finding["detail"]:
-        claim.credit(claim.truth.events(CLIENT_STOPS, claim.span.widened(8, 0), runs=claim.runs))
+@says("records-skipped", r"Skipped {n:skipped} offsets in [\w-]+ \({list}\)")
+def skips(claim: Claim, ranges: str) -> None:
     total = 0
     for text, partition in re.findall(r"([\d, -]+) of partition (\d+)", ranges):
         ends = [[int(end) for end in each.split("-")] for each in re.findall(r"\d+(?:-\d+)?", text)]
@@ -103,15 +122,42 @@ def skips(claim: Claim, how: str, count: str, ranges: str) -> None:
         got = offsets & claim.ledger.got(claim.group_id, int(partition), claim.truth.capture.last)
         require(not got, f"the application got {len(got)} of them in partition {partition}")
         total += len(offsets)
-    require(total == int(count) or "more" in ranges, f"the ranges have {total} offsets")
+    require(total == claim.facts["skipped"] or "more" in ranges, f"the ranges have {total} offsets")
 
 
-never("consumer-stopped", r"stopped fetching at .*, after its first .*", "no application fails at a record")
-never("growing-lag consumer-stuck", r"at offset \d+ it gets its first .*", "no application fails at a record")
+@says("records-skipped", r"The group had no committed offset and started at the end of the log")
+@says("records-skipped", r'The consumer\'s offset reset policy is "latest"')
+def starts_at_end(claim: Claim) -> None:
+    require(claim.group.reset == "latest", "it starts at the beginning")
 
 
-@says("consumer-stopped", r"stopped fetching at offset {n} of {name}")
-def stops_fetching(claim: Claim, _offset: str, _partition: str) -> None:
+@says("records-skipped", r"The consumer restarted at the end of the log, with no committed offset")
+def restarts_at_end(claim: Claim) -> None:
+    starts_at_end(claim)
+    claim.credit(claim.truth.events(CLIENT_STOPS, claim.span.widened(8, 0), runs=claim.runs))
+
+
+@says("records-skipped", r"The consumer jumped ahead to offset {n:offset}")
+def jumps_ahead(claim: Claim) -> None:
+    calls = claim.truth.calls("Fetch", group=claim.group_id, during=claim.around)
+    asked = [(part.partition, part.offset) for call in calls for part in call.exchange.parts]
+    require((claim.indexes()[0], claim.facts["offset"]) in asked, "it did not fetch that offset")
+
+
+@says("records-skipped", r"The consumer resumed at a committed offset beyond what it had fetched")
+def resumes_ahead(claim: Claim) -> None:
+    jumps_ahead(claim)
+    commits = accepted(claim, claim.indexes()[0])
+    require(any(each.offset == claim.facts["offset"] for each in commits), "it did not commit that offset")
+
+
+never("consumer-stopped", r"The consumer had just received its first .*", NO_POISON)
+never("growing-lag consumer-stuck", r"Offset \d+ (?:has|holds) the first .*", NO_POISON)
+never("consumer-stopped consumer-stuck growing-lag", r"A poison pill", NO_POISON)
+
+
+@says("consumer-stopped", r"Stopped consuming {partition:partition} at offset {n:offset}")
+def stops_fetching(claim: Claim) -> None:
     end = claim.truth.capture.last
     last = Span(end - 4, end)
     runs = [
@@ -125,14 +171,9 @@ def stops_fetching(claim: Claim, _offset: str, _partition: str) -> None:
     claim.credit(claim.truth.events(CLIENT_FAULTS, Span(claim.span.first, end), runs=runs))
 
 
-@says(
-    "consumer-stopped",
-    r"it (stayed connected|left its group|closed its connections.*), with at least {n} records? left",
-)
-def leaves_records(claim: Claim, ending: str, count: str) -> None:
+@says("consumer-stopped", r"The consumer (stayed connected|left its group|closed its connections.*)")
+def has_ending(claim: Claim, ending: str) -> None:
     end = claim.truth.capture.last
-    left = claim.ledger.log_end(claim.facts["partition"], end) - claim.facts["offset"]
-    require(int(count) <= left, f"{left} were left")
     are_alive = [end in claim.truth.life(run) for run in claim.runs]
     if ending == "stayed connected":
         require(any(are_alive), "its process had ended")
@@ -143,82 +184,141 @@ def leaves_records(claim: Claim, ending: str, count: str) -> None:
         require(calls, "it did not leave")
 
 
-@says("consumer-stuck", r"keeps going back to the same (?:batch, at offset|offset,) {n} of {name}")
-def is_stuck(claim: Claim, offset: str, name: str) -> None:
-    deliveries = claim.ledger.deliveries(claim.group_id, claim.partitions(name))
-    times = [
-        sum(each.call.run is run and each.record.offset == int(offset) for each in deliveries) for run in claim.runs
-    ]
-    require(max(times) >= 4, f"no consumer got that record more than {max(times)} times")
+@says("consumer-stopped", r"The partition had at least {n:remaining} records? from that offset on")
+def leaves_records(claim: Claim) -> None:
+    left = claim.ledger.log_end(claim.index(), claim.truth.capture.last) - claim.facts["offset"]
+    require(claim.facts["remaining"] <= left, f"{left} were left")
 
 
 @says(
-    "partition-paused", r"has stopped fetching {list}, where \d+ offsets are unread, and goes on with other partitions"
+    "consumer-stuck",
+    r"The consumer went back {n:count} times to (?:the batch at )?offset {n:offset} of {partition:partition}",
 )
-def pauses_partition(claim: Claim, places: str) -> None:
+def is_stuck(claim: Claim) -> None:
+    offset = claim.facts["offset"]
+    deliveries = claim.ledger.deliveries(claim.group_id, [claim.index()])
+    times = [sum(each.call.run is run and each.record.offset == offset for each in deliveries) for run in claim.runs]
+    require(max(times) >= 4, f"no consumer got that record more than {max(times)} times")
+    require(claim.count <= sum(times), f"that record was delivered only {sum(times)} times")
+
+
+@says("partition-paused", r"Stopped fetching {partitions:partitions}, with {n:offsets} offsets not fetched yet")
+def pauses_partition(claim: Claim) -> None:
     calls = claim.truth.calls("Fetch", group=claim.group_id, during=Span(claim.span.last - 5, claim.span.last))
     fetched = {part.partition for call in calls for part in call.exchange.parts}
-    require(not fetched & set(claim.partitions(places)), "it kept fetching it")
+    require(not fetched & set(claim.indexes()), "it kept fetching it")
 
 
-never("partition-paused", r"Look for a pause without a resume", "no application pauses a partition", ACTIONS)
+@says("partition-paused", r"The consumer kept receiving other partitions on the same connection")
+def receives_others(claim: Claim) -> None:
+    is_receiving = any(
+        ledger is not claim.ledger or each.record.partition not in claim.indexes()
+        for ledger in claim.ledgers
+        for each in ledger.fetched
+        if each.call.run in claim.runs and each.call.until in claim.span
+    )
+    require(is_receiving, "it got no other partition")
 
 
-@says("offset-out-of-range", r"({name} (?:was reset from|has no|had) offset .*)")
-def is_reset(claim: Claim, text: str, _first: str) -> None:
+never("partition-paused", r"pauses the partition and never resumes it", "no application pauses a partition", ACTIONS)
+
+
+@says("offset-out-of-range", r"The position in {name} was reset from offset {n} to {n}, which skipped \d+ records?")
+@says("offset-out-of-range", r"The position in {name} was reset from offset {n} back to {n}")
+@says("offset-out-of-range", r"A later fetch of {name} at offset {n} succeeded")
+def is_reset(claim: Claim, name: str, *offsets: str) -> None:
     calls = claim.truth.calls("Fetch", client=claim.client)
     asked = {(part.partition, part.offset) for call in calls for part in call.exchange.parts}
-    for name, old, new in re.findall(
-        r"([\w-]+) (?:was reset from|has no|had) offset (\d+)(?: (?:back )?to (\d+))?", text
-    ):
-        partition = claim.partitions(name)[0]
-        require({(partition, int(old)), (partition, int(new or old))} <= asked, "it did not fetch those offsets")
+    partition = claim.partitions(name)[0]
+    require({(partition, int(offset)) for offset in offsets} <= asked, "it did not fetch those offsets")
 
 
-@says("offset-out-of-range", r"the offset was beyond the end of the log")
+@says("offset-out-of-range", r"Offset {n} was out of range for {name}")
+def is_out_of_range(claim: Claim, offset: str, name: str) -> None:
+    is_reset(claim, name, offset)
+
+
+@says("offset-out-of-range", r"The requested offset was beyond the end of the log")
 def was_beyond_end(claim: Claim) -> None:
     require(any(each.log_end.low < claim.facts["offset"] for each in claim.ledger.elections), "no log was truncated")
 
 
-never("offset-out-of-range", r"Records were deleted before the consumer read them", "no record is deleted", ACTIONS)
+never("offset-out-of-range", r"The records were deleted before the consumer had fetched them", "no record is deleted")
 
 
-@says("offset-out-of-range", r"the fetch has a replica id")
+@says("offset-out-of-range", r"The Fetch request came from a follower \(it had a replica id\)")
 def is_follower(claim: Claim) -> None:
     require(not claim.runs, "it is a consumer")
 
 
-@says("consumer-stuck", r"the committed offset is {n}")
-def has_committed(claim: Claim, offset: str) -> None:
-    require(any(each.offset == int(offset) for each in accepted(claim, claim.facts["partition"])), "it never was")
+@says("consumer-stuck", r"The committed offset is {n:committed}")
+def has_committed(claim: Claim) -> None:
+    require(any(each.offset == claim.facts["committed"] for each in accepted(claim, claim.index())), "it never was")
 
 
-@says("consumer-stuck", r"the high watermark is {n}")
-def has_high_watermark(claim: Claim, offset: str) -> None:
+@says("consumer-stuck", r"The high watermark is {n:highWatermark}")
+def has_high_watermark(claim: Claim) -> None:
     end = claim.ledger.log_end(claim.facts["partition"], claim.truth.capture.last)
-    require(int(offset) <= end, f"the log ends at {end}")
+    require(claim.facts["highWatermark"] <= end, f"the log ends at {end}")
 
 
-@says("consumer-stuck", r"then it moved on")
+@says(
+    "consumer-stuck",
+    r"The committed offset is {n:committed} and the high watermark is {n:highWatermark}, so the lag is {n:lag}",
+)
+def has_lag(claim: Claim) -> None:
+    has_committed(claim)
+    has_high_watermark(claim)
+    require(claim.facts["lag"] == claim.facts["highWatermark"] - claim.facts["committed"], "that is not the difference")
+
+
+@says("consumer-stuck", r"The consumer later moved on")
 def moves_on(claim: Claim) -> None:
     require(claim.facts["offset"] + 1 in claim.ledger.got(claim.group_id, claim.facts["partition"]), "it did not")
 
 
-@says("records-unread", r"reads only .*, and does not read the {n} records written to partitions? [\d, ]+")
-def leaves_unread(claim: Claim, count: str) -> None:
+@says(
+    "records-unread",
+    r"Did not fetch the {n:records} records produced to partitions? {list:unreadPartitions} of {name:topic}",
+)
+def leaves_unread(claim: Claim) -> None:
     partitions = claim.facts["unreadPartitions"]
     deliveries = claim.ledger.deliveries(claim.group_id, partitions)
     require(not any(each.call.has_response for each in deliveries), "the group got records of them")
     true = sum(each.partition in partitions and each.is_acknowledged_in_capture for each in claim.ledger.writes)
-    require(int(count) == true, f"{true} were written")
+    require(claim.facts["records"] == true, f"{true} were written")
 
 
-remark("records-unread", r"other consumers may be outside the capture")
-never("records-unread", r"no member is assigned them", "each assignor gives out all partitions")
+@says("records-unread", r"Fetched only partitions? {list:partitions}")
+def reads_only(claim: Claim) -> None:
+    others = [each for each in claim.truth.partitions if each not in claim.indexes()]
+    deliveries = claim.ledger.deliveries(claim.group_id, others)
+    require(not any(each.call.has_response for each in deliveries), "the group got records of other partitions")
+
+
+remark("records-unread", r"Other consumers may be running outside the capture")
+never("records-unread", r"No member of the group is assigned .*", "each assignor gives out all partitions")
 never("records-unread", r"Subscribe to the topic instead of assigning", "all members subscribe", ACTIONS)
 
 
-@says("unfinished-work", r"was assigned .*, but never fetched|(?:asked to join|looked for the coordinator of) .*")
-@says("unfinished-work", r"it never fetched")
+@says("unfinished-work", r"The consumer was assigned .* but never fetched")
+@says("unfinished-work", r"(?:Asked to join|Looked up the coordinator of) .* but got no partitions and never fetched")
 def never_fetches(claim: Claim) -> None:
     require(any(not claim.truth.calls("Fetch", run=run) for run in claim.runs), "it fetched")
+
+
+@says("unfinished-work", r"The client stayed connected for {time}")
+def stays_connected(claim: Claim, time: str) -> None:
+    end = claim.truth.capture.last
+    lives = [claim.truth.life(run) for run in claim.runs]
+    require(any(end in life and end - seconds(time) in life for life in lives), "no process ran for all that time")
+
+
+@says("unfinished-work", r"The client disconnected {time} after its first request")
+def disconnects(claim: Claim, time: str) -> None:
+    lengths = []
+    for run in claim.runs:
+        calls = [call for call in claim.truth.calls(run=run, client=claim.client) if call.has_request]
+        if ends := [call.connection.closed for call in calls if call.connection.closed is not None]:
+            lengths.append(max(ends) - calls[0].exchange.asked)
+    require(any(abs(each - seconds(time)) <= 1 for each in lengths), "no process disconnected after that time")

@@ -3,7 +3,8 @@
 import itertools
 import re
 
-from claims.table import ACTIONS, PRECISION, Claim, advises, never, node, remark, require, says, seconds
+from claims.patterns import node
+from claims.table import ACTIONS, PRECISION, Claim, never, remark, require, says
 from ledger import Election
 from plan import Kind
 from recording import Staged
@@ -11,10 +12,13 @@ from truth import BROKER_FAULTS, BROKER_STOPS, Bounds, Span
 
 # What a client knows of a partition can be this much older than its request.
 KNOWN_SECONDS = 5
+# The leaders around a truncation. They are arguments, since one that is only known by its address has no fact.
+OLD = r"({broker:oldLeader}|[Tt]he broker at [\d.:]+)"
+NEW = r"({broker:newLeader}|[Tt]he broker at [\d.:]+)"
 
 
 def elections(claim: Claim, leader: str | None = None) -> list[Election]:
-    partitions = claim.partitions(claim.finding["detail"])
+    partitions = claim.partitions(" ".join(claim.sentences))
     own = [each for each in claim.ledger.elections if each.state.partition in partitions]
     return [each for each in own if leader is None or each.state.leader == node(leader)]
 
@@ -31,9 +35,9 @@ def follower_faults(claim: Claim, during: Span, follower: int, leader: int) -> l
     return claim.truth.events(BROKER_FAULTS, during, follower) + losses
 
 
-@says("log-truncated", r"the log was truncated: {list}")
+@says("log-truncated", r"The log was truncated in {list}")
 def is_truncated(claim: Claim, falls: str) -> None:
-    is_approximate = "approximate" in claim.finding["detail"]
+    is_approximate = claim.mentions("approximate")
     for name, old_end, new_end in re.findall(r"([\w-]+) from offset (\d+) to (\d+)", falls):
         partition = claim.partitions(name)[0]
         ends = [each.log_end for each in elections(claim) if each.state.partition == partition]
@@ -45,24 +49,28 @@ def is_truncated(claim: Claim, falls: str) -> None:
         require(int(old_end) <= longest, f"the log never went beyond {longest}")
 
 
-remark("log-truncated", r"only the end of the log shows it, so the numbers are approximate|the reason is unknown")
+remark("log-truncated", r"These numbers are approximate, because the capture shows only that the log end moved back")
+remark("log-truncated", r"The capture does not show why the log was truncated")
 
 
-@says("log-truncated", r"that loses (at least )?{n} acknowledged records? of {list} \(acks=(all|1)\)")
-def loses(claim: Claim, at_least: str | None, count: str, producers: str, acks: str) -> None:
-    partitions = claim.partitions(claim.finding["detail"])
+@says(
+    "log-truncated",
+    r"Producers? {list:producers} lost (at least )?{n:lostRecords} acknowledged records? \(acks=(all|1)\)",
+)
+def loses(claim: Claim, at_least: str | None, acks: str) -> None:
+    partitions = claim.partitions(" ".join(claim.sentences))
     possible = [each for partition in partitions for each in claim.ledger.lost(partition, is_certain=False)]
     certain = [each for partition in partitions for each in claim.ledger.lost(partition, is_certain=True)]
-    true = Bounds(0 if at_least or "approximate" in claim.finding["detail"] else len(certain), len(possible))
-    require(int(count) in true, f"{true} were lost")
+    true = Bounds(0 if at_least or claim.mentions("approximate") else len(certain), len(possible))
+    require(claim.facts["lostRecords"] in true, f"{true} were lost")
     losers = {each.call.connection.client_id for each in possible}
-    require(set(producers.split(", ")) <= losers, f"they were those of {sorted(map(str, losers))}")
+    require(set(claim.facts["producers"]) <= losers, f"they were those of {sorted(map(str, losers))}")
     settings = [claim.truth.producer(name) for name in losers]
     require(any(each and each.acks == (-1 if acks == "all" else 1) for each in settings), "they had other acks")
 
 
-@says("log-truncated", r"consumers had already got {n} lost offsets?")
-def had_got(claim: Claim, count: str) -> None:
+@says("log-truncated", r"Consumers had already fetched {n:deliveredOffsets} of the truncated offsets")
+def had_got(claim: Claim) -> None:
     delivered = [each.record for each in claim.ledger.fetched if each.call.run and each.call.has_response]
 
     def lost(is_certain: bool) -> int:
@@ -74,13 +82,11 @@ def had_got(claim: Claim, count: str) -> None:
         return len(offsets)
 
     true = Bounds(lost(is_certain=True), lost(is_certain=False))
-    require(int(count) in true, f"they had got {true}")
+    require(claim.facts["deliveredOffsets"] in true, f"they had got {true}")
 
 
-@says(
-    "log-truncated", r"in an unclean election, {broker} became the leader after {broker}, although it was not in sync"
-)
-@says("log-truncated", r"{broker} became the leader after {broker}, and lacks records that all in-sync replicas had")
+@says("log-truncated", rf"{NEW} was not in sync when it became leader after {OLD}")
+@says("log-truncated", rf"{NEW} became leader after {OLD}, but lacked fully replicated records")
 def is_unclean(claim: Claim, new: str, old: str) -> None:
     unclean = [each for each in elections(claim, new) if each.state.is_unclean]
     require(unclean, "the controller elected it cleanly" if elections(claim, new) else "it was not elected")
@@ -88,17 +94,27 @@ def is_unclean(claim: Claim, new: str, old: str) -> None:
     credit_election(claim, unclean[0])
 
 
-@says("log-truncated", r"{broker} acknowledged them before a follower had them, and then {broker} became the leader")
-@says("log-truncated", r"{broker} acknowledged them before {broker} had them, which then became the leader")
-def was_not_replicated(claim: Claim, old: str, new: str) -> None:
-    own = [each for each in elections(claim, new) if each.previous == node(old)]
+@says("log-truncated", r"An unclean leader election")
+@says("log-truncated", rf"Either the election was unclean, or {NEW} had lost its data")
+def has_unclean_election(claim: Claim, new: str | None = None) -> None:
+    require(any(each.state.is_unclean for each in elections(claim, new)), "no election was unclean")
+
+
+@says("log-truncated", rf"Leadership moved from {OLD} to {NEW}")
+def changes_leader(claim: Claim, old: str, new: str) -> None:
+    require(any(each.previous == node(old) for each in elections(claim, new)), "there was no such election")
+
+
+@says("log-truncated", rf"{NEW} became leader before it had replicated these records")
+def was_not_replicated(claim: Claim, new: str) -> None:
+    own = [each for each in elections(claim, new) if claim.facts.get("oldLeader") in (None, each.previous)]
     require(own, "there was no such election")
     require(not own[0].state.is_unclean, "the election was unclean")
     require(any(each.acks == 1 for each in claim.truth.plan.producers), "no producer has acks=1")
     credit_election(claim, own[0])
 
 
-@says("log-truncated", r"{broker} went on acknowledging records after {broker} had become the leader")
+@says("log-truncated", rf"{OLD} kept acknowledging records after {NEW} had become leader")
 def had_two_leaders(claim: Claim, old: str, new: str) -> None:
     for election in elections(claim, new):
         lost = claim.ledger.lost(election.state.partition, is_certain=False)
@@ -108,7 +124,20 @@ def had_two_leaders(claim: Claim, old: str, new: str) -> None:
     require(False, "it acknowledged nothing after the election")
 
 
-@says("log-truncated", r"(?:group )?{name} kept its position, so it never gets the new records at these offsets")
+@says("log-truncated", r"A zombie leader|The old leader did not know that it had been replaced")
+def has_zombie(claim: Claim) -> None:
+    is_late = any(
+        each.call.connection.broker == election.previous and each.call.until > election.state.time
+        for election in elections(claim)
+        for each in claim.ledger.lost(election.state.partition, is_certain=False)
+    )
+    require(is_late, "it acknowledged nothing after the election")
+
+
+@says(
+    "log-truncated",
+    r"The fetch position of (?:group )?{name} was not reset, so it skipped the new records at these offsets",
+)
 def misses_new_records(claim: Claim, reader: str) -> None:
     group = next((run.group_id for run in claim.truth.recording.runs if reader in (run.group_id, run.client_id)), None)
     for election in elections(claim):
@@ -117,130 +146,151 @@ def misses_new_records(claim: Claim, reader: str) -> None:
         require(all(each.epoch < election.state.epoch for each in records if each.offset in replaced), "it got them")
 
 
-never("log-truncated", r".* so it has lost the data itself", "no broker loses its data")
-never("log-truncated", r".* so the topic was deleted and created again", "the topic is not deleted")
+never("log-truncated", r"The broker lost its own copy of the data", "no broker loses its data")
+never("log-truncated", r"The topic was deleted and recreated", "the topic is not deleted")
 
 
-@says("unclean-election", r"(broker \d became the leader of .*)")
-def elects_uncleanly(claim: Claim, text: str) -> None:
-    for leader, name in re.findall(r"(broker \d) became the leader of ([\w-]+)", text):
-        own = [each for each in elections(claim, leader) if each.state.partition == claim.partitions(name)[0]]
-        unclean = [each for each in own if each.state.is_unclean]
-        require(unclean, f"the controller elected {leader} cleanly for {name}")
-        credit_election(claim, unclean[0])
+@says("unclean-election", r"{broker} became leader of {name}(?: again)?(?:, although .*)?")
+def elects_uncleanly(claim: Claim, leader: str, name: str) -> None:
+    partition = claim.partitions(name)[0]
+    stated = zip(claim.indexes(), claim.facts["leaders"], strict=True)
+    require((partition, node(leader)) in stated, "its facts differ")
+    unclean = [each for each in elections(claim, leader) if each.state.partition == partition and each.state.is_unclean]
+    require(unclean, f"the controller elected broker {node(leader)} cleanly for {name}")
+    credit_election(claim, unclean[0])
 
 
-@says("no-leader not-enough-replicas", r"{name} has its replicas on {list}")
-def has_replicas(claim: Claim, partition: str, brokers: str) -> None:
-    stated = {node(each) for each in brokers.split(", ")}
-    true = [
-        set(each.replicas)
-        for each in claim.truth.states(claim.partitions(partition)[0], claim.span.widened(KNOWN_SECONDS, 1))
-    ]
+@says("no-leader not-enough-replicas", r"Partition {partition:partitions.0} was hosted on {brokers:replicas}")
+def has_replicas(claim: Claim) -> None:
+    stated = set(claim.facts["replicas"])
+    true = [set(each.replicas) for each in claim.truth.states(claim.indexes()[0], claim.span.widened(KNOWN_SECONDS, 1))]
     require(stated in true, f"they were on {sorted(true[-1])} then")
 
 
-@says("no-leader", r"the last in sync was broker {list}")
-def was_last_in_sync(claim: Claim, brokers: str) -> None:
-    history = claim.truth.history(claim.partitions(claim.finding["detail"].split(";", 1)[1])[0])
-    before = [each for each in history if each.leader != -1 and each.time < claim.span.first]
-    require({int(each) for each in brokers.split(", ")} == set(before[-1].isr), f"it was {before[-1].isr}")
-    for broker in before[-1].isr:
-        claim.credit(claim.truth.events(BROKER_FAULTS, claim.around, broker))
-
-
-@says("no-leader", r"the last known ISR was {list}")
-def was_known_in_sync(claim: Claim, brokers: str) -> None:
-    history = claim.truth.history(claim.partitions(claim.finding["detail"].split(";", 1)[1])[0])
-    stated = {int(each) for each in brokers.split(", ")}
+@says("no-leader", r"The last known ISR was {list:inSync}")
+def was_known_in_sync(claim: Claim) -> None:
+    history = claim.truth.history(claim.indexes()[0])
+    stated = set(claim.facts["inSync"])
     require(any(set(each.isr) == stated for each in history), "that never was its ISR")
 
 
-@says("not-enough-replicas", r"((?:broker \d(?: \([\d.:]+\))? is (?:offline|not in sync)(?:, )?)+)")
+@says("no-leader", r"All in-sync replicas were unavailable at the same time")
+def was_offline(claim: Claim) -> None:
+    states = claim.truth.states(claim.indexes()[0], claim.span.widened(KNOWN_SECONDS, 1))
+    require(any(each.leader == -1 for each in states), "the partition had a leader")
+
+
+@says(
+    "not-enough-replicas",
+    r"The partition was under-replicated: ((?:broker \d(?: \([\d.:]+\))? was (?:offline|not in sync)(?:, )?)+)",
+)
 def lacks_replicas(claim: Claim, text: str) -> None:
     require(claim.truth.plan.min_insync_replicas > 1, "one replica is enough")
-    states = claim.truth.states(claim.partitions(claim.finding["detail"].split(";", 1)[1])[0], claim.around)
-    for broker, condition in re.findall(r"(broker \d).*? is (offline|not in sync)", text):
+    states = claim.truth.states(claim.indexes()[0], claim.around)
+    for broker, condition in re.findall(r"(broker \d).*? was (offline|not in sync)", text):
         require(any(node(broker) not in each.isr for each in states), f"{broker} was in sync then")
         # The controller also takes a paused broker for offline.
         if condition == "offline":
             claim.blame(claim.truth.events(BROKER_FAULTS, claim.around, node(broker)), f"{broker} was running")
 
 
-remark("not-enough-replicas", r"all were in sync in the last metadata")
-remark("not-enough-replicas", r"the leader has the records, so a retry without idempotence duplicates them")
+never("no-leader", r"The topic was still being created and had no partitions yet", "the topic exists")
+remark("not-enough-replicas", r"The last Metadata response showed all replicas in sync")
+remark(
+    "not-enough-replicas",
+    r"The leader had already appended the records, so a retry without idempotence duplicates them",
+)
 
 
-@says("slow-follower", r"acks=all writes to {name} wait up to {time} for {broker} to fetch from {broker}")
-def waits_for_follower(claim: Claim, partition: str, time: str, follower: str, leader: str) -> None:
-    require(node(follower) != node(leader), "no broker fetches from itself")
-    calls = claim.truth.calls("Produce", broker=node(leader), during=claim.around)
-    require(any(call.wait >= seconds(time) - PRECISION for call in calls), "no write waited that long")
-    states = claim.truth.states(claim.partitions(partition)[0], claim.span.widened(seconds(time), 0))
-    require(any(node(follower) in each.isr for each in states), "it was not in sync, so no write waited for it")
-    events = follower_faults(claim, claim.span.widened(seconds(time), 0), node(follower), node(leader))
+@says(
+    "slow-follower",
+    r"Writes to {name:slowestPartition} with acks=all waited up to {time:longestMs} for {broker:follower} "
+    r"to fetch from (?:the leader at )?{broker:leader}",
+)
+def waits_for_follower(claim: Claim) -> None:
+    follower, leader, wait = claim.facts["follower"], node(claim.facts["leader"]), claim.seconds("longestMs")
+    require(follower != leader, "no broker fetches from itself")
+    calls = claim.truth.calls("Produce", broker=leader, during=claim.around)
+    require(any(call.wait >= wait - PRECISION for call in calls), "no write waited that long")
+    states = claim.truth.states(claim.partitions(claim.facts["slowestPartition"])[0], claim.span.widened(wait, 0))
+    require(any(follower in each.isr for each in states), "it was not in sync, so no write waited for it")
+    events = follower_faults(claim, claim.span.widened(wait, 0), follower, leader)
     claim.blame(events, "nothing was wrong with that follower")
 
 
-@says("slow-follower", r"the count includes writes to {list}")
-def others_waited(claim: Claim, partitions: str) -> None:
+@says("slow-follower", r"The count includes slow writes to {list:otherPartitions}")
+def others_waited(claim: Claim) -> None:
+    partitions = ", ".join(claim.facts["otherPartitions"])
     calls = claim.truth.calls("Produce", broker=node(claim.facts["leader"]), during=claim.around)
     written = {part.partition for call in calls for part in call.exchange.parts}
     require(set(claim.partitions(partitions)) <= written, "that leader got no write to one of them")
 
 
-def is_outside(claim: Claim, broker: str, partitions: str) -> None:
-    for partition in claim.partitions(partitions):
+def is_outside(claim: Claim, partitions: list[int]) -> None:
+    follower = claim.facts["follower"]
+    for partition in partitions:
         states = claim.truth.states(partition, claim.span.widened(KNOWN_SECONDS, 0))
-        is_out = any(node(broker) in each.replicas and node(broker) not in each.isr for each in states)
+        is_out = any(follower in each.replicas and follower not in each.isr for each in states)
         require(is_out, f"it was in the ISR of partition {partition}")
 
 
-@says("replica-behind", r"{broker} is running, but outside of the ISR of {list}(?: for {time})?")
-def runs_outside(claim: Claim, broker: str, partitions: str, _time: str | None) -> None:
-    is_outside(claim, broker, partitions)
+@says(
+    "replica-behind",
+    r"{broker:follower} was running, but out of the ISR of (?:{partition:examplePartition} for "
+    r"{time:durationMs}|{partitions:partitions})",
+)
+def runs_outside(claim: Claim) -> None:
+    follower = claim.facts["follower"]
+    is_outside(claim, claim.indexes("examplePartition" if "durationMs" in claim.facts else "partitions"))
     last = Span(claim.span.last, claim.span.last)
     # A broker is listed, and answers, a moment before its start is noticed.
-    stops = [each for each in claim.truth.events(BROKER_STOPS, last, node(broker)) if (each.gone or 0) < last.first]
+    stops = [each for each in claim.truth.events(BROKER_STOPS, last, follower) if (each.gone or 0) < last.first]
     require(all(each.ended and each.ended < last.first + 2 for each in stops), "it was not running")
 
 
-@says("replica-behind", r"{broker} has a replica of {list}, but is not among the brokers, so it is down")
-def is_absent(claim: Claim, broker: str, _partitions: str) -> None:
-    claim.blame(claim.truth.events(BROKER_FAULTS, claim.around, node(broker)), "it was running")
+@says(
+    "replica-behind",
+    r"{broker:follower} has a replica of {partitions:partitions}, but was missing from the broker list",
+)
+@says("replica-behind", r"The broker is down, which leaves its partitions under-replicated")
+def is_absent(claim: Claim) -> None:
+    claim.blame(claim.truth.events(BROKER_FAULTS, claim.around, claim.facts["follower"]), "it was running")
 
 
-@says("replica-behind", r"{broker} leaves the ISR of {list} again and again")
-def flaps(claim: Claim, broker: str, partitions: str) -> None:
-    for partition in claim.partitions(partitions):
-        inside = "".join("+" if node(broker) in each.isr else "-" for each in claim.truth.history(partition))
+@says("replica-behind", r"{broker:follower} repeatedly dropped out of the ISR of {partitions:partitions}")
+def flaps(claim: Claim) -> None:
+    for partition in claim.indexes():
+        inside = "".join("+" if claim.facts["follower"] in each.isr else "-" for each in claim.truth.history(partition))
         require(inside.count("+-") >= 2, f"it left the ISR of partition {partition} {inside.count('+-')} times")
 
 
-@says("replica-behind", r"{broker} is behind in {list} for {time}")
-def is_behind(claim: Claim, broker: str, partitions: str, _time: str) -> None:
-    is_outside(claim, broker, partitions)
+@says(
+    "replica-behind",
+    r"{broker:follower} lagged behind the leader of {partition:examplePartition} for {time:durationMs}",
+)
+def is_behind(claim: Claim) -> None:
+    is_outside(claim, claim.indexes("examplePartition"))
 
 
-@says("replica-behind", r"it is also behind in {list}")
+@says("replica-behind", r"The follower also lagged on {list}")
 def is_also_behind(claim: Claim, partitions: str) -> None:
-    is_outside(claim, f"broker {claim.facts['follower']}", partitions)
+    is_outside(claim, claim.partitions(partitions))
 
 
-@says("replica-behind", r"its lag went from {n} to {n} offsets")
-def lags(claim: Claim, _first: str, last: str) -> None:
+@says("replica-behind", r"The follower's lag went from {n:firstLag} to {n:lag} offsets")
+def lags(claim: Claim) -> None:
     ends = [claim.ledger.log_end(partition, claim.around.last) for partition in claim.facts["partitions"]]
-    require(int(last) <= max(ends), f"the log had only {max(ends)} offsets")
+    require(claim.facts["lag"] <= max(ends), f"the log had only {max(ends)} offsets")
 
 
-@says("replica-behind", r"the leader gives it records whenever it asks")
+@says("replica-behind", r"The leader returned records whenever the follower fetched")
 def is_served(claim: Claim) -> None:
     follower = f"broker-{claim.facts['follower']}-fetcher-0"
     calls = claim.truth.calls("Fetch", client=follower, during=claim.span)
     require(any(part.batches for call in calls for part in call.exchange.parts), "it got no records")
 
 
-@says("replica-behind", r"it has caught up since, or the leader has changed")
+@says("replica-behind", r"The follower later caught up, or the leader changed")
 def has_caught_up(claim: Claim) -> None:
     for partition in claim.facts["partitions"]:
         states = claim.truth.states(partition, Span(claim.span.last, claim.truth.capture.last + 1))
@@ -248,10 +298,10 @@ def has_caught_up(claim: Claim) -> None:
         require(has_changed or any(claim.facts["follower"] in each.isr for each in states), "neither happened")
 
 
-remark("replica-behind", r"at this pace it catches up in .*")
+remark("replica-behind", r"At this rate, the follower will catch up in .*")
 
 
-@says("replica-behind", r"a reassignment is adding it")
+@says("replica-behind", r"A reassignment is adding this broker as a replica")
 def is_being_added(claim: Claim) -> None:
     last = Span(claim.span.last - 2, claim.span.last)
     states = [each for partition in claim.facts["partitions"] for each in claim.truth.states(partition, last)]
@@ -259,29 +309,26 @@ def is_being_added(claim: Claim) -> None:
     claim.credit(claim.truth.events([Kind.REASSIGN], Span(0, claim.span.last)))
 
 
-@says("replica-behind", r"it pauses for {time} between fetches")
-def pauses(claim: Claim, _time: str) -> None:
+@says("replica-behind", r"The follower paused for {time:pauseMs} between fetches")
+@says("replica-behind", r"The follower fetches too slowly")
+def pauses(claim: Claim) -> None:
     events = claim.truth.events(BROKER_FAULTS, Span(0, claim.span.last), claim.facts["follower"])
     claim.blame(events, "nothing was wrong with that follower")
 
 
-@advises("replica-behind", r"The follower fetches too slowly")
-def fetches_slowly(claim: Claim) -> None:
-    pauses(claim, "")
-
-
-never("replica-behind", r".* but its replica of .* is offline|so a log directory of it has failed", "no disk fails")
-never("replica-behind", r".* a replication throttle.*", "no replication is throttled")
+never("replica-behind", r".* but its replica of .* was offline|A log directory .* has failed", "no disk fails")
+never("replica-behind", r"A replication throttle on the (?:leader|follower)", "no replication is throttled")
 never("not-enough-replicas", r"If min.insync.replicas exceeds", "it does not exceed the replication factor", ACTIONS)
 
 
-@says("leaders-not-preferred", r"{broker} is in sync and the preferred leader of {list}, which other brokers lead")
-def is_displaced(claim: Claim, broker: str, partitions: str) -> None:
+@says("leaders-not-preferred", r"{broker:nodeId} did not lead {list}, although it was the preferred leader and in sync")
+def is_displaced(claim: Claim, partitions: str) -> None:
+    broker = claim.facts["nodeId"]
     for topic, index in re.findall(r"([\w-]+)-(\d+)", partitions):
         name = topic if topic.startswith("__") else None
         states = claim.truth.states(int(index), Span(claim.span.last - 1, claim.span.last), name)
-        is_true = any(each.replicas[0] == node(broker) != each.leader and node(broker) in each.isr for each in states)
+        is_true = any(each.replicas[0] == broker != each.leader and broker in each.isr for each in states)
         require(is_true, f"that is not so for partition {index}")
 
 
-remark("leaders-not-preferred", r"of the partitions in the capture it leads \w+")
+remark("leaders-not-preferred", r"Broker \d led \w+ of the partitions in the capture")

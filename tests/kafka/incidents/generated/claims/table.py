@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import Any
 
+from claims.patterns import Facts, Pattern, as_list, node
 from ledger import Ledger
 from outputs import Outputs
 from plan import ORDERS, Flaw, Group
@@ -13,20 +14,12 @@ from recording import Run, Staged
 from truth import Span, Truth
 from verdict import Verdict
 
-# Placeholders in patterns. Each is one argument of the check.
-PLACEHOLDERS = {
-    "{n}": r"(\d+)",
-    "{rate}": r"([\d.]+)",
-    "{time}": r"([\d.]+ (?:us|ms|s))",
-    "{name}": r"([\w-]+)",
-    "{code}": r"([A-Z_]{5,})",
-    "{list}": r"(.+?)",
-    "{broker}": r"(broker \d(?: \([\d.:]+\))?|[\d.]+:9092)",
-}
 # Times in the output are rounded, and a journal notes a record a moment before or after its packet.
 PRECISION = 0.05
 # For patterns that any finding can have.
 ANY = "*"
+# A broker's message in quotes can have periods of its own.
+BETWEEN_SENTENCES = re.compile(r'(?<=\.) (?=(?:[^"]*"[^"]*")*[^"]*$)')
 
 
 class Refuted(Exception):
@@ -38,18 +31,6 @@ def require(condition: object, reason: str) -> None:
         raise Refuted(reason)
 
 
-def seconds(text: str) -> float:
-    number, unit = text.split()
-    return float(number) / {"us": 1e6, "ms": 1e3, "s": 1}[unit]
-
-
-def node(text: str) -> int:
-    """The node id in "broker 2", or in its address."""
-    match = re.search(r"broker (\d)|(\d):9092", text)
-    assert match
-    return int(match[1] or match[2])
-
-
 class Claim:
     def __init__(self, ledgers: list[Ledger], finding: dict[str, Any], report: list[dict[str, Any]]) -> None:
         self.ledgers = ledgers
@@ -58,7 +39,9 @@ class Claim:
         self.report = report
         self.id: str = finding["id"]
         self.count: int = finding["count"]
-        self.facts: dict[str, Any] = finding["facts"]
+        self.facts: Facts = finding["facts"]
+        texts = [*finding["evidence"], finding["likelyCause"]]
+        self.sentences: list[str] = [each for text in texts if text for each in BETWEEN_SENTENCES.split(text)]
         subject = finding["subject"]
         self.client: str | None = subject.get("clientId")
         self.broker = node(subject["broker"]) if subject.get("broker") else None
@@ -89,15 +72,20 @@ class Claim:
     def outputs(self) -> Outputs:
         return Outputs(self.ledgers)
 
-    def focus(self, clause: str) -> None:
-        """Turns to the topic that a clause names first, or else to that of the finding or of its client."""
+    def focus(self, sentence: str) -> None:
+        """Turns to the topic that a sentence names first, or else to that of the finding or of its client."""
         role = self.truth.group(self.group_id) or self.truth.producer(self.client)
         own = self.truth.recording.topic.replace(ORDERS, role.topic if role else ORDERS)
-        text = " ".join(
-            [clause, str(self.facts.get("topic")), str(self.finding["subject"]), self.finding["detail"], own]
-        )
+        text = " ".join([sentence, str(self.facts.get("topic")), str(self.finding["subject"]), *self.sentences, own])
         names = {name: each for each in self.ledgers for name in (each.truth.topic.name, each.truth.topic.id)}
         self.ledger = names[min((name for name in names if name in text), key=text.index)]
+
+    def mentions(self, words: str) -> bool:
+        return any(words in each for each in self.sentences)
+
+    def seconds(self, fact: str) -> float:
+        """Converts a fact in milliseconds."""
+        return float(self.facts[fact]) / 1000
 
     def siblings(self) -> list[dict[str, Any]]:
         """The other findings with the same id and subject."""
@@ -127,6 +115,14 @@ class Claim:
         indexes = re.findall(rf"(?:{topic.name}|{topic.id})-(\d+)", text)
         return [int(index) for index in indexes] or list(self.truth.partitions)
 
+    def indexes(self, fact: str = "partitions") -> list[int]:
+        """The partitions in a fact, which belong to the finding's topic."""
+        require(self.facts["topic"] in (self.truth.topic.name, self.truth.topic.id), "the clients use another topic")
+        return as_list(self.facts[fact])
+
+    def index(self, fact: str = "partition") -> int:
+        return self.indexes(fact)[0]
+
 
 Check = Callable[..., None]
 
@@ -134,20 +130,21 @@ Check = Callable[..., None]
 @dataclass
 class Sentence:
     ids: list[str]
-    pattern: re.Pattern[str]
+    pattern: Pattern
     # None if it states nothing about what happened.
     check: Check | None
 
+    def match(self, text: str) -> re.Match[str] | None:
+        return self.pattern.regex.fullmatch(text.removesuffix("."))
 
-CLAUSES: list[Sentence] = []
+
+STATEMENTS: list[Sentence] = []
 ACTIONS: list[Sentence] = []
 FIGURES: list[Sentence] = []
 
 
 def add(table: list[Sentence], ids: str, pattern: str, check: Check | None) -> None:
-    for placeholder, expression in PLACEHOLDERS.items():
-        pattern = pattern.replace(placeholder, expression)
-    table.append(Sentence(ids.split(), re.compile(pattern), check))
+    table.append(Sentence(ids.split(), Pattern(pattern), check))
 
 
 def register(table: list[Sentence], ids: str, pattern: str) -> Callable[[Check], Check]:
@@ -159,8 +156,8 @@ def register(table: list[Sentence], ids: str, pattern: str) -> Callable[[Check],
 
 
 def says(ids: str, pattern: str) -> Callable[[Check], Check]:
-    """Registers the check of a clause. It gets the claim and the groups of the pattern."""
-    return register(CLAUSES, ids, pattern)
+    """Registers the check of a sentence. It gets the claim and those groups of the pattern that are not facts."""
+    return register(STATEMENTS, ids, pattern)
 
 
 def advises(ids: str, pattern: str) -> Callable[[Check], Check]:
@@ -169,35 +166,38 @@ def advises(ids: str, pattern: str) -> Callable[[Check], Check]:
 
 
 def measures(ids: str, pattern: str) -> Callable[[Check], Check]:
-    """Registers the check that the figure of a clause is that of its subject."""
+    """Registers the check that the figure of a sentence is that of its subject."""
     return register(FIGURES, ids, pattern)
 
 
-def never(ids: str, pattern: str, reason: str, table: list[Sentence] = CLAUSES) -> None:
+def never(ids: str, pattern: str, reason: str, table: list[Sentence] = STATEMENTS) -> None:
     """Registers a cause that no plan has."""
     add(table, ids, pattern, lambda *_: require(False, reason))
 
 
 def remark(ids: str, pattern: str) -> None:
-    """Registers a clause about the limits of the capture, which does not count as a statement."""
-    add(CLAUSES, ids, pattern, None)
+    """Registers a sentence about the limits of the capture, which does not count as a statement."""
+    add(STATEMENTS, ids, pattern, None)
 
 
-remark(ANY, r"this is the worst of \d+ episodes")
-remark(ANY, r"the capture does not show whether [^,]*")
-remark(ANY, r'the broker says: ".*"')
+remark(ANY, r"This is the worst of \d+ episodes")
+remark(ANY, r"The capture does not show whether [^,]*")
+remark(ANY, r'The broker\'s error message is ".*"')
 
 
-@says(ANY, r"the topic name is inferred for {list}")
-def infers_name(claim: Claim, names: str) -> None:
+@says(ANY, r"The topic name is a guess for {list:inferredTopics}, because the messages carry only a topic id")
+def infers_name(claim: Claim) -> None:
     known = {each.name for each in claim.truth.recording.topics()}
-    require(set(names.split(", ")) <= known, "the topic has another name")
+    require(set(claim.facts["inferredTopics"]) <= known, "the topic has another name")
 
 
-def apply(claim: Claim, text: str, check: Check, match: re.Match[str]) -> Verdict:
+def apply(claim: Claim, text: str, sentence: Sentence, match: re.Match[str]) -> Verdict:
+    assert sentence.check
     claim.focus(text)
     try:
-        check(claim, *match.groups())
+        mismatches = sentence.pattern.mismatches(match, claim.facts | {"count": claim.count})
+        require(not mismatches, ", and ".join(mismatches))
+        sentence.check(claim, *sentence.pattern.arguments(match))
     except Refuted as refuted:
         return Verdict(claim.id, text, str(refuted))
     except (LookupError, ValueError, ZeroDivisionError) as error:
@@ -210,25 +210,24 @@ def judge_finding(claim: Claim) -> Iterator[Verdict]:
     def own(table: list[Sentence]) -> list[Sentence]:
         return [each for each in table if claim.id in each.ids or ANY in each.ids]
 
-    def judge_clause(clause: str, check: Check, match: re.Match[str]) -> Verdict:
-        verdict = apply(claim, clause, check, match)
+    def judge_statement(text: str, sentence: Sentence, match: re.Match[str]) -> Verdict:
+        verdict = apply(claim, text, sentence, match)
         for figure in own(FIGURES):
-            if not verdict.reason and figure.check and (found := figure.pattern.fullmatch(clause)):
-                verdict = apply(claim, clause, figure.check, found)
+            if not verdict.reason and (found := figure.match(text)):
+                verdict = apply(claim, text, figure, found)
         return verdict
 
-    # A broker's message in quotes can have semicolons of its own.
-    for clause in re.split(r'; (?=(?:[^"]*"[^"]*")*[^"]*$)', claim.finding["detail"]):
-        for sentence in own(CLAUSES):
-            if match := sentence.pattern.fullmatch(clause):
+    for text in claim.sentences:
+        for sentence in own(STATEMENTS):
+            if match := sentence.match(text):
                 if sentence.check:
-                    yield judge_clause(clause, sentence.check, match)
+                    yield judge_statement(text, sentence, match)
                 break
         else:
-            yield Verdict(claim.id, clause, "the table has no justification for this sentence")
+            yield Verdict(claim.id, text, "the table has no justification for this sentence")
     # A consequence is shown without its action.
     if claim.finding["cause"] is None:
         for sentence in own(ACTIONS):
-            if sentence.check and (match := sentence.pattern.search(claim.finding["action"])):
-                yield apply(claim, f"action: {match[0]}", sentence.check, match)
+            if match := sentence.pattern.regex.search(claim.finding["action"]):
+                yield apply(claim, f"action: {match[0]}", sentence, match)
     claim.focus("")
