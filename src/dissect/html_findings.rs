@@ -40,7 +40,7 @@ fn list(findings: &[Finding]) -> Markup {
                     (evidence_and_cause(finding))
                     @let is_new = findings[..place].iter().all(|other| other.action != finding.action);
                     // Consequences end with their cause, so only that has advice.
-                    @if finding.cause.is_none() && is_new { p { b { "Action:" } " " (Escaped(&finding.action)) } }
+                    @if finding.cause.is_none() && is_new { p { strong { "Action:" } " " (Escaped(&finding.action)) } }
                 }
             }
             @if findings.len() > SHOWN { li { "and " (findings.len() - SHOWN) " more" } }

@@ -307,7 +307,7 @@ fn retransmissions_of_segments_that_both_captures_have_were_lost_elsewhere() {
         (&finding["id"], &finding["facts"]["lostBetweenCaptures"]),
         (&"packet-loss".into(), &0.into())
     );
-    assert!(finding["action"].as_str().unwrap().contains("not lost between"));
+    assert!(finding["likelyCause"].as_str().unwrap().contains("not lost between"));
 }
 
 #[test]
@@ -315,8 +315,8 @@ fn a_capture_that_ends_before_the_losses_does_not_clear_the_network() {
     let (client, broker, _) = trial("lost_requests");
     let ran = check("short", &[("client", &client), ("broker", &broker.part(0, 5))]);
     let finding = &report(&ran)["findings"][0];
-    assert!(finding["detail"].as_str().unwrap().contains("while both were recorded"), "{finding}");
-    assert!(!finding["action"].as_str().unwrap().contains("not lost between"), "{finding}");
+    assert!(finding["detail"].as_str().unwrap().contains("Where the two captures overlap"), "{finding}");
+    assert!(!finding.to_string().contains("not lost between"), "{finding}");
     assert!(ran.json()["capturePoints"][0].as_str().unwrap().contains("its clock is"));
 }
 

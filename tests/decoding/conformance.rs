@@ -247,7 +247,7 @@ fn a_commit_after_leaving_the_group_is_no_fault_of_a_captured_client() {
 #[test]
 fn removed_versions_are_found_in_frames() {
     let of = |version| findings(&encode((Request, 1, version), json!({}))).concat();
-    assert!(of(3).starts_with("warning removed-version Fetch v3"), "{}", of(3));
+    assert!(of(3).starts_with("warning removed-version The request uses Fetch v3"), "{}", of(3));
     assert_eq!(of(4), "");
 }
 

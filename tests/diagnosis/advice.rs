@@ -21,8 +21,10 @@ const OTHER_NAMES: [&str; 4] = [
 fn unknown_names(source: &str, [string, name]: &[Regex; 2]) -> Vec<String> {
     let servers: BTreeSet<_> = include_str!("../kafka/advice/server_configs.txt").lines().collect();
     let code = source.split("#[cfg(test)]").next().unwrap();
+    // A quote in a character literal begins no string.
+    let code = code.replace("'\"'", "");
     let names =
-        string.find_iter(code).flat_map(|text| name.find_iter(text.as_str())).map(|name| name.as_str());
+        string.find_iter(&code).flat_map(|text| name.find_iter(text.as_str())).map(|name| name.as_str());
     let is_known = |name: &str| {
         Setting::find(name).is_some()
             || servers.contains(name)

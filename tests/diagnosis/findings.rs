@@ -220,10 +220,7 @@ fn a_rule_explains_itself() {
         several.contains("when: Any of these:\n    - A response has a throttle time.\n    - "),
         "{several}"
     );
-    assert!(
-        several.contains("\n  severity: It is a warning.") && !text.contains("Any of these"),
-        "{several}"
-    );
+    assert!(several.contains("\n  severity: Warning.") && !text.contains("Any of these"), "{several}");
     assert_eq!(kdissect(["check", "--explain", "sasl"]).run().status, 2);
 }
 
@@ -245,9 +242,29 @@ fn only_errors_and_failures_are_red() {
 }
 
 #[test]
+fn evidence_is_kept_apart_from_the_likely_cause() {
+    let stuck = "samples/walkthroughs/stuck.pcap.zst";
+    let finding = &kdissect(["check", "--format", "json", stuck]).run().json()["findings"][0];
+    assert_eq!(
+        finding["evidence"][1],
+        "The committed offset is 23 and the high watermark is 30, so the lag is 7."
+    );
+    assert!(!finding["evidence"].to_string().contains("poison"));
+    assert!(finding["likelyCause"].as_str().unwrap().contains("poison pill"));
+    let detail = finding["detail"].as_str().unwrap();
+    assert!(detail.contains("the lag is 7") && detail.contains("Likely cause: A poison pill"), "{detail}");
+    for label in ["evidence:", "likely cause:", "led to:", "action:", "show:"] {
+        assert_eq!(style_of(label, &["check", stuck]), "[1");
+    }
+    let risk = run(&[], "java_errors").0;
+    let risk = risk.split("\n\n").find(|finding| finding.contains("(acks-zero)")).unwrap();
+    assert!(risk.contains("why it matters:") && !risk.contains("likely cause:"), "{risk}");
+}
+
+#[test]
 fn times_are_relative_unless_dates_are_wanted() {
-    assert!(run(&[], "java_errors").0.contains("once at 0.870 s, message 32"));
-    assert!(run(&["--time", "absolute"], "java_errors").0.contains("Z, message 32"));
+    assert!(run(&[], "java_errors").0.contains("once at 0.870 s (message 32)"));
+    assert!(run(&["--time", "absolute"], "java_errors").0.contains("Z (message 32)"));
 }
 
 #[test]

@@ -185,7 +185,7 @@ fn a_report_has_the_flow_and_links_to_the_record() {
     for text in [
         "What happened",
         ">group billing704466<",
-        ">got 30 records<",
+        ">received 30 records<",
         ">log end 30<",
         ">commit 23<",
         ">0.000 s<",
@@ -202,7 +202,7 @@ fn the_story_of_a_group_tells_where_it_reads() {
     for text in [
         "asked for the committed offsets: orders704466-0=none",
         "asked for offsets: orders704466-0 begins at 0",
-        "had no committed offset, and started at the beginning, 0 of orders704466-0",
+        "had no committed offset and started at the beginning, 0 of orders704466-0",
         "went back to the committed offset, 23 of orders704466-0 (from 30)",
     ] {
         assert!(own.contains(text), "{text}: {own}");

@@ -48,13 +48,15 @@ fn reports(ran: &Ran, expected: Option<&str>) -> bool {
             _ => Vec::new(),
         }
     }
+    // A finding has the clauses of a hint as sentences.
+    let as_clauses = |text: &str| text.to_lowercase().replace(". ", "; ");
     let report = Value::from(ran.json_lines());
     match expected {
         // This mistake has a finding of its own.
         Some(hint) if hint.starts_with("correlation_id") && !hint.contains("; also") => {
             ran.text().contains("wrong-correlation-id")
         }
-        Some(hint) => texts(&report).iter().any(|text| cause(text).contains(hint)),
+        Some(hint) => texts(&report).iter().any(|text| as_clauses(&cause(text)).contains(&as_clauses(hint))),
         None => !ran.text().contains("--repair"),
     }
 }

@@ -154,7 +154,11 @@ fn of_several_keys_a_supported_and_current_one_is_used_and_named() {
     };
     let ran = with("renewed.p12");
     assert!(ran.errors.contains(r#"the key of "CN=p521" is skipped"#), "{}", ran.errors);
-    assert!(ran.errors.contains(r#"whose CA it names: "CN=renewed", "CN=expired""#), "{}", ran.errors);
+    assert!(
+        ran.errors.contains(r#"whose CA the broker accepts is used: "CN=renewed", "CN=expired""#),
+        "{}",
+        ran.errors
+    );
     assert!(ran.ok().contains("orchard"));
     assert_eq!(with("legacy.p12").errors, "");
     assert_refused(&with("p521.pem"), "P-256, P-384 or Ed25519");

@@ -44,8 +44,8 @@ fn values(ran: Ran) -> Vec<String> {
 fn only_refused_records_are_called_so() {
     let expected = [
         "kept",
-        "large (refused: MESSAGE_TOO_LARGE)",
-        "moved (refused: NOT_LEADER_OR_FOLLOWER)",
+        "large (rejected: MESSAGE_TOO_LARGE)",
+        "moved (rejected: NOT_LEADER_OR_FOLLOWER)",
         "slow (outcome unknown: REQUEST_TIMED_OUT)",
         "fired (outcome unknown)",
         "open (outcome unknown)",

@@ -62,7 +62,7 @@ fn sentences(text: &str) -> Vec<String> {
 
 /// Adds a period, and a capital unless the clause starts with a name such as `client_id` or `v0`.
 fn sentence(clause: &str) -> String {
-    let first = clause.split(' ').next().unwrap_or_default();
+    let first = clause.split([' ', ',']).next().unwrap_or_default();
     let is_word = first.bytes().all(|letter| letter.is_ascii_lowercase()) && !NAMES.contains(&first);
     let text = format!("{}.", clause.strip_suffix('.').unwrap_or(clause));
     if is_word { capitalized(text) } else { text }

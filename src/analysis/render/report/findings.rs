@@ -32,8 +32,8 @@ pub fn section(report: &Report<'_>) -> Markup {
                     span.severity { (severity) } " " (kind.title) " " span.when { "(" (kind.id) ")" }
                 }
                 (folded(causes, OPEN, "Others", list))
-                p { b { "Why it matters:" } " " (kind.why) " " span.when { "(" (kind.reference) ")" } }
-                @for action in actions(&causes[..causes.len().min(OPEN)]) { p { b { "Action:" } " " (Escaped(action)) } }
+                p { strong { "Why it matters:" } " " (kind.why) " " span.when { "(" (kind.reference) ")" } }
+                @for action in actions(&causes[..causes.len().min(OPEN)]) { p { strong { "Action:" } " " (Escaped(action)) } }
                 @if let Some(chart) = offsets::of_finding(&causes[0], report) { (chart) }
                 @if place == 0 || causes[0].series.is_some() {
                     (illustration(&causes[0], consequences, report).unwrap_or_default())
