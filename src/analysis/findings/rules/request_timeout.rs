@@ -117,9 +117,8 @@ impl Observer for State {
         else {
             return;
         };
-        let is_by_client = closed.connection.end.is_some_and(|end| end.by == Side::Client);
-        let Some(waited) = elapsed(request.time, closed.time()) else { return };
-        if !is_by_client || closed.time() > Some(end) || waited < SHORTEST {
+        let Some(waited) = elapsed(request.time, closed.hung_up_at()) else { return };
+        if closed.time() > Some(end) || waited < SHORTEST {
             return;
         }
         let has_loss = closed
