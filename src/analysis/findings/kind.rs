@@ -103,7 +103,8 @@ pub enum Harm {
     Records,
     /// It is a fault or a cost of its own, and stays as serious whatever has caused it.
     Own,
-    /// None yet: it could do harm one day. If it was always so, it ranks behind even a mild incident.
+    /// None yet: it could do harm one day. It ranks behind other warnings, and if it was always so, behind even a
+    /// mild incident.
     Risk,
     /// It is info by itself, but no excuse: it can have serious consequences, and is then as serious as they are.
     OfConsequences,

@@ -21,6 +21,8 @@ pub(super) struct Rank {
 enum Urgency {
     Error,
     Warning,
+    /// A warning about something that began during the capture, and has done no harm.
+    NewRisk,
     /// Info about something that began during the capture, up to the last that is [a mishap](is_mishap).
     Incident,
     /// A warning about something that was always so, and has done no harm.
@@ -58,8 +60,12 @@ pub(super) fn ranks(
     }
     // Only the risks move. The order of the info stays as it is.
     let rank_of = |finding: &Finding| best.get(&(finding.kind.id, finding.severity)).copied();
-    let last_mishap =
-        roots.iter().map(|root| &findings[*root]).filter(|cause| is_mishap(cause)).filter_map(rank_of).max();
+    let last_mishap = roots
+        .iter()
+        .map(|root| &findings[*root])
+        .filter(|cause| is_shown(cause) && is_mishap(cause))
+        .filter_map(rank_of)
+        .max();
     for rank in best.values_mut() {
         if rank.urgency == Urgency::Info && Some(*rank) <= last_mishap {
             rank.urgency = Urgency::Incident;
@@ -72,6 +78,7 @@ fn urgency(cause: &Finding) -> Urgency {
     match cause.severity {
         Severity::Error => Urgency::Error,
         Severity::Warning if cause.span.was_always_so && cause.kind.harm == Harm::Risk => Urgency::Risk,
+        Severity::Warning if cause.kind.harm == Harm::Risk => Urgency::NewRisk,
         Severity::Warning => Urgency::Warning,
         Severity::Info => Urgency::Info,
     }

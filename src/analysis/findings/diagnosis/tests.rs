@@ -104,3 +104,25 @@ fn a_restart_does_not_excuse_an_error_through_a_pause() {
         assert_eq!(list.iter().find(|found| found.kind.id == "wrong-broker").unwrap().severity, expected);
     }
 }
+
+#[test]
+fn old_harm_comes_before_a_new_risk() {
+    let first = |severity| {
+        let mut harm = Finding { severity, ..finding("partitioner-mismatch", 9092, [0, 9]) };
+        harm.span.was_always_so = true;
+        diagnose(vec![finding("acks-zero", 9092, [5, 9]), harm], &[])[0].kind.id
+    };
+    assert_eq!([Severity::Warning, Severity::Info].map(first), ["partitioner-mismatch", "acks-zero"]);
+}
+
+#[test]
+fn an_ignored_incident_does_not_move_a_risk() {
+    let first = |ignored: &[String]| {
+        let mut list =
+            Vec::from(["acks-zero", "unusual-records", "slow-responses"].map(|id| finding(id, 9092, [0, 9])));
+        list[0].span.was_always_so = true;
+        list[2].severity = Severity::Info;
+        diagnose(list, ignored)[0].kind.id
+    };
+    assert_eq!([first(&[]), first(&["slow-responses".to_owned()])], ["unusual-records", "acks-zero"]);
+}
