@@ -88,12 +88,18 @@ const REASONS: [Reason; 4] = [
 #[derive(Default)]
 struct Group {
     generation: i32,
-    /// Each episode has the number of rebalances with each cause.
-    rebalances: Episodes<[u64; 5]>,
+    rebalances: Episodes<RebalanceStorm>,
     coordinator: Option<Endpoint>,
     last: Option<Time>,
     /// The first thing that happened since the last rebalance. Other members join again after it.
     cause: Option<Cause>,
+}
+
+#[derive(Default)]
+struct RebalanceStorm {
+    /// The number of rebalances with each cause.
+    causes: [u64; 5],
+    last_generation: i32,
 }
 
 impl Observer for State {
@@ -157,9 +163,10 @@ impl Observer for State {
             };
             if is_unexpected {
                 group.coordinator = Some(exchange.broker);
-                let causes = group.rebalances.add(exchange.last(), &LOOP);
+                let storm = group.rebalances.add(exchange.last(), &LOOP);
+                storm.last_generation = generation;
                 if let Some(cause) = cause {
-                    causes[cause as usize] += 1;
+                    storm.causes[cause as usize] += 1;
                 }
             }
         }
@@ -170,15 +177,16 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for (key, group) in state.groups.iter() {
         let Some(episode) = group.rebalances.worst() else { continue };
         let rebalances = episode.evidence.count;
-        let detail = format!("Rebalanced {rebalances} times and reached generation {}.", group.generation);
+        let generation = episode.facts.last_generation;
+        let detail = format!("Rebalanced {rebalances} times and reached generation {generation}.");
         let finding = report
             .add(&KIND, key, &episode.evidence, detail)
             .in_brief(format!("Rebalance storm, {rebalances} rebalances"))
             .lacks_cause(KIND.action)
             .may_begin_at(episode.evidence.last())
             .involves(group.coordinator.map(Key::Broker))
-            .fact("generation", group.generation);
-        let count = |reason: &&Reason| episode.facts[reason.cause as usize];
+            .fact("generation", generation);
+        let count = |reason: &&Reason| episode.facts.causes[reason.cause as usize];
         if let Some(reason) = REASONS.iter().max_by_key(count).filter(|reason| count(reason) > 0) {
             finding
                 .and(format!("In {} of these rebalances, {}.", count(&reason), reason.text))
@@ -241,5 +249,14 @@ mod tests {
         };
         assert_eq!(found(true), []);
         assert_eq!(found(false), [("rebalance-loop", 11)]);
+    }
+
+    #[test]
+    fn the_generation_is_that_of_the_storm() {
+        let mut talk =
+            checked().repeat(12, 6000, |talk, number| talk.join("member-1", i64::from(number) + 1));
+        talk.wait(3_600_000);
+        talk.join("member-1", 13);
+        assert!(talk.details().iter().any(|(_, detail)| detail.contains("reached generation 12.")));
     }
 }
