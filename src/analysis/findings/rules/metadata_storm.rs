@@ -1,7 +1,7 @@
 //! Many Metadata requests.
 
 use super::prelude::*;
-use crate::analysis::findings::tools::episode_log::EpisodeLog;
+use crate::analysis::findings::tools::episode_log::{EpisodeLog, note};
 
 pub(super) static KIND: Kind = Kind {
     id: "metadata-storm",
@@ -9,7 +9,8 @@ pub(super) static KIND: Kind = Kind {
     title: "Metadata request storm",
     when: when! {
         any_of: [
-            "A client sends 30 Metadata requests within 10 s on one connection.",
+            "A client sends 30 Metadata requests within 10 s on one connection. The reported rate includes \
+             all its connections.",
         ],
         severity: "Always a warning.",
     },
@@ -31,14 +32,19 @@ const USUAL: u64 = 5;
 /// The likely cause of a storm that comes with errors.
 const REFRESHES: &str = "The client refreshes its metadata after each error.";
 
-/// By connection, since many clients can have the same client id.
-pub(super) struct State(EpisodeLog<u64, Storm>);
+pub(super) struct State {
+    /// One connection must reach the threshold, since many processes can have the same client id. Each episode has the
+    /// time of its last usual request.
+    connections: Rows<u64, Episodes<Option<Time>>>,
+    /// The figures are those of the client, which spreads its requests over the brokers.
+    clients: EpisodeLog<ClientKey, Storm>,
+}
 
 #[derive(Default)]
 struct Storm {
-    client: ClientKey,
-    broker: Option<Endpoint>,
-    /// The time of the last usual request.
+    /// The brokers of the connections that have reached the threshold.
+    brokers: Vec<Endpoint>,
+    /// The time of the last usual request of the first such connection.
     onset: Option<Time>,
     for_all_topics: u64,
     /// The responses without an error, and those with one.
@@ -49,20 +55,27 @@ struct Storm {
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State(EpisodeLog::new(budget))
+        State {
+            connections: Rows::new(budget),
+            clients: EpisodeLog::keeping(budget, |episode| !episode.facts.brokers.is_empty()),
+        }
     }
 
     fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Cluster) {
         if exchange.api != METADATA {
             return;
         }
-        self.0.update(exchange.connection, |episodes| {
+        let Some(connection) = self.connections.at(exchange.connection) else { return };
+        let Episode { evidence, facts: onset, .. } = connection.add_time(exchange.request.time, &REQUESTS);
+        if evidence.count <= USUAL {
+            *onset = exchange.last().time;
+        }
+        self.clients.update(exchange.client, |episodes| {
             let Episode { evidence, facts: storm, .. } = episodes.add_time(exchange.request.time, &REQUESTS);
             evidence.cite(exchange.request.number);
-            storm.client = exchange.client;
-            storm.broker = Some(exchange.broker);
-            if evidence.count <= USUAL {
-                storm.onset = exchange.last().time;
+            if let Some(Episode { facts: onset, .. }) = connection.ongoing() {
+                note(&mut storm.brokers, exchange.broker);
+                storm.onset = storm.onset.or(*onset);
             }
             storm.for_all_topics +=
                 u64::from(matches!(&exchange.details, Details::Metadata(asked) if asked.is_for_all_topics));
@@ -75,12 +88,12 @@ impl Observer for State {
     }
 
     fn closed(&mut self, closed: &Closed<'_>, _: &Cluster) {
-        self.0.end(closed.connection.number, End::Lapsed);
+        self.connections.remove(closed.connection.number);
     }
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    for (_, Episode { evidence, facts: storm, .. }) in state.0.iter() {
+    for (client, Episode { evidence, facts: storm, .. }) in state.clients.iter() {
         let is_for_all = storm.for_all_topics > evidence.count / 2;
         let error = if storm.refused >= storm.succeeded { storm.last_error.map(error_text) } else { None };
         let scope = if is_for_all { " for all topics" } else { "" };
@@ -91,13 +104,13 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             elapsed(errors.first().max(evidence.first()), errors.last().min(evidence.last()))
                 .is_some_and(|overlap| overlap >= evidence.duration() / 2)
         };
-        let mut failures = report.failures_of(storm.client).iter();
+        let mut failures = report.failures_of(client).iter();
         let failure = failures.find(|failure| failure.api != METADATA && lasts_as_long(&failure.evidence));
         let finding = report
-            .add(&KIND, storm.client, evidence, format!("Sent {requests}{scope}."))
+            .add(&KIND, client, evidence, format!("Sent {requests}{scope}."))
             .in_brief(requests)
             .fact("requestsPerSecond", rate)
-            .involves(storm.broker.map(Key::Broker))
+            .involves(storm.brokers.iter().copied().map(Key::Broker))
             .may_begin_at(storm.onset)
             .episode((is_for_all, &error), evidence.duration().as_nanos());
         if let Some(error) = error {
@@ -169,5 +182,16 @@ mod tests {
         assert!(action(Value::Null, 0).contains("lists all topics"));
         assert!(action(Value::Array(Vec::new()), 0).contains("in a loop"));
         assert!(action(Value::Null, 5).contains("LEADER_NOT_AVAILABLE"));
+    }
+
+    #[test]
+    fn the_rate_includes_all_connections_of_the_client() {
+        let talk = |connections: u16| {
+            checked().repeat(100, 99, |talk, number| {
+                talk.exchange(50000 + number % connections, ("Metadata", 9), 1, &[], &[])
+            })
+        };
+        talk(2).assert_cause("metadata-storm", Warning, "10 Metadata requests per second");
+        assert_eq!(talk(10).found(), []);
     }
 }
