@@ -142,6 +142,16 @@ impl State {
             if log.holds(offset) {
                 position.progress.restart(&log.ends);
             }
+            // Records that the capture lacks can have been read and committed by a member elsewhere.
+            let has_read_from = |before: i64| {
+                before < offset && account.passed.count_within(before..offset) == offset.abs_diff(before)
+            };
+            if measure == Measure::Committed
+                && let Some(stall) = position.progress.stall_until(exchange.last().time, &log.ends)
+                && position.progress.offset().is_some_and(has_read_from)
+            {
+                position.progress.stall = Some(stall);
+            }
             position.progress.advance(
                 Stamp { time: exchange.last().time, ..exchange.request },
                 offset,
@@ -271,7 +281,12 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         }
         let members = members(&all);
         let trends = all.iter().filter_map(|read| {
-            Some((*read, read.trend(laggard, &members[&read.position.connection], cluster)?))
+            let mut trend = read.trend(laggard, &members[&read.position.connection], cluster)?;
+            let commits = View::from(read.position.client).requests();
+            trend.stall = trend.stall.filter(|stall| {
+                cluster.coverage().has_all_messages(commits, stall.period.start, stall.period.end)
+            });
+            Some((*read, trend))
         });
         let (recovered, growing): (Vec<_>, Vec<_>) = trends.partition(|(_, trend)| trend.has_recovered);
         let Some(lagging) = [growing, recovered]
@@ -333,8 +348,10 @@ impl Lagging<'_> {
     fn series(&self) -> Vec<(Time, i64)> {
         let periods = self.0.iter().filter_map(|(_, trend)| trend.lags.times());
         let Some(Period { start, end }) = periods.reduce(Period::hull) else { return Vec::new() };
-        let times = (0..=20).map(|step| start + (end - start) / 20 * step);
-        times.map(|time| (time, self.sum(|trend| trend.lags.at(time)).round() as i64)).collect()
+        let mut times = BTreeSet::from_iter((0..=20).map(|step| start + (end - start) / 20 * step));
+        // The lag peaks just before commits resume.
+        times.extend(self.0.iter().filter_map(|(_, trend)| Some(trend.stall?.period.end)).min());
+        times.into_iter().map(|time| (time, self.sum(|trend| trend.lag_at(time)).round() as i64)).collect()
     }
 
     /// Whether its members work off more of a backlog in other partitions, and these only wait for their turn.
@@ -667,5 +684,21 @@ mod tests {
             "The member that fell behind is slow.",
         );
         assert!(!beside("orders", "slow", 50000).details()[0].1.contains("member that fell behind"));
+    }
+
+    #[test]
+    fn the_lag_peaks_before_the_commit_that_ends_a_stall() {
+        let has_peak = |resumed_at: i64| {
+            let mut talk = checked().repeat(3, 1000, |talk, second| {
+                let second = i64::from(second);
+                talk.fetch(second, 1, 10 + 10 * second, &[]);
+                talk.commit(second + 1);
+            });
+            talk.wait(37_000);
+            talk.fetch(resumed_at, (200 - resumed_at) as usize, 403, &[]);
+            talk.commit(200);
+            talk.details().iter().any(|(_, detail)| detail.contains("The lag reached about 400 records."))
+        };
+        assert_eq!([3, 190].map(has_peak), [true, false]);
     }
 }

@@ -25,6 +25,16 @@ pub(super) struct Progress {
     pub ended: Option<Box<Trend>>,
     /// The last time that it worked off a backlog, and the records per second by which that shrank.
     pub gain: Option<(Time, f64)>,
+    /// The longest time without a commit.
+    pub stall: Option<CommitStall>,
+}
+
+/// A long time between two commits. Interpolating between them would hide the peak of the lag.
+#[derive(Clone, Copy)]
+pub(super) struct CommitStall {
+    pub period: Period,
+    first_lag: f64,
+    last_lag: f64,
 }
 
 /// A stretch in which the lag grew.
@@ -36,6 +46,7 @@ pub(super) struct Trend {
     pub consumed: f64,
     pub offsets: Samples,
     pub lags: Samples,
+    pub stall: Option<CommitStall>,
     /// The lag of the last position, at least.
     pub behind: f64,
     /// Whether the reader has since made up a good part of it.
@@ -56,6 +67,18 @@ fn last(samples: &Samples) -> Option<(Time, i64)> {
 }
 
 impl Trend {
+    /// The lag in records.
+    pub fn lag_at(&self, time: Time) -> f64 {
+        let interpolated = self.lags.at(time);
+        match self.stall {
+            Some(CommitStall { period, first_lag, last_lag }) if period.contains(time) => {
+                let share = (time - period.start).share_of(period.duration());
+                interpolated.max(first_lag + (last_lag - first_lag) * share)
+            }
+            _ => interpolated,
+        }
+    }
+
     /// The time of the first position at which the lag had made a quarter of its growth.
     pub fn noticeable_at(&self) -> Option<Time> {
         let Period { start, end } = self.lags.times()?;
@@ -77,6 +100,16 @@ impl Progress {
 
     pub fn has_moved(&self) -> bool {
         self.offsets.points().first().map(|(_, offset)| *offset) != self.offset()
+    }
+
+    /// The time since the last position, if it is the longest stall so far.
+    pub fn stall_until(&self, now: Option<Time>, log: &Samples) -> Option<CommitStall> {
+        let ((start, offset), end) = last(&self.offsets).zip(now)?;
+        if end - start < self.stall.map_or(TREND, |stall| stall.period.duration()) {
+            return None;
+        }
+        let lag = |time| log.at(time) - offset as f64;
+        Some(CommitStall { period: Period::new(start, end), first_lag: lag(start), last_lag: lag(end) })
     }
 
     /// Adds a position. `log` has the ends of the partition so far.
@@ -160,6 +193,7 @@ impl Progress {
                 consumed,
                 offsets: self.offsets.clone(),
                 lags,
+                stall: self.stall.filter(|stall| stall.period.start < end),
                 behind: lag(read_until),
                 has_recovered: false,
             })
