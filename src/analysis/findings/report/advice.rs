@@ -25,6 +25,12 @@ impl Finding {
     pub(in crate::analysis) fn lacks_cause(&mut self, hint: &str) -> &mut Finding {
         self.advise(format!("The capture does not show the cause. {hint}"));
         self.is_unexplained = true;
+        self.unless_explained()
+    }
+
+    /// States that the action only holds if no other finding turns out to be the cause.
+    pub(in crate::analysis) fn unless_explained(&mut self) -> &mut Finding {
+        self.yields_to_cause = true;
         self
     }
 }
@@ -33,7 +39,7 @@ impl Finding {
 pub fn refer_to_causes(findings: &mut [Finding]) {
     for index in 0..findings.len() {
         if let Some(cause) = findings[index].cause
-            && findings[index].is_unexplained
+            && findings[index].yields_to_cause
         {
             let id = findings[cause].kind.id;
             findings[index].advise(format!("Fix the cause first: see {id}."));

@@ -92,6 +92,8 @@ pub struct Finding {
     pub(crate) record: Option<i64>,
     /// Whether its action only says where to look for a cause.
     pub(in crate::analysis) is_unexplained: bool,
+    /// Whether its action is void if another finding is its cause.
+    pub(in crate::analysis) yields_to_cause: bool,
     /// Whether its connections are compared with those that work at the same listener.
     pub(in crate::analysis) is_contrasted: bool,
     pub(in crate::analysis) keys: Vec<Key>,
@@ -120,6 +122,7 @@ impl Finding {
             series: None,
             record: None,
             is_unexplained: false,
+            yields_to_cause: false,
             is_contrasted: false,
             keys: Vec::new(),
             span: Span::default(),
@@ -190,6 +193,7 @@ impl Finding {
     pub(in crate::analysis) fn advise(&mut self, action: impl Into<String>) -> &mut Finding {
         self.action = action.into();
         self.is_unexplained = false;
+        self.yields_to_cause = false;
         self
     }
 

@@ -1,5 +1,7 @@
 //! Broker advertises a loopback address.
 
+use std::collections::BTreeSet;
+
 use super::prelude::*;
 
 pub(super) static KIND: Kind = Kind {
@@ -58,14 +60,25 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         if !report.availability.is_working(cluster.client(client).address, node.cluster, cluster)
             && cluster.coverage().longest_observed(client, evidence.first(), report.end()) >= SECOND
         {
+            // Brokers are mostly configured alike, so it is one mistake however many have it.
+            let local =
+                cluster.advertised().filter(|known| known.cluster == node.cluster && is_local(&known.node));
+            let others = BTreeSet::from_iter(local.map(|known| known.node.id).filter(|id| *id != node.id));
             let detail = format!("Metadata from {broker} advertised broker {} as {advertised}.", node.id);
-            report
+            let finding = report
                 .add(&KIND, client, evidence, detail)
                 .and("No client on this client's host produced, fetched or joined a group.")
                 .involves([Key::Node(*node)])
+                .involves(others.iter().map(|id| Key::Node(NodeKey { id: *id, ..*node })))
                 .configured()
                 .fact("nodeId", node.id)
                 .fact("advertised", &**advertised);
+            if !others.is_empty() {
+                let names = listed(others.iter().map(|id| format!("broker {id}")));
+                finding
+                    .and(format!("The cluster also advertised a local address for {names}."))
+                    .fact("otherNodeIds", Vec::from_iter(others));
+            }
         }
     }
 }
@@ -80,5 +93,18 @@ mod tests {
         told("localhost").assert_cause("advertised-loopback", Error, "broker 1 as localhost:9092");
         assert_eq!(told("10.0.0.2").found(), []);
         assert_eq!(told("localhost").repeat(1, 0, |talk, _| talk.produce(50001, 1, 0)).found(), []);
+    }
+
+    #[test]
+    fn all_local_addresses_are_one_mistake() {
+        let causes = |second: &str| {
+            let mut talk = checked();
+            talk.metadata(50000, "localhost", &[]);
+            talk.metadata(50000, second, &[int("Brokers.NodeId", 2), int("Brokers.Port", 9093)]);
+            talk.broker = (3, 9093);
+            talk.repeat(4, 500, |talk, number| talk.refused(50001 + number)).causes()
+        };
+        assert_eq!(causes("localhost"), [("advertised-loopback", Error)]);
+        assert_eq!(causes("10.0.0.3")[1], ("advertised-unreachable", Error));
     }
 }

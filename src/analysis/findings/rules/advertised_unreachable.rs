@@ -79,6 +79,7 @@ pub(super) fn report(report: &mut Report<'_>) {
             .involves(outage.callers.iter().copied().map(Key::Host))
             .involves([Key::Node(known.key())])
             .configured()
+            .unless_explained()
             .fact("nodeId", id)
             .fact("advertised", advertised)
             .fact("source", source);

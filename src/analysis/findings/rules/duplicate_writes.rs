@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::prelude::*;
+use crate::analysis::findings::tools::reprocessing::Reprocessing;
 use crate::analysis::profiles::TopicWritten;
 
 pub(super) static KIND: Kind = Kind {
@@ -72,6 +73,7 @@ pub(super) fn report(report: &mut Report<'_>) {
         );
         let mut evidence = Evidence::of_marked(&content.copies);
         evidence.cite(content.original);
+        let reprocessing = Reprocessing::find(client, copies, report);
         let finding = report
             .add(&KIND, client, &evidence, detail)
             .involves([Key::Topic(topic)])
@@ -92,6 +94,8 @@ pub(super) fn report(report: &mut Report<'_>) {
                     "A feedback loop. The application writes records back to the topic that it consumes.",
                     "If the application republishes records, use another topic or limit the attempts.",
                 );
+        } else if let Some(reprocessing) = reprocessing {
+            reprocessing.explain(finding);
         } else if 2 * content.copies_of_others > copies {
             finding
                 .and("Another client had sent most of the originals.")
@@ -159,5 +163,23 @@ mod tests {
             talk.action("duplicate-writes")
         };
         assert_eq!(["feed-2", "feed-1"].map(|second| action(second).contains("a retry")), [false, true]);
+    }
+
+    #[test]
+    fn copies_from_reprocessing_get_no_advice_of_their_own() {
+        let blames_producer = |second_offset: i64| {
+            let mut talk = checked();
+            talk.client_id = "a-StreamThread-1-consumer";
+            for offset in [0, second_offset] {
+                talk.fetch(offset, 50, offset + 50, &[]);
+            }
+            talk.client_id = "a-StreamThread-1-producer";
+            let talk = talk.repeat(100, 100, |talk, number| {
+                let value = format!("the order with number {}", number / 2);
+                talk.produce_to(50200, 1, batch(0, 0, None, Some(value.as_bytes())));
+            });
+            talk.action("duplicate-writes").contains("a retry")
+        };
+        assert_eq!([0, 50].map(blames_producer), [false, true]);
     }
 }

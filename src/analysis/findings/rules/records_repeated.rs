@@ -25,7 +25,7 @@ pub(super) static KIND: Kind = Kind {
              uncommitted records are still redelivered.",
     reference: "Kafka documentation, message delivery semantics",
     explains: &[
-        (Link::Group, &[Id::NoCommits, Id::RequestRefused]),
+        (Link::Group, &[Id::NoCommits, Id::RequestRefused, Id::DuplicateWrites, Id::UnusualRecords]),
         (Link::Partition, &[Id::GrowingLag, Id::RecordsLate]),
     ],
     harm: Harm::Records,

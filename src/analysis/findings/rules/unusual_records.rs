@@ -1,6 +1,7 @@
 //! Records that brokers accept, and that consumers or retention treat in an unexpected way.
 
 use super::prelude::*;
+use crate::analysis::findings::tools::reprocessing::Reprocessing;
 use crate::analysis::profiles::{Marked, TopicWritten};
 
 pub(super) static KIND: Kind = Kind {
@@ -36,15 +37,21 @@ pub(super) fn report(report: &mut Report<'_>) {
             find_timestamps_in_seconds(written),
             find_backward_timestamps(written, report.was_sent_once(client, topic, written)),
         ];
-        for Oddity { marked, what, cause, action } in oddities.into_iter().flatten() {
+        for Oddity { marked, what, cause, action, can_be_reprocessed } in oddities.into_iter().flatten() {
             let detail =
                 format!("{} of {} sampled records for {name} {what}.", marked.records, written.sampled);
-            report
+            let reprocessing =
+                if can_be_reprocessed { Reprocessing::find(client, marked.records, report) } else { None };
+            let finding = report
                 .add(&KIND, client, &Evidence::of_marked(marked), detail)
-                .because(cause, action)
                 .involves([Key::Topic(topic)])
                 .fact("topic", name)
                 .fact("records", marked.records as i64);
+            if let Some(reprocessing) = reprocessing {
+                reprocessing.explain(finding);
+            } else {
+                finding.because(cause, action);
+            }
         }
     }
 }
@@ -55,6 +62,8 @@ struct Oddity<'w> {
     what: &'static str,
     cause: &'static str,
     action: &'static str,
+    /// Whether an application that processes its input again writes such records.
+    can_be_reprocessed: bool,
 }
 
 /// A producer that sends only null values deletes keys on purpose. One that turns to them can have a broken serializer.
@@ -66,6 +75,7 @@ fn find_trailing_nulls(written: &TopicWritten) -> Option<Oddity<'_>> {
         cause: "The application is deleting these keys, or its serializer started returning null.",
         action: "Check the serializer, unless the deletes are intentional. Compaction removes the earlier \
                  records of each key, and many consumers ignore null values.",
+        can_be_reprocessed: false,
     })
 }
 
@@ -77,6 +87,7 @@ fn find_timestamps_in_seconds(written: &TopicWritten) -> Option<Oddity<'_>> {
         cause: "The application sets timestamps in seconds, but Kafka expects milliseconds.",
         action: "Set timestamps in milliseconds. Otherwise retention.ms deletes the records early, and \
                  lookups by timestamp miss them.",
+        can_be_reprocessed: false,
     })
 }
 
@@ -89,6 +100,7 @@ fn find_backward_timestamps(written: &TopicWritten, was_sent_once: bool) -> Opti
         cause: "The records were already out of order when the application sent them.",
         action: "If order matters, send each key's records from one thread, in event order. Kafka \
                  preserves send order, not timestamp order.",
+        can_be_reprocessed: true,
     })
 }
 

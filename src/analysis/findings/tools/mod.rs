@@ -8,4 +8,5 @@ pub mod episodes;
 pub mod imbalances;
 pub mod members;
 mod profiled;
+pub mod reprocessing;
 pub mod rows;
