@@ -126,8 +126,10 @@ impl Tables {
                 self.counters.iter_mut().for_each(|counter| counter.recount(recount, cluster));
             }
         }
-        let is_usual =
-            !matches!(event, Event::Sent(_) | Event::Skipped(_) | Event::Noted(_) | Event::FullWindow(_));
+        let is_usual = !matches!(
+            event,
+            Event::Sent(_) | Event::Skipped(_) | Event::Noted(_) | Event::FullWindow(_) | Event::SlowAck(_)
+        );
         for counter in &mut self.counters {
             if let Event::Sent(sent) = event
                 && sent.stamp.is_selected

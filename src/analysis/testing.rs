@@ -315,6 +315,13 @@ impl<O: Sink> Conversation<O> {
         self.segment(port, from_client, ACK, window, &[]);
     }
 
+    /// Lets the broker acknowledge the data of the client, except for its last bytes.
+    pub fn acknowledge_all_but(&mut self, port: u16, length: u32) {
+        self.sequences.get_mut(&port).unwrap()[0] -= length;
+        self.acknowledge(port, false, 512);
+        self.skip(port, true, length);
+    }
+
     /// Begins a connection whose handshake is refused.
     pub fn refused(&mut self, port: u16) {
         self.syn(port);

@@ -1,6 +1,6 @@
 //! The events, and what the exchanges of all APIs have in common.
 
-use super::{Details, Flow, Greeting, MemberAction, Node, RoundTrip, Statement, Transfer};
+use super::{Details, Flow, Greeting, MemberAction, Node, RoundTrip, SlowAck, Statement, Transfer};
 use crate::analysis::Api;
 use crate::analysis::keys::{ClientKey, ClusterKey, GroupKey, TopicKey, TransactionKey};
 use crate::capture::{
@@ -30,6 +30,8 @@ pub enum Event<'e> {
     Noted(&'e CaptureNote),
     /// A segment without its data that announces a full receive window, for those who need segments.
     FullWindow(&'e Segment<'e>),
+    /// TCP has acknowledged data after a long time, for those who need segments.
+    SlowAck(&'e SlowAck),
 }
 
 /// The place of a message in the capture.

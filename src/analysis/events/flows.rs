@@ -2,7 +2,7 @@
 
 use super::Closing;
 use super::retransmissions::{OldSegment, Retransmissions};
-use super::round_trip::{RoundTrip, Stopwatch};
+use super::round_trip::{RoundTrip, Stopwatch, leg};
 use crate::analysis::keys::ClientKey;
 use crate::capture::{Duration, Endpoint, EndpointPair, Period, Segment, Time};
 use crate::support::budget::{Budget, HeapSize, Share, Table};
@@ -14,6 +14,32 @@ const CONTINUED: Duration = Duration::from_millis(1);
 
 /// A segment of this size is full on any common path, and Nagle's algorithm holds back only small ones.
 const FULL_SEGMENT: u32 = 1200;
+
+/// An acknowledgment of new data that has taken long, because of distance, a queue or a loss.
+#[derive(Clone, Copy, Debug)]
+pub struct SlowAck {
+    /// The sender and the receiver of the data.
+    pub sender: Endpoint,
+    pub receiver: Endpoint,
+    pub time: Time,
+    /// The number of newly acknowledged bytes.
+    pub bytes: u32,
+    /// Whether more data is still in flight.
+    pub is_partial: bool,
+    /// About how long the data has waited.
+    pub waited: Duration,
+    /// The round trip that it measures, unless it can have waited for a retransmission or for a response.
+    pub round_trip: Option<Duration>,
+    /// The shortest round trip of the connection so far.
+    pub shortest: Duration,
+}
+
+impl SlowAck {
+    /// The minimum wait while more data is in flight.
+    pub const MIN_WAIT: Duration = Duration::from_millis(100);
+    /// The minimum wait of the last data, whose acknowledgment the receiver may delay by 200 ms.
+    pub const MIN_LAST_WAIT: Duration = Duration::from_millis(250);
+}
 
 /// The segments of one side of a connection.
 #[derive(Clone, Copy, Default, Debug)]
@@ -27,7 +53,7 @@ pub struct Flow {
     pub last_data: Option<Time>,
     /// Whether the other side has acknowledged all data.
     pub is_acknowledged: bool,
-    /// The number of retransmissions since the last new data.
+    /// The number of retransmissions since new data was last sent or acknowledged.
     pub trailing_retransmissions: u32,
     /// Retransmissions other than the spurious ones.
     pub retransmissions: Occurrences,
@@ -88,6 +114,37 @@ struct Sender {
     /// Whether another host's capture has taken over, from which the legs of the round trip differ.
     has_moved: bool,
     stopwatch: Stopwatch,
+}
+
+impl Sender {
+    /// Describes an acknowledgment of its data, if that is slow.
+    fn slow_ack(
+        &self,
+        ack: &Segment<'_>,
+        bytes: u32,
+        measured: Option<Duration>,
+        retransmitted: Option<Period>,
+    ) -> Option<SlowAck> {
+        let time = ack.time?;
+        let waited = self.stopwatch.current(time.0).max(time - Time(self.advanced));
+        let minimum = if self.is_unacknowledged { SlowAck::MIN_WAIT } else { SlowAck::MIN_LAST_WAIT };
+        if waited < minimum {
+            return None;
+        }
+        // Karn's algorithm (RFC 6298, section 3): a time that spans a retransmission is not a round trip.
+        let is_exact =
+            |trip: &Duration| ack.length == 0 && retransmitted.is_none_or(|times| times.end < time - *trip);
+        Some(SlowAck {
+            sender: ack.destination,
+            receiver: ack.source,
+            time,
+            bytes,
+            is_partial: self.is_unacknowledged,
+            waited,
+            round_trip: measured.filter(is_exact),
+            shortest: leg(self.stopwatch.shortest?),
+        })
+    }
 }
 
 #[derive(Default)]
@@ -153,7 +210,7 @@ impl Flows {
         self.closing.get(&client).copied().unwrap_or_default()
     }
 
-    pub fn add(&mut self, segment: &Segment<'_>) {
+    pub fn add(&mut self, segment: &Segment<'_>, on_slow_ack: impl FnOnce(SlowAck)) {
         let Segment { sequence, length, time, .. } = *segment;
         let (key, side) = key(segment.source, segment.destination);
         // Acknowledgments can follow the end of their connection, and nothing would remove their row.
@@ -180,6 +237,7 @@ impl Flows {
             }
         }
         let other = &mut senders[1 - side];
+        let was_in_flight = other.is_unacknowledged;
         // Sequence numbers wrap around, so their order follows from the sign of the difference.
         if other.is_unacknowledged
             && !segment.rst
@@ -197,10 +255,21 @@ impl Flows {
             other.delay = 0;
         }
         if let Some(number) = segment.acknowledgment.filter(|_| !segment.rst) {
-            other.stopwatch.acknowledged(number, now);
-            if !std::mem::replace(&mut other.has_acknowledgments, true)
-                || number.wrapping_sub(other.acknowledged) as i32 > 0
-            {
+            let measured = other.stopwatch.acknowledged(number, now);
+            let progress = number.wrapping_sub(other.acknowledged) as i32;
+            if other.has_acknowledgments && progress > 0 {
+                let mut retransmitted = None;
+                if let Some(rare) = rare {
+                    rare.flows[1 - side].trailing_retransmissions = 0;
+                    retransmitted = rare.flows[1 - side].retransmissions.times;
+                }
+                if was_in_flight
+                    && let Some(slow) = other.slow_ack(segment, progress as u32, measured, retransmitted)
+                {
+                    on_slow_ack(slow);
+                }
+            }
+            if !std::mem::replace(&mut other.has_acknowledgments, true) || progress > 0 {
                 (other.acknowledged, other.partial_acknowledgments) = (number, 0);
             }
             let is_partial = other.is_unacknowledged && length == 0;
@@ -373,7 +442,7 @@ mod tests {
                 payload: &[],
                 length,
             };
-            (0..copies).for_each(|_| flows.add(&segment));
+            (0..copies).for_each(|_| flows.add(&segment, |_| {}));
         };
         send(1, 0, u32::MAX, None, 0);
         send(500, 0, 0, Some(0), 0);

@@ -24,8 +24,8 @@ mod unread;
 pub use crate::protocol::batches::{Batch, Batches, CutRecords, Marker, Producer, batches, keys};
 pub use details::*;
 pub use event::*;
-pub use flows::Flow;
 pub(crate) use flows::Occurrences;
+pub use flows::{Flow, SlowAck};
 
 pub use greeting::{ClientCertificate, ForeignAnswer, Greeting, WrongNonce};
 pub use handling::Handling;

@@ -53,7 +53,7 @@ impl RoundTrip {
     }
 }
 
-fn leg(microseconds: NonZeroU32) -> Duration {
+pub(super) fn leg(microseconds: NonZeroU32) -> Duration {
     Duration::from_micros(microseconds.get().into())
 }
 
@@ -76,14 +76,22 @@ impl Stopwatch {
         }
     }
 
-    pub fn acknowledged(&mut self, number: u32, now: i64) {
+    /// The latest measurement, or the time of the running one if that is longer already.
+    pub fn current(&self, now: i64) -> Duration {
+        let running =
+            self.started.map_or(0, |started| ((now / 1000) as u32).wrapping_sub(started.get()) as i32);
+        Duration::from_micros(running.into()).max(self.latest.map_or(Duration::ZERO, leg))
+    }
+
+    /// Returns the time of the timed segment, if this acknowledges it.
+    pub fn acknowledged(&mut self, number: u32, now: i64) -> Option<Duration> {
         let is_reached = number.wrapping_sub(self.end) as i32 >= 0;
-        let Some(started) = self.started.take_if(|_| is_reached) else { return };
+        let started = self.started.take_if(|_| is_reached)?;
         // The clocks of two interfaces can differ, which makes the time negative.
-        if let Ok(time) = u32::try_from(((now / 1000) as u32).wrapping_sub(started.get()) as i32) {
-            self.latest = NonZeroU32::new(time);
-            self.shortest = NonZeroU32::new(time.clamp(1, self.shortest.map_or(u32::MAX, NonZeroU32::get)));
-        }
+        let time = u32::try_from(((now / 1000) as u32).wrapping_sub(started.get()) as i32).ok()?;
+        self.latest = NonZeroU32::new(time);
+        self.shortest = NonZeroU32::new(time.clamp(1, self.shortest.map_or(u32::MAX, NonZeroU32::get)));
+        self.latest.map(leg)
     }
 }
 

@@ -304,6 +304,7 @@ impl Judge {
             // Notes have no client id or other properties to filter by.
             Event::Noted(note) if !self.is_filtered => self.rules.note(note),
             Event::FullWindow(segment) => self.rules.full_window(segment),
+            Event::SlowAck(slow) => self.rules.slow_ack(slow, cluster),
             _ => {}
         }
     }

@@ -182,7 +182,7 @@ impl<'c> Events<'c> {
     /// Adds a TCP segment. Without segments, the [`Flow`](super::events::Flow)s of connections are empty.
     fn segment(&mut self, segment: &Segment<'_>, emit: Observer<'_>) {
         Period::extend(&mut self.backlog.times, segment.time);
-        self.flows.add(segment);
+        self.flows.add(segment, |slow| self.backlog.push(Step::SlowAck(slow), emit));
         if segment.window == 0 && !segment.rst && !segment.syn {
             self.backlog.push(Step::FullWindow(segment.with_payload(&[])), emit);
         }

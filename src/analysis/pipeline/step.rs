@@ -8,7 +8,7 @@ use crate::analysis::TlsParameters;
 use crate::analysis::cluster::{ClientKey, Cluster, Placement};
 use crate::analysis::coverage::Coverage;
 use crate::analysis::events::labels::{Labels, Tie};
-use crate::analysis::events::{Closed, Details, Event, Exchange, Flow, Greeting, Sent};
+use crate::analysis::events::{Closed, Details, Event, Exchange, Flow, Greeting, Sent, SlowAck};
 use crate::analysis::ledger::Ledger;
 use crate::capture::{CaptureNote, ClosedConnection, Duration, Gap, Segment};
 
@@ -36,6 +36,7 @@ pub(super) enum Step<'m> {
     Ended(Box<Ended>),
     Note(Box<CaptureNote>),
     FullWindow(Segment<'static>),
+    SlowAck(SlowAck),
 }
 
 /// An exchange that has labels instead of keys, and no cluster yet.
@@ -95,6 +96,7 @@ impl Step<'_> {
             Step::Ended(ended) => ended.apply(cluster, ledger, emit),
             Step::Note(note) => emit.event(&Event::Noted(&note), cluster, ledger),
             Step::FullWindow(segment) => emit.event(&Event::FullWindow(&segment), cluster, ledger),
+            Step::SlowAck(slow) => emit.event(&Event::SlowAck(&slow), cluster, ledger),
         }
     }
 
@@ -118,7 +120,7 @@ impl Step<'_> {
             Step::Principal { .. } => TEXT_MEMORY,
             Step::Ended(_) => size_of::<Ended>(),
             Step::Note(_) => size_of::<CaptureNote>() + TEXT_MEMORY,
-            Step::Sent { .. } | Step::Named(_) | Step::Gap(..) | Step::FullWindow(_) => 0,
+            Step::Sent { .. } | Step::Named(_) | Step::Gap(..) | Step::FullWindow(_) | Step::SlowAck(_) => 0,
         }
     }
 
@@ -137,6 +139,7 @@ impl Step<'_> {
             Step::Ended(ended) => Step::Ended(ended),
             Step::Note(note) => Step::Note(note),
             Step::FullWindow(segment) => Step::FullWindow(segment),
+            Step::SlowAck(slow) => Step::SlowAck(slow),
         }
     }
 }

@@ -10,8 +10,8 @@ pub(super) static KIND: Kind = Kind {
     title: "Packets are silently dropped",
     when: when! {
         any_of: [
-            "A connection's last data is retransmitted at least three times and never acknowledged. On a \
-             lossy link to a responsive broker, it takes seven retransmissions in total.",
+            "A connection's last data is retransmitted at least three times, and nothing new is \
+             acknowledged. On a lossy link to a responsive broker, it takes seven retransmissions in total.",
         ],
         severity: "Error if several connections lose only messages of at least 1200 bytes while the broker \
                    answers other requests. Otherwise a warning.",
@@ -247,5 +247,20 @@ mod tests {
         assert_eq!(causes(12, 3), [("packet-loss", Warning)]);
         assert_eq!(causes(1, 3), [("black-hole", Warning)]);
         assert_eq!(causes(12, 7)[0], ("black-hole", Warning));
+    }
+
+    #[test]
+    fn a_connection_that_gets_new_bytes_acknowledged_is_no_black_hole() {
+        let is_found = |progress: u32| {
+            let mut talk = checked();
+            talk.send_records(50000, &[(RECORDS, records(1, 1000, |_| {}))]);
+            let talk = talk.repeat(4, 0, |talk, number| {
+                talk.wait(500);
+                talk.acknowledge_all_but(50000, 900 - progress * u32::from(number));
+                talk.send_again(50000, true, 100);
+            });
+            talk.found().iter().any(|(id, _)| *id == "black-hole")
+        };
+        assert_eq!([0, 100].map(is_found), [true, false]);
     }
 }

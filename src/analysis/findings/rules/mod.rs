@@ -44,6 +44,7 @@ mod keeps_failing;
 mod keys_spread;
 mod late_heartbeats;
 mod leaders_not_preferred;
+mod link_saturated;
 mod log_truncated;
 mod many_commits;
 mod member_vanished;
@@ -129,7 +130,7 @@ mod prelude {
     pub(super) use crate::analysis::coverage::View;
     pub(super) use crate::analysis::events::{
         Closed, Details, Exchange, Fetch, Fetched, MemberAction, Membership, Metadata, Outcome, Produce,
-        Sent, Stamp, Status, error_name, error_text,
+        Sent, SlowAck, Stamp, Status, error_name, error_text,
     };
     pub(super) use crate::analysis::findings::Severity::{Error, Info, Warning};
     pub(super) use crate::analysis::findings::diagnosis::{Key, Link};
@@ -191,6 +192,9 @@ pub(super) trait Observer {
 
     /// A segment of any connection that announces a full receive window.
     fn full_window(&mut self, _: &Segment<'_>) {}
+
+    /// A late TCP acknowledgment on any connection.
+    fn slow_ack(&mut self, _: &SlowAck, _: &Cluster) {}
 
     fn note(&mut self, _: &CaptureNote) {}
 }
@@ -276,6 +280,7 @@ macro_rules! rules {
                 booked(entry: &LedgerEntry, exchange: &Exchange, ledger: &Ledger)
                 closed(closed: &Closed<'_>, cluster: &Cluster)
                 full_window(segment: &Segment<'_>)
+                slow_ack(slow: &SlowAck, cluster: &Cluster)
                 note(note: &CaptureNote));
         }
     };
@@ -338,6 +343,7 @@ rules! {
     NoCoordinator: no_coordinator,
     BrokerUnreachable: broker_unreachable(State),
     AdvertisedUnused: advertised_unused(State),
+    LinkSaturated: link_saturated(State),
     BlackHole: black_hole(State),
     Throttled: throttled(State),
     BrokerFrozen: broker_frozen(State),

@@ -211,6 +211,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                     )
                     .involves([Key::Client(start.client)])
                     .may_begin_at(start.time)
+                    .refutes(&[Id::LinkSaturated])
                     .rate(Error, true);
             }
             Fencing::TimedOut { began, age, timeout_ms } => {

@@ -250,9 +250,11 @@ fn report_late_sending(state: &State, report: &mut Report<'_>) {
         match holdup {
             Holdup::Linger => finding
                 .and("Most batches were sent a fixed time after their first record.")
+                .refutes(&[Id::LinkSaturated])
                 .because("The producer lingers, waiting for each batch to fill.", "Reduce linger.ms."),
-            Holdup::FullBatches => {
-                finding.and("The delay grew while batches of similar size were sent back to back.").because(
+            Holdup::FullBatches => finding
+                .and("The delay grew while batches of similar size were sent back to back.")
+                .because(
                     "The batches are full, and records queue in the producer faster than it can send them.",
                     if written.is_some_and(|written| written.is_compressed) {
                         "Send more in each request: increase batch.size."
@@ -260,7 +262,7 @@ fn report_late_sending(state: &State, report: &mut Report<'_>) {
                         "Send more in each request: increase batch.size, and set compression.type."
                     },
                 )
-            }
+                .unless_explained(),
             Holdup::Unknown => finding.lacks_cause(
                 "Compare the age of the records with linger.ms. Also check whether the timestamps come from \
                  upstream data or from a clock that is behind.",
