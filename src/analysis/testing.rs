@@ -338,7 +338,9 @@ impl<O: Sink> Conversation<O> {
         let mut packet = vec![0x45, 0];
         packet.extend(((40 + options.len() + data.len()) as u16).to_be_bytes());
         packet.extend([0, 0, 0x40, 0, 64, 6, 0, 0]);
-        ends.iter().for_each(|(host, _)| packet.extend([10, 0, 0, *host]));
+        for (host, _) in ends {
+            packet.extend(if host == LOCALHOST { [127, 0, 0, 1] } else { [10, 0, 0, host] });
+        }
         ends.iter().for_each(|(_, port)| packet.extend(port.to_be_bytes()));
         packet.extend(sequence.to_be_bytes());
         packet.extend(acknowledgment.to_be_bytes());
@@ -360,6 +362,9 @@ impl<O: Sink> Conversation<O> {
         self.session.packet(&packet, self.output.session_sink().expect("it follows a session"));
     }
 }
+
+/// The host number that stands for 127.0.0.1.
+pub const LOCALHOST: u8 = 255;
 
 const FIN: u8 = 1;
 const SYN: u8 = 2;
