@@ -3,6 +3,7 @@
 use super::Closing;
 use super::retransmissions::{OldSegment, Retransmissions};
 use super::round_trip::{RoundTrip, Stopwatch, leg};
+use super::wakeup::{Wakeup, WakeupWatch};
 use crate::analysis::keys::ClientKey;
 use crate::capture::{Duration, Endpoint, EndpointPair, Period, Segment, Time};
 use crate::support::budget::{Budget, HeapSize, Share, Table};
@@ -67,6 +68,10 @@ pub struct Flow {
     pub full_windows: Occurrences,
     /// Segments that had waited for a delayed acknowledgment.
     pub held_back: Occurrences,
+    /// Its use of the idle connection, if the other side never acknowledged that.
+    pub wakeup: Option<Wakeup>,
+    /// Whether a second capture shows that a reset with its address came from the network.
+    pub has_network_reset: bool,
 }
 
 /// How often something happened, and its first and last time.
@@ -108,11 +113,14 @@ struct Sender {
     has_bare_acknowledgment: bool,
     syns: u8,
     is_opening: bool,
+    /// Whether it has sent FIN or RST.
+    has_closed: bool,
     /// Whether its last new data filled a segment.
     was_full: bool,
     is_unacknowledged: bool,
     /// Whether another host's capture has taken over, from which the legs of the round trip differ.
     has_moved: bool,
+    has_network_reset: bool,
     stopwatch: Stopwatch,
 }
 
@@ -153,6 +161,7 @@ struct Pair {
     round_trip: Duration,
     established: i64,
     owner: Option<Owner>,
+    wakeups: WakeupWatch,
     rare: Option<Box<Rare>>,
 }
 
@@ -218,8 +227,11 @@ impl Flows {
             true => self.pairs.get_or_insert_with(&key, || (key.clone(), Pair::default())),
             false => self.pairs.get_mut(&key),
         };
-        let Some(Pair { senders, round_trip, established, owner, rare }) = pair else { return };
+        let Some(Pair { senders, round_trip, established, owner, wakeups, rare }) = pair else { return };
+        senders[side].has_closed |= segment.fin || segment.rst;
+        // A client that only answers the broker's FIN lives on.
         if (segment.fin || segment.rst)
+            && !senders[1 - side].has_closed
             && let Some(owner) = owner
             && usize::from(owner.side) == side
             && !owner.has_hung_up
@@ -230,6 +242,8 @@ impl Flows {
             closing.last = time;
         }
         let now = time.map_or(0, |time| time.0);
+        wakeups.add(segment, side, senders[side].is_unacknowledged);
+        senders[side].has_network_reset |= segment.hop == Segment::FROM_NETWORK;
         if segment.hop == Segment::NEW_POINT {
             for sender in senders.iter_mut() {
                 sender.stopwatch = Stopwatch::default();
@@ -375,7 +389,7 @@ impl Flows {
     pub fn take(&mut self, client: Endpoint, broker: Endpoint) -> ([Flow; 2], Option<Duration>) {
         let (key, first) = key(client, broker);
         let by_acknowledgments = self.round_trip(client, broker).total();
-        let Pair { senders, round_trip, established, owner, rare } =
+        let Pair { senders, round_trip, established, owner, wakeups, rare } =
             self.pairs.remove(&key).unwrap_or_default();
         if let Some(Owner { client, has_hung_up: true, .. }) = owner
             && let Some(Closing { count: count @ 2.., last }) = self.closing.remove(&client)
@@ -391,6 +405,8 @@ impl Flows {
                 established: (established != 0).then_some(Time(established)),
                 last_data: (bytes > 0 && advanced != 0).then_some(Time(advanced)),
                 is_acknowledged: !is_unacknowledged,
+                wakeup: wakeups.unanswered(side),
+                has_network_reset: senders[side].has_network_reset,
                 has_acknowledgments: senders[side].has_acknowledgments,
                 lost: rare.as_ref().map(|rare| rare.repeats[side].lost()).unwrap_or_default(),
                 ..rare.as_ref().map_or_else(Flow::default, |rare| rare.flows[side])

@@ -20,6 +20,7 @@ mod timing;
 mod truncated;
 #[cfg(test)]
 mod unread;
+pub(super) mod wakeup;
 
 pub use crate::protocol::batches::{Batch, Batches, CutRecords, Marker, Producer, batches, keys};
 pub use details::*;

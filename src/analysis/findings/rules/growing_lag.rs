@@ -222,13 +222,12 @@ impl Read<'_> {
         let Position { client, progress, .. } = self.position;
         let since = progress.evidence.last();
         let Laggard::Group(group) = laggard else { return false };
-        let Some(group) = cluster.group(group) else { return false };
         if elapsed(since, until).is_none_or(|time| time < TREND) {
             return false;
         }
         // Without a rebalance in the capture, assignments are unknown and have not changed.
         let mut assignments = cluster
-            .live_members(group)
+            .remaining_members(group)
             .filter(|(_, member)| member.client == Some(*client))
             .filter_map(|(_, member)| member.assignment.as_ref())
             .peekable();

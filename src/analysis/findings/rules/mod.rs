@@ -118,6 +118,7 @@ mod unusual_records;
 mod wrong_broker;
 mod wrong_topic;
 mod zero_window;
+mod zookeeper_unreachable;
 
 /// What most rules use.
 mod prelude {
@@ -338,6 +339,7 @@ rules! {
     InvalidTimestamp: invalid_timestamp,
     NoCommonAssignor: no_common_assignor(State),
     // Down or slow.
+    ZookeeperUnreachable: zookeeper_unreachable,
     BrokerDown: broker_down,
     NoLeader: no_leader,
     NoCoordinator: no_coordinator,
@@ -376,7 +378,6 @@ rules! {
     RecordsUnread: records_unread(State),
     PartitionPaused: partition_paused,
     TopicDropped: topic_dropped,
-    AbortedRecords: aborted_records(State),
     SeparateGroups: separate_groups,
     RecordsLate: records_late(State),
     RecordsSkipped: records_skipped(State),
@@ -387,6 +388,8 @@ rules! {
     // Stuck for other reasons.
     UnknownTopic: unknown_topic,
     MemberVanished: member_vanished(State),
+    // After a kill, the abort is only a symptom.
+    AbortedRecords: aborted_records(State),
     SlowRebalance: slow_rebalance(State),
     IdleMembers: idle_members(State),
     GrowingLag: growing_lag(State),
