@@ -68,7 +68,12 @@ pub fn did_you_mean<'n>(name: &str, known: impl IntoIterator<Item = &'n str>) ->
         Some(meant) => vec![meant],
         None => with_part(name, &known),
     };
-    match &names[..] {
+    suggestion(&names)
+}
+
+/// `; did you mean A or B?`, or an empty string without names.
+pub fn suggestion(names: &[&str]) -> String {
+    match names {
         [] => String::new(),
         [only] => format!("; did you mean {only}?"),
         _ if names.len() > MAX_NAMES + 1 => {

@@ -8,7 +8,7 @@ use super::{Guess, quoted, shown};
 use crate::cli::arguments::api_versions;
 use crate::cli::arguments::options::Args;
 use crate::cli::arguments::settings::is_url;
-use crate::cli::arguments::similar_names::{beginning_with, did_you_mean, nearest};
+use crate::cli::arguments::similar_names::{beginning_with, nearest, suggestion};
 use crate::cli::arguments::word_roles::{Role, Word, option};
 use kdissect::analysis::findings::Kind;
 use kdissect::input::text;
@@ -262,13 +262,14 @@ impl Guess<'_> {
             return None;
         }
         let names = Vec::from_iter(ErrorCode::all().iter().map(|error| error.name));
-        match beginning_with(text, &names)[..] {
+        let begun = beginning_with(text, &names);
+        match begun[..] {
             [] => None,
             [name] => Some(format!("{name} is an error code; try: {}", shown("errors", &[name]))),
             [name, ..] => Some(format!(
                 "several error codes begin with {}{} Try: {}",
                 quoted(text),
-                did_you_mean(text, beginning_with(text, &names)),
+                suggestion(&begun),
                 shown("errors", &[name])
             )),
         }
