@@ -21,8 +21,7 @@ pub struct Transaction {
     /// The first offset of the open transaction in each of its partitions.
     pub first_offsets: Table<PartitionKey, i64>,
     /// The last request that belongs to a transaction.
-    pub last_write: Write,
-    has_written: bool,
+    pub last_write: Option<Write>,
     /// The last transaction that is known to have been aborted after its timeout.
     timed_out: Option<Stamp>,
     /// Whether the open transaction has an EndTxn request with an unknown result.
@@ -37,7 +36,7 @@ pub struct Transaction {
 }
 
 /// A request in a transaction, with the time of its response.
-#[derive(Clone, Copy, Default, Debug)]
+#[derive(Clone, Copy, Debug)]
 pub struct Write {
     pub client: ClientKey,
     pub time: Option<Time>,
@@ -70,7 +69,7 @@ pub(in crate::analysis) struct Ended {
 impl Transaction {
     /// The client that has last written in a transaction, if any has.
     pub fn writer(&self) -> Option<ClientKey> {
-        self.has_written.then_some(self.last_write.client)
+        self.last_write.map(|write| write.client)
     }
 
     /// The fate of the open transaction, if there is one.
@@ -79,7 +78,7 @@ impl Transaction {
         let passed = self.first_offsets.iter().filter_map(|(partition, first)| {
             cluster.last_stable_offset(*partition).filter(|stable| stable.value > *first)
         });
-        let Write { client, time } = self.last_write;
+        let Write { client, time } = self.last_write?;
         Some(match passed.map(|stable| stable.time).min() {
             Some(time) if self.has_expired(time, cluster) => Fate::TimedOut,
             None if !self.is_ending && cluster.coverage().has_all_messages(client, time, None::<Time>) => {
@@ -104,7 +103,7 @@ impl Transaction {
         };
         (time - began).as_millis() >= timeout_ms.into()
             && !self.is_ending
-            && cluster.coverage().has_all_messages(self.last_write.client, began, time)
+            && self.writer().is_some_and(|client| cluster.coverage().has_all_messages(client, began, time))
     }
 }
 
@@ -139,8 +138,7 @@ impl Cluster {
                 timeout_ms: None,
                 open: None,
                 first_offsets,
-                last_write: Write::default(),
-                has_written: false,
+                last_write: None,
                 timed_out: None,
                 is_ending: false,
                 successor: None,
@@ -256,8 +254,7 @@ impl Cluster {
         self.set_producer(key, producer);
         let state = self.transactions.get_mut(key.0)?;
         state.is_restarting = false;
-        state.last_write = Write { client: exchange.client, time: exchange.last().time };
-        state.has_written = true;
+        state.last_write = Some(Write { client: exchange.client, time: exchange.last().time });
         state.open.get_or_insert(exchange.request);
         Some(state)
     }
@@ -269,10 +266,11 @@ impl Cluster {
         let is_abort_marker = is_commit == Some(false) && exchange.transactional_id.is_none();
         let has_timed_out = !state.is_restarting
             && (fate == Some(Fate::TimedOut) || is_abort_marker && state.has_expired(now, self));
-        let is_observed = |from| self.coverage().has_all_messages(state.last_write.client, from, now);
+        let is_observed =
+            |from| state.writer().is_some_and(|client| self.coverage().has_all_messages(client, from, now));
         let is_abandoned = (exchange.api == INIT_PRODUCER_ID || state.is_restarting && is_abort_marker)
             && !state.is_ending
-            && is_observed(state.last_write.time);
+            && is_observed(state.last_write.and_then(|write| write.time));
         let is_commit = if has_timed_out {
             Some(false)
         } else {

@@ -96,13 +96,7 @@ impl Fetched {
     ) {
         let as_new = self.acquired.iter().filter(|(_, is_repeated)| !is_repeated);
         let again: Vec<_> = as_new.flat_map(|(offsets, _)| known.within(offsets.clone())).collect();
-        if again.is_empty() {
-            return;
-        }
-        let delivered = self.handled(frame, false).filter(|(batch, ..)| !batch.is_control);
-        let records: u64 =
-            delivered.map(|(batch, bytes, _)| batch.records_in(bytes, 0, &again, budget)).sum();
-        self.repeated = self.delivered.min(self.repeated + records);
+        self.repeated = self.delivered.min(self.repeated + self.records_in(&again, frame, budget));
     }
 
     /// Counts the records of a share consumer. Batches are sent whole, even if it has acquired only a part.
@@ -113,13 +107,22 @@ impl Fetched {
             let ranges = self.acquired.iter().filter(|(range, again)| *again == wanted && !range.is_empty());
             ranges.map(|(range, _)| range.clone()).collect()
         });
+        self.repeated = self.records_in(&again, frame, budget);
+        self.delivered = self.repeated + self.records_in(&new, frame, budget);
+        self.next_offset = self.data_batches(frame).last().map(|(batch, _)| batch.end_offset);
+    }
+
+    /// The number of records within sorted ranges of offsets.
+    fn records_in(&self, ranges: &[Range<i64>], frame: &[u8], budget: &Budget) -> u64 {
+        if ranges.is_empty() {
+            return 0;
+        }
+        self.data_batches(frame).map(|(batch, bytes)| batch.records_in(bytes, 0, ranges, budget)).sum()
+    }
+
+    fn data_batches<'f>(&self, frame: &'f [u8]) -> impl Iterator<Item = (Batch, &'f [u8])> {
         let whole =
             batches(frame.get(self.place.clone()).unwrap_or_default()).take(self.received.count as usize);
-        for (batch, bytes) in whole.filter(|(batch, _)| !batch.is_control) {
-            let [new, again] = [&new, &again].map(|ranges| batch.records_in(bytes, 0, ranges, budget));
-            self.delivered += new + again;
-            self.repeated += again;
-            self.next_offset = Some(batch.end_offset);
-        }
+        whole.filter(|(batch, _)| !batch.is_control)
     }
 }

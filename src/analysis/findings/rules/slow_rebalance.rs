@@ -342,7 +342,9 @@ fn report_waits(waits: &[(&Wait, Option<&Presence>)], report: &mut Report<'_>) {
             waits.iter().flat_map(|(wait, _)| [Key::Client(wait.client), Key::Broker(wait.coordinator)]),
         )
         .fact("longestMs", longest.length().as_millis());
-    finding.refutes(&[Id::MemberVanished]);
+    if longest.busy.is_some() || silent.is_none_or(|member| member.hung_up.is_none()) {
+        finding.refutes(&[Id::MemberVanished]);
+    }
     if let Some(name) = longest.busy.map(|client| cluster.client_name(client)) {
         finding
             .and(format!("Member {name} kept sending heartbeats but did not rejoin during that time."))
@@ -374,7 +376,6 @@ fn blame_silence(finding: &mut Finding, member: &Presence, timed_out_ms: Option<
              {timer} timeout."
         ))
         .advise(format!("{} {}", advice_on_leaving(member, cluster), advice_on_timeout(member)))
-        .refutes(if member.hung_up.is_some() { &[] } else { &[Id::MemberVanished] })
         .fact("silentClientId", name)
         .known("sessionTimeoutMs", member.session_timeout_ms)
         .known("rebalanceTimeoutMs", timed_out_ms);

@@ -91,7 +91,7 @@ struct Open<'c> {
 impl Open<'_> {
     /// Whether it explains a wait as the interval between the commits of a working producer.
     fn is_at_work(&self, offset: i64, wait: &Evidence, cluster: &Cluster) -> bool {
-        let write = self.state.last_write;
+        let Some(write) = self.state.last_write else { return false };
         let began = self.state.open.and_then(|open| open.time);
         let coverage = cluster.coverage();
         let may_lack_first_write = !coverage.is_whole(write.client) || !coverage.has_beginning(write.client);

@@ -55,7 +55,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             // A transaction is normal until its producer should have ended it.
             .may_begin_at(end)
             .lasts_until(end)
-            .involves([Key::Client(transaction.last_write.client)])
+            .involves(transaction.writer().map(Key::Client))
             .involves(transaction.first_offsets.iter().map(|(partition, _)| Key::Partition(*partition)))
             .in_brief(match age {
                 Some(age) => format!("Transaction left open for {age}"),
@@ -95,7 +95,7 @@ fn find_overdue(transaction: &Transaction, cluster: &Cluster) -> Option<Unfinish
     if transaction.fate(cluster) != Some(Fate::Open) {
         return None;
     }
-    let write = transaction.last_write;
+    let write = transaction.last_write?;
     let end = cluster.last_packet();
     // An accepted write shows that an unknown timeout had not passed, and may follow a missed EndTxn.
     let is_known = transaction.timeout_ms.is_some()
