@@ -22,8 +22,7 @@ use super::cluster::{ClientKey, Cluster, TopicKey, TransactionKey};
 use super::ledger::{Ledger, Reader};
 use super::names::{counted, listed, short};
 use super::profiles::{ClientRole, Life, Profiles};
-use super::settings::Library;
-use super::settings::streams::{StreamsId, StreamsPart, is_restore_consumer};
+use super::settings::streams::{StreamsId, is_restore_consumer};
 
 /// The number of applications in the summary.
 const DESCRIBED: usize = 3;
@@ -171,7 +170,7 @@ impl Application {
             text += &format!(", and restores state from {}", topics(&self.restores));
         }
         if self.tie == Tie::Lifetime {
-            text += " (a guess, because its consumer and producer start and stop together)";
+            text += &format!(" (a guess, because {})", self.tie.reason());
         }
         text
     }
@@ -180,15 +179,6 @@ impl Application {
 impl Sources<'_> {
     /// The producers and restore consumers that are tied to a reader.
     fn tied_clients(self) -> BTreeMap<ClientKey, (Reader, Tie)> {
-        let mut main_consumers = BTreeMap::new();
-        for (client, profile) in self.profiles.iter() {
-            if let Some(id) = StreamsId::of(self.cluster.client(client))
-                && id.part == StreamsPart::Consumer
-                && let Some(reader) = self.reader_of(client, &profile.life)
-            {
-                main_consumers.insert(id.process, reader);
-            }
-        }
         let mut tied = BTreeMap::new();
         for (client, profile) in self.profiles.iter() {
             let writes = profile.life.produced.requests > 0;
@@ -199,9 +189,11 @@ impl Sources<'_> {
             let found = if let Some((group, tie)) = stated {
                 Some((Reader::Group(group), tie))
             } else if let Some(id) = StreamsId::of(self.cluster.client(client)) {
-                main_consumers.get(&id.process).map(|reader| (*reader, Tie::Streams))
+                self.ties.reader_of_instance(id.process).map(|reader| (reader, Tie::Streams))
             } else {
-                self.reader_of(client, &profile.life).zip(self.own_tie(client))
+                let guess = || lifetimes::restarts_as_one(profile).then_some(Tie::Lifetime);
+                self.reader_of(client, &profile.life)
+                    .zip(self.ties.own_tie(client, self.cluster).or_else(guess))
             };
             tied.extend(found.map(|found| (client, found)));
         }
@@ -222,23 +214,4 @@ impl Sources<'_> {
         }
         Some(life.group.map_or(Reader::Client { client, instance: 0 }, Reader::Group))
     }
-
-    /// The tie between the reading and the writing of one client.
-    fn own_tie(self, client: ClientKey) -> Option<Tie> {
-        if self.ties.shares_connection(client) {
-            Some(Tie::Connection)
-        } else if has_chosen_id(client, self.cluster) {
-            Some(Tie::ClientId)
-        } else if lifetimes::restarts_as_one(self.profiles.of(client)?) {
-            Some(Tie::Lifetime)
-        } else {
-            None
-        }
-    }
-}
-
-/// Whether a client has an id of its own. All processes on a host can have the default id of their library.
-fn has_chosen_id(client: ClientKey, cluster: &Cluster) -> bool {
-    let id = cluster.client(client).id.as_deref().unwrap_or_default();
-    !id.is_empty() && Library::of(None, Some(id)) == Library::Unknown
 }

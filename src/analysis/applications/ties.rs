@@ -4,7 +4,8 @@ use std::hash::BuildHasher;
 
 use crate::analysis::cluster::{ClientKey, Cluster, GroupKey};
 use crate::analysis::events::{Details, Event, Exchange};
-use crate::analysis::ledger::Ledger;
+use crate::analysis::ledger::{Ledger, Reader};
+use crate::analysis::settings::Library;
 use crate::analysis::settings::streams::{StreamsId, StreamsPart, StreamsProcess};
 use crate::support::budget::{Budget, Table};
 
@@ -28,8 +29,8 @@ pub(in crate::analysis) enum Tie {
 /// The ties that show while a capture is read. Messages that a filter leaves out count too.
 pub(in crate::analysis) struct Ties {
     producers: Table<ClientKey, TiedProducer>,
-    /// The group of each instance of Kafka Streams, by a hash of its address and the prefix of its client ids.
-    instances: Table<u64, GroupKey>,
+    /// The reader of each instance of Kafka Streams, by a hash of its address and the prefix of its client ids.
+    instances: Table<u64, Reader>,
 }
 
 #[derive(Default)]
@@ -40,14 +41,14 @@ struct TiedProducer {
 }
 
 impl Tie {
-    /// The reason as a clause about a producer or a restore consumer, and the group that was just named.
+    /// The reason as a clause about a client and the group that was just named, or for a guess about the application.
     pub fn reason(self) -> &'static str {
         match self {
             Tie::Transaction => "its transactions commit that group's offsets",
             Tie::Streams => "its client id is from the same Kafka Streams instance",
             Tie::Connection => "it consumes and produces on the same connection",
             Tie::ClientId => "it consumes and produces with the same client id",
-            Tie::Lifetime => "it starts and stops together with a consumer of that group",
+            Tie::Lifetime => "its consumer and producer start and stop together",
         }
     }
 }
@@ -82,7 +83,15 @@ impl Ties {
             && let Some(group) = exchange.group()
             && let Some(id) = StreamsId::of(cluster.client(client))
         {
-            self.instances.insert(hash_of(id.process), group);
+            self.instances.insert(hash_of(id.process), Reader::Group(group));
+        } else if matches!(exchange.details, Details::Fetch(_))
+            && let Some(id) = StreamsId::of(cluster.client(client))
+            && id.part == StreamsPart::Consumer
+        {
+            // The coordinator of its group need not be in the capture.
+            let instance = hash_of(id.process);
+            self.instances
+                .get_or_insert_with(&instance, || (instance, Reader::Client { client, instance: 0 }));
         }
     }
 
@@ -95,21 +104,25 @@ impl Ties {
             if id.part == StreamsPart::Consumer {
                 return None;
             }
-            (*self.instances.get(&hash_of(id.process))?, Tie::Streams)
-        } else if self.shares_connection(client) {
-            (ledger.group_of(client)?, Tie::Connection)
+            (self.reader_of_instance(id.process)?.group()?, Tie::Streams)
         } else {
-            let group = ledger.group_of(client)?;
-            if !super::has_chosen_id(client, cluster) {
-                return None;
-            }
-            (group, Tie::ClientId)
+            (ledger.group_of(client)?, self.own_tie(client, cluster)?)
         };
         (found.0 != GroupKey::OTHERS).then_some(found)
     }
 
-    pub(super) fn shares_connection(&self, client: ClientKey) -> bool {
-        self.producers.get(&client).is_some_and(|producer| producer.shares_connection)
+    pub(super) fn reader_of_instance(&self, process: StreamsProcess<'_>) -> Option<Reader> {
+        self.instances.get(&hash_of(process)).copied()
+    }
+
+    /// The tie between the reading and the writing of one client.
+    pub(super) fn own_tie(&self, client: ClientKey, cluster: &Cluster) -> Option<Tie> {
+        if self.producers.get(&client).is_some_and(|producer| producer.shares_connection) {
+            return Some(Tie::Connection);
+        }
+        // All processes at an address can have the default id of their library.
+        let id = cluster.client(client).id.as_deref().unwrap_or_default();
+        (!id.is_empty() && Library::of(None, Some(id)) == Library::Unknown).then_some(Tie::ClientId)
     }
 }
 
