@@ -1,7 +1,7 @@
 //! The steps of a client, from its first connection to its last.
 
 use crate::analysis::Api;
-use crate::analysis::cluster::{Cluster, GroupKey, PartitionKey, TopicKey};
+use crate::analysis::cluster::{Cluster, GroupKey, NodeKey, PartitionKey, TopicKey};
 use crate::analysis::events::{Closed, Details, Exchange, MemberAction, Membership, Outcome, Sent, Stamp};
 use crate::capture::{Duration, Side, Time};
 use crate::protocol::api_keys::{
@@ -144,7 +144,8 @@ pub(in crate::analysis) struct Life {
     /// The first topic that it asked for by name, or subscribed to.
     pub topic: Option<TopicKey>,
     pub group: Option<GroupKey>,
-    pub has_coordinator: bool,
+    /// The last group coordinator that it has looked up.
+    pub coordinator: Option<NodeKey>,
     pub has_producer_id: bool,
     pub has_asked_to_join: bool,
     /// Whether a coordinator has sent it an assignment, even an empty one.
@@ -309,7 +310,11 @@ impl Life {
             Details::Metadata(metadata) if !metadata.is_for_all_topics => {
                 self.topic = self.topic.or(metadata.topics.first().map(|one| one.topic));
             }
-            Details::Coordinators(all) => self.has_coordinator |= all.iter().any(|one| one.key_type == 0),
+            Details::Coordinators(all) => {
+                if let Some(found) = all.iter().find(|one| one.key_type == 0) {
+                    self.coordinator = Some(NodeKey { cluster: exchange.cluster, id: found.node.id });
+                }
+            }
             Details::Membership(member) => self.member(exchange, member),
             Details::Transaction(_) if exchange.api == END_TXN => {
                 self.transactions += u64::from(exchange.succeeded());

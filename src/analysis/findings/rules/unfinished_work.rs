@@ -16,7 +16,8 @@ pub(super) static KIND: Kind = Kind {
             "A consumer looks up its coordinator or asks to join, then disconnects before getting \
              partitions.",
         ],
-        severity: "Always info. Each client run is checked separately, and only if it got no errors.",
+        severity: "Always info. Each client run is checked separately, and only if it got no errors and \
+                   the capture covers the broker that it would have used next.",
     },
     why: "Clients work in the background. An application that does not wait for them can silently lose \
           records or receive none.",
@@ -86,7 +87,7 @@ fn judge(client: ClientKey, life: &Life, report: &Report<'_>) -> Option<Unfinish
         unconfirmed(life)
     } else if !report.cluster.coverage().has_beginning(client) {
         None
-    } else if life.has_asked_to_join || life.has_coordinator {
+    } else if life.has_asked_to_join || life.coordinator.is_some() {
         unfetched(life, report)
     } else {
         unsent(life, report)
@@ -190,7 +191,10 @@ fn unfetched(life: &Life, report: &Report<'_>) -> Option<Unfinished> {
     let is_excused = if life.has_asked_to_join {
         life.ended_at().is_none()
     } else {
-        life.has_other_requests || life.group.is_some() || life.topic.is_none()
+        life.has_other_requests
+            || life.group.is_some()
+            || life.topic.is_none()
+            || !life.coordinator.is_some_and(|node| report.shows_clients_of(node))
     };
     let is_standby = life.has_joined
         && (life.ended_at().is_none()
@@ -291,5 +295,29 @@ mod tests {
             action("kgo").starts_with("Wait for Flush()") && action("kgo").contains("Close() does not flush")
         );
         assert!(action("sarama").starts_with("Wait for Close()") && !action("sarama").contains("flush"));
+    }
+
+    #[test]
+    fn a_consumer_can_work_with_a_broker_that_is_not_captured() {
+        let is_found = |node: i64| {
+            let mut talk = checked();
+            talk.replicas((1, 0), &[1, 2], &[1, 2], &[int("Brokers.1.Port", 9092)]);
+            let coordinator =
+                [int("NodeId", node), text("Host", &format!("10.0.0.{}", node + 1)), int("Port", 9092)];
+            talk.exchange(
+                50900,
+                ("FindCoordinator", 2),
+                1,
+                &[text("Key", "billing"), int("KeyType", 0)],
+                &coordinator,
+            );
+            talk.close(50900, true);
+            // A capture on broker 1 also has its own requests to broker 2.
+            talk.client_host = 2;
+            talk.broker = (3, 9092);
+            talk.exchange(50001, ("Fetch", 11), 1, &[int("ReplicaId", 1)], &[]);
+            talk.found().contains(&("unfinished-work", 1))
+        };
+        assert!(is_found(1) && !is_found(2));
     }
 }

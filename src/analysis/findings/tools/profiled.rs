@@ -1,11 +1,11 @@
 //! What the rules on profiles have in common.
 
-use crate::analysis::cluster::{ClientKey, PartitionKey, TopicKey};
+use crate::analysis::cluster::{ClientKey, NodeKey, PartitionKey, TopicKey};
 use crate::analysis::findings::diagnosis::Key;
 use crate::analysis::findings::report::Report;
 use crate::analysis::findings::{Evidence, Finding, Kind};
 use crate::analysis::names::capitalized;
-use crate::analysis::profiles::{Marked, Rounds, TopicWritten};
+use crate::analysis::profiles::{ClientRole, Marked, Rounds, TopicWritten};
 use crate::capture::Duration;
 
 impl Report<'_> {
@@ -35,14 +35,29 @@ impl Report<'_> {
         written.records().saturating_sub(acknowledged) <= written.records() / 20
     }
 
-    /// Whether the capture has responses of the leader of a partition, so that it would show requests for it.
-    pub fn shows_leader(&self, partition: PartitionKey) -> bool {
-        let cluster = self.cluster;
-        cluster.replicas(partition).and_then(|replicas| replicas.leader).is_some_and(|leader| {
-            cluster
-                .endpoints_of(cluster.node_of(partition, leader))
-                .any(|at| self.availability.has_answered(at))
+    /// Whether the capture would show the requests of applications to a node. A capture on one broker has responses of
+    /// the others too, but only those to that broker.
+    pub fn shows_clients_of(&self, node: NodeKey) -> bool {
+        self.cluster.endpoints_of(node).any(|endpoint| {
+            self.profiles.iter().any(|(client, profile)| {
+                let is_application = match profile.life.role() {
+                    ClientRole::Replica => false,
+                    ClientRole::Other => profile.life.topic.is_some(),
+                    _ => true,
+                };
+                is_application
+                    && self
+                        .availability
+                        .reached_by(self.cluster.client(client).address)
+                        .any(|at| at == endpoint)
+            })
         })
+    }
+
+    /// Whether the capture [would show requests](Self::shows_clients_of) to the leader of a partition.
+    pub fn shows_leader(&self, partition: PartitionKey) -> bool {
+        let leader = self.cluster.replicas(partition).and_then(|replicas| replicas.leader);
+        leader.is_some_and(|leader| self.shows_clients_of(self.cluster.node_of(partition, leader)))
     }
 
     /// Whether the capture [shows the leader](Self::shows_leader) of each partition of a topic.
