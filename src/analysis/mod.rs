@@ -26,6 +26,7 @@ pub mod ledger;
 mod names;
 mod omissions;
 mod pipeline;
+mod processes;
 mod profiles;
 mod rebalances;
 pub mod render;

@@ -4,11 +4,10 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use crate::analysis::cluster::{ClientKey, Cluster};
+use crate::analysis::processes::{ONE_BY_ONE, can_be_one};
 use crate::analysis::profiles::{ClientRole, Profile, Profiles, RunOutline};
-use crate::capture::{Duration, Time, elapsed};
+use crate::capture::{Time, elapsed};
 
-/// A process creates its clients one after the other, and closes them like that unless it is killed.
-const TOGETHER: Duration = Duration::from_secs(2);
 /// On a host with more clients than this, some start and end together by chance.
 const CROWD: usize = 64;
 
@@ -42,6 +41,7 @@ pub(super) fn pairs(profiles: &Profiles, cluster: &Cluster) -> Vec<Pair> {
                 .filter(|other| other.client != consumer.client && consumer.lives_with(other));
             if let (Some(other), None) = (others.next(), others.next())
                 && other.role == ClientRole::Producer
+                && can_be_one(other.client, consumer.client, profiles, cluster)
             {
                 pairs.push(Pair { consumer: consumer.client, producer: other.client });
             }
@@ -60,7 +60,7 @@ impl Candidate {
     fn lives_with(&self, other: &Candidate) -> bool {
         let coincide = |time_of: fn(&RunOutline) -> Option<Time>| {
             let is_near = |own, others| {
-                elapsed(time_of(own), time_of(others)).is_some_and(|apart| apart.abs() <= TOGETHER)
+                elapsed(time_of(own), time_of(others)).is_some_and(|apart| apart.abs() <= ONE_BY_ONE)
             };
             self.runs.iter().any(|own| other.runs.iter().any(|others| is_near(own, others)))
         };

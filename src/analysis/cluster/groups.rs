@@ -217,9 +217,10 @@ impl Cluster {
         self.groups.get(key.0)
     }
 
-    /// The members of a group whose sessions have not expired.
-    pub fn live_members<'g>(&self, group: &'g Group) -> impl Iterator<Item = (&'g String, &'g ListedMember)> {
-        group.members.iter().filter(|(_, member)| !member.is_expired(self.now))
+    /// The members of a group, without those whose sessions have expired or that have disconnected for good.
+    pub fn remaining_members(&self, key: GroupKey) -> impl Iterator<Item = (&String, &ListedMember)> {
+        let members = self.group(key).into_iter().flat_map(|group| group.members.iter());
+        members.filter(move |(id, member)| !member.is_expired(self.now) && !self.has_lost_member(key, id))
     }
 
     /// The lag of a group. `None` if no partition has both a committed offset and a high watermark.

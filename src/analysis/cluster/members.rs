@@ -71,6 +71,8 @@ pub struct Presence {
     pub asked: Option<Time>,
     /// The longest time without a message that one of its requests has ended since its last response.
     pub silence: Option<Period>,
+    /// The longest time from a response to its next request.
+    pub longest_pause: Duration,
     /// Only members of the classic protocol state it.
     pub session_timeout_ms: Option<i32>,
     /// A hash of its instance id.
@@ -133,7 +135,7 @@ impl Cluster {
     }
 
     /// Whether a member has closed its connection, and has been silent for so long that its session can have ended.
-    pub fn has_lost_member(&self, group: GroupKey, id: &str) -> bool {
+    pub(super) fn has_lost_member(&self, group: GroupKey, id: &str) -> bool {
         let member = self.members.with_id(group, id).and_then(|key| self.members.describe(key)?.presence);
         member.is_some_and(|member| {
             member.hung_up.is_some()
@@ -347,6 +349,9 @@ impl Member {
         }
         let instance =
             facts.member.instance_id.as_ref().map(|id| foldhash::quality::FixedState::default().hash_one(id));
+        let longest_pause = before.map_or(Duration::ZERO, |known| {
+            known.longest_pause.max(elapsed(known.seen.time, exchange.request.time).unwrap_or_default())
+        });
         self.presence = Some(Presence {
             client: exchange.client,
             connection: exchange.connection,
@@ -354,6 +359,7 @@ impl Member {
             seen: exchange.last(),
             asked: before.and_then(|known| known.asked),
             silence: if exchange.response.is_some() { None } else { before.and_then(|known| known.silence) },
+            longest_pause,
             session_timeout_ms: facts
                 .session_timeout_ms
                 .or(before.and_then(|known| known.session_timeout_ms)),

@@ -141,8 +141,7 @@ impl Counter for Groups {
             let group = cluster.group(*key)?;
             counts.cluster = cluster.cluster_label(cluster.cluster_of_group(*key));
             counts.members = group.most_members as u64;
-            let remaining = cluster.live_members(group).filter(|(id, _)| !cluster.has_lost_member(*key, id));
-            counts.members_at_end = remaining.count() as u64;
+            counts.members_at_end = cluster.remaining_members(*key).count() as u64;
             Some((cluster.group_name(*key), *key))
         });
         let complete = |Row { key, mut counts }: Row<(&str, GroupKey), GroupCounts>| {

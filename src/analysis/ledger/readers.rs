@@ -9,6 +9,7 @@ use super::{AccountKey, Ledger, Reader, ReaderAccount, table};
 use crate::analysis::cluster::{ClientKey, Cluster, GroupKey, MemberKey, PartitionKey};
 use crate::analysis::events::{CutRecords, Details, Exchange, Listed, Status};
 use crate::analysis::names::{short, stem};
+use crate::analysis::processes::Channel;
 use crate::analysis::settings::streams::is_restore_consumer;
 use crate::capture::{Endpoint, Time};
 use crate::support::budget::{Budget, Table};
@@ -146,9 +147,11 @@ impl Readers {
 
     /// Whether another connection to the same broker still fetches for an account.
     pub fn is_busy(&self, account: &ReaderAccount, exchange: &Exchange) -> bool {
-        let other =
-            self.connections.get(&account.connection).filter(|_| account.connection != exchange.connection);
-        other.is_some_and(|other| other.broker == exchange.broker && other.due >= exchange.request.time)
+        let connection = account.connection;
+        self.connections.get(&connection).is_some_and(|other| {
+            Channel::of(exchange).excludes(Channel { connection, broker: other.broker })
+                && other.due >= exchange.request.time
+        })
     }
 }
 

@@ -27,6 +27,7 @@ pub(super) use writing::{Skew, TopicWritten};
 
 use super::cluster::{ClientKey, Cluster, GroupKey, PartitionKey, TopicKey};
 use super::events::{Details, Event, Exchange, RoundTrip, Sent};
+use super::processes::Exits;
 use crate::capture::Duration;
 use crate::support::budget::{Account, Budget, Share, Table};
 use content::{COMPARED_TOPICS, Recent};
@@ -70,6 +71,8 @@ pub(super) struct Profile {
     /// All its runs together.
     pub life: Life,
     pub runs: Option<Box<Runs>>,
+    /// Empty unless it uses a group.
+    pub exits: Exits,
     pub paces: Paces,
     /// The shortest of its connections.
     pub round_trip: RoundTrip,
@@ -180,6 +183,11 @@ impl Profiles {
                     profile.life.closed(closed);
                     if let Some(runs) = &mut profile.runs {
                         runs.closed(closed);
+                    }
+                    if let Some(time) = closed.hung_up_at()
+                        && profile.life.group.is_some()
+                    {
+                        profile.exits.add_hang_up(time, &mut self.account);
                     }
                     profile.paces.close(closed.connection.number);
                 }

@@ -6,11 +6,10 @@
 use super::Profile;
 use super::life::{ClientEnd, ClientRole, Life, Start};
 use crate::analysis::events::{Closed, Exchange, Sent, Stamp};
-use crate::capture::{Duration, Time, elapsed};
+use crate::analysis::processes::is_gone;
+use crate::capture::Time;
 use crate::support::budget::Account;
 
-/// Clients that lose a connection are back within a second by default.
-const GONE: Duration = Duration::from_secs(2);
 /// The number of earlier runs that are kept. A finding describes only one.
 const KEPT: usize = 4;
 /// The number of earlier runs whose outline is kept. `restart-loop` counts only these.
@@ -157,9 +156,7 @@ impl Runs {
         match self.latest.start {
             Start::Anew => true,
             Start::Resumed | Start::Undecided => false,
-            Start::Anonymous => {
-                elapsed(before.ended_at(), self.latest.first.time).is_some_and(|absence| absence >= GONE)
-            }
+            Start::Anonymous => is_gone(before.ended_at(), self.latest.first.time),
         }
     }
 

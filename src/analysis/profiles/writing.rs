@@ -10,8 +10,9 @@ use super::sample::MAX_BATCH;
 use super::{Profiles, insert, push};
 use crate::analysis::cluster::{ClientKey, PartitionKey, TopicKey};
 use crate::analysis::events::{Exchange, Produced, Stamp};
+use crate::analysis::processes::Channel;
 use crate::analysis::settings::KeyHash;
-use crate::capture::{Endpoint, Time};
+use crate::capture::Time;
 use crate::inspect::scrub::is_filler;
 use crate::protocol::codec::record::record;
 use crate::support::budget::Account;
@@ -69,8 +70,7 @@ struct Place {
     request: u64,
     partition: i32,
     partition_count: Option<u32>,
-    connection: u64,
-    broker: Endpoint,
+    channel: Channel,
     producer: Option<i64>,
     timestamp: i64,
 }
@@ -148,8 +148,7 @@ impl TopicWritten {
             request: exchange.request.number,
             partition: sent.partition.index,
             partition_count,
-            connection: exchange.connection,
-            broker: exchange.broker,
+            channel: Channel::of(exchange),
             producer: batch.producer.map(|producer| producer.id),
             timestamp: batch.base_timestamp,
         };
@@ -216,15 +215,14 @@ impl TopicWritten {
 
 impl Place {
     fn is_older_than(&self, before: &Place) -> bool {
-        (self.connection, self.partition) == (before.connection, before.partition)
+        (self.channel.connection, self.partition) == (before.channel.connection, before.partition)
             && self.timestamp > 0
             && before.timestamp.saturating_sub(self.timestamp) >= OVERTAKEN_MS
     }
 
     fn is_move_from(&self, before: &Place) -> bool {
-        let is_same_process = self.producer == before.producer
-            && (self.connection == before.connection || self.broker != before.broker);
-        is_same_process
+        self.producer == before.producer
+            && !self.channel.excludes(before.channel)
             && self.partition != before.partition
             && self.partition_count == before.partition_count
     }

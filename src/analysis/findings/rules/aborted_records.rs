@@ -26,8 +26,6 @@ pub(super) static KIND: Kind = Kind {
 
 /// Any producer aborts a transaction now and then.
 const WITHHELD: u64 = 5;
-/// The markers of one transaction reach a consumer within this time.
-const ONE_ABORT: Duration = Duration::from_secs(2);
 
 /// The responses with the markers.
 pub(super) struct State(Rows<AccountKey, Evidence>);
@@ -63,11 +61,7 @@ fn report_delivered(found: &Imbalance<'_, &Evidence>, report: &mut Report<'_>) {
     let detail =
         format!("Received {} from {place} with read_uncommitted.", counted(records, "aborted record"));
     let evidence = found.evidence(|evidence| (*evidence).clone());
-    let finding = report.add_imbalance(&KIND, found, &evidence, detail).fact("records", records as i64);
-    // After one abort, the incident is whatever has caused that. The isolation level was always so.
-    if evidence.duration() < ONE_ABORT {
-        finding.standing();
-    }
+    report.add_imbalance(&KIND, found, &evidence, detail).fact("records", records as i64);
 }
 
 /// A consumer with read_committed is sent nothing but aborted records.

@@ -6,7 +6,7 @@ use std::net::IpAddr;
 use super::prelude::*;
 use crate::analysis::applications::{Application, Tie};
 use crate::analysis::events::TransactionAction;
-use crate::analysis::profiles::ClientRole;
+use crate::analysis::processes::can_be_one;
 
 pub(super) static KIND: Kind = Kind {
     id: "commits-outside-transaction",
@@ -38,8 +38,6 @@ const PER_HOST: usize = 8;
 pub(super) struct State {
     hosts: Rows<IpAddr, Host, { PER_HOST * (size_of::<Writer>() + size_of::<Progress>()) }>,
     uncommitted: Rows<AccountKey, Uncommitted, 0>,
-    /// The groups with TxnOffsetCommit requests.
-    inside: Rows<GroupKey, (), 0>,
     /// The accounts that have gone back behind a committed write of a producer.
     replays: Rows<(AccountKey, ClientKey), Replay>,
     /// The account's last such producers, which its repeated records are counted for.
@@ -107,7 +105,6 @@ impl Observer for State {
         State {
             hosts: Rows::new(budget),
             uncommitted: Rows::new(budget),
-            inside: Rows::new(budget),
             replays: Rows::new(budget),
             replaying: Rows::new(budget),
             losses: Rows::new(budget),
@@ -117,9 +114,6 @@ impl Observer for State {
     fn completed(&mut self, exchange: &Exchange, _: &Turn, cluster: &Cluster) {
         if exchange.transactional_id.is_none() {
             return;
-        }
-        if let (Details::Commit(_), Some(group)) = (&exchange.details, exchange.group()) {
-            self.inside.set(group, ());
         }
         let client = exchange.client;
         let Some(Host { writers, readers }) = self.hosts.at(exchange.from.address) else { return };
@@ -250,7 +244,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let mut damages: BTreeMap<GroupKey, (&Application, Damage)> = BTreeMap::new();
     for ((key, producer), replay) in state.replays.iter().filter(|(_, replay)| replay.records > 0) {
         let account = report.ledger.account(key);
-        if let Some((group, application)) = state.culprit(producer, replay.consumer, report)
+        if let Some((group, application)) = culprit(producer, replay.consumer, report)
             && report.ledger.reader_of(account) == Reader::Group(group)
         {
             let (_, damage) = damages.entry(group).or_insert((application, Damage::default()));
@@ -262,7 +256,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         }
     }
     for ((producer, consumer), evidence) in state.losses.iter() {
-        if let Some((group, application)) = state.culprit(producer, consumer, report) {
+        if let Some((group, application)) = culprit(producer, consumer, report) {
             let (_, damage) = damages.entry(group).or_insert((application, Damage::default()));
             damage.evidence.merge(evidence);
             damage.clients.extend([producer, consumer]);
@@ -274,22 +268,22 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     }
 }
 
-impl State {
-    /// The application of a producer and a consumer, if they can be one process and never commit offsets inside.
-    fn culprit<'r>(
-        &self,
-        producer: ClientKey,
-        consumer: ClientKey,
-        report: &Report<'r>,
-    ) -> Option<(GroupKey, &'r Application)> {
-        let application = report.applications.of_client(producer)?;
-        let group = application.reader.group()?;
-        let consumer_life = &report.profiles.of(consumer)?.life;
-        let is_other_member = producer != consumer
-            && report.profiles.of(producer)?.life.role() == ClientRole::ProducerAndConsumer;
-        let is_outside = consumer_life.committed.requests > 0 && self.inside.get(group).is_none();
-        (consumer_life.group == Some(group) && !is_other_member && is_outside).then_some((group, application))
-    }
+/// The application of a producer and a consumer, if they can be one process and never commit offsets inside.
+fn culprit<'r>(
+    producer: ClientKey,
+    consumer: ClientKey,
+    report: &Report<'r>,
+) -> Option<(GroupKey, &'r Application)> {
+    let application = report.applications.of_client(producer)?;
+    let group = application.reader.group()?;
+    let consumer_life = &report.profiles.of(consumer)?.life;
+    // A producer that commits for several groups has no tie to any, but its commits are in the profiles.
+    let is_inside = application.tie == Tie::Transaction
+        || consumer_life.committed_in_transaction.is_some()
+        || report.profiles.of(producer)?.life.committed_in_transaction.is_some();
+    let is_outside = consumer_life.group == Some(group) && consumer_life.committed.requests > 0 && !is_inside;
+    (is_outside && can_be_one(producer, consumer, report.profiles, report.cluster))
+        .then_some((group, application))
 }
 
 fn describe(group: GroupKey, application: &Application, damage: &Damage, report: &mut Report<'_>) {

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::prelude::*;
+use crate::analysis::processes::REACTION;
 use crate::analysis::profiles::{Change, ClientEnd, Life, Novelty, TopicRead};
 use crate::analysis::settings::streams::is_restore_consumer;
 
@@ -33,8 +34,6 @@ pub(super) static KIND: Kind = Kind {
 };
 
 const SILENCE: Duration = Duration::from_secs(5);
-/// A consumer that goes on for longer after its last records was not stopped by them.
-const REACTION: Duration = Duration::from_secs(2);
 
 pub(super) fn report(report: &mut Report<'_>) {
     let Report { cluster, profiles, .. } = *report;
@@ -65,7 +64,7 @@ pub(super) fn report(report: &mut Report<'_>) {
             || has_successor(client, read.last.partition, report.ledger);
         if let Some(novelty) = find_fatal_novelty(life, read, cluster) {
             add(client, life, read, Some(novelty), report);
-        } else if leaves_work_unfinished(life, read, cluster) && !is_relieved {
+        } else if leaves_work_unfinished(client, life, read, cluster) && !is_relieved {
             add(client, life, read, None, report);
         }
     }
@@ -91,12 +90,12 @@ fn find_fatal_novelty<'r>(life: &Life, read: &'r TopicRead, cluster: &Cluster) -
 }
 
 /// Whether a consumer has not committed its last records, although more are waiting and no error stopped it.
-fn leaves_work_unfinished(life: &Life, read: &TopicRead, cluster: &Cluster) -> bool {
+fn leaves_work_unfinished(client: ClientKey, life: &Life, read: &TopicRead, cluster: &Cluster) -> bool {
     let partition = read.last.partition;
     let next = read.last.next_offset;
     let is_uncommitted = committed(life, partition, cluster).is_none_or(|offset| offset < next);
     // Consumers without a group read as much as they like.
-    let is_expected_to_go_on = life.group.is_some() || first_codec(read, life).is_some();
+    let is_expected_to_go_on = life.group.is_some() || first_codec(client, read, life, cluster).is_some();
     is_uncommitted && has_more(partition, next, cluster) && is_expected_to_go_on && !life.was_refused
 }
 
@@ -110,12 +109,17 @@ fn has_more(partition: PartitionKey, offset: i64, cluster: &Cluster) -> bool {
 
 /// The codec of a consumer's records, if nothing shows that it can decompress them.
 pub(super) fn unproven_codec(read: &TopicRead, life: &Life) -> Option<Change> {
-    (read.last.codec != 0 && life.advanced.is_none()).then_some(Change::Codec(read.last.codec))
+    let has_committed = life.advanced.or(life.committed_in_transaction).is_some();
+    (read.last.codec != 0 && !has_committed).then_some(Change::Codec(read.last.codec))
 }
 
-/// That codec, if the consumer stopped at its first records.
-fn first_codec(read: &TopicRead, life: &Life) -> Option<Change> {
-    if read.is_first_delivery() { unproven_codec(read, life) } else { None }
+/// That codec, if the consumer stopped at its first records. One that is older than the capture has had others.
+fn first_codec(client: ClientKey, read: &TopicRead, life: &Life, cluster: &Cluster) -> Option<Change> {
+    if cluster.coverage().has_beginning(client) && read.is_first_delivery() {
+        unproven_codec(read, life)
+    } else {
+        None
+    }
 }
 
 fn add(client: ClientKey, life: &Life, read: &TopicRead, novelty: Option<&Novelty>, report: &mut Report<'_>) {
@@ -125,7 +129,7 @@ fn add(client: ClientKey, life: &Life, read: &TopicRead, novelty: Option<&Novelt
     let (partition, offset, response) = novelty.map_or(last, |one| (one.partition, one.offset, one.response));
     let left = cluster.lag_at(partition, offset).map_or(0, |lag| lag.records);
     let detail = format!("Stopped consuming {} at offset {offset}.", cluster.partition_name(partition));
-    let change = novelty.map(|one| one.change).or(first_codec(read, life));
+    let change = novelty.map(|one| one.change).or(first_codec(client, read, life, cluster));
 
     let finding = report
         .add(&KIND, client, &Evidence::of(response), detail)
@@ -223,5 +227,20 @@ mod tests {
             assert_eq!(after(value, codec, |talk| talk.lose(50000, true, 90)).found(), []);
         }
         assert_eq!(after(Some(b"{}"), 0, |_| {}).found(), []);
+    }
+
+    #[test]
+    fn the_first_records_of_a_capture_need_not_be_the_first_of_a_consumer() {
+        let blames_codec = |has_start: bool| {
+            let mut talk = checked();
+            if !has_start {
+                talk.join_midway(50100);
+            }
+            talk.fetch(0, 1, 9, &[("Responses.Partitions.Records", batch(0, 2, None, Some(&b"{}"[..])))]);
+            talk.wait(6000);
+            talk.ping(50000);
+            talk.details().iter().any(|(_, detail)| detail.contains("snappy"))
+        };
+        assert!(blames_codec(true) && !blames_codec(false));
     }
 }

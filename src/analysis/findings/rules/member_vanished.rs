@@ -9,7 +9,7 @@ use transactions::{Abandoned, Transactions};
 use super::prelude::*;
 use crate::analysis::Protocol;
 use crate::analysis::findings::tools::members::{advice_on_leaving, advice_on_timeout};
-use crate::analysis::profiles::ClientRole;
+use crate::analysis::processes::{EXIT, can_be_one, is_gone};
 use crate::analysis::settings::streams::StreamsId;
 use crate::support::sort::IndexSort;
 
@@ -41,41 +41,18 @@ pub(super) static KIND: Kind = Kind {
     proof: Proof::tables("connection").and_fields("MemberId,SessionTimeoutMs"),
 };
 
-/// The operating system closes all connections of a process within this time.
-const TOGETHER: Duration = Duration::from_millis(250);
-/// A member that has only lost its connection is back within this time.
-const GONE: Duration = Duration::from_secs(3);
 /// A member whose heartbeat has waited this long can have given up on its coordinator.
 const IMPATIENCE: Duration = Duration::from_secs(1);
 /// Above the default interval of heartbeats in all protocols. Clients also use a third of their session timeout.
 const HEARTBEATS: Duration = Duration::from_millis(5500);
-/// The number of moments that are kept for each client. Several processes can share a client id.
-const MOMENTS: usize = 16;
 
 pub(super) struct State {
-    /// The clients that are members of a group.
-    members: Rows<ClientKey, (), 0>,
-    hang_ups: Rows<ClientKey, Vec<HangUp>, { MOMENTS * size_of::<HangUp>() }>,
     transactions: Transactions,
-}
-
-/// A moment at which a client closed connections.
-struct HangUp {
-    time: Time,
-    has_several: bool,
 }
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State {
-            members: Rows::new(budget),
-            hang_ups: Rows::new(budget),
-            transactions: Transactions::new(budget),
-        }
-    }
-
-    fn member(&mut self, exchange: &Exchange, _: GroupKey, _: &Membership, _: &Cluster) {
-        self.members.at(exchange.client);
+        State { transactions: Transactions::new(budget) }
     }
 
     fn completed(&mut self, exchange: &Exchange, _: &Turn, cluster: &Cluster) {
@@ -84,28 +61,7 @@ impl Observer for State {
 
     fn closed(&mut self, closed: &Closed<'_>, cluster: &Cluster) {
         self.transactions.closed(closed, cluster);
-        if let Some((client, time)) = closed.client.zip(closed.hung_up_at())
-            && self.members.get(client).is_some()
-        {
-            self.hang_ups.update(client, |moments| add_hang_up(moments, time));
-        }
     }
-}
-
-fn add_hang_up(moments: &mut Vec<HangUp>, time: Time) {
-    if let Some(moment) = moments.iter_mut().find(|moment| are_together(moment.time, time)) {
-        moment.has_several = true;
-        return;
-    }
-    if moments.len() == MOMENTS {
-        // A single connection is mostly one for the bootstrap, or an idle one.
-        moments.remove(moments.iter().position(|moment| !moment.has_several).unwrap_or(0));
-    }
-    moments.push(HangUp { time, has_several: false });
-}
-
-fn are_together(one: Time, other: Time) -> bool {
-    (one - other).abs() <= TOGETHER
 }
 
 /// A member whose process has ended.
@@ -151,7 +107,7 @@ fn find_vanished<'s>(state: &'s State, report: &Report<'s>) -> Vec<Vanished<'s>>
     for (key, member) in cluster.present_members() {
         let Some(time) = member.hung_up else { continue };
         let is_replaced = member.is_static() && newest_of_instance[&(key.group, member.instance)] != key;
-        if member.seen.is_selected && !is_replaced && has_ended(member, time, state, cluster) {
+        if member.seen.is_selected && !is_replaced && has_ended(member, time, report) {
             all.push(Vanished { key, member, time, transactions: Vec::new() });
         }
     }
@@ -167,15 +123,11 @@ fn find_vanished<'s>(state: &'s State, report: &Report<'s>) -> Vec<Vanished<'s>>
 /// The index of the member whose process had a transaction, unless it can be any of several.
 fn find_owner(transaction: &Abandoned, all: &[Vanished<'_>], report: &Report<'_>) -> Option<usize> {
     let group = report.applications.of_client(transaction.producer)?.reader.group()?;
-    let host = |client| report.cluster.client(client).address;
-    let is_consumer =
-        report.profiles.of(transaction.producer)?.life.role() == ClientRole::ProducerAndConsumer;
-    let start = all.partition_point(|one| (one.key.group, one.time) < (group, transaction.closed - TOGETHER));
-    let end = all.partition_point(|one| (one.key.group, one.time) <= (group, transaction.closed + TOGETHER));
+    let start = all.partition_point(|one| (one.key.group, one.time) < (group, transaction.closed - EXIT));
+    let end = all.partition_point(|one| (one.key.group, one.time) <= (group, transaction.closed + EXIT));
     let mut candidates = (start..end).filter(|index| match transaction.member {
         Some(key) => all[*index].key == key,
-        None if is_consumer => all[*index].member.client == transaction.producer,
-        None => host(all[*index].member.client) == host(transaction.producer),
+        None => can_be_one(transaction.producer, all[*index].member.client, report.profiles, report.cluster),
     });
     match (candidates.next(), candidates.next()) {
         (Some(only), None) => Some(only),
@@ -185,18 +137,20 @@ fn find_owner(transaction: &Abandoned, all: &[Vanished<'_>], report: &Report<'_>
 
 /// Whether the process of a member ended when it closed its connection. A living one can close just that connection,
 /// and go on with a coordinator that is not in the capture.
-fn has_ended(member: &Presence, closed: Time, state: &State, cluster: &Cluster) -> bool {
-    let mut moments = state.hang_ups.get(member.client).into_iter().flatten();
+fn has_ended(member: &Presence, closed: Time, report: &Report<'_>) -> bool {
+    let cluster = report.cluster;
     let was_waiting = member.seen.time <= member.asked || member.seen.time > Some(closed);
     let has_given_up = was_waiting && elapsed(member.asked, closed) >= Some(IMPATIENCE);
     // If it had missed heartbeats before, its end is not where the trouble began.
-    let interval =
-        member.session_timeout_ms.map_or(Duration::ZERO, |timeout| Duration::from_millis(timeout.into()) / 3);
+    let interval = match member.session_timeout_ms {
+        Some(timeout) => Duration::from_millis(timeout.into()) / 3,
+        None => member.longest_pause + SECOND,
+    };
     let had_hung = elapsed(member.seen.time, closed) > Some(interval.max(HEARTBEATS));
-    moments.any(|moment| moment.has_several && are_together(moment.time, closed))
+    report.profiles.of(member.client).is_some_and(|profile| profile.exits.has_one_at(closed))
         && !has_given_up
         && !had_hung
-        && elapsed(closed, cluster.last_packet()) >= Some(GONE)
+        && is_gone(Some(closed), cluster.last_packet())
         && cluster.coverage().has_all_messages(member.client, member.seen.time, None)
 }
 
@@ -362,5 +316,17 @@ mod tests {
         let has_transaction =
             |name| details.iter().find(|(_, text)| text.starts_with(name)).unwrap().1.contains("pricer-1");
         assert!(has_transaction("Client pricer") && !has_transaction("Client neighbor"));
+    }
+
+    #[test]
+    fn without_a_known_timeout_its_own_heartbeats_set_the_pace() {
+        let is_found_after = |interval: i64| {
+            let mut talk = checked().repeat(2, interval, |talk, _| talk.heartbeat(0));
+            talk.heartbeat(0);
+            talk.ping(50100);
+            talk.wait(9000);
+            is_found(ended(talk, &[50000, 50100]))
+        };
+        assert!(is_found_after(10_000) && !is_found_after(3000));
     }
 }

@@ -3,6 +3,7 @@
 use super::consumer_stopped::{remedy, unproven_codec};
 use super::prelude::*;
 use crate::analysis::applications::{Run, successions};
+use crate::analysis::processes::REACTION;
 use crate::analysis::profiles::{Change, ClientEnd, RunOutline};
 use crate::analysis::settings::streams::StreamsId;
 
@@ -39,8 +40,6 @@ pub(super) static KIND: Kind = Kind {
 /// A deployment replaces each process once, so one more abrupt end makes a loop.
 const ENDS: usize = 2;
 const SHORT_RUN: Duration = Duration::from_secs(300);
-/// A process that lives longer after its first records was not ended by them.
-const REACTION: Duration = Duration::from_secs(2);
 
 pub(super) fn report(report: &mut Report<'_>) {
     for (group, line) in successions(report.profiles) {

@@ -28,8 +28,8 @@ const UNREAD: Duration = Duration::from_secs(5);
 pub(super) fn report(report: &mut Report<'_>) {
     let Report { cluster, ledger, .. } = *report;
     for found in report.readings() {
-        let Some(group) = found.reader.group().and_then(|key| cluster.group(key)) else { continue };
-        let members = || cluster.live_members(group).map(|(_, member)| member);
+        let Some(group) = found.reader.group() else { continue };
+        let members = || cluster.remaining_members(group).map(|(_, member)| member);
         let is_dropped = members().all(|member| {
             let lacks_it =
                 |topics: &Vec<TopicKey>| topics.iter().all(|topic| cluster.canonical(*topic) != found.topic);

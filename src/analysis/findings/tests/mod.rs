@@ -2,4 +2,5 @@
 
 mod applications;
 mod limits;
+mod processes;
 mod summary;

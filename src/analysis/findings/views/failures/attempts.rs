@@ -7,7 +7,8 @@ use super::{Ending, Failure, Meaning};
 use crate::analysis::cluster::Cluster;
 use crate::analysis::coverage::View;
 use crate::analysis::events::{Exchange, Produced, Stamp};
-use crate::capture::{Duration, Endpoint, elapsed};
+use crate::analysis::processes::{Channel, Continuity, LastUse};
+use crate::capture::{Duration, elapsed};
 use crate::protocol::api_keys::METADATA;
 use crate::protocol::error_codes::COORDINATOR_NOT_AVAILABLE;
 
@@ -35,10 +36,7 @@ pub(super) struct Attempts {
 #[derive(Clone, Copy)]
 struct Attempt {
     response: Stamp,
-    connection: u64,
-    broker: Endpoint,
-    /// The highest number of any connection at that time.
-    newest: u64,
+    used: LastUse,
 }
 
 impl Attempts {
@@ -51,32 +49,35 @@ impl Attempts {
         self.failure.success.is_none()
             || self.last.is_some_and(|last| {
                 !self.has_recovered
-                    && last.connection == exchange.connection
+                    && last.used.channel.connection == exchange.connection
                     && elapsed(last.response.time, exchange.last().time).is_none_or(|pause| pause <= BACKOFF)
             })
     }
 
     /// Whether a request uses a connection to the same listener that is newer than the last refusal.
     pub fn has_reconnected(&self, exchange: &Exchange) -> bool {
-        self.last
-            .is_some_and(|last| exchange.connection > last.newest && exchange.broker.port == last.broker.port)
+        self.last.is_some_and(|last| {
+            exchange.connection > last.used.newest_connection
+                && exchange.broker.port == last.used.channel.broker.port
+        })
     }
 
     /// Adds a refusal. `unclear` is the number of the client's last request that may have succeeded.
     pub fn refused(&mut self, exchange: &Exchange, newest: u64, unclear: u64, cluster: &Cluster) {
-        let (response, connection) = (exchange.last(), exchange.connection);
+        let response = exchange.last();
         if let Some(last) = self.last {
             if last.response.number == response.number {
                 return;
             }
-            let view = view_since(last.connection, exchange);
+            let view = view_since(last.used.channel.connection, exchange);
             if unclear < last.response.number
                 && cluster.coverage().has_all_messages(view, last.response.time, response.time)
             {
                 self.observed += elapsed(last.response.time, response.time).unwrap_or_default();
             }
         }
-        self.last = Some(Attempt { response, connection, broker: exchange.broker, newest });
+        let used = LastUse { channel: Channel::of(exchange), newest_connection: newest };
+        self.last = Some(Attempt { response, used });
         self.relapses += u64::from(self.failure.success.take().is_some());
         self.failure.ending = Ending::Unknown;
         self.failure.evidence.add(response);
@@ -89,11 +90,10 @@ impl Attempts {
         let Some(last) = self.last else { return true };
         let (failure, now) = (&mut self.failure, exchange.last().time);
         let is_final = failure.meaning == Meaning::Final;
-        let is_elsewhere = exchange.connection != last.connection;
-        // A process sends an operation to a broker over one connection at a time. Only Metadata takes any.
-        let is_parallel =
-            is_elsewhere && exchange.broker == last.broker && exchange.connection <= last.newest;
-        if is_final && is_parallel && exchange.api != METADATA {
+        let continuity = last.used.continuity(Channel::of(exchange));
+        let is_elsewhere = continuity != Continuity::SameConnection;
+        // A process sends Metadata over any of its connections.
+        if is_final && continuity == Continuity::OtherProcess && exchange.api != METADATA {
             return false;
         }
         if failure.success.is_none() {
