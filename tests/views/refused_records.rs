@@ -45,7 +45,7 @@ fn only_refused_records_are_called_so() {
     let expected = [
         "kept",
         "large (rejected: MESSAGE_TOO_LARGE)",
-        "moved (rejected: NOT_LEADER_OR_FOLLOWER)",
+        "moved (outcome unknown: NOT_LEADER_OR_FOLLOWER)",
         "slow (outcome unknown: REQUEST_TIMED_OUT)",
         "fired (outcome unknown)",
         "open (outcome unknown)",
@@ -74,14 +74,14 @@ fn every_form_has_the_marks() {
     assert!(!marked.errors.contains("rejected"), "{}", marked.errors);
     assert!(marked.ok().starts_with("kept=\nlarge=refused: MESSAGE_TOO_LARGE\n"));
     let plain = run(&talk, &["list", "-f", "%s"]);
-    assert!(plain.errors.contains("rejected some of the records (2)"), "{}", plain.errors);
+    assert!(plain.errors.contains("rejected some of the records (1)"), "{}", plain.errors);
     assert_eq!(plain.ok(), "kept\nlarge\nmoved\nslow\nfired\nopen\n");
     for arguments in
         [["list", "--records", "--format=json"], ["export", "--tables=records", "--format=ndjson"]]
     {
         let rows = run(&talk, &arguments).json_lines();
         let column = |name: &str| Vec::from_iter(rows.iter().map(|row| row[name].to_string())).join(" ");
-        assert_eq!(column("is_refused"), "false true true null null null");
+        assert_eq!(column("is_refused"), "false true null null null null");
         assert_eq!(column("produce_error_code"), "null 10 6 7 null null");
     }
 }

@@ -54,6 +54,29 @@ pub struct ErrorCode {
     pub action: &'static str,
     /// The names of APIs that are known to answer with it.
     pub apis: Vec<&'static str>,
+    #[serde(skip)]
+    appended: Appended,
+}
+
+/// Whether the records of a Produce request are in the leader's log despite an error.
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Appended {
+    #[default]
+    Never,
+    /// The error mostly precedes the append. It can follow it, as when a leader resigns while it waits for replicas.
+    Possibly,
+    Probably,
+    Always,
+}
+
+impl Appended {
+    pub(crate) fn despite(code: i16) -> Appended {
+        ErrorCode::all()
+            .iter()
+            .find(|known| known.code == code)
+            .map_or(Appended::Never, |known| known.appended)
+    }
 }
 
 /// An entry of `errors.json`.
@@ -61,6 +84,8 @@ pub struct ErrorCode {
 #[serde(deny_unknown_fields)]
 struct ErrorDescription {
     retriable: bool,
+    #[serde(default)]
+    appended: Appended,
     about: String,
     action: String,
 }
@@ -83,6 +108,7 @@ impl ErrorCode {
                     code: i16::try_from(code).ok()?,
                     name,
                     retriable: entry.retriable,
+                    appended: entry.appended,
                     about: &entry.about,
                     action: &entry.action,
                     apis: apis.map(|(api, _)| api.as_str()).collect(),

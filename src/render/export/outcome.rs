@@ -6,11 +6,8 @@ use super::table::Cell;
 use crate::capture::TopicNames;
 use crate::capture::walk::{Place, Places, Walk};
 use crate::inspect::error_meaning::described;
-use crate::protocol::error_codes::{
-    KAFKA_STORAGE_ERROR, NETWORK_EXCEPTION, NOT_ENOUGH_REPLICAS_AFTER_APPEND, REQUEST_TIMED_OUT,
-    UNKNOWN_SERVER_ERROR,
-};
 use crate::protocol::layout::Marks;
+use crate::protocol::schema::error_codes::Appended;
 use crate::protocol::tree::{Data, Tree};
 
 /// The outcome for the records of a partition.
@@ -29,16 +26,8 @@ impl Outcome {
     pub fn is_refused(self) -> Option<bool> {
         match self {
             Outcome::Stored => Some(false),
-            // A broker can answer with these after it has appended the records.
-            Outcome::Failed(
-                REQUEST_TIMED_OUT
-                | NOT_ENOUGH_REPLICAS_AFTER_APPEND
-                | KAFKA_STORAGE_ERROR
-                | NETWORK_EXCEPTION
-                | UNKNOWN_SERVER_ERROR,
-            )
-            | Outcome::Unknown => None,
-            Outcome::Failed(_) => Some(true),
+            Outcome::Failed(code) if Appended::despite(code) == Appended::Never => Some(true),
+            Outcome::Failed(_) | Outcome::Unknown => None,
         }
     }
 

@@ -3,6 +3,7 @@
 use super::prelude::*;
 use crate::analysis::cluster::PartitionHistory;
 use crate::analysis::events::Replicas;
+use crate::protocol::schema::error_codes::Appended;
 
 pub(super) static KIND: Kind = Kind {
     id: "not-enough-replicas",
@@ -38,7 +39,7 @@ pub(super) fn report(report: &mut Report<'_>) {
             );
             continue;
         }
-        if failure.code == NOT_ENOUGH_REPLICAS_AFTER_APPEND {
+        if Appended::despite(failure.code) == Appended::Always {
             finding.and(
                 "The leader had already appended the records, so a retry without idempotence \
                          duplicates them.",

@@ -4,13 +4,17 @@ use std::{collections::VecDeque, hash::BuildHasher};
 
 use super::prelude::*;
 use crate::analysis::events::Batch;
+use crate::analysis::findings::Finding;
 use crate::analysis::findings::tools::batch_copies::BatchCopies;
 use crate::analysis::findings::tools::episode_log::note;
+use crate::analysis::processes::{Channel, Continuity, LastUse};
 use crate::capture::tcp::EndFlag;
+use crate::inspect::error_meaning::described;
 use crate::inspect::scrub::is_filler;
 use crate::protocol::codec::record::record;
 use crate::protocol::codec::record_batch::RECORD_BATCH_OVERHEAD;
 use crate::protocol::compression::Codec;
+use crate::protocol::schema::error_codes::Appended;
 
 pub(super) static KIND: Kind = Kind {
     id: "retry-duplicates",
@@ -21,6 +25,8 @@ pub(super) static KIND: Kind = Kind {
             "A non-idempotent producer resends unacknowledged records on a new connection, or after 1 s on \
              the same one. The retry succeeds, and the offsets do not rule out a duplicate.",
             "The same happens after REQUEST_TIMED_OUT or NOT_ENOUGH_REPLICAS_AFTER_APPEND.",
+            "The same happens after an error that only sometimes follows the append, such as \
+             NOT_LEADER_OR_FOLLOWER, and the retry follows offsets that no producer accounts for.",
         ],
         severity: "Error if the offsets show that both attempts were written. Otherwise a warning, or info \
                    if the first attempt got only a TCP reset.",
@@ -71,23 +77,37 @@ struct Writer {
     /// The hash of that batch. If the application sends equal records anyway, a retry must also have their time.
     last_hash: u64,
     newest_connection: u64,
+    /// Whether offsets have gone to writes that are not in the capture, so that a gap is no sign of a duplicate.
+    has_unseen_rivals: bool,
 }
 
 #[derive(Clone, Copy)]
 struct Attempt {
     request: u64,
     time: Option<Time>,
-    connection: u64,
-    broker: Endpoint,
-    /// The newest connection that had written to the partition. Those in use at the same time are other producers.
-    newest_connection: u64,
+    /// Only connections that have written to the partition count as in use.
+    used: LastUse,
     records: u32,
     content: Content,
     /// The earlier request with the same records.
     repeats: Option<u64>,
-    has_timed_out: bool,
+    failure: Option<FailedWrite>,
     /// The attempt with the same records that has been acknowledged.
     twin: Option<Twin>,
+}
+
+#[derive(Clone, Copy)]
+struct FailedWrite {
+    code: i16,
+    appended: Appended,
+}
+
+/// A retry after an error that mostly precedes the append, at an offset which suggests that it did not.
+#[derive(Clone, Copy)]
+struct Suspicion {
+    partition: PartitionKey,
+    code: i16,
+    gap: Gap,
 }
 
 /// The other one of two attempts with the same records.
@@ -127,6 +147,7 @@ struct Duplicates {
     connections: Vec<u64>,
     /// The partition and the two offsets of the first duplicate.
     offsets: Option<(PartitionKey, i64, i64)>,
+    suspicion: Option<Suspicion>,
 }
 
 impl Observer for State {
@@ -168,21 +189,23 @@ impl Observer for State {
                         codec => earlier.is_start_of_compressed(codec, records, &self.copies),
                     })
             };
-            let earlier = writer
-                .doubtful
-                .iter()
-                .find(|earlier| earlier.is_given_up_by(exchange) && is_repeated(earlier.content));
+            let find = |is_unlikely: bool| {
+                writer.doubtful.iter().find(|earlier| {
+                    earlier.is_unlikely() == is_unlikely
+                        && earlier.is_given_up_by(exchange)
+                        && is_repeated(earlier.content)
+                })
+            };
+            let repeats = find(false).or_else(|| find(true)).map(|earlier| earlier.request);
             writer.newest_connection = writer.newest_connection.max(exchange.connection);
             let attempt = Attempt {
                 request: exchange.request.number,
                 time: exchange.request.time,
-                connection: exchange.connection,
-                broker: exchange.broker,
-                newest_connection: writer.newest_connection,
+                used: LastUse { channel: Channel::of(exchange), newest_connection: writer.newest_connection },
                 records: batch.records,
                 content,
-                repeats: earlier.map(|earlier| earlier.request),
-                has_timed_out: false,
+                repeats,
+                failure: None,
                 twin: None,
             };
             if let Some(records) = records
@@ -193,7 +216,9 @@ impl Observer for State {
             }
             // The oldest batch is retried first, so it is the one to keep.
             if writer.doubtful.len() == WINDOW {
-                writer.doubtful.remove(if attempt.repeats.is_some() { WINDOW / 2 } else { 1 });
+                let unlikely =
+                    writer.doubtful.iter().rposition(|one| one.is_unlikely() && Some(one.request) != repeats);
+                writer.doubtful.remove(unlikely.unwrap_or(if repeats.is_some() { WINDOW / 2 } else { 1 }));
             }
             writer.doubtful.reserve_exact(1);
             writer.doubtful.push_back(attempt);
@@ -226,8 +251,9 @@ impl Observer for State {
                 writer.end_time = now;
             }
             let Some(attempt) = writer.take(exchange.request.number) else { continue };
-            if let Some(REQUEST_TIMED_OUT | NOT_ENOUGH_REPLICAS_AFTER_APPEND) = sent.status.code() {
-                writer.doubtful.push_back(Attempt { has_timed_out: true, ..attempt });
+            if let Some(code) = sent.status.code()
+                && writer.keep_failed(attempt, code)
+            {
                 continue;
             }
             if sent.batch.is_some_and(|batch| batch.codec != 0) {
@@ -236,10 +262,13 @@ impl Observer for State {
             let Some(base) = base else { continue };
             let gap = end.map(|start| {
                 let offsets = start..base.max(start);
-                let history = if attempt.repeats.is_some() { cluster.history(sent.partition) } else { None };
+                let is_needed = attempt.repeats.is_some() || !offsets.is_empty() && !writer.has_unseen_rivals;
+                let history = if is_needed { cluster.history(sent.partition) } else { None };
                 let taken = history.map_or(0, |history| history.acknowledged_within(offsets));
                 Gap { start, length: base.saturating_sub(start), taken }
             });
+            let unlikely =
+                writer.first_of(&attempt).filter(Attempt::is_unlikely).and_then(|first| first.failure);
             let Some(twin) = writer.acknowledged(&attempt, now, base, gap) else { continue };
             // Two leaders have acknowledged the same offset, so no log has both attempts.
             if twin.offset.is_some_and(|offset| offset.abs_diff(base) < u64::from(twin.records)) {
@@ -248,6 +277,9 @@ impl Observer for State {
             // A batch that the capturer missed leaves the same gap in the offsets.
             let is_certain =
                 attempt.twin.is_some() || cluster.coverage().has_all_messages(exchange.client, end_time, now);
+            if unlikely.is_some() && !is_certain {
+                continue;
+            }
             self.found.update((exchange.client, sent.partition.topic), |found| {
                 note(&mut found.connections, twin.connection);
                 found.evidence.cite(twin.request);
@@ -256,7 +288,9 @@ impl Observer for State {
                 if found.involved.is_empty() {
                     found.involved = vec![Key::Partition(sent.partition), Key::Broker(exchange.broker)];
                 }
-                if let Some(offset) = twin.offset
+                if let Some((FailedWrite { code, .. }, gap)) = unlikely.zip(gap) {
+                    found.suspicion.get_or_insert(Suspicion { partition: sent.partition, code, gap });
+                } else if let Some(offset) = twin.offset
                     && is_certain
                 {
                     found.offsets.get_or_insert((sent.partition, offset.min(base), offset.max(base)));
@@ -290,10 +324,24 @@ impl Attempt {
     /// Whether its producer can have given it up and sent this request instead.
     fn is_given_up_by(&self, exchange: &Exchange) -> bool {
         let waited = elapsed(self.time, exchange.request.time).unwrap_or_default();
-        let has_moved = exchange.connection > self.newest_connection || exchange.broker != self.broker;
-        let is_overdue =
-            has_moved && waited >= RECONNECT || exchange.connection == self.connection && waited >= PATIENCE;
-        self.twin.is_none() && (self.has_timed_out || is_overdue)
+        let is_overdue = match self.used.continuity(Channel::of(exchange)) {
+            Continuity::SameConnection => waited >= PATIENCE,
+            Continuity::Moved => waited >= RECONNECT,
+            Continuity::OtherProcess => false,
+        };
+        self.twin.is_none() && (self.failure.is_some() || is_overdue)
+    }
+
+    /// Whether it counts as not written unless the offsets say otherwise. Each change of leaders causes such errors.
+    fn is_unlikely(&self) -> bool {
+        self.failure.is_some_and(|failure| failure.appended == Appended::Possibly)
+    }
+}
+
+impl Gap {
+    /// The number of its offsets that were not acknowledged to anyone.
+    fn unclaimed(self) -> i64 {
+        self.length.saturating_sub_unsigned(self.taken)
     }
 }
 
@@ -328,6 +376,9 @@ impl Writer {
         gap: Option<Gap>,
     ) -> Option<Twin> {
         self.last_hash = attempt.content.hash;
+        let unclaimed = gap.map_or(0, Gap::unclaimed);
+        let in_doubt = self.doubtful.iter().filter(|other| other.request < attempt.request);
+        self.has_unseen_rivals |= unclaimed > in_doubt.map(|other| i64::from(other.records)).sum::<i64>();
         let is_late = elapsed(attempt.time, now).is_some_and(|wait| wait >= PATIENCE);
         for other in &mut self.doubtful {
             // After a prompt response, equal records with another time are those of another producer.
@@ -336,7 +387,7 @@ impl Writer {
             if is_retry || attempt.repeats == Some(other.request) {
                 let records = other.records.min(attempt.records);
                 other.twin = Some(Twin {
-                    connection: attempt.connection,
+                    connection: attempt.used.channel.connection,
                     request: attempt.request,
                     records,
                     offset: Some(base),
@@ -346,19 +397,43 @@ impl Writer {
         if attempt.twin.is_some() {
             return attempt.twin;
         }
-        let first = *self.doubtful.iter().find(|first| Some(first.request) == attempt.repeats)?;
+        let first = self.first_of(attempt)?;
         let records = i64::from(first.records);
+        if first.is_unlikely() && (self.has_unseen_rivals || unclaimed < records) {
+            self.take(first.request);
+            return None;
+        }
         // Without room for it among the offsets, the first attempt has not been written so far.
-        if gap.is_some_and(|gap| gap.length.saturating_sub_unsigned(gap.taken) < records) {
+        if gap.is_some() && unclaimed < records {
             return None;
         }
         self.take(first.request);
         Some(Twin {
-            connection: first.connection,
+            connection: first.used.channel.connection,
             request: first.request,
             records: first.records,
             offset: gap.filter(|gap| gap.length == records).map(|gap| gap.start),
         })
+    }
+
+    /// Keeps an attempt that may have been written despite its error. Returns whether it did.
+    fn keep_failed(&mut self, attempt: Attempt, code: i16) -> bool {
+        let appended = Appended::despite(code);
+        let is_kept = match appended {
+            Appended::Never => false,
+            // The first attempt stands for all that a producer makes until it finds the leader.
+            Appended::Possibly => attempt.repeats.is_none(),
+            Appended::Probably | Appended::Always => true,
+        };
+        if is_kept {
+            self.doubtful.push_back(Attempt { failure: Some(FailedWrite { code, appended }), ..attempt });
+        }
+        is_kept
+    }
+
+    fn first_of(&self, retry: &Attempt) -> Option<Attempt> {
+        let request = retry.repeats?;
+        self.doubtful.iter().find(|first| first.request == request).copied()
     }
 
     fn take(&mut self, request: u64) -> Option<Attempt> {
@@ -391,10 +466,14 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                  idempotence. Find out why the first attempt was not acknowledged in time.",
             );
         }
-        match found
+        let offsets = found
             .offsets
-            .filter(|(partition, first, second)| !is_lost(*partition, [*first, *second], cluster))
-        {
+            .filter(|(partition, first, second)| !is_lost(*partition, [*first, *second], cluster));
+        if let (None, Some(suspicion)) = (offsets, found.suspicion) {
+            suspicion.add_to(finding, cluster);
+            continue;
+        }
+        match offsets {
             Some((partition, first, second)) => finding
                 .and(format!(
                     "The first duplicated record is at both offsets {first} and {second} of {}.",
@@ -413,6 +492,23 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                 .and("The capture does not show whether the log contains both attempts.")
                 .rate(Warning, true),
         };
+    }
+}
+
+impl Suspicion {
+    fn add_to(self, finding: &mut Finding, cluster: &Cluster) {
+        let Suspicion { partition, code, gap } = self;
+        finding
+            .and(format!("The first attempt got {}.", described(code).map_or("an error", |error| error.name)))
+            .and(format!(
+                "The retry was written at offset {} of {}, after {} that no captured response acknowledges.",
+                gap.start.saturating_add(gap.length),
+                cluster.partition_name(partition),
+                counted(gap.unclaimed(), "offset")
+            ))
+            .infer("The error came after the append, so the records were probably written twice.")
+            .fact("examplePartition", partition.index)
+            .rate(Warning, true);
     }
 }
 
@@ -518,6 +614,36 @@ mod tests {
             talk.wait(100);
             talk.produce(50001, 1, 0);
             assert!(talk.causes().contains(&("retry-duplicates", severity)));
+        }
+    }
+
+    #[test]
+    fn after_a_change_of_leaders_only_the_offsets_show_a_duplicate() {
+        const NOT_LEADER_OR_FOLLOWER: i64 = 6;
+        const NOT_ENOUGH_REPLICAS: i64 = 19;
+        let severity = |error: i64, offsets: [i64; 3]| {
+            let mut talk = checked();
+            let [first, second, retry] = offsets;
+            for (size, error, offset) in
+                [(1, 0, first), (2, 0, second), (3, error, -1), (3, error, -1), (3, 0, retry)]
+            {
+                let id = talk.send_records(50000, &[(RECORDS, records(1, size, |_| {}))]);
+                talk.confirm(
+                    50000,
+                    id,
+                    &[int(PRODUCE_ERROR, error), int("Responses.PartitionResponses.BaseOffset", offset)],
+                );
+            }
+            talk.findings()
+                .iter()
+                .find(|found| found.kind.id == "retry-duplicates")
+                .map(|found| found.severity)
+        };
+        assert_eq!(severity(NOT_LEADER_OR_FOLLOWER, [4, 5, 7]), Some(Warning));
+        assert_eq!(severity(NOT_ENOUGH_REPLICAS, [4, 5, 7]), None);
+        // No gap, a gap that the batch cannot fill, and a partition with another producer.
+        for offsets in [[4, 5, 6], [4, 5, 20], [3, 5, 7]] {
+            assert_eq!(severity(NOT_LEADER_OR_FOLLOWER, offsets), None, "{offsets:?}");
         }
     }
 }
