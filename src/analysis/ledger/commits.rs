@@ -88,7 +88,10 @@ impl Ledger {
         // Only its next fetch tells whether it has read on into a cut batch.
         let may_have_read_on =
             cut.is_some_and(|cut| account.given() < Some(offset) && offset <= cut.end_offset);
+        let may_have_moved =
+            account.given() < Some(offset) && account.may_have_read_elsewhere(0, exchange.request, cluster);
         let is_observed = account.is_exact
+            && !may_have_moved
             && !may_have_read_on
             && self.readers.connections.get(&account.connection).is_some()
             && cluster.coverage().is_complete_since(account.connection, account.last.time);

@@ -179,7 +179,12 @@ impl Ledger {
             account.is_mixed |= account.client == client && self.readers.has_several_groups(client);
             account.exceptions_mut().rival = Some(account.client);
         } else if account.position != Some(to) {
+            // One change of the leader is what takes a consumer to a new connection.
+            let may_have_read_on = account.position.is_some_and(|position| position < to)
+                && lookup.reason(to).is_none()
+                && account.may_have_read_elsewhere(usize::from(is_new_connection), request, cluster);
             let is_observed = is_stated
+                && !may_have_read_on
                 && match (account.position, is_new_connection) {
                     (None, _) => coverage.has_beginning(connection) && coverage.is_whole(connection),
                     (Some(_), false) => {
@@ -241,6 +246,15 @@ impl Track {
 }
 
 impl ReaderAccount {
+    /// Whether the partition has had more than `followed` new leaders since the last fetch in the capture. A consumer
+    /// can learn of them from Metadata, without any refusal, and a capture at one broker lacks what it got there.
+    pub(super) fn may_have_read_elsewhere(&self, followed: usize, now: Stamp, cluster: &Cluster) -> bool {
+        cluster.history(self.partition).is_some_and(|history| {
+            history.leaders_between(self.last.time, now.time).len() > followed + 1
+                || history.may_lack_leader_since(self.last)
+        })
+    }
+
     fn stand_at(&mut self, offset: i64, exchange: &Exchange) {
         (self.client, self.connection, self.last) = (exchange.client, exchange.connection, exchange.request);
         (self.position, self.is_exact, self.is_out_of_range) = (Some(offset), true, false);

@@ -10,7 +10,7 @@ use super::leaders::Leaders;
 use super::retries::{Novelty, Sequences};
 use super::truncation::{Server, Sign, Truncation, note_client};
 use crate::analysis::cluster::ClientKey;
-use crate::analysis::events::{Exchange, Fetched, Produced, Stamp, batches};
+use crate::analysis::events::{Details, Exchange, Fetched, Produced, Stamp, batches};
 use crate::analysis::intervals::OffsetRanges;
 use crate::capture::Endpoint;
 use crate::support::budget::Account;
@@ -119,6 +119,27 @@ struct Contradicted {
 impl Witness<'_> {
     fn server(&self) -> Server {
         Server { endpoint: self.exchange.broker, node: self.node }
+    }
+
+    /// Whether the request is a Fetch that a broker has sent as a follower.
+    fn is_fetch_of(&self, server: Server) -> bool {
+        let Exchange { details: Details::Fetch(fetch), from, broker, .. } = self.exchange else {
+            return false;
+        };
+        let Some(follower) = fetch.replica else { return false };
+        match server.node {
+            Some(node) => node == follower,
+            // An address identifies a broker only where brokers have hosts of their own.
+            None => {
+                server.endpoint.address == from.address
+                    && from.address != broker.address
+                    && !from.address.is_loopback()
+            }
+        }
+    }
+
+    fn leads(&self, leaders: &Leaders) -> bool {
+        self.node.is_some() && self.node == leaders.leader()
     }
 
     fn follows(&self, earlier: Stamp) -> bool {
@@ -321,10 +342,9 @@ impl Log {
     }
 
     fn begin_stint(&mut self, write: LastWrite, witness: &Witness<'_>, leaders: &Leaders) -> usize {
-        let is_known_leader = witness.node.is_some() && witness.node == leaders.leader();
         let stint = Stint {
             server: witness.server(),
-            epoch: if is_known_leader { leaders.highest_epoch } else { None },
+            epoch: if witness.leads(leaders) { leaders.highest_epoch } else { None },
             acknowledged: OffsetRanges::EMPTY,
             start: None,
             replicated_end: 0,
@@ -400,6 +420,7 @@ impl Log {
             mask(&self.stints, is_of_other_leader) | self.stints_within(epochs, offsets.start, witness);
         let contradicted = Contradicted { stints, epochs, has_watermark: false };
         self.truncate(offsets.start, contradicted, Sign::Batch, witness, account);
+        self.undo_later_epochs(epoch, offsets.end, witness, leaders, account);
 
         let index = self.epochs.iter().rposition(|span| span.epoch == epoch).unwrap_or_else(|| {
             let span = EpochSpan {
@@ -431,6 +452,31 @@ impl Log {
         }
     }
 
+    /// Truncates the later epochs that begin before `end`, where the leader has a batch of `epoch`. The winner of an
+    /// unclean election brings back the records that it had never replicated.
+    fn undo_later_epochs(
+        &mut self,
+        epoch: i32,
+        end: i64,
+        witness: &Witness<'_>,
+        leaders: &Leaders,
+        account: &mut Account,
+    ) {
+        let is_undone = |span: &EpochSpan| {
+            span.epoch > epoch
+                && span.offsets.start < end.min(span.offsets.end)
+                && leaders.highest_epoch > Some(span.epoch)
+                && witness.leads(leaders)
+                && witness.follows(span.grown)
+        };
+        let starts = self.epochs.iter().filter(|span| is_undone(span)).map(|span| span.offsets.start);
+        let Some(offset) = starts.min() else { return };
+        let epochs = mask(&self.epochs, is_undone);
+        let stints = self.stints_within(epochs, offset, witness);
+        let contradicted = Contradicted { stints, epochs, has_watermark: false };
+        self.truncate(offset, contradicted, Sign::Batch, witness, account);
+    }
+
     /// The stints that acknowledged what some epochs have lost from an offset on.
     fn stints_within(&self, epochs: u32, offset: i64, witness: &Witness<'_>) -> u32 {
         if epochs == 0 {
@@ -459,8 +505,7 @@ impl Log {
             span.epoch <= end.epoch && span.offsets.end > end.offset && witness.follows(span.grown)
         };
         let epochs = mask(&self.epochs, is_beyond);
-        let is_known_leader = witness.node.is_some() && witness.node == leaders.leader();
-        let current = end.current_epoch.or(if is_known_leader { leaders.highest_epoch } else { None });
+        let current = end.current_epoch.or(if witness.leads(leaders) { leaders.highest_epoch } else { None });
         let is_of_earlier_leader = |stint: &Stint| {
             let Some((own, current)) = stint.server.node.zip(current) else { return false };
             // An epoch in between can have been its own too, with records that the leader has.
@@ -471,8 +516,15 @@ impl Log {
                 && current > end.epoch
                 && (end.epoch + 1..current).all(is_of_other)
         };
-        let stints =
-            mask(&self.stints, is_of_earlier_leader) | self.stints_within(epochs, end.offset, witness);
+        // A follower drops its log from the diverging offset on, whichever epochs the capture has missed.
+        let is_of_follower = |stint: &Stint| {
+            stint.acknowledged.end() > Some(end.offset)
+                && witness.follows(stint.last.stamp)
+                && witness.is_fetch_of(stint.server)
+        };
+        let stints = mask(&self.stints, is_of_earlier_leader)
+            | mask(&self.stints, is_of_follower)
+            | self.stints_within(epochs, end.offset, witness);
         let contradicted = Contradicted { stints, epochs, has_watermark: false };
         self.truncate(end.offset, contradicted, Sign::EpochEnd, witness, account);
     }

@@ -29,6 +29,7 @@ use super::{Cluster, PartitionKey, TopicKey};
 use crate::analysis::events::{
     Details, Election, Exchange, Fetch, Listed, Replicas, Stamp, Statement, Status, TopicMetadata,
 };
+use crate::capture::Time;
 use crate::protocol::api_keys::{DESCRIBE_TOPIC_PARTITIONS, LIST_PARTITION_REASSIGNMENTS};
 use crate::protocol::error_codes::{
     LISTENER_NOT_FOUND, NOT_ENOUGH_REPLICAS, NOT_ENOUGH_REPLICAS_AFTER_APPEND, OFFSET_OUT_OF_RANGE,
@@ -74,6 +75,17 @@ impl PartitionHistory {
     /// The periods in their order. Only the latest ones are kept.
     pub fn periods(&self) -> &[LeaderPeriod] {
         &self.leaders.periods
+    }
+
+    /// The brokers that led between two times, in order: the last one shown up to `from`, and then each successor.
+    /// An election shows only in the next message about the partition, which can be much later.
+    pub fn leaders_between(&self, from: Option<Time>, to: Option<Time>) -> Vec<i32> {
+        let periods = self.periods();
+        let first = periods.iter().rposition(|period| period.first.time <= from).unwrap_or(0);
+        let shown = periods[first..].iter().take_while(|period| period.first.time <= to);
+        let mut leaders: Vec<i32> = shown.filter_map(|period| period.replicas.leader).collect();
+        leaders.dedup();
+        leaders
     }
 
     /// The periods that have the replicas and the ISR.

@@ -6,7 +6,7 @@
 //! - OffsetForLeaderEpoch, or `DivergingEpoch` in a Fetch response, says that the epoch ends before that offset.
 //!   Only this gives the exact point of the truncation.
 //! - The same offset is acknowledged again, for another batch.
-//! - The offset is fetched with a higher leader epoch than before.
+//! - The offset is fetched with a higher leader epoch than before, or from a later leader with a lower one.
 //! - The end of the log falls below the offset, after an error or an election.
 //!
 //! Two clusters can have a topic of the same name. So unless Metadata has identified both brokers, conflicting

@@ -56,6 +56,9 @@ struct Loss<'r> {
     partition: PartitionKey,
     truncation: &'r Truncation,
     change: Option<LeaderChange<'r>>,
+    /// The node ids of the leaders. A capture that begins midstream can show them only after the loss.
+    old_leader: Option<i32>,
+    new_leader: Option<i32>,
     /// Whether another replica can have been the leader in between, in an epoch that the capture does not
     /// show.
     may_lack_leader: bool,
@@ -66,9 +69,14 @@ pub(super) fn report(report: &mut Report<'_>) {
     let mut losses: BTreeMap<(TopicKey, Reason), Vec<Loss<'_>>> = BTreeMap::new();
     for (partition, history) in cluster.histories().filter(|(partition, _)| report.is_selected(*partition)) {
         for truncation in history.truncations() {
-            let change = leader_change(history, truncation).or_else(|| unclean_return(history, truncation));
+            let nodes = [truncation.old, truncation.new]
+                .map(|server| server.node.or_else(|| cluster.node_at(server.endpoint)));
+            let change =
+                leader_change(history, truncation, nodes).or_else(|| unclean_return(history, truncation));
             let may_lack_leader = history.may_lack_leader_since(truncation.before);
-            let loss = Loss { partition, truncation, change, may_lack_leader };
+            let [old_leader, witness] = nodes;
+            let new_leader = change.and_then(|change| change.new.replicas.leader).or(witness);
+            let loss = Loss { partition, truncation, change, old_leader, new_leader, may_lack_leader };
             losses.entry((partition.topic, loss.reason())).or_default().push(loss);
         }
     }
@@ -78,13 +86,19 @@ pub(super) fn report(report: &mut Report<'_>) {
 }
 
 /// The election that came with a truncation. A client can learn of it after it has seen the loss.
-fn leader_change<'h>(history: &'h PartitionHistory, truncation: &Truncation) -> Option<LeaderChange<'h>> {
-    let is_from_old = |change: &LeaderChange<'_>| {
-        truncation.old.node.is_none_or(|old| change.old.replicas.leader == Some(old))
-    };
+fn leader_change<'h>(
+    history: &'h PartitionHistory,
+    truncation: &Truncation,
+    [old, new]: [Option<i32>; 2],
+) -> Option<LeaderChange<'h>> {
+    let is_from_old =
+        |change: &LeaderChange<'_>| old.is_none_or(|old| change.old.replicas.leader == Some(old));
     let mut changes: Vec<_> = history.leader_changes().filter(is_from_old).collect();
     changes.retain(|change| truncation.has_two_leaders || change.new.first.number > truncation.before.number);
-    if truncation.has_two_leaders || truncation.old != truncation.new {
+    // Once the successor is known as the leader, further elections have nothing to do with the loss.
+    let leaders = history.leaders_between(truncation.before.time, truncation.shown.time);
+    let is_successor_known = new.is_some_and(|new| leaders.contains(&new));
+    if truncation.has_two_leaders || truncation.old != truncation.new && !is_successor_known {
         return changes.into_iter().next();
     }
     changes.into_iter().find(|change| change.new.first.number <= truncation.shown.number)
@@ -103,10 +117,8 @@ impl Loss<'_> {
     fn reason(&self) -> Reason {
         let Truncation { old, new, was_committed, has_two_leaders, .. } = *self.truncation;
         // A broker that has left the cluster before the first Metadata response has no node id.
-        let has_moved = self.change.is_some()
-            || (old.node.is_some() || new.node.is_some())
-                && old.node != new.node
-                && old.endpoint != new.endpoint;
+        let has_moved =
+            self.change.is_some() || self.old_leader != self.new_leader && old.endpoint != new.endpoint;
         // A replica that was in sync or eligible, or that got its log from another leader, can lack them for
         // other reasons.
         let was_behind = |change: LeaderChange<'_>| {
@@ -145,8 +157,7 @@ impl Loss<'_> {
         let name = |node: Option<i32>, endpoint: Endpoint| {
             node.map_or(format!("the broker at {endpoint}"), |id| format!("broker {id}"))
         };
-        let elected = self.change.and_then(|change| change.new.replicas.leader);
-        [name(old.node, old.endpoint), name(elected.or(new.node), new.endpoint)]
+        [name(self.old_leader, old.endpoint), name(self.new_leader, new.endpoint)]
     }
 }
 
@@ -210,7 +221,11 @@ fn judge(report: &mut Report<'_>, topic: TopicKey, reason: Reason, losses: &[Los
     for Loss { partition, truncation, .. } in losses {
         finding
             .may_begin_at(truncation.before.time)
-            .involves([Key::Partition(*partition), Key::Broker(truncation.new.endpoint)])
+            .involves([
+                Key::Partition(*partition),
+                Key::Broker(truncation.old.endpoint),
+                Key::Broker(truncation.new.endpoint),
+            ])
             .involves(truncation.producers.iter().copied().map(Key::Client));
     }
     // A consumer without leader epochs keeps its position, and passes over the new records before it.
@@ -314,18 +329,18 @@ fn explain(finding: &mut Finding, reason: Reason, loss: &Loss<'_>, place: &str) 
         ),
     };
     finding.likely_cause = cause;
-    let elected = loss.change.and_then(|change| change.new.replicas.leader);
     finding
         .and(capitalized(format!("{place}{clause}.")))
         .advise(action)
         .fact("reason", name)
-        .known("oldLeader", loss.truncation.old.node)
-        .known("newLeader", elected.or(loss.truncation.new.node));
+        .known("oldLeader", loss.old_leader)
+        .known("newLeader", loss.new_leader);
 }
 
 #[cfg(test)]
 mod tests {
     use crate::analysis::findings::testing::*;
+    use crate::protocol::schema::Direction;
 
     #[test]
     fn the_end_falls_after_an_error() {
@@ -592,5 +607,51 @@ mod tests {
         };
         assert!(detail(2).contains("Broker 1 was not in sync when it became leader again"));
         assert!(!detail(1).contains("unclean"));
+    }
+
+    #[test]
+    fn a_later_election_does_not_name_the_successor() {
+        let mut talk = checked();
+        write(&mut talk, 50001, 1, 0..10);
+        talk.replicas((2, 1), &[1, 2], &[2], &[]);
+        talk.broker = (3, 9092);
+        write(&mut talk, 50002, 1, 6..7);
+        talk.broker = (2, 9092);
+        talk.replicas((1, 2), &[1, 2], &[1, 2], &[]);
+        assert!(loss(talk).unwrap().contains("from broker 1 to broker 2"));
+    }
+
+    #[test]
+    fn an_earlier_epoch_can_come_back() {
+        let is_lost = |offset: i64| {
+            let mut talk = checked();
+            talk.replicas((1, 1), &[1, 2], &[1], &[]);
+            read(&mut talk, 50001, 7, 1, 0);
+            talk.replicas((2, 2), &[1, 2], &[2], &[]);
+            talk.broker = (3, 9092);
+            read(&mut talk, 50002, offset, 0, 0);
+            loss(talk).is_some()
+        };
+        assert!(is_lost(7) && !is_lost(6));
+    }
+
+    #[test]
+    fn a_former_leader_is_told_where_its_log_diverges() {
+        let detail = |host: u8, end: i64| {
+            let mut talk = checked();
+            write(&mut talk, 50001, 1, 0..10);
+            talk.broker = (3, 9092);
+            talk.client_host = host;
+            let id = talk.request(50002, "Fetch", 12, &[int("ReplicaId", 1), text("Topics.Topic", "orders")]);
+            let frame =
+                talk.frame(Direction::Response, "Fetch", 12, &[text("Responses.Topic", "orders")], id);
+            // DivergingEpoch has tag 0. The frame ends with the tagged fields of the partition, the topic and the body.
+            let content =
+                [&frame[4..frame.len() - 3], &[1, 0, 13], &[0; 4], &end.to_be_bytes(), &[0; 3]].concat();
+            talk.send(50002, false, &[&(content.len() as u32).to_be_bytes()[..], &content].concat());
+            loss(talk)
+        };
+        assert!(detail(2, 6).unwrap().contains("lost 4 acknowledged records"));
+        assert_eq!([detail(2, 10), detail(4, 6)], [None, None]);
     }
 }

@@ -9,7 +9,8 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "A consumer skips at least 5 offsets of a topic and never returns to them. Resets after \
-             OFFSET_OUT_OF_RANGE are reported as offset-out-of-range.",
+             OFFSET_OUT_OF_RANGE are reported as offset-out-of-range. Offsets that it can have fetched from \
+             another leader do not count.",
             "A group without committed offsets starts at the end, skipping 100 offsets, or at least 5 and \
              half as many as it then consumes.",
         ],
@@ -268,5 +269,21 @@ mod tests {
             talk.found().iter().any(|(id, _)| *id == "records-skipped")
         };
         assert_eq!([0, 1].map(is_found), [true, false]);
+    }
+
+    #[test]
+    fn another_leader_can_have_delivered_the_records() {
+        let is_found = |terms: &[(i64, i64)]| {
+            let mut talk = checked();
+            talk.replicas((1, 0), &[1, 2], &[1, 2], &[]);
+            talk.fetch(0, 10, 10, &[]);
+            for term in terms {
+                talk.replicas(*term, &[1, 2], &[1, 2], &[]);
+            }
+            talk.fetch(50, 5, 55, &[]);
+            talk.found().iter().any(|(id, _)| *id == "records-skipped")
+        };
+        assert!(is_found(&[]) && is_found(&[(1, 1)]));
+        assert!(!is_found(&[(2, 1), (1, 2)]) && !is_found(&[(1, 2)]));
     }
 }
