@@ -5,6 +5,9 @@ pub(crate) const FETCH: i16 = 1;
 pub(crate) const LIST_OFFSETS: i16 = 2;
 pub(crate) const METADATA: i16 = 3;
 pub(crate) const LEADER_AND_ISR: i16 = 4;
+pub(crate) const STOP_REPLICA: i16 = 5;
+pub(crate) const UPDATE_METADATA: i16 = 6;
+pub(crate) const CONTROLLED_SHUTDOWN: i16 = 7;
 pub(crate) const OFFSET_COMMIT: i16 = 8;
 pub(crate) const OFFSET_FETCH: i16 = 9;
 pub(crate) const FIND_COORDINATOR: i16 = 10;
@@ -29,6 +32,7 @@ pub(crate) const CREATE_PARTITIONS: i16 = 37;
 pub(crate) const ALTER_PARTITION_REASSIGNMENTS: i16 = 45;
 pub(crate) const LIST_PARTITION_REASSIGNMENTS: i16 = 46;
 pub(crate) const OFFSET_DELETE: i16 = 47;
+pub(crate) const ALTER_PARTITION: i16 = 56;
 pub(crate) const DESCRIBE_CLUSTER: i16 = 60;
 pub(crate) const DESCRIBE_PRODUCERS: i16 = 61;
 pub(crate) const BROKER_REGISTRATION: i16 = 62;
@@ -55,6 +59,9 @@ mod tests {
             (super::LIST_OFFSETS, "ListOffsets"),
             (super::METADATA, "Metadata"),
             (super::LEADER_AND_ISR, "LeaderAndIsr"),
+            (super::STOP_REPLICA, "StopReplica"),
+            (super::UPDATE_METADATA, "UpdateMetadata"),
+            (super::CONTROLLED_SHUTDOWN, "ControlledShutdown"),
             (super::OFFSET_COMMIT, "OffsetCommit"),
             (super::OFFSET_FETCH, "OffsetFetch"),
             (super::FIND_COORDINATOR, "FindCoordinator"),
@@ -79,6 +86,7 @@ mod tests {
             (super::ALTER_PARTITION_REASSIGNMENTS, "AlterPartitionReassignments"),
             (super::LIST_PARTITION_REASSIGNMENTS, "ListPartitionReassignments"),
             (super::OFFSET_DELETE, "OffsetDelete"),
+            (super::ALTER_PARTITION, "AlterPartition"),
             (super::DESCRIBE_CLUSTER, "DescribeCluster"),
             (super::DESCRIBE_PRODUCERS, "DescribeProducers"),
             (super::BROKER_REGISTRATION, "BrokerRegistration"),

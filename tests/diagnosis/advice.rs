@@ -9,12 +9,13 @@ use serde::Deserialize;
 
 use crate::common;
 
-/// Names with periods that are neither settings of producers and consumers nor configs in the file of a broker.
-const OTHER_NAMES: [&str; 4] = [
+/// Names with periods that are neither settings of producers and consumers nor configs in the file of a Kafka 4 broker.
+const OTHER_NAMES: [&str; 5] = [
     "bootstrap.controllers",
     "follower.replication.throttled.rate",
     "leader.replication.throttled.rate",
     "meta.properties",
+    "zookeeper.session.timeout.ms",
 ];
 
 /// The names in the strings of a source file that look like configs, but are not known.

@@ -4,10 +4,12 @@
 
 mod brokers;
 mod clusters;
+mod controller;
 mod groups;
 mod history;
 mod members;
 mod naming;
+mod replacements;
 mod sessions;
 #[cfg(test)]
 mod tests;
@@ -23,6 +25,7 @@ pub(super) use super::keys::Placement;
 pub use super::keys::{ClientKey, ClusterKey, GroupKey, NodeKey, PartitionKey, TopicKey, TransactionKey};
 pub use brokers::{AddressSource, Advertised};
 pub(super) use clusters::Clusters;
+pub use controller::{ClusterMode, is_control_request};
 pub use groups::{Group, Lag};
 pub use history::{
     Behind, Change, Fetcher, FetcherKey, Follower, LeaderChange, LeaderPeriod, PartitionHistory,
@@ -72,6 +75,7 @@ pub struct Cluster {
     clients: Named<Client, Option<Box<Identity>>>,
     brokers: brokers::Brokers,
     pub(super) clusters: Clusters,
+    control: controller::Control,
     topics: topics::Topics,
     /// What the last outcome has added to the histories of partitions.
     changes: Vec<(PartitionKey, Change)>,
@@ -103,6 +107,7 @@ impl Cluster {
             clients: Named::new(budget, "some clients are counted together"),
             brokers: brokers::Brokers::new(budget),
             clusters: Clusters::new(budget),
+            control: controller::Control::new(budget),
             topics: topics::Topics::new(budget),
             changes: Vec::new(),
             fetchers: table(budget),
@@ -231,6 +236,7 @@ impl Cluster {
         self.members.add_outcome(exchange);
         self.add_to_groups(exchange);
         self.add_to_brokers(exchange);
+        self.control.add(exchange);
         self.add_to_transactions(exchange);
     }
 

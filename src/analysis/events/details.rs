@@ -47,10 +47,10 @@ pub struct Versions {
     pub is_controller: bool,
     pub(super) offers_produce: bool,
     /// Whether it offers LeaderAndIsr, which Kafka 4 has removed.
-    pub(super) offers_leader_and_isr: bool,
+    pub offers_leader_and_isr: bool,
     /// Whether the finalized features have `metadata.version`, as each such list of a KRaft broker has, and
     /// whether they have `eligible.leader.replicas.version`.
-    pub(super) lists_features: bool,
+    pub lists_features: bool,
     pub(super) lists_eligible_replicas: bool,
 }
 

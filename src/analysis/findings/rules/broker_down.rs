@@ -1,6 +1,7 @@
 //! Broker down.
 
 use super::prelude::*;
+use crate::analysis::cluster::ClusterMode;
 use crate::analysis::findings::Finding;
 use crate::analysis::findings::views::availability::{Outage, Uptime};
 
@@ -20,7 +21,7 @@ pub(super) static KIND: Kind = Kind {
                    established connections still work, a warning.",
     },
     why: "Clients that cannot connect lose access to the broker's partitions until leadership moves. After \
-          a crash, that takes broker.session.timeout.ms.",
+          a crash, that takes the broker's session timeout.",
     action: "Unless this was a planned restart, check the broker log and host. Stop brokers with SIGTERM to \
              allow a controlled shutdown.",
     reference: "Kafka documentation, graceful shutdown",
@@ -94,7 +95,7 @@ struct Impact {
     led: Duration,
     /// Whether it handed over its partitions and left the cluster.
     is_controlled: bool,
-    /// Whether the cluster has other brokers, none of which is in the capture.
+    /// Whether the cluster has other brokers, whose traffic with clients is not in the capture.
     has_unseen_peers: bool,
     /// Whether no broker answered for long.
     is_total: bool,
@@ -166,23 +167,37 @@ impl Impact {
         let last_listed = node.and_then(|node| cluster.last_listed(node, end));
         let is_controlled = outage.handover.is_some() && last_listed.is_none_or(|last| last - start < OUTAGE);
         let peers = availability.peers(endpoint, &outage.callers, cluster);
-        // A capture of one broker does not show how the others fared.
-        let has_unseen_peers = peers.is_empty()
-            && node.is_some_and(|node| {
-                let others =
-                    cluster.advertised().filter(|other| other.cluster == node.cluster && other.key() != node);
-                let mut endpoints = others.map(|other| other.node.endpoint());
-                endpoints.any(|other| other.and_then(|other| availability.at(other)).is_none())
+        let has_unseen_peers = lacks_peers(down, !peers.is_empty(), report);
+        // Followers keep calling a broker only while it is their leader.
+        let is_missed = !is_controlled
+            && cluster.fetchers().any(|(key, _)| {
+                key.leader == endpoint && outage.callers.contains(&cluster.client(key.client).address)
             });
         // Attempts to connect show even where messages do not, as with TLS.
         let blackouts = cluster.coverage().blackouts().iter();
         let unseen: Duration =
             blackouts.map(|gap| gap.intersection(attempts).duration().max(Duration::ZERO)).sum();
         let is_total = attempts.duration() - unseen >= OUTAGE
-            && !(has_unseen_peers && is_controlled)
+            && (!has_unseen_peers || is_missed)
             && !peers.iter().any(|peer| peer.answers.overlaps(Period::new(start + SECOND, end)));
         Impact { led, is_controlled, has_unseen_peers, is_total }
     }
+}
+
+/// Whether the cluster has other brokers, and the capture does not show how clients fared with them.
+fn lacks_peers(down: &Down<'_>, has_answering_peers: bool, report: &Report<'_>) -> bool {
+    let Report { availability, cluster, .. } = *report;
+    let host = down.endpoint.address;
+    // A capture at a broker has the others only through its own connections, which end when it stops.
+    let called = Vec::from_iter(availability.reached_by(host).filter(|peer| peer.address != host));
+    if !called.is_empty() && !down.outage.callers.contains(&host) {
+        return !called.iter().any(|peer| availability.is_seen_beyond(*peer, host));
+    }
+    let Some(node) = down.node else { return false };
+    let mut others =
+        cluster.advertised().filter(|other| other.cluster == node.cluster && other.key() != node);
+    !has_answering_peers
+        && others.any(|other| other.node.endpoint().and_then(|at| availability.at(at)).is_none())
 }
 
 fn explain_impact(finding: &mut Finding, down: &Down<'_>, impact: &Impact, cluster: &Cluster) {
@@ -195,17 +210,23 @@ fn explain_impact(finding: &mut Finding, down: &Down<'_>, impact: &Impact, clust
             .fact("stillLeaderMs", led.as_millis());
     }
     if led >= FENCED && !was_fenced && !is_total {
+        let timeout = match down.node.and_then(|node| cluster.mode(node.cluster)) {
+            Some(ClusterMode::ZooKeeper) => "zookeeper.session.timeout.ms",
+            Some(ClusterMode::KRaft) => "broker.session.timeout.ms",
+            None => "the broker's KRaft or ZooKeeper session timeout",
+        };
         finding.because(
             "Either the broker is running but unreachable for clients, or the controller has failed to \
              fence it.",
-            "If the broker is running, check its listener, and firewalls and routes to this address. If it \
-             has crashed, check that there is an active controller, and check the broker's KRaft or \
-             ZooKeeper session timeout.",
+            format!(
+                "If the broker is running, check its listener, and firewalls and routes to this address. If \
+                 it has crashed, check that there is an active controller, and check {timeout}."
+            ),
         );
     } else if led >= OUTAGE {
         finding.infer("The broker crashed, was killed or lost its network.");
-    } else if is_total && has_unseen_peers {
-        finding.and("The other brokers are not in the capture.");
+    } else if has_unseen_peers && !is_controlled {
+        finding.and("The capture does not show whether clients reached the other brokers.");
     } else if is_total {
         finding.and("No other broker responded during the outage.");
     } else if is_controlled {
@@ -401,5 +422,25 @@ mod tests {
             talk.findings().iter().find(|found| found.kind.id == "wrong-broker").unwrap().cause.is_some()
         };
         assert_eq!([false, true].map(is_cause), [true, false]);
+    }
+
+    #[test]
+    fn a_capture_at_one_broker_does_not_show_that_all_were_down() {
+        let severity = |callers_of_peer: &[u8]| {
+            let mut talk = checked();
+            talk.replicas((2, 0), &[2, 1], &[2, 1], &[]);
+            talk.broker = (3, 9092);
+            for host in callers_of_peer {
+                talk.client_host = *host;
+                talk.metadata(50100 + u16::from(*host), "10.0.0.2", &[]);
+            }
+            talk.broker = (2, 9092);
+            talk.client_host = 1;
+            talk.wait(2000);
+            talk = talk.repeat(6, 1000, |talk, number| talk.refused(50001 + number));
+            talk.ping(50200);
+            talk.findings().iter().find(|found| found.kind.id == "broker-down").unwrap().severity
+        };
+        assert_eq!([severity(&[]), severity(&[2]), severity(&[2, 1])], [Info, Info, Warning]);
     }
 }

@@ -3,6 +3,7 @@
 use std::net::IpAddr;
 
 use super::prelude::*;
+use super::slow_responses::writes_internal_topic;
 use crate::analysis::events::Flow;
 use crate::analysis::findings::Finding;
 use crate::analysis::findings::tools::episode_log::note;
@@ -28,7 +29,7 @@ pub(super) static KIND: Kind = Kind {
     },
     why: "A stalled broker blocks its clients, and acks=all writes to the partitions that it replicates.",
     action: "Check the broker and any proxy for a GC pause, swapping or a stalled disk at that time.",
-    reference: "Kafka documentation, broker.session.timeout.ms",
+    reference: "Kafka documentation, broker.session.timeout.ms (KRaft) or zookeeper.session.timeout.ms",
     explains: &[
         (Link::Topic, &[Id::RecordsLate]),
         (
@@ -195,16 +196,12 @@ impl Observer for State {
 
 /// Whether a late response says nothing about the broker itself.
 fn has_other_reason_to_wait(exchange: &Exchange, turn: &Turn) -> bool {
-    match exchange.details {
-        // These wait for the followers of internal topics.
-        Details::Commit(_) | Details::Transaction(_) => true,
-        Details::Membership(_) if exchange.api != HEARTBEAT => true,
-        // The network can have dropped an idle connection.
-        _ => {
-            exchange.response.is_none()
-                && turn.idle.is_some_and(|idle| idle >= super::idle_connection_dropped::IDLE)
-        }
+    // Heartbeats wait for followers only while another broker pauses, which is checked at the end.
+    if writes_internal_topic(exchange) && exchange.api != HEARTBEAT {
+        return true;
     }
+    // The network can have dropped an idle connection.
+    exchange.response.is_none() && turn.idle.is_some_and(|idle| idle >= super::idle_connection_dropped::IDLE)
 }
 
 impl State {
@@ -350,7 +347,7 @@ fn describe(pause: &Silence, context: &Context<'_>, report: &mut Report<'_>) {
     let detail = format!("{name} did not respond to any request for at least {length}.");
     let finding = report
         .add(&KIND, broker, &pause.evidence, detail)
-        .in_brief(format!("Broker unresponsive for at least {length}"))
+        .in_brief(format!("No response for at least {length}"))
         .involves(node.map(Key::Node))
         .involves(pause.clients.iter().copied().map(Key::Client))
         .may_begin_at(uptime.and_then(|uptime| uptime.answers.previous(start)))

@@ -1,6 +1,8 @@
 //! Partition without a leader.
 
 use super::prelude::*;
+use crate::analysis::cluster::ClusterMode;
+use crate::analysis::findings::Finding;
 
 pub(super) static KIND: Kind = Kind {
     id: "no-leader",
@@ -64,8 +66,35 @@ pub(super) fn report(report: &mut Report<'_>) {
                      whenever its broker stops."
                 ));
             }
+            if failure.success.is_none()
+                && let Some(id) = in_sync.unwrap_or(&replicas.all).first()
+            {
+                explain_replacement(finding, cluster.node_of(partition, *id), cluster);
+            }
         }
     }
+}
+
+/// Replaces the cause and the advice if a missing broker seems to be running under another id.
+pub(super) fn explain_replacement(finding: &mut Finding, missing: NodeKey, cluster: &Cluster) {
+    let Some(NodeKey { id: new, .. }) = cluster.replacement_of(missing) else { return };
+    let old = missing.id;
+    let setting = match cluster.mode(missing.cluster) {
+        Some(ClusterMode::ZooKeeper) => "broker.id",
+        Some(ClusterMode::KRaft) => "node.id",
+        None => "broker.id or node.id",
+    };
+    finding.likely_cause =
+        Some(format!("Broker {old} was recreated without its id and data, and is now broker {new}."));
+    finding
+        .and(format!(
+            "Metadata lists broker {new}, which has no replica of any captured topic, but not broker {old}."
+        ))
+        .fact("newBrokerId", new)
+        .advise(format!(
+            "Restart broker {new} with {setting} set to {old} and the original log.dirs. Without that data, \
+             records that only broker {old} had are lost."
+        ));
 }
 
 #[cfg(test)]
@@ -77,5 +106,15 @@ mod tests {
         let talk = |interval| refused(("Metadata", 9), "Topics.Partitions.ErrorCode", 5, 5, interval);
         assert_eq!(talk(1000).causes(), [("no-leader", Error)]);
         assert_eq!(talk(100).found(), []);
+    }
+
+    #[test]
+    fn a_broker_can_come_back_with_a_generated_id() {
+        let action = |id: i64| {
+            let more = [int("Brokers.2.NodeId", id), int("Topics.Partitions.ErrorCode", 5)];
+            checked().repeat(5, 1000, |talk, _| talk.replicas((-1, 1), &[3], &[3], &more)).action("no-leader")
+        };
+        assert!(action(1001).starts_with("Restart broker 1001"));
+        assert!(action(4).starts_with("Start that broker"));
     }
 }

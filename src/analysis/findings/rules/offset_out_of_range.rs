@@ -207,6 +207,10 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             ));
         }
         finding.fact("offset", first.from).known("resetTo", first.offset()).known("skipped", skipped);
+        // A follower has no reset policy, and already has its advice.
+        if failure.request.is_follower {
+            continue;
+        }
         // Without the next fetch, the ends of the log tell on which side of it the offset was.
         let logs = || resets.iter().filter_map(|(key, all)| Some((ledger.log(*key)?, all.first().from)));
         let is_target_unknown = moves().all(|distance| distance.is_none());

@@ -11,7 +11,7 @@ pub(super) static KIND: Kind = Kind {
     title: "Client uses API versions removed in Kafka 4",
     when: when! {
         any_of: [
-            "A request uses an API version removed in Kafka 4.0.",
+            "A request uses an API version removed in Kafka 4.0. Requests between brokers do not count.",
         ],
         severity: "Warning. Error if the broker closes the connection within 1 s and never responds to that \
                    version.",
@@ -70,7 +70,8 @@ impl Observer for State {
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let is_refused = |found: &Requests| !found.is_answered && !found.closed_by.is_empty();
-    let mut all: Vec<_> = state.found.iter().collect();
+    let mut all: Vec<_> =
+        state.found.iter().filter(|((client, ..), _)| !report.cluster.is_peer(*client)).collect();
     all.index_sort_by_key(|((client, ..), found)| {
         (*client, !is_refused(found), found.evidence.messages.first().copied())
     });
@@ -130,5 +131,10 @@ mod tests {
             talk.close(50000 + number, false);
         });
         talk.assert_cause("removed-version", Error, "closed the connection on receiving Fetch v3");
+    }
+
+    #[test]
+    fn a_broker_is_not_an_old_client() {
+        assert_eq!(refused(("AlterPartition", 0), "ErrorCode", 0, 1, 0).found(), []);
     }
 }

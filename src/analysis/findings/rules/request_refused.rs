@@ -2,7 +2,7 @@
 
 use super::prelude::*;
 use crate::analysis::Protocol;
-use crate::analysis::cluster::codec_name;
+use crate::analysis::cluster::{ClusterMode, codec_name};
 use crate::analysis::findings::Finding;
 use crate::analysis::findings::views::failures::{Ending, Failure, Meaning, described};
 use crate::protocol::compression::Codec;
@@ -125,7 +125,8 @@ pub(super) fn add<'r>(report: &'r mut Report<'_>, kind: &'static Kind, failure: 
     if let Some(cause) = likely_cause(failure) {
         finding.infer(cause);
     }
-    if let Some(action) = advice(failure) {
+    let mode = cluster.cluster_at(failure.broker).and_then(|key| cluster.mode(key));
+    if let Some(action) = advice(failure, mode) {
         finding.advise(action);
     } else if let Some(code) = described(failure.code) {
         finding.advise(format!("{} {}", code.about, code.action));
@@ -167,7 +168,7 @@ fn likely_cause(failure: &Failure) -> Option<&'static str> {
 }
 
 /// The advice for a code whose remedy depends on the request, or has a risk.
-fn advice(failure: &Failure) -> Option<&'static str> {
+fn advice(failure: &Failure, mode: Option<ClusterMode>) -> Option<&'static str> {
     let request = &failure.request;
     Some(match failure.code {
         GROUP_MAX_SIZE_REACHED => match request.protocol? {
@@ -228,6 +229,9 @@ fn advice(failure: &Failure) -> Option<&'static str> {
              clusters."
         }
         OFFSET_NOT_AVAILABLE => "Check that the in-sync followers are fetching from the new leader.",
+        NOT_CONTROLLER if mode == Some(ClusterMode::ZooKeeper) => {
+            "Check that exactly one broker reports an ActiveControllerCount of 1, and that it can reach ZooKeeper."
+        }
         NOT_CONTROLLER => {
             "Check with kafka-metadata-quorum.sh describe --status that the controllers have a stable leader."
         }
@@ -361,5 +365,18 @@ mod tests {
             action(("DeleteRecords", 1), "Topics.Partitions.ErrorCode").contains("retention also deletes")
         );
         assert!(!action(("CreateTopics", 5), "Topics.ErrorCode").contains("cleanup.policy"));
+    }
+
+    #[test]
+    fn stale_epochs_between_brokers_matter_only_if_they_last() {
+        let causes = |path: &str, count: u16| {
+            let response = [text("PartitionErrors.TopicName", "orders"), int(path, 11)];
+            checked()
+                .repeat(count, 1000, |talk, _| talk.exchange(50000, ("LeaderAndIsr", 4), 1, &[], &response))
+                .causes()
+        };
+        assert_eq!(causes("PartitionErrors.ErrorCode", 6), []);
+        assert_eq!(causes("ErrorCode", 1), []);
+        assert_eq!(causes("ErrorCode", 6), [("keeps-failing", Error)]);
     }
 }

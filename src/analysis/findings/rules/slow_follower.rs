@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use super::prelude::*;
 use crate::analysis::cluster::FetcherKey;
 use crate::analysis::findings::tools::episode_log::{EpisodeLog, note};
-use crate::analysis::findings::views::availability::identified;
+use crate::analysis::findings::views::availability::{ZooKeeperOutage, identified};
 
 pub(super) static KIND: Kind = Kind {
     id: "slow-follower",
@@ -14,7 +14,8 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "Writes with acks=all take at least 250 ms each and 1 s in total. For at least half that time, \
-             a follower is not fetching or its Fetch waits for more data. Requires replication traffic.",
+             a follower is not fetching or its Fetch waits for more data. The leader must not have been \
+             replaced or cut off from ZooKeeper. Requires replication traffic.",
         ],
         severity: "Warning if the writes total 3 s, otherwise info.",
     },
@@ -70,6 +71,7 @@ struct Waits {
 struct SlowWrite {
     partition: PartitionKey,
     time: Duration,
+    end: Time,
     /// As in [`Late`].
     held: Option<(i32, i32)>,
 }
@@ -102,7 +104,9 @@ impl Observer for State {
         if produce.acks != Some(-1) || turn.delay < Some(SLOW) {
             return;
         }
-        let late = produce.partitions.iter().find_map(|sent| {
+        let mut led =
+            produce.partitions.iter().filter(|sent| sent.status != Status::Refused(NOT_LEADER_OR_FOLLOWER));
+        let late = led.find_map(|sent| {
             Some((sent.partition, late_follower(exchange.broker, sent.partition, times, cluster)?))
         });
         let Some((partition, late)) = late else { return };
@@ -110,7 +114,7 @@ impl Observer for State {
             let waits = episodes.add(exchange.last(), &WAITS);
             waits.host = Some(late.host);
             waits.start.get_or_insert(times.start);
-            waits.add(SlowWrite { partition, time: times.duration(), held: late.held });
+            waits.add(SlowWrite { partition, time: times.duration(), end: times.end, held: late.held });
             note(&mut waits.clients, exchange.client);
         });
     }
@@ -175,11 +179,30 @@ fn was_out_of_sync(key: FetcherKey, partition: PartitionKey, since: Time, cluste
         .is_some_and(|behind| !behind.has_ended && behind.first.time < Some(since))
 }
 
+/// Whether the broker can have lost its leadership without knowing. Its followers are right to stop fetching then.
+fn may_be_deposed(
+    leader: Endpoint,
+    write: &SlowWrite,
+    outages: &[ZooKeeperOutage],
+    cluster: &Cluster,
+) -> bool {
+    let waiting = Period::new(write.end - write.time, write.end);
+    if outages.iter().any(|outage| outage.host == leader.address && outage.period.overlaps(waiting)) {
+        return true;
+    }
+    let Some((own, history)) = cluster.node_at(leader).zip(cluster.history(write.partition)) else {
+        return false;
+    };
+    history.leaders_between(Some(waiting.start), Some(waiting.end)).last().is_some_and(|last| *last != own)
+}
+
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
+    let outages = report.availability.zookeeper.outages(report.end());
     for ((leader, node), Episode { evidence, facts: waits, .. }) in state.0.iter() {
         let is_followed = |write: &&SlowWrite| {
             cluster.has_replica(cluster.node_of(write.partition, node), write.partition) != Some(false)
+                && !may_be_deposed(leader, write, &outages, cluster)
         };
         let Some(slowest) = waits.slowest.iter().filter(is_followed).max_by_key(|write| write.time) else {
             continue;
@@ -311,5 +334,21 @@ mod tests {
         let (_, detail) = details.iter().find(|(id, _)| *id == "slow-follower").unwrap();
         assert!(detail.starts_with("Writes to orders-1 with acks=all waited up to 2.00 s"), "{detail}");
         assert!(detail.ends_with("includes slow writes to orders-0."), "{detail}");
+    }
+
+    #[test]
+    fn nobody_fetches_from_a_deposed_leader() {
+        let is_blamed = |leader: i64, error: i64| {
+            let mut talk = checked();
+            talk.replicas((1, 0), &[1, 3], &[1, 3], &[]);
+            let request = [int("ReplicaId", 3), text("Topics.Topic", "orders")];
+            talk.exchange(50001, ("Fetch", 11), 0, &request, &[text("Responses.Topic", "orders")]);
+            let id = talk.send_records(50000, &[]);
+            talk.wait(4000);
+            talk.replicas((leader, 1), &[1, 3], &[leader], &[]);
+            talk.confirm(50000, id, &[int(PRODUCE_ERROR, error)]);
+            talk.found().iter().any(|(id, _)| *id == "slow-follower")
+        };
+        assert_eq!([is_blamed(1, 7), is_blamed(3, 7), is_blamed(1, 6)], [true, false, false]);
     }
 }

@@ -1,8 +1,12 @@
 //! When each endpoint answered and when it could not be reached. Several rules judge this.
 
+mod zookeeper;
+
 use std::net::IpAddr;
 
 use foldhash::HashMap;
+use zookeeper::ZooKeeperConnections;
+pub use zookeeper::ZooKeeperOutage;
 
 use crate::analysis::cluster::{Cluster, ClusterKey};
 use crate::analysis::events::{Closed, Details, Exchange, Node, Sent};
@@ -11,6 +15,7 @@ use crate::analysis::findings::tools::episode_log::note;
 use crate::analysis::findings::tools::rows::Rows;
 use crate::analysis::intervals::Periods;
 use crate::capture::{ConnectFailure, Duration, Endpoint, Period, SECOND, Side, Time, elapsed};
+use crate::protocol::api_keys::STOP_REPLICA;
 use crate::protocol::error_codes::{FENCED_LEADER_EPOCH, NOT_COORDINATOR, NOT_LEADER_OR_FOLLOWER};
 use crate::support::budget::{Account, Budget, Share};
 
@@ -35,6 +40,7 @@ pub struct Availability {
     /// The endpoints in `routes` by their host.
     hosts: Rows<IpAddr, Vec<Endpoint>, 0>,
     outages: Account,
+    pub zookeeper: ZooKeeperConnections,
 }
 
 #[derive(Default)]
@@ -88,6 +94,7 @@ impl Availability {
             routes: Rows::new(budget),
             hosts: Rows::new(budget),
             outages: budget.account(Share::Tables, "some broker outages are missing"),
+            zookeeper: ZooKeeperConnections::new(budget),
         }
     }
 
@@ -131,9 +138,11 @@ impl Availability {
 
     /// Follows the roles of a broker, to find the start of a controlled shutdown.
     pub fn completed(&mut self, exchange: &Exchange) {
-        let resigns = exchange.errors.iter().any(|error| {
-            matches!(error.code, NOT_LEADER_OR_FOLLOWER | FENCED_LEADER_EPOCH | NOT_COORDINATOR)
-        });
+        // With ZooKeeper, the controller also stops the replicas of a broker that has only followed.
+        let resigns = exchange.api == STOP_REPLICA
+            || exchange.errors.iter().any(|error| {
+                matches!(error.code, NOT_LEADER_OR_FOLLOWER | FENCED_LEADER_EPOCH | NOT_COORDINATOR)
+            });
         let leads =
             matches!(exchange.details, Details::Produce(_) | Details::Membership(_)) && exchange.succeeded();
         if (resigns || leads)
@@ -154,6 +163,9 @@ impl Availability {
 
     /// Adds a connection. A failure only counts if it `is_selected`.
     pub fn closed(&mut self, closed: &Closed<'_>, is_selected: bool) {
+        if is_selected {
+            self.zookeeper.closed(closed);
+        }
         let connection = closed.connection;
         let (host, endpoint, start) = (connection.client.address, connection.broker, connection.first.time);
         if let Some(failure) = connection.failure {
@@ -230,6 +242,14 @@ impl Availability {
         };
         let others = self.iter().filter(|(at, uptime)| *at != endpoint && uptime.answers.last().is_some());
         others.filter(|(at, _)| is_peer(*at)).map(|(_, uptime)| uptime).collect()
+    }
+
+    /// Whether the capture shows how an endpoint serves other hosts than `host`.
+    pub fn is_seen_beyond(&self, endpoint: Endpoint, host: IpAddr) -> bool {
+        let Some(uptime) = self.at(endpoint) else { return false };
+        let failed = uptime.outages.iter().flat_map(|outage| outage.callers.iter().copied());
+        let served = self.routes.iter().filter(|((_, to), _)| *to == endpoint).map(|((from, _), _)| from);
+        failed.chain(served).any(|caller| caller != host)
     }
 
     /// The endpoints that clients failed to connect to, and that never answered.

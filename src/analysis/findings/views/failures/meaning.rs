@@ -1,9 +1,14 @@
 //! The meaning of an error code in an exchange.
 
+use crate::analysis::cluster::is_control_request;
 use crate::analysis::events::{Details, Exchange, MemberAction, Refusal};
 use crate::inspect::error_meaning::Purpose;
 pub(in crate::analysis::findings) use crate::inspect::error_meaning::{Meaning, described};
 use crate::protocol::api_keys::{LEAVE_GROUP, OFFSET_COMMIT};
+use crate::protocol::error_codes::{
+    FENCED_LEADER_EPOCH, INELIGIBLE_REPLICA, INVALID_UPDATE_VERSION, STALE_BROKER_EPOCH,
+    STALE_CONTROLLER_EPOCH,
+};
 use crate::protocol::schema::Effect;
 
 impl Meaning {
@@ -13,6 +18,21 @@ impl Meaning {
     }
 
     pub(super) fn of(exchange: &Exchange, error: &Refusal, is_admin: bool) -> Meaning {
+        if is_control_request(exchange.api) {
+            match error.code {
+                // For a partition, these say that the receiver already has this leader epoch or a later one.
+                STALE_CONTROLLER_EPOCH | FENCED_LEADER_EPOCH if error.topic.is_some() => {
+                    return Meaning::Answer;
+                }
+                // The follower is starting or stopping, and joins the ISR later.
+                INELIGIBLE_REPLICA => return Meaning::Answer,
+                // The sender resigns or catches up by itself, and no application gets the error.
+                STALE_CONTROLLER_EPOCH | STALE_BROKER_EPOCH | INVALID_UPDATE_VERSION => {
+                    return Meaning::Retriable;
+                }
+                _ => {}
+            }
+        }
         let purpose = match &exchange.details {
             Details::Other(_) | Details::CommittedOffsets(_) => Purpose::Question,
             Details::Fetch(fetch) if fetch.is_share => Purpose::ShareFetch,
@@ -33,7 +53,7 @@ pub(super) fn is_admin(exchange: &Exchange) -> bool {
         Details::Membership(member) if exchange.api == LEAVE_GROUP => {
             member.members.iter().take(1).any(|one| one.id.is_empty() && one.instance_id.is_some())
         }
-        _ => Effect::of_key(exchange.api) == Effect::Administers,
+        _ => Effect::of_key(exchange.api) == Effect::Administers && !is_control_request(exchange.api),
     }
 }
 
