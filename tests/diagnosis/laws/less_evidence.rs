@@ -1,4 +1,5 @@
-//! Less evidence never accuses. With drops of 1 and 5 %, a blackout, a snap length or one direction:
+//! Less evidence never accuses. With drops of 1 and 5 %, a blackout, a snap length, one direction, only one
+//! broker or all but one:
 //!
 //! - For each warning or error, the whole recording has one with the same id and subject that is at least as severe.
 //!   A client whose id was not captured is the same as any at its address.
@@ -11,11 +12,22 @@ use kdissect::findings::{Finding, Subject};
 use kdissect::statistics::{Row, Table, TableKind};
 
 use super::recording::{Packet, Recording, describe, input};
-use super::vantage::Vantage::{self, Blackout, Drops, Requests, Responses, SnapLength};
+use super::vantage::Vantage::{
+    self, Blackout, Drops, OneBroker, OtherBrokers, Requests, Responses, SnapLength,
+};
 use super::{Verdicts, Violation, exceptions};
 
-pub const VANTAGES: [Vantage; 7] =
-    [Drops(1), Drops(5), Blackout, SnapLength(128), SnapLength(256), Requests, Responses];
+pub const VANTAGES: [Vantage; 9] = [
+    Drops(1),
+    Drops(5),
+    Blackout,
+    SnapLength(128),
+    SnapLength(256),
+    Requests,
+    Responses,
+    OneBroker,
+    OtherBrokers,
+];
 
 #[test]
 fn holds_for_a_sample() {
@@ -31,7 +43,7 @@ fn holds_for_all_recordings() {
 fn law(recording: &Recording, verdicts: Verdicts<'_>) {
     let truth = recording.alarms(&recording.packets);
     let true_counts = counts(recording, &recording.packets, &truth);
-    for vantage in VANTAGES {
+    for vantage in VANTAGES.into_iter().filter(|vantage| vantage.applies_to(recording)) {
         let packets = vantage.packets(recording);
         let (confirmed, untrue): (Vec<_>, Vec<_>) = recording
             .alarms(&packets)
