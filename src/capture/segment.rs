@@ -79,6 +79,8 @@ impl Segment<'_> {
     pub(crate) const OTHER_POINT: u16 = u16::MAX;
     /// The [`Segment::hop`] of the segment with which another host's capture takes over its connection.
     pub(crate) const NEW_POINT: u16 = u16::MAX - 1;
+    /// The [`Segment::hop`] of a reset that a gapless capture nearer to its apparent sender lacks.
+    pub(crate) const FROM_NETWORK: u16 = u16::MAX - 2;
 
     /// Its packet.
     #[inline]

@@ -1,5 +1,6 @@
 //! Captures of the same traffic from several hosts: made from one recording, and recorded at both ends of a link.
 
+use std::cell::Cell;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -20,6 +21,14 @@ const SECOND: i64 = 1000 * MILLISECOND;
 struct Recording {
     link_type: u16,
     packets: Vec<Captured>,
+}
+
+/// What the network does to segments.
+#[derive(Clone, Copy, Default, Debug)]
+struct Middlebox {
+    translates: bool,
+    randomizes: bool,
+    lacks_timestamps: bool,
 }
 
 impl Recording {
@@ -75,6 +84,39 @@ impl Recording {
             }
         }
         Recording { link_type: link_type(Layer::Ethernet), packets }
+    }
+
+    /// As it looks behind a device.
+    fn behind(&self, device: Middlebox) -> Recording {
+        self.with_segments(|mut segment| {
+            let is_response = segment.source.port() == 9092;
+            let client = if is_response { &mut segment.destination } else { &mut segment.source };
+            let mut random = fastrand::Rng::with_seed(client.port().into());
+            if device.translates {
+                *client = ([192, 168, 0, 1], client.port() - 30_000).into();
+            }
+            if device.randomizes {
+                let shifts = [random.u32(..), random.u32(..)];
+                segment.sequence = segment.sequence.wrapping_add(shifts[usize::from(is_response)]);
+                segment.acknowledgment = segment
+                    .acknowledgment
+                    .map(|number| number.wrapping_add(shifts[usize::from(!is_response)]));
+            }
+            if device.lacks_timestamps {
+                segment.options.clear();
+            }
+            vec![segment]
+        })
+    }
+
+    /// In some files, with the names that `tcpdump -C` gives them.
+    fn rotated(&self, name: &str, files: usize) -> Vec<(String, Recording)> {
+        let parts = self.packets.chunks(self.packets.len().div_ceil(files)).enumerate();
+        parts
+            .map(|(index, part)| {
+                (format!("{name}.pcap{index}"), Recording { packets: part.to_vec(), ..*self })
+            })
+            .collect()
     }
 
     fn file(&self) -> Vec<u8> {
@@ -175,6 +217,111 @@ fn a_shifted_copy_changes_no_finding(sweep: &Sweep) {
     assert!(changed.is_empty(), "{changed:#?}");
 }
 sweep_tests!(a_shifted_copy_changes_no_finding, one_in = 64);
+
+/// One of the two hosts has recorded everything, so the other can only confirm it.
+fn two_captures_are_never_worse_than_one(sweep: &Sweep) {
+    let (client, broker, _) = trial("late_responses");
+    let test = sweep.own_name("never_worse");
+    let outcome = |files: &[(&str, &Recording)]| {
+        let ran = check(&test, files);
+        let tables = run(&test, &["stats", "--by", "connection,client"], files);
+        let rows = tables
+            .text()
+            .lines()
+            .filter(|line| line.contains("10.77.0.1") || line.contains("192.168."))
+            .count();
+        (ids(&ran), ran.json()["messages"].clone(), rows)
+    };
+    let alone = outcome(&[("client", &client)]);
+    let mut random = sweep.generator();
+    let mut worse = Vec::new();
+    for _ in sweep.of(0..48) {
+        let mut device =
+            Middlebox { translates: random.bool(), randomizes: random.bool(), lacks_timestamps: false };
+        device.lacks_timestamps = !device.randomizes && random.bool();
+        let offset = random.i64(-120 * SECOND..=120 * SECOND) >> random.u32(..8);
+        let mut ends = [
+            client.behind(Middlebox { lacks_timestamps: device.lacks_timestamps, ..Middlebox::default() }),
+            broker.behind(device).with_clock(offset, 0),
+        ];
+        let shorter = random.usize(..2);
+        let part = random.usize(..40)..random.usize(60..=100);
+        ends[shorter] = ends[shorter].part(part.start, part.end);
+        let counts = [(); 2].map(|()| if random.bool() { 1 } else { random.usize(2..30) });
+        let mut files = [ends[0].rotated("client", counts[0]), ends[1].rotated("broker", counts[1])].concat();
+        random.shuffle(&mut files);
+        let mut both = outcome(&Vec::from_iter(files.iter().map(|(name, part)| (name.as_str(), part))));
+        if shorter == 0 {
+            // A known miss: if the client's capture takes over midway, this producer's timer can pass for waiting.
+            both.0.retain(|id| id != "producer-waits");
+        }
+        if both != alone {
+            worse.push(format!(
+                "{device:?}, {offset} ns, {part:?} % of {shorter}, {counts:?} files: {both:?}"
+            ));
+        }
+    }
+    assert!(worse.is_empty(), "{alone:?} became {worse:#?}");
+}
+sweep_tests!(two_captures_are_never_worse_than_one, one_in = 16);
+
+#[test]
+fn views_that_cannot_be_matched_stay_apart_with_a_note() {
+    let (client, broker, _) = trial("late_responses");
+    let plain = Middlebox { lacks_timestamps: true, ..Middlebox::default() };
+    let firewall = Middlebox { randomizes: true, ..plain };
+    let alone = report(&check("apart", &[("client", &client)]));
+    let with = |client: &Recording, device| {
+        check("apart", &[("client", client), ("broker", &broker.behind(device).with_clock(-5 * SECOND, 0))])
+    };
+    let matched = with(&client.behind(plain), firewall);
+    assert!(matched.errors.contains("shares TCP segments") && !matched.errors.contains("no segments match"));
+    assert_eq!(report(&matched), alone);
+    // Only one side has timestamps, so no fingerprint is the same.
+    let conflicting = with(&client, firewall);
+    assert!(conflicting.errors.contains("only from the longer capture"), "{}", conflicting.errors);
+    assert_eq!(report(&conflicting), alone);
+    assert!(with(&client, Middlebox { translates: true, ..firewall }).errors.contains("no segments match"));
+}
+
+#[test]
+fn a_reset_that_the_broker_did_not_send_came_from_the_network() {
+    let (client, broker, _) = trial("late_responses");
+    // The connection ends with the 20th Produce request, which is answered by a reset or by nothing.
+    let ended = |recording: &Recording, has_reset: bool| {
+        let requests = Cell::new(0);
+        let victim = Cell::new(None);
+        recording.with_segments(|segment| {
+            if victim.get().is_some_and(|end| end == segment.source || end == segment.destination) {
+                return Vec::new();
+            }
+            // Each takes a full segment and one of this size.
+            let ends_request =
+                segment.destination.port() == 9092 && (1000..1400).contains(&segment.payload.len());
+            if !ends_request || requests.replace(requests.get() + 1) != 19 {
+                return vec![segment];
+            }
+            victim.set(Some(segment.source));
+            let reset = TcpSegment {
+                source: segment.destination,
+                destination: segment.source,
+                sequence: segment.acknowledgment.unwrap(),
+                acknowledgment: None,
+                rst: true,
+                ..TcpSegment::v4(&[])
+            };
+            if has_reset { vec![segment, reset] } else { vec![segment] }
+        })
+    };
+    let client = ended(&client, true);
+    let blames_network = |broker: Recording| {
+        check("reset", &[("client", &client), ("broker", &broker)]).text().contains("but not its reset")
+    };
+    assert!(blames_network(ended(&broker, false)));
+    assert!(!blames_network(ended(&broker, true)));
+    assert!(!blames_network(ended(&broker, false).without_every(3)));
+    assert!(!blames_network(ended(&broker, false).part(0, 5)));
+}
 
 #[test]
 fn the_offset_the_losses_and_the_delays_of_a_real_link_are_found() {

@@ -33,6 +33,7 @@ use super::file::{MAX_PACKET_LEN, Notes, Packet};
 use super::layers::decapsulate::{Innermost, Layer, decapsulate};
 use super::layers::fragments::Fragments;
 use super::layers::packet_slice::PacketSlice;
+use super::layers::tcp::TcpSegment;
 
 /// Extracts the TCP segment of each packet. IP fragments are reassembled in bounded memory.
 pub struct Layers {
@@ -79,6 +80,15 @@ impl Layers {
     /// affected.
     #[inline]
     pub fn segment<'p>(&'p mut self, packet: &Packet<'p>) -> Result<Option<Segment<'p>>, LayerNote> {
+        Ok(self.tcp_segment(packet)?.map(|segment| segment.of(packet)))
+    }
+
+    /// Like [`Layers::segment`], with the TCP options. Only the comparison of files needs the timestamp in them.
+    #[inline]
+    pub(super) fn tcp_segment<'p>(
+        &'p mut self,
+        packet: &Packet<'p>,
+    ) -> Result<Option<TcpSegment<'p>>, LayerNote> {
         self.packet = packet.number;
         self.was_fragment = false;
         let mut offload = false;
@@ -89,7 +99,7 @@ impl Layers {
         }
         let note = |kind| LayerNote { packet: packet.number, kind };
         match found.map_err(note)? {
-            Innermost::Segment(segment) => Ok(Some(segment.of(packet))),
+            Innermost::Segment(segment) => Ok(Some(segment)),
             Innermost::Other => Ok(None),
             Innermost::Fragment(fragment) => {
                 self.was_fragment = true;
@@ -110,7 +120,7 @@ impl Layers {
                 }
                 let slice = PacketSlice { data: &self.datagram, wire: done.wire };
                 match decapsulate(done.layer, slice, &mut offload).map_err(note)? {
-                    Innermost::Segment(segment) => Ok(Some(segment.of(packet))),
+                    Innermost::Segment(segment) => Ok(Some(segment)),
                     Innermost::Other | Innermost::Fragment(_) => Ok(None),
                 }
             }
@@ -132,15 +142,6 @@ impl Layers {
     pub fn take_notes(&mut self) -> std::vec::Drain<'_, LayerNote> {
         let packet = self.packet;
         self.notes.take(|notes| LayerNote { packet, kind: LayerNoteKind::Omitted { notes } })
-    }
-}
-
-/// The sender's TCP timestamp in a packet that is not a fragment. Only the comparison of files needs it, so a
-/// [`Segment`] does not carry it.
-pub(super) fn tcp_timestamp(packet: &Packet<'_>) -> Option<u32> {
-    match innermost(packet, &mut false) {
-        Ok(Innermost::Segment(segment)) => segment.timestamp(),
-        _ => None,
     }
 }
 

@@ -71,7 +71,7 @@ fn block(input: &[u8]) -> IResult<&[u8], (u32, u32), ()> {
 
 /// A TCP segment and its header.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) struct TcpSegment<'d> {
+pub(in crate::capture) struct TcpSegment<'d> {
     addresses: Addresses,
     hop_limit: u8,
     head: TcpHeader,
@@ -82,7 +82,7 @@ pub(super) struct TcpSegment<'d> {
 
 impl<'d> TcpSegment<'d> {
     #[inline]
-    pub fn new(
+    pub(super) fn new(
         slice: PacketSlice<'d>,
         addresses: Addresses,
         hop_limit: u8,

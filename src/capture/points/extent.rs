@@ -8,7 +8,7 @@ use super::Clock;
 use crate::capture::{Duration, Period, SECOND, Segment, Time};
 
 /// The time by which the copies of a segment can differ after the clocks are corrected.
-const MARGIN: Duration = SECOND;
+pub(super) const MARGIN: Duration = SECOND;
 /// A sequence number that is further from another belongs to another connection with the same ports.
 const MAX_DISTANCE: u32 = 64 << 20;
 /// The number of gaps that are searched for a segment.
@@ -25,14 +25,15 @@ pub(super) enum Presence {
 }
 
 pub(super) struct Extent {
-    pub file: usize,
     /// The times of the file's segments of this flow.
-    times: Period,
+    pub times: Period,
+    longest_pause: Period,
     sequences: Bounds,
     acknowledgments: Bounds,
     /// The sequence number of the last SYN.
-    initial: Option<u32>,
-    has_reset: bool,
+    pub initial: Option<u32>,
+    pub has_reset: bool,
+    pub has_data: bool,
     /// The data that never appears, in order.
     gaps: Vec<MissingData>,
 }
@@ -53,14 +54,15 @@ struct MissingData {
 }
 
 impl Extent {
-    pub fn new(file: usize, time: Time) -> Extent {
+    pub fn new(time: Time) -> Extent {
         Extent {
-            file,
             times: Period::at(time),
+            longest_pause: Period::at(time),
             sequences: Bounds::default(),
             acknowledgments: Bounds::default(),
             initial: None,
             has_reset: false,
+            has_data: false,
             gaps: Vec::new(),
         }
     }
@@ -69,10 +71,14 @@ impl Extent {
     pub fn add(&mut self, segment: &Segment<'_>, time: Time, room: &mut usize) {
         let previous = self.times.end;
         self.times.end = previous.max(time);
+        if time - previous > self.longest_pause.duration() {
+            self.longest_pause = Period::new(previous, time);
+        }
         if segment.rst {
             self.has_reset = true;
             return;
         }
+        self.has_data |= segment.length > 0;
         if segment.syn && self.initial.replace(segment.sequence) != Some(segment.sequence) {
             self.sequences.highest = None;
             self.acknowledgments.highest = None;
@@ -93,9 +99,30 @@ impl Extent {
         }
     }
 
+    /// Whether it is known to have no segment in a period.
+    pub fn is_silent_in(&self, period: Period) -> bool {
+        !self.times.overlaps(period)
+            || self.longest_pause.contains(period.start) && self.longest_pause.contains(period.end)
+    }
+
+    pub fn has_gaps(&self) -> bool {
+        !self.gaps.is_empty()
+    }
+
+    /// Whether it has the SYN of a new connection with the ports of an earlier extent.
+    pub fn reopens(&self, earlier: &Extent) -> bool {
+        self.initial.is_some() && self.initial != earlier.initial
+    }
+
+    /// Whether the sequence numbers of two extents can be those of one connection.
+    pub fn is_near(&self, other: &Extent) -> bool {
+        self.sequences.reaches(&other.sequences) || other.sequences.reaches(&self.sequences)
+    }
+
     /// Corrects its times.
     pub fn correct(&mut self, clock: Clock) {
         self.times = clock.correct_period(self.times);
+        self.longest_pause = clock.correct_period(self.longest_pause);
         for gap in &mut self.gaps {
             gap.times = clock.correct_period(gap.times);
         }
@@ -167,6 +194,14 @@ impl Bounds {
         if self.highest.is_none_or(|highest| end.wrapping_sub(highest).cast_signed() > 0) {
             self.highest = Some(end);
         }
+    }
+
+    /// Whether other numbers begin among these or soon after. Without any numbers, nothing speaks against it.
+    fn reaches(&self, other: &Bounds) -> bool {
+        let (Some(lowest), Some(highest), Some(start)) = (self.lowest, self.highest, other.lowest) else {
+            return true;
+        };
+        start.wrapping_sub(lowest) <= highest.wrapping_sub(lowest).saturating_add(MAX_DISTANCE)
     }
 
     fn is_above(&self, number: u32) -> bool {

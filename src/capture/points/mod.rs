@@ -8,6 +8,7 @@
 //! | `samples` | Which segments are in two files? |
 //! | `rotation` | Which files come from the same point? |
 //! | `clock` | How far is the clock of one point ahead of another's? |
+//! | `joins` | Which connections belong together without a common segment, and which must stay apart? |
 //! | `plan` | Which point is preferred for each flow? |
 //!
 //! If no files have segments in common, that is all. Otherwise a [`Comparison`] sees each segment of the merged files:
@@ -18,11 +19,12 @@
 //! | `transit` | Did it get from one point to the other, and how long did that take? |
 //!
 //! A connection is read from one point, since its latencies and retransmissions only make sense from one place. The
-//! other points add what that one has not captured.
+//! other points add what that one has not captured, translated to its addresses and sequence numbers.
 
 mod clock;
 mod extent;
 mod flows;
+mod joins;
 mod note;
 mod plan;
 mod rotation;
@@ -36,6 +38,7 @@ pub(super) use survey::Survey;
 pub use transit::{Crossing, Path};
 
 use self::extent::Presence;
+use self::flows::SurveyedFlow;
 use self::plan::Plan;
 use self::transit::Transit;
 use super::Segment;
@@ -47,7 +50,7 @@ pub(super) struct Comparison {
 }
 
 impl Comparison {
-    /// Returns `None` if the files have no segments in common.
+    /// Returns `None` if the files have nothing to do with each other.
     pub fn new(survey: Survey) -> Option<Comparison> {
         Some(Comparison { plan: Plan::new(survey)?, transit: Transit::default() })
     }
@@ -70,25 +73,35 @@ impl Comparison {
         segment: Segment<'s>,
         timestamp: Option<u32>,
     ) -> Option<Segment<'s>> {
-        let (Some(flow), Some(time)) = (self.plan.flows.find(&segment), segment.time) else {
+        let flows = &self.plan.flows;
+        let (Some(own), Some(time)) = (flows.find(file, &segment), segment.time) else {
             return Some(segment);
         };
-        let point = self.plan.point_of_file[file];
-        if self.plan.is_shared(flow) {
-            self.transit.add(flow, point, &segment, timestamp, &self.plan);
+        let SurveyedFlow { point, original, .. } = *flows.get(own);
+        let connection = flows.get(original);
+        if connection.is_ignored {
+            return None;
         }
-        match self.plan.presence_at_preferred(flow, point, &segment, time) {
-            Presence::Present => None,
-            Presence::Missed => Some(Segment { hop: Segment::OTHER_POINT, ..segment }),
+        // A point can have a packet before and after its own NAT. The session recognizes those by their addresses.
+        let mut shown =
+            flows.translate(&segment, own, if point == connection.point { own } else { original });
+        if !connection.is_shared {
+            return Some(shown);
+        }
+        self.transit.add(original, point, &shown, timestamp, &self.plan);
+        match self.plan.presence_at_preferred(own, &segment, time) {
+            Presence::Present => return None,
+            Presence::Missed => shown.hop = Segment::OTHER_POINT,
             Presence::Unwatched => {
-                self.plan.flows.show_as(flow, &segment);
-                let previous = self.plan.flows.get_mut(flow).read_from.replace(point);
-                if previous.is_some_and(|previous| previous != point) {
-                    return Some(Segment { hop: Segment::NEW_POINT, ..segment });
+                let previous = self.plan.flows.get_mut(original).read_from.replace(point);
+                if segment.rst && self.plan.is_reset_from_network(own, time) {
+                    shown.hop = Segment::FROM_NETWORK;
+                } else if previous.is_some_and(|previous| previous != point) {
+                    shown.hop = Segment::NEW_POINT;
                 }
-                Some(segment)
             }
         }
+        Some(shown)
     }
 
     /// The notes that follow the last packet.

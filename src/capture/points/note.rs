@@ -4,7 +4,7 @@ use std::fmt;
 
 use super::clock::Accuracy;
 use super::{Crossing, Path};
-use crate::capture::Duration;
+use crate::capture::{Duration, Endpoint};
 
 /// A smaller change of an offset is not mentioned.
 const NOTABLE: Duration = Duration::from_millis(1);
@@ -17,6 +17,18 @@ pub enum PointsNote {
     /// They have the same connections under different addresses.
     Translated {
         /// The number of those that were found.
+        connections: u64,
+    },
+    /// Two captures have traffic to one server at the same time, but no segment in common.
+    Unmatched {
+        /// The names of the captures.
+        names: [String; 2],
+        /// The server.
+        server: Endpoint,
+    },
+    /// Connections have the same endpoints at the same time in two captures, but could not be matched.
+    Conflicting {
+        /// The number of those that were skipped.
         connections: u64,
     },
     /// There was no room to compare all connections.
@@ -48,7 +60,17 @@ impl fmt::Display for PointsNote {
             PointsNote::Translated { connections } => write!(
                 f,
                 "the captures have different addresses (NAT) for {connections} of their connections, which are \
-                 counted once; in long captures, other short connections may be counted twice"
+                 counted once"
+            ),
+            PointsNote::Unmatched { names: [first, second], server } => write!(
+                f,
+                "{first} and {second} both have connections to {server}, but no segments match, so their clocks \
+                 are not aligned; if they show the same traffic, it can count twice: read them one at a time"
+            ),
+            PointsNote::Conflicting { connections } => write!(
+                f,
+                "the captures have the same addresses but different sequence numbers for {connections} of their \
+                 connections, which are read only from the longer capture"
             ),
             PointsNote::TooManyConnections => f.write_str(
                 "the captures have too many connections to compare all of them, so some are counted twice",

@@ -3,16 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use super::clock::{Clock, Reading, Readings};
-use super::extent::Presence;
+use super::extent::{Extent, MARGIN, Presence};
 use super::flows::{FlowId, FlowTable, Hosts};
 use super::note::{ClockOffset, PointsNote};
 use super::rotation;
-use super::samples::Match;
-use super::survey::{Survey, SurveyedFile};
+use super::samples::{FileMatches, Matches};
+use super::survey::{Survey, SurveyedFile, are_simultaneous};
 use crate::capture::{Period, Segment, Time};
 
 pub(super) struct Plan {
-    /// The extents of each flow are in the order of preference.
     pub flows: FlowTable,
     pub points: Vec<CapturePoint>,
     pub point_of_file: Vec<usize>,
@@ -27,20 +26,19 @@ pub(super) struct CapturePoint {
     /// The name of its file, or of the first one.
     pub name: String,
     pub clock: Clock,
+    /// The point to whose clock its times are corrected.
+    pub reference: usize,
     /// By its own clock.
-    times: Option<Period>,
+    pub times: Option<Period>,
     is_truncated: bool,
 }
 
-/// The common segments of each pair of points, the lower index first.
-type Matches = BTreeMap<[usize; 2], Vec<Match>>;
-
 impl Plan {
-    /// Returns `None` if the files have no segments in common.
+    /// Returns `None` if the files have nothing to do with each other.
     pub fn new(survey: Survey) -> Option<Plan> {
         let Survey { files, flows, samples, is_complete, .. } = survey;
-        let of_files = samples.matches(&files);
-        if of_files.is_empty() {
+        let FileMatches { proven, sparse } = samples.matches(&files, &flows);
+        if proven.is_empty() && !are_simultaneous(&files) {
             return None;
         }
         let mut plan = Plan {
@@ -51,38 +49,37 @@ impl Plan {
             recorded: Vec::new(),
             links: BTreeSet::new(),
         };
-        for group in rotation::points(&files, &of_files.keys().copied().collect()) {
+        for group in rotation::points(&files, &proven.keys().copied().collect()) {
             for file in &group {
                 plan.point_of_file[*file] = plan.points.len();
             }
             plan.points.push(CapturePoint::new(&group, &files));
         }
-        let mut matches = plan.link(of_files);
-        let translated = plan.unite_translated(&mut matches);
+        plan.flows.end_survey(&plan.point_of_file);
+        let matches = plan.link(proven);
+        plan.join_rotated();
+        plan.join_matched(&matches, &sparse);
         plan.set_clocks(&matches);
-        for (file, point) in files.iter().zip(&plan.point_of_file) {
-            plan.recorded.push(file.times.map(|times| plan.points[*point].clock.correct_period(times)));
+        plan.correct_times(&files);
+        plan.join_by_endpoints();
+        plan.order_views(&matches);
+        plan.extend_translations();
+        plan.add_matching_notes();
+        if matches.is_empty() && plan.notes.is_empty() {
+            return None;
         }
-        plan.order_extents(&matches);
-        if translated > 0 {
-            plan.notes.push(PointsNote::Translated { connections: translated });
-        }
-        if !is_complete {
+        if !is_complete && !matches.is_empty() {
             plan.notes.push(PointsNote::TooManyConnections);
         }
         Some(plan)
     }
 
-    /// Whether several points have the connection of a flow.
-    pub fn is_shared(&self, flow: FlowId) -> bool {
-        let mut points = self.files_with(flow).map(|file| self.point_of_file[file]);
-        points.next().is_some_and(|first| points.any(|point| point != first))
-    }
-
     /// The points that were recording the connection of a flow at a time. One can come more than once.
     pub fn watching(&self, flow: FlowId, time: Time) -> impl Iterator<Item = usize> {
-        let is_recorded = move |file: &usize| self.recorded[*file].is_some_and(|times| times.contains(time));
-        self.files_with(flow).filter(is_recorded).map(|file| self.point_of_file[file])
+        let views = self.flows.views(flow);
+        views
+            .filter(move |view| self.recorded[view.file].is_some_and(|times| times.contains(time)))
+            .map(|view| view.point)
     }
 
     pub fn are_linked(&self, one: usize, other: usize) -> bool {
@@ -90,31 +87,46 @@ impl Plan {
     }
 
     /// Whether the points that are preferred to that of a segment have it.
-    pub fn presence_at_preferred(
-        &self,
-        flow: FlowId,
-        point: usize,
-        segment: &Segment<'_>,
-        time: Time,
-    ) -> Presence {
+    pub fn presence_at_preferred(&self, flow: FlowId, segment: &Segment<'_>, time: Time) -> Presence {
+        let own = self.flows.get(flow);
         let mut found = Presence::Unwatched;
-        for extent in &self.flows.get(flow).extents {
-            let other = self.point_of_file[extent.file];
-            if other == point {
+        for &id in &self.flows.get(own.original).views {
+            let view = self.flows.get(id);
+            if view.point == own.point {
                 break;
             }
-            let Some(recorded) = self.recorded[extent.file] else { continue };
-            let presence = extent.presence(segment, time, recorded);
-            if presence > found && self.are_linked(point, other) {
-                found = presence;
-            }
+            let (Some(extent), Some(recorded)) = (&view.extent, self.recorded[view.file]) else { continue };
+            found = found.max(extent.presence(&self.flows.translate(segment, flow, id), time, recorded));
         }
         found
     }
 
-    fn files_with(&self, flow: FlowId) -> impl Iterator<Item = usize> {
-        let extents = self.flows.get(flow).extents.iter().chain(&self.flows.get(flow.reverse()).extents);
-        extents.map(|extent| extent.file)
+    /// Whether a reset did not come from its apparent sender: a point nearer to that host was recording, has both
+    /// directions of the connection without gaps, and lacks it.
+    pub fn is_reset_from_network(&self, flow: FlowId, time: Time) -> bool {
+        let own = self.flows.get(flow);
+        let is_from_client = self.flows.is_from_client(own.original);
+        let is_nearer = |place| if is_from_client { place < own.place } else { place > own.place };
+        let Some(witness) = self.flows.views(own.original).find(|view| is_nearer(view.place)) else {
+            return false;
+        };
+        let extents = |id| {
+            self.flows
+                .views(id)
+                .filter(|view| view.point == witness.point)
+                .filter_map(|view| view.extent.as_ref())
+        };
+        let is_gapless = |id| extents(id).next().is_some() && !extents(id).any(Extent::has_gaps);
+        own.original.both().into_iter().all(is_gapless)
+            && !extents(own.original).any(|extent| extent.has_reset)
+            && [time - MARGIN, time, time + MARGIN]
+                .into_iter()
+                .all(|time| self.was_recording(witness.point, time))
+    }
+
+    fn was_recording(&self, point: usize, time: Time) -> bool {
+        let mut files = self.point_of_file.iter().zip(&self.recorded);
+        files.any(|(own, times)| *own == point && times.is_some_and(|times| times.contains(time)))
     }
 
     /// Turns the common segments of files into those of their points.
@@ -133,21 +145,36 @@ impl Plan {
         matches
     }
 
-    /// Unites the flows that differ only by NAT. Returns the number of such connections.
-    fn unite_translated(&mut self, matches: &mut Matches) -> u64 {
-        let mut count = 0;
-        for found in matches.values().flatten() {
-            if let [Some(one), Some(other)] = found.flows {
-                count += u64::from(self.flows.unite(one, other));
+    /// Unites the connections that have segments in common.
+    fn join_matched(&mut self, of_points: &Matches, sparse: &Matches) {
+        let mut all = Vec::from_iter(of_points.values().flatten());
+        for ([one, other], found) in sparse {
+            if self.are_linked(self.point_of_file[*one], self.point_of_file[*other]) {
+                all.extend(found);
             }
         }
+        // The first match of a connection decides, and a SYN cannot show that only the server's numbers are shifted.
+        all.sort_by_key(|found| found.shifts == [0; 2]);
+        for found in all {
+            if let [Some(one), Some(other)] = found.flows {
+                self.flows.unite(one, other, found.shifts);
+            }
+        }
+        self.flows.collect_views();
+    }
+
+    fn correct_times(&mut self, files: &[SurveyedFile]) {
+        for (file, point) in files.iter().zip(&self.point_of_file) {
+            self.recorded.push(file.times.map(|times| self.points[*point].clock.correct_period(times)));
+        }
         for id in self.flows.ids() {
-            self.flows.original(id);
+            let flow = self.flows.get_mut(id);
+            let clock = self.points[flow.point].clock;
+            flow.start = clock.correct(flow.start);
+            if let Some(extent) = &mut flow.extent {
+                extent.correct(clock);
+            }
         }
-        for found in matches.values_mut().flatten() {
-            found.flows = found.flows.map(|flow| Some(self.flows.original(flow?)));
-        }
-        count
     }
 
     /// Keeps the clock of the first point, and corrects each other by that of a point with which it has segments in
@@ -160,6 +187,7 @@ impl Plan {
             }
             let mut queue = VecDeque::from([reference]);
             while let Some(known) = queue.pop_front() {
+                self.points[known].reference = reference;
                 let linked = self.links.range([known, 0]..=[known, usize::MAX]);
                 for point in Vec::from_iter(linked.map(|[_, point]| *point)) {
                     if !std::mem::replace(&mut is_set[point], true) {
@@ -190,7 +218,9 @@ impl Plan {
     fn readings(&self, [first, second]: [usize; 2], matches: &Matches) -> BTreeMap<Hosts, Readings> {
         let mut all: BTreeMap<Hosts, Readings> = BTreeMap::new();
         for found in matches.get(&[first.min(second), first.max(second)]).into_iter().flatten() {
-            let Some(flow) = found.flows[0].map(|id| self.flows.get(id)) else { continue };
+            let Some(flow) = found.flows[0].map(|id| self.flows.get(self.flows.get(id).original)) else {
+                continue;
+            };
             let [at_first, at_second] =
                 if first < second { found.times } else { [found.times[1], found.times[0]] };
             let time = self.points[second].clock.correct(at_second);
@@ -204,9 +234,9 @@ impl Plan {
 
     /// Prefers points that have all bytes of their packets. Of those, the one nearest to the client shows the latency
     /// that the client had, and its requests that never arrived.
-    fn order_extents(&mut self, matches: &Matches) {
+    fn order_views(&mut self, matches: &Matches) {
         // The number of points between a point and the first host, less that between it and the second.
-        let mut places: BTreeMap<(Hosts, usize), i64> = BTreeMap::new();
+        let mut places: BTreeMap<(Hosts, usize), i32> = BTreeMap::new();
         for &[first, second] in matches.keys() {
             for (hosts, readings) in self.readings([first, second], matches) {
                 let Some(is_first_upstream) = readings.is_first_upstream() else { continue };
@@ -215,24 +245,30 @@ impl Plan {
                 *places.entry((hosts, second)).or_default() += step;
             }
         }
-        for id in self.flows.ids() {
-            let is_from_client = self.flows.is_from_client(id);
-            let flow = self.flows.get_mut(id);
-            let hosts = flow.hosts();
-            let is_client_first = is_from_client == flow.is_forward();
-            for extent in &mut flow.extents {
-                extent.correct(self.points[self.point_of_file[extent.file]].clock);
+        for id in self.flows.connections() {
+            let flow = self.flows.get(id);
+            if !flow.is_shared {
+                continue;
             }
-            flow.extents.sort_by_key(|extent| {
-                let point = self.point_of_file[extent.file];
-                let place = places.get(&(hosts, point)).copied().unwrap_or(0);
-                (self.points[point].is_truncated, if is_client_first { place } else { -place }, point)
+            let hosts = flow.hosts();
+            let is_client_first = flow.is_forward();
+            for view in flow.views.clone().into_iter().flat_map(FlowId::both) {
+                let view = self.flows.get_mut(view);
+                let place = places.get(&(hosts, view.point)).copied().unwrap_or(0);
+                view.place = if is_client_first { place } else { -place };
+            }
+            self.flows.prefer(id, |view| {
+                (self.points[view.point].is_truncated, view.place, view.point, view.start)
             });
         }
     }
 }
 
 impl CapturePoint {
+    pub fn corrected_times(&self) -> Option<Period> {
+        self.times.map(|times| self.clock.correct_period(times))
+    }
+
     fn new(group: &[usize], files: &[SurveyedFile]) -> CapturePoint {
         let own = || group.iter().map(|file| &files[*file]);
         let first = own().next().map_or("", |file| &file.name);
@@ -243,6 +279,7 @@ impl CapturePoint {
                 first.to_owned()
             },
             clock: Clock::default(),
+            reference: 0,
             times: own().filter_map(|file| file.times).reduce(Period::hull),
             is_truncated: own().any(|file| file.is_truncated),
         }

@@ -3,6 +3,7 @@
 //! They need the same correction of their times, also those that have nothing in common with another point's files.
 
 use std::collections::BTreeSet;
+use std::net::IpAddr;
 
 use super::survey::SurveyedFile;
 use crate::capture::{Duration, SECOND};
@@ -64,11 +65,21 @@ fn likeness(previous: &SurveyedFile, next: &SurveyedFile) -> Option<Likeness> {
     let pause = next.times?.start - previous.times?.end;
     let is_named_alike = without_digits(&previous.name).eq(without_digits(&next.name));
     let is_in_time = pause + MAX_OVERLAP >= Duration::ZERO && (is_named_alike || pause <= MAX_PAUSE);
-    if !is_in_time || previous.hosts.is_disjoint(&next.hosts) {
+    if !is_in_time {
         return None;
     }
-    let common_prefix =
-        previous.name.bytes().zip(next.name.bytes()).take_while(|(one, other)| one == other).count();
+    // A short file can have the traffic with just one of the host's peers.
+    let has_address = |address: &IpAddr| next.hosts.iter().any(|hosts| hosts.contains(address));
+    let has_same_host =
+        || is_named_alike && pause <= MAX_PAUSE && previous.hosts.iter().flatten().any(has_address);
+    if previous.hosts.is_disjoint(&next.hosts) && !has_same_host() {
+        return None;
+    }
+    let equal = previous.name.bytes().zip(next.name.bytes()).take_while(|(one, other)| one == other).count();
+    // The digits of the counter say nothing: file 1 is followed by file 2, not by file 10.
+    let digits =
+        previous.name.as_bytes()[..equal].iter().rev().take_while(|byte| byte.is_ascii_digit()).count();
+    let common_prefix = equal - digits;
     Some(Likeness { is_named_alike, common_prefix, pause: std::cmp::Reverse(pause) })
 }
 

@@ -3,15 +3,14 @@
 use std::collections::BTreeSet;
 use std::io::Read;
 
-use super::extent::Extent;
+use super::extent::{Extent, MARGIN};
 use super::flows::{FlowId, FlowTable, Hosts};
-use super::samples::Samples;
+use super::samples::{Samples, SurveyedSegment};
 use crate::capture::file::{Merge, Merged};
-use crate::capture::layers::tcp_timestamp;
 use crate::capture::{Layers, PacketReader, Period, Segment, Time};
 
-/// The maximum number of extents: two for each connection in each file. With its flow, one takes about 400 bytes.
-const MAX_EXTENTS: usize = 200_000;
+/// The maximum number of connections, counted in each file. One takes about 600 bytes.
+const MAX_CONNECTIONS: usize = 100_000;
 /// The maximum number of gaps in all extents. The data of further ones is not taken from another file.
 const MAX_GAPS: usize = 200_000;
 /// The number of pairs of hosts that are remembered for a file.
@@ -24,7 +23,7 @@ pub(in crate::capture) struct Survey {
     pub(super) samples: Samples,
     /// Whether there was room for all flows.
     pub(super) is_complete: bool,
-    room_for_extents: usize,
+    room_for_connections: usize,
     room_for_gaps: usize,
 }
 
@@ -47,7 +46,7 @@ impl Survey {
             files: names.into_iter().map(|name| SurveyedFile { name, ..SurveyedFile::default() }).collect(),
             flows: FlowTable::default(),
             is_complete: true,
-            room_for_extents: MAX_EXTENTS,
+            room_for_connections: MAX_CONNECTIONS,
             room_for_gaps: MAX_GAPS,
         }
     }
@@ -62,40 +61,61 @@ impl Survey {
             packets.take_secrets().for_each(drop);
             packets.take_notes();
             let Some(Merged { item: Ok(packet), .. }) = packets.next_packet() else { break };
-            if let (Ok(Some(segment)), Some(time)) = (layers.segment(&packet), packet.time) {
-                let flow = self.add(file, &segment, time);
-                self.samples.add(file, flow, &segment, time, tcp_timestamp(&packet));
+            if let (Ok(Some(tcp)), Some(time)) = (layers.tcp_segment(&packet), packet.time) {
+                self.add(file, &tcp.of(&packet), time, tcp.timestamp());
             }
         }
         self.samples.end_file();
     }
 
-    /// Returns the flow of the segment, if there is room for it.
-    fn add(&mut self, file: usize, segment: &Segment<'_>, time: Time) -> Option<FlowId> {
+    fn add(&mut self, file: usize, segment: &Segment<'_>, time: Time, timestamp: Option<u32>) {
         let surveyed = &mut self.files[file];
         Period::extend(&mut surveyed.times, Some(time));
         surveyed.segments += 1;
         surveyed.is_truncated |= segment.payload.len() < segment.length as usize && segment.snap_length > 0;
 
-        let known = self.flows.find(segment);
-        let last = known.and_then(|id| self.flows.get(id).extents.last());
-        let is_new = last.is_none_or(|extent| extent.file != file);
-        if is_new && self.room_for_extents == 0 {
+        let id = self.flow_of(file, segment, time);
+        let mut is_first_data = false;
+        if let Some(id) = id {
+            let flow = self.flows.get_mut(id);
+            flow.has_opened |= is_opening(segment);
+            let extent = flow.extent.get_or_insert_with(|| Extent::new(time));
+            is_first_data = segment.length > 0 && !extent.has_data;
+            extent.add(segment, time, &mut self.room_for_gaps);
+        }
+        self.samples.add(&SurveyedSegment { segment, file, flow: id, time, timestamp, is_first_data });
+    }
+
+    /// Returns the flow of a segment, if there is room for it.
+    fn flow_of(&mut self, file: usize, segment: &Segment<'_>, time: Time) -> Option<FlowId> {
+        let known = self.flows.latest(file, segment);
+        let extent = known.and_then(|id| self.flows.get(id).extent.as_ref());
+        let is_reopened =
+            is_opening(segment) && extent.is_some_and(|extent| extent.initial != Some(segment.sequence));
+        if known.is_some() && !is_reopened {
+            return known;
+        }
+        if self.room_for_connections == 0 {
             self.is_complete = false;
             return known;
         }
-        let id = known.unwrap_or_else(|| self.flows.insert(segment));
-        let flow = self.flows.get_mut(id);
-        if is_new {
-            self.room_for_extents -= 1;
-            flow.extents.reserve_exact(1);
-            flow.extents.push(Extent::new(file, time));
-            if surveyed.hosts.len() < MAX_HOSTS {
-                surveyed.hosts.insert(flow.hosts());
-            }
+        self.room_for_connections -= 1;
+        let id = self.flows.insert(file, segment, time);
+        let hosts = &mut self.files[file].hosts;
+        if hosts.len() < MAX_HOSTS {
+            hosts.insert(self.flows.get(id).hosts());
         }
-        flow.has_opened |= segment.syn && segment.acknowledgment.is_none();
-        flow.extents.last_mut()?.add(segment, time, &mut self.room_for_gaps);
         Some(id)
     }
+}
+
+/// Whether any two files were recorded at the same time by their own clocks, unlike those of one rotated capture.
+pub(super) fn are_simultaneous<'f>(files: impl IntoIterator<Item = &'f SurveyedFile>) -> bool {
+    let mut periods = Vec::from_iter(files.into_iter().filter_map(|file| file.times));
+    periods.sort_unstable_by_key(|times| times.start);
+    periods.windows(2).any(|pair| pair[1].start + MARGIN < pair[0].end)
+}
+
+fn is_opening(segment: &Segment<'_>) -> bool {
+    segment.syn && segment.acknowledgment.is_none()
 }

@@ -4,7 +4,7 @@ use std::io::Read;
 
 use super::CaptureInput;
 use crate::capture::file::{CaptureError, FileNote, Merge, Merged};
-use crate::capture::layers::{LayerNote, tcp_timestamp};
+use crate::capture::layers::LayerNote;
 use crate::capture::points::{Comparison, PointsNote};
 use crate::capture::{Layers, Packet, PacketReader, Segment};
 
@@ -86,11 +86,11 @@ impl<R: Read> Items<R> {
             Some(Merged { file, item: Ok((packet, in_file)) }) => {
                 *number = packet.number;
                 let mut is_copy = false;
-                match layers.segment(&packet) {
-                    Ok(Some(segment)) => {
-                        let segment = Segment { in_file, ..segment };
+                match layers.tcp_segment(&packet) {
+                    Ok(Some(tcp)) => {
+                        let segment = Segment { in_file, ..tcp.of(&packet) };
                         let selected = match comparison {
-                            Some(comparison) => comparison.select(file, segment, tcp_timestamp(&packet)),
+                            Some(comparison) => comparison.select(file, segment, tcp.timestamp()),
                             None => Some(segment),
                         };
                         match selected {
