@@ -16,7 +16,7 @@ pub(super) static KIND: Kind = Kind {
              exactly the same age. They close at different times, and no connection between those hosts \
              lives longer.",
             "The same happens after a fixed idle time. From 9 minutes on, this counts only if a request is \
-             lost.",
+             lost. Resets in reply to a request or a TCP keepalive do not count.",
         ],
         severity: "Warning if a SASL session expires or a request is lost. Otherwise info.",
     },
@@ -145,7 +145,16 @@ fn report_timer(report: &mut Report<'_>, EqualEnds { clock, time, ends }: &Equal
         Some(timer) => finding.and(format!("This duration matches {} in the client's requests.", timer.name)),
         None => finding.and("No timeout in the client's requests matches this duration."),
     };
+    let by_network = ends.iter().find(|end| end.is_from_network);
+    if let Some(end) = by_network {
+        finding.and(super::no_response::lacks_reset(end.number));
+    }
     match (clock, waiting) {
+        (Clock::Idle, _) if by_network.is_some() => finding.because(
+            "An idle timeout in a network device between the two capture points.",
+            "Raise the idle timeout of the NAT gateway, firewall or load balancer. Alternatively, set \
+             connections.max.idle.ms on the client below that timeout.",
+        ),
         (Clock::Age, _) => finding.because(
             "A network device limits the connection age. Brokers do that only when a SASL session expires.",
             "Look for a maximum connection age or session timeout in any load balancer, proxy or firewall \

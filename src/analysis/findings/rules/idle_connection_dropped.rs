@@ -1,6 +1,7 @@
 //! Idle connections dropped by the network.
 
 use super::prelude::*;
+pub(super) use crate::analysis::events::wakeup::IDLE;
 use crate::analysis::intervals::Periods;
 use crate::capture::tcp::EndFlag;
 use crate::support::sort::IndexSort;
@@ -12,10 +13,12 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "After at least 5 s of idle time, a request gets a TCP reset, or is retransmitted and never \
-             acknowledged. New connections work, and busy ones lose fewer requests.",
+             acknowledged. The broker answers later, no new connection fails around that time, and busy \
+             ones lose fewer requests. Under TLS, this needs no key log.",
+            "Under the same conditions, a TCP keepalive gets a reset.",
             "Twice, at least 5 s apart, such a request gets no response while the broker answers others.",
         ],
-        severity: "Always a warning.",
+        severity: "Warning if a request is lost. Otherwise info.",
     },
     why: "The client does not notice a dropped connection until its next request fails or times out.",
     action: "Set connections.max.idle.ms in the client below the network device's idle timeout, or \
@@ -30,24 +33,30 @@ pub(super) static KIND: Kind = Kind {
     proof: Proof::fields("request_api_key").with("pair").examples(3),
 };
 
-/// The silence after which a connection is idle.
-pub(super) const IDLE: Duration = Duration::from_secs(5);
 /// The time that a client takes to connect again after it has given up a request.
 const RECONNECT: Duration = Duration::from_secs(2);
 /// Requests that are lost within this time of each other probably have one cause.
 const RELATED: Duration = Duration::from_secs(60);
+/// A single retransmission can be a probe for a late acknowledgment.
+const RETRANSMISSIONS: u32 = 2;
 
 pub(super) struct State {
     /// The request that each connection ended with.
     lost: Rows<u64, Lost, 0>,
     /// The times at which new connections lost a request.
     unanswered: Rows<Route, Periods, 256>,
+    /// The start of the last new connection on which the broker sent data.
+    connected: Rows<Route, Option<Time>, 0>,
 }
 
 struct Lost {
     route: Route,
-    client: ClientKey,
-    request: Stamp,
+    client: Option<ClientKey>,
+    /// `None` if only TCP shows the loss.
+    request: Option<Stamp>,
+    is_keepalive: bool,
+    /// The number of its connection, if a second capture shows that the broker did not send the reset.
+    reset_by_network: Option<u64>,
     sent: Time,
     end: Time,
     /// The silence before it, if that is known.
@@ -56,9 +65,46 @@ struct Lost {
     sign: Option<&'static str>,
 }
 
+impl Lost {
+    /// A loss without a message: encrypted data that was never acknowledged, or a keepalive that got a reset.
+    fn in_tcp(closed: &Closed<'_>) -> Option<Lost> {
+        let connection = closed.connection;
+        let flow = &closed.flows[0];
+        let is_encrypted = connection.is_encrypted && connection.is_kafka_port;
+        let is_keepalive = flow.wakeup.is_some_and(|wakeup| wakeup.is_reset && !wakeup.has_data);
+        let is_lost = if is_keepalive {
+            is_encrypted || connection.is_kafka
+        } else {
+            is_encrypted
+                && !flow.is_acknowledged
+                && (is_reset(closed) || flow.trailing_retransmissions >= RETRANSMISSIONS)
+        };
+        // A gap can hide traffic in the silence, or the acknowledgment.
+        if !is_lost || connection.missing > 0 || !flow.has_acknowledgments {
+            return None;
+        }
+        let silence = flow.wakeup.map(|wakeup| wakeup.silence).or(flow.last_data.map(Period::at))?;
+        Some(Lost {
+            route: route(closed),
+            client: closed.client,
+            request: None,
+            is_keepalive,
+            reset_by_network: None,
+            sent: silence.end,
+            end: closed.time().or(flow.retransmissions.times.map(|times| times.end))?,
+            idle: Some(silence.duration()),
+            sign: None,
+        })
+    }
+}
+
+fn is_reset(closed: &Closed<'_>) -> bool {
+    closed.connection.end.is_some_and(|end| (end.by, end.flag) == (Side::Broker, EndFlag::Reset))
+}
+
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State { lost: Rows::new(budget), unanswered: Rows::new(budget) }
+        State { lost: Rows::new(budget), unanswered: Rows::new(budget), connected: Rows::new(budget) }
     }
 
     fn completed(&mut self, exchange: &Exchange, turn: &Turn, _: &Cluster) {
@@ -73,7 +119,17 @@ impl Observer for State {
             let route = (exchange.from.address, exchange.broker);
             self.lost.set(
                 exchange.connection,
-                Lost { route, client, request, sent, end, idle: turn.idle, sign: None },
+                Lost {
+                    route,
+                    client: Some(client),
+                    request: Some(request),
+                    is_keepalive: false,
+                    reset_by_network: None,
+                    sent,
+                    end,
+                    idle: turn.idle,
+                    sign: None,
+                },
             );
         }
     }
@@ -81,6 +137,17 @@ impl Observer for State {
     fn closed(&mut self, closed: &Closed<'_>, cluster: &Cluster) {
         let connection = closed.connection;
         let flow = &closed.flows[0];
+        if connection.has_handshake
+            && connection.has_data[1]
+            && (connection.is_kafka || connection.is_kafka_port)
+        {
+            self.connected.update(route(closed), |last| *last = connection.first.time.max(*last));
+        }
+        if let Some(lost) = Lost::in_tcp(closed)
+            && self.lost.get(connection.number).is_none()
+        {
+            self.lost.set(connection.number, lost);
+        }
         let Some(lost) = self.lost.get_mut(connection.number) else { return };
         if connection.has_handshake
             && elapsed(connection.first.time, lost.sent).is_none_or(|age| age < SECOND)
@@ -97,11 +164,12 @@ impl Observer for State {
             lost.idle = Some(cluster.coverage().longest_observed(View::CAPTURE, None, lost.sent))
                 .filter(|idle| *idle >= IDLE);
         }
-        if connection.end.is_some_and(|end| (end.by, end.flag) == (Side::Broker, EndFlag::Reset))
-            && lost.end - lost.sent < SECOND
-        {
+        if closed.flows[1].has_network_reset {
+            lost.reset_by_network = Some(connection.number);
+        }
+        if is_reset(closed) && lost.end - lost.sent < SECOND {
             lost.sign = Some("got a TCP reset (RST)");
-        } else if flow.trailing_retransmissions >= 2 {
+        } else if flow.trailing_retransmissions >= RETRANSMISSIONS {
             lost.sign = Some("was retransmitted and never acknowledged");
         }
     }
@@ -134,23 +202,56 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                 dropped.extend(idle);
             }
         }
-        let Some(idle) = dropped.iter().filter_map(|lost| lost.idle).min() else { continue };
-        let mut evidence = Evidence::default();
-        dropped.iter().for_each(|lost| evidence.add(lost.request));
-        let sign = dropped.iter().rev().find_map(|lost| lost.sign);
-        if uptime.answers.last() >= evidence.first() && (sign.is_some() || evidence.duration() >= IDLE) {
-            let detail = format!(
-                "After a connection was idle for {idle} or more, the next request {}.",
-                sign.unwrap_or("got no response")
-            );
-            report
-                .add(&KIND, route, &evidence, detail)
-                .and("The broker still answered on other connections.")
-                .infer("A NAT gateway, firewall or load balancer silently drops idle connections.")
-                .involves(dropped.iter().map(|lost| Key::Client(lost.client)))
-                .lasts_until(dropped.iter().map(|lost| lost.end).max())
-                .fact("idleMs", idle.as_millis());
+        describe(state, report, &dropped);
+    }
+}
+
+/// Reports the dropped connections of one route, which are in the order of time.
+fn describe(state: &State, report: &mut Report<'_>, dropped: &[&Lost]) {
+    let (keepalives, requests): (Vec<&Lost>, Vec<&Lost>) =
+        dropped.iter().copied().partition(|lost| lost.is_keepalive);
+    let main = if requests.is_empty() { &keepalives } else { &requests };
+    let Some(idle) = main.iter().filter_map(|lost| lost.idle).min() else { return };
+    let route = main[0].route;
+    let mut evidence = Evidence::default();
+    for lost in main {
+        match lost.request {
+            Some(request) => evidence.add(request),
+            None => evidence.add_time(Some(lost.sent)),
         }
+    }
+    let sign = main.iter().rev().find_map(|lost| lost.sign);
+    if report.availability.last_answer(route.1) < evidence.first()
+        || sign.is_none() && evidence.duration() < IDLE
+    {
+        return;
+    }
+    let noun = if requests.is_empty() {
+        "TCP keepalive"
+    } else if evidence.messages.is_empty() {
+        "encrypted data"
+    } else {
+        "request"
+    };
+    let detail = format!(
+        "After a connection was idle for {idle} or more, the next {noun} {}.",
+        sign.unwrap_or("got no response")
+    );
+    let contrast = if state.connected.get(route).is_some_and(|last| *last > evidence.first()) {
+        "The broker answered on a new connection afterwards."
+    } else {
+        "The broker still answered on other connections."
+    };
+    let finding = report
+        .add(&KIND, route, &evidence, detail)
+        .and(contrast)
+        .rate(Info, requests.is_empty())
+        .infer("A NAT gateway, firewall or load balancer silently drops idle connections.")
+        .involves(main.iter().filter_map(|lost| lost.client).map(Key::Client))
+        .lasts_until(main.iter().map(|lost| lost.end).max())
+        .fact("idleMs", idle.as_millis());
+    if let Some(connection) = dropped.iter().find_map(|lost| lost.reset_by_network) {
+        finding.and(super::no_response::lacks_reset(connection));
     }
 }
 
@@ -175,6 +276,66 @@ mod tests {
             talk.found().iter().any(|(id, _)| *id == "idle-connection-dropped")
         };
         assert!(is_found(100) && !is_found(9000));
+    }
+
+    #[test]
+    fn encrypted_data_after_silence() {
+        let record = [&[23, 3, 3, 0, 95][..], &[0xa7; 95]].concat();
+        let greet = |talk: &mut Talk, port| {
+            talk.send(
+                port,
+                true,
+                &[&[22, 3, 1, 0, 45, 1, 0, 0, 41, 3, 3][..], &[7; 32], &[0, 0, 2, 0x13, 1, 1, 0]].concat(),
+            );
+            talk.send(
+                port,
+                false,
+                &[&[22, 3, 3, 0, 42, 2, 0, 0, 38, 3, 3][..], &[9; 32], &[0, 0xc0, 0x2f, 0]].concat(),
+            );
+            talk.send(port, true, &record);
+            talk.send(port, false, &record);
+        };
+        let talk = |idle: i64, then: &dyn Fn(&mut Talk)| {
+            let mut talk = checked();
+            greet(&mut talk, 50000);
+            talk.wait(idle);
+            talk.send(50000, true, &record);
+            for pause in [2000, 4000, 8000] {
+                talk.wait(pause);
+                talk.send_again(50000, true, 100);
+            }
+            then(&mut talk);
+            talk.reset(50000, true);
+            greet(&mut talk, 50001);
+            talk
+        };
+        talk(90_000, &|_| {}).assert_cause(
+            "idle-connection-dropped",
+            Warning,
+            "encrypted data was retransmitted and never acknowledged. The broker answered on a new",
+        );
+        let busy = talk(2000, &|_| {});
+        let late = talk(90_000, &|talk| talk.acknowledge(50000, false, 512));
+        let down = talk(90_000, &|talk| talk.refused(50002));
+        for other in [busy, late, down] {
+            assert!(other.found().iter().all(|(id, _)| *id != "idle-connection-dropped"));
+        }
+    }
+
+    #[test]
+    fn the_interval_of_keepalives_is_no_timer_of_the_broker() {
+        let talk = |has_keepalive: bool| {
+            checked().repeat(3, 100, |talk, number| {
+                talk.metadata(50000 + number, "10.0.0.2", &[]);
+                talk.wait(20_000);
+                if has_keepalive {
+                    talk.acknowledge(50000 + number, true, 512);
+                }
+                talk.reset(50000 + number, false);
+            })
+        };
+        assert_eq!(talk(true).causes(), [("idle-connection-dropped", Info)]);
+        assert_eq!(talk(false).causes(), [("connection-timer", Info)]);
     }
 
     #[test]

@@ -4,15 +4,16 @@ use super::prelude::*;
 use crate::analysis::api_versions::is_removed;
 use crate::analysis::findings::Finding;
 use crate::analysis::findings::tools::episode_log::EpisodeLog;
+use crate::capture::tcp::EndFlag;
 use crate::support::sort::IndexSort;
 
 pub(super) static KIND: Kind = Kind {
     id: "no-response",
     severity: Error,
-    title: "Broker closed the connection without responding",
+    title: "Connection closed without a response",
     when: when! {
         any_of: [
-            "A broker closes a connection with a request unanswered. Long polls (Fetch, ShareFetch, \
+            "The broker side closes a connection with a request unanswered. Long polls (Fetch, ShareFetch, \
              JoinGroup, SyncGroup) and replies in another protocol do not count.",
         ],
         severity: "Error if the client gets no later response for that API. Otherwise, or if that is \
@@ -49,6 +50,16 @@ pub(super) struct State {
     largest: Rows<Endpoint, u32, 0>,
     /// Open connections on which the broker has answered with another protocol.
     foreign: Rows<u64, (), 0>,
+    /// The connections whose reset cannot be blamed on the broker.
+    resets: Rows<u64, ResetOrigin, 0>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum ResetOrigin {
+    /// A second capture shows that the broker did not send it.
+    Network,
+    /// It was the reply to the first segment after a silence, so any device can have forgotten the connection.
+    Unknown,
 }
 
 #[derive(Default)]
@@ -56,6 +67,7 @@ struct Unanswered {
     /// The largest request.
     request: Stamp,
     version: i16,
+    connection: u64,
     /// The ends of the first and of the last connection.
     first_end: Option<Time>,
     last_end: Option<Time>,
@@ -71,6 +83,7 @@ struct Part<'s> {
     answered: Option<&'s Option<Time>>,
     /// A size that the broker is known to accept from some client.
     accepted: u32,
+    reset: Option<ResetOrigin>,
 }
 
 impl Observer for State {
@@ -80,6 +93,7 @@ impl Observer for State {
             answered: Rows::new(budget),
             largest: Rows::new(budget),
             foreign: Rows::new(budget),
+            resets: Rows::new(budget),
         }
     }
 
@@ -108,6 +122,7 @@ impl Observer for State {
                     if request.size > found.request.size {
                         found.request = request;
                         found.version = exchange.version;
+                        found.connection = exchange.connection;
                     }
                     found.first_end = found.first_end.or(end);
                     found.last_end = found.last_end.max(end);
@@ -118,7 +133,16 @@ impl Observer for State {
     }
 
     fn closed(&mut self, closed: &Closed<'_>, _: &Cluster) {
-        self.foreign.remove(closed.connection.number);
+        let number = closed.connection.number;
+        self.foreign.remove(number);
+        if closed.connection.end.is_none_or(|end| end.flag != EndFlag::Reset) {
+            return;
+        }
+        if closed.flows[1].has_network_reset {
+            self.resets.set(number, ResetOrigin::Network);
+        } else if closed.flows[0].wakeup.is_some_and(|wakeup| wakeup.is_reset && wakeup.has_data) {
+            self.resets.set(number, ResetOrigin::Unknown);
+        }
     }
 }
 
@@ -126,7 +150,17 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let parts =
         state.found.iter().map(|((route, operation @ (client, _, api)), Episode { evidence, facts, .. })| {
             let accepted = state.largest.get(route.1).copied().unwrap_or(0);
-            Part { route, client, api, evidence, facts, answered: state.answered.get(operation), accepted }
+            let reset = state.resets.get(facts.connection).copied();
+            Part {
+                route,
+                client,
+                api,
+                evidence,
+                facts,
+                answered: state.answered.get(operation),
+                accepted,
+                reset,
+            }
         });
     let mut parts: Vec<_> = parts.collect();
     parts.index_sort_by_key(|part| (part.route, part.facts.first_end));
@@ -165,7 +199,9 @@ fn judge(report: &mut Report<'_>, parts: &[Part<'_>], is_once: bool) {
     let api = report.catalogue.api_name(main.api).into_owned();
     let size = main.facts.request.size;
     let version = main.facts.version;
-    let detail = format!("The broker disconnected with {} unanswered.", counted(evidence.count, "request"));
+    let ending = if main.reset.is_some() { "The connection was reset" } else { "The broker disconnected" };
+    let detail = format!("{ending} with {} unanswered.", counted(evidence.count, "request"));
+    let last_end = parts.iter().filter_map(|part| part.facts.last_end).max();
     let requests = if evidence.count == 1 {
         format!("The request was {api} v{version} ({size} bytes).")
     } else {
@@ -178,11 +214,16 @@ fn judge(report: &mut Report<'_>, parts: &[Part<'_>], is_once: bool) {
         .lacks_cause(KIND.action)
         .involves([main].into_iter().chain(parts).map(|part| Key::Client(part.client)))
         .may_begin_at(closed)
-        .lasts_until(parts.iter().filter_map(|part| part.facts.last_end).max())
+        .lasts_until(last_end)
         .episode((), evidence.count as i64)
         .fact("api", api)
         .fact("bytes", i64::from(size));
-    let relief = if failed.is_empty() {
+    let has_answered_since = |at| availability.last_answer(at) > last_end;
+    let has_failed_over =
+        !has_answered_since(broker) && availability.reached_by(host).any(has_answered_since);
+    let relief = if failed.is_empty() && has_failed_over {
+        Some("Only other brokers answered later requests.")
+    } else if failed.is_empty() {
         Some("Later requests were answered.")
     } else if has_handed_over && is_once {
         Some("The broker had handed over its partitions, as in a controlled shutdown.")
@@ -195,7 +236,19 @@ fn judge(report: &mut Report<'_>, parts: &[Part<'_>], is_once: bool) {
     if let Some(relief) = relief {
         finding.and(relief).rate(Warning, true).rate(Info, is_once);
     }
-    explain(finding, main, cluster);
+    if main.reset == Some(ResetOrigin::Network) {
+        finding.and(lacks_reset(main.facts.connection)).because(
+            "A network device between the two capture points sent the reset.",
+            "Check the NAT gateways, firewalls and load balancers between the two capture points.",
+        );
+    } else {
+        explain(finding, main, cluster);
+    }
+}
+
+/// The observation that shows that the network has reset a connection.
+pub(super) fn lacks_reset(connection: u64) -> String {
+    format!("The capture nearer to the broker has connection {connection} without gaps, but not its reset.")
 }
 
 /// Adds what is unusual about the requests, and the advice that follows from it.
@@ -247,6 +300,19 @@ mod tests {
         };
         assert_eq!(found(300), []);
         assert_eq!(found(0), [("no-response", 6), ("reconnect-loop", 6)]);
+    }
+
+    #[test]
+    fn later_answers_are_credited_to_the_right_broker() {
+        for (host, sentence) in [(2, "Later requests were answered."), (3, "Only other brokers answered")] {
+            let mut talk = checked();
+            talk.produce(50000, 1, 0);
+            talk.request(50000, "Metadata", 9, &[]);
+            talk.reset(50000, false);
+            talk.broker.0 = host;
+            talk.produce(50001, 1, 0);
+            talk.assert_cause("no-response", Info, sentence);
+        }
     }
 
     #[test]

@@ -40,6 +40,10 @@ pub struct ConnectionEnding {
     pub age: Option<Duration>,
     pub idle: Option<Duration>,
     pub is_reset: bool,
+    /// Whether the reset was the reply to the client's first segment after a silence, such as a keepalive.
+    pub is_reply: bool,
+    /// Whether a second capture shows that the broker did not send the reset.
+    pub is_from_network: bool,
     /// Whether the capture has all of its data.
     pub is_whole: bool,
     pub unanswered: Option<Unanswered>,
@@ -95,6 +99,8 @@ impl Lifetimes {
             age: history.age(),
             idle,
             is_reset: connection.end.is_some_and(|end| end.flag == EndFlag::Reset),
+            is_reply: history.closed.flows[0].wakeup.is_some_and(|wakeup| wakeup.is_reset),
+            is_from_network: history.closed.flows[1].has_network_reset,
             is_whole,
             unanswered: history.unanswered,
             expired_login,
@@ -178,7 +184,8 @@ pub fn equal_ends<'e>(
         reached > highest + tolerance(highest)
     });
     // A gap can hide the request that a reset answers.
-    let are_reactions = near.iter().all(|(_, end)| end.is_reaction() || end.is_reset && !end.is_whole);
+    let are_reactions =
+        near.iter().all(|(_, end)| end.is_reaction() || end.is_reply || end.is_reset && !end.is_whole);
     if !is_enough || near.len() * 2 < ends.len() || !is_spread || is_outlived || are_reactions {
         return None;
     }
