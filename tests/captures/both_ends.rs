@@ -250,11 +250,7 @@ fn two_captures_are_never_worse_than_one(sweep: &Sweep) {
         let counts = [(); 2].map(|()| if random.bool() { 1 } else { random.usize(2..30) });
         let mut files = [ends[0].rotated("client", counts[0]), ends[1].rotated("broker", counts[1])].concat();
         random.shuffle(&mut files);
-        let mut both = outcome(&Vec::from_iter(files.iter().map(|(name, part)| (name.as_str(), part))));
-        if shorter == 0 {
-            // A known miss: if the client's capture takes over midway, this producer's timer can pass for waiting.
-            both.0.retain(|id| id != "producer-waits");
-        }
+        let both = outcome(&Vec::from_iter(files.iter().map(|(name, part)| (name.as_str(), part))));
         if both != alone {
             worse.push(format!(
                 "{device:?}, {offset} ns, {part:?} % of {shorter}, {counts:?} files: {both:?}"
