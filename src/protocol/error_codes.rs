@@ -20,7 +20,6 @@ error_codes! {
     REPLICA_NOT_AVAILABLE = 9,
     MESSAGE_TOO_LARGE = 10,
     STALE_CONTROLLER_EPOCH = 11,
-    #[cfg(any(test, feature = "export"))]
     COORDINATOR_LOAD_IN_PROGRESS = 14,
     COORDINATOR_NOT_AVAILABLE = 15,
     NOT_COORDINATOR = 16,
