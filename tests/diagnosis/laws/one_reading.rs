@@ -66,7 +66,7 @@ fn a_topic_whose_name_comes_too_late_is_not_judged() {
     let is_left_out = |bytes| {
         let findings = check_with_backlog(&recording, midstream(&recording), bytes);
         let is_left_out =
-            findings.not_judged.iter().any(|phrase| phrase.contains("before the topic id got its name"));
+            findings.not_judged.iter().any(|phrase| phrase.contains("before its topic id was resolved"));
         assert_eq!(findings.is_complete(), !is_left_out);
         is_left_out
     };
