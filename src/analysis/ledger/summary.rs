@@ -93,8 +93,10 @@ impl Topic {
     fn lines(mut self, key: TopicKey, cluster: &Cluster) -> Vec<String> {
         let name = cluster.qualified(cluster.topic_name(key), cluster.cluster_of_topic(key));
         let mark = if cluster.topic(key).is_some_and(|topic| topic.is_inferred) { " (inferred)" } else { "" };
-        let mut lines =
-            vec![format!("{name}{mark}: {}", self.written.as_deref().unwrap_or("no writes in the capture"))];
+        let mut lines = vec![format!(
+            "{name}{mark}: {}",
+            self.written.as_deref().unwrap_or("no producer in the capture")
+        )];
         if self.lost > 0 {
             lines[0] += &format!(", {} lost to log truncation", counted(self.lost, "record"));
         }
@@ -212,11 +214,12 @@ fn read(
         Some(1) => text += ", 1 redelivery",
         Some(count) => text += &format!(", {count} redeliveries"),
     }
+    let (lag, is_lower_bound) = lag(accounts, cluster);
     for (count, fate) in [
         (sum(&|one| Some(one.exceptions().skipped.count())), "skipped"),
         (sum(&|one| Some(one.exceptions().deleted.count())), "deleted before delivery"),
         (sum(&|one| Some(one.exceptions().unobserved.count())), "fetched outside the capture"),
-        (sum(&uncommitted), "not committed yet"),
+        (sum(&uncommitted).filter(|count| is_lower_bound || *count != lag), "not committed yet"),
     ] {
         if let Some(count @ 1..) = count {
             text += &format!(", {} {fate}", counted(count, "offset"));
@@ -232,19 +235,19 @@ fn read(
         Some(0) => text += ", fetched to the end of the log",
         Some(left) => text += &format!(", {} not fetched yet", counted(left, "offset")),
     }
-    text + &lag(accounts, cluster)
+    match lag {
+        0 => text,
+        _ if is_lower_bound => format!("{text}, lag at least {lag}"),
+        _ => format!("{text}, lag {lag}"),
+    }
 }
 
-/// A phrase with the distance from the committed offsets to the high watermarks; empty if there is none.
-fn lag(accounts: &[&ReaderAccount], cluster: &Cluster) -> String {
+/// The distance from the committed offsets to the high watermarks, and whether it is only a lower bound.
+fn lag(accounts: &[&ReaderAccount], cluster: &Cluster) -> (u64, bool) {
     let lags: BTreeMap<_, _> = accounts
         .iter()
         .filter_map(|one| Some((one.partition, cluster.lag_at(one.partition, one.stored_offset()?)?)))
         .collect();
     let is_lower_bound = accounts.iter().any(|one| lags.get(&one.partition).is_none_or(|lag| lag.is_old));
-    match lags.values().map(|lag| lag.records).fold(0, u64::saturating_add) {
-        0 => String::new(),
-        total if is_lower_bound => format!(", lag at least {total}"),
-        total => format!(", lag {total}"),
-    }
+    (lags.values().map(|lag| lag.records).fold(0, u64::saturating_add), is_lower_bound)
 }

@@ -25,11 +25,11 @@ pub static MALFORMED: Kind = Kind {
             "A fully captured message does not match the schema of its API version.",
             "A subscription, assignment or internal topic record lacks a field.",
         ],
-        severity: "Error. Info for extra bytes after a request, unless Kafka misreads the body. Warning for a \
-                   malformed assignment whose message does not state the protocol type.",
+        severity: "Error. Info for extra bytes that Kafka ignores after a request. Warning for a malformed \
+                   assignment of an unknown protocol type.",
     },
-    why: "The receiver reads wrong values, or fails and usually disconnects. Other findings ignore this message, \
-          unless only a fetched batch is malformed.",
+    why: "The receiver reads wrong values, or fails and usually disconnects. Other checks usually skip \
+          this message.",
     action: "Fix the sender. If it uses newer or custom messages, pass their definitions with --schemas.",
     reference: "Kafka protocol guide",
     explains: &[(Link::Broker, DISCONNECTS), (Link::Client, &[Id::RequestRefused, Id::KeepsFailing])],
@@ -69,7 +69,7 @@ pub static INVALID: Kind = Kind {
     title: "Message violates a protocol rule",
     when: when! {
         any_of: [
-            "A well-formed message breaks a rule that does not depend on broker state.",
+            "A well-formed message has a value that the protocol forbids, such as an illegal topic name.",
         ],
         severity: "Error. Warning if Kafka tolerates the violation.",
     },
@@ -135,6 +135,8 @@ pub static RESPONSE_OUT_OF_ORDER: Kind = Kind {
     },
     explains: &[(Link::Broker, DISCONNECTS)],
     proof: OUT_OF_STEP,
+    action: "Fix the broker or proxy: it must answer each connection's requests in the order they were \
+             sent.",
     ..described(ConversationRule::ResponseOutOfOrder)
 };
 
@@ -144,10 +146,12 @@ pub static WRONG_CORRELATION_ID: Kind = Kind {
         any_of: [
             "A response's correlation id matches no pending request on its connection.",
         ],
-        severity: "Error. Warning outside a capture, where the request may just be missing.",
+        severity: "Error. Warning if the input is not a packet capture, because the request may just be \
+                   missing.",
     },
     explains: &[(Link::Broker, DISCONNECTS)],
     proof: OUT_OF_STEP,
+    action: "Fix the broker or proxy: it must copy each request's correlation id into the response.",
     ..described(ConversationRule::WrongCorrelationId)
 };
 
@@ -161,6 +165,7 @@ pub static RESPONSE_TO_ACKS_0: Kind = Kind {
     },
     explains: &[],
     proof: OUT_OF_STEP,
+    action: "Fix the broker or proxy: it must not answer a Produce request with acks=0.",
     ..described(ConversationRule::ResponseToAcks0)
 };
 
@@ -175,11 +180,13 @@ pub static PARTITIONS_DIFFER: Kind = Kind {
     },
     explains: &[],
     proof: Proof::EXCHANGE,
+    action: "Fix the broker or proxy: it must return a result for exactly the requested topics and \
+             partitions.",
     ..described(ConversationRule::PartitionsDiffer)
 };
 
 pub static VERSION_NOT_OFFERED: Kind = Kind {
-    title: "Client uses an API version the broker did not offer",
+    title: "Client uses a version the broker did not offer",
     when: when! {
         any_of: [
             "A request uses a version that the broker's ApiVersions response does not list.",
@@ -188,6 +195,7 @@ pub static VERSION_NOT_OFFERED: Kind = Kind {
     },
     explains: &[(Link::Broker, DISCONNECTS)],
     proof: Proof::fields("request_api_version,request_api_key").with("pair"),
+    action: "Fix the client: it must use only the APIs and versions in the broker's ApiVersions response.",
     ..described(ConversationRule::VersionNotOffered)
 };
 
@@ -201,6 +209,8 @@ pub static REQUEST_ABANDONED: Kind = Kind {
     },
     explains: &[(Link::Broker, DISCONNECTS), (Link::Broker, &[Id::MalformedMessage])],
     proof: OUT_OF_STEP,
+    why: "Kafka reads the new request as the rest of the incomplete one, and misreads everything after it.",
+    action: "Fix the client: after a partial write, it must reconnect before sending again.",
     ..described(ConversationRule::RequestAbandoned)
 };
 
@@ -208,15 +218,16 @@ pub static WRONG_SIZE: Kind = Kind {
     title: "Wrong size field",
     when: when! {
         any_of: [
-            "A size field is missing. Outside a capture, this applies only to responses whose request has a size \
-             field.",
+            "A size field is missing.",
             "A size field is little-endian.",
-            "A size field is too small, or too large for a complete message.",
+            "A size field does not match the length of its message.",
         ],
         severity: "Always an error.",
     },
     explains: &[(Link::Broker, DISCONNECTS), (Link::Broker, &[Id::MalformedMessage])],
     proof: OUT_OF_STEP,
+    action: "Fix the sender: it must start each message with the number of bytes that follow, as a \
+             big-endian int32.",
     ..described(ConversationRule::WrongSize)
 };
 

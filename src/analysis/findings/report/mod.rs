@@ -148,9 +148,10 @@ fn qualify(finding: &mut Finding, cluster: &Cluster) {
         finding.and(format!("The cluster is {label}.")).fact("cluster", label);
     }
     if !inferred.is_empty() {
+        let (noun, verb) = if inferred.len() == 1 { ("name", "was") } else { ("names", "were") };
         finding.and(format!(
-            "The topic name is a guess for {}, because the messages carry only a topic id.",
-            listed(inferred.iter())
+            "The topic {noun} {} {verb} inferred, because these messages carry only a topic id.",
+            listed_with_and(inferred.iter())
         ));
         finding.fact("inferredTopics", Vec::from_iter(inferred));
     }
@@ -213,6 +214,15 @@ impl About for TransactionKey {
     }
 }
 
+/// Items as a sentence lists them: "a, b and c".
+pub fn listed_with_and(items: impl IntoIterator<Item = impl std::fmt::Display>) -> String {
+    let text = listed(items);
+    match text.rsplit_once(", ") {
+        Some((others, last)) if !last.contains(" and ") => format!("{others} and {last}"),
+        _ => text,
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use crate::analysis::findings::testing::*;
@@ -242,7 +252,7 @@ mod tests {
                 [id("Responses.TopicId"), ("Responses.Partitions.Records", records(1, size, |_| {}))];
             talk.exchange(50001, ("Fetch", 13), 1, &[int("ReplicaId", -1), id("Topics.TopicId")], &response);
             talk.produce(50000, 1, 87);
-            assert_eq!(talk.details()[0].1.contains("is a guess for orders,"), is_marked);
+            assert_eq!(talk.details()[0].1.contains("name orders was inferred,"), is_marked);
         }
     }
 }

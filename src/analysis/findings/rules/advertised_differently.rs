@@ -12,11 +12,11 @@ pub(super) static KIND: Kind = Kind {
     title: "Broker is advertised at conflicting addresses",
     when: when! {
         any_of: [
-            "FindCoordinator or NodeEndpoints gives a host a broker address that Metadata never lists. One \
-             client receives both addresses, or connections to the unlisted address fail.",
+            "FindCoordinator or NodeEndpoints advertises a broker at a different address than Metadata \
+             does.",
         ],
-        severity: "Error if those connections fail. Info if the address works or the broker may have moved. \
-                   Otherwise a warning.",
+        severity: "Error if connections to that address fail. Info if the address works or the broker may \
+                   have moved. Otherwise a warning.",
     },
     why: "Clients use the latest address they received. A proxy that rewrites only Metadata leaks internal \
           addresses.",

@@ -10,8 +10,8 @@ pub(super) static KIND: Kind = Kind {
     title: "Broker advertises a loopback address",
     when: when! {
         any_of: [
-            "Metadata advertises localhost, a loopback or a wildcard address to a remote client. No client \
-             on that host produces, fetches or joins a group, and the capture continues for at least 1 s.",
+            "Metadata advertises a loopback or wildcard address to a remote client. No client on that host \
+             produces, fetches or joins a group.",
         ],
         severity: "Always an error.",
     },

@@ -10,8 +10,7 @@ pub(super) static KIND: Kind = Kind {
     title: "Advertised address is unreachable",
     when: when! {
         any_of: [
-            "Connections to an address from Metadata, FindCoordinator or NodeEndpoints fail. The address \
-             never responds, and its broker has not left the cluster.",
+            "All connections to an advertised address fail, although its broker is still in the cluster.",
         ],
         severity: "Always an error.",
     },

@@ -13,8 +13,8 @@ pub(super) static KIND: Kind = Kind {
             "A broker rejects the SASL mechanism or credentials, or does not expect SASL.",
             "A broker closes the connection after a raw (headerless) SASL token.",
         ],
-        severity: "Error if the client never authenticates afterwards. Info if it does within 10 s. Warning \
-                   if it takes longer, failures recur over 10 s, or the outcome is not captured.",
+        severity: "Error if the client never authenticates afterwards. Info if it does within 10 s. \
+                   Otherwise a warning.",
     },
     why: "The client cannot produce or consume until it authenticates.",
     action: "Check the client's sasl.mechanism and credentials against the broker's configuration.",

@@ -8,8 +8,8 @@ pub(super) static KIND: Kind = Kind {
     title: "Head-of-line blocking behind a Fetch request",
     when: when! {
         any_of: [
-            "Three requests, at most 2 minutes apart, each wait at least 100 ms behind a Fetch and complete \
-             within 5 ms after it. Metadata, ApiVersions and telemetry do not count.",
+            "Three requests each wait at least 100 ms behind a Fetch on the same connection. Metadata, \
+             ApiVersions and telemetry do not count.",
         ],
         severity: "Always info.",
     },

@@ -10,11 +10,11 @@ pub(super) static KIND: Kind = Kind {
     title: "Packets are silently dropped",
     when: when! {
         any_of: [
-            "A connection's last data is retransmitted at least three times, and nothing new is \
-             acknowledged. On a lossy link to a responsive broker, it takes seven retransmissions in total.",
+            "TCP retransmits data at least three times and never gets an ACK. On a lossy link, the \
+             threshold is seven times.",
         ],
-        severity: "Error if several connections lose only messages of at least 1200 bytes while the broker \
-                   answers other requests. Otherwise a warning.",
+        severity: "Warning. Error if several connections lose only large messages (1200 bytes or more), \
+                   which suggests an MTU problem.",
     },
     why: "The sender gets no error, so it waits until it times out.",
     action: "Check that the other host is up, and check firewalls and routes along the path.",

@@ -11,14 +11,11 @@ pub(super) static KIND: Kind = Kind {
     title: "Broker is down or not accepting connections",
     when: when! {
         any_of: [
-            "Connection attempts go unanswered, or are refused for at least 20 ms. The broker responds at \
-             another time or disappears from the metadata. A single attempt is ignored if the broker \
-             responds within a second.",
+            "Connections to a broker are refused or go unanswered. The broker either responds at another \
+             time in the capture, or disappears from the metadata.",
         ],
-        severity: "Rated per outage. Error if clients lack a leader for 3 s or more and still cannot \
-                   connect when the capture ends. Info below 3 s if the broker returns (possibly unseen), \
-                   leaves the cluster, had a controlled shutdown or is no longer tried. Otherwise, or if \
-                   established connections still work, a warning.",
+        severity: "Error if clients have no leader for at least 3 s and still cannot connect when the \
+                   capture ends. Info if clients recover within 3 s. Otherwise a warning.",
     },
     why: "Clients that cannot connect lose access to the broker's partitions until leadership moves. After \
           a crash, that takes the broker's session timeout.",
@@ -224,7 +221,11 @@ fn explain_impact(finding: &mut Finding, down: &Down<'_>, impact: &Impact, clust
             ),
         );
     } else if led >= OUTAGE {
-        finding.infer("The broker crashed, was killed or lost its network.");
+        finding.infer(if down.outage.is_refused() {
+            "The broker process crashed or was killed. Its host is still reachable."
+        } else {
+            "The broker crashed, was killed or lost its network."
+        });
     } else if has_unseen_peers && !is_controlled {
         finding.and("The capture does not show whether clients reached the other brokers.");
     } else if is_total {

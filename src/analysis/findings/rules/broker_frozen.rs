@@ -17,17 +17,16 @@ pub(super) static KIND: Kind = Kind {
     title: "Broker stops responding",
     when: when! {
         any_of: [
-            "A normally fast broker is silent on all connections for 2 s, then answers an overdue request. \
-             Requests that can wait for other brokers do not count: acks=all writes, commits, transactions, \
-             rebalances, and heartbeats during another broker's pause. Three consecutive silences are \
-             reported as slow-responses.",
-            "Such a silence lasts 1 s and delays requests by 3 s in total.",
+            "A normally fast broker is silent on all connections for 2 s while a request waits. Requests \
+             that may be waiting for another broker, such as acks=all writes, do not count.",
+            "A broker is silent for 1 s, and the resulting delays add up to 3 s.",
             "A broker is silent for 2 s and never answers two or more overdue requests.",
         ],
-        severity: "Info below 3 s, unless it recurs within a minute. Error after 10 s if the broker never \
-                   responds again. Otherwise a warning.",
+        severity: "Warning. Info for an isolated silence under 3 s. Error if the broker is silent for 10 s \
+                   and never responds again.",
     },
-    why: "A stalled broker blocks its clients, and acks=all writes to the partitions that it replicates.",
+    why: "A stalled broker blocks its own clients. It also delays acks=all writes to the partitions that \
+          it replicates.",
     action: "Check the broker and any proxy for a GC pause, swapping or a stalled disk at that time.",
     reference: "Kafka documentation, broker.session.timeout.ms (KRaft) or zookeeper.session.timeout.ms",
     explains: &[

@@ -10,11 +10,10 @@ pub(super) static KIND: Kind = Kind {
     title: "Broker is unreachable",
     when: when! {
         any_of: [
-            "Connections to a Kafka port fail, and the address never responds and is not advertised.",
+            "All connections to a Kafka port fail. No broker in the capture advertises that address.",
         ],
-        severity: "Error if no other broker responds to the host. If others respond, or that is unknown: \
-                   info, or a warning after 5 attempts over 20 s. Always info if only outgoing packets were \
-                   captured.",
+        severity: "Error if the client's host reaches no other broker. Otherwise info, or a warning after \
+                   5 attempts over 20 s.",
     },
     why: "A refused connection usually means that nothing is listening. No answer suggests a dead host, a \
           firewall or a bad route.",

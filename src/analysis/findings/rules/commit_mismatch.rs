@@ -11,10 +11,10 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "Three commits for a partition are ahead of the records received.",
-            "Three commits for a partition go backward without a seek. One member's commit suffices if the \
-             group resumes there.",
-            "A consumer commits its last record's offset, never the next offset: ten times with no commit \
-             further behind, or three times with two redeliveries.",
+            "Three commits for a partition go backward without a seek. One such commit is enough if the \
+             group resumes from it.",
+            "Ten commits are off by one: the consumer commits its last record's offset instead of the next \
+             offset. Three are enough if records are redelivered twice.",
         ],
         severity: "Warning. Off-by-one commits are info until a record is redelivered.",
     },

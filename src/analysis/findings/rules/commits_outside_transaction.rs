@@ -11,13 +11,12 @@ use crate::analysis::processes::can_be_one;
 pub(super) static KIND: Kind = Kind {
     id: "commits-outside-transaction",
     severity: Warning,
-    title: "Offsets are committed outside the transaction",
+    title: "Offsets committed outside the transaction",
     when: when! {
         any_of: [
-            "A transactional application commits offsets only with OffsetCommit. It receives records, \
-             commits a transaction and stops, and the records are redelivered.",
-            "Such an application commits offsets for records received after its last committed write, then \
-             restarts with a transaction unfinished.",
+            "A transactional application commits its offsets separately, with OffsetCommit. It stops after \
+             committing a transaction but before committing the offsets, so its input is redelivered.",
+            "The application commits the offsets first, then restarts before committing the transaction.",
         ],
         severity: "Always a warning.",
     },

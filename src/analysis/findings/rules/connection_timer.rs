@@ -12,11 +12,10 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "The broker side closes a connection at the first request after its SASL session expires.",
-            "The broker side closes three connections at about the same age (2 s or more), or two at \
-             exactly the same age. They close at different times, and no connection between those hosts \
-             lives longer.",
-            "The same happens after a fixed idle time. From 9 minutes on, this counts only if a request is \
-             lost. Resets in reply to a request or a TCP keepalive do not count.",
+            "The broker side closes three connections at different times, but at about the same age (2 s \
+             or more). Two are enough if their ages match exactly.",
+            "The broker side repeatedly closes connections after the same idle time. Idle times of 9 \
+             minutes or more count only if a request is lost.",
         ],
         severity: "Warning if a SASL session expires or a request is lost. Otherwise info.",
     },

@@ -15,9 +15,8 @@ pub(super) static KIND: Kind = Kind {
         any_of: [
             "A consumer stops right after a new kind of record (codec, format, schema id, tombstone or \
              large size). It neither fetches nor commits in the capture's last 5 s.",
-            "A consumer stops likewise with uncommitted records and more to fetch, without an error or a \
-             takeover by another member. Without a group, this counts only if its first records were \
-             compressed. Kafka Streams restore consumers are exempt.",
+            "A consumer stops with uncommitted records and more left to fetch. It received no error, and \
+             no other member takes over.",
         ],
         severity: "Warning if a consumer that has committed before stops at a new kind of record. Otherwise \
                    info.",

@@ -262,10 +262,12 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             }
         }
         if let Some(outcome) = outcome {
-            finding
-                .and(outcome)
-                .rate(Info, true)
-                .advise("Check the application log to see whether the record was processed or skipped.");
+            finding.and(outcome).rate(Info, true);
+            // An error that set the consumer back still needs fixing.
+            if !matches!(obstacle, Obstacle::Record) || novelty.is_some() || setback.is_none() {
+                finding
+                    .advise("Check the application log to see whether the record was processed or skipped.");
+            }
         }
     }
 }

@@ -8,8 +8,7 @@ pub(super) static KIND: Kind = Kind {
     title: "Client connects to a controller listener",
     when: when! {
         any_of: [
-            "A listener offers KRaft controller APIs, and a client gets no further than ApiVersions, \
-             Metadata and authentication. Quorum voters do not count.",
+            "A client connects to a KRaft controller listener and gets no further than requesting metadata.",
         ],
         severity: "Always an error.",
     },

@@ -10,8 +10,8 @@ pub(super) static KIND: Kind = Kind {
     title: "Sender waits for delayed TCP ACKs",
     when: when! {
         any_of: [
-            "Ten times on one connection, data is sent within 1 ms after an ACK that was delayed by 35 ms \
-             or more.",
+            "A sender holds back data until it gets a TCP ACK that was delayed by 35 ms or more. This \
+             happens ten times on one connection.",
         ],
         severity: "Always info.",
     },

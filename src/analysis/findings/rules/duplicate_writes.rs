@@ -13,9 +13,9 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "A quarter of a producer's sampled records repeat a recent key and value, and retries do not \
-             explain that. At least 20 values occur two to four times, and few more often.",
-            "A quarter are such duplicates, and the producer also consumes the topic. At least 20 records \
-             have a constantly recurring value, and at least 3 values are duplicated.",
+             explain that. At least 20 different values are duplicated.",
+            "A producer also consumes its own topic and keeps writing the same values, which suggests a \
+             feedback loop.",
         ],
         severity: "Always info.",
     },

@@ -9,8 +9,8 @@ pub(super) static KIND: Kind = Kind {
     title: "Many empty Fetch responses",
     when: when! {
         any_of: [
-            "A connection carries 200 empty Fetch responses at 20 or more per second, at least 80 % of its \
-             responses in that time.",
+            "A connection carries 200 empty Fetch responses at 20 or more per second. At least 80 % of its \
+             responses are empty.",
         ],
         severity: "Always info.",
     },

@@ -16,8 +16,8 @@ pub(super) static KIND: Kind = Kind {
             "A client receives 20 error responses within 10 s, with at least two different codes. Routine \
              codes such as REBALANCE_IN_PROGRESS do not count.",
         ],
-        severity: "Warning. Info if all codes are expected while a leader, coordinator or topic moves, or \
-                   if each operation soon succeeds.",
+        severity: "Warning. Info if the errors are normal for a leader, coordinator or topic change. Also \
+                   info if every operation soon succeeds.",
     },
     why: "Later errors are often consequences of the first one.",
     action: "Start with the first error, and check what happened just before it.",

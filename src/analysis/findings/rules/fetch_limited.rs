@@ -10,7 +10,8 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "At least 40 consecutive Fetch responses hit the size limit with more records available. They \
-             average 5 ms or more, and the consumer spends at least half its time waiting for them.",
+             take at least 5 ms on average, and the consumer spends at least half its time waiting for \
+             them.",
         ],
         severity: "Always info.",
     },

@@ -20,13 +20,13 @@ pub(super) static KIND: Kind = Kind {
     title: "Growing consumer lag",
     when: when! {
         any_of: [
-            "Records arrive in a partition 20 % faster than they are committed or fetched, in both halves \
-             of 8 s or more. The backlog reaches 3 s of consumption, and 20 records in the topic.",
+            "For at least 8 s, records arrive in a partition 20 % faster than they are committed or \
+             fetched. The backlog reaches 20 records and would take at least 3 s to consume.",
         ],
         severity: "Warning. Info if the backlog then shrinks, or the consumer is catching up in other \
                    partitions.",
     },
-    why: "Records are processed ever later, and are lost if retention deletes them first.",
+    why: "The consumer falls further and further behind. Records are lost if retention deletes them first.",
     action: "Make processing faster, or add consumers, up to the number of partitions.",
     reference: "Kafka documentation, monitoring, records-lag-max",
     explains: &[],
@@ -427,7 +427,7 @@ impl Lagging<'_> {
             }
         };
         finding
-            .and(format!("The {measure} reached about {most} records."))
+            .and(format!("The {measure} reached about {most} records during this period."))
             .in_brief(capitalized(format!("{measure} grew to about {most} records")))
             // The first position is the last healthy one. What happens once the lag shows has not caused it.
             .may_begin_at(longest.noticeable_at().min(evidence.first().map(|first| first + TREND)))
@@ -491,9 +491,9 @@ impl Lagging<'_> {
             && (matches!(laggard, Laggard::Group(_)) || partition_count == Some(1))
         {
             finding.advise(
-                "Make processing faster. More consumers cannot help, because only one reads \
-                            each partition. More partitions or different keys spread the load, but break the \
-                            order of each key that moves.",
+                "Make processing faster. More consumers cannot help, because each partition has only one \
+                 consumer. More partitions or different keys spread the load, but break the order of each \
+                 key that moves.",
             );
         }
     }
@@ -696,7 +696,9 @@ mod tests {
             talk.wait(37_000);
             talk.fetch(resumed_at, (200 - resumed_at) as usize, 403, &[]);
             talk.commit(200);
-            talk.details().iter().any(|(_, detail)| detail.contains("The lag reached about 400 records."))
+            talk.details()
+                .iter()
+                .any(|(_, detail)| detail.contains("The lag reached about 400 records during this period."))
         };
         assert_eq!([3, 190].map(has_peak), [true, false]);
     }

@@ -11,15 +11,16 @@ pub(super) static KIND: Kind = Kind {
     title: "Hot partition",
     when: when! {
         any_of: [
-            "One of several partitions receives 80 % of a topic's 200 or more records, mostly with one key.",
-            "One of three or more partitions receives 1000 batches and 80 % of a topic's bytes. Idle \
-             partitions count only if their leader is captured.",
+            "One partition receives 80 % of a topic's records, mostly with the same key. The topic \
+             receives at least 200 records.",
+            "One partition receives 80 % of a topic's bytes, in at least 1000 batches. The topic has three \
+             or more partitions.",
         ],
         severity: "Always info.",
     },
     why: "One broker and one consumer do most of the work.",
-    action: "Only if order does not matter, use more distinct keys or no key: records that share a key \
-             today would be consumed in any order.",
+    action: "Use more distinct keys or no key, but only if order does not matter. Records that now share a \
+             key could then be consumed out of order.",
     reference: "KIP-794",
     explains: &[],
     harm: Harm::Own,

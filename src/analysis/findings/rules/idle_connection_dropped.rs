@@ -12,11 +12,11 @@ pub(super) static KIND: Kind = Kind {
     title: "Idle connections dropped by the network",
     when: when! {
         any_of: [
-            "After at least 5 s of idle time, a request gets a TCP reset, or is retransmitted and never \
-             acknowledged. The broker answers later, no new connection fails around that time, and busy \
-             ones lose fewer requests. Under TLS, this needs no key log.",
-            "Under the same conditions, a TCP keepalive gets a reset.",
-            "Twice, at least 5 s apart, such a request gets no response while the broker answers others.",
+            "A connection is idle for at least 5 s. Its next request gets a TCP reset or no TCP ACK, \
+             although new connections work.",
+            "A TCP keepalive on an idle connection gets a reset, although new connections work.",
+            "On two occasions, the first request after an idle period gets no response while the broker \
+             answers other requests.",
         ],
         severity: "Warning if a request is lost. Otherwise info.",
     },

@@ -13,9 +13,9 @@ pub(super) static KIND: Kind = Kind {
     title: "Group members without partitions",
     when: when! {
         any_of: [
-            "A member's last assignment stays empty for 10 s. In a streams group, which can have standbys, \
-             the coordinator must give a reason.",
-            "The assignment stays empty for 2 s, and members outnumber partitions.",
+            "A member has no partitions for 10 s and gets none later. Standbys in a streams group do not \
+             count.",
+            "A member has no partitions for 2 s, and the group has more members than partitions.",
         ],
         severity: "Warning after 10 s, otherwise info.",
     },

@@ -12,9 +12,8 @@ pub(super) static KIND: Kind = Kind {
             "A batch is rejected with OUT_OF_ORDER_SEQUENCE_NUMBER, DUPLICATE_SEQUENCE_NUMBER or \
              UNKNOWN_PRODUCER_ID.",
         ],
-        severity: "Error, or a warning if the producer recovers. Info for brief rejections of duplicates \
-                   or of batches behind a rejected one. Also info after recovery within 10 s, if the code \
-                   is UNKNOWN_PRODUCER_ID or the capture may miss an earlier rejection.",
+        severity: "Error. Warning if the producer recovers. Info for brief, harmless rejections, such as \
+                   those of duplicate batches.",
     },
     why: "The broker expected another sequence number from this idempotent producer. A gap can mean lost \
           records.",

@@ -10,8 +10,7 @@ pub(super) static KIND: Kind = Kind {
         any_of: [
             "A batch is rejected with INVALID_TIMESTAMP.",
         ],
-        severity: "Error. Warning if the batch is accepted later, or info if that takes under 10 s and \
-                   does not recur.",
+        severity: "Error. Warning if the batch is accepted later. Info if it is accepted within 10 s.",
     },
     why: "The topic rejects timestamps that are too far from the broker's clock.",
     action: "Synchronize the clocks, and check that the application sets timestamps in milliseconds.",

@@ -9,11 +9,11 @@ pub(super) static KIND: Kind = Kind {
     title: "Operation keeps failing",
     when: when! {
         any_of: [
-            "A retriable error that no other rule covers occurs three times over 3 s, without a later \
-             success.",
-            "Such an error lasts at least 10 s before a success.",
-            "An error that is normal once, such as MEMBER_ID_REQUIRED, occurs three times over 15 s, \
-             without a later success.",
+            "A retriable error occurs three times over 3 s, and the client never recovers. Errors with \
+             their own finding do not count.",
+            "The client recovers, but only after 10 s or more.",
+            "An error that is normal once, such as MEMBER_ID_REQUIRED, occurs three times over 15 s. The \
+             client never recovers.",
         ],
         severity: "Error. Warning if the operation finally succeeds, the outcome is unknown, or a member \
                    is repeatedly told to rejoin.",

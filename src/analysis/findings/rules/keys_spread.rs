@@ -9,14 +9,14 @@ pub(super) static KIND: Kind = Kind {
     title: "Producer sends the same key to several partitions",
     when: when! {
         any_of: [
-            "A producer sends at least 20 records whose keys each change partition twice or more, while \
-             the partition count is constant.",
+            "A producer keeps switching partitions for the same keys, although the partition count is \
+             constant. At least 20 records are affected.",
         ],
         severity: "Always info.",
     },
     why: "Kafka preserves order only within a partition, so a key's records can be consumed out of order.",
-    action: "If order matters, let partitioner.class hash the key, and set no explicit partition. The \
-             change moves keys, so let consumers catch up first.",
+    action: "If order matters, set partitioner.class to hash the key, and do not pick partitions yourself. \
+             The change moves keys, so let consumers catch up first.",
     reference: "Kafka documentation, partitioner.class",
     explains: &[],
     harm: Harm::Records,

@@ -8,9 +8,9 @@ pub(super) static KIND: Kind = Kind {
     title: "Late heartbeats",
     when: when! {
         any_of: [
-            "Twice within 10 minutes, a member's heartbeat gap exceeds 75 % of its session timeout.",
-            "Twice within 10 minutes, the gap exceeds three times the interval that the coordinator sets \
-             (KIP-848).",
+            "Two gaps between a member's heartbeats exceed 75 % of its session timeout, within 10 minutes.",
+            "Two heartbeat gaps exceed three times the interval set by the coordinator (KIP-848), within \
+             10 minutes.",
         ],
         severity: "Warning in the first case, info in the second.",
     },

@@ -11,7 +11,7 @@ pub(super) static KIND: Kind = Kind {
     title: "Preferred leaders are not restored",
     when: when! {
         any_of: [
-            "A broker is in sync but not the leader for at least half of the partitions that prefer it. \
+            "An in-sync broker leads at most half of the partitions for which it is the preferred leader. \
              After a restart or partition change, this must last 10 minutes.",
         ],
         severity: "Warning after 10 minutes, otherwise info.",

@@ -14,9 +14,8 @@ pub(super) static KIND: Kind = Kind {
     title: "Saturated network link",
     when: when! {
         any_of: [
-            "For 5 s, TCP steadily acknowledges bulk data from or to a client host while more is in flight. \
-             The round trip grows by at least 250 ms, and not in a single step. Retransmissions do not count \
-             as round trips.",
+            "A client host sends or receives bulk data continuously for 5 s. Meanwhile, the TCP round-trip \
+             time gradually rises by at least 250 ms.",
         ],
         severity: "Always a warning.",
     },

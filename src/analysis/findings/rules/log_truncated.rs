@@ -12,9 +12,10 @@ pub(super) static KIND: Kind = Kind {
     title: "Records lost to log truncation",
     when: when! {
         any_of: [
-            "A leader reports that an epoch ends before offsets acknowledged or committed in it.",
-            "Such offsets are reused for other records.",
-            "The log end falls below such offsets.",
+            "A leader reports an epoch end offset below records that were already acknowledged or \
+             committed.",
+            "Acknowledged or committed offsets are reused for other records.",
+            "The log end offset falls below an acknowledged or committed offset.",
         ],
         severity: "Error. Warning if no captured client produced or consumed the lost records, or if the \
                    topic was recreated.",
@@ -284,8 +285,9 @@ fn explain(finding: &mut Finding, reason: Reason, loss: &Loss<'_>, place: &str) 
             "recreated",
             "a broker had earlier reported that the partition did not exist".to_owned(),
             Some("The topic was deleted and recreated.".to_owned()),
-            "If that was not intended, check auto.create.topics.enable. Check that no group still has \
-             offsets from the old topic, which would make it skip records."
+            "If that was not intended, find out who deleted the topic, and whether \
+             auto.create.topics.enable brought it back. Check that no group still has offsets from the old \
+             topic, which would make it skip records."
                 .to_owned(),
         ),
         Reason::TwoLeaders => (

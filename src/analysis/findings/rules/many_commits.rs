@@ -9,8 +9,9 @@ pub(super) static KIND: Kind = Kind {
     title: "Offsets committed for almost every record",
     when: when! {
         any_of: [
-            "A consumer sends 500 commits, ten or more per second, averaging at most two records each.",
-            "A consumer spends half its time waiting for 60 such commits, over at least 2 s.",
+            "A consumer commits after every one or two records. It sends 500 commits, at ten or more per \
+             second.",
+            "A consumer sends 60 such commits and spends half its time waiting for the responses.",
         ],
         severity: "Always info.",
     },

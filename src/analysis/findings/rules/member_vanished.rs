@@ -19,12 +19,10 @@ pub(super) static KIND: Kind = Kind {
     title: "Member disconnected without leaving its group",
     when: when! {
         any_of: [
-            "A member closes its coordinator connection and another at once, without leaving, and stays \
-             silent for the rest of the capture (at least 3 s). Other members continue, records are \
-             waiting, or its transaction stays open. Members that had missed heartbeats, or whose instance \
-             id returns, are excluded.",
+            "A member closes its connections without leaving its group. It stays away for the rest of the \
+             capture (at least 3 s). It leaves behind other members, unread records or an open transaction.",
         ],
-        severity: "As severe as its consequences, otherwise info.",
+        severity: "Info. If it causes a more severe finding, it takes that finding's severity.",
     },
     why: "Disconnecting does not end a membership. Any partitions, record locks or open transaction are \
           held until they time out.",

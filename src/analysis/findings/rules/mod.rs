@@ -136,7 +136,7 @@ mod prelude {
     pub(super) use crate::analysis::findings::Severity::{Error, Info, Warning};
     pub(super) use crate::analysis::findings::diagnosis::{Key, Link};
     pub(super) use crate::analysis::findings::kind::{Codes, Harm, Proof, when};
-    pub(super) use crate::analysis::findings::report::{Report, Route, node_name};
+    pub(super) use crate::analysis::findings::report::{Report, Route, listed_with_and, node_name};
     pub(super) use crate::analysis::findings::tools::episodes::{End, Episode, Episodes, Threshold};
     pub(super) use crate::analysis::findings::tools::rows::Rows;
     pub(super) use crate::analysis::findings::views::availability::{address, is_local};

@@ -10,13 +10,13 @@ pub(super) static KIND: Kind = Kind {
         any_of: [
             "A Metadata response lists no brokers, and no error explains why.",
         ],
-        severity: "Error, or a warning for a single response. If brokers are listed later or the outcome \
-                   is unknown, info within 10 s and otherwise a warning.",
+        severity: "Error if the list stays empty in repeated responses. Info if brokers appear within 10 \
+                   s. Otherwise a warning.",
     },
     why: "The client has no broker to connect to. Metadata lists only unfenced brokers that have the \
           client's listener.",
-    action: "Check that the brokers are registered with the controller, advertised.listeners includes this \
-             listener, and any proxy forwards the list.",
+    action: "Check that the brokers are registered with the controller and have this listener in \
+             advertised.listeners. Check that no proxy empties the list.",
     reference: "KIP-631",
     explains: &[(
         Link::Client,

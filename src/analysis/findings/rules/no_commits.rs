@@ -9,7 +9,7 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "A group receives at least 20 records from a topic, and fetches for 15 s without committing. \
-             The capture includes its coordinator and all its messages.",
+             The capture must include all traffic to the group's coordinator.",
         ],
         severity: "Always info.",
     },

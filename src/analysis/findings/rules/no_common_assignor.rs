@@ -11,11 +11,11 @@ pub(super) static KIND: Kind = Kind {
         any_of: [
             "A member is rejected with INCONSISTENT_GROUP_PROTOCOL or UNSUPPORTED_ASSIGNOR.",
         ],
-        severity: "Error if no retry succeeds. Info if one succeeds within 10 s. Warning if it takes \
-                   longer, rejections recur over 10 s, or the outcome is unknown.",
+        severity: "Error if no retry succeeds. Info if one succeeds within 10 s. Otherwise a warning.",
     },
     why: "The member cannot join, so it gets no partitions.",
-    action: "Give all members a common partition.assignment.strategy, and change it in two rolling restarts.",
+    action: "Give all members a common assignor in partition.assignment.strategy: add the new one in one \
+             rolling restart, then remove the old one in a second.",
     reference: "KIP-429",
     explains: &[(Link::Client, &[Id::ConnectionChurn, Id::MetadataStorm])],
     harm: Harm::Own,

@@ -9,8 +9,8 @@ pub(super) static KIND: Kind = Kind {
     title: "Coordinator not available",
     when: when! {
         any_of: [
-            "A client gets COORDINATOR_NOT_AVAILABLE twice over 3 s, without a later success.",
-            "The error lasts at least 10 s before a success.",
+            "A client gets COORDINATOR_NOT_AVAILABLE twice over 3 s and never recovers.",
+            "The client recovers, but only after 10 s or more.",
         ],
         severity: "Error. Warning if the client finally succeeds or the outcome is unknown.",
     },

@@ -10,8 +10,8 @@ pub(super) static KIND: Kind = Kind {
     title: "Partition without a leader",
     when: when! {
         any_of: [
-            "A client gets LEADER_NOT_AVAILABLE three times over 3 s, without a later success.",
-            "The error lasts at least 10 s before a success.",
+            "A client gets LEADER_NOT_AVAILABLE three times over 3 s and never recovers.",
+            "The client recovers, but only after 10 s or more.",
         ],
         severity: "Error. Warning if the client finally succeeds or the outcome is unknown.",
     },
@@ -44,8 +44,9 @@ pub(super) fn report(report: &mut Report<'_>) {
         if let Some(&partition) = failure.partitions.first()
             && let Some(replicas) = cluster.replicas(partition)
         {
-            let nodes =
-                listed(replicas.all.iter().map(|id| node_name(cluster, cluster.node_of(partition, *id))));
+            let nodes = listed_with_and(
+                replicas.all.iter().map(|id| node_name(cluster, cluster.node_of(partition, *id))),
+            );
             finding.and(format!("Partition {} was hosted on {nodes}.", cluster.partition_name(partition)));
             finding.fact("replicas", replicas.all.clone()).fact("offline", replicas.offline.clone());
             let listings =

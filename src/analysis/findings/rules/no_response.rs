@@ -16,9 +16,9 @@ pub(super) static KIND: Kind = Kind {
             "The broker side closes a connection with a request unanswered. Long polls (Fetch, ShareFetch, \
              JoinGroup, SyncGroup) and replies in another protocol do not count.",
         ],
-        severity: "Error if the client gets no later response for that API. Otherwise, or if that is \
-                   unknown, info if all connections close within 2 s, and a warning if this recurs within 2 \
-                   minutes. Also info if they close within 2 s in a controlled shutdown.",
+        severity: "Error if the client never gets another response for that API. Warning if it recovers \
+                   but is disconnected again within 2 minutes. Info for a one-time disconnect or a \
+                   controlled shutdown.",
     },
     why: "The client gets no error code, and cannot tell whether its request was processed.",
     action: "Check the broker log and any proxy logs for that time.",
@@ -226,7 +226,7 @@ fn judge(report: &mut Report<'_>, parts: &[Part<'_>], is_once: bool) {
     } else if failed.is_empty() {
         Some("Later requests were answered.")
     } else if has_handed_over && is_once {
-        Some("The broker had handed over its partitions, as in a controlled shutdown.")
+        Some("The broker had already handed over its partitions.")
     } else {
         failed
             .iter()
@@ -243,6 +243,9 @@ fn judge(report: &mut Report<'_>, parts: &[Part<'_>], is_once: bool) {
         );
     } else {
         explain(finding, main, cluster);
+        if has_handed_over && is_once && finding.is_unexplained {
+            finding.action = "Check the broker log for a controlled shutdown at that time.".to_owned();
+        }
     }
 }
 
@@ -277,7 +280,7 @@ fn explain(finding: &mut Finding, part: &Part<'_>, cluster: &Cluster) {
     }
     if never_worked && request.is_whole && cluster.client(part.client).id.is_none() {
         finding.and("The client sent a null client id.");
-        finding.action += " Also try setting a client.id: null is valid, but not every server accepts it.";
+        finding.action += " Not every server accepts a null client.id.";
     }
 }
 

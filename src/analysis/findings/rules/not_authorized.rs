@@ -12,8 +12,7 @@ pub(super) static KIND: Kind = Kind {
         any_of: [
             "A request fails with an authorization error, such as TOPIC_AUTHORIZATION_FAILED.",
         ],
-        severity: "Error if no retry succeeds. Info if one succeeds within 10 s. Warning if it takes \
-                   longer, rejections recur over 10 s, or the outcome is unknown.",
+        severity: "Error if no retry succeeds. Info if one succeeds within 10 s. Otherwise a warning.",
     },
     why: "Requests fail until the client's principal is authorized for the operation.",
     action: "If the client should have this access, add an ACL with kafka-acls.sh. The broker's authorizer \

@@ -13,8 +13,7 @@ pub(super) static KIND: Kind = Kind {
         any_of: [
             "A request is rejected with NOT_ENOUGH_REPLICAS or NOT_ENOUGH_REPLICAS_AFTER_APPEND.",
         ],
-        severity: "Error if no retry succeeds. If one does or the outcome is unknown, a warning after \
-                   three rejections over 10 s, and otherwise info.",
+        severity: "Error if no retry succeeds. Otherwise info, or a warning if the rejections last 10 s.",
     },
     why: "Writes with acks=all fail while a partition has fewer in-sync replicas than min.insync.replicas.",
     action: "Bring the replicas back in sync. A lower min.insync.replicas lets writes through, but can \
@@ -47,8 +46,8 @@ pub(super) fn report(report: &mut Report<'_>) {
         }
         if failure.success.is_some() {
             finding.advise(
-                "Find out why the replicas fell out of sync, for example in a broker restart. \
-                            Writes have since recovered.",
+                "Check the broker logs for a restart, a lagging replica or a change to \
+                 min.insync.replicas. Writes have since recovered.",
             );
         }
         let Some(&partition) = failure.partitions.first() else { continue };
@@ -57,7 +56,7 @@ pub(super) fn report(report: &mut Report<'_>) {
         else {
             continue;
         };
-        let nodes = listed(all.iter().map(|id| format!("broker {id}")));
+        let nodes = listed_with_and(all.iter().map(|id| format!("broker {id}")));
         finding.and(format!("Partition {} was hosted on {nodes}.", cluster.partition_name(partition)));
         let missing = listed(all.iter().filter(|id| !in_sync.contains(id)).map(|id| {
             format!(

@@ -217,8 +217,9 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let is_before = is_target_unknown && logs().any(|(log, from)| log.start > Some(from));
         let is_beyond = is_target_unknown && logs().any(|(log, from)| log.end.is_some_and(|end| end < from));
         if skipped > Some(0) || is_before {
-            let reset = "With auto.offset.reset=earliest, the consumer skips only the deleted records. \
-                         With latest, it also skips all remaining records.";
+            let reset = "Any skipped records at or after the log start offset can still be read. With \
+                         auto.offset.reset=earliest, the consumer skips only the deleted records. With \
+                         latest, it also skips all remaining records.";
             match failure.topic.and_then(|topic| ledger.deletion(topic)) {
                 Some(deletion) if deletion.first.time <= first.time => {
                     finding.and(format!("Client {}.", deletion.describe(cluster))).because(
@@ -227,7 +228,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                     )
                 }
                 _ => finding.because(
-                    "The records were deleted before the consumer had fetched them.",
+                    "The records at the requested offset were deleted before the consumer had fetched them.",
                     format!("Check retention.ms and retention.bytes. {reset}"),
                 ),
             };

@@ -13,15 +13,15 @@ pub(super) static KIND: Kind = Kind {
     title: "Packet loss",
     when: when! {
         any_of: [
-            "One side of a connection retransmits at least ten segments, and at least 1 % of those sent \
-             meanwhile. Spurious retransmissions and packets that only the capture missed or duplicated do \
-             not count.",
-            "Captures from both ends show that at least ten segments, and at least 1 %, are lost in one \
-             direction.",
+            "One side of a connection retransmits at least 1 % of its TCP segments (ten or more). Spurious \
+             retransmissions do not count.",
+            "Captures from both ends show that at least 1 % of the segments in one direction (ten or more) \
+             never arrive.",
         ],
         severity: "Always a warning.",
     },
-    why: "Each lost segment delays all data behind it by a round trip, or by 200 ms or more.",
+    why: "A lost segment delays all data behind it until it is retransmitted, which can take 200 ms or \
+          more.",
     action: "Look for congestion or faulty hardware between client and broker.",
     reference: "RFC 6298",
     explains: &[(Link::Route, &[Id::SlowResponses, Id::SlowFollower, Id::SlowConnect, Id::RequestTimeout])],

@@ -8,8 +8,8 @@ pub(super) static KIND: Kind = Kind {
     title: "Consumer stops fetching a partition",
     when: when! {
         any_of: [
-            "A member has committed everything it received from an assigned partition, then leaves at least \
-             10 records unfetched for 10 s. It keeps receiving other partitions on the same connection.",
+            "A member stops fetching one of its partitions for 10 s while at least 10 records wait there. \
+             It has committed everything it received, and keeps fetching other partitions.",
         ],
         severity: "Always a warning.",
     },

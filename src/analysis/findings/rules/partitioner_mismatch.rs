@@ -16,14 +16,13 @@ pub(super) static KIND: Kind = Kind {
     title: "The same key goes to different partitions",
     when: when! {
         any_of: [
-            "Two producers consistently send at least three common keys to different partitions. Each \
-             producer's first 256 keys per topic are compared, and 256 more whenever another producer \
-             connects (up to 32 times).",
-            "An application consumes two topics whose producers put at least three common keys in different \
-             partitions.",
+            "Two producers disagree on the partition for at least three keys. Only a sample of the keys is \
+             compared.",
+            "An application consumes two topics that are not co-partitioned: at least three keys have a \
+             different partition in each topic.",
         ],
-        severity: "Warning. Info if only the partition count differs. For two topics, info unless Kafka \
-                   Streams consumes them without repartitioning.",
+        severity: "Warning. Info if only the partition count differs. A mismatch between two topics is a \
+                   warning only if Kafka Streams consumes them without repartitioning.",
     },
     why: "Ordering, compaction and joins all rely on a key always mapping to the same partition.",
     action: "Use the same partitioner everywhere, but let consumers catch up first: the change moves keys, so new \
@@ -317,11 +316,17 @@ fn add(conflicts: &[Conflict<'_>], report: &mut Report<'_>) {
         let hash = pair[side].partitioner.map_or(String::new(), |one| format!(" ({})", one.hash.name()));
         format!("to partition {} by client {}{hash}", places[side].partition, names[side])
     });
+    let example = if names[0] == names[1] && resized.is_some() {
+        let [one, other] = [0, 1].map(|side| places[side].partition);
+        format!("client {} sent the same key to partitions {one} and {other}", names[0])
+    } else {
+        format!("one key was sent {first} and {second}")
+    };
     let changes = changes(pair, report);
     let detail = format!("{} keys were each sent to two different partitions.", evidence.count);
     let finding = report
         .add(&KIND, pair[0].sender.topic, &evidence, detail)
-        .and(format!("For example, one key was sent {first} and {second}."))
+        .and(format!("For example, {example}."))
         .fact("keys", evidence.count as i64);
     finding.fact("clientIds", names.to_vec()).involves(pair.map(|one| Key::Client(one.sender.client)));
     if let Some([before, now]) = resized {

@@ -12,9 +12,8 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "A member leaves its group, giving the poll timeout as the reason.",
-            "A member leaves without a reason, at least one poll interval after joining. It then rejoins \
-             with the same topics or stays connected for 5 s. Members whose commits kept advancing, or whose \
-             library has no poll timer, do not count.",
+            "A member leaves its group without giving a reason, but keeps running. It had been a member \
+             for at least one poll interval, and its commits were not advancing.",
         ],
         severity: "Always a warning.",
     },

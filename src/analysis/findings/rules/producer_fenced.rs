@@ -13,11 +13,11 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "A broker returns PRODUCER_FENCED or INVALID_PRODUCER_EPOCH.",
-            "A broker returns INVALID_TXN_STATE or TRANSACTION_ABORTABLE after another producer took over \
-             the transactional id or the transaction timed out.",
+            "A broker returns INVALID_TXN_STATE or TRANSACTION_ABORTABLE after a transaction timeout, or \
+             after another producer took over the transactional id.",
         ],
         severity: "Error if another producer took over the id or the fenced producer does not recover. \
-                   Warning if it succeeds later. Info if a non-transactional producer recovers quickly.",
+                   Warning if the producer recovers. Info if a non-transactional producer recovers quickly.",
     },
     why: "Brokers reject writes with a stale producer epoch. If a transaction is open, it is aborted, and \
           read_committed consumers never see its records.",
@@ -202,8 +202,8 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                 finding
                     .and(format!("{other} initialized the same transactional id."))
                     .infer(
-                        "Two instances share one transactional id. The newer instance fenced this one, which \
-                         is now a zombie and must stop.",
+                        "Two instances share one transactional id. Whenever one initializes the id, it \
+                         fences the other as a zombie.",
                     )
                     .advise(
                         "Give each concurrent instance its own transactional.id. Keep the id stable across \
@@ -219,7 +219,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                     "Check that the application has resent the aborted records. If it has, sending them \
                      again would duplicate them."
                 } else {
-                    "Send the aborted records again in a new transaction."
+                    "Send the aborted records again only if the application does not replay them itself."
                 };
                 finding
                     .and(format!("The transaction had been open for {age}, and its timeout is {timeout_ms} ms."))

@@ -9,10 +9,10 @@ pub(super) static KIND: Kind = Kind {
     title: "Producer waits for each response",
     when: when! {
         any_of: [
-            "A producer keeps one request in flight, and responses take at least 5 ms. It waits half of the \
-             time, over 60 requests averaging at most two records.",
-            "With more records per request, it waits 90 % of the time, over 60 requests averaging at least 8 \
-             KiB, or 500 smaller ones.",
+            "A producer sends 60 requests one at a time, averaging at most two records each. It spends \
+             half its time waiting for responses, which take at least 5 ms.",
+            "A producer sends larger requests one at a time and spends 90 % of its time waiting. The \
+             threshold is 60 requests, or 500 if they average under 8 KiB.",
         ],
         severity: "Always info.",
     },

@@ -8,8 +8,7 @@ pub(super) static KIND: Kind = Kind {
     title: "Broker does not accept the PROXY protocol",
     when: when! {
         any_of: [
-            "A broker closes a connection that starts with a PROXY header, and never responds on any such \
-             connection from that host.",
+            "A host's connections start with a PROXY header, and the broker closes them without responding.",
         ],
         severity: "Always an error.",
     },

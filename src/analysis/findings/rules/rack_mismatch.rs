@@ -15,9 +15,9 @@ pub(super) static KIND: Kind = Kind {
         any_of: [
             "A consumer's rack matches none of the brokers' racks, and the consumer is never redirected to a \
              follower.",
-            "A consumer receives 5 responses with records from a leader in another rack, despite an in-sync \
-             replica in its own.",
-            "A replicated partition is entirely in one of several racks.",
+            "A consumer receives 5 responses with records from a leader in another rack, although its own \
+             rack has an in-sync replica.",
+            "All replicas of a partition are in one rack, although the cluster has several racks.",
         ],
         severity: "Warning for an unknown rack, otherwise info.",
     },

@@ -8,8 +8,8 @@ pub(super) static KIND: Kind = Kind {
     title: "Rebalance storm",
     when: when! {
         any_of: [
-            "A group rebalances ten times within 10 minutes, excluding rebalances for members that start or \
-             stop.",
+            "A group rebalances ten times within 10 minutes. Rebalances caused by members starting or \
+             stopping do not count.",
         ],
         severity: "Always a warning.",
     },

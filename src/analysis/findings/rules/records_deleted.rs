@@ -11,13 +11,13 @@ pub(super) static KIND: Kind = Kind {
     title: "Records deleted before they were consumed",
     when: when! {
         any_of: [
-            "The log start offset passes at least 5 offsets that were produced but not consumed during the \
-             capture. If a consumer requests them, offset-out-of-range applies instead, unless they were an \
-             hour old when produced.",
-            "A consumer starts at the beginning of a topic whose offsets, at least 5, were all deleted.",
+            "At least 5 records are produced and then deleted during the capture, before any consumer \
+             fetches them.",
+            "A consumer reads a topic from the beginning and gets nothing, because all its records (5 or \
+             more) were deleted.",
         ],
-        severity: "Warning if the records were an hour old when produced and a captured consumer missed \
-                   them. Otherwise info.",
+        severity: "Warning if a consumer missed records whose timestamps were already an hour old when \
+                   produced. Otherwise info.",
     },
     why: "Retention and DeleteRecords remove records whether or not they were consumed.",
     action: "Check that the topic's retention.ms and retention.bytes cover the consumers' downtime. If they \
@@ -38,6 +38,8 @@ const DELETED: u64 = 5;
 const OLD: Duration = Duration::from_secs(3600);
 
 const DAY: Duration = Duration::from_secs(86_400);
+/// A timestamp in seconds falls in January 1970, so it seems at least this old.
+const DAYS_IF_SECONDS: f64 = 45.0 * 365.0;
 
 fn is_backdated(age_ns: u64) -> bool {
     age_ns >= OLD.as_nanos().unsigned_abs()
@@ -127,11 +129,15 @@ fn report_unread(topic: TopicKey, lost: &Lost, report: &mut Report<'_>) {
         ledger.sending(topic, producer).and_then(|sending| sending.age.max()).filter(|age| is_backdated(*age))
     {
         let days = age as f64 / DAY.as_nanos() as f64;
-        finding.and(format!("The record timestamps were up to {days:.1} days old when produced.")).because(
-            "Retention is based on record timestamps, so the records expired early.",
-            "Check the timestamps that the producer sets, which must be in milliseconds. If they are \
-             correct, increase the topic's retention.ms beyond the age of the records.",
-        );
+        let remedy = if days > DAYS_IF_SECONDS {
+            "Set the producer's timestamps in milliseconds. Timestamps this old are probably in seconds."
+        } else {
+            "Check the timestamps that the producer sets. If they are correct, increase the topic's \
+             retention.ms beyond the age of the records."
+        };
+        finding
+            .and(format!("The record timestamps were up to {days:.1} days old when produced."))
+            .because("Retention is based on record timestamps, so the records expired early.", remedy);
     }
 }
 

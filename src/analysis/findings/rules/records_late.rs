@@ -10,15 +10,15 @@ pub(super) static KIND: Kind = Kind {
     title: "Records are delayed between producer and consumer",
     when: when! {
         any_of: [
-            "Records are 0.8 s to 5 minutes old when sent, and requests are equally far apart or queued. \
-             This affects half of a partition's batches, at least three over 2 s. Applications that also \
-             consume are excluded, since they can forward timestamps.",
+            "A producer holds at least half of a partition's batches for 0.8 s to 5 minutes, judging by \
+             their timestamps. Applications that also consume are excluded, because they may copy \
+             timestamps from their input.",
             "The broker holds records for at least 0.8 s to reach fetch.min.bytes. This affects 30 % of \
-             non-empty responses, and at least two.",
-            "A read_committed consumer waits at least 0.8 s for transactions to commit. This affects half of \
-             the non-empty responses, at least three over 2 s.",
-            "Equally often, records wait at least 0.8 s because the consumer pauses between fetches.",
-            "Equally often, a librdkafka consumer pauses for a second although records are available.",
+             non-empty responses.",
+            "A read_committed consumer waits at least 0.8 s for transactions to commit. This affects half \
+             of the non-empty responses.",
+            "Records regularly wait at least 0.8 s because the consumer pauses between fetches.",
+            "A librdkafka consumer regularly pauses for a second although records are available.",
         ],
         severity: "Always info.",
     },
@@ -257,9 +257,10 @@ fn report_late_sending(state: &State, report: &mut Report<'_>) {
                 .because(
                     "The batches are full, and records queue in the producer faster than it can send them.",
                     if written.is_some_and(|written| written.is_compressed) {
-                        "Send more in each request: increase batch.size."
+                        "Check whether slow responses hold the producer back. If not, increase batch.size."
                     } else {
-                        "Send more in each request: increase batch.size, and set compression.type."
+                        "Check whether slow responses hold the producer back. If not, increase batch.size, \
+                         and set compression.type."
                     },
                 )
                 .unless_explained(),

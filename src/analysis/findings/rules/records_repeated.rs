@@ -13,12 +13,12 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "At least 20 records of a topic are redelivered to a consumer.",
-            "A consumer rewinds to its committed offset, or to the beginning if it has none. At least one \
-             record is redelivered for every two new ones.",
+            "A consumer rewinds to its committed offset, or to the beginning if it has none. At least a \
+             third of the records it receives are redeliveries.",
             "Records are redelivered after a share consumer holds them beyond the lock duration.",
         ],
-        severity: "Warning if the group never commits, two consumers keep fetching one partition, repeated \
-                   seeks fetch each record at least three times, or a lock expires. Otherwise info.",
+        severity: "Warning if the cause is missing commits, two consumers on one partition, repeated seeks \
+                   or an expired lock. Otherwise info.",
     },
     why: "The application processes these records twice, unless the client had only prefetched them.",
     action: "Commit after processing, before closing, and when partitions are revoked. After a crash, \
@@ -352,9 +352,16 @@ fn explain_return(
             finding
                 .and(format!("The capture shows no offset commit for {names}."))
                 .and("With no committed offset, the consumer started over from the beginning.")
-                .infer("The application never commits, so each restart or rebalance replays everything.")
+                .infer(
+                    "The application never commits, or stops before its first commit. Each restart or \
+                     rebalance then replays everything.",
+                )
                 .rate(Info, !cluster.coverage().is_whole(account.client))
-                .advise(format!("With enable.auto.commit off, the application must commit. {}", KIND.action))
+                .advise(format!(
+                    "Check the application log for a crash. With enable.auto.commit off, the application \
+                     must commit. {}",
+                    KIND.action
+                ))
         }
         Cause::IgnoresCommit => finding
             .and("The consumer rewound to the beginning despite having a committed offset.")
@@ -366,12 +373,17 @@ fn explain_return(
             let clients = BTreeSet::from_iter([account.client].into_iter().chain(account.exceptions().rival));
             let names = Vec::from_iter(clients.iter().map(|one| cluster.client_name(*one)));
             let is_short = evidence.duration() < Duration::from_secs(5) || evidence.count < RETURNS;
+            let who = match &names[..] {
+                [first, second] if first != second => format!("Consumers {first} and {second}"),
+                _ => format!("Two consumers with client id {}", names[0]),
+            };
             finding
-                .and(format!("Two consumers ({}) fetched the same partition concurrently.", listed(&names)))
+                .and(format!("{who} fetched the same partition concurrently."))
                 .fact("clientIds", names)
                 .rate(Info, is_short || clients.len() == 1)
                 .advise(
-                    "Subscribe instead of assigning partitions manually, so that the group gives each \
+                    "Check whether a consumer assigns partitions manually, or kept fetching after it lost \
+                     its membership. Subscribe instead of assigning, so that the group gives each \
                      partition to one member.",
                 )
         }

@@ -9,13 +9,12 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "A consumer skips at least 5 offsets of a topic and never returns to them. Resets after \
-             OFFSET_OUT_OF_RANGE are reported as offset-out-of-range. Offsets that it can have fetched from \
-             another leader do not count.",
-            "A group without committed offsets starts at the end, skipping 100 offsets, or at least 5 and \
-             half as many as it then consumes.",
+             OFFSET_OUT_OF_RANGE are reported as offset-out-of-range.",
+            "A group without committed offsets starts at the end of the log, skipping at least 100 \
+             offsets. Five are enough if the group then consumes at most twice as many as it skipped.",
         ],
-        severity: "Warning if a group restarts without committed offsets, resumes beyond what it fetched, or \
-                   jumps to the high watermark without looking it up. Info for a new group or a seek.",
+        severity: "Info for a new group or a seek. Warning if the skip looks accidental, as when a group \
+                   restarts without committed offsets.",
     },
     why: "The application never sees these records, and neither errors nor lag reveal the gap.",
     action: "Look for a seek in the application. To recover the records, stop the group and reset its \
@@ -146,8 +145,9 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                     .because(
                         "Either the application seeks, or the client library mistakes the high watermark for \
                          its next offset.",
-                        "Unless the application seeks, upgrade the client library. To recover the records, \
-                         reset the offsets, which redelivers everything consumed since.",
+                        "Look for a seek in the application. If there is none, upgrade the client library. \
+                         To recover the records, reset the offsets, which redelivers everything consumed \
+                         since.",
                     )
             }
             Cause::SeekToEnd | Cause::Seek => finding.rate(Info, true),

@@ -20,8 +20,8 @@ pub(super) static KIND: Kind = Kind {
         severity: "Error. Warning if the batch is later accepted, whole or split.",
     },
     why: "A rejected single-record batch cannot be split, and is lost unless the application handles the error.",
-    action: "Make the records smaller, or increase the topic's max.message.bytes, which can stall consumers \
-             with a hard fetch size limit.",
+    action: "Check the topic's max.message.bytes. Increase it, or make the records smaller. Larger batches \
+             can stall consumers that have a hard fetch size limit.",
     reference: "KIP-126",
     explains: &[
         (Link::Topic, &[Id::InvalidSequence]),

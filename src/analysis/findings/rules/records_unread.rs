@@ -12,16 +12,16 @@ pub(super) static KIND: Kind = Kind {
     title: "Some partitions are not consumed",
     when: when! {
         any_of: [
-            "A consumer fetches from a topic for 5 s, while at least 10 records arrive in partitions that \
-             nobody in its group is assigned or fetches.",
+            "A consumer fetches only some partitions of a topic for 5 s. At least 10 records arrive in the \
+             other partitions, and no member of its group is assigned them.",
         ],
         severity: "Warning if the whole group's assignment was captured. Otherwise info, since other \
                    consumers may be outside the capture.",
     },
     why: "Unless another consumer fetches these records, they are not processed. Lag metrics miss partitions \
           without a committed offset.",
-    action: "Subscribe to the topic instead of assigning partitions manually. Set \
-             auto.offset.reset=earliest, or existing records are skipped.",
+    action: "Set auto.offset.reset=earliest first, or existing records are skipped. Then subscribe to the \
+             topic instead of assigning partitions manually.",
     reference: "Kafka documentation, metadata.max.age.ms",
     explains: &[],
     harm: Harm::Own,
@@ -112,9 +112,9 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         }
         if group.is_some_and(|group| group.protocol.is_some()) {
             finding.advise(if are_new {
-                "If the partitions are new, the group discovers them only after metadata.max.age.ms. Reduce \
-                 that interval or restart a member. Set auto.offset.reset=earliest first, or the records \
-                 already in those partitions are skipped."
+                "Set auto.offset.reset=earliest first, or the records already in those partitions are \
+                 skipped. Then restart a member or reduce metadata.max.age.ms, so that the group discovers \
+                 new partitions sooner."
             } else {
                 "Check who owns these partitions with `kafka-consumer-groups.sh --describe`. Another \
                  application with the same group.id would take a share of the partitions."

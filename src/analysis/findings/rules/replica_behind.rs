@@ -10,19 +10,18 @@ use crate::analysis::findings::Finding;
 pub(super) static KIND: Kind = Kind {
     id: "replica-behind",
     severity: Warning,
-    title: "Lagging replica",
+    title: "Replica is lagging or offline",
     when: when! {
         any_of: [
-            "A follower stays below the high watermark for 5 s. It receives nothing for 5 s and half of that \
-             period, or falls 100 more offsets behind.",
+            "A follower stays below the high watermark for 5 s. Meanwhile, it receives no records or falls \
+             another 100 offsets behind.",
             "Metadata shows an offline replica on a running broker.",
             "A replica's broker is down throughout the capture, or while a reassignment waits for it.",
             "A replica leaves the ISR twice under the same leader.",
             "A running broker is out of the ISR. During a reassignment or leader change, this must last 10 s.",
         ],
-        severity: "Warning. Info if the follower catches up within an hour, or is down without blocking a \
-                   reassignment. Also info if Metadata shows it out of sync for under 10 s or while being \
-                   added.",
+        severity: "Warning. Info if the follower is only briefly out of sync, or will catch up within an \
+                   hour. Also info if its broker is down but blocks no reassignment.",
     },
     why: "An under-replicated partition tolerates fewer failures. Writes with acks=all can be rejected, and \
           reassignments can stall.",

@@ -18,10 +18,8 @@ pub(super) static KIND: Kind = Kind {
             "An admin operation gets a retriable error and is never retried, although the capture continues \
              for 10 s.",
         ],
-        severity: "Error if the operation never succeeds. Warning if it succeeds late, only a different \
-                   request succeeds, a retriable error is not retried, or the outcome is unknown. Also a \
-                   warning for commits without a member id and acknowledgments without a lock. Info for a \
-                   one-off failure resolved within 10 s, a timeout, or deleting something already gone.",
+        severity: "Error if the operation never succeeds. Info if it succeeds within 10 s or the error is \
+                   harmless, as when deleting a missing topic. Otherwise a warning.",
     },
     why: "The operation fails. If it carried records, they are lost unless the application handles the error.",
     action: "Look up the error code with `kdissect errors`.",
@@ -129,7 +127,9 @@ pub(super) fn add<'r>(report: &'r mut Report<'_>, kind: &'static Kind, failure: 
     if let Some(action) = advice(failure, mode) {
         finding.advise(action);
     } else if let Some(code) = described(failure.code) {
-        finding.advise(format!("{} {}", code.about, code.action));
+        // Some codes need no action from a client, and their text says what happens next.
+        let lead = if code.action.starts_with("The ") { "Check the broker log. " } else { "" };
+        finding.infer(code.about.replace("; ", ", and ")).advise(format!("{lead}{}", code.action));
     }
     finding
 }
@@ -166,6 +166,8 @@ fn likely_cause(failure: &Failure) -> Option<&'static str> {
         _ => return None,
     })
 }
+
+const UNSUPPORTED_FOR_MESSAGE_FORMAT: i16 = 43;
 
 /// The advice for a code whose remedy depends on the request, or has a risk.
 fn advice(failure: &Failure, mode: Option<ClusterMode>) -> Option<&'static str> {
@@ -211,6 +213,18 @@ fn advice(failure: &Failure, mode: Option<ClusterMode>) -> Option<&'static str> 
         REPLICA_NOT_AVAILABLE => {
             "Check the broker's log directories and any ongoing reassignment. Also check that the client \
              refreshes its metadata."
+        }
+        UNKNOWN_SERVER_ERROR => "Look for the exception in the broker log. Retrying is unlikely to help.",
+        LISTENER_NOT_FOUND => {
+            "Configure the same listeners on all brokers. The leader lacks the listener that this client uses."
+        }
+        UNSUPPORTED_FOR_MESSAGE_FORMAT => {
+            "Check that the broker and the topic's message format support the features that the client \
+             uses, such as idempotence or its compression codec."
+        }
+        UNKNOWN_MEMBER_ID => {
+            "Check the coordinator log for why the member was removed, such as a session timeout. The \
+             client must rejoin the group."
         }
         // The general advice for the next codes is to try again, which their client has done in vain.
         UNSTABLE_OFFSET_COMMIT => {

@@ -11,8 +11,8 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "A client closes a connection while a response is at least 1 s overdue.",
-            "A client closes three consecutive connections after similar waits of at least 50 ms for one \
-             API. Fetch requests count only if their maximum wait exceeds 500 ms.",
+            "A client gives up on three connections in a row, each time after waiting about equally long \
+             (50 ms or more) for a response.",
         ],
         severity: "Always a warning.",
     },

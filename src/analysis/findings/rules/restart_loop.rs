@@ -13,9 +13,9 @@ pub(super) static KIND: Kind = Kind {
     title: "Consumer is in a restart loop",
     when: when! {
         any_of: [
-            "A group member stops abruptly and is replaced, twice within 5 minutes. Abruptly means \
-             disconnecting without leaving the group, or receiving records and never committing. Static \
-             members and Kafka Streams never leave, so they count only with uncommitted records.",
+            "A group member stops abruptly and is replaced, twice within 5 minutes. A stop is abrupt if \
+             the member does not leave the group, or never commits the records it received. Static members \
+             and Kafka Streams are not expected to leave.",
         ],
         severity: "Always a warning.",
     },

@@ -22,14 +22,14 @@ pub(super) static KIND: Kind = Kind {
     title: "Retries without idempotence can duplicate records",
     when: when! {
         any_of: [
-            "A non-idempotent producer resends unacknowledged records on a new connection, or after 1 s on \
-             the same one. The retry succeeds, and the offsets do not rule out a duplicate.",
-            "The same happens after REQUEST_TIMED_OUT or NOT_ENOUGH_REPLICAS_AFTER_APPEND.",
-            "The same happens after an error that only sometimes follows the append, such as \
-             NOT_LEADER_OR_FOLLOWER, and the retry follows offsets that no producer accounts for.",
+            "A non-idempotent producer gets no response and successfully resends the records. The first \
+             attempt may also have been written.",
+            "The producer resends records after REQUEST_TIMED_OUT or NOT_ENOUGH_REPLICAS_AFTER_APPEND.",
+            "The producer resends records after an error such as NOT_LEADER_OR_FOLLOWER. A gap in the \
+             offsets suggests that the first attempt was written.",
         ],
-        severity: "Error if the offsets show that both attempts were written. Otherwise a warning, or info \
-                   if the first attempt got only a TCP reset.",
+        severity: "Error if the offsets show that both attempts were written. Info if the first attempt \
+                   got only a TCP reset. Otherwise a warning.",
     },
     why: "The broker cannot deduplicate the retry. If the first attempt was written, consumers receive the \
           records twice.",

@@ -8,8 +8,8 @@ pub(super) static KIND: Kind = Kind {
     title: "Broker probably expects SASL",
     when: when! {
         any_of: [
-            "A broker closes at least two new connections from a host at the first request after \
-             ApiVersions, with no SaslHandshake, and serves no new connection without SASL.",
+            "A client skips the SASL handshake, and the broker disconnects at the first request after \
+             ApiVersions. This happens at least twice. No connection works without SASL.",
         ],
         severity: "Always an error.",
     },
@@ -49,9 +49,9 @@ pub(super) fn report(report: &mut Report<'_>) {
             let action =
                 match report.availability.at(route.1).filter(|uptime| uptime.answers.last().is_some()) {
                     Some(uptime) if uptime.is_plaintext => {
-                        "Set sasl.mechanism, the credentials and security.protocol=SASL_PLAINTEXT, which \
-                         sends a PLAIN password or a token unencrypted. Prefer a listener with SASL_SSL if \
-                         there is one."
+                        "Prefer a SASL_SSL listener if there is one. To use this listener, set \
+                         sasl.mechanism, the credentials and security.protocol=SASL_PLAINTEXT. A PLAIN \
+                         password or a token is then sent unencrypted."
                     }
                     Some(uptime) if !uptime.may_be_plaintext => {
                         "Set sasl.mechanism, the credentials and security.protocol=SASL_SSL."

@@ -11,14 +11,14 @@ pub(super) static KIND: Kind = Kind {
     title: "Similarly named groups consume the same records",
     when: when! {
         any_of: [
-            "Two groups whose names differ only in a number or random part fetch the same 10 or more \
-             offsets.",
+            "Two groups fetch the same records (10 or more). Their names differ only in a number or a \
+             random part.",
         ],
         severity: "Always info.",
     },
     why: "Every group receives all records, so instances in separate groups duplicate the work.",
-    action: "Use one fixed group.id per application. A new id skips or repeats records, and applications \
-             that share an id lose records to each other.",
+    action: "Use one fixed group.id per application. Changing the id skips or repeats records. Different \
+             applications that share an id lose records to each other.",
     reference: "Kafka documentation, group.id",
     explains: &[],
     harm: Harm::Own,

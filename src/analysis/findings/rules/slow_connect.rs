@@ -10,11 +10,11 @@ pub(super) static KIND: Kind = Kind {
     title: "Slow connection setup",
     when: when! {
         any_of: [
-            "The same phase (TCP handshake, TLS handshake or authentication) takes at least 1 s on two \
-             connections from a host to a listener. An abandoned phase counts from 0.5 s.",
+            "The TCP handshake, TLS handshake or authentication takes at least 1 s on two connections to a \
+             listener. If the client gives up, 0.5 s is enough.",
         ],
-        severity: "Warning. Info if most connections are fast, or if the phase averages under 2 s and is \
-                   never abandoned.",
+        severity: "Warning. Info if most connections are fast. Also info if the delay averages under 2 s \
+                   and the client never gives up.",
     },
     why: "Requests wait for the connection, and clients may time out.",
     action: "Check the broker's load and the network path.",
@@ -152,7 +152,8 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             finding.because(cause, remedy);
         }
         if abandoned > 0 {
-            finding.action += " To let the client wait longer, increase socket.connection.setup.timeout.ms.";
+            finding.action += " A longer socket.connection.setup.timeout.ms lets the client wait for a \
+                               slow handshake.";
         }
     }
 }

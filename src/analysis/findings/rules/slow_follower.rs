@@ -13,11 +13,10 @@ pub(super) static KIND: Kind = Kind {
     title: "Slow follower delays acks=all writes",
     when: when! {
         any_of: [
-            "Writes with acks=all take at least 250 ms each and 1 s in total. For at least half that time, \
-             a follower is not fetching or its Fetch waits for more data. The leader must not have been \
-             replaced or cut off from ZooKeeper. Requires replication traffic.",
+            "Slow acks=all writes (250 ms or more each) add up to at least 1 s. The leader spends at least \
+             half of that time waiting for a follower. The capture must include replication traffic.",
         ],
-        severity: "Warning if the writes total 3 s, otherwise info.",
+        severity: "Warning if the slow writes add up to 3 s, otherwise info.",
     },
     why: "The leader waits for all in-sync replicas, and a slow follower stays in the ISR for \
           replica.lag.time.max.ms.",

@@ -15,13 +15,11 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "A JoinGroup request waits at least 15 s.",
-            "A member waits at least 5 s to join or get its first partitions, until a silent member's \
-             session expires. The threshold is 11 s if the session timeout is unknown, or else 15 s if the \
-             rebalance never ends.",
+            "A member waits at least 5 s for partitions, because a silent member's session must expire \
+             first. If the session timeout is unknown, the threshold is 11 s.",
             "A classic group rebalances just as a silent member's session expires.",
         ],
-        severity: "Warning. Info if only the rebalance's timing shows the expiry, and the member was \
-                   replaced within 15 s.",
+        severity: "Warning. Info in the last case, if the member is replaced within 15 s.",
     },
     why: "Partitions go unconsumed while the coordinator waits for a member. With eager rebalancing, the \
           whole group stops.",

@@ -12,10 +12,10 @@ pub(super) static KIND: Kind = Kind {
     title: "Slow responses",
     when: when! {
         any_of: [
-            "One response is at least 2 s late. The delay is the time to first byte, minus any requested \
-             wait, plus transfer time if that reaches 1 s.",
-            "A broker's responses for one API are each at least 250 ms late, 3 s in total, and make up at \
-             least 5 % of the responses for those clients and partitions.",
+            "One response is at least 2 s late. Any wait that the client asked for, as in a long poll, is \
+             subtracted.",
+            "A broker's delays for one API add up to at least 3 s, counting only delays of 250 ms or more. \
+             At least 5 % of the responses are that slow.",
             "The capture ends with a response 5 s overdue on an open connection.",
         ],
         severity: "Warning if the delays total 5 s, otherwise info.",
@@ -261,7 +261,8 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         if let Some(replicas) = cluster.replicas(partition) {
             let leader = cluster.node_at(broker).or(replicas.leader);
             let ids = Vec::from_iter(replicas.all.iter().copied().filter(|id| Some(*id) != leader));
-            let followers = listed(ids.iter().map(|id| node_name(cluster, cluster.node_of(partition, *id))));
+            let followers =
+                listed_with_and(ids.iter().map(|id| node_name(cluster, cluster.node_of(partition, *id))));
             if followers.is_empty() {
                 continue;
             }

@@ -10,14 +10,14 @@ pub(super) static KIND: Kind = Kind {
     title: "Producer barely batches records",
     when: when! {
         any_of: [
-            "A producer sends 1000 batches on one connection, at least 100 per second, averaging under two \
-             records.",
+            "A producer averages under two records per batch. It sends 1000 batches on one connection, at \
+             100 or more per second.",
         ],
-        severity: "Info. Warning if, for 2 s, requests each wait 1 s behind 100 others.",
+        severity: "Info. Warning if at least 100 requests queue up and each waits 1 s or more.",
     },
     why: "Every request has a fixed overhead, and a broker handles a connection's requests one at a time.",
-    action: "Increase linger.ms, and wait for flush() only before exiting. Buffered records are lost if \
-             the producer dies.",
+    action: "Increase linger.ms, although a crash then loses more records. Wait for flush() before \
+             exiting, not after each record.",
     reference: "Kafka documentation, linger.ms",
     explains: &[(Link::Route, &[Id::ZeroWindow, Id::RequestTimeout, Id::SlowResponses])],
     harm: Harm::Own,

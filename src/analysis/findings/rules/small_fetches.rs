@@ -9,8 +9,8 @@ pub(super) static KIND: Kind = Kind {
     title: "Many small Fetch responses",
     when: when! {
         any_of: [
-            "A consumer with fetch.min.bytes=1 gets 1000 non-empty responses on one connection, at least \
-             100 per second, averaging at most 1 KiB of records.",
+            "A consumer with fetch.min.bytes=1 averages at most 1 KiB per non-empty response. It gets 1000 \
+             such responses on one connection, at 100 or more per second.",
         ],
         severity: "Always info.",
     },

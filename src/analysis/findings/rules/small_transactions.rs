@@ -9,8 +9,8 @@ pub(super) static KIND: Kind = Kind {
     title: "A transaction for almost every record",
     when: when! {
         any_of: [
-            "A producer ends 40 consecutive transactions averaging at most two records, and either ends at \
-             least four per second or spends half its time awaiting responses.",
+            "A producer averages at most two records per transaction, over 40 transactions in a row. It \
+             runs at least four transactions per second, or spends half its time waiting for the broker.",
         ],
         severity: "Always info.",
     },

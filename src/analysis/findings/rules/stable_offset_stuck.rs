@@ -10,11 +10,11 @@ pub(super) static KIND: Kind = Kind {
     title: "Open transaction blocks read_committed consumers",
     when: when! {
         any_of: [
-            "A read_committed consumer waits at least 8 s at one last stable offset below the high \
-             watermark.",
+            "A read_committed consumer is blocked at the same last stable offset for at least 8 s, \
+             although later records exist.",
         ],
-        severity: "Warning. Info if the transaction then ends, its producer is still writing within half \
-                   its timeout, or an earlier transaction took about as long.",
+        severity: "Warning. Info if the transaction later ends, or an earlier one took about as long. Also \
+                   info if its producer is still writing and half of the timeout remains.",
     },
     why: "A read_committed consumer cannot read past an open transaction, even to other producers' records.",
     action: "Find out why the producer has not committed. Abort the transaction only if \

@@ -11,15 +11,13 @@ pub(super) static KIND: Kind = Kind {
     title: "TLS handshake failed",
     when: when! {
         any_of: [
-            "Either side aborts a TLS handshake with a fatal alert. Needs no key log, and skips other \
-             services' well-known ports.",
+            "Either side aborts a TLS handshake with a fatal alert. No key log is needed.",
         ],
-        severity: "Error. Warning if the host completes a handshake within 10 s of the last failure, but \
-                   none between failures.",
+        severity: "Error. Warning if the failures stop and a handshake succeeds within 10 s.",
     },
     why: "The connection cannot carry any requests.",
-    action: "Check the log of the side that sent the alert, and the certificates' issuers, host names and \
-             validity periods.",
+    action: "Check the log of the side that sent the alert. Check each certificate's issuer, host names \
+             and expiry date.",
     reference: "RFC 8446, section 6.2",
     explains: &[(Link::Route, &[Id::ReconnectLoop, Id::ConnectionChurn, Id::NoResponse, Id::TlsRefused])],
     harm: Harm::Own,
@@ -104,7 +102,9 @@ pub(super) fn report(report: &mut Report<'_>) {
         }
         // Without a name, a router refuses the handshake or presents its default certificate.
         let name_matters = match alert {
-            Some("protocol_version" | "insufficient_security" | "certificate_expired") => false,
+            Some("protocol_version" | "insufficient_security" | "certificate_expired" | "unknown_ca") => {
+                false
+            }
             Some("unrecognized_name" | "handshake_failure" | "internal_error" | "access_denied") => true,
             _ => by_client && expired.is_none(),
         };
@@ -196,7 +196,7 @@ impl CertifiedNames {
         match is_covered {
             Some(false) if *source == NameSource::Address => {
                 finding.action +=
-                    " If the client connects by IP address, add that address to the certificate.";
+                    " If the client connects by IP address, the certificate must also cover that address.";
             }
             Some(false) if has_other_cause => {
                 finding.action += &format!(" Fix the host name mismatch too. {REMEDY}")
@@ -260,10 +260,14 @@ fn advice(by_client: bool, alert: Option<&str>) -> Option<(&'static str, &'stati
             "The two sides have no cipher suite in common, or the broker requires a client certificate.",
             "Find the reason in the broker log. Check ssl.cipher.suites and the broker's ssl.client.auth.",
         ),
+        (false, None) => (
+            "The alert cannot be read. The usual reason is that the broker requires mutual TLS \
+             (ssl.client.auth) and did not get a trusted client certificate.",
+            "Find the reason in the broker log. Check ssl.keystore.location on the client.",
+        ),
         (
             false,
-            None
-            | Some(
+            Some(
                 "bad_certificate"
                 | "certificate_required"
                 | "certificate_unknown"

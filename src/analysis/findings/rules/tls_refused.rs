@@ -8,11 +8,10 @@ pub(super) static KIND: Kind = Kind {
     title: "TLS handshake gets no response",
     when: when! {
         any_of: [
-            "A ClientHello gets no response. If the port answers other handshakes, the connection must \
-             also have closed.",
+            "A client starts a TLS handshake, and its ClientHello gets no response.",
         ],
-        severity: "Error if the port never answers a handshake. Otherwise info, or a warning if handshakes \
-                   without SNI keep failing for 3 s.",
+        severity: "Error if the port never answers a handshake. Warning if it answers some, but handshakes \
+                   without a server name (SNI) keep failing for 3 s. Otherwise info.",
     },
     why: "The client cannot send requests until the handshake completes.",
     action: "Check that this listener uses TLS: compare security.protocol on the client with the broker's \

@@ -12,8 +12,7 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "Metadata shows a new id for a topic within one cluster.",
-            "After a rejection for a topic id that the capture never names, a client sends the same batch \
-             or fetches the same offset under another id.",
+            "A broker rejects a topic id, and the client repeats the request with a different id.",
         ],
         severity: "Error if a consumer keeps its old offset, a warning if it reads from another offset, \
                    and info if nobody reads the new topic.",
@@ -233,9 +232,9 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         finding.may_begin_at(*before).lasts_until(end).involves(former.map(Key::Topic));
         if kept.is_none() {
             finding.advise(
-                "Check that no group still has offsets from the old topic, or it may skip \
-                 records. If the topic was recreated by accident, check \
-                 auto.create.topics.enable.",
+                "Check that no group still has offsets from the old topic, or it may skip records. If the \
+                 deletion was not intended, find out who deleted the topic, and whether \
+                 auto.create.topics.enable brought it back.",
             );
         }
         if let Some(Kept { client, partition, offset }) = *kept {

@@ -10,8 +10,8 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "The coordinator aborts a transaction that timed out.",
-            "The capture ends with a transaction open past its timeout (if unknown, 60 s after the last \
-             write). Requires traffic to the coordinator.",
+            "The capture ends with a transaction open past its timeout. If the timeout is unknown, the \
+             limit is 60 s after the last write. The capture must include traffic to the coordinator.",
         ],
         severity: "Always a warning.",
     },
@@ -50,7 +50,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for (id, transaction) in cluster.transactions().filter(|(id, _)| state.0.get(*id).is_some()) {
         let found = find_timed_out(transaction, cluster).or_else(|| find_overdue(transaction, cluster));
         let Some(Unfinished { first, detail, age }) = found else { continue };
-        report
+        let finding = report
             .add(&KIND, id, &Evidence::of(first), detail)
             // A transaction is normal until its producer should have ended it.
             .may_begin_at(end)
@@ -63,6 +63,9 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             })
             .known("timeoutMs", transaction.timeout_ms)
             .known("openMs", age.map(Duration::as_millis));
+        if age.is_none() {
+            finding.infer("The transaction timed out, so the coordinator aborted it.");
+        }
     }
 }
 
@@ -84,7 +87,7 @@ fn find_timed_out(transaction: &Transaction, cluster: &Cluster) -> Option<Unfini
     let timeout = timeout_of(transaction);
     Some(Unfinished {
         first,
-        detail: format!("The coordinator aborted a transaction that exceeded its {timeout} timeout."),
+        detail: format!("The producer did not end a transaction within its {timeout} timeout."),
         age: None,
     })
 }
@@ -157,7 +160,7 @@ mod tests {
 
     #[test]
     fn the_last_stable_offset_shows_an_abort_by_the_coordinator() {
-        expired(2, |_| {}).assert_cause("transaction-open", Warning, "The coordinator aborted");
+        expired(2, |_| {}).assert_cause("transaction-open", Warning, "The producer did not end");
         expired(0, |_| {}).assert_cause("transaction-open", Warning, "neither committed nor aborted");
     }
 

@@ -8,11 +8,10 @@ pub(super) static KIND: Kind = Kind {
     title: "Frequent transaction aborts",
     when: when! {
         any_of: [
-            "A producer aborts at least five transactions, and at least 20 % of its transactions in that \
-             period.",
+            "A producer aborts at least 20 % of its transactions (five or more).",
         ],
-        severity: "Warning. Info if the producer then keeps committing, or if it commits others and no \
-                   error explains the aborts.",
+        severity: "Warning. Info if the aborts stop. Also info if they look deliberate: other transactions \
+                   commit, and there are no errors.",
     },
     why: "Aborted records never reach read_committed consumers unless they are sent again.",
     action: "Check the errors before each abort, and the application log.",

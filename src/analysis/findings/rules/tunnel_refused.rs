@@ -10,8 +10,7 @@ pub(super) static KIND: Kind = Kind {
     title: "Proxy refuses the tunnel to a broker",
     when: when! {
         any_of: [
-            "A SOCKS5 or HTTP proxy refuses a tunnel to a presumed broker. Authentication challenges are \
-             ignored if a later tunnel opens.",
+            "A SOCKS5 or HTTP proxy refuses a tunnel to a broker.",
         ],
         severity: "Error. Info if a later tunnel to that address opens, or the capture may have missed one.",
     },

@@ -14,11 +14,10 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "One client gets Metadata with two different cluster ids.",
-            "A host looks up or writes to the same topic name in two clusters, excluding Kafka and \
-             MirrorMaker internal topics.",
+            "A host uses the same topic name in two clusters. Internal topics do not count.",
         ],
-        severity: "Warning if one client asks both clusters for the topic by name, or the host writes to \
-                   it in both. Otherwise info.",
+        severity: "Warning if a client looks up or writes to the same topic in both clusters. Otherwise \
+                   info.",
     },
     why: "Records and offsets can end up split between the clusters. Mirroring tools use two clusters by \
           design.",

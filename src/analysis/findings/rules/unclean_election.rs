@@ -12,18 +12,16 @@ pub(super) static KIND: Kind = Kind {
     title: "Unclean leader election",
     when: when! {
         any_of: [
-            "A replica outside the ISR becomes leader with no time to rejoin, and is not an eligible \
-             leader replica (KIP-966): DescribeTopicPartitions says so, it missed an acks=all write, or the \
-             cluster has none.",
-            "A replica that DescribeTopicPartitions shows as ineligible, even the previous leader, is \
-             elected while the ISR is empty.",
+            "A replica becomes leader although it is neither in the ISR nor an eligible leader replica \
+             (KIP-966).",
+            "The ISR is empty, and DescribeTopicPartitions shows that the new leader was not eligible.",
             "A new leader is reported as recovering.",
-            "An administrator requests an unclean election, and the winner is not known to be in sync or \
-             eligible.",
+            "An administrator requests an unclean election, and the new leader is not known to be in sync \
+             or eligible.",
         ],
         severity: "Always a warning. Visible data loss is reported as log-truncated instead.",
     },
-    why: "Any committed records that the new leader lacks are lost, and their offsets are reused.",
+    why: "Records committed while the new leader was out of sync are lost. New records reuse their offsets.",
     action: "Compare the topic with its data source to find lost records. Check the controller log for the \
              election's cause.",
     reference: "Kafka documentation, unclean leader election",

@@ -10,7 +10,8 @@ pub(super) static KIND: Kind = Kind {
     title: "Records sent without compression",
     when: when! {
         any_of: [
-            "A producer sends 10 MiB in uncompressed batches of at least 1 KiB, ten or more per minute.",
+            "A producer sends 10 MiB without compression, at ten or more batches per minute. Batches under \
+             1 KiB do not count.",
         ],
         severity: "Always info.",
     },

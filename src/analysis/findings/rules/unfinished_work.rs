@@ -10,14 +10,12 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "A producer disconnects during a transaction, or before its last Produce response.",
-            "A producer requests a producer id or looks up a topic, then disconnects without producing. If \
-             it did both, idling for 10 s also counts.",
+            "A producer requests a producer id or looks up a topic, then disconnects without producing.",
             "A consumer is assigned partitions, then disconnects or idles for 10 s without ever fetching.",
             "A consumer looks up its coordinator or asks to join, then disconnects before getting \
              partitions.",
         ],
-        severity: "Always info. Each client run is checked separately, and only if it got no errors and \
-                   the capture covers the broker that it would have used next.",
+        severity: "Always info. Clients that received errors are not reported.",
     },
     why: "Clients work in the background. An application that does not wait for them can silently lose \
           records or receive none.",

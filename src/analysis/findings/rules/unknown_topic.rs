@@ -9,7 +9,8 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "A client gets ten unknown topic or partition errors over at least 1 s.",
-            "Three such errors span 3 s with no later success, or 10 s before a success.",
+            "The error occurs three times over 3 s and the client never recovers, or recovery takes at \
+             least 10 s.",
         ],
         severity: "Warning. Info if the topic or partition appears within 10 s.",
     },
@@ -45,8 +46,9 @@ pub(super) fn report(report: &mut Report<'_>) {
                 .advise("To avoid this delay, create topics and partitions before starting their clients.");
         } else if failure.code == UNKNOWN_TOPIC_ID {
             finding.because(
-                "The topic with this id was deleted.",
-                "If the topic was recreated, restart any clients that still use the old topic id.",
+                "The topic with this id was deleted, is very new, or belongs to another cluster.",
+                "If the topic was recreated, restart any clients that still use the old topic id. \
+                 Otherwise, check that the client reaches the right cluster.",
             );
         } else if let Some(count) = count
             && !missing.is_empty()

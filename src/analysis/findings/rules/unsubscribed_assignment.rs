@@ -5,7 +5,7 @@ use super::prelude::*;
 pub(super) static KIND: Kind = Kind {
     id: "unsubscribed-assignment",
     severity: Error,
-    title: "Member assigned a topic that it did not subscribe to",
+    title: "Member assigned an unsubscribed topic",
     when: when! {
         any_of: [
             "SyncGroup assigns a member a topic outside its subscription. Kafka Streams is exempt because \

@@ -14,8 +14,8 @@ pub(super) static KIND: Kind = Kind {
              ConsumerGroupDescribe are exempt because clients fall back.",
             "ApiVersions gets that error three times over 15 s, with no later success.",
         ],
-        severity: "Error if the operation never succeeds. Info if it succeeds within 10 s. Warning if it \
-                   succeeds later, rejections recur over 10 s, or the outcome is unknown.",
+        severity: "Error if the operation never succeeds. Info if it succeeds within 10 s. Otherwise a \
+                   warning.",
     },
     why: "The client cannot use this version of the API.",
     action: "Upgrade the client or the broker. Let the client negotiate versions with ApiVersions.",

@@ -12,8 +12,8 @@ pub(super) static KIND: Kind = Kind {
         any_of: [
             "A producer's last 50 sampled records for a topic have null values, unlike earlier records.",
             "At least 10 sampled records have timestamps in seconds instead of milliseconds.",
-            "At least 10 sampled records, and at least 5 %, are older than the previous record with the \
-             same key, excluding retries.",
+            "At least 5 % of sampled records (10 or more) have an older timestamp than the previous record \
+             with the same key.",
         ],
         severity: "Always info.",
     },

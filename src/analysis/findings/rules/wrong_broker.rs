@@ -14,10 +14,11 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "A client gets five errors such as NOT_LEADER_OR_FOLLOWER or NOT_COORDINATOR over at least 1 s.",
-            "Three such errors span 3 s with no later success, or 10 s before a success.",
+            "The error occurs three times over 3 s and the client never recovers, or recovery takes at \
+             least 10 s.",
         ],
         severity: "Error if the rejections last 3 s and the client never finds the right broker. Info if \
-                   it always does within 10 s. Otherwise a warning.",
+                   the client always finds it within 10 s. Otherwise a warning.",
     },
     why: "Requests fail until the client reaches the current partition leader or coordinator.",
     action: "Check that each address in advertised.listeners reaches the right broker, and that leadership \

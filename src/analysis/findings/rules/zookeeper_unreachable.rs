@@ -10,10 +10,10 @@ pub(super) static KIND: Kind = Kind {
     title: "Broker cannot reach ZooKeeper",
     when: when! {
         any_of: [
-            "Connections from a broker's host to port 2181 fail for at least 2 s, while no other connection to \
-             that port works. Requires a capture at the broker that includes this port.",
+            "All connections from a broker's host to port 2181 fail for at least 2 s. The capture must be \
+             taken at the broker and include this port.",
         ],
-        severity: "Warning.",
+        severity: "Always a warning.",
     },
     why: "When its session expires, the broker is replaced as leader without being told. Writes to it then hang \
           with acks=all, and are lost with acks=1.",

@@ -31,6 +31,7 @@ fn the_lag_in_the_summary_counts_from_the_committed_offset() {
         talk.finish().findings().summary[1].clone()
     };
     assert!(line(2).ends_with(", lag 3"), "{}", line(2));
+    assert!(!line(2).contains("not committed"));
     assert!(!line(5).contains("lag"));
 }
 

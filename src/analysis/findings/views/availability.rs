@@ -346,11 +346,16 @@ impl Outage {
         self.refused < self.attempts.count || self.attempts.duration() >= Duration::from_millis(20)
     }
 
+    /// Whether the host refused every attempt, which shows that it was reachable.
+    pub fn is_refused(&self) -> bool {
+        self.refused == self.attempts.count
+    }
+
     /// How the attempts to connect failed.
     pub fn failure(&self) -> &'static str {
         match self.refused {
             0 => "connection attempts went unanswered",
-            refused if refused == self.attempts.count => "connections were refused",
+            _ if self.is_refused() => "connections were refused",
             _ => "connection attempts were refused or went unanswered",
         }
     }

@@ -57,8 +57,9 @@ fn compare(
         split.len()
     );
     let action = format!(
-        "If the application joins these topics, repartition one input. Or use the same partitioner for both \
-         topics, which moves keys but leaves their existing records in the old partitions.{}",
+        "If the application joins these topics, repartition one input. Alternatively, use the same \
+         partitioner for both topics. That only fixes new records: it moves keys, while existing records \
+         stay in the old partitions.{}",
         changes(pair, report)
     );
     let evidence = evidence_of(&split);
