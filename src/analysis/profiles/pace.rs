@@ -88,7 +88,7 @@ impl Rounds {
         let doubt = if is_doubtful { ", may include client time" } else { "" };
         let trip = self.round_trip.total().map(|trip| format!(" (round trip {bound}{trip}{doubt})"));
         format!(
-            "each request took {}{}, which limited the client to {:.0} records per second",
+            "each request took {}{}, and the client handled {:.0} records per second",
             self.wait_each(),
             trip.unwrap_or_default(),
             self.per_second() * self.records_each()

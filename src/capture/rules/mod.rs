@@ -44,54 +44,39 @@ impl ConversationRule {
         self.texts()[0]
     }
 
-    /// What the rule requires, as a sentence.
-    pub(crate) const fn requirement(self) -> &'static str {
+    /// What happens if it is violated, as a sentence.
+    pub(crate) const fn consequence(self) -> &'static str {
         self.texts()[1]
     }
 
-    /// What happens if it is violated, as a sentence.
-    pub(crate) const fn consequence(self) -> &'static str {
-        self.texts()[2]
-    }
-
-    const fn texts(self) -> [&'static str; 3] {
+    const fn texts(self) -> [&'static str; 2] {
         match self {
             ConversationRule::ResponseOutOfOrder => [
                 "response-out-of-order",
-                "A broker answers the requests of a connection in the order in which they were sent.",
                 "The Java client expects the response to its oldest request, and fails on any other.",
             ],
             ConversationRule::WrongCorrelationId => [
                 "wrong-correlation-id",
-                "Each response repeats the correlation id of a request that has not been answered yet.",
                 "Clients fail, or discard the response and wait until the request times out.",
             ],
             ConversationRule::ResponseToAcks0 => [
                 "response-to-acks-0",
-                "A Produce request with acks=0 gets no response.",
                 "The Java client fails, since it cannot match the response to the right request.",
             ],
             ConversationRule::PartitionsDiffer => [
                 "partitions-differ",
-                "A response has a result for each topic and partition of its request, and for no other. \
-                 Incremental and throttled Fetch responses are exempt, and so are those with a cursor.",
                 "Clients reject the response, or wait for the missing result until they time out.",
             ],
-            ConversationRule::VersionNotOffered => [
-                "version-not-offered",
-                "A client only uses the APIs and versions that the ApiVersions response of the connection offers.",
-                "Kafka closes the connection without a response.",
-            ],
+            ConversationRule::VersionNotOffered => {
+                ["version-not-offered", "Kafka closes the connection without a response."]
+            }
             ConversationRule::RequestAbandoned => [
                 "request-abandoned",
-                "After a partial write, a client must reconnect before sending again.",
                 "Kafka reads the next request as the rest of the first, and loses the start of the following ones.",
             ],
-            ConversationRule::WrongSize => [
-                "wrong-size",
-                "The size field is the number of bytes after it, as a big-endian int32.",
-                "The receiver waits for bytes that never come, or closes the connection.",
-            ],
+            ConversationRule::WrongSize => {
+                ["wrong-size", "The receiver waits for bytes that never come, or closes the connection."]
+            }
         }
     }
 }

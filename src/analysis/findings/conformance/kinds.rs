@@ -233,7 +233,7 @@ pub static WRONG_SIZE: Kind = Kind {
 
 /// A kind with the texts that a rule of a conversation has itself.
 const fn described(rule: ConversationRule) -> Kind {
-    Kind { id: rule.id(), why: rule.consequence(), action: rule.requirement(), ..MALFORMED }
+    Kind { id: rule.id(), why: rule.consequence(), ..MALFORMED }
 }
 
 /// The kind of the violations of a rule.

@@ -62,6 +62,10 @@ fn sentences(text: &str) -> Vec<String> {
 
 /// Adds a period, and a capital unless the clause starts with a name such as `client_id` or `v0`.
 fn sentence(clause: &str) -> String {
+    // In a hint, "then" refers to the correction that the previous clause implies.
+    if let Some(outcome) = clause.strip_prefix("then ") {
+        return format!("With that corrected, {outcome}.");
+    }
     let first = clause.split([' ', ',']).next().unwrap_or_default();
     let is_word = first.bytes().all(|letter| letter.is_ascii_lowercase()) && !NAMES.contains(&first);
     let text = format!("{}.", clause.strip_suffix('.').unwrap_or(clause));

@@ -93,8 +93,8 @@ pub(super) fn explain_replacement(finding: &mut Finding, missing: NodeKey, clust
         ))
         .fact("newBrokerId", new)
         .advise(format!(
-            "Restart broker {new} with {setting} set to {old} and the original log.dirs. Without that data, \
-             records that only broker {old} had are lost."
+            "If broker {new} really replaced broker {old}, restart it with {setting} set to {old} and the original \
+             log.dirs. Without that data, records that only broker {old} had are lost."
         ));
 }
 
@@ -115,7 +115,7 @@ mod tests {
             let more = [int("Brokers.2.NodeId", id), int("Topics.Partitions.ErrorCode", 5)];
             checked().repeat(5, 1000, |talk, _| talk.replicas((-1, 1), &[3], &[3], &more)).action("no-leader")
         };
-        assert!(action(1001).starts_with("Restart broker 1001"));
+        assert!(action(1001).starts_with("If broker 1001 really replaced"));
         assert!(action(4).starts_with("Start that broker"));
     }
 }

@@ -167,8 +167,6 @@ fn likely_cause(failure: &Failure) -> Option<&'static str> {
     })
 }
 
-const UNSUPPORTED_FOR_MESSAGE_FORMAT: i16 = 43;
-
 /// The advice for a code whose remedy depends on the request, or has a risk.
 fn advice(failure: &Failure, mode: Option<ClusterMode>) -> Option<&'static str> {
     let request = &failure.request;
