@@ -11,7 +11,7 @@ use super::tcp::{CloseReason, EndFlag, PacketRef, TcpNote};
 use super::tls::{Alert, Hello, KeyLogNote, Parameters, Reason};
 use super::{
     ConnectFailure, ConversationRule, Endpoint, FailedHandshake, ForeignResponse, PendingRequest, PointsNote,
-    Preamble, RefusedTunnel, RequestInfo, Side, Violation, duration,
+    Preamble, RefusedTunnel, RequestInfo, Side, Time, Violation, duration,
 };
 
 /// The first end of a connection.
@@ -154,6 +154,8 @@ pub enum CaptureNote {
         ended: Option<ConnectionEnd>,
         /// Whether the capture lacks data of the broker that can have the response.
         may_be_missing: bool,
+        /// The end of the captures that have the connection, if others went on for longer.
+        watched_until: Option<Time>,
     },
     /// The response to a Kafka request belongs to another protocol.
     ForeignResponse {

@@ -43,6 +43,7 @@ use self::streams::StreamHandler;
 use super::dropped::Dropped;
 use super::file::Packet;
 use super::layers::LayerNote;
+use super::points::EarlyEnds;
 use super::tcp::{Limits as TcpLimits, Tcp};
 use super::{CaptureNote, Layers, Segment, SessionSink, TopicNames};
 use crate::protocol::layout::Catalogue;
@@ -125,6 +126,11 @@ impl<'c> Session<'c> {
     /// Whether events are waiting that [`Session::pause`] would process.
     pub(crate) fn is_waiting(&self) -> bool {
         !self.state.waits.events.is_empty()
+    }
+
+    /// Sets the flows that were not recorded to the end. To be called before [`Session::finish`].
+    pub(crate) fn set_early_ends(&mut self, ends: EarlyEnds) {
+        self.state.flaws.early_ends = ends;
     }
 
     /// Processes the end of the capture.

@@ -114,6 +114,8 @@ pub struct Exchange {
     pub request_transfer: Transfer,
     pub response_transfer: Transfer,
     pub outcome: Outcome,
+    /// For a pending request, the end of the captures that have its connection, if others went on for longer.
+    pub watched_until: Option<Time>,
     /// The time that a quota imposes, in milliseconds.
     pub throttle_ms: i32,
     /// The time after which the client must log in again, in milliseconds (KIP-368).
@@ -236,7 +238,7 @@ impl Exchange {
             }
             _ => return false,
         };
-        let waited = elapsed(self.request.time, capture.map(|capture| capture.end));
+        let waited = elapsed(self.request.time, self.watched_until.or(capture.map(|capture| capture.end)));
         let limit = Duration::from_millis(limit.into()) + GRACE;
         self.outcome == Outcome::Pending && waited.is_none_or(|waited| waited <= limit)
     }

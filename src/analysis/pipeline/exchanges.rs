@@ -236,6 +236,7 @@ impl Exchange {
             request_transfer: Transfer::default(),
             response_transfer: Transfer::default(),
             outcome: Outcome::Pending,
+            watched_until: None,
             throttle_ms: 0,
             session_lifetime_ms: None,
             errors: Vec::new(),

@@ -163,7 +163,10 @@ impl<'c> Events<'c> {
     }
 
     fn add_unanswered(&mut self, note: &CaptureNote, emit: Observer<'_>) -> bool {
-        let CaptureNote::Unanswered { connection, request, reason, ended, may_be_missing, .. } = note else {
+        let CaptureNote::Unanswered {
+            connection, request, reason, ended, may_be_missing, watched_until, ..
+        } = note
+        else {
             self.add_greeting_note(note);
             return false;
         };
@@ -174,6 +177,7 @@ impl<'c> Events<'c> {
             (None, CloseReason::Dropped | CloseReason::Reused) => Outcome::Unknown,
             _ => Outcome::Unanswered(*ended),
         };
+        labeled.exchange.watched_until = *watched_until;
         let is_waiting = labeled.exchange.is_waiting(self.backlog.times);
         self.backlog.push(Step::Exchange(labeled), emit);
         is_waiting

@@ -429,7 +429,7 @@ impl Teller<'_> {
                 return;
             }
             Outcome::Pending => {
-                let waited = elapsed(last.time, cluster.last_packet());
+                let waited = elapsed(last.time, exchange.watched_until.or(cluster.last_packet()));
                 let waited =
                     waited.filter(|time| *time > Duration::ZERO).map(|time| format!(", {time} later"));
                 format!(

@@ -34,6 +34,7 @@ mod transit;
 
 pub(super) use clock::Clock;
 pub use note::PointsNote;
+pub(super) use plan::EarlyEnds;
 pub(super) use survey::Survey;
 pub use transit::{Crossing, Path};
 
@@ -102,6 +103,11 @@ impl Comparison {
             }
         }
         Some(shown)
+    }
+
+    /// The flows that were not recorded up to the last packet of all files.
+    pub fn early_ends(&self) -> EarlyEnds {
+        self.plan.early_ends()
     }
 
     /// The notes that follow the last packet.

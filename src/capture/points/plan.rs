@@ -9,7 +9,10 @@ use super::note::{ClockOffset, PointsNote};
 use super::rotation;
 use super::samples::{FileMatches, Matches};
 use super::survey::{Survey, SurveyedFile, are_simultaneous};
-use crate::capture::{Period, Segment, Time};
+use crate::capture::{Endpoint, Period, Segment, Time};
+
+/// The times at which flows ceased to be recorded while other captures went on, by source and destination.
+pub type EarlyEnds = BTreeMap<[Endpoint; 2], Time>;
 
 pub(super) struct Plan {
     pub flows: FlowTable,
@@ -80,6 +83,26 @@ impl Plan {
         views
             .filter(move |view| self.recorded[view.file].is_some_and(|times| times.contains(time)))
             .map(|view| view.point)
+    }
+
+    /// The flows whose points all stopped recording before another point did.
+    pub fn early_ends(&self) -> EarlyEnds {
+        let end_of = |point: &CapturePoint| point.corrected_times().map(|times| times.end);
+        let mut ends = EarlyEnds::new();
+        for id in self.flows.ids() {
+            let views = self.flows.views(id);
+            let Some(end) = views.clone().filter_map(|view| end_of(&self.points[view.point])).max() else {
+                continue;
+            };
+            for view in views {
+                // Ports are reused, and only the last connection can still be open.
+                let known = ends.entry(view.ends()).or_insert(end);
+                *known = end.max(*known);
+            }
+        }
+        let last = self.points.iter().filter_map(end_of).max();
+        ends.retain(|_, end| Some(*end + MARGIN) < last);
+        ends
     }
 
     pub fn are_linked(&self, one: usize, other: usize) -> bool {

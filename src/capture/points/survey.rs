@@ -119,3 +119,49 @@ pub(super) fn are_simultaneous<'f>(files: impl IntoIterator<Item = &'f SurveyedF
 fn is_opening(segment: &Segment<'_>) -> bool {
     segment.syn && segment.acknowledgment.is_none()
 }
+
+#[cfg(test)]
+mod tests {
+    use std::net::IpAddr;
+
+    use super::Survey;
+    use crate::capture::points::Comparison;
+    use crate::capture::{Endpoint, Segment, Time};
+
+    #[test]
+    fn a_connection_is_watched_only_until_its_own_capture_ends() {
+        let end = |host: u8, port: u16| Endpoint { address: IpAddr::from([10, 0, 0, host]), port };
+        let broker = end(9, 9092);
+        let clients = [end(1, 50_001), end(2, 50_002)];
+        let mut survey = Survey::new(vec!["short".to_owned(), "long".to_owned()]);
+        for (file, times) in [[1_000_u32, 10_000], [2_000, 30_000]].into_iter().enumerate() {
+            for milliseconds in times {
+                let time = Time::from_millis(i64::from(milliseconds));
+                let segment = Segment {
+                    packet: 1,
+                    in_file: Default::default(),
+                    time: Some(time),
+                    source: clients[file],
+                    destination: broker,
+                    sequence: times[0],
+                    acknowledgment: Some(milliseconds),
+                    syn: false,
+                    fin: false,
+                    rst: false,
+                    window: 512,
+                    dsack: false,
+                    tls_mark: None,
+                    hop: 0,
+                    snap_length: 0,
+                    payload: &[],
+                    length: 0,
+                };
+                survey.add(file, &segment, time, None);
+            }
+            survey.samples.end_file();
+        }
+        let ends = Comparison::new(survey).unwrap().early_ends();
+        assert_eq!(ends.get(&[clients[0], broker]), Some(&Time::from_millis(10_000)));
+        assert_eq!(ends.get(&[clients[1], broker]), None);
+    }
+}

@@ -5,7 +5,7 @@ use std::io::Read;
 use super::CaptureInput;
 use crate::capture::file::{CaptureError, FileNote, Merge, Merged};
 use crate::capture::layers::LayerNote;
-use crate::capture::points::{Comparison, PointsNote};
+use crate::capture::points::{Comparison, EarlyEnds, PointsNote};
 use crate::capture::{Layers, Packet, PacketReader, Segment};
 
 /// Anything found in captures.
@@ -35,6 +35,8 @@ pub enum Other {
     FileNote(Merged<FileNote>),
     /// A note about captures that have the same traffic.
     Points(Box<PointsNote>),
+    /// The flows whose captures ended before the others. It follows the last packet.
+    EarlyEnds(EarlyEnds),
 }
 
 /// The items of captures that are read as one.
@@ -113,6 +115,7 @@ impl<R: Read> Items<R> {
         if is_over {
             layers.finish();
             if let Some(comparison) = comparison.take() {
+                receive(Item::Other(Other::EarlyEnds(comparison.early_ends())));
                 pass_notes(comparison.finish(), receive);
             }
         }

@@ -50,7 +50,8 @@ impl Reader<'_> {
                     Item::Other(Other::FileNote(Merged { file, item })) => {
                         receive(damage(file, item.to_string()))
                     }
-                    Item::Other(Other::LayerNote(..) | Other::Points(_)) | Item::ReadUpTo(_) => Ok(()),
+                    Item::Other(Other::LayerNote(..) | Other::Points(_) | Other::EarlyEnds(_))
+                    | Item::ReadUpTo(_) => Ok(()),
                 };
             }
             result.is_ok()

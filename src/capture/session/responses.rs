@@ -83,6 +83,7 @@ impl SessionState<'_> {
             reason,
             ended,
             may_be_missing: conn.may_lack_response(),
+            watched_until: self.flaws.early_ends.get(&[from, to]).copied(),
         }
     }
 }

@@ -13,6 +13,7 @@ use crate::capture::brokers::Brokers;
 use crate::capture::connection::SessionConnection;
 use crate::capture::dropped::Dropped;
 use crate::capture::nat::Translations;
+use crate::capture::points::EarlyEnds;
 use crate::capture::silences::Silences;
 use crate::capture::tcp::ConnectionId;
 use crate::capture::tls::Decryption;
@@ -65,6 +66,8 @@ pub(super) struct CaptureProgress {
 pub(super) struct CaptureFlaws {
     /// The times without any packet.
     pub silences: Silences,
+    /// The flows whose captures ended before the others.
+    pub early_ends: EarlyEnds,
     /// Whether the capture tool is known to have missed packets.
     pub has_missed: bool,
     /// Whether a packet that was truncated by the snapshot length has been reported.

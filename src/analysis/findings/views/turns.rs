@@ -96,7 +96,7 @@ impl Turns {
             Outcome::Unanswered(Some(end)) => {
                 (state.last, sent.zip(end.after).map(|(sent, time)| sent + Duration::from_nanos(time)))
             }
-            Outcome::Pending => (state.last, cluster.last_packet()),
+            Outcome::Pending => (state.last, exchange.watched_until.or(cluster.last_packet())),
             _ => (None, None),
         };
         // A message that the capturer missed can be the response, or a long poll that came first.
