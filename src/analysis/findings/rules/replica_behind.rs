@@ -42,6 +42,8 @@ const OUT_OF_SYNC: Duration = Duration::from_secs(10);
 const GROWTH: u64 = 100;
 /// A replica that needs longer than this to catch up does not, for practical purposes.
 const ENDLESS: Duration = Duration::from_secs(3600);
+/// The number of partitions of a topic that are searched for one that a broker leads.
+const MAX_SIBLINGS: i32 = 256;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Cause {
@@ -246,12 +248,25 @@ impl ListedReplica<'_> {
     fn find_failed_disk(&self, cluster: &Cluster) -> Option<(Cause, Lagging)> {
         let is_down = |period: &LeaderPeriod| self.is_out(period) && self.is_offline(period);
         let evidence = self.down_since(is_down, cluster)?;
+        // With ZooKeeper, a broker stays listed during its controlled shutdown, while its replicas are offline.
+        if evidence.duration() < LASTING && self.may_be_stopping(cluster) {
+            return None;
+        }
         // All replicas of a broker that stops are offline too, but then it is not listed.
         // Only Metadata shows both at the same moment.
         let mut run = self.listings.iter().rev().take_while(|period| is_down(period));
         let is_disk = cluster.is_listed_since(self.node, evidence.messages[0])
             && run.any(|period| period.is_in_metadata);
         is_disk.then(|| (Cause::DiskFailed, self.lagging(evidence, true)))
+    }
+
+    /// Whether it was in sync earlier, and its broker leads no partition of the topic in the end.
+    fn may_be_stopping(&self, cluster: &Cluster) -> bool {
+        let id = self.node.id;
+        let indices = (0..MAX_SIBLINGS).map(|index| PartitionKey { topic: self.partition.topic, index });
+        let mut siblings = indices.map_while(|partition| cluster.replicas(partition));
+        self.listings.iter().any(|period| period.replicas.in_sync.contains(&id))
+            && !siblings.any(|replicas| replicas.leader == Some(id))
     }
 
     /// It leaves the ISR at least twice.
@@ -568,6 +583,7 @@ mod tests {
                 offline.clone(),
             ];
             talk.exchange(50901, ("DescribeTopicPartitions", 0), 1, &[], &response);
+            talk.wait(6000);
             let topic = text("Topics.Name", if is_in_metadata { "orders" } else { "stock" });
             talk.replicas(
                 (1, 0),
@@ -580,6 +596,21 @@ mod tests {
                 .any(|(_, detail)| detail.contains("A log directory on this broker has failed"))
         };
         assert!(has_failed(true) && !has_failed(false));
+    }
+
+    #[test]
+    fn a_controlled_shutdown_with_zookeeper_is_no_failed_disk() {
+        let has_failed = |offline_ms: i64| {
+            let mut talk = checked();
+            let offline = [ints("Topics.Partitions.OfflineReplicas", &[2])];
+            talk.replicas((1, 0), &[1, 2], &[1, 2], &[]);
+            talk.replicas((1, 0), &[1, 2], &[1], &offline);
+            talk.wait(offline_ms);
+            talk.replicas((1, 0), &[1, 2], &[1], &offline);
+            talk.details().iter().any(|(_, detail)| detail.contains("A log directory"))
+        };
+        assert!(has_failed(6000));
+        assert!(!has_failed(600));
     }
 
     #[test]
