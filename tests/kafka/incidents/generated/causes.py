@@ -127,7 +127,7 @@ def is_shown(event: Staged, ledgers: list[Ledger]) -> bool:
 
 
 def is_late(call: Call, during: Span) -> bool:
-    waited = min(call.until, during.last) - max(call.exchange.asked, during.first)
+    waited = min(call.until, during.last) - max(call.exchange.asking, during.first)
     if call.exchange.api in (APIS["JoinGroup"], APIS["SyncGroup"]):
         return False
     if call.exchange.api == APIS["Produce"] and call.exchange.answered is None and call.connection.closed is None:

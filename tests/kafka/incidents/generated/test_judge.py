@@ -9,8 +9,8 @@ from pathlib import Path
 from typing import Any
 
 import audit
-import plan
 import recording
+import seeds
 from claims.advice import DOWN, OTHER, UP, Change, changes
 from claims.patterns import Pattern
 from claims.table import ACTIONS, FIGURES, STATEMENTS
@@ -33,6 +33,10 @@ REPEATED = 29
 ONE_ACK = 43
 # invoicing-1 is killed at 10.1 s, in a transaction that begins at offset 25 of partition 0.
 CRASHED = 214
+# Broker 2 is cut off from ZooKeeper from 7.9 to 18 s, and is captured like the clients.
+CUT_OFF = 415
+# The uplink carries 28,800 bytes per second from 9.5 to 19.5 s.
+SATURATED = 435
 
 
 @cache
@@ -142,6 +146,66 @@ class Causes(unittest.TestCase):
     def test_only_a_recording_with_harm_needs_a_cause(self) -> None:
         self.assertEqual(judged(HEALTHY).shown, [])
         self.assertEqual([each.kind for each in judged(UNCLEAN).shown], ["pause-broker", "kill-broker"])
+
+
+def truths(seed: int, found: dict[str, Any]) -> list[bool]:
+    return [reason is None for reason in reasons(judged(seed, found))]
+
+
+class ZooKeeper(unittest.TestCase):
+    def outage(self, broker: int = 2, seconds: int = 11, sequel: str = "") -> dict[str, Any]:
+        server = "10.79.0.59:2181"
+        text = f"The host of broker {broker} received no data from ZooKeeper at {server} for {seconds} s. {sequel}"
+        facts = {"nodeId": broker, "servers": [server], "durationMs": seconds * 1000}
+        subject = {"broker": f"10.79.0.5{broker}:9092"}
+        return finding(CUT_OFF, "zookeeper-unreachable", subject, text.strip(), 8.5, 19.5, **facts)
+
+    def test_an_outage_has_the_broker_and_the_length_of_the_cut(self) -> None:
+        self.assertTrue(judged(CUT_OFF, self.outage()).is_cause_first)
+        for wrong in (self.outage(broker=1), self.outage(seconds=3), self.outage(seconds=17)):
+            self.assertEqual(truths(CUT_OFF, wrong), [False])
+
+    def test_an_outage_ends_with_the_cut(self) -> None:
+        sequel = (
+            "ZooKeeper then responded on a new connection. ZooKeeper did not respond again before the capture ended."
+        )
+        self.assertEqual(truths(CUT_OFF, self.outage(sequel=sequel)), [True, True, False])
+
+    def test_a_cut_is_no_pause(self) -> None:
+        paused = {"id": "broker-frozen", "evidence": [], "action": "Check the broker and any proxy for a GC pause."}
+        self.assertEqual(truths(CUT_OFF, self.outage() | paused), [False])
+        self.assertEqual(truths(UNCLEAN, frozen() | paused), [True])
+
+    def test_advice_must_fit_the_mode(self) -> None:
+        for prefix in ("zookeeper", "broker"):
+            action = {"action": f"Check {prefix}.session.timeout.ms."}
+            self.assertEqual(truths(CUT_OFF, self.outage() | action), [True, prefix == "zookeeper"])
+            self.assertEqual(truths(UNCLEAN, down(1) | action), [True, prefix == "broker"])
+
+    def test_a_capture_at_the_clients_shows_the_other_brokers(self) -> None:
+        unseen = down(1, "The capture does not show whether clients reached the other brokers.")
+        self.assertEqual(truths(UNCLEAN, unseen), [True, False])
+
+
+class Saturation(unittest.TestCase):
+    def saturated(self, seed: int, rate: int = 27_500, trip: int = 3, sender: str = "client") -> list[bool]:
+        direction = "from" if sender == "client" else "to"
+        text = (
+            f"TCP acknowledged about {rate * 8e-6:.2f} Mbit/s {direction} this host for 8 s, while more data was in "
+            f"flight. The round trip grew from 20 us to {trip} s. "
+            "A link on the path has too little bandwidth for its traffic, so packets queue."
+        )
+        facts = {"sender": sender, "bytesPerSecond": rate, "shortestRoundTripMs": 0, "longestRoundTripMs": trip * 1000}
+        return truths(seed, finding(seed, "link-saturated", {"address": "192.168.79.20"}, text, 10, 18, **facts))
+
+    def test_only_the_limited_direction_is_saturated(self) -> None:
+        self.assertEqual(self.saturated(SATURATED), [True] * 3)
+        self.assertEqual(self.saturated(SATURATED, sender="broker"), [False] * 3)
+        self.assertEqual(self.saturated(CUT_OFF), [False] * 3)
+
+    def test_its_figures_are_those_of_the_link(self) -> None:
+        self.assertEqual(self.saturated(SATURATED, rate=40_000), [False, True, True])
+        self.assertEqual(self.saturated(SATURATED, rate=10_000, trip=30), [False, False, True])
 
 
 class Facts(unittest.TestCase):
@@ -306,7 +370,7 @@ class Recordings(unittest.TestCase):
         for folder in RECORDINGS.iterdir():
             with self.subTest(folder.name):
                 truth = load(int(folder.name))
-                self.assertEqual(truth.plan, plan.choose(int(folder.name)))
+                self.assertEqual(truth.plan, seeds.choose(int(folder.name)))
                 self.assertEqual(audit.disagreements(truth), [])
 
     def test_a_record_that_was_never_on_the_wire_is_noticed(self) -> None:

@@ -61,7 +61,9 @@ LEAVES = tuple(f"left the {kind} group" for kind in ("consumer", "share", "strea
 NEW_EPOCHS = ("Bumped group epoch", "Bumped streams group epoch")
 
 BROKER_STOPS = (Kind.KILL_BROKER, Kind.RESTART_BROKER)
-BROKER_FAULTS = (*BROKER_STOPS, Kind.PAUSE_BROKER, Kind.CUT_ZOOKEEPER)
+BROKER_HALTS = (*BROKER_STOPS, Kind.PAUSE_BROKER)
+# Without ZooKeeper, a broker drops out of the cluster, but keeps running.
+BROKER_FAULTS = (*BROKER_HALTS, Kind.CUT_ZOOKEEPER)
 CLIENT_STOPS = (Kind.KILL_CLIENT, Kind.RESTART_CLIENT, Kind.SCALE_DOWN)
 CLIENT_FAULTS = (*CLIENT_STOPS, Kind.PAUSE_CLIENT, Kind.STALL_CLIENT)
 LINKS = (Kind.DELAY, Kind.LIMIT_RATE, Kind.SATURATE_UPLINK)
@@ -114,11 +116,16 @@ class Call:
 
     @property
     def span(self) -> Span:
-        return Span(self.exchange.asked, self.until)
+        return Span(self.exchange.asking, self.until)
 
     @property
     def wait(self) -> float:
         return self.until - self.exchange.asked
+
+    @property
+    def duration(self) -> float:
+        """The wait, and the upload of the request before it."""
+        return self.until - self.exchange.asking
 
     @property
     def is_success(self) -> bool:

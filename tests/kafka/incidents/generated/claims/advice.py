@@ -156,7 +156,8 @@ def has_wrong_codec(claim: Claim) -> None:
         require(plan.topic_codec not in ("producer", settings(claim).codec), "the broker converts no batch")
         return
     require(settings(claim).codec == "none", f"it is {settings(claim).codec}")
-    require(claim.id == "uncompressed" or has_event(claim, Kind.QUOTA), "the size of its requests is not the limit")
+    is_limited = has_event(claim, Kind.QUOTA, Kind.SATURATE_UPLINK)
+    require(claim.id == "uncompressed" or is_limited, "the size of its requests is not the limit")
 
 
 @justifies("max.message.bytes", UP)

@@ -2,11 +2,11 @@
 
 import itertools
 
-from claims.patterns import node
+from claims.patterns import node, nodes
 from claims.table import ACTIONS, PRECISION, Claim, advises, never, require, says
 from plan import NODES, Kind
 from recording import Staged
-from truth import APIS, BROKER_FAULTS, BROKER_STOPS, LINKS, Call, Span
+from truth import APIS, BROKER_HALTS, BROKER_STOPS, LINKS, Call, Span
 
 # The time over which the program calls a response late.
 LATE = 0.25
@@ -67,20 +67,58 @@ def still_leads(claim: Claim) -> None:
 
 
 @says("broker-down", r"The broker crashed, was killed or lost its network")
+@says("broker-down", r"The broker process crashed or was killed")
 def has_crashed(claim: Claim) -> None:
     claim.blame(claim.truth.events([Kind.KILL_BROKER], claim.around, claim.broker), "the broker was not killed")
 
 
 @says("broker-down", r"The broker had handed over leadership before the outage|A controlled shutdown")
-@says("no-response", r"The broker had handed over its partitions, as in a controlled shutdown")
+@says("no-response", r"The broker had already handed over its partitions")
+@advises("no-response", r"Check the broker log for a controlled shutdown")
 def has_shut_down(claim: Claim) -> None:
     events = claim.truth.events([Kind.RESTART_BROKER], claim.around, claim.broker)
     claim.blame(events, "the broker had no controlled shutdown")
 
 
 never("broker-down", r"Either the broker is running but unreachable for clients, .*", "no running broker is blocked")
-never("broker-down", r"The other brokers are not in the capture", "the capture has all brokers")
 never("broker-down", r"Check the broker's max.connections", "no broker has a limit on connections", ACTIONS)
+
+
+@says("broker-down", r"Its host is still reachable")
+@says("broker-unreachable advertised-unreachable", r"The connections were refused")
+def refuses(claim: Claim) -> None:
+    failed = [each for each in claim.truth.failed_attempts(claim.broker) if each.opened in claim.around]
+    require(any(each.is_closed_by_broker for each in failed), "its host refused no connection")
+
+
+@says("broker-down", r"The capture does not show whether clients reached the other brokers")
+def lacks_other_brokers(claim: Claim) -> None:
+    require(not any(call.run for call in other_answers(claim, claim.span)), "it has their responses to clients")
+
+
+@says("broker-unreachable advertised-unreachable", r"{n:count} attempts? to connect to {broker} failed")
+def is_unreachable(claim: Claim, broker: str) -> None:
+    failed = claim.truth.failed_attempts(node(broker))
+    require(claim.count <= len(failed), f"only {len(failed)} attempts failed, not {claim.count}")
+    claim.behind = claim.truth.events(BROKER_STOPS, claim.around, node(broker))
+
+
+@says("advertised-unreachable", r"{name:source} advertised broker {n:nodeId} as {list:advertised}")
+def is_advertised(claim: Claim) -> None:
+    require(node(claim.facts["advertised"]) == claim.facts["nodeId"], "it has another address")
+
+
+@says("advertised-unreachable", r"The cluster responded at {brokers}")
+def responds_at(claim: Claim, brokers: str) -> None:
+    require(all(answers(claim, each) for each in nodes(brokers)), "one of them answered nothing")
+
+
+@says("broker-unreachable", r"Other brokers responded")
+def others_responded(claim: Claim) -> None:
+    require(other_answers(claim, claim.truth.capture), "no other broker answered")
+
+
+never("advertised-unreachable", r"advertised\.listeners", "each broker advertises a reachable address", ACTIONS)
 
 
 @says("broker-down", r"Established connections still worked")
@@ -139,7 +177,7 @@ def is_frozen(claim: Claim) -> None:
 @advises("broker-frozen", r"Check the broker and any proxy for a GC pause")
 def is_paused(claim: Claim) -> None:
     # A broker that starts or stops accepts connections without answering.
-    require(claim.truth.events(BROKER_FAULTS, claim.around, claim.broker), "the broker was not paused")
+    require(claim.truth.events(BROKER_HALTS, claim.around, claim.broker), "the broker was not paused")
 
 
 @says("broker-frozen", r"Another broker was silent until the same moment")
@@ -157,8 +195,14 @@ def writes_waited(claim: Claim, _topics: str) -> None:
 
 
 @says("broker-frozen", r"TCP retransmitted requests during the silence")
-def loses_packets(claim: Claim) -> None:
-    claim.blame([each for each in slow_links(claim) if each.kind == Kind.LOSE_PACKETS], "no packet is lost")
+def drops_packets(claim: Claim) -> None:
+    links = slow_links(claim)
+    # A full queue drops packets too. That is a symptom, so it names no event.
+    queues = [each for each in links if each.kind == Kind.SATURATE_UPLINK]
+    losses = [each for each in links if each.kind == Kind.LOSE_PACKETS]
+    require(queues or losses, "no packet is lost")
+    claim.behind += queues
+    claim.credit(losses)
 
 
 @says("packet-loss", r"The {name:sender} retransmitted {n:count} TCP segments?")
@@ -167,7 +211,7 @@ def retransmits(claim: Claim) -> None:
     own = [each for each in claim.truth.recording.connections if claim.broker in (None, each.broker)]
     true = sum(time in claim.truth.capture for each in own for time in each.retransmissions)
     require(claim.count <= true, f"there were only {true}")
-    loses_packets(claim)
+    drops_packets(claim)
 
 
 never("black-hole", r".*retransmi.*", "no link loses all packets")
@@ -181,9 +225,9 @@ never("connection-timer", r"The broker side (?:closed|reset) connections .*", "n
 def are_late(claim: Claim) -> None:
     api = claim.facts["api"]
     calls = claim.truth.calls(known(api), broker=claim.broker, during=claim.around)
-    longest = max((call.wait for call in calls), default=0)
+    longest = max((call.duration for call in calls), default=0)
     require(longest >= claim.seconds("longestMs") - PRECISION, f"the slowest took {longest:.2f} s")
-    late = sum(call.wait >= LATE for call in calls)
+    late = sum(call.duration >= LATE for call in calls)
     require(claim.facts["lateResponses"] <= late, f"only {late} were late")
     require(claim.facts["responses"] <= len(claim.truth.calls(api, broker=claim.broker)), "there were fewer responses")
 
@@ -215,7 +259,7 @@ def is_on_network(claim: Claim) -> None:
 @says("slow-responses", r"The slowest request was a write to {name:slowestPartition} with acks=all")
 def slowest_write(claim: Claim) -> None:
     calls = [
-        call for call in claim.truth.calls("Produce", broker=claim.broker, during=claim.around) if call.wait >= LATE
+        call for call in claim.truth.calls("Produce", broker=claim.broker, during=claim.around) if call.duration >= LATE
     ]
     parts = [part.partition for call in calls for part in call.exchange.parts]
     require(claim.partitions(claim.facts["slowestPartition"])[0] in parts, "no write to it was late")
@@ -241,7 +285,8 @@ def gives_up(claim: Claim) -> None:
         closed = call.connection.closed
         if closed is None or call.connection.is_closed_by_broker or call.until < closed:
             continue
-        if abs(closed - call.exchange.asked - claim.seconds("waitedMs")) < PRECISION:
+        starts = (call.exchange.asking, call.exchange.asked)
+        if any(abs(closed - start - claim.seconds("waitedMs")) < PRECISION for start in starts):
             is_killed = call.run and call.run.killed and abs(call.run.killed - closed) < 0.1
             require(not is_killed, "the client did not give up, but was killed")
             return
@@ -281,7 +326,7 @@ def is_not_listening(claim: Claim) -> None:
 never("reconnect-loop", r"Check that security.protocol matches", "all listeners and clients use plain text", ACTIONS)
 
 
-@says("no-response", r"The broker disconnected with {n:count} requests? unanswered")
+@says("no-response", r"(?:The broker disconnected|The connection was reset) with {n:count} requests? unanswered")
 def leaves_unanswered(claim: Claim) -> None:
     calls = claim.truth.calls(broker=claim.broker, during=claim.around)
     true = sum(call.exchange.answered is None and call.connection.is_closed_by_broker for call in calls)
@@ -301,6 +346,15 @@ def later_answered(claim: Claim) -> None:
     require(any(call.run and call.is_success for call in calls), "no later request was answered")
 
 
+@says("no-response", r"Only other brokers answered later requests")
+def fails_over(claim: Claim) -> None:
+    calls = claim.truth.calls(broker=claim.broker, during=claim.span.widened(PRECISION, PRECISION))
+    closed = max(call.until for call in calls if call.exchange.answered is None and call.connection.is_closed_by_broker)
+    later = Span(closed + PRECISION, claim.truth.capture.last)
+    require(other_answers(claim, later), "no other broker answered")
+    require(not any(time in later for time in answers(claim, claim.broker)), "this broker answered too")
+
+
 @says("connection-churn", r"Opened {n:count} connections that each lasted 5 s or less")
 def churns(claim: Claim) -> None:
     own = [each for each in claim.truth.recording.connections if each.client_id == claim.client]
@@ -315,6 +369,32 @@ never("connection-churn", r"Create the client once and reuse it", "each run crea
 def connects_slowly(claim: Claim) -> None:
     waits = [each.handshake() for each in claim.truth.recording.connections]
     require(max(waits) >= claim.seconds("meanMs") - PRECISION, f"the slowest took {max(waits):.2f} s")
+
+
+@says("slow-connect", r"This includes connections to {brokers:otherBrokers}")
+def others_connect_slowly(claim: Claim) -> None:
+    for broker in map(node, claim.facts["otherBrokers"]):
+        own = [each for each in claim.truth.recording.connections if each.broker == broker]
+        is_slow = any(each.handshake() >= LATE for each in own)
+        require(is_slow or abandoned_handshakes(claim, {broker}), f"broker {broker} accepted connections at once")
+
+
+def abandoned_handshakes(claim: Claim, brokers: set[int | None]) -> list[float]:
+    """The longest time that each slow connection without a request can have lasted."""
+    own = [each for each in claim.truth.recording.connections if each.broker in brokers and not each.exchanges]
+    lengths = [(each.closed or claim.truth.capture.last) - each.opened for each in own if each.opened is not None]
+    return [each for each in lengths if each >= LATE]
+
+
+@says(
+    "slow-connect",
+    r"The client gave up on {n} connections?(?: during the TCP handshake, after {time:meanMs} on average)?",
+)
+def abandons_handshakes(claim: Claim, count: str) -> None:
+    lengths = abandoned_handshakes(claim, {claim.broker, *map(node, claim.facts.get("otherBrokers", []))})
+    require(int(count) <= len(lengths), f"it gave up on {len(lengths)}")
+    if claim.mentions("during the TCP handshake"):
+        require(max(lengths) >= claim.seconds("meanMs") - PRECISION, f"it waited at most {max(lengths):.2f} s")
 
 
 @says("slow-connect", r"Packet loss, network delay, or a full accept queue on the broker")

@@ -82,7 +82,19 @@ def never_commits(claim: Claim, place: str) -> None:
     require(not claim.truth.calls("OffsetCommit", group=claim.group_id, during=claim.span), "it sent commits")
 
 
-@says("records-repeated", r"The application never commits, so each restart or rebalance replays everything")
+@says("records-repeated", r"The application never commits, or stops before its first commit")
+def has_no_commit_yet(claim: Claim) -> None:
+    ended = [run for run in claim.runs if claim.truth.life(run).last <= claim.span.last]
+    is_early = any(not claim.truth.calls("OffsetCommit", run=run) for run in ended)
+    require(claim.group.commits == Commits.NEVER or is_early, f"it does commit ({claim.group.commits})")
+
+
+@says("records-repeated", r"Each restart or rebalance then replays everything")
+def replays(claim: Claim) -> None:
+    has_no_commit_yet(claim)
+    require(claim.group.reset == "earliest", "it starts at the end")
+
+
 @advises("no-commits", r"If enable.auto.commit is off, commit after processing")
 @advises("records-repeated", r"With enable.auto.commit off, the application must commit")
 def lacks_commits(claim: Claim) -> None:

@@ -74,13 +74,19 @@ def changes_id(claim: Claim) -> None:
     require(claim.group.pipeline and not claim.group.pipeline.keeps_transactional_id, "it keeps its id")
 
 
-@says("transaction-open", r"The coordinator aborted a transaction that exceeded its {time} timeout")
+@says("transaction-open", r"The transaction timed out, so the coordinator aborted it")
+def is_aborted(claim: Claim) -> None:
+    name = claim.finding["subject"]["transactionalId"]
+    group_id = next((each for each in claim.truth.group_ids() if name.startswith(each)), None)
+    require(claim.truth.decisions(group_id, f"{name} due to timeout"), "the coordinator logged no such abort")
+
+
+@says("transaction-open", r"The producer did not end a transaction within its {time} timeout")
 def times_out(claim: Claim, time: str) -> None:
     name = claim.finding["subject"]["transactionalId"]
     group_id = next((each for each in claim.truth.group_ids() if name.startswith(each)), None)
     require_timeout(claim, group_id, seconds(time) * 1000)
-    logged = claim.truth.decisions(group_id, f"{name} due to timeout")
-    require(logged, "the coordinator logged no such abort")
+    is_aborted(claim)
     during = Span(claim.span.first, claim.span.first + seconds(time))
     # It is a symptom, so it names no event.
     claim.behind = claim.truth.events(CLIENT_FAULTS, during, runs=claim.truth.runs(group=group_id))

@@ -13,6 +13,8 @@ CODES = {
     "LEADER_NOT_AVAILABLE": 5,
     "NOT_LEADER_OR_FOLLOWER": 6,
     "REQUEST_TIMED_OUT": 7,
+    "BROKER_NOT_AVAILABLE": 8,
+    "REPLICA_NOT_AVAILABLE": 9,
     "MESSAGE_TOO_LARGE": 10,
     "STALE_CONTROLLER_EPOCH": 11,
     "COORDINATOR_LOAD_IN_PROGRESS": 14,
@@ -46,7 +48,11 @@ CODES = {
     "NO_REASSIGNMENT_IN_PROGRESS": 85,
     "UNSTABLE_OFFSET_COMMIT": 88,
     "PRODUCER_FENCED": 90,
+    "INVALID_UPDATE_VERSION": 95,
     "UNKNOWN_TOPIC_ID": 100,
+    "INCONSISTENT_TOPIC_ID": 103,
+    "FETCH_SESSION_TOPIC_ID_ERROR": 106,
+    "INELIGIBLE_REPLICA": 107,
     "FENCED_MEMBER_EPOCH": 110,
     "UNRELEASED_INSTANCE_ID": 111,
     "STALE_MEMBER_EPOCH": 113,
@@ -66,6 +72,30 @@ HOLDUPS = {
     "The coordinator is slow to load its internal topic": "COORDINATOR_LOAD_IN_PROGRESS",
     "The broker's metadata is older than the client's": "UNKNOWN_LEADER_EPOCH",
     "The new leader's high watermark is not advancing": "OFFSET_NOT_AVAILABLE",
+}
+# Likely causes that give the meaning of a code.
+MEANINGS = {
+    "The broker did not finish within the timeout in the request": "REQUEST_TIMED_OUT",
+    "The broker is not available": "BROKER_NOT_AVAILABLE",
+    "The broker has no replica of the partition that can answer": "REPLICA_NOT_AVAILABLE",
+    "A broker got a request from a controller that has been replaced": "STALE_CONTROLLER_EPOCH",
+    "The generation in the request is stale: the group has rebalanced": "ILLEGAL_GENERATION",
+    "The group is rebalancing": "REBALANCE_IN_PROGRESS",
+    "There is no such group": "GROUP_ID_NOT_FOUND",
+    "The broker does not know the fetch session, which may have been evicted": "FETCH_SESSION_ID_NOT_FOUND",
+    "The fetch session epoch is not the expected one": "INVALID_FETCH_SESSION_EPOCH",
+    "The leader epoch in the request is older than the broker's leader epoch": "FENCED_LEADER_EPOCH",
+    "The broker epoch does not match the broker's latest registration": "STALE_BROKER_EPOCH",
+    "The member has to join with the id in this response": "MEMBER_ID_REQUIRED",
+    "The version of the state in the request is stale": "INVALID_UPDATE_VERSION",
+    "The requests of a fetch session mix topic names and topic ids": "FETCH_SESSION_TOPIC_ID_ERROR",
+    "The member epoch is older than the one that the coordinator knows": "FENCED_MEMBER_EPOCH",
+    "The request has a stale member epoch": "STALE_MEMBER_EPOCH",
+    "The consumer no longer holds the acquisition lock, so it cannot acknowledge the record": "INVALID_RECORD_STATE",
+    "The preferred leader is not in sync or not alive": "PREFERRED_LEADER_NOT_AVAILABLE",
+    "No live replica can become the leader": "ELIGIBLE_LEADERS_NOT_AVAILABLE",
+    "The partition is not being moved, so there is nothing to cancel": "NO_REASSIGNMENT_IN_PROGRESS",
+    "The assignment of replicas to brokers is not valid": "INVALID_REPLICA_ASSIGNMENT",
 }
 
 
@@ -149,6 +179,19 @@ def is_held_up_by_broker(claim: Claim, cause: str) -> None:
     require(any(each.broker for each in faults), "nothing was wrong with a broker")
 
 
+@says("request-refused keeps-failing", f"({'|'.join(MEANINGS)})")
+def has_meaning(claim: Claim, meaning: str) -> None:
+    code = MEANINGS[meaning]
+    require(claim.facts["error"] == code, f"that is the meaning of {code}")
+    require_code(claim, code)
+    if code in ("STALE_BROKER_EPOCH", "STALE_CONTROLLER_EPOCH"):
+        connections = [call.connection for call in refusals(claim, code, claim.around)]
+        ends = {end for each in connections for end in (each.caller, each.broker)}
+        faults = claim.truth.events(BROKER_FAULTS, Span(0, claim.span.last))
+        claim.behind = [each for each in faults if each.broker in ends]
+        require(claim.behind, "both brokers kept their registration")
+
+
 @says("wrong-broker", r"The errors continued after broker {n:leaderId} was reported as leader of {name:partitionName}")
 def ignores_leader(claim: Claim) -> None:
     require("COORDINATOR" not in claim.facts["error"], "the error is about the coordinator, not the partition's leader")
@@ -227,7 +270,7 @@ def has_no_errors(claim: Claim) -> None:
 
 
 never("invalid-sequence", r"The producer's state has expired on the broker", "no run lasts that long")
-never("unknown-topic", r"The topic with this id was deleted", "the topic exists")
+never("unknown-topic", r"The topic with this id was deleted, .*", "the topic exists")
 never("unknown-topic", r"Create the topic|Correct the partition", "the topic exists", ACTIONS)
 remark("unknown-topic", r"A Metadata response in the capture does list the topic")
 

@@ -8,7 +8,7 @@ import math
 
 from claims.errors import CODES, REFUSALS, refusals
 from claims.patterns import node
-from claims.table import PRECISION, Claim, measures, require
+from claims.table import PRECISION, Claim, measures, require, says
 from truth import Call
 
 # A replica falls behind, and clients learn of it, this long before or after the controller changes the ISR.
@@ -17,7 +17,7 @@ ISR_SLACK = 6
 
 def longest_wait(calls: list[Call], partition: int) -> float:
     own = [call for call in calls if any(part.partition == partition for part in call.exchange.parts)]
-    return max((call.wait for call in own), default=0)
+    return max((call.duration for call in own), default=0)
 
 
 @measures("slow-follower", r"Writes to {name:slowestPartition} with acks=all waited up to .*")
@@ -100,3 +100,15 @@ def counts_own_repeats(claim: Claim, place: str) -> None:
     siblings = [each for each in claim.siblings() if each["facts"].get("topic") == claim.truth.topic.name]
     is_of_one = any(count in each for each in each_own)
     require(siblings or not is_of_one or count >= total, f"{count} is the count of one partition, of {total}")
+
+
+@says(REFUSALS, r"The count includes only partitions? {list:partitions}")
+def counts_some_partitions(claim: Claim) -> None:
+    calls = refusals(claim, claim.facts["error"], claim.around)
+    require(calls, "the client got no such error then")
+    named = set(claim.indexes())
+    require(named < set(claim.truth.partitions), "these are not a part of the topic")
+    # The truth has no partitions for Metadata.
+    if all(call.exchange.parts for call in calls):
+        refused = {part.partition for call in calls for part in call.exchange.parts if part.error}
+        require(named <= refused, f"the errors were for {sorted(refused)}")

@@ -47,7 +47,7 @@ def lag_grows(claim: Claim, place: str, verb: str) -> None:
     require(is_near(consumed, true / (last - first), slack), f"{true / (last - first):.1f} were {verb} per second")
 
 
-@says("growing-lag", r"The (?:lag|unfetched backlog) reached about {n:lag} records")
+@says("growing-lag", r"The (?:lag|unfetched backlog) reached about {n:lag} records during this period")
 def lag_reaches(claim: Claim) -> None:
     lag = claim.facts["lag"]
     steps = int(claim.span.last - claim.span.first) + 1

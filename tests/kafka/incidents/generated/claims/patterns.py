@@ -59,7 +59,8 @@ def shows_megabits(text: str, size: int, _facts: Facts) -> bool:
 def shows_list(text: str, fact: Any, _facts: Facts) -> bool:
     items = [str(each) for each in as_list(fact)]
     cuts = [f"{', '.join(items[:shown])} and {len(items) - shown} more" for shown in range(1, len(items))]
-    return text in (", ".join(items), *cuts)
+    plain = ", ".join(items)
+    return text in (plain, " and ".join(plain.rsplit(", ", 1)), *cuts)
 
 
 def shows_partitions(text: str, indexes: Any, facts: Facts) -> bool:
@@ -68,7 +69,7 @@ def shows_partitions(text: str, indexes: Any, facts: Facts) -> bool:
 
 def shows_brokers(text: str, fact: Any, _facts: Facts) -> bool:
     expected = [{each if isinstance(each, int) else node(each)} for each in as_list(fact)]
-    return [set(nodes(each)) for each in text.split(", ")] == expected
+    return [set(nodes(each)) for each in re.split(", | and ", text)] == expected
 
 
 @dataclass(frozen=True)
@@ -89,7 +90,7 @@ FORMS = {
     "partition": Form(r"[\w-]+", shows_partitions),
     "partitions": Form(r".+?", shows_partitions),
     "broker": Form(BROKER, shows_brokers),
-    "brokers": Form(rf"{BROKER}(?:, {BROKER})*", shows_brokers),
+    "brokers": Form(rf"{BROKER}(?:(?:, | and ){BROKER})*", shows_brokers),
 }
 PLACEHOLDER = re.compile(r"\{([a-z]+)(?::(\w+)(?:\.(\d))?)?\}")
 

@@ -2,6 +2,7 @@
 
 from collections import Counter
 
+from claims.errors import CODES
 from claims.table import PRECISION, Claim, never, require, says
 from ledger import Write
 from plan import Flaw, Kind, Producer
@@ -62,6 +63,40 @@ def was_not_written(claim: Claim) -> None:
     own = {each.name for each in writes(claim)}
     places = {(each.record.name, each.record.offset) for each in claim.ledger.fetched if each.record.name in own}
     require(len(places) == len({name for name, _ in places}), "records are in the log twice")
+
+
+def retried_after_error(claim: Claim) -> list[Write]:
+    own = [each for each in writes(claim) if each.partition == claim.index("examplePartition")]
+    attempts = Counter(each.name for each in own)
+    return [each for each in own if each.error and attempts[each.name] > 1]
+
+
+@says("retry-duplicates", r"The first attempt got {code}")
+def fails_first(claim: Claim, code: str) -> None:
+    require(any(each.error == CODES[code] for each in retried_after_error(claim)), "it resent nothing after that error")
+
+
+@says(
+    "retry-duplicates",
+    r"The retry was written at offset {n} of {partition:examplePartition}, after {n} offsets? that no captured "
+    r"response acknowledges",
+)
+def follows_gap(claim: Claim, offset: str, gap: str) -> None:
+    retried = {each.name for each in retried_after_error(claim)}
+    partition = claim.index("examplePartition")
+    require(retried & claim.ledger.names_at(partition, int(offset)), "the record there was no retry")
+    seen = [each for each in claim.ledger.writes if each.partition == partition and each.is_acknowledged_in_capture]
+    own = [each.offset for each in seen if each.call.connection.client_id == claim.client]
+    previous = max((each for each in own if each is not None and each < int(offset)), default=-1)
+    true = len(set(range(previous + 1, int(offset))) - {each.offset for each in seen})
+    require(int(gap) == true, f"there were {true} such offsets")
+
+
+@says("retry-duplicates", r"The error came after the append, so the records were probably written twice")
+def was_appended(claim: Claim) -> None:
+    retried = {each.name for each in retried_after_error(claim)}
+    places = {(each.record.name, each.record.offset) for each in claim.ledger.fetched if each.record.name in retried}
+    require(len(places) > len({name for name, _ in places}), "each of them is in the log once")
 
 
 @says("retry-reordered", r"A retry wrote records to {partition:examplePartition} out of order")
@@ -151,6 +186,12 @@ def abandons(claim: Claim) -> None:
     true = sum(each.call.exchange.answered is None or each.call.is_abandoned for each in writes(claim))
     require(claim.facts["records"] <= true, f"only {true} had no response")
     claim.blame(claim.truth.events(CLIENT_FAULTS, claim.around, runs=claim.runs), "the producer did not end")
+
+
+@says("unfinished-work", r"(?:Looked up topic {name:topic}|Requested a producer id) but never sent a record")
+def never_sends(claim: Claim) -> None:
+    settings(claim)
+    require(any(not claim.truth.calls("Produce", run=run) for run in claim.runs), "it sent records")
 
 
 never("keys-spread", r".* records with the same key went to different partitions .*", "every producer hashes its keys")

@@ -83,8 +83,11 @@ def restarts_without_commits(claim: Claim) -> None:
         require(not accepted(claim, partition), f"it commits for partition {partition}")
 
 
-@says("records-repeated", r"Two consumers \({list:clientIds}\) fetched the same partition concurrently")
+@says("records-repeated", r"Consumers {list:clientIds} fetched the same partition concurrently")
+@says("records-repeated", r"Two consumers with client id {name:clientIds.0} fetched the same partition concurrently")
 def has_rivals(claim: Claim) -> None:
+    runs = {run.mark for client in claim.facts["clientIds"] for run in claim.truth.runs(client, claim.group_id)}
+    require(len(runs) >= 2, "only one consumer had that client id")
     for partition in claim.truth.partitions:
         fetches = claim.truth.calls("Fetch", group=claim.group_id, during=claim.around)
         marks = [
@@ -108,9 +111,9 @@ never(
     "records-repeated", r"The consumer (?:rewound to the beginning|rewound, most recently|kept rewinding) .*", NO_SEEK
 )
 never("records-repeated", r"The application seeks.*", NO_SEEK)
-never("records-repeated", r"Subscribe instead of assigning partitions manually", "all members subscribe", ACTIONS)
+never("records-repeated", r"Subscribe instead of assigning", "all members subscribe", ACTIONS)
 never("records-skipped", r"The consumer looked up .* and jumped there|Either the application seeks, .*", NO_SEEK)
-never("records-skipped", r"Look for a seek|Unless the application seeks", NO_SEEK, ACTIONS)
+never("records-skipped", r"Look for a seek", NO_SEEK, ACTIONS)
 
 
 @says("records-skipped", r"Skipped {n:skipped} offsets in [\w-]+ \({list}\)")
@@ -243,7 +246,7 @@ def was_beyond_end(claim: Claim) -> None:
     require(any(each.log_end.low < claim.facts["offset"] for each in claim.ledger.elections), "no log was truncated")
 
 
-never("offset-out-of-range", r"The records were deleted before the consumer had fetched them", "no record is deleted")
+never("offset-out-of-range", r"The records at the requested offset were deleted .*", "no record is deleted")
 
 
 @says("offset-out-of-range", r"The Fetch request came from a follower \(it had a replica id\)")
@@ -298,7 +301,7 @@ def reads_only(claim: Claim) -> None:
 
 remark("records-unread", r"Other consumers may be running outside the capture")
 never("records-unread", r"No member of the group is assigned .*", "each assignor gives out all partitions")
-never("records-unread", r"Subscribe to the topic instead of assigning", "all members subscribe", ACTIONS)
+never("records-unread", r"[Ss]ubscribe to the topic instead of assigning", "all members subscribe", ACTIONS)
 
 
 @says("unfinished-work", r"The consumer was assigned .* but never fetched")

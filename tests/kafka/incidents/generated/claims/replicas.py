@@ -8,7 +8,7 @@ from claims.table import ACTIONS, PRECISION, Claim, never, remark, require, says
 from ledger import Election
 from plan import Kind
 from recording import Staged
-from truth import BROKER_FAULTS, BROKER_STOPS, Bounds, Span
+from truth import BROKER_FAULTS, BROKER_HALTS, BROKER_STOPS, Bounds, Span
 
 # What a client knows of a partition can be this much older than its request.
 KNOWN_SECONDS = 5
@@ -32,7 +32,7 @@ def credit_election(claim: Claim, election: Election) -> None:
 def follower_faults(claim: Claim, during: Span, follower: int, leader: int) -> list[Staged]:
     """A follower's fetches are also late if the leader loses packets."""
     losses = claim.truth.events([Kind.LOSE_PACKETS], during, leader)
-    return claim.truth.events(BROKER_FAULTS, during, follower) + losses
+    return claim.truth.events(BROKER_HALTS, during, follower) + losses
 
 
 @says("log-truncated", r"The log was truncated in {list}")
@@ -146,6 +146,17 @@ def misses_new_records(claim: Claim, reader: str) -> None:
         require(all(each.epoch < election.state.epoch for each in records if each.offset in replaced), "it got them")
 
 
+@says("log-truncated", rf"{OLD} served the partition both before and after the truncation")
+def leads_again(claim: Claim, leader: str) -> None:
+    own = elections(claim)
+    has_returned = any(
+        one.previous == node(leader) == later.state.leader and one.state.time <= later.state.time
+        for one, later in itertools.product(own, own)
+        if one.state.partition == later.state.partition
+    )
+    require(has_returned, "it did not become the leader again")
+
+
 never("log-truncated", r"The broker lost its own copy of the data", "no broker loses its data")
 never("log-truncated", r"The topic was deleted and recreated", "the topic is not deleted")
 
@@ -252,9 +263,13 @@ def runs_outside(claim: Claim) -> None:
     "replica-behind",
     r"{broker:follower} has a replica of {partitions:partitions}, but was missing from the broker list",
 )
-@says("replica-behind", r"The broker is down, which leaves its partitions under-replicated")
 def is_absent(claim: Claim) -> None:
     claim.blame(claim.truth.events(BROKER_FAULTS, claim.around, claim.facts["follower"]), "it was running")
+
+
+@says("replica-behind", r"The broker is down, which leaves its partitions under-replicated")
+def is_down(claim: Claim) -> None:
+    claim.blame(claim.truth.events(BROKER_HALTS, claim.around, claim.facts["follower"]), "it was running")
 
 
 @says("replica-behind", r"{broker:follower} repeatedly dropped out of the ISR of {partitions:partitions}")
@@ -290,6 +305,22 @@ def is_served(claim: Claim) -> None:
     require(any(part.batches for call in calls for part in call.exchange.parts), "it got no records")
 
 
+@says("replica-behind", r"The leader responded to the follower's fetches, but returned (?:no|only {n}) records?")
+@says(
+    "replica-behind",
+    r"The follower kept omitting the partition from its fetches and received (?:no|only {n}) records?",
+)
+def is_starved(claim: Claim, count: str | None) -> None:
+    calls = [call for call in claim.truth.calls("Fetch") if call.connection.caller == claim.facts["follower"]]
+    calls = [call for call in calls if call.until in claim.span.widened(-PRECISION, -PRECISION)]
+    require(any(call.has_response for call in calls), "none of its fetches was answered")
+    parts = [
+        part for call in calls for part in call.exchange.parts if part.partition == claim.index("examplePartition")
+    ]
+    true = sum(len(batch.records) for part in parts for batch in part.batches)
+    require(true <= int(count or 0), f"it got {true} records")
+
+
 @says("replica-behind", r"The follower later caught up, or the leader changed")
 def has_caught_up(claim: Claim) -> None:
     for partition in claim.facts["partitions"]:
@@ -301,10 +332,11 @@ def has_caught_up(claim: Claim) -> None:
 remark("replica-behind", r"At this rate, the follower will catch up in .*")
 
 
-@says("replica-behind", r"A reassignment is adding this broker as a replica")
-def is_being_added(claim: Claim) -> None:
+@says("replica-behind", r"A reassignment is adding this broker as a replica(?: of {list})?")
+def is_being_added(claim: Claim, names: str | None) -> None:
+    partitions = claim.partitions(names) if names else claim.facts["partitions"]
     last = Span(claim.span.last - 2, claim.span.last)
-    states = [each for partition in claim.facts["partitions"] for each in claim.truth.states(partition, last)]
+    states = [each for partition in partitions for each in claim.truth.states(partition, last)]
     require(any(claim.facts["follower"] in each.adding for each in states), "no reassignment was adding it then")
     claim.credit(claim.truth.events([Kind.REASSIGN], Span(0, claim.span.last)))
 
@@ -312,7 +344,7 @@ def is_being_added(claim: Claim) -> None:
 @says("replica-behind", r"The follower paused for {time:pauseMs} between fetches")
 @says("replica-behind", r"The follower fetches too slowly")
 def pauses(claim: Claim) -> None:
-    events = claim.truth.events(BROKER_FAULTS, Span(0, claim.span.last), claim.facts["follower"])
+    events = claim.truth.events(BROKER_HALTS, Span(0, claim.span.last), claim.facts["follower"])
     claim.blame(events, "nothing was wrong with that follower")
 
 

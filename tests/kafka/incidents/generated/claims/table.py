@@ -185,7 +185,9 @@ remark(ANY, r"The capture does not show whether [^,]*")
 remark(ANY, r'The broker\'s error message is ".*"')
 
 
-@says(ANY, r"The topic name is a guess for {list:inferredTopics}, because the messages carry only a topic id")
+@says(
+    ANY, r"The topic names? {list:inferredTopics} (?:was|were) inferred, because these messages carry only a topic id"
+)
 def infers_name(claim: Claim) -> None:
     known = {each.name for each in claim.truth.recording.topics()}
     require(set(claim.facts["inferredTopics"]) <= known, "the topic has another name")
@@ -208,7 +210,7 @@ def apply(claim: Claim, text: str, sentence: Sentence, match: re.Match[str]) -> 
 
 def judge_finding(claim: Claim) -> Iterator[Verdict]:
     def own(table: list[Sentence]) -> list[Sentence]:
-        return [each for each in table if claim.id in each.ids or ANY in each.ids]
+        return [each for name in (claim.id, ANY) for each in table if name in each.ids]
 
     def judge_statement(text: str, sentence: Sentence, match: re.Match[str]) -> Verdict:
         verdict = apply(claim, text, sentence, match)
