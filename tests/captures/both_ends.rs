@@ -251,7 +251,9 @@ fn two_captures_are_never_worse_than_one(sweep: &Sweep) {
         let mut files = [ends[0].rotated("client", counts[0]), ends[1].rotated("broker", counts[1])].concat();
         random.shuffle(&mut files);
         let both = outcome(&Vec::from_iter(files.iter().map(|(name, part)| (name.as_str(), part))));
-        if both != alone {
+        // Times can follow either clock. If the broker's is far behind, its own capture has records from the future too.
+        let is_as_at_broker = || both.0 == outcome(&[("broker", &ends[1])]).0;
+        if (&both.1, both.2) != (&alone.1, alone.2) || both.0 != alone.0 && !is_as_at_broker() {
             worse.push(format!(
                 "{device:?}, {offset} ns, {part:?} % of {shorter}, {counts:?} files: {both:?}"
             ));

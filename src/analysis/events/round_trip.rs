@@ -45,10 +45,10 @@ impl RoundTrip {
     pub(super) fn with_total(mut self, total: Duration) -> RoundTrip {
         let (Some(to_client), Some(to_broker)) = (self.to_client, self.to_broker) else { return self };
         let Ok(total @ 2..) = u32::try_from(total.as_nanos() / 1000) else { return self };
-        let shorter = to_client.min(to_broker).get().min(total - 1);
-        let rest = total - shorter;
-        self.to_client = NonZeroU32::new(if to_client < to_broker { shorter } else { rest });
-        self.to_broker = NonZeroU32::new(if to_client < to_broker { rest } else { shorter });
+        let shorter = to_client.min(to_broker).get().min(total / 2);
+        let longer = total - shorter;
+        self.to_client = NonZeroU32::new(if to_client < to_broker { shorter } else { longer });
+        self.to_broker = NonZeroU32::new(if to_client < to_broker { longer } else { shorter });
         self
     }
 }

@@ -75,8 +75,8 @@ impl Rounds {
 
     /// Whether the client spends at least half of the time waiting for one response after the other.
     pub fn is_limiting(&self) -> bool {
-        // Without a handshake, a timer looks like a round trip. But it makes up for a late response by a shorter pause.
-        let follows_timer = !self.round_trip.is_exact && self.covariance < -self.variance / 2.0;
+        // A timer can pass for a round trip. But it makes up for a late response by a shorter pause.
+        let follows_timer = self.covariance < -self.variance / 2.0;
         self.waits(50) && !follows_timer
     }
 
