@@ -11,7 +11,6 @@
 
 use super::cluster::{ClientKey, Cluster};
 use super::events::Exchange;
-use super::profiles::{ClientRole, Profiles};
 use crate::capture::{Duration, Endpoint, Time, elapsed};
 use crate::support::budget::Account;
 
@@ -73,21 +72,10 @@ impl LastUse {
     }
 }
 
-/// Whether nothing speaks against a producer and a consumer being one process.
-pub(super) fn can_be_one(
-    producer: ClientKey,
-    consumer: ClientKey,
-    profiles: &Profiles,
-    cluster: &Cluster,
-) -> bool {
-    if producer == consumer {
-        return true;
-    }
-    let has_own_consumer =
-        profiles.of(producer).is_some_and(|profile| profile.life.role() == ClientRole::ProducerAndConsumer);
-    let software = cluster.software(producer).zip(cluster.software(consumer));
-    cluster.client(producer).address == cluster.client(consumer).address
-        && !has_own_consumer
+/// Whether two clients have what those of one process have in common: their address and their library.
+pub(super) fn can_be_one(first: ClientKey, second: ClientKey, cluster: &Cluster) -> bool {
+    let software = cluster.software(first).zip(cluster.software(second));
+    cluster.client(first).address == cluster.client(second).address
         && software.is_none_or(|(one, other)| one.name == other.name && one.version == other.version)
 }
 

@@ -6,7 +6,7 @@ use std::path::Path;
 use crate::common::files_below;
 
 /// The lower parts in their order. None may use a later one, or a part that is not listed.
-const LOWER: [&str; 12] = [
+const LOWER: [&str; 13] = [
     "names",
     "intervals",
     "keys",
@@ -16,6 +16,7 @@ const LOWER: [&str; 12] = [
     "settings",
     "coverage",
     "cluster",
+    "processes",
     "ledger",
     "pipeline",
     "connections",

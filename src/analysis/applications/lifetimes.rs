@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use crate::analysis::cluster::{ClientKey, Cluster};
-use crate::analysis::processes::{ONE_BY_ONE, can_be_one};
+use crate::analysis::processes::ONE_BY_ONE;
 use crate::analysis::profiles::{ClientRole, Profile, Profiles, RunOutline};
 use crate::capture::{Time, elapsed};
 
@@ -41,7 +41,7 @@ pub(super) fn pairs(profiles: &Profiles, cluster: &Cluster) -> Vec<Pair> {
                 .filter(|other| other.client != consumer.client && consumer.lives_with(other));
             if let (Some(other), None) = (others.next(), others.next())
                 && other.role == ClientRole::Producer
-                && can_be_one(other.client, consumer.client, profiles, cluster)
+                && profiles.can_write_for(other.client, consumer.client, cluster)
             {
                 pairs.push(Pair { consumer: consumer.client, producer: other.client });
             }

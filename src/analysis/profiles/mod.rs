@@ -27,7 +27,7 @@ pub(super) use writing::{Skew, TopicWritten};
 
 use super::cluster::{ClientKey, Cluster, GroupKey, PartitionKey, TopicKey};
 use super::events::{Details, Event, Exchange, RoundTrip, Sent};
-use super::processes::Exits;
+use super::processes::{Exits, can_be_one};
 use crate::capture::Duration;
 use crate::support::budget::{Account, Budget, Share, Table};
 use content::{COMPARED_TOPICS, Recent};
@@ -83,6 +83,13 @@ pub(super) struct Profile {
 }
 
 impl Profiles {
+    /// Whether a producer can write the output of a consumer. One that also consumes has an input of its own.
+    pub fn can_write_for(&self, producer: ClientKey, consumer: ClientKey, cluster: &Cluster) -> bool {
+        let has_own_consumer =
+            self.of(producer).is_some_and(|profile| profile.life.role() == ClientRole::ProducerAndConsumer);
+        producer == consumer || !has_own_consumer && can_be_one(producer, consumer, cluster)
+    }
+
     pub fn new(purpose: Purpose, budget: &Budget) -> Profiles {
         let account = || budget.account(Share::Tables, "the profiles of some clients are incomplete");
         Profiles {

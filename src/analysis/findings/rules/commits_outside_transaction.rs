@@ -6,7 +6,6 @@ use std::net::IpAddr;
 use super::prelude::*;
 use crate::analysis::applications::{Application, Tie};
 use crate::analysis::events::TransactionAction;
-use crate::analysis::processes::can_be_one;
 
 pub(super) static KIND: Kind = Kind {
     id: "commits-outside-transaction",
@@ -281,7 +280,7 @@ fn culprit<'r>(
         || consumer_life.committed_in_transaction.is_some()
         || report.profiles.of(producer)?.life.committed_in_transaction.is_some();
     let is_outside = consumer_life.group == Some(group) && consumer_life.committed.requests > 0 && !is_inside;
-    (is_outside && can_be_one(producer, consumer, report.profiles, report.cluster))
+    (is_outside && report.profiles.can_write_for(producer, consumer, report.cluster))
         .then_some((group, application))
 }
 

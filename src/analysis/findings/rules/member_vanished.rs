@@ -9,7 +9,7 @@ use transactions::{Abandoned, Transactions};
 use super::prelude::*;
 use crate::analysis::Protocol;
 use crate::analysis::findings::tools::members::{advice_on_leaving, advice_on_timeout};
-use crate::analysis::processes::{EXIT, can_be_one, is_gone};
+use crate::analysis::processes::{EXIT, is_gone};
 use crate::analysis::settings::streams::StreamsId;
 use crate::support::sort::IndexSort;
 
@@ -125,7 +125,9 @@ fn find_owner(transaction: &Abandoned, all: &[Vanished<'_>], report: &Report<'_>
     let end = all.partition_point(|one| (one.key.group, one.time) <= (group, transaction.closed + EXIT));
     let mut candidates = (start..end).filter(|index| match transaction.member {
         Some(key) => all[*index].key == key,
-        None => can_be_one(transaction.producer, all[*index].member.client, report.profiles, report.cluster),
+        None => {
+            report.profiles.can_write_for(transaction.producer, all[*index].member.client, report.cluster)
+        }
     });
     match (candidates.next(), candidates.next()) {
         (Some(only), None) => Some(only),
