@@ -157,8 +157,8 @@ pub struct Exceptions {
     pub deleted: OffsetRanges,
     /// Those that it passed where the capture was not looking.
     pub unobserved: OffsetRanges,
-    /// Another client that reads the partition for the same group at the same time.
-    pub rival: Option<ClientKey>,
+    /// Two clients that read the partition for the same group at the same time.
+    pub rival: Option<[ClientKey; 2]>,
     /// The last jump, until a response says where the log starts.
     pub(super) jump: Range<i64>,
     /// The delivered records of open transactions, by producer id.

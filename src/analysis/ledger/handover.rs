@@ -50,7 +50,7 @@ impl Ledger {
         let mut own = std::mem::replace(self.accounts.at_mut(vacant.key.index()), vacant);
         let group = self.accounts.at_mut(key.index());
         if group.last.number > start.request.number {
-            group.exceptions_mut().rival = Some(group.client);
+            group.exceptions_mut().rival = Some([group.client, client]);
         } else if group.position != Some(start.to) {
             let is_observed = group.is_exact
                 && [group.client, client]

@@ -177,7 +177,7 @@ impl Ledger {
         if is_contested && !has_resumed && track.is_some_and(|track| track.next == to) {
             // Two connections take turns, each at its own position.
             account.is_mixed |= account.client == client && self.readers.has_several_groups(client);
-            account.exceptions_mut().rival = Some(account.client);
+            account.exceptions_mut().rival = Some([account.client, client]);
         } else if account.position != Some(to) {
             // One change of the leader is what takes a consumer to a new connection.
             let may_have_read_on = account.position.is_some_and(|position| position < to)

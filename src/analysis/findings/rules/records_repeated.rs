@@ -341,7 +341,7 @@ fn explain_return(
     };
     let target = format!("offset {} of partition {}", first.offset, account.partition.index);
     if cause != Cause::Rival {
-        finding.fact("offset", first.offset).fact("examplePartition", account.partition.index);
+        finding.fact("rewoundTo", first.offset).fact("examplePartition", account.partition.index);
     }
     match cause {
         Cause::NoCommit if found.parts.iter().any(|(one, _)| one.has_tried_to_commit) => finding
@@ -370,12 +370,15 @@ fn explain_return(
             .advise("Remove the seek, unless the application needs it to rebuild its state."),
         Cause::OldCommit => finding.and(format!("{opening} rewound to committed {target}.")).rate(Info, true),
         Cause::Rival => {
-            let clients = BTreeSet::from_iter([account.client].into_iter().chain(account.exceptions().rival));
+            let clients = BTreeSet::from_iter(account.exceptions().rival.unwrap_or([account.client; 2]));
             let names = Vec::from_iter(clients.iter().map(|one| cluster.client_name(*one)));
             let is_short = evidence.duration() < Duration::from_secs(5) || evidence.count < RETURNS;
             let who = match &names[..] {
                 [first, second] if first != second => format!("Consumers {first} and {second}"),
-                _ => format!("Two consumers with client id {}", names[0]),
+                _ if account.exceptions().rival.is_some() => {
+                    format!("Two consumers with client id {}", names[0])
+                }
+                _ => format!("Consumer {} and another consumer", names[0]),
             };
             finding
                 .and(format!("{who} fetched the same partition concurrently."))

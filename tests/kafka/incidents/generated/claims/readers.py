@@ -14,11 +14,11 @@ from truth import CLIENT_FAULTS, CLIENT_STOPS, JOINS, Span
 NO_POISON = "no application fails at a record"
 NO_SEEK = "no application seeks"
 # Where a consumer went back to.
-TARGET = r"offset {n:offset} of partition {n:examplePartition}"
+TARGET = r"offset {n:rewoundTo} of partition {n:examplePartition}"
 
 
 def target(claim: Claim) -> tuple[int, int]:
-    return claim.facts["examplePartition"], claim.facts["offset"]
+    return claim.facts["examplePartition"], claim.facts["rewoundTo"]
 
 
 @says("records-repeated", r"The broker redelivered {n:repeated} records? from {name}")
