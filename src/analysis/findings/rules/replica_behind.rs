@@ -28,7 +28,10 @@ pub(super) static KIND: Kind = Kind {
     action: "Check the follower's broker log, disk and network, or capture on the leader to see the \
              follower's fetches.",
     reference: "KIP-73",
-    explains: &[(Link::Partition, &[Id::NotEnoughReplicas, Id::SlowFollower, Id::SlowResponses])],
+    explains: &[(
+        Link::Partition,
+        &[Id::NotEnoughReplicas, Id::SlowFollower, Id::SlowResponses, Id::RetryDuplicates],
+    )],
     harm: Harm::Own,
     codes: Codes::NONE,
     proof: Proof::tables("follower,leader").and_fields("HighWatermark,FetchOffset,IsrNodes"),

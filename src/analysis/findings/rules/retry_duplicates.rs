@@ -33,7 +33,7 @@ pub(super) static KIND: Kind = Kind {
     },
     why: "The broker cannot deduplicate the retry. If the first attempt was written, consumers receive the \
           records twice.",
-    action: "Set enable.idempotence=true and acks=all, and find out why the first attempt was not acknowledged in time.",
+    action: "Set enable.idempotence=true and acks=all, and find out why the first attempt failed or timed out.",
     reference: "KIP-98",
     explains: &[],
     harm: Harm::Records,
@@ -460,10 +460,14 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .involves(found.involved.iter().copied())
             .fact("topic", name)
             .fact("records", found.records);
+        // Of the faults of a replica, only a failed disk is known to have forced the retry.
+        if found.suspicion.is_none_or(|suspicion| suspicion.code != KAFKA_STORAGE_ERROR) {
+            finding.refutes(&[Id::ReplicaBehind]);
+        }
         if !has_idempotence {
             finding.advise(
                 "Make consumers tolerate duplicates, or switch to a client library that supports \
-                 idempotence. Find out why the first attempt was not acknowledged in time.",
+                 idempotence. Find out why the first attempt failed or timed out.",
             );
         }
         let offsets = found
