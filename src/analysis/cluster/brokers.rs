@@ -75,10 +75,27 @@ pub enum AddressSource {
 enum Occupant {
     #[default]
     Unknown,
-    Observed(NodeKey),
+    /// The node whose work it does. Stale metadata can suggest another, so `lead` counts the majority for this one.
+    Observed {
+        node: NodeKey,
+        lead: u8,
+    },
     Advertised(NodeKey),
     /// Several nodes advertise the endpoint.
     Ambiguous,
+}
+
+impl Occupant {
+    fn observe(&mut self, seen: NodeKey) {
+        match self {
+            Occupant::Unknown | Occupant::Observed { lead: 0, .. } => {
+                *self = Occupant::Observed { node: seen, lead: 1 }
+            }
+            Occupant::Observed { node, lead } if *node == seen => *lead = lead.saturating_add(1),
+            Occupant::Observed { lead, .. } => *lead -= 1,
+            Occupant::Advertised(_) | Occupant::Ambiguous => {}
+        }
+    }
 }
 
 impl Advertised {
@@ -229,7 +246,7 @@ impl Cluster {
     /// The node at an endpoint, unless it is unknown or ambiguous.
     pub fn node_key_at(&self, endpoint: Endpoint) -> Option<NodeKey> {
         match self.brokers.endpoints.get(&endpoint)? {
-            Occupant::Observed(node) | Occupant::Advertised(node) => Some(*node),
+            Occupant::Observed { node, .. } | Occupant::Advertised(node) => Some(*node),
             Occupant::Unknown | Occupant::Ambiguous => None,
         }
     }
@@ -334,9 +351,9 @@ impl Cluster {
             _ => None,
         };
         if let Some(id) = id
-            && let Some(known @ Occupant::Unknown) = self.brokers.endpoints.get_mut(&exchange.broker)
+            && let Some(known) = self.brokers.endpoints.get_mut(&exchange.broker)
         {
-            *known = Occupant::Observed(NodeKey { cluster: exchange.cluster, id });
+            known.observe(NodeKey { cluster: exchange.cluster, id });
         }
     }
 }
@@ -397,6 +414,26 @@ mod tests {
             })
         };
         assert_eq!([leader(2, 0), leader(3, 0), leader(2, 6)], [Some(7), None, None]);
+    }
+
+    #[test]
+    fn stale_metadata_is_outvoted() {
+        let named = |leaders: [i64; 3]| {
+            id(|talk| {
+                let (topic, index) = (Value::from("orders"), Value::Int(2));
+                let request = [
+                    ("Acks", Value::Int(-1)),
+                    ("TopicData.Name", topic.clone()),
+                    ("TopicData.PartitionData.Index", index.clone()),
+                ];
+                let response = [("Responses.Name", topic), ("Responses.PartitionResponses.Index", index)];
+                for leader in leaders {
+                    talk.exchange(50000, ("Metadata", 5), 1, &[], &metadata("kafka-7", leader));
+                    talk.exchange(50001, ("Produce", 9), 1, &request, &response);
+                }
+            })
+        };
+        assert_eq!([named([8, 7, 7]), named([7, 7, 8])], [Some(7), Some(7)]);
     }
 
     #[test]
