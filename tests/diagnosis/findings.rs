@@ -212,7 +212,7 @@ fn ignored_findings_are_not_shown_and_do_not_fail() {
 fn a_rule_explains_itself() {
     let text = kdissect(["check", "--explain", "sasl-expected"]).run().ok();
     assert!(
-        text.contains("when: A broker closes at least two") && text.contains("can lead to: no-response"),
+        text.contains("when: A client skips the SASL handshake") && text.contains("can lead to: no-response"),
         "{text}"
     );
     let several = kdissect(["check", "--explain", "throttled"]).run().ok();

@@ -130,7 +130,7 @@ fn a_message_with_extra_bytes_is_not_called_unreadable() {
     let mut newer = request(("Heartbeat", 3), 7, body);
     let overlong_answer = sized(&[&response(("Heartbeat", 3), 7, json!({}))[4..], &[0]].concat());
     assert!(why(&[&newer, &overlong_answer]).contains("ignore extra bytes"));
-    assert!(why(&[&sized(&newer[4..newer.len() - 1])]).contains("cannot read"));
+    assert!(why(&[&sized(&newer[4..newer.len() - 1])]).contains("reads wrong values, or fails"));
     newer[7] = 1;
     assert_finding(&[&newer], &["error malformed-message", "v3"]);
     assert!(why(&[&newer]).contains("ignore the extra bytes") && !why(&[&newer]).contains("cannot read"));

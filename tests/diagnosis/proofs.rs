@@ -185,7 +185,7 @@ fn a_report_has_the_flow_and_links_to_the_record() {
     for text in [
         "What happened",
         ">group billing704466<",
-        ">received 30 records<",
+        ">fetched 30 records<",
         ">log end 30<",
         ">commit 23<",
         ">0.000 s<",

@@ -8,8 +8,8 @@ pub(super) static KIND: Kind = Kind {
     title: "Batches are larger than the fetch limit",
     when: when! {
         any_of: [
-            "Ten times within 5 minutes, the first batch fetched from a topic exceeds the consumer's \
-             per-partition limit.",
+            "Within 5 minutes, ten Fetch responses for a topic start with a batch that exceeds the \
+             consumer's per-partition limit.",
         ],
         severity: "Always info.",
     },

@@ -24,8 +24,8 @@ pub(super) static KIND: Kind = Kind {
 };
 
 /// The advice for applications that share a group by mistake.
-pub(super) const OWN_GROUP: &str = "Give each application its own group.id, and copy its offsets first: \
-     a new group skips or reprocesses records, depending on auto.offset.reset.";
+pub(super) const OWN_GROUP: &str = "Give each application its own group.id. Before switching, copy any committed offsets to \
+     the new group, or it may skip or reprocess records, depending on auto.offset.reset.";
 
 const SHARED_ID: &str = "Different kinds of application use the same group id.";
 

@@ -88,9 +88,7 @@ pub(super) fn explain_replacement(finding: &mut Finding, missing: NodeKey, clust
     finding.likely_cause =
         Some(format!("Broker {old} was recreated without its id and data, and is now broker {new}."));
     finding
-        .and(format!(
-            "Metadata lists broker {new}, which has no replica of any captured topic, but not broker {old}."
-        ))
+        .and(format!("Metadata does not list broker {old}, and broker {new} has no replica of any captured topic."))
         .fact("newBrokerId", new)
         .advise(format!(
             "If broker {new} really replaced broker {old}, restart it with {setting} set to {old} and the original \

@@ -18,7 +18,7 @@ pub(super) static KIND: Kind = Kind {
         severity: "Always a warning.",
     },
     why: "The member loses its partitions, and any uncommitted records are redelivered.",
-    action: "Poll more often, or increase max.poll.interval.ms, which also lets a hung member hold its \
+    action: "Poll more often, or increase max.poll.interval.ms. The drawback is that a hung member keeps its \
              partitions longer.",
     reference: "KIP-62",
     explains: &[

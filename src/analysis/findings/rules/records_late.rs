@@ -10,7 +10,7 @@ pub(super) static KIND: Kind = Kind {
     title: "Records are delayed between producer and consumer",
     when: when! {
         any_of: [
-            "A producer holds at least half of a partition's batches for 0.8 s to 5 minutes, judging by \
+            "At least half of a producer's batches for a partition are sent 0.8 s to 5 minutes after \
              their timestamps. Applications that also consume are excluded, because they may copy \
              timestamps from their input.",
             "The broker holds records for at least 0.8 s to reach fetch.min.bytes. This affects 30 % of \

@@ -21,7 +21,7 @@ pub(super) static KIND: Kind = Kind {
         severity: "Error if the operation never succeeds. Info if it succeeds within 10 s or the error is \
                    harmless, as when deleting a missing topic. Otherwise a warning.",
     },
-    why: "The operation fails. If it carried records, they are lost unless the application handles the error.",
+    why: "The operation fails, and the application has to handle the error.",
     action: "Look up the error code with `kdissect errors`.",
     reference: "Kafka protocol guide, error codes",
     explains: &[
@@ -244,8 +244,11 @@ fn advice(failure: &Failure, mode: Option<ClusterMode>) -> Option<&'static str> 
         NOT_CONTROLLER if mode == Some(ClusterMode::ZooKeeper) => {
             "Check that exactly one broker reports an ActiveControllerCount of 1, and that it can reach ZooKeeper."
         }
-        NOT_CONTROLLER => {
+        NOT_CONTROLLER if mode == Some(ClusterMode::KRaft) => {
             "Check with kafka-metadata-quorum.sh describe --status that the controllers have a stable leader."
+        }
+        NOT_CONTROLLER => {
+            "Check that the cluster has exactly one active controller, and that it does not keep changing."
         }
         SHARE_SESSION_LIMIT_REACHED => {
             "Run fewer share consumers, or increase the broker's group.share.max.share.sessions."

@@ -128,7 +128,7 @@ fn consequence(same: &[&Finding], causes: &[Finding]) -> String {
     let brief = escape::line(brief.as_deref().unwrap_or(kind.title));
     match same.len() {
         1 => format!("{name}{brief} ({})", kind.id),
-        count => format!("{name}{brief} ({}, {} more)", kind.id, count - 1),
+        count => format!("{name}{brief} ({}, {count} findings)", kind.id),
     }
 }
 

@@ -96,7 +96,7 @@ never(
 
 @says(
     "no-leader replica-behind",
-    r"Metadata lists broker {n:newBrokerId}, which has no replica of any captured topic, but not broker {n}",
+    r"Metadata does not list broker {n}, and broker {n:newBrokerId} has no replica of any captured topic",
 )
 def lists_other_broker(claim: Claim, missing: str) -> None:
     states = [each for partition in claim.truth.partitions for each in claim.truth.states(partition, claim.span)]

@@ -85,9 +85,15 @@ def restarts_without_commits(claim: Claim) -> None:
 
 @says("records-repeated", r"Consumers {list:clientIds} fetched the same partition concurrently")
 @says("records-repeated", r"Two consumers with client id {name:clientIds.0} fetched the same partition concurrently")
-def has_rivals(claim: Claim) -> None:
+def names_rivals(claim: Claim) -> None:
     runs = {run.mark for client in claim.facts["clientIds"] for run in claim.truth.runs(client, claim.group_id)}
     require(len(runs) >= 2, "only one consumer had that client id")
+    has_rivals(claim)
+
+
+@says("records-repeated", r"Consumer {name:clientIds.0} and another consumer fetched the same partition concurrently")
+def has_rivals(claim: Claim) -> None:
+    require(claim.truth.runs(claim.facts["clientIds"][0], claim.group_id), "no member had that client id")
     for partition in claim.truth.partitions:
         fetches = claim.truth.calls("Fetch", group=claim.group_id, during=claim.around)
         marks = [
