@@ -10,7 +10,7 @@ pub(super) static KIND: Kind = Kind {
     title: "Broker advertises a loopback address",
     when: when! {
         any_of: [
-            "Metadata advertises a loopback or wildcard address to a remote client. No client on that host \
+            "Metadata advertises a loopback or wildcard address to a remote client. No client on the remote host \
              produces, fetches or joins a group.",
         ],
         severity: "Always an error.",

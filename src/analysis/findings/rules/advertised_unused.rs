@@ -8,8 +8,8 @@ pub(super) static KIND: Kind = Kind {
     title: "Client never gets past the bootstrap server",
     when: when! {
         any_of: [
-            "A client keeps requesting metadata (at least 5 times over 3 s). The advertised addresses \
-             differ from its bootstrap address. No client on that host produces, fetches or joins a group.",
+            "A client keeps requesting metadata (at least 5 times over 3 s). The advertised addresses differ \
+             from its bootstrap address. Nothing on the client's host produces, fetches or joins a group.",
         ],
         severity: "Always a warning.",
     },

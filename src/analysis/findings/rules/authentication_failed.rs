@@ -13,7 +13,7 @@ pub(super) static KIND: Kind = Kind {
             "A broker rejects the SASL mechanism or credentials, or does not expect SASL.",
             "A broker closes the connection after a raw (headerless) SASL token.",
         ],
-        severity: "Error if the client never authenticates afterwards. Info if it does within 10 s. \
+        severity: "Error if the client never authenticates afterwards. Info if it authenticates within 10 s. \
                    Otherwise a warning.",
     },
     why: "The client cannot produce or consume until it authenticates.",

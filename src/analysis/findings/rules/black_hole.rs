@@ -10,8 +10,8 @@ pub(super) static KIND: Kind = Kind {
     title: "Packets are silently dropped",
     when: when! {
         any_of: [
-            "TCP retransmits data at least three times and never gets an ACK. On a lossy link, the \
-             threshold is seven times.",
+            "TCP retransmits data at least three times and never gets an ACK. On a lossy link, the threshold is \
+             seven retransmissions.",
         ],
         severity: "Warning. Error if several connections lose only large messages (1200 bytes or more), \
                    which suggests an MTU problem.",

@@ -20,7 +20,7 @@ pub(super) static KIND: Kind = Kind {
             "A normally fast broker is silent on all connections for 2 s while a request waits. Requests \
              that may be waiting for another broker, such as acks=all writes, do not count.",
             "A broker is silent for 1 s, and the resulting delays add up to 3 s.",
-            "A broker is silent for 2 s and never answers two or more overdue requests.",
+            "A broker is silent for 2 s and leaves at least two overdue requests unanswered.",
         ],
         severity: "Warning. Info for an isolated silence under 3 s. Error if the broker is silent for 10 s \
                    and never responds again.",

@@ -12,8 +12,8 @@ pub(super) static KIND: Kind = Kind {
         any_of: [
             "All connections to a Kafka port fail. No broker in the capture advertises that address.",
         ],
-        severity: "Error if the client's host reaches no other broker. Otherwise info, or a warning after \
-                   5 attempts over 20 s.",
+        severity: "Error if the client's host reaches no other broker. If it reaches another broker, the finding \
+                   is info, and becomes a warning after 5 failed attempts over 20 s.",
     },
     why: "A refused connection usually means that nothing is listening. No answer suggests a dead host, a \
           firewall or a bad route.",

@@ -10,11 +10,11 @@ pub(super) static KIND: Kind = Kind {
     title: "Committed offsets do not match the fetched records",
     when: when! {
         any_of: [
-            "Three commits for a partition are ahead of the records received.",
+            "In three commits for a partition, a consumer commits past the last record it received.",
             "Three commits for a partition go backward without a seek. One such commit is enough if the \
              group resumes from it.",
             "Ten commits are off by one: the consumer commits its last record's offset instead of the next \
-             offset. Three are enough if records are redelivered twice.",
+             offset. Three such commits are enough if records are redelivered twice.",
         ],
         severity: "Warning. Off-by-one commits are info until a record is redelivered.",
     },

@@ -8,9 +8,9 @@ pub(super) static KIND: Kind = Kind {
     title: "Consumer keeps fetching but has stopped committing",
     when: when! {
         any_of: [
-            "A group member stops committing, but fetches at least 20 more records. When the capture ends, \
-             it has not committed for at least 12 s. That gap is at least three times any earlier commit \
-             delay.",
+            "A group member stops committing, but fetches at least 20 more records. When the capture ends, it \
+             has not committed for at least 12 s. That gap is at least three times as long as the member ever \
+             took to commit before.",
         ],
         severity: "Always info.",
     },

@@ -12,8 +12,8 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "The broker side closes a connection at the first request after its SASL session expires.",
-            "The broker side closes three connections at different times, but at about the same age (2 s \
-             or more). Two are enough if their ages match exactly.",
+            "The broker side closes three connections at different times. All three were open for about the same \
+             duration (2 s or more). Two connections are enough if their durations match exactly.",
             "The broker side repeatedly closes connections after the same idle time. Idle times of 9 \
              minutes or more count only if a request is lost.",
         ],

@@ -13,13 +13,13 @@ pub(super) static KIND: Kind = Kind {
     title: "Consumer stops before the end of the log",
     when: when! {
         any_of: [
-            "A consumer stops right after a new kind of record (codec, format, schema id, tombstone or \
-             large size). It neither fetches nor commits in the capture's last 5 s.",
-            "A consumer stops with uncommitted records and more left to fetch. It received no error, and \
-             no other member takes over.",
+            "A consumer stops right after a new kind of record: a tombstone, a large record, or one with a new \
+             codec, format or schema id. The consumer neither fetches nor commits in the capture's last 5 s.",
+            "A consumer stops before committing the records it received, although there are more to fetch. It \
+             received no error, and no other member takes over.",
         ],
-        severity: "Warning if a consumer that has committed before stops at a new kind of record. Otherwise \
-                   info.",
+        severity: "Warning if the consumer stops at a new kind of record and had committed offsets earlier. \
+                   Otherwise info.",
     },
     why: "The remaining records are not processed. A poison pill would stop the consumer again after a \
           restart.",

@@ -14,8 +14,8 @@ pub(super) static KIND: Kind = Kind {
             "A consumer goes back to the same offset four times over at least 2 s, although it receives \
              data each time.",
         ],
-        severity: "Error. Info if the consumer then moves past the offset, or the capture may have missed \
-                   that.",
+        severity: "Error. Info if the consumer then moves past the offset, or if the capture may have missed its \
+                   progress.",
     },
     why: "Later records are blocked. A common cause is a poison pill: a record that the application always \
           fails on.",

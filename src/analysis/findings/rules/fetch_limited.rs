@@ -9,8 +9,8 @@ pub(super) static KIND: Kind = Kind {
     title: "Fetch size limits consumer throughput",
     when: when! {
         any_of: [
-            "At least 40 consecutive Fetch responses hit the size limit with more records available. They \
-             take at least 5 ms on average, and the consumer spends at least half its time waiting for \
+            "At least 40 consecutive Fetch responses hit the size limit while more records are available. These \
+             responses take at least 5 ms on average, and the consumer spends at least half its time waiting for \
              them.",
         ],
         severity: "Always info.",

@@ -12,8 +12,8 @@ pub(super) static KIND: Kind = Kind {
     title: "Idle connections dropped by the network",
     when: when! {
         any_of: [
-            "A connection is idle for at least 5 s. Its next request gets a TCP reset or no TCP ACK, \
-             although new connections work.",
+            "A connection is idle for at least 5 s. Its next request gets a TCP reset or is never acknowledged \
+             by TCP, although new connections work.",
             "A TCP keepalive on an idle connection gets a reset, although new connections work.",
             "On two occasions, the first request after an idle period gets no response while the broker \
              answers other requests.",

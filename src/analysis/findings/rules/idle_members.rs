@@ -17,7 +17,7 @@ pub(super) static KIND: Kind = Kind {
              count.",
             "A member has no partitions for 2 s, and the group has more members than partitions.",
         ],
-        severity: "Warning after 10 s, otherwise info.",
+        severity: "Warning if a member is idle for 10 s, otherwise info.",
     },
     why: "A member without partitions consumes nothing, and is useful only as a standby.",
     action: "Compare the members' subscriptions and assignments with kafka-consumer-groups.sh --describe \

@@ -12,8 +12,8 @@ pub(super) static KIND: Kind = Kind {
             "A retriable error occurs three times over 3 s, and the client never recovers. Errors with \
              their own finding do not count.",
             "The client recovers, but only after 10 s or more.",
-            "An error that is normal once, such as MEMBER_ID_REQUIRED, occurs three times over 15 s. The \
-             client never recovers.",
+            "An error that a client normally gets only once, such as MEMBER_ID_REQUIRED, occurs three times over \
+             15 s. The client never recovers.",
         ],
         severity: "Error. Warning if the operation finally succeeds, the outcome is unknown, or a member \
                    is repeatedly told to rejoin.",

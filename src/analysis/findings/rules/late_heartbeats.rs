@@ -8,9 +8,9 @@ pub(super) static KIND: Kind = Kind {
     title: "Late heartbeats",
     when: when! {
         any_of: [
-            "Two gaps between a member's heartbeats exceed 75 % of its session timeout, within 10 minutes.",
-            "Two heartbeat gaps exceed three times the interval set by the coordinator (KIP-848), within \
-             10 minutes.",
+            "Within 10 minutes, two gaps between a member's heartbeats each exceed 75 % of its session timeout.",
+            "Within 10 minutes, two such gaps are each more than three times as long as the coordinator's \
+             heartbeat interval (KIP-848).",
         ],
         severity: "Warning in the first case, info in the second.",
     },

@@ -14,7 +14,7 @@ pub(super) static KIND: Kind = Kind {
             "An in-sync broker leads at most half of the partitions for which it is the preferred leader. \
              After a restart or partition change, this must last 10 minutes.",
         ],
-        severity: "Warning after 10 minutes, otherwise info.",
+        severity: "Warning if the imbalance lasts 10 minutes, otherwise info.",
     },
     why: "Other brokers carry this broker's load. By default, the controller restores preferred leaders \
           every 5 minutes.",

@@ -22,7 +22,8 @@ pub(super) static KIND: Kind = Kind {
             "A member closes its connections without leaving its group. It stays away for the rest of the \
              capture (at least 3 s). It leaves behind other members, unread records or an open transaction.",
         ],
-        severity: "Info. If it causes a more severe finding, it takes that finding's severity.",
+        severity: "Info. If the member's disappearance causes a more severe finding, both findings get the \
+                   higher severity.",
     },
     why: "Disconnecting does not end a membership. Any partitions, record locks or open transaction are \
           held until they time out.",

@@ -9,8 +9,8 @@ pub(super) static KIND: Kind = Kind {
     title: "Metadata request storm",
     when: when! {
         any_of: [
-            "A client sends 30 Metadata requests within 10 s on one connection. The reported rate includes \
-             all its connections.",
+            "A client sends 30 Metadata requests within 10 s on one connection. The reported rate includes all \
+             of the client's connections.",
         ],
         severity: "Always a warning.",
     },

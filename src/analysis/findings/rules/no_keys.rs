@@ -10,8 +10,9 @@ pub(super) static KIND: Kind = Kind {
     title: "Records without keys arrive out of order",
     when: when! {
         any_of: [
-            "A producer sends at least 100 records, all keyless, to several partitions. Three times, a \
-             consumer receives records after newer ones from another partition.",
+            "A producer sends at least 100 records, all keyless, to several partitions. A consumer receives them \
+             out of order three times: newer records from one partition arrive before older records from \
+             another.",
         ],
         severity: "Always info.",
     },

@@ -13,7 +13,8 @@ pub(super) static KIND: Kind = Kind {
         any_of: [
             "A request is rejected with NOT_ENOUGH_REPLICAS or NOT_ENOUGH_REPLICAS_AFTER_APPEND.",
         ],
-        severity: "Error if no retry succeeds. Otherwise info, or a warning if the rejections last 10 s.",
+        severity: "Error if no retry succeeds. Warning if a retry succeeds but the rejections last 10 s. \
+                   Otherwise info.",
     },
     why: "Writes with acks=all fail while a partition has fewer in-sync replicas than min.insync.replicas.",
     action: "Bring the replicas back in sync. A lower min.insync.replicas lets writes through, but can \

@@ -11,8 +11,8 @@ pub(super) static KIND: Kind = Kind {
         any_of: [
             "A producer sends 60 requests one at a time, averaging at most two records each. It spends \
              half its time waiting for responses, which take at least 5 ms.",
-            "A producer sends larger requests one at a time and spends 90 % of its time waiting. The \
-             threshold is 60 requests, or 500 if they average under 8 KiB.",
+            "A producer sends larger requests one at a time and spends 90 % of its time waiting. It must send at \
+             least 60 requests, or 500 if the requests average under 8 KiB.",
         ],
         severity: "Always info.",
     },

@@ -10,9 +10,10 @@ pub(super) static KIND: Kind = Kind {
     title: "Client is in a reconnect loop",
     when: when! {
         any_of: [
-            "Five consecutive connections from a client to a broker end without a response, at most 2 \
+            "Five consecutive connections from a client to a broker end without a response. The connections are \
+             at most 2 minutes apart.",
+            "A known broker refuses five consecutive connection attempts from a host. The attempts are at most 2 \
              minutes apart.",
-            "A known broker refuses five consecutive connection attempts from a host, at most 2 minutes apart.",
         ],
         severity: "Always a warning.",
     },

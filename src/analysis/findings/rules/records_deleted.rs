@@ -16,8 +16,8 @@ pub(super) static KIND: Kind = Kind {
             "A consumer reads a topic from the beginning and gets nothing, because all its records (5 or \
              more) were deleted.",
         ],
-        severity: "Warning if a consumer missed records whose timestamps were already an hour old when \
-                   produced. Otherwise info.",
+        severity: "Warning if a consumer missed records that were produced with timestamps at least an hour in \
+                   the past. Otherwise info.",
     },
     why: "Retention and DeleteRecords remove records whether or not they were consumed.",
     action: "Check that the topic's retention.ms and retention.bytes cover the consumers' downtime. If they \

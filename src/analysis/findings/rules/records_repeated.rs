@@ -13,8 +13,8 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "At least 20 records of a topic are redelivered to a consumer.",
-            "A consumer rewinds to its committed offset, or to the beginning if it has none. At least a \
-             third of the records it receives are redeliveries.",
+            "A consumer rewinds to its committed offset, or to the beginning if it has no committed offset. At \
+             least a third of the records it receives are redeliveries.",
             "Records are redelivered after a share consumer holds them beyond the lock duration.",
         ],
         severity: "Warning if the cause is missing commits, two consumers on one partition, repeated seeks \

@@ -10,8 +10,8 @@ pub(super) static KIND: Kind = Kind {
         any_of: [
             "A consumer skips at least 5 offsets of a topic and never returns to them. Resets after \
              OFFSET_OUT_OF_RANGE are reported as offset-out-of-range.",
-            "A group without committed offsets starts at the end of the log, skipping at least 100 \
-             offsets. Five are enough if the group then consumes at most twice as many as it skipped.",
+            "A group without committed offsets starts at the end of the log, skipping at least 100 offsets. The \
+             threshold drops to 5 offsets if the group skips at least half as many records as it then consumes.",
         ],
         severity: "Info for a new group or a seek. Warning if the skip looks accidental, as when a group \
                    restarts without committed offsets.",

@@ -12,8 +12,8 @@ pub(super) static KIND: Kind = Kind {
     title: "Some partitions are not consumed",
     when: when! {
         any_of: [
-            "A consumer fetches only some partitions of a topic for 5 s. At least 10 records arrive in the \
-             other partitions, and no member of its group is assigned them.",
+            "A consumer fetches only some partitions of a topic for 5 s. At least 10 records arrive in the other \
+             partitions, which are not assigned to any member of its group.",
         ],
         severity: "Warning if the whole group's assignment was captured. Otherwise info, since other \
                    consumers may be outside the capture.",

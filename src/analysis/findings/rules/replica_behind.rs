@@ -15,8 +15,9 @@ pub(super) static KIND: Kind = Kind {
         any_of: [
             "A follower stays below the high watermark for 5 s. Meanwhile, it receives no records or falls \
              another 100 offsets behind.",
-            "Metadata shows an offline replica on a running broker.",
-            "A replica's broker is down throughout the capture, or while a reassignment waits for it.",
+            "Metadata shows an offline replica on a running broker. If the broker may be shutting down, the \
+             replica must stay offline for 5 s.",
+            "A replica's broker is down throughout the capture, or while a reassignment waits for that broker.",
             "A replica leaves the ISR twice under the same leader.",
             "A running broker is out of the ISR. During a reassignment or leader change, this must last 10 s.",
         ],

@@ -11,8 +11,8 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "A client closes a connection while a response is at least 1 s overdue.",
-            "A client gives up on three connections in a row, each time after waiting about equally long \
-             (50 ms or more) for a response.",
+            "A client gives up on three connections in a row. It waits for a response for about the same time on \
+             each connection (50 ms or more).",
         ],
         severity: "Always a warning.",
     },

@@ -13,9 +13,9 @@ pub(super) static KIND: Kind = Kind {
     title: "Consumer is in a restart loop",
     when: when! {
         any_of: [
-            "A group member stops abruptly and is replaced, twice within 5 minutes. A stop is abrupt if \
-             the member does not leave the group, or never commits the records it received. Static members \
-             and Kafka Streams are not expected to leave.",
+            "A group member stops abruptly and is replaced, twice within 5 minutes. A stop is abrupt if the \
+             member does not leave the group, or never commits the records it received. Static members and Kafka \
+             Streams are not expected to leave the group.",
         ],
         severity: "Always a warning.",
     },

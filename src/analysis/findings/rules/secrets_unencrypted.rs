@@ -9,8 +9,8 @@ pub(super) static KIND: Kind = Kind {
     title: "Secrets sent without encryption",
     when: when! {
         any_of: [
-            "A message without TLS contains a secret outside authentication, such as a config password or \
-             delegation token.",
+            "A secret, such as a config password or delegation token, is sent without TLS. Authentication \
+             messages do not count.",
         ],
         severity: "Always a warning.",
     },

@@ -11,7 +11,7 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "The TCP handshake, TLS handshake or authentication takes at least 1 s on two connections to a \
-             listener. If the client gives up, 0.5 s is enough.",
+             listener. If the client gives up, the threshold is 0.5 s.",
         ],
         severity: "Warning. Info if most connections are fast. Also info if the delay averages under 2 s \
                    and the client never gives up.",

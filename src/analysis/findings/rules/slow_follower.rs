@@ -13,8 +13,9 @@ pub(super) static KIND: Kind = Kind {
     title: "Slow follower delays acks=all writes",
     when: when! {
         any_of: [
-            "Slow acks=all writes (250 ms or more each) add up to at least 1 s. The leader spends at least \
-             half of that time waiting for a follower. The capture must include replication traffic.",
+            "Slow writes with acks=all take at least 1 s in total. A write is slow if it takes 250 ms or more. \
+             The leader spends at least half of that time waiting for a follower. The capture must include \
+             replication traffic.",
         ],
         severity: "Warning if the slow writes add up to 3 s, otherwise info.",
     },

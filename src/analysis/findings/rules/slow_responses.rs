@@ -14,9 +14,9 @@ pub(super) static KIND: Kind = Kind {
         any_of: [
             "One response is at least 2 s late. Any wait that the client asked for, as in a long poll, is \
              subtracted.",
-            "A broker's delays for one API add up to at least 3 s, counting only delays of 250 ms or more. \
-             At least 5 % of the responses are that slow.",
-            "The capture ends with a response 5 s overdue on an open connection.",
+            "At least 5 % of a broker's responses for one API are late by 250 ms or more. These delays add up to \
+             at least 3 s.",
+            "When the capture ends, a response is 5 s overdue on an open connection.",
         ],
         severity: "Warning if the delays total 5 s, otherwise info.",
     },

@@ -13,8 +13,9 @@ pub(super) static KIND: Kind = Kind {
             "A read_committed consumer is blocked at the same last stable offset for at least 8 s, \
              although later records exist.",
         ],
-        severity: "Warning. Info if the transaction later ends, or an earlier one took about as long. Also \
-                   info if its producer is still writing and half of the timeout remains.",
+        severity: "Warning. Info if the blocking transaction later ends, or if an earlier transaction took about \
+                   as long. Also info if the producer is still writing and half of the transaction timeout \
+                   remains.",
     },
     why: "A read_committed consumer cannot read past an open transaction, even to other producers' records.",
     action: "Find out why the producer has not committed. Abort the transaction only if \

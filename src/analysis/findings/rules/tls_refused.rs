@@ -10,8 +10,8 @@ pub(super) static KIND: Kind = Kind {
         any_of: [
             "A client starts a TLS handshake, and its ClientHello gets no response.",
         ],
-        severity: "Error if the port never answers a handshake. Warning if it answers some, but handshakes \
-                   without a server name (SNI) keep failing for 3 s. Otherwise info.",
+        severity: "Error if the port never answers a handshake. Warning if the port answers some handshakes, but \
+                   those without a server name (SNI) keep failing for 3 s. Otherwise info.",
     },
     why: "The client cannot send requests until the handshake completes.",
     action: "Check that this listener uses TLS: compare security.protocol on the client with the broker's \

@@ -8,8 +8,8 @@ pub(super) static KIND: Kind = Kind {
     title: "Group no longer subscribes to a topic",
     when: when! {
         any_of: [
-            "A running group stops subscribing to a topic that it was consuming. At least 10 records wait \
-             there for 5 s.",
+            "A running group stops subscribing to a topic that it was consuming. At least 10 records remain \
+             unread in that topic for 5 s.",
         ],
         severity: "Always info.",
     },

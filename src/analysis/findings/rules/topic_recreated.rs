@@ -14,8 +14,8 @@ pub(super) static KIND: Kind = Kind {
             "Metadata shows a new id for a topic within one cluster.",
             "A broker rejects a topic id, and the client repeats the request with a different id.",
         ],
-        severity: "Error if a consumer keeps its old offset, a warning if it reads from another offset, \
-                   and info if nobody reads the new topic.",
+        severity: "Error if a consumer keeps its old offset. Warning if it reads the new topic from a different \
+                   offset. Info if nobody reads the new topic.",
     },
     why: "The old records are gone and offsets restart at 0. A consumer that keeps its old offset skips \
           records.",

@@ -8,7 +8,7 @@ pub(super) static KIND: Kind = Kind {
     title: "Frequent transaction aborts",
     when: when! {
         any_of: [
-            "A producer aborts at least 20 % of its transactions (five or more).",
+            "A producer aborts at least five transactions, and these make up at least 20 % of its transactions.",
         ],
         severity: "Warning. Info if the aborts stop. Also info if they look deliberate: other transactions \
                    commit, and there are no errors.",

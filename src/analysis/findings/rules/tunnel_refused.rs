@@ -12,7 +12,8 @@ pub(super) static KIND: Kind = Kind {
         any_of: [
             "A SOCKS5 or HTTP proxy refuses a tunnel to a broker.",
         ],
-        severity: "Error. Info if a later tunnel to that address opens, or the capture may have missed one.",
+        severity: "Error. Info if a later tunnel to that address opens, or if the capture may have missed such a \
+                   tunnel.",
     },
     why: "The client reaches the proxy, but not the broker behind it.",
     action: "Check that the broker is running, and that the proxy can resolve and reach this address.",

@@ -9,7 +9,7 @@ pub(super) static KIND: Kind = Kind {
     title: "Client leaves its work unfinished",
     when: when! {
         any_of: [
-            "A producer disconnects during a transaction, or before its last Produce response.",
+            "A producer disconnects during a transaction, or before receiving its last Produce response.",
             "A producer requests a producer id or looks up a topic, then disconnects without producing.",
             "A consumer is assigned partitions, then disconnects or idles for 10 s without ever fetching.",
             "A consumer looks up its coordinator or asks to join, then disconnects before getting \

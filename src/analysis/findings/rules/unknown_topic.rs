@@ -8,9 +8,9 @@ pub(super) static KIND: Kind = Kind {
     title: "Unknown topic or partition",
     when: when! {
         any_of: [
-            "A client gets ten unknown topic or partition errors over at least 1 s.",
-            "The error occurs three times over 3 s and the client never recovers, or recovery takes at \
-             least 10 s.",
+            "A client gets ten errors about an unknown topic or partition over at least 1 s.",
+            "The error occurs three times over 3 s and the client never recovers. A recovery that takes at least \
+             10 s is also reported.",
         ],
         severity: "Warning. Info if the topic or partition appears within 10 s.",
     },

@@ -14,11 +14,11 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "A client gets five errors such as NOT_LEADER_OR_FOLLOWER or NOT_COORDINATOR over at least 1 s.",
-            "The error occurs three times over 3 s and the client never recovers, or recovery takes at \
-             least 10 s.",
+            "The error occurs three times over 3 s and the client never recovers. A recovery that takes at least \
+             10 s is also reported.",
         ],
-        severity: "Error if the rejections last 3 s and the client never finds the right broker. Info if \
-                   the client always finds it within 10 s. Otherwise a warning.",
+        severity: "Error if the rejections last 3 s and the client never finds the right broker. Info if the \
+                   client always finds the right broker within 10 s. Otherwise a warning.",
     },
     why: "Requests fail until the client reaches the current partition leader or coordinator.",
     action: "Check that each address in advertised.listeners reaches the right broker, and that leadership \

@@ -11,7 +11,7 @@ pub(super) static KIND: Kind = Kind {
     title: "Producer and consumer use different topics",
     when: when! {
         any_of: [
-            "For 5 s, a consumer gets nothing from an idle topic, while at least 5 records go to a \
+            "For 5 s, a consumer gets nothing from an idle topic. Meanwhile, at least 5 records go to a \
              similarly named topic that nobody consumes.",
         ],
         severity: "Always info.",
