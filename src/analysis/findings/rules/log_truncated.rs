@@ -205,10 +205,14 @@ fn judge(report: &mut Report<'_>, topic: TopicKey, reason: Reason, losses: &[Los
             (_, false) => "1",
         };
         let lost = counted(acknowledged, "acknowledged record");
+        let place = match losses {
+            [only] => cluster.partition_name(only.partition),
+            _ => short(cluster.topic_name(topic)),
+        };
         let noun = if producers.len() == 1 { "Producer" } else { "Producers" };
         finding
             .and(format!("{noun} {} lost {bound}{lost} (acks={acks}).", listed(&producers)))
-            .in_brief(capitalized(format!("{bound}{lost} lost")))
+            .in_brief(capitalized(format!("{bound}{lost} lost in {place}")))
             .fact("producers", Vec::from_iter(producers));
     }
     if delivered > 0 {

@@ -121,6 +121,11 @@ fn consequence(same: &[&Finding], causes: &[Finding]) -> String {
     let name = match subject {
         _ if brief.is_none() && same.len() > 1 => String::new(),
         _ if causes.iter().all(|cause| same[0].has_subject_of(cause)) => String::new(),
+        Subject::Topic(topic)
+            if brief.as_ref().is_some_and(|words| words.contains(&format!(" in {topic}"))) =>
+        {
+            String::new()
+        }
         Subject::Client { id: Some(id), .. } if !id.is_empty() => format!("{}: ", escape::line(id)),
         Subject::Connections(host, _) => format!("{host}: "),
         _ => format!("{subject}: "),
