@@ -310,7 +310,7 @@ mod tests {
             talk.findings().remove(0).detail
         };
         assert!(detail(&[]).contains("running but unreachable"));
-        assert!(detail(&[2, 2, 1]).contains("The broker crashed"));
+        assert!(detail(&[2, 2, 1]).contains("The broker process crashed"));
     }
 
     #[test]

@@ -48,7 +48,7 @@ pub(super) fn report(report: &mut Report<'_>) {
         if failure.success.is_some() {
             finding.advise(
                 "Check the broker logs for a restart, a lagging replica or a change to \
-                 min.insync.replicas. Writes have since recovered.",
+                 the topic's configuration. Writes have since recovered.",
             );
         }
         let Some(&partition) = failure.partitions.first() else { continue };
