@@ -133,7 +133,7 @@ fn a_message_with_extra_bytes_is_not_called_unreadable() {
     assert!(why(&[&sized(&newer[4..newer.len() - 1])]).contains("reads wrong values, or fails"));
     newer[7] = 1;
     assert_finding(&[&newer], &["error malformed-message", "v3"]);
-    assert!(why(&[&newer]).contains("ignore the extra bytes") && !why(&[&newer]).contains("cannot read"));
+    assert!(why(&[&newer]).contains("ignore extra bytes") && !why(&[&newer]).contains("or fails"));
 }
 
 #[test]
