@@ -14,7 +14,7 @@ use crate::protocol::error_codes::{
     UNSUPPORTED_VERSION,
 };
 use crate::protocol::schema::Effect;
-use crate::protocol::schema::error_codes::ErrorCode;
+use crate::protocol::schema::error_codes::described;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Meaning {
@@ -109,9 +109,4 @@ impl Meaning {
             _ => Meaning::Final,
         }
     }
-}
-
-/// The description of an error code, if it is known.
-pub fn described(code: i16) -> Option<&'static ErrorCode> {
-    ErrorCode::all().iter().find(|known| known.code == code)
 }

@@ -72,11 +72,13 @@ pub(crate) enum Appended {
 
 impl Appended {
     pub(crate) fn despite(code: i16) -> Appended {
-        ErrorCode::all()
-            .iter()
-            .find(|known| known.code == code)
-            .map_or(Appended::Never, |known| known.appended)
+        described(code).map_or(Appended::Never, |known| known.appended)
     }
+}
+
+/// The description of an error code, if it is known.
+pub(crate) fn described(code: i16) -> Option<&'static ErrorCode> {
+    ErrorCode::all().iter().find(|known| known.code == code)
 }
 
 /// An entry of `errors.json`.

@@ -5,9 +5,8 @@ use std::collections::HashMap;
 use super::table::Cell;
 use crate::capture::TopicNames;
 use crate::capture::walk::{Place, Places, Walk};
-use crate::inspect::error_meaning::described;
 use crate::protocol::layout::Marks;
-use crate::protocol::schema::error_codes::Appended;
+use crate::protocol::schema::error_codes::{Appended, described};
 use crate::protocol::tree::{Data, Tree};
 
 /// The outcome for the records of a partition.

@@ -7,11 +7,11 @@ use crate::analysis::cluster::ClientKey;
 use crate::analysis::events::error_text;
 use crate::analysis::findings::diagnosis::Key;
 use crate::analysis::findings::report::Report;
-use crate::analysis::findings::views::failures::described;
 use crate::analysis::findings::{Evidence, Kind, Severity, Subject};
 use crate::capture::{Endpoint, Time};
 use crate::input::log::{LogFile, LogFileKind};
 use crate::protocol::schema::Direction;
+use crate::protocol::schema::error_codes::described;
 
 /// An input that is not a capture.
 pub(super) struct InputFile {

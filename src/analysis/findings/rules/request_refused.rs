@@ -4,8 +4,9 @@ use super::prelude::*;
 use crate::analysis::Protocol;
 use crate::analysis::cluster::{ClusterMode, codec_name};
 use crate::analysis::findings::Finding;
-use crate::analysis::findings::views::failures::{Ending, Failure, Meaning, described};
+use crate::analysis::findings::views::failures::{Ending, Failure, Meaning};
 use crate::protocol::compression::Codec;
+use crate::protocol::schema::error_codes::described;
 
 pub(super) static KIND: Kind = Kind {
     id: "request-refused",

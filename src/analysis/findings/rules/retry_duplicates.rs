@@ -9,12 +9,11 @@ use crate::analysis::findings::tools::batch_copies::BatchCopies;
 use crate::analysis::findings::tools::episode_log::note;
 use crate::analysis::processes::{Channel, Continuity, LastUse};
 use crate::capture::tcp::EndFlag;
-use crate::inspect::error_meaning::described;
 use crate::inspect::scrub::is_filler;
 use crate::protocol::codec::record::record;
 use crate::protocol::codec::record_batch::RECORD_BATCH_OVERHEAD;
 use crate::protocol::compression::Codec;
-use crate::protocol::schema::error_codes::Appended;
+use crate::protocol::schema::error_codes::{Appended, described};
 
 pub(super) static KIND: Kind = Kind {
     id: "retry-duplicates",

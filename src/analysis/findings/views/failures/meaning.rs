@@ -2,8 +2,8 @@
 
 use crate::analysis::cluster::is_control_request;
 use crate::analysis::events::{Details, Exchange, MemberAction, Refusal};
+pub(in crate::analysis::findings) use crate::inspect::error_meaning::Meaning;
 use crate::inspect::error_meaning::Purpose;
-pub(in crate::analysis::findings) use crate::inspect::error_meaning::{Meaning, described};
 use crate::protocol::api_keys::{LEAVE_GROUP, OFFSET_COMMIT};
 use crate::protocol::error_codes::{
     FENCED_LEADER_EPOCH, INELIGIBLE_REPLICA, INVALID_UPDATE_VERSION, STALE_BROKER_EPOCH,

@@ -15,7 +15,7 @@ use foldhash::HashSet;
 use attempts::Attempts;
 pub(in crate::analysis::findings) use attempts::view_since;
 pub(in crate::analysis::findings) use failure::{Ending, Failure, MAX_MESSAGE, combined};
-pub(in crate::analysis::findings) use meaning::{Meaning, described};
+pub(in crate::analysis::findings) use meaning::Meaning;
 
 use crate::analysis::cluster::{
     ClientKey, Cluster, ClusterKey, GroupKey, PartitionKey, TopicKey, TransactionKey,
