@@ -34,6 +34,17 @@ pub(super) fn listed(items: impl IntoIterator<Item = impl Display>) -> String {
     }
 }
 
+/// Items as a sentence lists them: "a, b and c".
+pub(super) fn listed_with_and(items: impl IntoIterator<Item = impl Display>) -> String {
+    let items = Vec::from_iter(items);
+    match items.split_last() {
+        Some((last, others)) if (2..=LISTED).contains(&items.len()) => {
+            format!("{} and {}", listed(others), short(&last.to_string()))
+        }
+        _ => listed(&items),
+    }
+}
+
 /// A number with its noun.
 pub(super) fn counted(count: impl Display, noun: &str) -> String {
     let count = count.to_string();
@@ -94,6 +105,13 @@ mod tests {
             assert_eq!(stem(name), ["billing"]);
         }
         assert_ne!(stem("connect-s3-sink"), stem("connect-db-sink"));
+    }
+
+    #[test]
+    fn a_list_has_one_and() {
+        assert_eq!(listed_with_and(["a, b"]), "a, b");
+        assert_eq!(listed_with_and(1..=6), "1, 2, 3, 4, 5 and 6");
+        assert_eq!(listed_with_and(1..=7), "1, 2, 3, 4, 5, 6 and 1 more");
     }
 
     #[test]

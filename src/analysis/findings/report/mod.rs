@@ -20,7 +20,7 @@ use crate::analysis::findings::views::failures::Failure;
 use crate::analysis::findings::views::timers::Lifetimes;
 use crate::analysis::findings::{Evidence, Finding, Kind, Subject};
 use crate::analysis::ledger::{Ledger, Log};
-use crate::analysis::names::{listed, short};
+use crate::analysis::names::{listed_with_and, short};
 use crate::analysis::profiles::Profiles;
 use crate::capture::{Endpoint, Time};
 use crate::protocol::layout::Catalogue;
@@ -211,15 +211,6 @@ impl About for GroupKey {
 impl About for TransactionKey {
     fn describe(self, cluster: &Cluster) -> (Subject, Vec<Key>) {
         (Subject::TransactionalId(short(cluster.transactional_id(self))), vec![Key::Transaction(self)])
-    }
-}
-
-/// Items as a sentence lists them: "a, b and c".
-pub fn listed_with_and(items: impl IntoIterator<Item = impl std::fmt::Display>) -> String {
-    let text = listed(items);
-    match text.rsplit_once(", ") {
-        Some((others, last)) if !last.contains(" and ") => format!("{others} and {last}"),
-        _ => text,
     }
 }
 

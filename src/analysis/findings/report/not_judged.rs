@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::Report;
 use crate::analysis::events::Closed;
 use crate::analysis::findings::diagnosis::Key;
-use crate::analysis::names::{counted, listed};
+use crate::analysis::names::{counted, listed, listed_with_and};
 use crate::capture::{CaptureNote, Duration, Period, TlsNote};
 
 /// Below this duration, nothing can be seen to last.
@@ -98,11 +98,12 @@ impl NotJudged {
             phrases.push(format!("{} more", self.others.len() - SHOWN));
         }
         let length = report.cluster.times().map(Period::duration);
-        let trends = match Vec::from_iter(self.trends.iter().copied()).split_last() {
-            _ if length.is_none_or(|length| length < SHORT) => "lag, stalls and persistent errors".to_owned(),
-            Some((only, [])) => (*only).to_owned(),
-            Some((last, others)) => format!("{} and {last}", others.join(", ")),
-            None => return phrases,
+        let trends = if length.is_none_or(|length| length < SHORT) {
+            "lag, stalls and persistent errors".to_owned()
+        } else if self.trends.is_empty() {
+            return phrases;
+        } else {
+            listed_with_and(&self.trends)
         };
         if messages > 0 {
             phrases.push(match length {

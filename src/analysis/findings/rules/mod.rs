@@ -136,7 +136,7 @@ mod prelude {
     pub(super) use crate::analysis::findings::Severity::{Error, Info, Warning};
     pub(super) use crate::analysis::findings::diagnosis::{Key, Link};
     pub(super) use crate::analysis::findings::kind::{Codes, Harm, Proof, when};
-    pub(super) use crate::analysis::findings::report::{Report, Route, listed_with_and, node_name};
+    pub(super) use crate::analysis::findings::report::{Report, Route, node_name};
     pub(super) use crate::analysis::findings::tools::episodes::{End, Episode, Episodes, Threshold};
     pub(super) use crate::analysis::findings::tools::rows::Rows;
     pub(super) use crate::analysis::findings::views::availability::{address, is_local};
@@ -146,7 +146,7 @@ mod prelude {
     pub(super) use crate::analysis::ledger::{
         AccountKey, Commit, Delivery, Ledger, LedgerEntry, Move, Reader, ReaderAccount, StartReason,
     };
-    pub(super) use crate::analysis::names::{capitalized, counted, listed, short};
+    pub(super) use crate::analysis::names::{capitalized, counted, listed, listed_with_and, short};
     pub(super) use crate::capture::{
         CaptureNote, Duration, Endpoint, Period, SECOND, Segment, Side, Time, elapsed,
     };
