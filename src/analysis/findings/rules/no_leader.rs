@@ -76,24 +76,24 @@ pub(super) fn report(report: &mut Report<'_>) {
     }
 }
 
-/// Replaces the cause and the advice if a missing broker seems to be running under another id.
-pub(super) fn explain_replacement(finding: &mut Finding, missing: NodeKey, cluster: &Cluster) {
-    let Some(NodeKey { id: new, .. }) = cluster.replacement_of(missing) else { return };
+/// States the cause and the advice if a missing broker seems to run under another id. Returns whether it does.
+pub(super) fn explain_replacement(finding: &mut Finding, missing: NodeKey, cluster: &Cluster) -> bool {
+    let Some(NodeKey { id: new, .. }) = cluster.replacement_of(missing) else { return false };
     let old = missing.id;
     let setting = match cluster.mode(missing.cluster) {
         Some(ClusterMode::ZooKeeper) => "broker.id",
         Some(ClusterMode::KRaft) => "node.id",
         None => "broker.id or node.id",
     };
-    finding.likely_cause =
-        Some(format!("Broker {old} was recreated without its id and data, and is now broker {new}."));
     finding
+        .infer(format!("Broker {old} was recreated without its id and data, and is now broker {new}."))
         .and(format!("Metadata does not list broker {old}, and broker {new} has no replica of any captured topic."))
         .fact("newBrokerId", new)
         .advise(format!(
             "If broker {new} really replaced broker {old}, restart it with {setting} set to {old} and the original \
              log.dirs. Without that data, records that only broker {old} had are lost."
         ));
+    true
 }
 
 #[cfg(test)]

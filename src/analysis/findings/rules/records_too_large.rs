@@ -121,7 +121,6 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             explain_compression(finding, &failure, state, cluster);
         }
         if failure.code == RECORD_LIST_TOO_LARGE {
-            finding.likely_cause = None;
             finding.because(
                 "The batch is larger than a log segment.",
                 "Increase the topic's segment.bytes above the batch size.",
@@ -158,6 +157,10 @@ fn explain_compression(finding: &mut Finding, failure: &Failure, state: &State, 
         finding
             .and(format!("The same topic accepted a compressed batch of {size} bytes."))
             .fact("acceptedBytes", i64::from(*size));
+    }
+    // This error is about the size of a segment, not about the limit for a batch.
+    if failure.code == RECORD_LIST_TOO_LARGE {
+        return;
     }
     if conversion.is_some() {
         finding

@@ -386,11 +386,13 @@ fn judge(report: &mut Report<'_>, topic: TopicKey, id: i32, cause: Cause, all: &
             );
         }
         None if cause == Cause::BrokerAbsent => {
-            finding.because(
-                "The broker is down, which leaves its partitions under-replicated.",
-                "Start the broker, or move its replicas elsewhere with kafka-reassign-partitions.sh.",
-            );
-            super::no_leader::explain_replacement(finding, node, cluster);
+            let is_replaced = super::no_leader::explain_replacement(finding, node, cluster);
+            if !is_replaced {
+                finding.because(
+                    "The broker is down, which leaves its partitions under-replicated.",
+                    "Start the broker, or move its replicas elsewhere with kafka-reassign-partitions.sh.",
+                );
+            }
         }
         None => explain_listings(finding, node, cluster),
     }

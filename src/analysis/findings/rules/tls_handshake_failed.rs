@@ -58,47 +58,49 @@ pub(super) fn report(report: &mut Report<'_>) {
             finding.and(format!("The broker's certificate expired at {time}."));
         }
         let reason = if by_client && expired.is_some() { Some("certificate_expired") } else { alert };
-        if let Some((cause, remedy)) = advice(by_client, reason) {
-            finding.because(cause, remedy);
-        }
+        let has_other_cause =
+            expired.is_some() || matches!(alert, Some("unknown_ca" | "certificate_expired"));
         let names = if by_client { CertifiedNames::of(&found.cohorts, cluster) } else { None };
-        if let Some(names) = &names {
-            names.explain(
-                finding,
-                expired.is_some() || matches!(alert, Some("unknown_ca" | "certificate_expired")),
-            );
-        }
         // With a key log, the handshake shows which certificate the broker rejects.
         let subject = found.cohorts[0].0.identity.subject();
-        if !by_client && found.all(|identity| identity.certificate == Some(ClientCertificate::Missing)) {
+        let from_certificate = if let Some(names) = &names {
+            names.describe(finding);
+            if has_other_cause { None } else { names.advice() }
+        } else if !by_client && found.all(|identity| identity.certificate == Some(ClientCertificate::Missing))
+        {
             finding.and("The broker requested a client certificate, but the client sent none.");
-            conclude(
-                finding,
+            Some((
                 "The client has no certificate, or withholds it because the broker does not list its CA as \
                  trusted.",
                 "Set ssl.keystore.location on the client. If that is already set, check that the broker \
                  trusts the certificate's CA.",
-            );
+            ))
         } else if let Some(subject) = subject
             && !by_client
             && found.all(|identity| matches!(identity.certificate, Some(ClientCertificate::Expired(_))))
         {
             finding.and(format!("The client certificate {subject} had expired."));
-            conclude(
-                finding,
+            Some((
                 "The broker rejects the expired client certificate.",
                 "Renew the client certificate. If it is already renewed, restart the client to load it.",
-            );
+            ))
         } else if let Some(subject) = subject
             && !by_client
         {
             finding.and(format!("The client presented the certificate {subject}."));
-            conclude(
-                finding,
+            Some((
                 "The broker rejects the client certificate.",
                 "Check that the client certificate has not expired, that its key usage allows clientAuth, \
                  and that its CA is in the broker's ssl.truststore.location.",
-            );
+            ))
+        } else {
+            None
+        };
+        if let Some((cause, remedy)) = from_certificate.or_else(|| advice(by_client, reason)) {
+            finding.because(cause, remedy);
+        }
+        if let Some(names) = &names {
+            names.extend_action(&mut finding.action, has_other_cause);
         }
         // Without a name, a router refuses the handshake or presents its default certificate.
         let name_matters = match alert {
@@ -127,11 +129,8 @@ pub(super) fn report(report: &mut Report<'_>) {
     }
 }
 
-/// Replaces the cause and the remedy that the alert alone suggests.
-fn conclude(finding: &mut Finding, cause: &str, remedy: &str) {
-    finding.likely_cause = None;
-    finding.because(cause, remedy);
-}
+const NAME_REMEDY: &str = "Use a host name from the certificate in bootstrap.servers and advertised.listeners, or \
+                           reissue the certificate with the missing subject alternative name (SAN).";
 
 /// The names in the certificate of a broker, beside the one that a client wanted.
 struct CertifiedNames {
@@ -174,10 +173,8 @@ impl CertifiedNames {
         all.min_by_key(|names| names.wanted.is_covered != Some(false))
     }
 
-    /// `has_other_cause` is whether the client is known to reject the issuer or the dates.
-    fn explain(&self, finding: &mut Finding, has_other_cause: bool) {
-        const REMEDY: &str = "Use a host name from the certificate in bootstrap.servers and advertised.listeners, or \
-                              reissue the certificate with the missing subject alternative name (SAN).";
+    /// Adds the names to the evidence.
+    fn describe(&self, finding: &mut Finding) {
         finding.fact("certificateNames", self.certified.clone());
         let WantedName { host, source, is_covered } = &self.wanted;
         finding.fact("hostName", short(host));
@@ -193,31 +190,36 @@ impl CertifiedNames {
             let only = if *is_covered == Some(false) { " only" } else { "" };
             finding.and(format!("The broker's certificate covers{only} {}.", listed(&self.certified)));
         }
-        match is_covered {
-            Some(false) if *source == NameSource::Address => {
-                finding.action +=
-                    " If the client connects by IP address, the certificate must also cover that address.";
-            }
-            Some(false) if has_other_cause => {
-                finding.action += &format!(" Fix the host name mismatch too. {REMEDY}")
-            }
-            Some(false) => {
-                conclude(
-                    finding,
-                    "Host name verification fails on the client.",
-                    &format!("{REMEDY} If the handshake still fails, check the client log."),
-                );
+    }
+
+    /// The likely cause that the names suggest if there is no other one, and its remedy.
+    fn advice(&self) -> Option<(&'static str, &'static str)> {
+        match (self.wanted.is_covered, self.wanted.source) {
+            (Some(false), NameSource::Hello | NameSource::Metadata) => {
+                Some(("Host name verification fails on the client.", NAME_REMEDY))
             }
             // A client without a server name can have used another one, from its bootstrap servers.
-            Some(true) if *source == NameSource::Hello && !has_other_cause => {
-                conclude(
-                    finding,
-                    "The host name matches, so the client may not trust the certificate's CA.",
-                    "Check that the CA is in ssl.truststore.location and that the broker sends the full \
-                     chain. The client log has the exact reason.",
-                );
-            }
-            _ => {}
+            (Some(true), NameSource::Hello) => Some((
+                "The host name matches, so the client may not trust the certificate's CA.",
+                "Check that the CA is in ssl.truststore.location and that the broker sends the full \
+                 chain. The client log has the exact reason.",
+            )),
+            _ => None,
+        }
+    }
+
+    /// Extends the action if the certificate lacks the name.
+    fn extend_action(&self, action: &mut String, has_other_cause: bool) {
+        if self.wanted.is_covered != Some(false) {
+            return;
+        }
+        if self.wanted.source == NameSource::Address {
+            *action += " If the client connects by IP address, the certificate must also cover that address.";
+        } else if has_other_cause {
+            *action += " Fix the host name mismatch too. ";
+            *action += NAME_REMEDY;
+        } else {
+            *action += " If the handshake still fails, check the client log.";
         }
     }
 }
