@@ -86,6 +86,8 @@ pub struct Finding {
     pub cause: Option<usize>,
     /// The few words that stand for it in a list of consequences, if they say more than its title.
     pub(in crate::analysis) brief: Option<String>,
+    /// Whether those words name its subject.
+    pub(in crate::analysis) is_subject_in_brief: bool,
     /// A value over time that shows it, and the name of the value.
     pub(crate) series: Option<(&'static str, Vec<(Time, i64)>)>,
     /// The offset of the record in the first message that it is about.
@@ -115,6 +117,7 @@ impl Finding {
             observations: vec![symptom],
             likely_cause: None,
             brief: None,
+            is_subject_in_brief: false,
             facts: Vec::new(),
             action: kind.action.to_owned(),
             evidence,
@@ -168,6 +171,12 @@ impl Finding {
     pub(in crate::analysis) fn in_brief(&mut self, words: impl Into<String>) -> &mut Finding {
         self.brief = Some(words.into());
         self
+    }
+
+    /// Sets words for a list of consequences that name the subject, so that the list does not repeat it.
+    pub(in crate::analysis) fn in_brief_with_subject(&mut self, words: impl Into<String>) -> &mut Finding {
+        self.is_subject_in_brief = true;
+        self.in_brief(words)
     }
 
     /// Whether it is about the subject of another finding, or about the group of that client.

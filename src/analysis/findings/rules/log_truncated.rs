@@ -212,7 +212,7 @@ fn judge(report: &mut Report<'_>, topic: TopicKey, reason: Reason, losses: &[Los
         let noun = if producers.len() == 1 { "Producer" } else { "Producers" };
         finding
             .and(format!("{noun} {} lost {bound}{lost} (acks={acks}).", listed(&producers)))
-            .in_brief(capitalized(format!("{bound}{lost} lost in {place}")))
+            .in_brief_with_subject(capitalized(format!("{bound}{lost} lost in {place}")))
             .fact("producers", Vec::from_iter(producers));
     }
     if delivered > 0 {

@@ -1,6 +1,7 @@
 //! A diagnosis as text: each cause with its evidence, its consequences and the advice.
 
 use std::io::{self, Write};
+use std::ops::Range;
 
 use super::wrapped::Text;
 use super::{Origin, checked};
@@ -24,8 +25,10 @@ pub fn write(
     theme: &Theme,
 ) -> io::Result<()> {
     let mut text = Text::new(width, theme);
+    let mut start = 0;
     for (causes, consequences) in findings.diagnoses() {
-        Diagnosis { causes, consequences, findings, origin }.write(&mut text);
+        Diagnosis { start, causes, consequences, findings, origin }.write(&mut text);
+        start += causes.len() + consequences.len();
     }
     if findings.list.is_empty() && findings.is_of_nothing() {
         writeln!(text.out, "nothing was checked: 0 messages")?;
@@ -43,6 +46,8 @@ pub fn write(
 
 /// The causes of one kind and severity, with their consequences.
 struct Diagnosis<'d> {
+    /// The index of the first cause in [`Findings::list`].
+    start: usize,
     causes: &'d [Finding],
     consequences: &'d [Finding],
     findings: &'d Findings,
@@ -55,22 +60,25 @@ impl Diagnosis<'_> {
         let (shown, others) = self.causes.split_at(self.causes.len().min(MAX_SHOWN));
         text.heading(shown[0].severity, shown[0].kind);
         let mut previous = None;
+        let mut next = self.start;
         for alike in shown.chunk_by(|a, b| a.detail == b.detail && a.action == b.action) {
             if previous.is_some() {
                 text.line("");
             }
-            self.write_alike(text, alike, previous);
+            self.write_alike(text, next..next + alike.len(), previous);
+            next += alike.len();
             previous = alike.first();
         }
         if !others.is_empty() {
             text.line("");
             text.paragraph(&format!("and {} more (--format json lists all)", others.len()), "  ");
-            text.column("led to", &self.consequences_of(others));
+            text.column("led to", &self.consequences_of(next..next + others.len()));
         }
     }
 
     /// Writes findings that differ only in their subjects and times. What `previous` has said is not repeated.
-    fn write_alike(&self, text: &mut Text<'_>, alike: &[Finding], previous: Option<&Finding>) {
+    fn write_alike(&self, text: &mut Text<'_>, indices: Range<usize>, previous: Option<&Finding>) {
+        let alike = &self.findings.list[indices.clone()];
         for Finding { subject, evidence, .. } in alike {
             let frequency = self.origin.frequency(evidence, self.findings.start);
             text.paragraph(&format!("{subject}, {frequency}{}", messages(evidence)), "  ");
@@ -90,7 +98,7 @@ impl Diagnosis<'_> {
             None if previous.is_some_and(|other| other.kind.why == finding.kind.why) => {}
             None => text.labeled("why it matters", finding.kind.why),
         }
-        text.column("led to", &self.consequences_of(alike));
+        text.column("led to", &self.consequences_of(indices));
         if previous.is_some_and(|other| other.action == finding.action) {
             text.labeled("action", AS_ABOVE);
         } else {
@@ -106,9 +114,9 @@ impl Diagnosis<'_> {
     }
 
     /// A line for each kind of consequence that some neighboring causes have.
-    fn consequences_of(&self, causes: &[Finding]) -> Vec<String> {
-        let is_among_causes =
-            |index: usize| causes.as_ptr_range().contains(&&raw const self.findings.list[index]);
+    fn consequences_of(&self, indices: Range<usize>) -> Vec<String> {
+        let causes = &self.findings.list[indices.clone()];
+        let is_among_causes = |index: usize| indices.contains(&index);
         let own =
             Vec::from_iter(self.consequences.iter().filter(|one| one.cause.is_some_and(is_among_causes)));
         own.chunk_by(|a, b| a.kind.id == b.kind.id).map(|same| consequence(same, causes)).collect()
@@ -121,11 +129,7 @@ fn consequence(same: &[&Finding], causes: &[Finding]) -> String {
     let name = match subject {
         _ if brief.is_none() && same.len() > 1 => String::new(),
         _ if causes.iter().all(|cause| same[0].has_subject_of(cause)) => String::new(),
-        Subject::Topic(topic)
-            if brief.as_ref().is_some_and(|words| words.contains(&format!(" in {topic}"))) =>
-        {
-            String::new()
-        }
+        _ if same[0].is_subject_in_brief => String::new(),
         Subject::Client { id: Some(id), .. } if !id.is_empty() => format!("{}: ", escape::line(id)),
         Subject::Connections(host, _) => format!("{host}: "),
         _ => format!("{subject}: "),
