@@ -37,6 +37,14 @@ pub(super) fn ints<'p>(path: &'p str, values: &[i64]) -> (&'p str, Value) {
     (path, Value::Array(values.iter().map(|value| Value::Int(*value)).collect()))
 }
 
+/// The action of a finding, after the statement that its cause is unknown if it makes one.
+pub(super) fn advice_of(finding: &Finding) -> String {
+    match finding.cause_text() {
+        Some(unknown) if finding.is_unexplained => format!("{unknown} {}", finding.action),
+        _ => finding.action.clone(),
+    }
+}
+
 /// Checks the form of every finding that any test of a rule produces.
 fn assert_sentences(finding: &Finding) {
     for text in finding.observations.iter().chain(&finding.likely_cause) {
@@ -93,12 +101,12 @@ impl Talk {
         );
     }
 
-    /// The action of the first finding with an id.
+    /// The [advice](advice_of) of the first finding with an id.
     #[track_caller]
     pub(super) fn action(self, id: &str) -> String {
         let findings = self.findings();
         let found = findings.iter().find(|found| found.kind.id == id);
-        found.unwrap_or_else(|| panic!("no {id} in {findings:?}")).action.clone()
+        advice_of(found.unwrap_or_else(|| panic!("no {id} in {findings:?}")))
     }
 
     /// DeleteRecords for the topic, which is answered with an error code.

@@ -23,9 +23,17 @@ impl Finding {
     /// States that the rule sees no cause, and where to look for one. If another finding turns out to be the cause,
     /// the action refers to that instead.
     pub(in crate::analysis) fn lacks_cause(&mut self, hint: &str) -> &mut Finding {
-        self.advise(format!("The capture does not show the cause. {hint}"));
+        self.advise(hint);
         self.is_unexplained = true;
         self.unless_explained()
+    }
+
+    /// The text that reports show as the likely cause, which can also say that it is unknown.
+    pub(in crate::analysis) fn cause_text(&self) -> Option<&str> {
+        match &self.likely_cause {
+            None if self.is_unexplained => Some("The capture does not show the cause."),
+            cause => cause.as_deref(),
+        }
     }
 
     /// States that the action only holds if no other finding turns out to be the cause.

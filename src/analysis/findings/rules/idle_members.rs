@@ -255,7 +255,7 @@ mod tests {
             let mut finding =
                 Finding::new(&super::KIND, Subject::Clients, Evidence::default(), String::new());
             super::explain(&mut finding, &idle, None);
-            finding.action
+            advice_of(&finding)
         };
         assert!(action(3, 1, Some(2), false).starts_with("Run fewer members"));
         assert!(action(3, 2, Some(4), false).contains("range assignor"));

@@ -380,7 +380,7 @@ mod tests {
                 });
                 talk.produce_to(50000, 0, batch);
             });
-            Vec::from_iter(talk.findings().into_iter().map(|found| found.action))
+            Vec::from_iter(talk.findings().iter().map(advice_of))
         };
         assert_eq!(actions("shop", 0), ["Reduce linger.ms."]);
         assert!(actions("shop", 500)[0].starts_with("The capture does not show the cause"));

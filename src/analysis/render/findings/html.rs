@@ -9,6 +9,6 @@ use crate::render::message::html::escape::Escaped;
 pub(crate) fn evidence_and_cause(finding: &Finding) -> Markup {
     html! {
         ul aria-label="evidence" { @for observation in &finding.observations { li { (Escaped(observation)) } } }
-        @if let Some(cause) = &finding.likely_cause { p { strong { "Likely cause:" } " " (Escaped(cause)) } }
+        @if let Some(cause) = finding.cause_text() { p { strong { "Likely cause:" } " " (Escaped(cause)) } }
     }
 }

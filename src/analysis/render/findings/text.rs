@@ -89,14 +89,19 @@ impl Diagnosis<'_> {
         for observation in &finding.observations {
             text.paragraph(&escape::line(observation), "    ");
         }
-        match &finding.likely_cause {
-            Some(_) if previous.is_some_and(|other| other.likely_cause == finding.likely_cause) => {
+        if let Some(cause) = finding.cause_text() {
+            if previous.and_then(Finding::cause_text) == Some(cause) {
                 text.labeled("likely cause", AS_ABOVE);
+            } else {
+                text.labeled("likely cause", &escape::line(cause));
             }
-            Some(cause) => text.labeled("likely cause", &escape::line(cause)),
-            // Findings with the same id can matter for different reasons.
-            None if previous.is_some_and(|other| other.kind.why == finding.kind.why) => {}
-            None => text.labeled("why it matters", finding.kind.why),
+        }
+        // Findings with the same id can matter for different reasons.
+        let earlier = &self.findings.list[self.start..indices.start];
+        if let Some(why) = why_it_matters(finding)
+            && earlier.iter().all(|other| why_it_matters(other) != Some(why))
+        {
+            text.labeled("why it matters", why);
         }
         text.column("led to", &self.consequences_of(indices));
         if previous.is_some_and(|other| other.action == finding.action) {
@@ -121,6 +126,11 @@ impl Diagnosis<'_> {
             Vec::from_iter(self.consequences.iter().filter(|one| one.cause.is_some_and(is_among_causes)));
         own.chunk_by(|a, b| a.kind.id == b.kind.id).map(|same| consequence(same, causes)).collect()
     }
+}
+
+/// The general explanation, for a finding that has no likely cause to explain it.
+fn why_it_matters(finding: &Finding) -> Option<&'static str> {
+    finding.likely_cause.is_none().then_some(finding.kind.why)
 }
 
 /// The first of some consequences of one kind. Its subject is named unless that is obvious.
