@@ -45,6 +45,16 @@ pub(super) fn listed_with_and(items: impl IntoIterator<Item = impl Display>) -> 
     }
 }
 
+/// Names after their noun, without which they can read as ordinary words: "topics orders, prices".
+pub(super) fn listed_as(noun: &str, names: impl IntoIterator<Item = impl Display>) -> String {
+    let names = Vec::from_iter(names);
+    match names.len() {
+        0 => format!("no {noun}s"),
+        1 => format!("{noun} {}", listed(names)),
+        _ => format!("{noun}s {}", listed(names)),
+    }
+}
+
 /// A number with its noun.
 pub(super) fn counted(count: impl Display, noun: &str) -> String {
     let count = count.to_string();
@@ -112,6 +122,12 @@ mod tests {
         assert_eq!(listed_with_and(["a, b"]), "a, b");
         assert_eq!(listed_with_and(1..=6), "1, 2, 3, 4, 5 and 6");
         assert_eq!(listed_with_and(1..=7), "1, 2, 3, 4, 5, 6 and 1 more");
+    }
+
+    #[test]
+    fn a_noun_agrees_with_its_names() {
+        assert_eq!(listed_as("topic", ["a"]), "topic a");
+        assert_eq!(listed_as("topic", ["a", "b"]), "topics a, b");
     }
 
     #[test]

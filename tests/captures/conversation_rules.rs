@@ -56,7 +56,11 @@ fn a_wrong_correlation_id_needs_all_requests() {
     let [[first, _], [second, other]] = [1, 2].map(heartbeat);
     check(
         &Wire::open().client(&first).broker(&other),
-        &[("wrong-correlation-id", Broker, "id 2, but Heartbeat request #1 has 1")],
+        &[(
+            "wrong-correlation-id",
+            Broker,
+            "id 2, but the client expected 1, the id of Heartbeat request #1",
+        )],
     );
     check(&Wire::open().client(&first).client(&second).lost().broker(&other), &[]);
     check(&Wire::joined(9092).client(&first).broker(&other), &[]);
@@ -66,7 +70,14 @@ fn a_wrong_correlation_id_needs_all_requests() {
 fn a_response_with_a_wrong_correlation_id_answers_the_request_in_turn() {
     let [[first, answer], [second, next], [_, other]] = [1, 2, 700].map(heartbeat);
     let wrong = Wire::open().client(&first).broker(&other).client(&second).broker(&next);
-    check(&wrong, &[("wrong-correlation-id", Broker, "id 700, but Heartbeat request #1 has 1")]);
+    check(
+        &wrong,
+        &[(
+            "wrong-correlation-id",
+            Broker,
+            "id 700, but the client expected 1, the id of Heartbeat request #1",
+        )],
+    );
     assert_eq!(wrong.read().requests, [None, Some(1), None, Some(3)]);
     // A response that is sent twice, and one whose request may precede the capture, take no other's request.
     let twice = Wire::open().client(&first).client(&second).broker(&answer).broker(&answer).broker(&next);

@@ -3,6 +3,7 @@
 use crate::analysis::Api;
 use crate::analysis::cluster::{Cluster, GroupKey, NodeKey, PartitionKey, TopicKey};
 use crate::analysis::events::{Closed, Details, Exchange, MemberAction, Membership, Outcome, Sent, Stamp};
+use crate::analysis::names::counted;
 use crate::capture::{Duration, Side, Time};
 use crate::protocol::api_keys::{
     API_VERSIONS, END_TXN, GET_TELEMETRY_SUBSCRIPTIONS, INIT_PRODUCER_ID, METADATA, PUSH_TELEMETRY,
@@ -185,7 +186,11 @@ impl Assignment {
     /// Its partitions in a sentence.
     pub fn name(&self, cluster: &Cluster) -> String {
         let first = cluster.partition_name(self.first);
-        if self.count == 1 { first } else { format!("{first} and {} more", self.count - 1) }
+        if self.count == 1 {
+            first
+        } else {
+            format!("{first} and {}", counted(self.count - 1, "more partition"))
+        }
     }
 }
 

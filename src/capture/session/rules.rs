@@ -163,10 +163,13 @@ impl SessionState<'_> {
             .correlation_id
             .map_or("an unknown correlation id".to_owned(), |id| format!("correlation id {id}"));
         let expected = match oldest {
-            Some(request) => format!("{} has {}", self.request(request), request.correlation_id),
+            Some(request) => {
+                format!("the client expected {}, the id of {}", request.correlation_id, self.request(request))
+            }
             None => "no request is in flight".to_owned(),
         };
-        let text = format!("the broker's response #{} has {id}, but {expected}", self.current.count);
+        let text =
+            format!("in message #{}, the broker answered with {id}, but {expected}", self.current.count);
         self.rules.violations.push((ConversationRule::WrongCorrelationId, text));
     }
 

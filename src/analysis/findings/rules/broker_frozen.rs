@@ -19,7 +19,7 @@ pub(super) static KIND: Kind = Kind {
         any_of: [
             "A normally fast broker is silent on all connections for 2 s while a request waits. Requests \
              that may be waiting for another broker, such as acks=all writes, do not count.",
-            "A broker is silent for 1 s, and the resulting delays add up to 3 s.",
+            "A broker is silent for 1 s, and the resulting delays total at least 3 s.",
             "A broker is silent for 2 s and leaves at least two overdue requests unanswered.",
         ],
         severity: "Warning. Info for an isolated silence under 3 s. Error if the broker is silent for 10 s \
@@ -420,7 +420,10 @@ fn add_waiting_writes(
     topics.sort_unstable();
     topics.dedup();
     if !topics.is_empty() {
-        finding.and(format!("Writes to {} with acks=all were delayed at the same time.", listed(topics)));
+        finding.and(format!(
+            "Writes to {} with acks=all were delayed at the same time.",
+            listed_as("topic", topics)
+        ));
     }
 }
 

@@ -288,9 +288,11 @@ fn describe(group: GroupKey, application: &Application, damage: &Damage, report:
     let cluster = report.cluster;
     let clients = listed(damage.clients.iter().map(|client| cluster.client_name(*client)));
     let noun = if damage.clients.len() == 1 { "client" } else { "clients" };
-    let outputs = listed(application.writes.iter().map(|topic| cluster.topic_name(*topic)));
-    let detail =
-        format!("Wrote to {outputs} in transactions, but committed offsets outside the transactions.");
+    let outputs = Vec::from_iter(application.writes.iter().map(|topic| cluster.topic_name(*topic)));
+    let detail = format!(
+        "Wrote to {} in transactions, but committed offsets outside the transactions.",
+        listed_as("topic", &outputs)
+    );
     let finding = report
         .add(&KIND, group, &damage.evidence, detail)
         .and(format!("The application ran as {noun} {clients}."))
@@ -298,17 +300,16 @@ fn describe(group: GroupKey, application: &Application, damage: &Damage, report:
         .involves(damage.repeated.keys().copied().map(Key::Partition))
         .involves(application.writes.iter().copied().map(Key::Topic))
         .fact("clients", clients)
-        .fact("outputTopics", outputs);
+        .fact("outputTopics", listed(outputs));
     let repeated: u64 = damage.repeated.values().sum();
     if repeated > 0 {
         let inputs =
             BTreeSet::from_iter(damage.repeated.keys().map(|partition| cluster.topic_name(partition.topic)));
         finding
             .and(format!(
-                "The group received {} from {} again, although a transaction had committed since the first \
-                 delivery.",
+                "The group received {} from {} again, with a transaction commit between the two deliveries.",
                 counted(repeated, "record"),
-                listed(inputs)
+                listed_as("topic", inputs)
             ))
             .infer(
                 "The application stopped between committing a transaction and committing its offsets, so \
@@ -384,7 +385,8 @@ mod tests {
             end(talk);
         });
         assert!(
-            found[0].contains("Wrote to prices") && found[0].contains("received 5 records from orders again")
+            found[0].contains("Wrote to topic prices")
+                && found[0].contains("received 5 records from topic orders again")
         );
         // The first output is aborted.
         assert!(crash(5, write).is_empty());

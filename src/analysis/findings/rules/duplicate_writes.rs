@@ -68,7 +68,7 @@ pub(super) fn report(report: &mut Report<'_>) {
         }
         let name = cluster.topic_name(topic);
         let detail = format!(
-            "{copies} of {} sampled records for {name} had the same key and value as an earlier record.",
+            "{copies} of {} sampled records for topic {name} had the same key and value as an earlier record.",
             written.sampled
         );
         let mut evidence = Evidence::of_marked(&content.copies);
@@ -99,7 +99,7 @@ pub(super) fn report(report: &mut Report<'_>) {
         } else if 2 * content.copies_of_others > copies {
             finding
                 .and("Another client had sent most of the originals.")
-                .and(format!("The topic was also written to by {}.", listed(others)))
+                .and(format!("{} also wrote to the topic.", capitalized(listed_as("client", others))))
                 .advise(
                     "Unless duplicates are intended, send this data from only one instance, or split it \
                      between the instances.",

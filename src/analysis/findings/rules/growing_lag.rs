@@ -392,7 +392,7 @@ impl Lagging<'_> {
         let is_whole_topic =
             self.0.len() == all.len() && partition_count.is_none_or(|count| count as usize == all.len());
         let place = if is_whole_topic {
-            topic.to_owned()
+            format!("topic {topic}")
         } else {
             listed(partitions().map(|partition| cluster.partition_name(partition)))
         };
@@ -447,7 +447,7 @@ impl Lagging<'_> {
             && all.iter().any(|read| read.position.consumer != consumer)
         {
             let name = cluster.client_name(consumer);
-            finding.and(format!("The member that fell behind is {name}.")).fact("slowMember", name);
+            finding.and(format!("Member {name} fell behind.")).fact("slowMember", name);
         }
         if longest.has_recovered {
             finding
@@ -470,7 +470,7 @@ impl Lagging<'_> {
         } else if matches!(laggard, Laggard::Group(_))
             && transfers.is_slow(read.position.connection, &evidence)
         {
-            finding.and("Commits were in transit on the network for most of that time.").lacks_cause(
+            finding.and("Offset commits spent most of that time on the network.").lacks_cause(
                 "Check whether the application waits for each commit, which would make the network the \
                  bottleneck. Otherwise, measure the processing time.",
             );
@@ -515,7 +515,7 @@ mod tests {
         talk(|second| 10 + 30 * second).assert_cause(
             "growing-lag",
             Warning,
-            "30 records per second arrived in orders, but 10",
+            "30 records per second arrived in topic orders, but 10",
         );
         // Catching up, keeping pace, and working off one burst.
         assert_eq!(talk(|second| 90_000 + 5 * second).found(), []);
@@ -677,11 +677,7 @@ mod tests {
 
     #[test]
     fn the_slow_member_is_named() {
-        beside("orders", "fast", 50001).assert_cause(
-            "growing-lag",
-            Warning,
-            "The member that fell behind is slow.",
-        );
+        beside("orders", "fast", 50001).assert_cause("growing-lag", Warning, "Member slow fell behind.");
         assert!(!beside("orders", "slow", 50000).details()[0].1.contains("member that fell behind"));
     }
 

@@ -19,8 +19,8 @@ pub(super) static KIND: Kind = Kind {
         severity: "Always info.",
     },
     why: "One broker and one consumer do most of the work.",
-    action: "Use more distinct keys or no key, but only if order does not matter. Records that now share a \
-             key could then be consumed out of order.",
+    action: "If records with the same key need not stay in order, spread them over more keys or send them \
+             without a key. Otherwise keep the keys: only one partition can preserve that order.",
     reference: "KIP-794",
     explains: &[],
     harm: Harm::Own,
@@ -157,9 +157,8 @@ fn report_uneven_bytes(
             .and("Most records from this partition's main producer had no key.")
             .advise("Check whether the application sets the partition, and which partitioner.class it uses."),
         _ => finding.lacks_cause(
-            "Review the keys in `kdissect stats --by profile`, and check whether the \
-                          application sets the partition. Repartitioning breaks the order of each key that \
-                          moves.",
+            "Review the keys in `kdissect stats --by profile`, and check whether the application sets the \
+             partition. If you move a key to another partition, its records can be consumed out of order.",
         ),
     };
 }

@@ -130,7 +130,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         all.iter().for_each(|idle| evidence.merge(&idle.evidence));
         let detail = format!(
             "No partitions were assigned to {}.",
-            listed(all.iter().map(|idle| cluster.client_name(idle.client)))
+            listed_as("member", all.iter().map(|idle| cluster.client_name(idle.client)))
         );
         let refusal = report.failures_of(all[0].client).iter().find_map(|failure| {
             if failure.api != METADATA || failure.success.is_some() {
@@ -233,7 +233,11 @@ mod tests {
             let talk = checked().repeat(2, 3000, |talk, round| talk.assign(then.filter(|_| round == 1)));
             talk.repeat(4, 3000, |talk, _| talk.heartbeat(0))
         };
-        talk(None).assert_cause("idle-members", Warning, "No partitions were assigned to order-service");
+        talk(None).assert_cause(
+            "idle-members",
+            Warning,
+            "No partitions were assigned to member order-service",
+        );
         assert_eq!(talk(Some("orders")).found(), []);
     }
 

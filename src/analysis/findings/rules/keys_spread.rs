@@ -35,7 +35,7 @@ pub(super) fn report(report: &mut Report<'_>) {
         let Some(example) = written.spread_keys().next() else { continue };
         let name = report.cluster.topic_name(topic);
         let detail = format!(
-            "For {} of {}, records with the same key went to different partitions of {name}.",
+            "For {} of {}, records with the same key went to different partitions of topic {name}.",
             written.spread_keys().count(),
             counted(written.keys.len(), "sampled key")
         );

@@ -207,7 +207,7 @@ fn judge(report: &mut Report<'_>, topic: TopicKey, reason: Reason, losses: &[Los
         let lost = counted(acknowledged, "acknowledged record");
         let place = match losses {
             [only] => cluster.partition_name(only.partition),
-            _ => short(cluster.topic_name(topic)),
+            _ => format!("topic {}", short(cluster.topic_name(topic))),
         };
         let noun = if producers.len() == 1 { "Producer" } else { "Producers" };
         finding

@@ -146,7 +146,9 @@ mod prelude {
     pub(super) use crate::analysis::ledger::{
         AccountKey, Commit, Delivery, Ledger, LedgerEntry, Move, Reader, ReaderAccount, StartReason,
     };
-    pub(super) use crate::analysis::names::{capitalized, counted, listed, listed_with_and, short};
+    pub(super) use crate::analysis::names::{
+        capitalized, counted, listed, listed_as, listed_with_and, short,
+    };
     pub(super) use crate::capture::{
         CaptureNote, Duration, Endpoint, Period, SECOND, Segment, Side, Time, elapsed,
     };

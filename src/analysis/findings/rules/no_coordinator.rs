@@ -81,9 +81,9 @@ pub(super) fn report(report: &mut Report<'_>) {
                          that topic."
                 ),
                 format!(
-                    "Describe {topic}. If it exists, start the brokers that host its replicas. If it \
-                         is missing, add brokers, or lower {replication_factor} and {min_in_sync}. With \
-                         lower values, a single disk failure can lose the topic."
+                    "Describe {topic}. If it exists, start the brokers that host its replicas. If it is \
+                     missing, add brokers or lower {replication_factor}. With fewer replicas, a single disk \
+                     failure can lose the topic, and {min_in_sync} must not exceed the replica count."
                 ),
             );
         } else {

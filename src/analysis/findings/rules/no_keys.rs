@@ -41,7 +41,7 @@ pub(super) fn report(report: &mut Report<'_>) {
         let Some(reader) = readers.get(&topic) else { continue };
         let name = cluster.topic_name(topic);
         let detail =
-            format!("Sent records with no key to {} partitions of {name}.", written.partitions.len());
+            format!("Sent records with no key to {} partitions of topic {name}.", written.partitions.len());
         report
             .add(&KIND, client, &Evidence::of_batches(written), detail)
             .and(format!(

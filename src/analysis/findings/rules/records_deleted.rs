@@ -103,8 +103,11 @@ fn report_unread(topic: TopicKey, lost: &Lost, report: &mut Report<'_>) {
     let Report { cluster, ledger, .. } = *report;
     let producer = lost.producer.unwrap_or_default();
     let producers = ledger.producers().remove(&topic).unwrap_or_default();
-    let writers =
-        if producers.len() > 1 { "the topic's producers".to_owned() } else { cluster.client_name(producer) };
+    let writers = if producers.len() > 1 {
+        "the topic's producers".to_owned()
+    } else {
+        format!("producer {}", cluster.client_name(producer))
+    };
     let detail = format!(
         "{} records from {writers} were deleted before any consumer in the capture fetched them.",
         lost.offsets

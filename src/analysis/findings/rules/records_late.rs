@@ -237,7 +237,7 @@ fn report_late_sending(state: &State, report: &mut Report<'_>) {
         }
         let topic = cluster.topic_name(partition.topic);
         let detail = format!(
-            "Records for {topic} were up to {} old when sent, according to their timestamps.",
+            "Records for topic {topic} were up to {} old when sent, according to their timestamps.",
             facts.longest
         );
         let written = report.profiles.written_by(client, partition.topic);
@@ -301,8 +301,8 @@ fn report_late_delivery(state: &State, report: &mut Report<'_>) {
             }
             _ => {
                 format!(
-                    "Records in {place} waited on the broker for up to {longest} before {client} received \
-                     them."
+                    "Records in {place} waited on the broker for up to {longest} before client {client} \
+                     received them."
                 )
             }
         };

@@ -426,7 +426,7 @@ fn explain_rebalance(finding: &mut Finding, newcomer: Newcomer, topic: TopicKey,
         .and(format!("The rebalance began when another member ({name}) joined."))
         .fact("joinedClientId", name);
     if let Some(other) = newcomer.only_topic.filter(|other| cluster.canonical(*other) != topic) {
-        finding.and(format!("The new member subscribes only to {}.", short(cluster.topic_name(other))));
+        finding.and(format!("The new member subscribes only to topic {}.", short(cluster.topic_name(other))));
         finding.action = format!("{} {}", finding.action, super::no_common_assignor::OWN_GROUP);
     }
 }

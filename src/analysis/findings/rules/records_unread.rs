@@ -91,7 +91,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let named =
             |all: &[i32]| format!("partition{} {}", if all.len() > 1 { "s" } else { "" }, listed(all));
         let detail = format!(
-            "Did not fetch the {records} records produced to {} of {}.",
+            "Did not fetch the {records} records produced to {} of topic {}.",
             named(&indexes),
             cluster.topic_name(found.topic)
         );
@@ -138,7 +138,7 @@ mod tests {
         talk(1, 7).assert_cause(
             "records-unread",
             Info,
-            "70 records produced to partition 1 of orders. Fetched only partition 0. Other consumers may",
+            "70 records produced to partition 1 of topic orders. Fetched only partition 0. Other consumers may",
         );
         assert_eq!([talk(0, 7).found(), talk(1, 3).found()], [[], []]);
     }

@@ -450,8 +450,10 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
     for ((client, topic), found) in state.found.iter() {
         let name = cluster.topic_name(topic);
-        let detail =
-            format!("Resent at least {} to {name} without idempotence.", counted(found.records, "record"));
+        let detail = format!(
+            "Resent at least {} to topic {name} without idempotence.",
+            counted(found.records, "record")
+        );
         let has_idempotence = report.library(client).has("enable.idempotence");
         let finding = report
             .add(&KIND, client, &found.evidence, detail)

@@ -17,7 +17,7 @@ pub(super) static KIND: Kind = Kind {
              The leader spends at least half of that time waiting for a follower. The capture must include \
              replication traffic.",
         ],
-        severity: "Warning if the slow writes add up to 3 s, otherwise info.",
+        severity: "Warning if the slow writes take at least 3 s in total, otherwise info.",
     },
     why: "The leader waits for all in-sync replicas, and a slow follower stays in the ISR for \
           replica.lag.time.max.ms.",

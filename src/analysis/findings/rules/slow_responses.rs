@@ -14,7 +14,7 @@ pub(super) static KIND: Kind = Kind {
         any_of: [
             "One response is at least 2 s late. Any wait that the client asked for, as in a long poll, is \
              subtracted.",
-            "At least 5 % of a broker's responses for one API are late by 250 ms or more. These delays add up to \
+            "At least 5 % of a broker's responses for one API are late by 250 ms or more. These delays total \
              at least 3 s.",
             "When the capture ends, a response is 5 s overdue on an open connection.",
         ],

@@ -49,13 +49,16 @@ pub(super) fn report(report: &mut Report<'_>) {
             && cluster.coverage().is_complete_since(last.client, last.last.time)
         {
             let detail = format!(
-                "Stopped consuming {} with {left} offsets not fetched yet.",
+                "Stopped consuming topic {} with {left} offsets not fetched yet.",
                 cluster.topic_name(found.topic)
             );
             let subscription = format!(
                 "Member {} now subscribes only to {}.",
                 cluster.client_name(last.client),
-                listed(member.subscription.iter().flatten().map(|topic| cluster.topic_name(*topic)))
+                listed_as(
+                    "topic",
+                    member.subscription.iter().flatten().map(|topic| cluster.topic_name(*topic))
+                )
             );
             let mut evidence = Evidence::of(last.last);
             evidence.extend_to(member.seen);
@@ -88,11 +91,9 @@ mod tests {
             let talk = talk.repeat(4, 3000, |talk, _| talk.heartbeat(0));
             talk.details().into_iter().find(|(id, _)| *id == "topic-dropped").map(|(_, detail)| detail)
         };
-        assert!(
-            talk(b"quotes", 50)
-                .unwrap()
-                .contains("45 offsets not fetched yet. Member order-service now subscribes only to quotes.")
-        );
+        assert!(talk(b"quotes", 50).unwrap().contains(
+            "45 offsets not fetched yet. Member order-service now subscribes only to topic quotes."
+        ));
         assert_eq!([talk(b"orders", 50), talk(b"quotes", 5)], [None, None]);
     }
 }

@@ -176,7 +176,7 @@ fn unfetched(life: &Life, report: &Report<'_>) -> Option<Unfinished> {
                       partitions. No other member can consume the partitions that this member holds.";
         return Some(Unfinished {
             detail: format!(
-                "The consumer was assigned {} in {group} but never fetched.",
+                "As a member of {group}, the consumer was assigned {} but never fetched.",
                 assigned.name(cluster)
             ),
             sequel: Some(ending),

@@ -66,7 +66,7 @@ impl Observer for State {
         let Some(&Sender { key: member, .. }) = cluster.sender() else { return };
         let key = (group, exchange.client);
         if let Some(other) = assignment.iter().find(|partition| !subscribed.contains(&partition.topic)) {
-            let subscription = listed(topics.iter().map(|topic| cluster.topic_name(*topic)));
+            let subscription = listed_as("topic", topics.iter().map(|topic| cluster.topic_name(*topic)));
             let new = || Foreign {
                 evidence: Evidence::default(),
                 topic: other.topic,
@@ -103,7 +103,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                 &KIND,
                 group,
                 evidence,
-                format!("Member {client} subscribed to {subscription} but was assigned {topic}."),
+                format!("Member {client} subscribed to {subscription} but was assigned topic {topic}."),
             )
             .advise(format!("{} {}", KIND.action, super::no_common_assignor::OWN_GROUP))
             .infer(
@@ -130,7 +130,7 @@ mod tests {
         talk("refunds").assert_cause(
             "unsubscribed-assignment",
             Error,
-            "subscribed to orders but was assigned refunds",
+            "subscribed to topic orders but was assigned topic refunds",
         );
         assert_eq!(talk("orders").found(), []);
     }

@@ -39,7 +39,7 @@ pub(super) fn report(report: &mut Report<'_>) {
         ];
         for Oddity { marked, what, cause, action, can_be_reprocessed } in oddities.into_iter().flatten() {
             let detail =
-                format!("{} of {} sampled records for {name} {what}.", marked.records, written.sampled);
+                format!("{} of {} sampled records for topic {name} {what}.", marked.records, written.sampled);
             let reprocessing =
                 if can_be_reprocessed { Reprocessing::find(client, marked.records, report) } else { None };
             let finding = report
@@ -132,7 +132,7 @@ mod tests {
         talk(|number| number < 20).assert_cause(
             "unusual-records",
             Info,
-            "60 of 80 sampled records for orders were tombstones",
+            "60 of 80 sampled records for topic orders were tombstones",
         );
         assert_eq!([talk(|_| false).found(), talk(|number| number % 10 == 0).found()], [[], []]);
     }

@@ -64,7 +64,7 @@ pub(super) fn report(report: &mut Report<'_>) {
             report
                 .add_imbalance(&KIND, &found, &Evidence::of(start.request), detail)
                 .and(format!("{noun} {writers} wrote {records} records to topic {other}."))
-                .and(format!("No consumer in the capture fetched from {other}."))
+                .and(format!("No consumer in the capture fetched from topic {other}."))
                 .infer("The topic name is misspelled in the producer or the consumer.")
                 .fact("writtenTopic", other);
         }

@@ -33,7 +33,7 @@ impl<T> Imbalance<'_, T> {
     pub fn place(&self, cluster: &Cluster) -> String {
         match &self.parts[..] {
             [(only, _)] => short(&cluster.partition_name(only.partition)),
-            _ => short(cluster.topic_name(self.topic)),
+            _ => format!("topic {}", short(cluster.topic_name(self.topic))),
         }
     }
 }

@@ -48,10 +48,10 @@ fn compare(
     let names = pair.map(|one| cluster.client_name(one.sender.client));
     let [first, second] = [0, 1].map(|side| {
         let hash = pair[side].partitioner.map_or(String::new(), |one| format!(" ({})", one.hash.name()));
-        format!("Client {}{hash} produced to {}.", names[side], topics[side])
+        format!("Client {}{hash} produced to topic {}.", names[side], topics[side])
     });
     let detail = format!(
-        "Consumed {} and {}, where {} of {common} common keys are in different partitions.",
+        "Consumed topics {} and {}, where {} of {common} common keys are in different partitions.",
         topics[0],
         topics[1],
         split.len()

@@ -21,7 +21,7 @@ def credit_writers(claim: Claim, during: Span) -> None:
 
 @says(
     "commits-outside-transaction",
-    r"Wrote to {name:outputTopics} in transactions, but committed offsets outside the transactions",
+    r"Wrote to topic {name:outputTopics} in transactions, but committed offsets outside the transactions",
 )
 def commits_outside(claim: Claim) -> None:
     pipeline = claim.group.pipeline
@@ -38,8 +38,8 @@ def has_clients(claim: Claim) -> None:
 
 @says(
     "commits-outside-transaction",
-    r"The group received {n:repeated} records? from [\w-]+ again, although a transaction had committed "
-    r"since the first delivery",
+    r"The group received {n:repeated} records? from topic [\w-]+ again, with a transaction commit "
+    r"between the two deliveries",
 )
 def duplicates_output(claim: Claim) -> None:
     _, again = claim.ledger.delivered(claim.group_id, claim.truth.partitions)
@@ -74,7 +74,7 @@ def loses_output(claim: Claim) -> None:
 
 @says(
     "partitioner-mismatch",
-    r"Consumed {name:topics.0} and {name:topics.1}, where {n:keys} of {n:commonKeys} common keys are in "
+    r"Consumed topics {name:topics.0} and {name:topics.1}, where {n:keys} of {n:commonKeys} common keys are in "
     r"different partitions",
 )
 @says("partitioner-mismatch", r"A join would miss these keys")
@@ -91,7 +91,7 @@ def splits_keys(claim: Claim) -> None:
     claim.flaws.append(Flaw.SPLIT_KEYS)
 
 
-@says("partitioner-mismatch", r"Client {name}(?: \((\w+)\))? produced to {name}")
+@says("partitioner-mismatch", r"Client {name}(?: \((\w+)\))? produced to topic {name}")
 def writes_input(claim: Claim, client: str, stated: str | None, topic: str) -> None:
     require((client, topic) in zip(claim.facts["clientIds"], claim.facts["topics"], strict=True), "its facts differ")
     producer = claim.truth.producer(client)
@@ -153,7 +153,7 @@ def has_several_runs(claim: Claim) -> None:
     require(len(claim.runs) > 1, "one process had it")
 
 
-@says("aborted-records", r"Received {n:records} aborted records? from {list} with read_uncommitted")
+@says("aborted-records", r"Received {n:records} aborted records? from (?:topic )?{list} with read_uncommitted")
 def gets_aborted(claim: Claim, places: str) -> None:
     claim.is_setting = True
     require(claim.group.isolation == "read_uncommitted", "it has read_committed")

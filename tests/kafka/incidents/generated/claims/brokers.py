@@ -187,7 +187,7 @@ def is_not_alone(claim: Claim) -> None:
     require(len(answering) < len(NODES) - 1, "all other brokers answered")
 
 
-@says("broker-frozen", r"Writes to {list} with acks=all were delayed at the same time")
+@says("broker-frozen", r"Writes to topics? {list} with acks=all were delayed at the same time")
 def writes_waited(claim: Claim, _topics: str) -> None:
     calls = [call for call in claim.truth.calls("Produce", during=claim.around) if call.wait >= 1]
     producers = [claim.truth.producer(call.connection.client_id) for call in calls]
@@ -250,7 +250,7 @@ def is_pending(claim: Claim) -> None:
 @says("replica-behind", r"Transferring the Fetch responses took most of that time")
 @says("replica-behind", r"The link between the two brokers limits replication")
 @says("growing-lag", r"Transferring Fetch responses took \d+% of that time, at [\d.]+ Mbit/s")
-@says("growing-lag", r"Commits were in transit on the network for most of that time")
+@says("growing-lag", r"Offset commits spent most of that time on the network")
 @says("growing-lag", r"The network is the bottleneck")
 def is_on_network(claim: Claim) -> None:
     claim.blame(slow_links(claim), "the network was fast")

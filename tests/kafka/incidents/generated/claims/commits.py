@@ -74,7 +74,7 @@ def commits_backward(claim: Claim, name: str) -> None:
 never("commit-mismatch", r"commit from one thread", "each member commits from one thread, in order", ACTIONS)
 
 
-@says("no-commits", r"Fetched {n:records} records from {name}, but sent no commit in {time:durationMs}")
+@says("no-commits", r"Fetched {n:records} records from (?:topic )?{name}, but sent no commit in {time:durationMs}")
 def never_commits(claim: Claim, place: str) -> None:
     claim.is_setting = claim.group.commits == Commits.NEVER
     true, _ = claim.ledger.delivered(claim.group_id, claim.partitions(place))

@@ -45,7 +45,7 @@ def has_own_handshakes(claim: Claim) -> None:
     require(longest >= claim.seconds("meanMs") - PRECISION, f"the slowest to that broker took {longest:.2f} s")
 
 
-@measures("records-late", r"Records in {name} waited on the broker for up to .*")
+@measures("records-late", r"Records in (?:topic )?{name} waited on the broker for up to .*")
 def waits_for_client(claim: Claim, place: str) -> None:
     client = claim.facts["clientId"]
     written = {each.name: each.call.exchange.asked for each in reversed(claim.ledger.writes)}
@@ -91,7 +91,7 @@ def counts_whole_topic(claim: Claim) -> None:
     require(not is_of_one or claim.count >= requests, f"{claim.count} is the count of one partition, of {len(refused)}")
 
 
-@measures("records-repeated", r"The broker redelivered {n:repeated} records? from {name}")
+@measures("records-repeated", r"The broker redelivered {n:repeated} records? from (?:topic )?{name}")
 def counts_own_repeats(claim: Claim, place: str) -> None:
     """A topic may have several findings, one for each reason. Together they have more than one partition's count."""
     count, partitions = claim.facts["repeated"], claim.partitions(place)

@@ -164,7 +164,7 @@ def waits_for_busy(claim: Claim) -> None:
     claim.credit(stalls)
 
 
-@says("idle-members", r"No partitions were assigned to {list:clients}")
+@says("idle-members", r"No partitions were assigned to members? {list:clients}")
 def are_idle(claim: Claim) -> None:
     # A member learns of a change with its next heartbeat, and the members' times can differ.
     late = Span(claim.span.last - 1.5, claim.span.last - 1)

@@ -28,7 +28,7 @@ def lag_of(claim: Claim, time: float) -> int:
 
 @says(
     "growing-lag",
-    r"{rate:arrivingPerMinute} records per second arrived in {list}, but {rate:consumedPerMinute} per "
+    r"{rate:arrivingPerMinute} records per second arrived in (?:topic )?{list}, but {rate:consumedPerMinute} per "
     r"second were (committed|fetched)",
 )
 def lag_grows(claim: Claim, place: str, verb: str) -> None:
@@ -64,7 +64,7 @@ def lag_shrinks(claim: Claim) -> None:
     require(min(lag_of(claim, time) for time in later) < peak, "it did not shrink")
 
 
-@says("growing-lag", r"The member that fell behind is {name:slowMember}")
+@says("growing-lag", r"Member {name:slowMember} fell behind")
 def is_slow_member(claim: Claim) -> None:
     client = claim.facts["slowMember"]
     deliveries = claim.ledger.deliveries(claim.group_id, claim.facts["partitions"])
@@ -104,7 +104,8 @@ def has_stalled(claim: Claim) -> None:
 
 @says(
     "records-late",
-    r"Records in {name} waited on the broker for up to {time:delayMs} before {name:clientId} received them",
+    r"Records in (?:topic )?{name} waited on the broker for up to {time:delayMs} before client "
+    r"{name:clientId} received them",
 )
 def wait_at_broker(claim: Claim, place: str) -> None:
     written = {each.name: each.call.exchange.asked for each in reversed(claim.ledger.writes)}

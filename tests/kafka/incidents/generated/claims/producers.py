@@ -34,7 +34,7 @@ def is_not_idempotent(claim: Claim) -> None:
     require(not settings(claim).is_idempotent, "it is idempotent")
 
 
-@says("retry-duplicates", r"Resent at least {n:records} records? to {name:topic} without idempotence")
+@says("retry-duplicates", r"Resent at least {n:records} records? to topic {name:topic} without idempotence")
 def sends_again(claim: Claim) -> None:
     is_not_idempotent(claim)
     true = sum(times - 1 for times in Counter(each.name for each in writes(claim)).values())
@@ -111,7 +111,8 @@ def reorders(claim: Claim) -> None:
 
 
 @says(
-    "records-late", r"Records for {name:topic} were up to {time:delayMs} old when sent, according to their timestamps"
+    "records-late",
+    r"Records for topic {name:topic} were up to {time:delayMs} old when sent, according to their timestamps",
 )
 def are_old(claim: Claim) -> None:
     runs = claim.truth.recording.runs
@@ -161,7 +162,7 @@ def partitions_differ(claim: Claim) -> None:
         claim.flaws.append(Flaw.SPLIT_KEYS)
 
 
-@says("no-keys", r"Sent records with no key to {n:partitionCount} partitions of {name:topic}")
+@says("no-keys", r"Sent records with no key to {n:partitionCount} partitions of topic {name:topic}")
 def has_no_keys(claim: Claim) -> None:
     claim.is_setting = True
     require(not settings(claim).has_keys, "its records have keys")

@@ -21,7 +21,7 @@ def target(claim: Claim) -> tuple[int, int]:
     return claim.facts["examplePartition"], claim.facts["rewoundTo"]
 
 
-@says("records-repeated", r"The broker redelivered {n:repeated} records? from {name}")
+@says("records-repeated", r"The broker redelivered {n:repeated} records? from (?:topic )?{name}")
 def gets_again(claim: Claim, place: str) -> None:
     # The records are divided among findings by their causes, and those below a threshold are left out.
     _, true = claim.ledger.delivered(claim.group_id, claim.partitions(place))
@@ -122,7 +122,7 @@ never("records-skipped", r"The consumer looked up .* and jumped there|Either the
 never("records-skipped", r"Look for a seek", NO_SEEK, ACTIONS)
 
 
-@says("records-skipped", r"Skipped {n:skipped} offsets in [\w-]+ \({list}\)")
+@says("records-skipped", r"Skipped {n:skipped} offsets in (?:topic )?[\w-]+ \({list}\)")
 def skips(claim: Claim, ranges: str) -> None:
     total = 0
     for text, partition in re.findall(r"([\d, -]+) of partition (\d+)", ranges):
@@ -288,7 +288,7 @@ def moves_on(claim: Claim) -> None:
 
 @says(
     "records-unread",
-    r"Did not fetch the {n:records} records produced to partitions? {list:unreadPartitions} of {name:topic}",
+    r"Did not fetch the {n:records} records produced to partitions? {list:unreadPartitions} of topic {name:topic}",
 )
 def leaves_unread(claim: Claim) -> None:
     partitions = claim.facts["unreadPartitions"]
@@ -310,7 +310,7 @@ never("records-unread", r"No member of the group is assigned .*", "each assignor
 never("records-unread", r"[Ss]ubscribe to the topic instead of assigning", "all members subscribe", ACTIONS)
 
 
-@says("unfinished-work", r"The consumer was assigned .* but never fetched")
+@says("unfinished-work", r"As a member of .*, the consumer was assigned .* but never fetched")
 @says("unfinished-work", r"(?:Asked to join|Looked up the coordinator of) .* but got no partitions and never fetched")
 def never_fetches(claim: Claim) -> None:
     require(any(not claim.truth.calls("Fetch", run=run) for run in claim.runs), "it fetched")
