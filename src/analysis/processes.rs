@@ -146,23 +146,10 @@ mod tests {
     fn answering_the_fin_of_a_broker_is_no_hang_up() {
         let ends = [50000, 9092].map(endpoint);
         let segment = |side: usize, fin: bool| Segment {
-            packet: 1,
-            in_file: Default::default(),
             time: Some(Time(1)),
-            source: ends[side],
-            destination: ends[1 - side],
-            sequence: 0,
-            acknowledgment: None,
             syn: !fin,
             fin,
-            rst: false,
-            window: 1,
-            dsack: false,
-            tls_mark: None,
-            hop: 0,
-            snap_length: 0,
-            payload: &[],
-            length: 0,
+            ..Segment::between(ends[side], ends[1 - side], &[])
         };
         let hang_ups = |first: usize| {
             let mut flows = Flows::new(&Budget::default());

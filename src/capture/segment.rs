@@ -82,6 +82,29 @@ impl Segment<'_> {
     /// The [`Segment::hop`] of a reset that a gapless capture nearer to its apparent sender lacks.
     pub(crate) const FROM_NETWORK: u16 = u16::MAX - 2;
 
+    /// A segment with a whole payload and an open window, and without flags or a time, for made-up traffic.
+    pub(crate) fn between(source: Endpoint, destination: Endpoint, payload: &[u8]) -> Segment<'_> {
+        Segment {
+            packet: 1,
+            in_file: InFile::default(),
+            time: None,
+            source,
+            destination,
+            sequence: 0,
+            acknowledgment: None,
+            syn: false,
+            fin: false,
+            rst: false,
+            window: u16::MAX,
+            dsack: false,
+            tls_mark: None,
+            hop: 0,
+            snap_length: 0,
+            payload,
+            length: payload.len() as u32,
+        }
+    }
+
     /// Its packet.
     #[inline]
     pub fn packet_ref(&self) -> PacketRef {

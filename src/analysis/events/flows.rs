@@ -440,23 +440,12 @@ mod tests {
         let mut send = |microseconds: i64, side: usize, sequence, acknowledgment: Option<u32>, length| {
             now += microseconds * 1000;
             let segment = Segment {
-                packet: 1,
-                in_file: Default::default(),
                 time: Some(Time(now)),
-                source: ends[side],
-                destination: ends[1 - side],
                 sequence,
                 acknowledgment,
                 syn: acknowledgment.is_none(),
-                fin: false,
-                rst: false,
-                window: 1,
-                dsack: false,
-                tls_mark: None,
-                hop: 0,
-                snap_length: 0,
-                payload: &[],
                 length,
+                ..Segment::between(ends[side], ends[1 - side], &[])
             };
             (0..copies).for_each(|_| flows.add(&segment, |_| {}));
         };

@@ -138,23 +138,10 @@ mod tests {
             for milliseconds in times {
                 let time = Time::from_millis(i64::from(milliseconds));
                 let segment = Segment {
-                    packet: 1,
-                    in_file: Default::default(),
                     time: Some(time),
-                    source: clients[file],
-                    destination: broker,
                     sequence: times[0],
                     acknowledgment: Some(milliseconds),
-                    syn: false,
-                    fin: false,
-                    rst: false,
-                    window: 512,
-                    dsack: false,
-                    tls_mark: None,
-                    hop: 0,
-                    snap_length: 0,
-                    payload: &[],
-                    length: 0,
+                    ..Segment::between(clients[file], broker, &[])
                 };
                 survey.add(file, &segment, time, None);
             }

@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use super::{Item, Outcome, Reader, Reading, Sink};
-use crate::capture::{Endpoint, InFile, Segment, Time};
+use crate::capture::{Endpoint, Segment, Time};
 use crate::protocol::schema::Direction;
 
 /// The bytes are passed on as TCP segments of at most this size.
@@ -85,22 +85,11 @@ impl<'d, S: Sink + Send> Connection<'d, S> {
         self.packets += 1;
         let segment = Segment {
             packet: self.packets,
-            in_file: InFile::default(),
             time: self.time,
-            source: self.ends[from],
-            destination: self.ends[1 - from],
             sequence: self.sequences[from],
             acknowledgment: (self.packets > 1).then_some(self.sequences[1 - from]),
             syn,
-            fin: false,
-            rst: false,
-            window: u16::MAX,
-            dsack: false,
-            tls_mark: None,
-            hop: 0,
-            snap_length: 0,
-            payload,
-            length: payload.len() as u32,
+            ..Segment::between(self.ends[from], self.ends[1 - from], payload)
         };
         self.sequences[from] = segment.sequence.wrapping_add(segment.length + u32::from(syn));
         self.reading.item(Item::Segment(segment), &mut self.sink);

@@ -38,22 +38,9 @@ fn idle_connections_are_dropped_if_they_do_not_fit() {
         for host in 0..4000u32 {
             let first = Segment {
                 packet: 2 * u64::from(host) + 1,
-                in_file: Default::default(),
-                time: None,
-                source: end(host, 50_000),
-                destination: end(u32::MAX, 9092),
-                sequence: 0,
-                acknowledgment: None,
                 syn: true,
-                fin: false,
-                rst: false,
                 window: 0,
-                dsack: false,
-                tls_mark: None,
-                hop: 0,
-                snap_length: 0,
-                payload: &[],
-                length: 0,
+                ..Segment::between(end(host, 50_000), end(u32::MAX, 9092), &[])
             };
             session.segment(&first, &mut output);
             let (packet, length) = (first.packet + 1, request.len() as u32);

@@ -52,22 +52,9 @@ fn lost_and_truncated_packets_lose_only_their_frames() {
                 known[at..at + captured].fill(true);
                 segments.push(Segment {
                     packet: segments.len() as u64 + 1,
-                    in_file: Default::default(),
-                    time: None,
-                    source: end(50000),
-                    destination: end(9092),
                     sequence: first.wrapping_add(at as u32),
-                    acknowledgment: None,
-                    syn: false,
-                    fin: false,
-                    rst: false,
-                    window: 512,
-                    dsack: false,
-                    tls_mark: None,
-                    hop: 0,
-                    snap_length: 0,
-                    payload: &stream[at..at + captured],
                     length: length as u32,
+                    ..Segment::between(end(50000), end(9092), &stream[at..at + captured])
                 });
             }
             at += length;

@@ -94,25 +94,7 @@ pub fn endpoint(port: u16) -> Endpoint {
 
 /// A segment from the client, port 50000, to the broker, port 9092.
 pub fn request(sequence: u32, payload: &[u8]) -> Segment<'_> {
-    Segment {
-        packet: 1,
-        in_file: Default::default(),
-        time: None,
-        source: endpoint(50000),
-        destination: endpoint(9092),
-        sequence,
-        acknowledgment: None,
-        syn: false,
-        fin: false,
-        rst: false,
-        window: 512,
-        dsack: false,
-        tls_mark: None,
-        hop: 0,
-        snap_length: 0,
-        payload,
-        length: payload.len() as u32,
-    }
+    Segment { sequence, ..Segment::between(endpoint(50000), endpoint(9092), payload) }
 }
 
 /// A segment in the other direction.
