@@ -1,12 +1,14 @@
 //! Helpers that know nothing of Kafka.
 //!
 //! - [`budget`]: the memory of a run ([`Budget`](budget::Budget)), and what was left out to stay within it.
+//! - [`clauses`]: a text of several statements, for a line or for sentences.
 //! - [`escape`]: text from the input, made safe to print.
 //! - [`sort`]: sorting that compiles quickly.
 //! - [`text_file`]: text files in any encoding.
 //! - `output_file`: files that are written completely or not at all.
 
 pub mod budget;
+pub mod clauses;
 pub mod escape;
 #[cfg(feature = "export")]
 pub mod output_file;

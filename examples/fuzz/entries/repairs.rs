@@ -38,7 +38,7 @@ pub fn check(input: &[u8]) {
             ..Suspect::certain(frame, &heading, &tree)
         };
         let Some(found) = Hints::default().diagnose(&CATALOGUE, &suspect) else { return };
-        let hint = found.hint.unwrap_or_default();
+        let hint = found.hint.unwrap_or_default().to_string();
         assert!(!hint.chars().any(char::is_control), "{hint:?}");
         if let Ok(Repair { repaired, .. }) = found.repair {
             let mut sound = Tree::new();

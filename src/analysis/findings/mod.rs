@@ -23,7 +23,7 @@ mod views;
 
 pub use check::{Check, Listener};
 pub use conformance::Conformance;
-pub(crate) use conformance::Wording;
+pub(crate) use conformance::{RepairHint, Wording};
 pub use kind::{Kind, Severity};
 pub use report::evidence::Evidence;
 pub use report::finding::{Fact, Finding, Findings, Subject};

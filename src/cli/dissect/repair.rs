@@ -107,7 +107,7 @@ impl Dissector<'_> {
     pub(super) fn without_repair(&mut self, diagnosis: Option<Diagnosis>, reason: &dyn Display) -> Examined {
         self.set_malformed();
         let is_withheld = self.gives_bytes();
-        let hint = diagnosis.as_ref().and_then(|diagnosis| diagnosis.hint.clone());
+        let hint = diagnosis.as_ref().and_then(|diagnosis| diagnosis.hint.as_ref()).map(ToString::to_string);
         Examined {
             hint,
             remark: Some(format!("not repaired: {reason}")),

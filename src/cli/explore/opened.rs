@@ -138,10 +138,8 @@ impl Opener {
         }
         let batches = Batches::decode(&mut self.decoder, &opened.bytes, None)?;
         let mut found = Hints::default().diagnose(self.decoder.catalogue(), &batches.suspect())?;
-        if start > 0
-            && let Some(hint) = &mut found.hint
-        {
-            hint.insert_str(0, "counted from the start of the batch, ");
+        if start > 0 {
+            found.hint = found.hint.map(|hint| hint.prefixed("counted from the start of the batch, "));
         }
         Some(found)
     }

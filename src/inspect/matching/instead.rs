@@ -5,11 +5,12 @@ use super::ranking::{EntryStart, Flaw, SizeField, Subject, of_input, suggestion}
 use crate::protocol::layout::Catalogue;
 use crate::protocol::schema::Direction;
 use crate::protocol::tree::{ReadAs, Tree};
+use crate::support::clauses::{Clauses, clauses};
 
 /// Another reading of bytes that were given as a part of a message.
 pub(crate) struct Instead {
     /// The hint that names it, with the options to use.
-    pub hint: String,
+    pub hint: Clauses,
     /// Whether it is a frame with its size field. That is more likely than any mistake in the part.
     pub is_whole_frame: bool,
 }
@@ -37,19 +38,19 @@ pub(crate) fn instead(catalogue: &Catalogue, bytes: &[u8], tree: &Tree, is_guess
     let (hint, is_whole_frame) = match message.map(|message| message.size) {
         Some(SizeField::Exact | SizeField::Smaller(_)) if is_guess => {
             let direction = message?.direction()?.word();
-            (format!("the bytes may also begin with a whole frame; try --{direction}"), true)
+            (clauses!["the bytes may also begin with a whole frame", "try --{direction}"], true)
         }
         Some(SizeField::Missing) if is_guess => {
             let direction = message?.direction()?.word();
-            (format!("the bytes may also begin with a header; try --no-size --{direction}"), false)
+            (clauses!["the bytes may also begin with a header", "try --no-size --{direction}"], false)
         }
         Some(SizeField::Exact | SizeField::Smaller(_)) => {
-            (format!("the bytes are a whole frame, with size field and header; omit {option}"), true)
+            (clauses!["the bytes are a whole frame, with size field and header", "omit {option}"], true)
         }
         Some(SizeField::Missing) => {
-            (format!("the bytes begin with a header; use --no-size instead of {option}"), false)
+            (clauses!["the bytes begin with a header", "use --no-size instead of {option}"], false)
         }
-        _ => (suggestion(catalogue, &ranking.parts())?, false),
+        _ => (suggestion(catalogue, &ranking.parts())?.into(), false),
     };
     Some(Instead { hint, is_whole_frame })
 }

@@ -8,12 +8,13 @@ use self::texts::text_of;
 use super::tree::{Place, offset};
 use crate::protocol::layout::{Flags, Kind, Layout};
 use crate::protocol::tree::{Diagnostic, FieldPath, Severity, Tree};
+use crate::support::clauses::Clauses;
 
 /// The text of a note, without path and offset: notes are shown at the field that they are about. `node` is
 /// the index of the diagnostic's node.
 pub fn note_text(tree: &Tree, node: usize) -> Option<String> {
     let diagnostic = tree.diagnostic(node)?;
-    let text = text_of(tree, diagnostic);
+    let text = text_of(tree, diagnostic).to_string();
     let field = tree.field(diagnostic.layout, diagnostic.field);
     // A value of a user's schema ends at an error, so that there is no line for the field.
     let is_missing = field.detail.is_some() && !field.name.is_empty() && diagnostic.kind.is_error_of_value();
@@ -51,12 +52,17 @@ impl<'t> DiagnosticTexts<'t> {
 
     /// The path, offset and text of the diagnostic at `node`. `None` if that node is not a diagnostic.
     pub fn of(&mut self, node: usize) -> Option<String> {
+        Some(self.clauses(node)?.to_string())
+    }
+
+    /// The text of the diagnostic at `node` as clauses, of which the first starts with the path and the offset.
+    pub fn clauses(&mut self, node: usize) -> Option<Clauses> {
         let (place, text) = self.place_and_text(node)?;
-        Some(format!("{place}: {text}"))
+        Some(text.prefixed(&format!("{place}: ")))
     }
 
     /// The same in two parts: the path with the offset, and the text.
-    pub fn place_and_text(&mut self, node: usize) -> Option<(String, String)> {
+    pub fn place_and_text(&mut self, node: usize) -> Option<(String, Clauses)> {
         let diagnostic = self.tree.diagnostic(node)?;
         if node < self.place.node() {
             self.place = Place::first();

@@ -57,7 +57,7 @@ fn bugs_are_named_and_repaired(sweep: &Sweep) {
                 continue;
             }
             let found = diagnosis(&plan, &frame).unwrap();
-            let hint = found.hint.clone().unwrap_or_default();
+            let hint = found.hint.clone().unwrap_or_default().to_string();
             let has_hint = found.hint.is_some();
             let is_named = known.phrases.iter().all(|phrase| hint.contains(phrase));
             let is_exact =

@@ -89,7 +89,9 @@ fn hint(
     let frame = form.frame(bytes);
     let input = if frame.sized { bytes } else { frame.bytes };
     let heading = decode(decoder, message, frame, tree);
-    Hints::default().of(decoder.catalogue(), &Suspect { input, ..Suspect::certain(frame, &heading, tree) })
+    Hints::default()
+        .diagnose(decoder.catalogue(), &Suspect { input, ..Suspect::certain(frame, &heading, tree) })?
+        .advice()
 }
 
 fn generated_mistakes_are_named(sweep: &Sweep, corpus: bool) {

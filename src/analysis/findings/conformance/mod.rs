@@ -43,14 +43,23 @@ use crate::capture::reader::Identified;
 use crate::protocol::layout::Catalogue;
 use crate::protocol::tree::Tree;
 use crate::support::budget::Budget;
+use crate::support::clauses::Clauses;
 
 /// The texts of diagnostics, which are a matter of rendering.
 #[derive(Clone, Copy)]
 pub struct Wording {
     /// The diagnostic at a node, with its field and offset.
-    pub diagnostic: fn(&Tree, usize) -> Option<String>,
+    pub diagnostic: fn(&Tree, usize) -> Option<Clauses>,
     /// The change that would make a malformed message valid.
-    pub hint: fn(&Catalogue, &Identified<'_>, &Tree) -> Option<String>,
+    pub hint: fn(&Catalogue, &Identified<'_>, &Tree) -> Option<RepairHint>,
+}
+
+/// The result of the search for the mistake in a message.
+pub enum RepairHint {
+    /// The likely mistake.
+    Cause(Clauses),
+    /// The limit at which the search stopped. It must be reported, but it is no cause.
+    Limit(String),
 }
 
 /// Collects the faults of messages and files.

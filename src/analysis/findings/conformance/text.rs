@@ -1,7 +1,8 @@
-//! Turns diagnostics and hints, which are clauses with semicolons between them, into the sentences of a finding.
+//! Turns the clauses of diagnostics and hints into the sentences of a finding.
 
+use super::RepairHint;
 use crate::analysis::names::capitalized;
-use crate::render::message::repair::NoRepair;
+use crate::support::clauses::Clauses;
 
 /// Names that stay in lower case at the start of a sentence.
 const NAMES: [&str; 5] = ["aiokafka", "kafkajs", "kdissect", "librdkafka", "sarama"];
@@ -16,17 +17,18 @@ pub(super) struct FaultText {
 }
 
 impl FaultText {
-    pub fn new(diagnostic: &str, hint: Option<&str>) -> FaultText {
-        let mut observations = sentences(diagnostic).into_iter();
+    pub fn new(diagnostic: &Clauses, hint: Option<RepairHint>) -> FaultText {
+        let mut observations = diagnostic.iter().map(sentence);
         let mut text = FaultText {
-            symptom: observations.next().unwrap_or_default(),
+            symptom: observations.next().unwrap_or_else(|| sentence("")),
             details: observations.collect(),
             likely_cause: None,
         };
         match hint {
-            // A limit must be reported, but it is no cause.
-            Some(hint) if hint == NoRepair::Limit.to_string() => text.details.extend(sentences(hint)),
-            Some(hint) => text.likely_cause = Some(sentences(hint).join(" ")),
+            Some(RepairHint::Limit(limit)) => text.details.push(sentence(&limit)),
+            Some(RepairHint::Cause(cause)) => {
+                text.likely_cause = Some(Vec::from_iter(cause.iter().map(sentence)).join(" "));
+            }
             None => {}
         }
         text
@@ -35,29 +37,8 @@ impl FaultText {
 
 impl From<String> for FaultText {
     fn from(diagnostic: String) -> FaultText {
-        FaultText::new(&diagnostic, None)
+        FaultText::new(&diagnostic.into(), None)
     }
-}
-
-/// Splits a text at the semicolons outside of parentheses and quotes.
-fn sentences(text: &str) -> Vec<String> {
-    let mut all = Vec::new();
-    let (mut start, mut depth, mut is_quoted) = (0, 0_usize, false);
-    for (at, letter) in text.char_indices() {
-        match letter {
-            '"' => is_quoted = !is_quoted,
-            _ if is_quoted => {}
-            '(' => depth += 1,
-            ')' => depth = depth.saturating_sub(1),
-            ';' if depth == 0 && text[at..].starts_with("; ") => {
-                all.push(sentence(&text[start..at]));
-                start = at + 2;
-            }
-            _ => {}
-        }
-    }
-    all.push(sentence(&text[start..]));
-    all
 }
 
 /// Adds a period, and a capital unless the clause starts with a name such as `client_id` or `v0`.
@@ -75,12 +56,27 @@ fn sentence(clause: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::support::clauses::clauses;
+
+    #[test]
+    fn a_limit_is_evidence_and_no_cause() {
+        let text = FaultText::new(
+            &"the name a; b is invalid".into(),
+            Some(RepairHint::Limit("the search stopped".into())),
+        );
+        assert_eq!(text.symptom, "The name a; b is invalid.");
+        assert_eq!(text.details, ["The search stopped."]);
+        assert_eq!(text.likely_cause, None);
+    }
 
     #[test]
     fn clauses_become_sentences_and_a_guess_stays_a_guess() {
         let text = FaultText::new(
-            "client_id is invalid; found \"a; b\"; librdkafka fails",
-            Some("a byte is missing; v0 has none (a guess; --repair=guess applies this)"),
+            &clauses!["client_id is invalid", "found \"a; b\"", "librdkafka fails"],
+            Some(RepairHint::Cause(clauses![
+                "a byte is missing",
+                "v0 has none (a guess; --repair=guess applies this)"
+            ])),
         );
         assert_eq!(text.symptom, "client_id is invalid.");
         assert_eq!(text.details, ["Found \"a; b\".", "librdkafka fails."]);

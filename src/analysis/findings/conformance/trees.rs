@@ -84,7 +84,7 @@ impl Conformance<'_> {
                 Some(frame) if hints <= HINTS => (wording.hint)(catalogue, frame, tree),
                 _ => None,
             };
-            FaultText::new(&text(node), hint.as_deref())
+            FaultText::new(&text(node), hint)
         };
         if let Some(first) = tree.diagnostics.iter().find(|one| one.severity() == tree::Severity::Malformed) {
             let is_request = frame.is_some_and(|frame| frame.heading.direction == Direction::Request);
@@ -125,7 +125,7 @@ impl Conformance<'_> {
         {
             let severity = if violation.rule.is_tolerated { Severity::Warning } else { Severity::Error };
             let is_flaw = violation.rule.is_of_encoding;
-            let text = || if is_flaw { with_hint(node) } else { FaultText::from(text(node)) };
+            let text = || if is_flaw { with_hint(node) } else { FaultText::new(&text(node), None) };
             self.add(place, invalid, severity, FaultDetail::Rule(&violation.rule.id), text);
         }
         self.hints = hints;

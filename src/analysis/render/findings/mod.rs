@@ -9,17 +9,23 @@ mod wrapped;
 
 pub use explanation::{write_explanation, write_reference};
 
-use crate::analysis::findings::{Evidence, Finding, Findings, Subject, Wording};
+use crate::analysis::findings::{Evidence, Finding, Findings, RepairHint, Subject, Wording};
 use crate::capture::{Period, Time};
 use crate::render::capture::clock::{Clock, TimeForm};
 use crate::render::message::diagnostics::DiagnosticTexts;
-use crate::render::message::repair::Hints;
+use crate::render::message::repair::{Hints, NoRepair};
 use crate::support::escape;
 
 /// The same texts and hints as in the tree of a message.
 pub const WORDING: Wording = Wording {
-    diagnostic: |tree, node| DiagnosticTexts::new(tree).of(node),
-    hint: |catalogue, found, tree| Hints::default().of(catalogue, &found.suspect(tree)),
+    diagnostic: |tree, node| DiagnosticTexts::new(tree).clauses(node),
+    hint: |catalogue, found, tree| {
+        let diagnosis = Hints::default().diagnose(catalogue, &found.suspect(tree))?;
+        match diagnosis.hint_with_offer() {
+            None if diagnosis.is_limited() => Some(RepairHint::Limit(NoRepair::Limit.to_string())),
+            hint => hint.map(RepairHint::Cause),
+        }
+    },
 };
 
 /// How findings refer to their input.

@@ -5,6 +5,7 @@ use super::costs::{SIZE_AS_MEANT, WRONG_SIZE, bits};
 use super::edit::Reach;
 use super::walk::{Root, Subject, Walk};
 use crate::protocol::decode::Frame;
+use crate::support::clauses::{Clauses, clauses};
 
 /// The maximum cost of the number in a wrong size field, however absurd.
 const ANY_NUMBER: i32 = bits(12);
@@ -45,11 +46,13 @@ pub(super) fn cost_of_size(walk: &Walk<'_, '_>) -> i32 {
 }
 
 /// The hint for a size field that `says` another value than it `should`.
-pub fn size_hint(says: i32, should: i32) -> String {
-    let fix = match says {
-        _ if says == should.saturating_add(4) => "; it must not include itself",
-        _ if says.swap_bytes() == should => "; it is little-endian, but must be big-endian",
-        _ => "",
-    };
-    format!("size field is {says}, expected {should}{fix}")
+pub fn size_hint(says: i32, should: i32) -> Clauses {
+    let text = clauses!["size field is {says}, expected {should}"];
+    if says == should.saturating_add(4) {
+        text.and("it must not include itself")
+    } else if says.swap_bytes() == should {
+        text.and("it is little-endian, but must be big-endian")
+    } else {
+        text
+    }
 }

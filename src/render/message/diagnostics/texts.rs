@@ -4,12 +4,13 @@ use crate::protocol::tree::{Diagnostic, DiagnosticKind, Limit, Tree, Violation};
 use crate::render::message::checksum::cause_text;
 use crate::render::message::repair::correction_text;
 use crate::render::text::bytes_counted;
+use crate::support::clauses::{Clauses, clauses};
 
 /// Says what was found, and what was expected or what follows from it.
 ///
 /// It is a single table, so that the compiler finds a kind without a text. The rows are ordered from a single value to
 /// a whole file. A kind whose wording depends on its values has a function below.
-pub(super) fn text_of(tree: &Tree, diagnostic: &Diagnostic) -> String {
+pub(super) fn text_of(tree: &Tree, diagnostic: &Diagnostic) -> Clauses {
     use DiagnosticKind as Kind;
 
     let field = tree.field(diagnostic.layout, diagnostic.field);
@@ -17,74 +18,90 @@ pub(super) fn text_of(tree: &Tree, diagnostic: &Diagnostic) -> String {
     match diagnostic.kind {
         // Values, lengths and counts.
         Kind::Short { wanted, found, limit } => {
-            format!("{type_name} needs {}", shortage(wanted, found, limit))
+            format!("{type_name} needs {}", shortage(wanted, found, limit)).into()
         }
         Kind::Count { stated, wanted, found, limit } => {
-            format!("count {stated} needs at least {}", shortage(wanted, found, limit))
+            format!("count {stated} needs at least {}", shortage(wanted, found, limit)).into()
         }
         Kind::Length { stated, found, limit } => {
             format!("length {stated} exceeds the {} left in {}", bytes_counted(found), limit_text(limit))
+                .into()
         }
         Kind::NegativeLength { value } => negative_length(value),
-        Kind::LongVarint => long_varint(type_name),
-        Kind::NullNotAllowed { version } => format!("null is not allowed in version {version}"),
+        Kind::LongVarint => long_varint(type_name).into(),
+        Kind::NullNotAllowed { version } => clauses!["null is not allowed in version {version}"],
         Kind::Presence { value, null } => {
-            format!("invalid presence byte {value} before a struct; expected 1, or {null} for null")
+            clauses!["invalid presence byte {value} before a struct", "expected 1, or {null} for null"]
         }
-        Kind::BoolByte { value } => format!("bool byte is {value}, expected 0 or 1; treated as true"),
+        Kind::BoolByte { value } => clauses!["bool byte is {value}, expected 0 or 1", "treated as true"],
         Kind::Violation(Violation { rule, ref found, ref outcome }) => {
-            format!("[{}] {}; found {found}; {outcome}", rule.id, rule.requires)
+            let (id, requires) = (&rule.id, &rule.requires);
+            clauses!["[{id}] {requires}", "found {found}", "{outcome}"]
         }
-        Kind::Repaired(ref correction) => correction_text(correction),
-        Kind::Concealed { .. } => "invalid value; details are hidden because it may contain a secret".into(),
+        Kind::Repaired(ref correction) => correction_text(correction).into(),
+        Kind::Concealed { .. } => {
+            clauses!["invalid value", "details are hidden because it may contain a secret"]
+        }
 
         // Tagged fields.
         Kind::TagOrder { tag, before } => tag_order(tag, before),
         Kind::ForeignTag { tag, versions, version } => {
-            format!("tag {tag} is defined in versions {versions}, not in version {version}")
+            clauses!["tag {tag} is defined in versions {versions}, not in version {version}"]
         }
-        Kind::TagRest { tag, bytes } => format!("{} left after the value of tag {tag}", bytes_counted(bytes)),
+        Kind::TagRest { tag, bytes } => {
+            format!("{} left after the value of tag {tag}", bytes_counted(bytes)).into()
+        }
 
         // The frame.
         Kind::BadSize { size, least, instead } => bad_size(size, least, instead),
         Kind::Cut { size, found } => {
-            format!("frame size is {size}, but the input has only {}", bytes_counted(found))
+            format!("frame size is {size}, but the input has only {}", bytes_counted(found)).into()
         }
-        Kind::Trailing { bytes } => format!("{} left after the body", bytes_counted(bytes)),
-        Kind::Padding { bytes, reason } => format!("{} left after the body: {reason}", bytes_counted(bytes)),
+        Kind::Trailing { bytes } => format!("{} left after the body", bytes_counted(bytes)).into(),
+        Kind::Padding { bytes, reason } => {
+            format!("{} left after the body: {reason}", bytes_counted(bytes)).into()
+        }
 
         // The API and the version.
-        Kind::RegistryValue { schema_id } => format!(
-            "not a frame; it looks like a record value with the Schema Registry prefix, for schema id {schema_id}"
-        ),
+        Kind::RegistryValue { schema_id } => clauses![
+            "not a frame",
+            "it looks like a record value with the Schema Registry prefix, for schema id {schema_id}"
+        ],
         Kind::Unrecognized => "not a known request, and no response matches all bytes".into(),
-        Kind::UnknownApi { key } => format!("unknown API key {key}; body not decoded"),
+        Kind::UnknownApi { key } => clauses!["unknown API key {key}", "body not decoded"],
         Kind::UnknownVersion { ref api, version, known, is_probe } => {
-            let probe = if is_probe {
-                "; this is a legal probe, which brokers answer with UNSUPPORTED_VERSION"
+            let text =
+                clauses!["unknown {api} version {version} (known versions: {known})", "body not decoded"];
+            if is_probe {
+                text.and("this is a legal probe, which brokers answer with UNSUPPORTED_VERSION")
             } else {
-                ""
-            };
-            format!("unknown {api} version {version} (known versions: {known}); body not decoded{probe}")
+                text
+            }
         }
         Kind::Downgraded { asked, got, reason } => {
-            format!("response version is {got}, not the requested {asked}: {reason}")
+            clauses!["response version is {got}, not the requested {asked}: {reason}"]
         }
-        Kind::HeaderException { version, reason } => format!("header v{version}: {reason}"),
+        Kind::HeaderException { version, reason } => clauses!["header v{version}: {reason}"],
         Kind::Unanswered { reason } => reason.into(),
-        Kind::StrayToken => STRAY_TOKEN.into(),
+        Kind::StrayToken => clauses![
+            "unexpected SASL token without a header, as sent after SaslHandshake v0",
+            "after v1, tokens are sent in SaslAuthenticate requests"
+        ],
 
         // Record batches and message sets.
-        Kind::Unaligned { reason } => format!("records not decoded: {reason}"),
-        Kind::Outside { bytes } => format!("{} outside of record batches; not decoded", bytes_counted(bytes)),
+        Kind::Unaligned { reason } => clauses!["records not decoded: {reason}"],
+        Kind::Outside { bytes } => {
+            let size = bytes_counted(bytes);
+            clauses!["{size} outside of record batches", "not decoded"]
+        }
         Kind::PartialBatch { stated, found, usual } => partial_batch(stated, found, usual),
         Kind::BatchLength { length, least } => {
-            format!("invalid batch length {length}; the minimum is {least}")
+            clauses!["invalid batch length {length}", "the minimum is {least}"]
         }
-        Kind::Magic { magic } => format!("unknown magic {magic}, expected 0, 1 or 2; not decoded"),
+        Kind::Magic { magic } => clauses!["unknown magic {magic}, expected 0, 1 or 2", "not decoded"],
         Kind::Checksum { stored, computed, cause } => {
             let cause = cause_text(cause);
-            format!("checksum mismatch: stored {stored:#010x}, computed {computed:#010x}; {cause}")
+            clauses!["checksum mismatch: stored {stored:#010x}, computed {computed:#010x}", "{cause}"]
         }
         Kind::Unchecked => "checksum not verified: some of the bytes it covers are missing".into(),
         Kind::Aborted => {
@@ -93,85 +110,85 @@ pub(super) fn text_of(tree: &Tree, diagnostic: &Diagnostic) -> String {
 
         // Compression.
         Kind::Codec { codec } => {
-            format!("unknown compression codec {codec}, expected 0 to 4; records not decoded")
+            clauses!["unknown compression codec {codec}, expected 0 to 4", "records not decoded"]
         }
-        Kind::TooLarge { codec, compressed, limit } => too_large(codec, compressed, limit),
-        Kind::Unsupported { codec, reason } => format!("{codec} data not decompressed: requires {reason}"),
-        Kind::Corrupt { codec, reason } => format!("corrupt {codec} data: {reason}"),
-        Kind::CompressedEnds { codec } => format!("corrupt {codec} data: unexpected end"),
-        Kind::Lz4HeaderChecksum { stored, computed, old } => lz4_header_checksum(stored, computed, old),
+        Kind::TooLarge { codec, compressed, limit } => too_large(codec, compressed, limit).into(),
+        Kind::Unsupported { codec, reason } => clauses!["{codec} data not decompressed: requires {reason}"],
+        Kind::Corrupt { codec, reason } => clauses!["corrupt {codec} data: {reason}"],
+        Kind::CompressedEnds { codec } => clauses!["corrupt {codec} data: unexpected end"],
+        Kind::Lz4HeaderChecksum { stored, computed, old } => {
+            lz4_header_checksum(stored, computed, old).into()
+        }
         Kind::Lz4Checksum { covers, stored, computed } => {
-            format!("LZ4 frame {covers} checksum is {stored:#010x}, expected {computed:#010x}")
+            clauses!["LZ4 frame {covers} checksum is {stored:#010x}, expected {computed:#010x}"]
         }
         Kind::XerialVersion => "unusual versions in the snappy-java header, expected 1 and 1".into(),
         Kind::MixedMagic { outer, inner } => {
-            format!("message with magic {inner} in a compressed set with magic {outer}")
+            clauses!["message with magic {inner} in a compressed set with magic {outer}"]
         }
         Kind::NestedCompression => {
-            "compressed message in a compressed set, which is invalid; not decoded".into()
+            clauses!["compressed message in a compressed set, which is invalid", "not decoded"]
         }
 
         // Records.
-        Kind::RecordCount { stated, found } => record_count(stated, found),
+        Kind::RecordCount { stated, found } => record_count(stated, found).into(),
         Kind::NoRecords { malformed } => {
-            format!("the last {malformed} records are all malformed; the rest is not decoded")
+            clauses!["the last {malformed} records are all malformed", "the rest is not decoded"]
         }
         Kind::LastOffset { stated, found } => {
-            format!("offsetDelta {found} of the record exceeds the batch's lastOffsetDelta {stated}")
+            clauses!["offsetDelta {found} of the record exceeds the batch's lastOffsetDelta {stated}"]
         }
-        Kind::HeaderCount { value } => format!("invalid header count {value}"),
-        Kind::Rest { bytes } => format!("{} left after the last field", bytes_counted(bytes)),
+        Kind::HeaderCount { value } => clauses!["invalid header count {value}"],
+        Kind::Rest { bytes } => format!("{} left after the last field", bytes_counted(bytes)).into(),
 
         // Payloads, and values with a schema of the user.
         Kind::UnknownPayload { version, known } => {
-            format!("unknown version {version} (known versions: {known}); the rest is not decoded")
+            clauses!["unknown version {version} (known versions: {known})", "the rest is not decoded"]
         }
-        Kind::UnfitVersion { version, known } => format!(
-            "unknown version {version} (known versions: {known}), and the fields after it fit none; the version may be \
-             missing"
-        ),
-        Kind::UnfitPayload => "no matching definition or version; not decoded".into(),
-        Kind::UnknownRecord => "unknown record type or version; not decoded".into(),
+        Kind::UnfitVersion { version, known } => clauses![
+            "unknown version {version} (known versions: {known}), and the fields after it fit none",
+            "the version may be missing"
+        ],
+        Kind::UnfitPayload => clauses!["no matching definition or version", "not decoded"],
+        Kind::UnknownRecord => clauses!["unknown record type or version", "not decoded"],
         Kind::Encoding { reason } => reason.into(),
         Kind::Choice { number, count } => {
             let last = i64::from(count) - 1;
-            format!("{type_name} has no number {number} in the schema, which ends at {last}")
+            clauses!["{type_name} has no number {number} in the schema, which ends at {last}"]
         }
-        Kind::NoBytes { count } => format!("{count} elements without bytes, not shown"),
+        Kind::NoBytes { count } => clauses!["{count} elements without bytes, not shown"],
         Kind::WireType { wire } => {
-            format!("unexpected wire type {wire} for {}; treated as an unknown field", field.label())
+            let label = field.label();
+            clauses!["unexpected wire type {wire} for {label}", "treated as an unknown field"]
         }
-        Kind::TooDeep { levels } => format!("nested deeper than {levels} levels; not decoded"),
+        Kind::TooDeep { levels } => clauses!["nested deeper than {levels} levels", "not decoded"],
 
         // The files of a broker.
         Kind::BatchTooLong { length, most } => {
-            format!("batch length {length} exceeds the supported maximum {most}")
+            clauses!["batch length {length} exceeds the supported maximum {most}"]
         }
         Kind::WrongBatchLength { length, right } => wrong_batch_length(length, right),
         Kind::Damaged { bytes, first, next } => {
             let size = bytes_counted(bytes);
             let lost = lost_offsets(first, next);
             let end = tree.origin + bytes;
-            format!("damaged range of {size}; {lost}; continuing with the batch at {end:#06x}")
+            clauses!["damaged range of {size}", "{lost}", "continuing with the batch at {end:#06x}"]
         }
         Kind::RedpandaSegment => "not a Kafka log segment: this is the disk format of Redpanda".into(),
         Kind::BeforeBaseOffset { offset, file } => {
-            format!("batch starts at offset {offset}, before the base offset {file} in the file name")
+            clauses!["batch starts at offset {offset}, before the base offset {file} in the file name"]
         }
         Kind::OffsetBack { offset, before } => {
-            format!("batch starts at offset {offset}, but the previous one ends at {before}")
+            clauses!["batch starts at offset {offset}, but the previous one ends at {before}"]
         }
         Kind::NotAscending { value, before } => {
-            format!("{value} follows {before}; index entries must be in ascending order")
+            clauses!["{value} follows {before}", "index entries must be in ascending order"]
         }
         Kind::UnknownFileVersion { version, known } => {
-            format!("unknown version {version}, expected {known}; the rest is not decoded")
+            clauses!["unknown version {version}, expected {known}", "the rest is not decoded"]
         }
     }
 }
-
-const STRAY_TOKEN: &str = "unexpected SASL token without a header, as sent after SaslHandshake v0; after v1, \
-                           tokens are sent in SaslAuthenticate requests";
 
 /// The bytes that are needed, those that are left, and what ends them.
 fn shortage(wanted: u64, found: u64, limit: Limit) -> String {
@@ -193,11 +210,11 @@ fn limit_text(limit: Limit) -> String {
     }
 }
 
-fn negative_length(length: i64) -> String {
+fn negative_length(length: i64) -> Clauses {
     if length == -1 {
-        "length -1 means null, which is not valid here".to_owned()
+        "length -1 means null, which is not valid here".into()
     } else {
-        format!("invalid length {length}; the minimum is -1, for null")
+        clauses!["invalid length {length}", "the minimum is -1, for null"]
     }
 }
 
@@ -209,30 +226,35 @@ fn long_varint(type_name: &str) -> String {
     }
 }
 
-fn tag_order(tag: u32, before: u32) -> String {
+fn tag_order(tag: u32, before: u32) -> Clauses {
     if tag == before {
-        format!("duplicate tag {tag}")
+        clauses!["duplicate tag {tag}"]
     } else {
-        format!("tag {tag} follows tag {before}; tags should be in ascending order")
+        clauses!["tag {tag} follows tag {before}", "tags should be in ascending order"]
     }
 }
 
 /// `other_format` is what the bytes look like, if that is known.
-fn bad_size(size: i32, least: u32, other_format: Option<&str>) -> String {
+fn bad_size(size: i32, least: u32, other_format: Option<&str>) -> Clauses {
     match other_format {
-        Some(other) => format!("not a Kafka frame: the bytes look like {other} (size field {size})"),
-        None => format!("invalid frame size {size}; the minimum is {least}"),
+        Some(other) => clauses!["not a Kafka frame: the bytes look like {other} (size field {size})"],
+        None => clauses!["invalid frame size {size}", "the minimum is {least}"],
     }
 }
 
 /// `stated` is the size of the whole batch, if its length field is present.
-fn partial_batch(stated: Option<u64>, found: u64, is_cut_by_broker: bool) -> String {
+fn partial_batch(stated: Option<u64>, found: u64, is_cut_by_broker: bool) -> Clauses {
     let Some(stated) = stated else {
-        return format!("partial batch: records end after {} of its first fields", bytes_counted(found));
+        return format!("partial batch: records end after {} of its first fields", bytes_counted(found))
+            .into();
     };
-    let why =
-        if is_cut_by_broker { "; the broker truncated the response at the requested size limit" } else { "" };
-    format!("partial batch: {found} of {} present{why}", bytes_counted(stated))
+    let size = bytes_counted(stated);
+    let text = clauses!["partial batch: {found} of {size} present"];
+    if is_cut_by_broker {
+        text.and("the broker truncated the response at the requested size limit")
+    } else {
+        text
+    }
 }
 
 /// `limit` is 0 if earlier batches have used up what the whole message may decompress.
@@ -264,12 +286,12 @@ fn record_count(stated: i32, found: u32) -> String {
 }
 
 /// `right` is the length with which the checksum is valid, if there is one.
-fn wrong_batch_length(length: i32, right: Option<u32>) -> String {
+fn wrong_batch_length(length: i32, right: Option<u32>) -> Clauses {
     match right {
         Some(right) => {
-            format!("batch length is {length}, expected {right}; with that length, the checksum is valid")
+            clauses!["batch length is {length}, expected {right}", "with that length, the checksum is valid"]
         }
-        None => format!("batch length {length} does not lead to the next intact batch"),
+        None => clauses!["batch length {length} does not lead to the next intact batch"],
     }
 }
 

@@ -140,7 +140,7 @@ impl<'b> Block<'b> {
         }
         sheet.spacer();
         for fault in repair.faults.iter().skip(MAX_FAULTS) {
-            remark(sheet, "= also:", &fault.sentence);
+            remark(sheet, "= also:", &fault.sentence.to_string());
         }
         let rivals = self.diagnosis.rivals.iter().map(|rival| rival.cause_beside(repair));
         for other in repair.other_causes.iter().cloned().chain(rivals).take(MAX_RIVALS) {
@@ -176,7 +176,7 @@ impl<'b> Block<'b> {
         sheet.gutter = excerpts.iter().flatten().map(Excerpt::gutter).max().unwrap_or(sheet.gutter);
         let place =
             if fault.path.is_empty() { self.name() } else { format!("{}, {}", self.name(), fault.path) };
-        self.heading(sheet, &fault.sentence, &place);
+        self.heading(sheet, &fault.sentence.to_string(), &place);
         if let Some([wrong, right]) = &mut excerpts {
             if is_last && let Some(consequence) = &repair.consequence {
                 right.label = format!("then {consequence}");

@@ -32,6 +32,7 @@ use crate::protocol::schema::Direction;
 use crate::protocol::tree::{DiagnosticKind, ReadAs, Severity, Tree, Violation};
 use crate::render::View;
 use crate::render::printer::Form;
+use crate::support::clauses::{Clauses, clauses};
 use crate::support::escape;
 use suggestion::Patient;
 use wording::Setting;
@@ -46,7 +47,7 @@ const MAX_RIVALS: usize = 2;
 #[derive(Clone, Debug)]
 pub struct Diagnosis {
     /// The mistake, or another advice.
-    pub hint: Option<String>,
+    pub hint: Option<Clauses>,
     /// The likeliest message that its sender meant.
     pub repair: Result<Repair, NoRepair>,
     /// Other messages that it may have meant, the likeliest first.
@@ -86,7 +87,7 @@ impl Symptom {
             Some(_) => at + 1,
             None => at,
         };
-        Some(Symptom { place, text, offsets: at..end })
+        Some(Symptom { place, text: text.to_string(), offsets: at..end })
     }
 }
 
@@ -108,7 +109,7 @@ pub enum NoRepair {
 }
 
 impl Diagnosis {
-    fn without_repair(hint: Option<String>) -> Diagnosis {
+    fn without_repair(hint: Option<Clauses>) -> Diagnosis {
         let repair = Err(NoRepair::NotFound);
         Diagnosis {
             hint,
@@ -122,14 +123,14 @@ impl Diagnosis {
     }
 
     fn of((repair, marks): (Repair, ByteMarks)) -> Diagnosis {
-        let hint = Some(repair.cause());
+        let hint = Some(repair.clauses());
         Diagnosis { repair: Ok(repair), marks, ..Diagnosis::without_repair(hint) }
     }
 
     /// Names another interpretation beside its correction.
     fn add_rival(&mut self, rival: Option<Rival>) {
         if let (Some(hint), Some(text), Ok(_)) = (&mut self.hint, rival.map(wording::rival), &self.repair) {
-            *hint += &format!("; {text}");
+            hint.push(text);
             self.remarks.push(text.to_owned());
         }
     }
@@ -162,7 +163,7 @@ impl Diagnosis {
 
     /// The hint, or the reason why there may be a mistake without one.
     pub fn words(&self) -> Option<String> {
-        self.ending_with("", " (a guess)")
+        self.line(self.ending_with("", " (a guess)"))
     }
 
     /// The hint as an output form has it. The reader of an HTML page has no command line to which an option could be added.
@@ -172,17 +173,34 @@ impl Diagnosis {
 
     /// The [words](Diagnosis::words) for a user of the program, who can ask for the repair.
     pub fn advice(&self) -> Option<String> {
+        self.line(self.hint_with_offer())
+    }
+
+    /// Whether the search for a repair stopped at its limit.
+    pub fn is_limited(&self) -> bool {
+        matches!(self.repair, Err(NoRepair::Limit))
+    }
+
+    /// The hint, with the option that applies its correction.
+    pub fn hint_with_offer(&self) -> Option<Clauses> {
         let what = if self.rivals.is_empty() && self.remarks.is_empty() { "this" } else { "the first" };
         let if_sure =
             if self.rivals.is_empty() { " (--repair applies this)" } else { " (--repair applies the first)" };
         self.ending_with(if_sure, &format!(" (a guess; --repair=guess applies {what})"))
     }
 
-    fn ending_with(&self, if_sure: &str, if_guess: &str) -> Option<String> {
-        match (self.hint.clone(), &self.repair) {
-            (None, Err(NoRepair::Limit)) => Some(NoRepair::Limit.to_string()),
-            (Some(hint), Ok(repair)) => Some(hint + if repair.is_sure { if_sure } else { if_guess }),
-            (hint, _) => hint,
+    fn ending_with(&self, if_sure: &str, if_guess: &str) -> Option<Clauses> {
+        let hint = self.hint.clone()?;
+        Some(match &self.repair {
+            Ok(repair) => hint.suffixed(if repair.is_sure { if_sure } else { if_guess }),
+            Err(_) => hint,
+        })
+    }
+
+    fn line(&self, hint: Option<Clauses>) -> Option<String> {
+        match hint {
+            None if self.is_limited() => Some(NoRepair::Limit.to_string()),
+            hint => hint.as_ref().map(Clauses::to_string),
         }
     }
 }
@@ -200,11 +218,6 @@ impl Hints {
     /// Searches in any number of messages, as far as the limit of work for an input allows.
     pub fn for_all() -> Hints {
         Hints { wants_all: true, ..Hints::default() }
-    }
-
-    /// The [advice](Diagnosis::advice) for a message, if it is flawed.
-    pub fn of(&mut self, catalogue: &Catalogue, suspect: &Suspect<'_>) -> Option<String> {
-        self.diagnose(catalogue, suspect)?.advice()
     }
 
     /// Searches the mistake in a message. Returns `None` if it [has no flaw](Suspect::has_flaw).
@@ -251,11 +264,14 @@ impl Hints {
         let Patient { catalogue, suspect, .. } = *patient;
         let Suspect { input, frame, heading, tree, .. } = *suspect;
         if is_capture(frame.bytes) {
-            let hint = "this is a packet capture; pass it as a file or on standard input, without --input and --no-size";
-            return Diagnosis::without_repair(Some(hint.to_owned()));
+            let hint = clauses![
+                "this is a packet capture",
+                "pass it as a file or on standard input, without --input and --no-size"
+            ];
+            return Diagnosis::without_repair(Some(hint));
         }
         if is_of_redpanda(frame.bytes) {
-            let hint = "kdissect does not read the disk format of Redpanda".to_owned();
+            let hint = "kdissect does not read the disk format of Redpanda".into();
             return Diagnosis {
                 repair: Err(NoRepair::OtherContent),
                 ..Diagnosis::without_repair(Some(hint))
@@ -263,9 +279,10 @@ impl Hints {
         }
         let is_part = tree.is_body() || tree.payload().is_some();
         if !is_part && let Some(missing) = missing_after_id(input, frame, heading) {
-            return Diagnosis::without_repair(Some(format!(
-                "the frame is truncated after its correlation id; {missing}"
-            )));
+            return Diagnosis::without_repair(Some(clauses![
+                "the frame is truncated after its correlation id",
+                "{missing}"
+            ]));
         }
         let needs_search = !has_only_wrong_size(catalogue, suspect);
         self.searches += usize::from(needs_search);
@@ -275,7 +292,7 @@ impl Hints {
                 "the search for repairs stopped after {MAX_SEARCHES} messages, so this and later messages have no \
                  repair hints"
             );
-            return Diagnosis::without_repair(if is_first { Some(hint) } else { None });
+            return Diagnosis::without_repair(if is_first { Some(hint.into()) } else { None });
         }
         let mut repairer = Repairer::new(catalogue);
         repairer.topic = suspect.topic;
@@ -363,10 +380,10 @@ fn in_frame(repairer: &mut Repairer<'_>, patient: &Patient<'_>) -> Diagnosis {
     diagnosis.add_rival(rival);
     match &mut diagnosis.hint {
         Some(hint) if is_refusal && !hint.contains(REFUSAL) => {
-            *hint += &format!("; {REFUSAL}");
+            hint.push(REFUSAL);
             diagnosis.remarks.push(REFUSAL.to_owned());
         }
-        None if is_refusal => diagnosis.hint = Some(REFUSAL.to_owned()),
+        None if is_refusal => diagnosis.hint = Some(REFUSAL.into()),
         _ => {}
     }
     diagnosis
@@ -410,7 +427,7 @@ fn in_part(repairer: &mut Repairer<'_>, patient: &Patient<'_>) -> Diagnosis {
     diagnosis.hint = match (diagnosis.hint, other) {
         (Some(text), Some(other)) if !is_other_version => {
             diagnosis.remarks.push(format!("or {other}"));
-            Some(format!("{text}; or {other}"))
+            Some(Clauses::linked([text, other], "or "))
         }
         (text, other) => text.or(other),
     };

@@ -14,6 +14,7 @@ use crate::protocol::decode::Decoder;
 use crate::protocol::layout::{Catalogue, Kind};
 use crate::protocol::tree::Tree;
 use crate::render::message::marks::{ByteMarks, in_order};
+use crate::support::clauses::Clauses;
 
 /// A correction of a message.
 #[derive(Clone, Debug)]
@@ -45,7 +46,7 @@ pub struct Repair {
 #[derive(Clone, Debug)]
 pub struct Fault {
     /// What the sender did, as certain as its repair is.
-    pub sentence: String,
+    pub sentence: Clauses,
     /// A few words for the wrong bytes.
     pub label: String,
     /// What to do about it.
@@ -92,7 +93,7 @@ impl Patient<'_> {
             &self.suspect.frame.bytes[..found.len],
         );
         let fault = wording::missing_start(self.catalogue, found);
-        self.completed(repaired, fault.sentence.clone(), false, vec![(vec![Cause::Size], fault)])
+        self.completed(repaired, fault.sentence.to_string(), false, vec![(vec![Cause::Size], fault)])
     }
 
     /// The repair of explanations that have the same bytes, and the marks that it gives to the faulty message.
@@ -103,7 +104,7 @@ impl Patient<'_> {
         setting: &Setting<'_>,
     ) -> (Repair, ByteMarks) {
         let mut repaired = same[0].repaired.clone();
-        let mut description = wording::explanations(same, setting);
+        let mut description = wording::explanations(same, setting).to_string();
         // The bytes can be sure although their cause is not.
         let mut faults = wording::faults(same[0], is_sure && same.len() == 1, setting);
         if self.lacks_size {
@@ -121,7 +122,7 @@ impl Patient<'_> {
         repair.other_version = same.iter().find_map(|found| found.version.clone());
         repair.signature = Some(Signature::of_mistakes(self.suspect, Some(same[0])));
         let others = same[1..].iter().flat_map(|other| wording::faults(other, false, setting));
-        repair.other_causes = others.map(|(_, fault)| fault.sentence).collect();
+        repair.other_causes = others.map(|(_, fault)| fault.sentence.to_string()).collect();
         if setting.may_quote {
             repair.consequence = same[0].consequence.as_ref().map(wording::consequence);
         }
@@ -154,7 +155,7 @@ impl Patient<'_> {
         faults.retain(|(causes, fault)| causes[..] != [Cause::Size] || !fault.occurrences.is_empty());
         let sentence_of = |cause: Cause| match faults.iter().find(|(causes, _)| causes.contains(&cause)) {
             Some((_, fault)) if cause == Cause::Version => format!("{}; {}", fault.sentence, fault.help),
-            Some((_, fault)) => fault.sentence.clone(),
+            Some((_, fault)) => fault.sentence.to_string(),
             None => "a length, count or checksum is recalculated for the corrected bytes".to_owned(),
         };
         let edit = |difference: Difference| {
@@ -163,8 +164,8 @@ impl Patient<'_> {
             if cause == Cause::Compressed {
                 let is_within = |other: &Difference| other.written.packed_at == Some(written.start);
                 let within = faults.iter().filter(|(_, fault)| fault.occurrences.iter().any(is_within));
-                let mut sentences = Vec::from_iter(within.map(|(_, fault)| fault.sentence.as_str()));
-                sentences.push("the corrected records are compressed again");
+                let mut sentences = Vec::from_iter(within.map(|(_, fault)| fault.sentence.to_string()));
+                sentences.push("the corrected records are compressed again".to_owned());
                 sentence = sentences.join("; ");
             }
             WireEdit { written: written.range(), meant: meant.range(), sentence }
@@ -241,7 +242,12 @@ fn occurrences(differences: &[Difference], causes: &[Cause]) -> Vec<Difference> 
 impl Repair {
     /// The sentences of its mistakes in one line.
     pub fn cause(&self) -> String {
-        Vec::from_iter(self.faults.iter().map(|fault| fault.sentence.as_str())).join("; also, ")
+        self.clauses().to_string()
+    }
+
+    /// The sentences of its mistakes.
+    pub(super) fn clauses(&self) -> Clauses {
+        Clauses::linked(self.faults.iter().map(|fault| fault.sentence.clone()), "also, ")
     }
 
     /// The sentences of those mistakes that the `best` correction does not have too.
@@ -254,7 +260,7 @@ impl Repair {
             return wording::version_fix(own);
         }
         let is_own = |fault: &&Fault| best.faults.iter().all(|other| other.sentence != fault.sentence);
-        let own = Vec::from_iter(self.faults.iter().filter(is_own).map(|fault| fault.sentence.as_str()));
+        let own = Vec::from_iter(self.faults.iter().filter(is_own).map(|fault| fault.sentence.to_string()));
         if own.is_empty() { self.cause() } else { own.join("; also, ") }
     }
 

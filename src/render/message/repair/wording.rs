@@ -13,6 +13,7 @@ use crate::protocol::decode::Rival;
 use crate::protocol::layout::Catalogue;
 use crate::protocol::layout::compiled::Op;
 use crate::protocol::schema::Direction;
+use crate::support::clauses::{Clauses, clauses};
 use crate::support::escape;
 
 /// The number of explanations with several mistakes that a hint has: the best, and its rivals.
@@ -32,8 +33,8 @@ pub struct Setting<'s> {
 }
 
 /// Describes explanations that fit about equally well, in their order.
-pub fn explanations(all: &[&Explanation<'_>], setting: &Setting<'_>) -> String {
-    let Some(best) = all.first() else { return String::new() };
+pub fn explanations(all: &[&Explanation<'_>], setting: &Setting<'_>) -> Clauses {
+    let Some(best) = all.first() else { return Clauses::default() };
     if let (None, [], Some(WrongSize { says, should })) = (&best.version, &best.mistakes[..], best.size) {
         return size_hint(says, should);
     }
@@ -50,34 +51,34 @@ pub fn explanations(all: &[&Explanation<'_>], setting: &Setting<'_>) -> String {
         } else if is_one_place(found) {
             if !all[..index].iter().any(|other| is_one_place(other)) {
                 let alike = all.iter().filter(|other| is_one_place(other));
-                texts.push(any_of(alike.flat_map(|other| sentences(&other.mistakes))));
+                texts.push(any_of(alike.flat_map(|other| sentences(&other.mistakes))).into());
             }
         } else if combinations < MAX_COMBINATIONS {
             combinations += 1;
             let version =
                 found.version.iter().map(|version| other_version(&[version], "is written as", setting));
-            let mistakes = sentences(&found.mistakes).map(|sentence| any_of([sentence].into_iter()));
-            texts.push(Vec::from_iter(version.chain(mistakes)).join("; also, "));
+            let mistakes = sentences(&found.mistakes).map(|sentence| any_of([sentence].into_iter()).into());
+            texts.push(Clauses::linked(version.chain(mistakes), "also, "));
         }
     }
-    let mut text = texts.join("; or ");
+    let mut text = Clauses::linked(texts, "or ");
     let consequences = Vec::from_iter(all.iter().map(|found| found.consequence.as_ref().map(consequence)));
     match &consequences[0] {
         Some(first)
             if setting.may_quote && consequences.iter().all(|other| other.as_ref() == Some(first)) =>
         {
-            text += &format!("; then {first}");
+            text.push(format!("then {first}"));
         }
         _ if all.iter().all(|found| found.version.is_some()) => {}
-        _ => text += "; then all bytes can be decoded",
+        _ => text.push("then all bytes can be decoded"),
     }
     let versions = || all.iter().flat_map(|found| &found.version);
     if let Some(relabeled) = versions().find(|version| version.in_header.is_some()) {
         let fixes = versions().filter(|version| version.versions == relabeled.versions).map(version_fix);
-        text += &format!("; {}", Vec::from_iter(fixes).join(", or "));
+        text.push(Vec::from_iter(fixes).join(", or "));
     }
     if let Some(WrongSize { says, should }) = best.size.filter(|_| setting.may_quote_size) {
-        text += &format!("; the size field is {says}, but {should} bytes follow it");
+        text.push(format!("the size field is {says}, but {should} bytes follow it"));
     }
     text
 }
@@ -89,9 +90,9 @@ pub fn faults(found: &Explanation<'_>, is_sure: bool, setting: &Setting<'_>) -> 
         let size = if setting.may_quote_size {
             // Other corrections change the size again.
             let sentence = if found.count() == 0 {
-                format!("the {}", size_hint(says, should))
+                size_hint(says, should).prefixed("the ")
             } else {
-                format!("the size field is {says}, but {should} bytes follow it")
+                clauses!["the size field is {says}, but {should} bytes follow it"]
             };
             fault(sentence, &says.to_string(), "set the size field to the number of bytes after it")
         } else {
@@ -129,17 +130,20 @@ pub fn version_fix(version: &OtherVersion) -> String {
 }
 
 /// Says what some bytes are instead of a body or a batch. `own` is the name of their message.
-pub fn other_content(catalogue: &Catalogue, found: &OtherContent, own: &str) -> String {
-    let bytes = format!("the {} bytes at {:#06x}", found.bytes.len(), found.bytes.start);
+pub fn other_content(catalogue: &Catalogue, found: &OtherContent, own: &str) -> Clauses {
+    let bytes = format!("the {} bytes at {:#06x}", found.bytes.len(), found.bytes.start).into();
     match found.kind {
         ContentKind::NoBatch if found.is_text => {
-            format!("{bytes} are text, not a record batch; each value must be in a record within a batch")
+            clauses!["{bytes} are text, not a record batch", "each value must be in a record within a batch"]
         }
         ContentKind::NoBatch => {
-            format!("{bytes} do not begin with a record batch; each value must be in a record within a batch")
+            clauses![
+                "{bytes} do not begin with a record batch",
+                "each value must be in a record within a batch"
+            ]
         }
-        ContentKind::NoBody if found.is_text => format!("{bytes} are text, not the body of {own}"),
-        ContentKind::NoBody => format!("{bytes} do not look like the body of {own}"),
+        ContentKind::NoBody if found.is_text => clauses!["{bytes} are text, not the body of {own}"],
+        ContentKind::NoBody => clauses!["{bytes} do not look like the body of {own}"],
         ContentKind::Body((direction, key, version)) => {
             let api = catalogue.api_name(key);
             let direction = if direction == Direction::Request { "request" } else { "response" };
@@ -147,6 +151,7 @@ pub fn other_content(catalogue: &Catalogue, found: &OtherContent, own: &str) -> 
                 "this may not be {own}: {bytes} are valid as the {direction} body of {} v{version}",
                 escape::line(&api)
             )
+            .into()
         }
     }
 }
@@ -164,7 +169,8 @@ pub fn missing_start(catalogue: &Catalogue, found: &MissingStart) -> Fault {
         (0, missing) => format!("the first {missing} bytes of a request may be missing"),
         (remnant, _) => format!("the size field of a request may have only {remnant} of its 4 bytes"),
     };
-    let sentence = format!("{what}; the rest is valid as {}", names(catalogue, &found.candidates));
+    let sentence =
+        Clauses::from(what).and(format!("the rest is valid as {}", names(catalogue, &found.candidates)));
     fault(
         sentence,
         "the start is missing",
@@ -182,9 +188,9 @@ pub fn rival(rival: Rival) -> &'static str {
     }
 }
 
-fn fault(sentence: String, label: &str, help: &str) -> Fault {
+fn fault(sentence: impl Into<Clauses>, label: &str, help: &str) -> Fault {
     Fault {
-        sentence,
+        sentence: sentence.into(),
         label: label.to_owned(),
         help: help.to_owned(),
         path: String::new(),
@@ -310,7 +316,7 @@ fn gaps<'m, 'l>(mistakes: &'m [Mistake<'l>]) -> impl Iterator<Item = &'m [Mistak
 }
 
 /// Says in which versions a message fits, and what a conversion from the first of them adds and drops.
-fn other_version(all: &[&OtherVersion], verb: &str, setting: &Setting<'_>) -> String {
+fn other_version(all: &[&OtherVersion], verb: &str, setting: &Setting<'_>) -> Clauses {
     let mut versions = Vec::from_iter(all.iter().flat_map(|other| &other.versions));
     versions.sort_unstable();
     versions.dedup();
@@ -329,11 +335,11 @@ fn other_version(all: &[&OtherVersion], verb: &str, setting: &Setting<'_>) -> St
     }
     let stated = all[0].stated;
     match all[0].is_stated_flexible {
-        Some(true) => format!("{text}; v{stated} is flexible, with compact lengths and tagged fields"),
+        Some(true) => clauses!["{text}", "v{stated} is flexible, with compact lengths and tagged fields"],
         Some(false) => {
-            format!("{text}; v{stated} is not flexible, so it has no compact lengths or tagged fields")
+            clauses!["{text}", "v{stated} is not flexible, so it has no compact lengths or tagged fields"]
         }
-        None => text,
+        None => text.into(),
     }
 }
 
