@@ -61,6 +61,15 @@ fn only_a_terminal_gets_json_without_hex_digits() {
 }
 
 #[test]
+fn a_list_names_a_byte_order_mark_unless_it_has_a_format() {
+    let list = || kdissect(["list", "--records", "samples/walkthroughs/stuck.pcap.zst"]);
+    let lines = list().run().ok();
+    assert!(lines.contains("byte order mark"), "{lines}");
+    assert!(lines.lines().all(|line| line.contains("byte order mark") == line.contains(": 123}")), "{lines}");
+    assert!(!list().args(["-f", "%s"]).run().ok().contains("byte order mark"));
+}
+
+#[test]
 fn a_doc_on_its_own_lines_is_whole() {
     let arguments = "--view tree samples/produce_request_v11.bin";
     assert!(kdissect(arguments.split(' ')).run().ok().contains("...\n"));

@@ -10,6 +10,7 @@ use crate::capture::Time;
 use crate::render::Theme;
 use crate::render::capture::clock::{Clock, TimeForm};
 use crate::render::dates::Dates;
+use crate::render::message::record_text::BYTE_ORDER_MARK;
 use crate::support::escape;
 
 /// The letters after `%`, with their columns in the table of records.
@@ -210,6 +211,11 @@ impl<W: Write> RecordLines<W> {
             ('T', Cell::Int(time)) => self.cell('o', Cell::Int(time / 1000)),
             (_, Cell::Int(number)) => self.line.extend(itoa::Buffer::new().format(number).as_bytes()),
             (_, Cell::Bytes([])) if self.is_default => self.line.extend(b"\"\""),
+            // A key stays one word, so that the fields of a line stay where they are.
+            ('s', Cell::Bytes(bytes)) if self.is_default && bytes.starts_with(BYTE_ORDER_MARK) => {
+                self.bytes(bytes);
+                self.line.extend(b" (starts with a byte order mark)");
+            }
             (_, Cell::Bytes(bytes)) => self.bytes(bytes),
             (_, Cell::Text(text)) => self.bytes(text.as_bytes()),
             (_, Cell::Headers(headers)) => {

@@ -18,7 +18,7 @@ pub mod page;
 #[cfg(test)]
 mod payload_tests;
 pub(crate) mod raw;
-mod record_text;
+pub(super) mod record_text;
 pub mod region;
 pub mod repair;
 mod scalar;

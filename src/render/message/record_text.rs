@@ -7,7 +7,7 @@ use crate::render::text::count;
 use crate::support::escape;
 
 /// The byte order mark in UTF-8. It is invisible, and many JSON parsers reject it.
-const BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();
+pub const BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();
 
 /// Whether a node has bytes that only the application can interpret.
 pub fn is_record_data(node: &Node, field: &Field) -> bool {

@@ -183,9 +183,16 @@ impl Diagnosis {
 
     /// The hint, with the option that applies its correction.
     pub fn hint_with_offer(&self) -> Option<Clauses> {
-        let what = if self.rivals.is_empty() && self.remarks.is_empty() { "this" } else { "the first" };
-        let if_sure =
-            if self.rivals.is_empty() { " (--repair applies this)" } else { " (--repair applies the first)" };
+        let what = if self.rivals.is_empty() && self.remarks.is_empty() {
+            "this"
+        } else {
+            "the first of these alternatives"
+        };
+        let if_sure = if self.rivals.is_empty() {
+            " (--repair applies this)"
+        } else {
+            " (--repair applies the first of these alternatives)"
+        };
         self.ending_with(if_sure, &format!(" (a guess; --repair=guess applies {what})"))
     }
 
