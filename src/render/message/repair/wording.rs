@@ -131,7 +131,7 @@ pub fn version_fix(version: &OtherVersion) -> String {
 
 /// Says what some bytes are instead of a body or a batch. `own` is the name of their message.
 pub fn other_content(catalogue: &Catalogue, found: &OtherContent, own: &str) -> Clauses {
-    let bytes = format!("the {} bytes at {:#06x}", found.bytes.len(), found.bytes.start).into();
+    let bytes = format!("the {} bytes at {:#06x}", found.bytes.len(), found.bytes.start);
     match found.kind {
         ContentKind::NoBatch if found.is_text => {
             clauses!["{bytes} are text, not a record batch", "each value must be in a record within a batch"]
