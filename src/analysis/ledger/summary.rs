@@ -232,7 +232,7 @@ fn read(
     }
     match sum(&|one| ledger.left(one)) {
         None => {}
-        Some(0) if lag > 0 => text += ", fetched everything but has not committed it all",
+        Some(0) if lag > 0 => text += ", fetched everything but is behind with its commits",
         Some(0) => text += ", fetched to the end of the log",
         Some(left) => text += &format!(", {} not fetched yet", counted(left, "offset")),
     }
