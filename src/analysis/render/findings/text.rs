@@ -193,3 +193,60 @@ fn messages(Evidence { count, messages, .. }: &Evidence) -> String {
         _ => format!(" (messages {}{more})", numbers.join(", ")),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::analysis::findings::Kind;
+
+    fn finding(topic: &str, cause: Option<&str>) -> Finding {
+        let kind = Kind::find("hot-partition").unwrap();
+        let mut finding = Finding::new(
+            kind,
+            Subject::Topic(topic.into()),
+            Evidence::default(),
+            format!("Topic {topic} is hot."),
+        );
+        match cause {
+            Some(cause) => finding.infer(cause),
+            None => finding.lacks_cause("Review the keys."),
+        };
+        finding.complete();
+        finding
+    }
+
+    fn report(list: Vec<Finding>) -> String {
+        let findings = Findings {
+            list,
+            messages: 1,
+            not_judged: Vec::new(),
+            summary: Vec::new(),
+            is_lower_bound: false,
+            capture_points: Vec::new(),
+            incomplete: Vec::new(),
+            files: 0,
+            is_only_padded: false,
+            start: None,
+        };
+        let mut out = Vec::new();
+        write(&mut out, &findings, &Origin::default(), 100, &Theme::plain()).unwrap();
+        String::from_utf8(out).unwrap()
+    }
+
+    #[test]
+    fn an_unknown_cause_is_no_action() {
+        let text = report(vec![finding("a", None)]);
+        assert!(text.contains("likely cause: The capture does not show the cause."), "{text}");
+        assert!(text.contains("action: Review the keys."), "{text}");
+        assert!(!report(vec![finding("a", Some("One key."))]).contains("does not show"));
+    }
+
+    #[test]
+    fn why_it_matters_is_said_once_if_any_subject_lacks_a_cause() {
+        let count = |list| report(list).matches("why it matters:").count();
+        let explained = || finding("a", Some("One key."));
+        assert_eq!(count(vec![explained()]), 0);
+        assert_eq!(count(vec![explained(), finding("b", None)]), 1);
+        assert_eq!(count(vec![finding("b", None), explained(), finding("c", None)]), 1);
+    }
+}
