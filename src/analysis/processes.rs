@@ -6,8 +6,9 @@
 //! | Question | Answer |
 //! |---|---|
 //! | Can two requests of a client come from one process? | [`Channel`], [`LastUse`] |
+//! | Must they? | [`must_be_one`] |
 //! | Can two clients be one process? | [`can_be_one`] |
-//! | Has a process ended? | [`Exits`], [`is_gone`] |
+//! | Has a process ended? | [`Exits`], [`is_gone`], [`has_kept_running`] |
 
 use super::cluster::{ClientKey, Cluster};
 use super::events::Exchange;
@@ -22,6 +23,8 @@ pub(super) const ONE_BY_ONE: Duration = Duration::from_secs(2);
 pub(super) const REACTION: Duration = Duration::from_secs(2);
 /// A process that has only lost its connections is back within this time.
 const GONE: Duration = Duration::from_secs(3);
+/// A process that shuts down closes its connections within this time of leaving its group.
+const SHUTDOWN: Duration = Duration::from_secs(5);
 /// The number of hang-ups that are kept for each client.
 const HANG_UPS: usize = 16;
 
@@ -62,7 +65,7 @@ pub(super) enum Continuity {
 
 impl LastUse {
     pub fn continuity(self, later: Channel) -> Continuity {
-        if later.connection == self.channel.connection {
+        if must_be_one(self.channel.connection, later.connection) {
             Continuity::SameConnection
         } else if later.excludes(self.channel) && later.connection <= self.newest_connection {
             Continuity::OtherProcess
@@ -70,6 +73,16 @@ impl LastUse {
             Continuity::Moved
         }
     }
+}
+
+/// Whether the requests on two connections are known to come from one process. Only a shared connection proves that.
+pub(super) fn must_be_one(connection: u64, other: u64) -> bool {
+    connection == other
+}
+
+/// Whether a member that left its group stayed connected for longer than a process that shuts down.
+pub(super) fn has_kept_running(left: Option<Time>, connected_until: Option<Time>) -> bool {
+    elapsed(left, connected_until).is_some_and(|time| time >= SHUTDOWN)
 }
 
 /// Whether two clients have what those of one process have in common: their address and their library.

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 
 use super::prelude::*;
 use crate::analysis::events::keys;
+use crate::analysis::processes::must_be_one;
 use crate::analysis::settings::{KeyHash, Library};
 use crate::inspect::scrub::is_filler;
 use crate::support::sort::IndexSort;
@@ -215,7 +216,7 @@ fn producers(sample: &[(Placement, &Sighting)]) -> Vec<KeyedProducer> {
         return vec![only];
     }
     // Either it does not go by keys, or several processes share its client id and address.
-    let connections = sample.chunk_by(|(one, _), (other, _)| one.connection == other.connection);
+    let connections = sample.chunk_by(|(one, _), (other, _)| must_be_one(one.connection, other.connection));
     connections.filter_map(KeyedProducer::of).filter(|one| one.partitioner.is_some()).collect()
 }
 

@@ -3,6 +3,7 @@
 use std::hash::BuildHasher;
 
 use super::prelude::*;
+use crate::analysis::processes::has_kept_running;
 use crate::analysis::settings::Library;
 
 pub(super) static KIND: Kind = Kind {
@@ -43,8 +44,6 @@ pub(super) static KIND: Kind = Kind {
 
 /// A member that changes its subscription joins again within this time. It matters if the old one is unknown.
 const PAUSE: Duration = Duration::from_millis(100);
-/// A consumer that stops closes its connections within this time.
-const CLOSING: Duration = Duration::from_secs(5);
 /// An automatic commit comes within 5 s of the poll before it, and a member commits once more as it leaves. Only a
 /// commit between the two shows that the application was at work.
 const AUTOMATIC_COMMIT: Duration = Duration::from_secs(6);
@@ -77,6 +76,10 @@ struct Polling {
 }
 
 impl Polling {
+    fn left_at(&self) -> Option<Time> {
+        self.left?.time
+    }
+
     /// Whether it has finished records between what would have been its last poll and its leave.
     fn has_worked(&self, last_poll: Option<Time>, left: Option<Time>) -> bool {
         let mut times = self.advances.into_iter().flatten();
@@ -127,13 +130,12 @@ impl Observer for State {
             known.joined = exchange.request.time;
             known.topics = topics;
             known.left = None;
-            if before.topics.is_none() || before.topics == topics {
-                self.judge_silent_leave(
-                    before,
-                    exchange.request.time,
-                    if before.topics.is_some() { Duration::ZERO } else { PAUSE },
-                    cluster,
-                );
+            let keeps_subscription = match before.topics {
+                Some(_) => before.topics == topics,
+                None => elapsed(before.left_at(), exchange.request.time) >= Some(PAUSE),
+            };
+            if keeps_subscription {
+                self.judge_silent_leave(before, exchange.request.time, cluster);
             }
             if let Some(found) = self.found.get_mut((exchange.client, group)) {
                 found.has_polled_again = true;
@@ -160,11 +162,13 @@ impl Observer for State {
 
     fn closed(&mut self, closed: &Closed<'_>, cluster: &Cluster) {
         let Some(&Sender { key, .. }) = cluster.sender() else { return };
+        let time = closed.time().or(cluster.last_packet());
         if self.members.get(key).is_some_and(|member| member.connection == closed.connection.number)
             && let Some(member) = self.members.remove(key)
             && member.joined.is_some()
+            && has_kept_running(member.left_at(), time)
         {
-            self.judge_silent_leave(member, closed.time().or(cluster.last_packet()), CLOSING, cluster);
+            self.judge_silent_leave(member, time, cluster);
         }
     }
 }
@@ -176,19 +180,12 @@ impl State {
     }
 
     /// Judges a member that left without a reason and was still there at a later time.
-    fn judge_silent_leave(
-        &mut self,
-        member: Polling,
-        time: Option<Time>,
-        pause: Duration,
-        cluster: &Cluster,
-    ) {
+    fn judge_silent_leave(&mut self, member: Polling, time: Option<Time>, cluster: &Cluster) {
         let Some((left, interval)) = member.left.zip(member.interval_ms) else { return };
         let last_poll = left.time.map(|time| time - Duration::from_millis(interval.into()));
         // The capture must not lack a later join, or the end of the connection.
         let since = member.joined.and(last_poll).or(left.time);
-        if elapsed(left.time, time).unwrap_or_default() >= pause
-            && !member.has_worked(last_poll, left.time)
+        if !member.has_worked(last_poll, left.time)
             && cluster.coverage().has_all_messages(View::from(member.connection).requests(), since, time)
             && member.joined.is_none_or(|joined| {
                 elapsed(joined, left.time).is_some_and(|time| time >= Duration::from_millis(interval.into()))

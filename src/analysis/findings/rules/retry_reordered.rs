@@ -3,6 +3,7 @@
 use super::prelude::*;
 use super::retry_duplicates::{hash, is_scrubbed, records_of};
 use crate::analysis::events::Batch;
+use crate::analysis::processes::must_be_one;
 
 pub(super) static KIND: Kind = Kind {
     id: "retry-reordered",
@@ -140,8 +141,9 @@ impl State {
             earlier.overtaker.get_or_insert(Overtaker { request: request.number, connection, offset });
         }
         let Some(failed @ Failed { overtaker: Some(later), .. }) = retried else { return };
-        // Batches on other connections can be those of another process.
-        if later.offset >= offset || ![failed.connection, connection].contains(&later.connection) {
+        let is_own =
+            must_be_one(later.connection, failed.connection) || must_be_one(later.connection, connection);
+        if later.offset >= offset || !is_own {
             return;
         }
         let new = || Reordered { evidence: Evidence::default(), partition, offset, overtaker: later.offset };
