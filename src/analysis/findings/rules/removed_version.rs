@@ -13,8 +13,8 @@ pub(super) static KIND: Kind = Kind {
         any_of: [
             "A request uses an API version removed in Kafka 4.0. Requests between brokers do not count.",
         ],
-        severity: "Warning. Error if the broker closes the connection within 1 s and never responds to that \
-                   version.",
+        severity: "Info if the broker responds. Error if it closes the connection within 1 s and never responds \
+                   to that version. Otherwise a warning.",
     },
     why: "Kafka 4.0 and later reject these requests.",
     action: "Upgrade the client before the brokers. Java clients must be 2.1 or newer.",
@@ -99,7 +99,11 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             } else {
                 format!("Sent {requests} using API versions that Kafka 4.0 removed, such as {name}.")
             };
-            report.add(&KIND, client, &evidence, detail);
+            let finding = report.add(&KIND, client, &evidence, detail);
+            // A client that works today only stands in the way of an upgrade.
+            if same.iter().any(|(_, found)| found.is_answered) {
+                finding.rate(Info, true).standing().explains_nothing();
+            }
         }
     }
 }
@@ -136,5 +140,16 @@ mod tests {
     #[test]
     fn a_broker_is_not_an_old_client() {
         assert_eq!(refused(("AlterPartition", 0), "ErrorCode", 0, 1, 0).found(), []);
+    }
+
+    #[test]
+    fn a_client_that_works_gets_no_warning() {
+        let mut answered = checked();
+        answered.exchange(50000, ("Fetch", 3), 1, &[], &[]);
+        assert_eq!(answered.causes(), [("removed-version", Info)]);
+        let mut unanswered = checked();
+        unanswered.ping(50000);
+        unanswered.request(50000, "Fetch", 3, &[]);
+        assert_eq!(unanswered.causes(), [("removed-version", Warning)]);
     }
 }
