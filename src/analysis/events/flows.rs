@@ -56,6 +56,8 @@ pub struct Flow {
     pub is_acknowledged: bool,
     /// The number of retransmissions since new data was last sent or acknowledged.
     pub trailing_retransmissions: u32,
+    /// The number of segments with data.
+    pub segments: u32,
     /// Retransmissions other than the spurious ones.
     pub retransmissions: Occurrences,
     /// Those of them in episodes of loss, which have at least ten, and one in 100 segments.
@@ -401,6 +403,7 @@ impl Flows {
             let Sender { bytes, advanced, syns, is_unacknowledged, .. } = senders[side];
             Flow {
                 bytes,
+                segments: senders[side].segments,
                 syns: syns.into(),
                 established: (established != 0).then_some(Time(established)),
                 last_data: (bytes > 0 && advanced != 0).then_some(Time(advanced)),

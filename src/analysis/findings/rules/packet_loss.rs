@@ -13,8 +13,8 @@ pub(super) static KIND: Kind = Kind {
     title: "Packet loss",
     when: when! {
         any_of: [
-            "One side of a connection retransmits at least 1 % of its TCP segments (ten or more). Spurious \
-             retransmissions do not count.",
+            "One side retransmits at least 1 % of its TCP segments (ten or more), on one connection or on all \
+             between a host and a broker. Spurious retransmissions do not count.",
             "Captures from both ends show that at least 1 % of the segments in one direction (ten or more) \
              never arrive.",
         ],
@@ -30,9 +30,11 @@ pub(super) static KIND: Kind = Kind {
     proof: Proof::tables("connection"),
 };
 
-/// The fewest segments that are reported as lost between two capture points, and the most that are sent for each.
+/// The fewest segments that are reported as lost on a path, and the most that are sent for each.
 const MIN_LOST: u64 = 10;
 const SEGMENTS_PER_LOSS: u64 = 100;
+/// The fewest retransmissions of a connection that count for its path. A single one can be a tail loss probe.
+const RECURRING: u64 = 2;
 
 /// Segments by their route and their sender.
 pub(super) type Segments = Rows<(Route, &'static str), Evidence>;
@@ -57,6 +59,8 @@ pub(super) fn collect(
 
 pub(super) struct State {
     lost: Segments,
+    /// The sums over all connections. Loss slows down a quiet connection so much that it has few retransmissions.
+    totals: Rows<(Route, &'static str), Total, 0>,
     /// The number of retransmissions that can all be spurious.
     unconfirmed: u64,
     /// Whether there are captures from several points.
@@ -67,10 +71,43 @@ pub(super) struct State {
     routes: Rows<[IpAddr; 2], (Route, &'static str), 0>,
 }
 
+#[derive(Default)]
+struct Total {
+    segments: u64,
+    retransmissions: Evidence,
+}
+
+impl Total {
+    fn add(&mut self, flow: &Flow) {
+        self.segments += u64::from(flow.segments);
+        let Occurrences { count, times } = flow.retransmissions;
+        // Data that never gets through shows a dead peer or path, and not a lossy one.
+        let count = count.saturating_sub(flow.trailing_retransmissions.into());
+        if count >= RECURRING && flow.has_acknowledgments {
+            self.retransmissions.merge(&Evidence { count, times, messages: Vec::new() });
+        }
+    }
+}
+
+fn is_lossy(lost: u64, segments: u64) -> bool {
+    lost >= MIN_LOST && lost * SEGMENTS_PER_LOSS >= segments
+}
+
+impl State {
+    /// The retransmissions of each lossy route and sender.
+    fn losses(&self) -> impl Iterator<Item = ((Route, &'static str), &Evidence)> {
+        let spread = self.totals.iter().filter(|(key, total)| {
+            self.lost.get(*key).is_none() && is_lossy(total.retransmissions.count, total.segments)
+        });
+        self.lost.iter().chain(spread.map(|(key, total)| (key, &total.retransmissions)))
+    }
+}
+
 impl Observer for State {
     fn new(budget: &Budget) -> State {
         State {
             lost: Rows::new(budget),
+            totals: Rows::new(budget),
             unconfirmed: 0,
             is_compared: false,
             crossings: Rows::new(budget),
@@ -95,12 +132,15 @@ impl Observer for State {
         collect(&mut self.lost, closed, |flow| {
             Some(&flow.lost).filter(|lost| lost.count > 0 && flow.has_acknowledgments)
         });
-        for flow in closed.flows.iter().filter(|flow| closed.connection.is_kafka && !flow.has_acknowledgments)
-        {
-            self.unconfirmed += flow.lost.count;
+        if !closed.connection.is_kafka {
+            return;
         }
-        if self.is_compared && closed.connection.is_kafka {
-            for side in ["client", "broker"] {
+        for (flow, side) in closed.flows.iter().zip(["client", "broker"]) {
+            self.totals.update((route(closed), side), |total| total.add(flow));
+            if !flow.has_acknowledgments {
+                self.unconfirmed += flow.lost.count;
+            }
+            if self.is_compared {
                 self.routes.at_or(hosts(route(closed), side), || (route(closed), side));
             }
         }
@@ -119,7 +159,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
 }
 
 fn report_retransmissions(state: &State, report: &mut Report<'_>) {
-    for ((route, side), evidence) in state.lost.iter() {
+    for ((route, side), evidence) in state.losses() {
         let detail = format!("The {side} retransmitted {}.", counted(evidence.count, "TCP segment"));
         let finding = report.add(&KIND, route, evidence, detail);
         describe(finding, route, side, state.crossings.get(hosts(route, side)));
@@ -131,8 +171,9 @@ fn report_retransmissions(state: &State, report: &mut Report<'_>) {
 fn report_crossings(state: &State, report: &mut Report<'_>) {
     for (pair, crossing) in state.crossings.iter() {
         let Some(&(route, side)) = state.routes.get(pair) else { continue };
-        let is_lossy = crossing.lost >= MIN_LOST && crossing.lost * SEGMENTS_PER_LOSS >= crossing.segments;
-        if is_lossy && !state.lost.iter().any(|((route, side), _)| hosts(route, side) == pair) {
+        if is_lossy(crossing.lost, crossing.segments)
+            && !state.losses().any(|((route, side), _)| hosts(route, side) == pair)
+        {
             let evidence =
                 Evidence { count: crossing.lost, times: crossing.loss_times, messages: Vec::new() };
             let detail = format!("{} TCP segments from the {side} were lost in transit.", crossing.lost);
@@ -213,5 +254,23 @@ mod tests {
         assert_eq!(found(8, 200), []);
         // Captured twice.
         assert_eq!(found(12, 0), []);
+    }
+
+    #[test]
+    fn the_connections_of_a_route_add_up() {
+        let losses = |connections: u16, healthy: u16| {
+            let mut talk = checked().repeat(12, 1000, |talk, number| {
+                let port = 50000 + number % connections;
+                talk.ping(port);
+                talk.wait(200);
+                talk.send_again(port, false, 20);
+                talk.ping(port);
+            });
+            talk = talk.repeat(healthy, 1000, |talk, _| {
+                talk.ping(51000);
+            });
+            talk.found().into_iter().find(|(id, _)| *id == "packet-loss").map(|(_, count)| count)
+        };
+        assert_eq!([losses(3, 0), losses(12, 0), losses(3, 1300)], [Some(12), None, None]);
     }
 }
