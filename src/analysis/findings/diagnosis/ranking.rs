@@ -3,7 +3,7 @@
 use foldhash::HashMap;
 
 use crate::analysis::findings::kind::Harm;
-use crate::analysis::findings::{Finding, Severity};
+use crate::analysis::findings::{Finding, Id, Severity};
 
 /// The place of a cause in the diagnosis. Its fields decide in their order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -12,7 +12,7 @@ pub(super) struct Rank {
     /// Captures are made because something has changed.
     was_always_so: bool,
     spares_records: bool,
-    /// The places in the list of rules of the kind that it ranks as, and of its own.
+    /// Its [`place`] in the list of rules, and that of its kind.
     place: usize,
     own_place: usize,
 }
@@ -20,6 +20,11 @@ pub(super) struct Rank {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Urgency {
     Error,
+    /// A warning about harm that began during the capture.
+    NewWarning,
+    /// Info about a disruption that began during the capture, or about its cause.
+    Disruption,
+    /// A warning about harm that was always there.
     Warning,
     /// A warning about something that began during the capture, and has done no harm.
     NewRisk,
@@ -44,13 +49,12 @@ pub(super) fn ranks(
         // Info about records is mostly on purpose, and says less than a finding that a reader could act on.
         let harms_records =
             finding.kind.harm == Harm::Records && finding.severity > Severity::Info && is_shown(finding);
-        let own_place = places[cause.kind.id];
         let rank = Rank {
-            urgency: urgency(cause),
+            urgency: urgency(cause, finding),
             was_always_so: cause.span.was_always_so,
             spares_records: !harms_records,
-            place: cause.span.ranks_as.map_or(own_place, |id| places[id.kind().id]),
-            own_place,
+            place: place(cause, places),
+            own_place: places[cause.kind.id],
         };
         let known = best.entry((cause.kind.id, cause.severity)).or_insert(rank);
         known.urgency = known.urgency.min(rank.urgency);
@@ -74,12 +78,27 @@ pub(super) fn ranks(
     findings.iter().map(|finding| best.get(&(finding.kind.id, finding.severity)).copied()).collect()
 }
 
-fn urgency(cause: &Finding) -> Urgency {
+/// The place of its kind in the list of rules. A disruption whose evidence shows the cause is more than a symptom,
+/// and ranks with the outages.
+fn place(cause: &Finding, places: &HashMap<&str, usize>) -> usize {
+    let own = places[cause.kind.id];
+    let is_symptom = own >= places[Id::FIRST_SYMPTOM.kind().id];
+    if is_symptom && cause.span.is_disruption && cause.likely_cause.is_some() {
+        places[Id::LAST_OUTAGE.kind().id]
+    } else {
+        own
+    }
+}
+
+/// `outcome` is the cause itself, or one of its consequences.
+fn urgency(cause: &Finding, outcome: &Finding) -> Urgency {
     match cause.severity {
         Severity::Error => Urgency::Error,
         Severity::Warning if cause.span.was_always_so && cause.kind.harm == Harm::Risk => Urgency::Risk,
         Severity::Warning if cause.kind.harm == Harm::Risk => Urgency::NewRisk,
-        Severity::Warning => Urgency::Warning,
+        Severity::Warning if cause.span.was_always_so => Urgency::Warning,
+        Severity::Warning => Urgency::NewWarning,
+        Severity::Info if outcome.span.is_disruption && is_mishap(cause) => Urgency::Disruption,
         Severity::Info => Urgency::Info,
     }
 }

@@ -29,12 +29,14 @@ pub struct Span {
     /// Whether its rule has said which nodes it concerns. Otherwise, its nodes are the last known replicas of its
     /// partitions, which can be others than at its time.
     pub(super) names_nodes: bool,
-    /// The kind whose place in the list of rules it takes.
-    pub(super) ranks_as: Option<Id>,
+    /// The time from which the capture could have shown it, if that is later than the first message.
+    observable_since: Option<Time>,
+    /// Whether a broker, the network or a member failed, or kept clients waiting.
+    pub(super) is_disruption: bool,
     /// Whether it is only a symptom, although others of its kind can be causes.
     is_symptom: bool,
     /// The kinds of causes that its own evidence speaks against.
-    refuted_causes: &'static [Id],
+    refuted_causes: Vec<Id>,
     /// The kinds of consequences that it can only have if they have begun by a time.
     early_effects: Option<(&'static [Id], Time)>,
     /// Set if it is one of several episodes of its subject: a hash of what they must agree in to be folded.
@@ -74,8 +76,9 @@ impl Finding {
         self.span.was_always_so = if self.span.is_standing {
             self.span.not_before.is_none_or(|time| time <= capture.start)
         } else {
+            let since = cluster.start().max(self.span.observable_since);
             let is_there_at_first =
-                elapsed(cluster.start(), self.evidence.first()).is_some_and(|time| time <= AT_FIRST);
+                elapsed(since, self.evidence.first()).is_some_and(|time| time <= AT_FIRST);
             is_there_at_first && self.evidence.duration() >= capture.duration() / 2
         };
     }
@@ -101,14 +104,20 @@ impl Finding {
     }
 
     /// States that its evidence speaks against these kinds of causes.
-    pub(crate) fn refutes(&mut self, ids: &'static [Id]) -> &mut Finding {
-        self.span.refuted_causes = ids;
+    pub(crate) fn refutes(&mut self, ids: &[Id]) -> &mut Finding {
+        self.span.refuted_causes.extend(ids);
         self
     }
 
-    /// States that it has found a cause that is as fundamental as another kind.
-    pub(crate) fn ranks_as(&mut self, id: Id) -> &mut Finding {
-        self.span.ranks_as = Some(id);
+    /// States that the capture could not have shown it before a time, so it can be older.
+    pub(crate) fn observable_since(&mut self, time: Option<Time>) -> &mut Finding {
+        self.span.observable_since = time;
+        self
+    }
+
+    /// States that a broker, the network or a member failed or kept clients waiting, however briefly.
+    pub(crate) fn disrupts(&mut self) -> &mut Finding {
+        self.span.is_disruption = true;
         self
     }
 
@@ -149,7 +158,7 @@ pub(super) fn can_explain(cause: &Finding, effect: &Finding) -> bool {
     {
         return false;
     }
-    if cause.kind.is_among(effect.span.refuted_causes) {
+    if cause.kind.is_among(&effect.span.refuted_causes) {
         return false;
     }
     if effect

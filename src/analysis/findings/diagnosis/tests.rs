@@ -126,3 +126,43 @@ fn an_ignored_incident_does_not_move_a_risk() {
     };
     assert_eq!([first(&[]), first(&["slow-responses".to_owned()])], ["unusual-records", "acks-zero"]);
 }
+
+#[test]
+fn a_brief_disruption_passes_only_the_warnings_that_were_always_there() {
+    let first = |severity, was_always_so, is_disruption| {
+        let mut lag = Finding { severity, ..finding("growing-lag", 9092, [0, 20]) };
+        lag.span.was_always_so = was_always_so;
+        let mut outage = Finding { severity: Severity::Info, ..finding("broker-down", 9093, [9, 11]) };
+        outage.span.is_disruption = is_disruption;
+        diagnose(vec![lag, outage], &[])[0].kind.id
+    };
+    assert_eq!(first(Severity::Warning, true, true), "broker-down");
+    assert_eq!(first(Severity::Warning, true, false), "growing-lag");
+    assert_eq!(first(Severity::Warning, false, true), "growing-lag");
+    assert_eq!(first(Severity::Error, true, true), "growing-lag");
+}
+
+#[test]
+fn delays_with_a_known_cause_are_more_than_a_symptom() {
+    let first = |cause: Option<&str>| {
+        let mut delays = finding("slow-responses", 9092, [5, 9]);
+        delays.disrupts().likely_cause = cause.map(str::to_owned);
+        diagnose(vec![finding("growing-lag", 9093, [5, 20]), delays], &[])[0].kind.id
+    };
+    assert_eq!([Some("A network problem."), None].map(first), ["slow-responses", "growing-lag"]);
+}
+
+#[test]
+fn an_outage_explains_only_the_retries_to_its_own_partitions() {
+    let node = |id| Key::Node(NodeKey { cluster: ClusterKey::default(), id });
+    for outage in ["broker-down", "broker-frozen"] {
+        let is_linked = |replica, second| {
+            let mut list =
+                vec![finding(outage, 9093, [0, 5]), finding("retry-duplicates", 9092, [second; 2])];
+            list[0].involves([node(2)]);
+            list[1].involves([node(replica)]);
+            diagnose(list, &[])[1].cause.is_some()
+        };
+        assert!(is_linked(2, 3) && !is_linked(3, 3) && !is_linked(2, 9), "{outage}");
+    }
+}

@@ -47,6 +47,8 @@ pub(super) static KIND: Kind = Kind {
                 Id::NoLeader,
                 Id::SlowFollower,
                 Id::ReplicaBehind,
+                Id::RetryDuplicates,
+                Id::RetryReordered,
                 Id::SlowResponses,
             ],
         ),
@@ -269,6 +271,9 @@ fn rate_by_outcome(
     let is_planned = is_short && impact.is_controlled;
     let is_settled = outage.back.is_some() || has_left || is_open || is_given_up || is_planned;
     finding.rate(Warning, is_settled || is_short).rate(Info, is_settled && is_short);
+    if !is_planned {
+        finding.disrupts();
+    }
     if !is_short {
         finding.may_begin_at(outage.last_answer);
     }

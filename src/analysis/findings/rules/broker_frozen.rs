@@ -55,6 +55,8 @@ pub(super) static KIND: Kind = Kind {
                 Id::WrongBroker,
                 Id::ErrorBurst,
                 Id::ReplicaBehind,
+                Id::RetryDuplicates,
+                Id::RetryReordered,
             ],
         ),
         (Link::Partition, &[Id::SlowResponses, Id::SlowFollower, Id::RequestTimeout]),
@@ -352,6 +354,7 @@ fn describe(pause: &Silence, context: &Context<'_>, report: &mut Report<'_>) {
         .may_begin_at(uptime.and_then(|uptime| uptime.answers.previous(start)))
         .may_begin_at(start + pause.minimum())
         .lasts_until(until)
+        .disrupts()
         .episode(back.is_some(), length.as_nanos())
         .known("nodeId", node.map(|node| node.id))
         .fact("silenceMs", length.as_millis())

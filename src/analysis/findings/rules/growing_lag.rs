@@ -440,6 +440,11 @@ impl Lagging<'_> {
             .fact("consumedPerMinute", (consumed * 60.0).round() as i64)
             .fact("partitions", partitions().map(|partition| partition.index).collect::<Vec<_>>());
         finding.series = Some(("lag in records", series));
+        // A consumer that was too slow from its first position on has not changed. One that stands still has.
+        if consumed * STALLED >= arriving {
+            finding
+                .observable_since(self.0.iter().filter_map(|(read, _)| read.position.progress.since).min());
+        }
         if most as f64 > arriving * WAITING_SECONDS || consumed * STALLED < arriving {
             finding.refutes(&[Id::RecordsLate]);
         }
@@ -697,5 +702,22 @@ mod tests {
                 .any(|(_, detail)| detail.contains("The lag reached about 400 records during this period."))
         };
         assert_eq!([3, 190].map(has_peak), [true, false]);
+    }
+
+    #[test]
+    fn only_a_lag_that_was_always_growing_follows_a_brief_delay() {
+        let first = |healthy_seconds: i64| {
+            let mut talk = checked();
+            talk.ping(50001);
+            talk.wait(5000);
+            talk = talk.repeat(40, 998, |talk, second| {
+                let second = i64::from(second);
+                talk.fetch(10 * second, 10, 10 + 10 * second + 20 * (second - healthy_seconds).max(0), &[]);
+                talk.commit(10 * second + 10);
+            });
+            talk.exchange(50001, ("ListOffsets", 5), 2200, &[], &[]);
+            talk.causes()[0].1
+        };
+        assert_eq!([0, 10].map(first), [Info, Warning]);
     }
 }

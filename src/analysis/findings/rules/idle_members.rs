@@ -179,7 +179,7 @@ fn explain(finding: &mut Finding, idle: &Idle, refusal: Option<String>) {
                      the client may describe.",
         ),
         (Some(partitions @ 1..), _) if idle.members > partitions && idle.protocol != Protocol::Share => {
-            finding.because(
+            finding.configured().because(
                 "The group has more members than partitions.",
                 "Run fewer members, or add partitions. Adding partitions cannot be undone and moves keys, \
                  so their records can be consumed out of order.",

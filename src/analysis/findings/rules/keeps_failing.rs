@@ -31,6 +31,9 @@ pub(super) fn report(report: &mut Report<'_>) {
     for failure in report.failures.iter().filter(|failure| !failure.has_own_rule()) {
         if failure.meaning != Meaning::Final && failure.is_lasting() {
             let finding = super::request_refused::add(report, &KIND, failure);
+            if failure.code != UNSTABLE_OFFSET_COMMIT {
+                finding.refutes(&[Id::TransactionOpen]);
+            }
             if failure.meaning == Meaning::Step {
                 finding.and("This error is normal once, but the client kept receiving it.");
                 // A busy member has until its rebalance timeout to join.

@@ -167,6 +167,7 @@ fn describe(vanished: &Vanished<'_>, state: &State, report: &mut Report<'_>) {
         .add(&KIND, key.group, &evidence, detail)
         .and("The capture has no later request with that member id.")
         .infer("The process crashed, was killed, or exited without leaving the group.")
+        .disrupts()
         .may_begin_at(member.seen.time)
         .lasts_until(time + SECOND)
         .involves([Key::Client(member.client)])
@@ -329,5 +330,29 @@ mod tests {
             is_found(ended(talk, &[50000, 50100]))
         };
         assert!(is_found_after(10_000) && !is_found_after(3000));
+    }
+
+    #[test]
+    fn pending_offsets_explain_only_unstable_offsets() {
+        const UNSTABLE_OFFSET_COMMIT: i64 = 88;
+        const REQUEST_TIMED_OUT: i64 = 7;
+        let is_linked = |group: &str, code: i64| {
+            let mut talk = working();
+            let request = [text("TransactionalId", "pricer-1"), text("GroupId", group)];
+            talk.exchange(50200, ("TxnOffsetCommit", 2), 1, &request, &[]);
+            ALL.iter().for_each(|port| talk.close(*port, true));
+            talk = talk.repeat(20, 1000, |talk, _| {
+                talk.exchange(
+                    51000,
+                    ("OffsetFetch", 7),
+                    1,
+                    &[text("GroupId", "billing")],
+                    &[int("ErrorCode", code)],
+                );
+            });
+            talk.findings().iter().find(|found| found.kind.id == "keeps-failing").unwrap().cause.is_some()
+        };
+        assert!(is_linked("billing", UNSTABLE_OFFSET_COMMIT));
+        assert!(!is_linked("audit", UNSTABLE_OFFSET_COMMIT) && !is_linked("billing", REQUEST_TIMED_OUT));
     }
 }

@@ -297,6 +297,13 @@ macro_rules! rules {
     };
 }
 
+impl Id {
+    /// Up to here, the list has the causes that stop or throttle requests outright.
+    pub const LAST_OUTAGE: Id = Id::BrokerFrozen;
+    /// From here on, the list has symptoms, risks and inefficiencies.
+    pub const FIRST_SYMPTOM: Id = Id::NoResponse;
+}
+
 // The more fundamental causes come first.
 rules! {
     conformance {

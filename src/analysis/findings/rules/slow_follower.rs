@@ -223,6 +223,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .involves(waits.slowest.iter().map(|write| Key::Partition(write.partition)))
             .involves(waits.clients.iter().copied().map(Key::Client))
             .involves(waits.host.map(Key::Host))
+            .disrupts()
             .may_begin_at(waits.start)
             .episode((leader, node), waits.total.as_nanos())
             .rate(Info, waits.total < SERIOUS)

@@ -316,6 +316,7 @@ fn report_expiry(expiry: &Expiry<'_>, report: &mut Report<'_>) {
             Key::Client(generation.client),
             Key::Broker(generation.coordinator),
         ])
+        .disrupts()
         .rate(Info, silence < SLOW)
         .fact("longestMs", silence.as_millis());
     blame_silence(finding, member, None, cluster);

@@ -230,6 +230,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .involves(
                 clients.flat_map(|client| [Key::Client(client), Key::Host(cluster.client(client).address)]),
             )
+            .disrupts()
             .may_begin_at(delays.start)
             .may_begin_at(delays.onset)
             .episode(api, delays.total.as_nanos())
@@ -244,8 +245,6 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             finding.and("The slowest request was still unanswered when the capture ended.");
         }
         if explain_by_network(finding, delays, late) {
-            // It ranks before packet loss too: loss that has not caused it is the overflow of a full link.
-            finding.ranks_as(Id::BrokerFrozen);
             continue;
         }
         // Only the time at the broker can be spent waiting for replicas.

@@ -20,7 +20,7 @@ pub(super) static KIND: Kind = Kind {
     action: "Commit or abort every transaction, even after errors. If the producer was still running, \
              compare its processing time with transaction.timeout.ms.",
     reference: "KIP-98 and KIP-664",
-    explains: &[],
+    explains: &[(Link::Group, &[Id::KeepsFailing, Id::GrowingLag])],
     harm: Harm::Own,
     codes: Codes::NONE,
     proof: Proof::tables("transactional-id"),
@@ -29,17 +29,26 @@ pub(super) static KIND: Kind = Kind {
 /// The default of transaction.timeout.ms.
 const TIMEOUT_MS: i32 = 60_000;
 
-/// The transactional ids whose coordinator is in the capture. For others, EndTxn cannot be seen.
-pub(super) struct State(Rows<TransactionKey, (), 0>);
+pub(super) struct State {
+    /// The transactional ids whose coordinator is in the capture. For others, EndTxn cannot be seen.
+    coordinated: Rows<TransactionKey, (), 0>,
+    /// The group whose offsets each id has last sent, and the number of that request.
+    commits: Rows<TransactionKey, (GroupKey, u64), 0>,
+}
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State(Rows::new(budget))
+        State { coordinated: Rows::new(budget), commits: Rows::new(budget) }
     }
 
     fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Cluster) {
-        if let (Details::Transaction(_), Some(id)) = (&exchange.details, exchange.transactional_id) {
-            self.0.set(id, ());
+        let Some(id) = exchange.transactional_id else { return };
+        match (&exchange.details, exchange.group()) {
+            (Details::Transaction(_), _) => self.coordinated.set(id, ()),
+            (Details::Commit(_), Some(group)) if exchange.succeeded() => {
+                self.commits.set(id, (group, exchange.request.number))
+            }
+            _ => {}
         }
     }
 }
@@ -47,14 +56,16 @@ impl Observer for State {
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
     let end = report.end();
-    for (id, transaction) in cluster.transactions().filter(|(id, _)| state.0.get(*id).is_some()) {
+    for (id, transaction) in cluster.transactions().filter(|(id, _)| state.coordinated.get(*id).is_some()) {
         let found = find_timed_out(transaction, cluster).or_else(|| find_overdue(transaction, cluster));
         let Some(Unfinished { first, detail, age }) = found else { continue };
+        let pending = state.commits.get(id).filter(|(_, request)| *request >= first.number);
         let finding = report
             .add(&KIND, id, &Evidence::of(first), detail)
             // A transaction is normal until its producer should have ended it.
             .may_begin_at(end)
-            .lasts_until(end)
+            .lasts_until(first.time.map(|time| time + timeout_of(transaction)))
+            .involves(pending.map(|(group, _)| Key::Group(*group)))
             .involves(transaction.writer().map(Key::Client))
             .involves(transaction.first_offsets.iter().map(|(partition, _)| Key::Partition(*partition)))
             .in_brief(match age {

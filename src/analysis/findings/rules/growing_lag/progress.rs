@@ -19,6 +19,8 @@ pub(super) struct Progress {
     /// The ends of the log that were known at these positions.
     ends: Samples,
     pub evidence: Evidence,
+    /// The time of the very first position.
+    pub since: Option<Time>,
     /// The surplus at the start. The episode lasts while the surplus is higher.
     base: Option<f64>,
     /// The last trend that has ended.
@@ -114,6 +116,7 @@ impl Progress {
 
     /// Adds a position. `log` has the ends of the partition so far.
     pub fn advance(&mut self, message: Stamp, offset: i64, log: &Samples) {
+        self.since = self.since.or(message.time);
         if let Some((time, before)) = last(&self.offsets) {
             let was_at_end = last(&self.ends).is_some_and(|(_, end)| before >= end);
             let was_idle = was_at_end
@@ -148,7 +151,7 @@ impl Progress {
     /// Ends the current episode.
     pub fn restart(&mut self, log: &Samples) {
         let ended = self.trend(log, None).map(Box::new).or(self.ended.take());
-        *self = Progress { ended, gain: self.gain, ..Progress::default() };
+        *self = Progress { ended, gain: self.gain, since: self.since, ..Progress::default() };
     }
 
     /// The trend of the current episode, if the lag grew. `unchanged_until` extends the last position.
