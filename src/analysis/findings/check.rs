@@ -140,6 +140,7 @@ impl<'c, L: Listener> Check<'c, L> {
             cluster,
             ledger,
             availability: &availability,
+            zookeeper_outages: &availability.zookeeper.outages(cluster.last_packet()),
             cohorts: &cohorts,
             lifetimes: &lifetimes,
             failures: &failures.finish(cluster),

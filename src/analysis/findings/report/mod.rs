@@ -14,7 +14,7 @@ use crate::analysis::cluster::{
     ClientKey, Cluster, GroupKey, NodeKey, PartitionKey, TopicKey, TransactionKey,
 };
 use crate::analysis::findings::diagnosis::Key;
-use crate::analysis::findings::views::availability::{Availability, address};
+use crate::analysis::findings::views::availability::{Availability, ZooKeeperOutage, address};
 use crate::analysis::findings::views::cohorts::Cohorts;
 use crate::analysis::findings::views::failures::Failure;
 use crate::analysis::findings::views::timers::Lifetimes;
@@ -37,6 +37,7 @@ pub struct Report<'r> {
     pub cluster: &'r Cluster,
     pub ledger: &'r Ledger,
     pub availability: &'r Availability,
+    pub zookeeper_outages: &'r [ZooKeeperOutage],
     pub cohorts: &'r Cohorts,
     pub lifetimes: &'r Lifetimes,
     pub failures: &'r [Failure],

@@ -198,11 +198,11 @@ fn may_be_deposed(
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
-    let outages = report.availability.zookeeper.outages(report.end());
+    let outages = report.zookeeper_outages;
     for ((leader, node), Episode { evidence, facts: waits, .. }) in state.0.iter() {
         let is_followed = |write: &&SlowWrite| {
             cluster.has_replica(cluster.node_of(write.partition, node), write.partition) != Some(false)
-                && !may_be_deposed(leader, write, &outages, cluster)
+                && !may_be_deposed(leader, write, outages, cluster)
         };
         let Some(slowest) = waits.slowest.iter().filter(is_followed).max_by_key(|write| write.time) else {
             continue;

@@ -45,14 +45,14 @@ const RECOVERY: Duration = Duration::from_secs(5);
 
 pub(super) fn report(report: &mut Report<'_>) {
     let Report { availability, cluster, .. } = *report;
-    for outage in availability.zookeeper.outages(report.end()) {
+    for outage in report.zookeeper_outages {
         let endpoints = availability.iter().map(|(endpoint, _)| endpoint);
         let listeners = Vec::from_iter(endpoints.filter(|endpoint| {
             endpoint.address == outage.host
                 && cluster.is_broker(*endpoint)
                 && may_use_zookeeper(*endpoint, cluster)
         }));
-        describe(&outage, &listeners, report);
+        describe(outage, &listeners, report);
     }
 }
 
