@@ -83,7 +83,8 @@ jobs:
 
   publish:
     name: Publish
-    if: github.ref_type == 'tag'
+    # A run that is started by hand can be on a tag too.
+    if: github.event_name == 'push' && github.ref_type == 'tag'
     needs: packages
     runs-on: ubuntu-latest
     permissions:
