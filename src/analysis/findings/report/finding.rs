@@ -12,7 +12,7 @@ use crate::support::escape;
 /// Everything that a check found.
 #[derive(Debug)]
 pub struct Findings {
-    /// The findings, the most serious first; only a risk that was always there follows a milder incident. Causes of
+    /// The findings, the most serious first; only an old warning or a risk follows a milder incident. Causes of
     /// the same kind and severity follow each other, and their consequences come right after them.
     pub list: Vec<Finding>,
     /// The number of messages that were checked.

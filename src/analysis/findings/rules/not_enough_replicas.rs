@@ -30,7 +30,7 @@ pub(super) static KIND: Kind = Kind {
 pub(super) fn report(report: &mut Report<'_>) {
     let cluster = report.cluster;
     for failure in report.refused(&KIND) {
-        let finding = report.add_failure(&KIND, failure);
+        let finding = report.add_failure(&KIND, failure).disrupts();
         // Since KIP-890, a leader also uses this code to make a transactional producer try again.
         if failure.says("verify the partition") {
             finding.because(

@@ -169,11 +169,10 @@ fn report_retransmissions(state: &State, report: &mut Report<'_>) {
 /// Reports loss that the retransmissions do not show. At the receiver, the retransmission of the last segment of a
 /// message looks like its first transmission.
 fn report_crossings(state: &State, report: &mut Report<'_>) {
+    let reported = Vec::from_iter(state.losses().map(|((route, side), _)| hosts(route, side)));
     for (pair, crossing) in state.crossings.iter() {
         let Some(&(route, side)) = state.routes.get(pair) else { continue };
-        if is_lossy(crossing.lost, crossing.segments)
-            && !state.losses().any(|((route, side), _)| hosts(route, side) == pair)
-        {
+        if is_lossy(crossing.lost, crossing.segments) && !reported.contains(&pair) {
             let evidence =
                 Evidence { count: crossing.lost, times: crossing.loss_times, messages: Vec::new() };
             let detail = format!("{} TCP segments from the {side} were lost in transit.", crossing.lost);
