@@ -1,5 +1,7 @@
 //! What a capture lacks, and when.
 
+use std::net::Ipv4Addr;
+
 use super::{Endpoint, Period, Side};
 
 /// Data of a connection that the capture lacks.
@@ -21,6 +23,22 @@ pub struct Gap {
     pub is_kafka: bool,
 }
 
+impl Gap {
+    /// A time that no file covers. It belongs to no connection.
+    pub(super) fn between_files(period: Period) -> Gap {
+        let nobody = Endpoint { address: Ipv4Addr::UNSPECIFIED.into(), port: 0 };
+        Gap {
+            kind: GapKind::Blackout,
+            period,
+            connection: 0,
+            client: nobody,
+            broker: nobody,
+            sender: None,
+            is_kafka: false,
+        }
+    }
+}
+
 /// What a [`Gap`] costs.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum GapKind {
@@ -30,6 +48,6 @@ pub enum GapKind {
     Messages,
     /// The messages before the connection was joined.
     Beginning,
-    /// The capture has no packets at all, although both sides sent data. Whole connections can be missing.
+    /// Nothing was captured, since the capture tool paused or no file covers the time. Whole connections can be missing.
     Blackout,
 }

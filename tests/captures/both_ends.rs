@@ -430,6 +430,21 @@ fn rotated_files_with_retransmissions_are_not_taken_for_two_hosts() {
 }
 
 #[test]
+fn the_time_between_unrelated_captures_is_not_a_silence() {
+    let (client, _, _) = trial("late_responses");
+    let before = client.part(0, 10).behind(Middlebox::default());
+    let is_interrupted = |translates: bool| {
+        let device = Middlebox { translates, ..Middlebox::default() };
+        let after = client.part(10, 20).behind(device).with_clock(60 * SECOND, 0);
+        let ran = check("unrelated", &[("before", &before), ("after", &after)]);
+        assert!(!translates || !ids(&ran).contains(&"broker-frozen".into()));
+        ran.json().to_string().contains("the capture was interrupted")
+    };
+    // Connections that continue without a gap show that the network was silent.
+    assert_eq!([true, false].map(is_interrupted), [true, false]);
+}
+
+#[test]
 fn loss_is_found_without_timestamps() {
     let (client, broker, truth) = trial("lost_requests");
     let [client, broker] = [client, broker]

@@ -132,7 +132,7 @@ impl Coverage {
         self.midway.as_ref().is_some_and(|midway| !midway.contains(&view.into().scope))
     }
 
-    /// The periods without any packet in which data was sent.
+    /// The periods in which the capture was interrupted.
     pub fn blackouts(&self) -> &[Period] {
         self.blackouts.all()
     }

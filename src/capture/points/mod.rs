@@ -9,6 +9,7 @@
 //! | `rotation` | Which files come from the same point? |
 //! | `clock` | How far is the clock of one point ahead of another's? |
 //! | `joins` | Which connections belong together without a common segment, and which must stay apart? |
+//! | `interruptions` | Which times between the files does none of them cover? |
 //! | `plan` | Which point is preferred for each flow? |
 //!
 //! If no files have segments in common, that is all. Otherwise a [`Comparison`] sees each segment of the merged files:
@@ -24,6 +25,7 @@
 mod clock;
 mod extent;
 mod flows;
+mod interruptions;
 mod joins;
 mod note;
 mod plan;
@@ -33,6 +35,7 @@ mod survey;
 mod transit;
 
 pub(super) use clock::Clock;
+pub(super) use interruptions::FileTimes;
 pub use note::PointsNote;
 pub(super) use plan::EarlyEnds;
 pub(super) use survey::Survey;

@@ -9,7 +9,7 @@ use super::survey::SurveyedFile;
 use crate::capture::{Duration, SECOND};
 
 /// Files with unlike names belong together only if one begins this soon after the other.
-const MAX_PAUSE: Duration = SECOND;
+pub(super) const MAX_PAUSE: Duration = SECOND;
 /// Packets are not written exactly in the order of time.
 const MAX_OVERLAP: Duration = Duration::from_millis(10);
 

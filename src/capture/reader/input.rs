@@ -6,7 +6,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use crate::capture::file::{Merge, MergeSource};
-use crate::capture::points::{Comparison, Survey};
+use crate::capture::points::Survey;
 use crate::support::escape;
 
 type Bytes = Box<dyn Read + Send>;
@@ -67,9 +67,9 @@ impl CaptureInput {
         inputs.iter().map(|input| input.name.clone()).collect()
     }
 
-    /// Reads several files to find the traffic that they have in common. Returns `None` if there is none, or if one can
-    /// be read only once.
-    pub(super) fn compare(inputs: &[CaptureInput]) -> Option<Comparison> {
+    /// Reads several files to find the traffic that they have in common. Returns `None` for a single file, or if one
+    /// can be read only once.
+    pub(super) fn survey(inputs: &[CaptureInput]) -> Option<Survey> {
         if inputs.len() < 2 {
             return None;
         }
@@ -86,7 +86,7 @@ impl CaptureInput {
                 survey.read(index, bytes);
             }
         }
-        Comparison::new(survey)
+        Some(survey)
     }
 
     /// The same capture, unless it can be read only once.

@@ -1,12 +1,13 @@
 //! What captures contain, in order: packets and their TCP segments, and notes, errors and secrets between them.
 
+use std::collections::VecDeque;
 use std::io::Read;
 
 use super::CaptureInput;
 use crate::capture::file::{CaptureError, FileNote, Merge, Merged};
 use crate::capture::layers::LayerNote;
-use crate::capture::points::{Comparison, EarlyEnds, PointsNote};
-use crate::capture::{Layers, Packet, PacketReader, Segment};
+use crate::capture::points::{Comparison, EarlyEnds, FileTimes, PointsNote};
+use crate::capture::{Layers, Packet, PacketReader, Period, Segment};
 
 /// Anything found in captures.
 pub enum Item<'i> {
@@ -37,6 +38,8 @@ pub enum Other {
     Points(Box<PointsNote>),
     /// The flows whose captures ended before the others. It follows the last packet.
     EarlyEnds(EarlyEnds),
+    /// A time that no file covers. It precedes the first packet after that time.
+    Interruption(Period),
 }
 
 /// The items of captures that are read as one.
@@ -45,15 +48,24 @@ pub struct Items<R: Read> {
     layers: Layers,
     /// `None` unless files have the same traffic.
     comparison: Option<Box<Comparison>>,
+    /// The times that no file covers, as far as they are still to come.
+    interruptions: VecDeque<Period>,
     /// The number of the last packet.
     number: u64,
 }
 
 impl Items<Box<dyn Read>> {
     pub fn of_files(inputs: Vec<CaptureInput>) -> Self {
-        let comparison = CaptureInput::compare(&inputs).map(Box::new);
+        let survey = CaptureInput::survey(&inputs);
+        let times = survey.as_ref().map(FileTimes::of).unwrap_or_default();
+        let comparison = survey.and_then(Comparison::new).map(Box::new);
         let clocks = comparison.as_deref().map(Comparison::clocks).unwrap_or_default();
-        Items { comparison, ..Items::new(CaptureInput::merge(inputs, &|bytes| bytes).with_clocks(clocks)) }
+        let interruptions = times.interruptions(&clocks);
+        Items {
+            comparison,
+            interruptions,
+            ..Items::new(CaptureInput::merge(inputs, &|bytes| bytes).with_clocks(clocks))
+        }
     }
 }
 
@@ -63,7 +75,7 @@ impl<R: Read> Items<R> {
     }
 
     pub fn new(packets: Merge<R>) -> Self {
-        Items { packets, layers: Layers::new(), comparison: None, number: 0 }
+        Items { packets, layers: Layers::new(), comparison: None, interruptions: VecDeque::new(), number: 0 }
     }
 
     /// Passes all items to `receive`. Ends early if it returns false for [`Item::ReadUpTo`], which follows the items
@@ -75,7 +87,7 @@ impl<R: Read> Items<R> {
     /// Passes on the items of one packet. Returns whether more are there and wanted.
     #[inline]
     pub fn next_packet(&mut self, receive: &mut impl FnMut(Item<'_>) -> bool) -> bool {
-        let Items { packets, layers, comparison, number } = self;
+        let Items { packets, layers, comparison, interruptions, number } = self;
         if let Some(comparison) = comparison {
             pass_notes(comparison.take_notes(), receive);
         }
@@ -87,6 +99,12 @@ impl<R: Read> Items<R> {
         match packets.next_in_file() {
             Some(Merged { file, item: Ok((packet, in_file)) }) => {
                 *number = packet.number;
+                if let Some(&period) = interruptions.front()
+                    && packet.time >= Some(period.end)
+                {
+                    interruptions.pop_front();
+                    receive(Item::Other(Other::Interruption(period)));
+                }
                 let mut is_copy = false;
                 match layers.tcp_segment(&packet) {
                     Ok(Some(tcp)) => {

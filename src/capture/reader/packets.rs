@@ -50,7 +50,12 @@ impl Reader<'_> {
                     Item::Other(Other::FileNote(Merged { file, item })) => {
                         receive(damage(file, item.to_string()))
                     }
-                    Item::Other(Other::LayerNote(..) | Other::Points(_) | Other::EarlyEnds(_))
+                    Item::Other(
+                        Other::LayerNote(..)
+                        | Other::Points(_)
+                        | Other::EarlyEnds(_)
+                        | Other::Interruption(_),
+                    )
                     | Item::ReadUpTo(_) => Ok(()),
                 };
             }

@@ -80,7 +80,9 @@ impl NotJudged {
         let blackouts = report.cluster.coverage().blackouts();
         if !blackouts.is_empty() {
             let length: Duration = blackouts.iter().map(|blackout| blackout.duration()).sum();
-            phrases.push(format!("{length} in which data was sent but no packet was captured"));
+            phrases.push(format!(
+                "{length} in which no packet was captured, because the capture was interrupted"
+            ));
         }
         let keys = report.findings.iter().flat_map(|finding| &finding.keys);
         let judged: BTreeSet<_> =
