@@ -411,10 +411,10 @@ fn explain_return(
                 )
         }
         Cause::Reconnect | Cause::Seek | Cause::Other => {
-            let verb = if cause == Cause::Seek { "rewound" } else { "reconnected and rewound" };
-            finding.and(format!("The consumer {verb}, most recently to {target}.")).rate(Info, true).advise(
-                "If this is not intended, check the application for a seek, a pause, a retry or a hard-coded \
-                 start offset.",
+            // A seek looks the same as a library that drops what it has prefetched, or as another member.
+            finding.and(format!("The fetch position went back, for example to {target}.")).rate(Info, true).advise(
+                "If the application saw duplicates, check it for a seek, a retry or a hard-coded start offset. \
+                 Clients also discard prefetched records after a pause, an error or a leader change.",
             )
         }
     };
@@ -536,7 +536,7 @@ mod tests {
         };
         assert!(
             detail(500).contains("Right after an assignment")
-                && detail(5000).contains("The consumer rewound, most recently")
+                && detail(5000).contains("The fetch position went back, for example to offset 10")
         );
     }
 

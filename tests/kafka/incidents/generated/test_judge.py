@@ -3,6 +3,7 @@
 import copy
 import inspect
 import unittest
+from collections import Counter
 from datetime import UTC, datetime
 from functools import cache
 from pathlib import Path
@@ -15,7 +16,7 @@ from claims.advice import DOWN, OTHER, UP, Change, changes
 from claims.patterns import Pattern
 from claims.table import ACTIONS, FIGURES, STATEMENTS
 from judge import Judgment, judge
-from ledger import outcomes
+from ledger import outcomes, read_ledgers
 from recording import Batch, Recording
 
 RECORDINGS = Path(__file__).resolve().parent / "recordings"
@@ -206,6 +207,21 @@ class Saturation(unittest.TestCase):
     def test_its_figures_are_those_of_the_link(self) -> None:
         self.assertEqual(self.saturated(SATURATED, rate=40_000), [False, True, True])
         self.assertEqual(self.saturated(SATURATED, rate=10_000, trip=30), [False, False, True])
+
+
+class Rewinds(unittest.TestCase):
+    def test_only_an_offset_that_was_passed_is_a_way_back(self) -> None:
+        def went_back(seed: int, group: str) -> bool:
+            ledger = read_ledgers(load(seed))[0]
+            group_id = next(each for each in ledger.truth.group_ids() if each.startswith(group))
+            times = Counter(each.record.offset for each in ledger.deliveries(group_id, [0]) if each.call.until > 5)
+            offset = times.most_common(1)[0][0]
+            text = f"The fetch position went back, for example to offset {offset} of partition 0."
+            facts = {"rewoundTo": offset, "examplePartition": 0}
+            return truths(seed, finding(seed, "records-repeated", {"group": group_id}, text, 5, 26, **facts))[0]
+
+        self.assertTrue(went_back(REPEATED, "audit"))
+        self.assertFalse(went_back(HEALTHY, "billing"))
 
 
 class Facts(unittest.TestCase):

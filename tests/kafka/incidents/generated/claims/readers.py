@@ -105,17 +105,18 @@ def has_rivals(claim: Claim) -> None:
     require(False, "the members read one after the other")
 
 
-@says("records-repeated", rf"The consumer reconnected and rewound, most recently to {TARGET}")
-def reconnects_and_returns(claim: Claim) -> None:
+@says("records-repeated", rf"The fetch position went back, for example to {TARGET}")
+def goes_back(claim: Claim) -> None:
+    partition, offset = target(claim)
+    deliveries = claim.ledger.deliveries(claim.group_id, [partition])
+    passed = [each.call.until for each in deliveries if each.record.offset >= offset]
     calls = claim.truth.calls("Fetch", group=claim.group_id, during=claim.around)
-    new = [call for call in calls if call.connection.opened in claim.span.widened(10, 1)]
-    asked = [(part.partition, part.offset) for call in new for part in call.exchange.parts]
-    require(target(claim) in asked, "no new connection fetched that offset")
+    later = [call for call in calls if passed and call.exchange.asked >= min(passed)]
+    asked = [(part.partition, part.offset) for call in later for part in call.exchange.parts]
+    require((partition, offset) in asked, "it did not ask for that offset after it had passed it")
 
 
-never(
-    "records-repeated", r"The consumer (?:rewound to the beginning|rewound, most recently|kept rewinding) .*", NO_SEEK
-)
+never("records-repeated", r"The consumer (?:rewound to the beginning|kept rewinding) .*", NO_SEEK)
 never("records-repeated", r"The application seeks.*", NO_SEEK)
 never("records-repeated", r"Subscribe instead of assigning", "all members subscribe", ACTIONS)
 never("records-skipped", r"The consumer looked up .* and jumped there|Either the application seeks, .*", NO_SEEK)
