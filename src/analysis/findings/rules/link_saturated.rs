@@ -1,6 +1,7 @@
 //! A link carries all that it can, and data queues in front of it.
 //!
-//! Only a capture on the sender's side of the queue shows this. Behind it, data is acknowledged at once.
+//! A capture on the sender's side of the queue shows the link's rate. Behind the queue, that data is acknowledged at
+//! once. Only data in the other direction seems to wait there, since its acknowledgments pass through the queue.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -68,6 +69,8 @@ const BUSY: f64 = 0.8;
 const ROUND_TRIPS: u64 = 3;
 /// The factor between the long round trips. A queue fills gradually, while a longer path delays all packets alike.
 const GROWTH: f64 = 1.5;
+/// Data that is acknowledged this many times faster than on average has crossed the link in a burst.
+const BURST: f64 = 2.0;
 
 pub(super) struct State {
     /// The routes with slow acknowledgments.
@@ -98,6 +101,8 @@ struct LinkQueue {
     onset: Option<Time>,
     bytes: u64,
     bulk_acks: u64,
+    /// The bulk acknowledgments that came in a [burst](BURST).
+    burst_acks: u64,
     /// The time in which data was waiting.
     busy: Duration,
     /// The number of long round trips, and the least of them.
@@ -152,8 +157,18 @@ impl Observer for State {
 impl LinkQueue {
     fn add_data(&mut self, slow: &SlowAck, since_previous: Duration) {
         self.bytes += u64::from(slow.bytes);
-        self.bulk_acks += u64::from(slow.is_partial && slow.bytes >= BULK_BYTES);
         self.busy += since_previous.clamp(Duration::ZERO, slow.waited);
+        if slow.is_partial && slow.bytes >= BULK_BYTES {
+            let at_average_rate = self.busy.scaled(f64::from(slow.bytes) / self.bytes as f64);
+            self.bulk_acks += 1;
+            self.burst_acks += u64::from(since_previous.scaled(BURST) < at_average_rate);
+        }
+    }
+
+    /// Whether this data is what fills the link, which then spaces it evenly. Bursts show that the link is faster, so
+    /// other traffic fills it, in either direction.
+    fn fills_link(&self) -> bool {
+        2 * self.burst_acks < self.bulk_acks
     }
 
     fn add_round_trip(&mut self, trip: Duration, unloaded: Duration) {
@@ -189,21 +204,28 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let rate = duration.per_second(queue.bytes as f64);
         let megabits = rate * 8.0 / 1e6;
         let (direction, sender) = if is_upload { ("from", Side::Client) } else { ("to", Side::Broker) };
-        let detail = format!(
-            "TCP acknowledged about {megabits:.2} Mbit/s {direction} this host for {duration}, while more \
-             data was in flight."
-        );
-        report
+        let detail = if queue.fills_link() {
+            format!(
+                "TCP acknowledged about {megabits:.2} Mbit/s {direction} this host for {duration}, while more \
+                 data was in flight."
+            )
+        } else {
+            format!("TCP acknowledgments on this host's connections were late for {duration}.")
+        };
+        let finding = report
             .add(&KIND, Subject::Client { id: None, address: host }, evidence, detail)
             .and(format!("The round trip grew from {} to {}.", queue.unloaded, queue.longest))
             .infer("A link on the path has too little bandwidth for its traffic, so packets queue.")
-            .fact("sender", sender.word())
-            .fact("bytesPerSecond", rate.round() as i64)
             .fact("shortestRoundTripMs", queue.unloaded.as_millis())
             .fact("longestRoundTripMs", queue.longest.as_millis())
             .involves(keys.iter().copied())
             .may_begin_at(queue.onset)
             .episode(is_upload, duration.as_nanos());
+        if queue.fills_link() {
+            finding.fact("sender", sender.word()).fact("bytesPerSecond", rate.round() as i64);
+        } else {
+            finding.and("The capture does not show whether the uplink or the downlink was full.");
+        }
     }
 }
 
@@ -238,5 +260,20 @@ mod tests {
         assert_eq!(upload(200, false, |step| step.min(10)), None);
         assert_eq!(upload(60, false, |step| step / 4), None);
         assert_eq!(upload(400, false, |step| if step % 60 < 25 { step % 60 / 2 } else { 0 }), None);
+    }
+
+    #[test]
+    fn acknowledgments_in_bursts_show_neither_rate_nor_direction() {
+        let mut record = vec![23, 3, 3, 4, 221];
+        record.resize(1250, 0xaa);
+        let talk = checked().repeat(200, 40, |talk, step| {
+            talk.send(50000, true, &record.repeat(5));
+            talk.wait(10);
+            for rest in (0..5).rev() {
+                talk.acknowledge_all_but(50000, 1250 * (5 * u32::from(step / 4) + rest));
+            }
+        });
+        let (_, detail) = talk.details().into_iter().find(|(id, _)| *id == "link-saturated").unwrap();
+        assert!(detail.contains("the uplink or the downlink") && !detail.contains("Mbit/s"), "{detail}");
     }
 }

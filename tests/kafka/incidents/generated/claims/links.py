@@ -14,8 +14,9 @@ GOODPUT = 0.5
 
 
 def bottleneck(claim: Claim) -> Staged:
-    kind = Kind.SATURATE_UPLINK if claim.facts["sender"] == "client" else Kind.LIMIT_RATE
-    limits = claim.truth.events([kind], claim.span)
+    kinds = {"client": Kind.SATURATE_UPLINK, "broker": Kind.LIMIT_RATE}
+    sender = claim.facts.get("sender")
+    limits = claim.truth.events([kinds[sender]] if sender else kinds.values(), claim.span)
     claim.blame(limits, "no link was limited in that direction")
     return limits[0]
 
@@ -23,6 +24,13 @@ def bottleneck(claim: Claim) -> Staged:
 @says("link-saturated", r"A link on the path has too little bandwidth for its traffic, so packets queue")
 def lacks_bandwidth(claim: Claim) -> None:
     bottleneck(claim)
+
+
+@says("link-saturated", r"TCP acknowledgments on this host's connections were late for {time}")
+def lasts(claim: Claim, time: str) -> None:
+    limit = bottleneck(claim)
+    limited = min(lifetime(limit).last, claim.truth.capture.last) - limit.began
+    require(seconds(time) <= limited + QUEUE, f"the link was limited for {limited:.1f} s")
 
 
 @says(
@@ -33,8 +41,7 @@ def lacks_bandwidth(claim: Claim) -> None:
 def has_rate(claim: Claim, direction: str, time: str) -> None:
     require((direction == "from") == (claim.facts["sender"] == "client"), "its facts differ")
     limit, length = bottleneck(claim), seconds(time)
-    limited = min(lifetime(limit).last, claim.truth.capture.last) - limit.began
-    require(length <= limited + QUEUE, f"the link was limited for {limited:.1f} s")
+    lasts(claim, time)
     # When the limit ends, the whole queue is acknowledged at once.
     most = limit.amount * (1 + QUEUE / length if limit.ended in claim.around else 1.1)
     is_near = GOODPUT * limit.amount <= claim.facts["bytesPerSecond"] <= most
