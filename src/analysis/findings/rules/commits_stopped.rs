@@ -1,6 +1,7 @@
 //! Consumer gets records, and no longer commits them.
 
 use super::prelude::*;
+use crate::analysis::findings::tools::members::coordinators_seen_until;
 
 pub(super) static KIND: Kind = Kind {
     id: "commits-stopped",
@@ -84,7 +85,9 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         *time = waits.last_commit.max(*time);
     }
     let mut stopped = Vec::new();
-    for found in report.readings().into_iter().filter(|found| found.reader.group().is_some()) {
+    let seen_until = coordinators_seen_until(cluster);
+    for found in report.readings() {
+        let Some(group) = found.reader.group() else { continue };
         let all =
             || found.parts.iter().filter_map(|(account, ())| Some((*account, state.0.get(account.key)?)));
         let Some(usual) =
@@ -99,6 +102,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             };
             if silence >= SILENCE.max(usual.max(waits.longest) * LONGER)
                 && elapsed(until, report.end()).is_none_or(|pause| pause < SILENCE)
+                && seen_until.get(&group).is_none_or(|seen| *seen >= until)
                 && !ledger.has_commits_elsewhere(account)
                 && cluster.coverage().is_complete_since(account.client, since.time)
                 && profiles.of(account.client).is_some_and(|profile| !profile.life.was_refused)
@@ -162,5 +166,24 @@ mod tests {
         talk.lose(50000, true, 90);
         talk.heartbeat(0);
         assert_eq!(talk.found(), []);
+    }
+
+    #[test]
+    fn commits_that_end_with_the_heartbeats_can_go_to_another_coordinator() {
+        let found = |last_heartbeat: u16| {
+            let talk = checked().repeat(60, 1000, |talk, second| {
+                let end = i64::from(second + 1) * 5;
+                talk.fetch(end - 5, 5, end, &[]);
+                if second <= 30 {
+                    talk.commit(end);
+                }
+                if second <= last_heartbeat {
+                    talk.heartbeat(0);
+                }
+            });
+            talk.found()
+        };
+        assert_eq!(found(60), [("commits-stopped", 1)]);
+        assert_eq!(found(30), []);
     }
 }

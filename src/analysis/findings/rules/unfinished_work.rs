@@ -88,7 +88,7 @@ fn judge(client: ClientKey, life: &Life, report: &Report<'_>) -> Option<Unfinish
     } else if life.has_asked_to_join || life.coordinator.is_some() {
         unfetched(life, report)
     } else {
-        unsent(life, report)
+        unsent(client, life, report)
     }
 }
 
@@ -137,7 +137,15 @@ fn ending(life: &Life, since: Stamp, report: &Report<'_>) -> Option<String> {
     ))
 }
 
-fn unsent(life: &Life, report: &Report<'_>) -> Option<Unfinished> {
+/// Whether a client can have worked with other brokers than the only one that the capture shows for its host.
+fn may_work_elsewhere(client: ClientKey, report: &Report<'_>) -> bool {
+    let cluster = report.cluster;
+    let mut nodes = cluster.advertised().map(|known| known.key());
+    let has_several = nodes.next().is_some_and(|first| nodes.any(|other| other != first));
+    has_several && report.availability.reached_by(cluster.client(client).address).nth(1).is_none()
+}
+
+fn unsent(client: ClientKey, life: &Life, report: &Report<'_>) -> Option<Unfinished> {
     if life.has_other_requests || life.group.is_some() || life.transactions > 0 {
         return None;
     }
@@ -146,7 +154,9 @@ fn unsent(life: &Life, report: &Report<'_>) -> Option<Unfinished> {
         Some(topic) if report.shows_leaders(topic) && (has_ended || life.has_producer_id) => {
             format!("Looked up topic {}", report.cluster.topic_name(topic))
         }
-        None if has_ended && life.has_producer_id => "Requested a producer id".to_owned(),
+        None if has_ended && life.has_producer_id && !may_work_elsewhere(client, report) => {
+            "Requested a producer id".to_owned()
+        }
         _ => return None,
     };
     let action = match (has_ended, life.has_producer_id) {
@@ -317,5 +327,21 @@ mod tests {
             talk.found().contains(&("unfinished-work", 1))
         };
         assert!(is_found(1) && !is_found(2));
+    }
+
+    #[test]
+    fn a_producer_id_can_be_used_at_another_broker() {
+        let found = |has_other_broker: bool| {
+            let mut talk = checked();
+            talk.metadata(50001, "10.0.0.2", &[]);
+            if has_other_broker {
+                talk.metadata(50001, "10.0.0.3", &[int("Brokers.NodeId", 2)]);
+            }
+            talk.client_id = "writer";
+            talk.exchange(50000, ("InitProducerId", 1), 1, &[], &[]);
+            talk.close(50000, true);
+            talk.details().iter().any(|(_, detail)| detail.contains("Requested a producer id"))
+        };
+        assert_eq!([false, true].map(found), [true, false]);
     }
 }

@@ -1,11 +1,14 @@
 //! What the rules on members of groups have in common.
 
 use crate::analysis::Protocol;
-use crate::analysis::cluster::{Cluster, Presence};
+use crate::analysis::cluster::{Cluster, GroupKey, Presence};
 use crate::analysis::events::Exchange;
 use crate::analysis::findings::views::failures::view_since;
 use crate::analysis::settings::streams::StreamsId;
-use crate::capture::{Duration, Period};
+use crate::capture::{Duration, Period, Time};
+
+/// More than the default interval of heartbeats in all protocols.
+const HEARTBEAT_OVERDUE: Duration = Duration::from_secs(6);
 
 impl Presence {
     /// The longest time before a request in which the member certainly sent no heartbeat.
@@ -16,6 +19,18 @@ impl Presence {
         let view = view_since(self.connection, exchange);
         cluster.coverage().longest_observed(view.requests(), start, end)
     }
+}
+
+/// For each group with members, the time by which another heartbeat was due. A group that fetches beyond it can have
+/// moved to a coordinator outside the capture, and commit there.
+pub fn coordinators_seen_until(cluster: &Cluster) -> foldhash::HashMap<GroupKey, Option<Time>> {
+    let mut groups = foldhash::HashMap::default();
+    for (key, member) in cluster.present_members() {
+        let due = member.seen.time.map(|seen| seen + HEARTBEAT_OVERDUE.max(member.longest_pause * 2));
+        let latest = groups.entry(key.group).or_insert(due);
+        *latest = due.max(*latest);
+    }
+    groups
 }
 
 /// The advice for a member that has ended without leaving.
