@@ -120,8 +120,8 @@ impl Observer for State {
         }
     }
 
-    fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Cluster) {
-        self.transfers.add(exchange);
+    fn completed(&mut self, exchange: &Exchange, turn: &Turn, _: &Cluster) {
+        self.transfers.add(exchange, turn);
         let Details::ListOffsets(list) = &exchange.details else { return };
         for row in &list.partitions {
             if let (Listed::LATEST, Some(end)) = (row.timestamp, row.offset) {
@@ -460,7 +460,10 @@ impl Lagging<'_> {
                 .rate(Info, true)
                 .advise("If the delay matters, find out what held up the consumer at that time.");
         } else if self.awaits_turn(all, &evidence) {
-            finding.and("The consumer was catching up in other partitions meanwhile.").rate(Info, true);
+            finding
+                .and("The consumer was catching up in other partitions meanwhile.")
+                .rate(Info, true)
+                .advise("Check whether the lag shrinks once the consumer has caught up there.");
         } else if let Some(novelty) = novelty
             && consumed * STALLED < arriving
         {
@@ -478,6 +481,11 @@ impl Lagging<'_> {
             finding.and("Offset commits spent most of that time on the network.").lacks_cause(
                 "Check whether the application waits for each commit, which would make the network the \
                  bottleneck. Otherwise, measure the processing time.",
+            );
+        } else if transfers.has_slow_commits(client, &evidence) {
+            finding.and("Slow commits took much of that time.").lacks_cause(
+                "Check the group's coordinator and its followers first. If the lag still grows once commits \
+                 are fast, measure the processing time.",
             );
         } else if consumed * STALLED < arriving {
             finding.lacks_cause(
@@ -719,5 +727,20 @@ mod tests {
             talk.causes()[0].1
         };
         assert_eq!([0, 10].map(first), [Info, Warning]);
+    }
+
+    #[test]
+    fn processing_is_not_blamed_while_commits_wait_for_the_coordinator() {
+        let has_slow_commits = |latency: i64| {
+            let talk = checked().repeat(8, 2000 - latency, |talk, round| {
+                talk.list_offset(-1, 30 * i64::from(round));
+                let offset = int("Topics.Partitions.CommittedOffset", round.into());
+                let request = [text("Topics.Name", "orders"), text("GroupId", "billing"), offset];
+                talk.exchange(50000, ("OffsetCommit", 7), latency, &request, &request[..1]);
+            });
+            let lag = talk.findings().into_iter().find(|found| found.kind.id == "growing-lag").unwrap();
+            lag.detail.contains("Slow commits")
+        };
+        assert_eq!([1000, 300].map(has_slow_commits), [true, false]);
     }
 }

@@ -215,8 +215,18 @@ impl Progress {
         if peak - first < TREND {
             return None;
         }
-        let trend = grows(Period::new(start, peak), peak)?;
+        let trend = grows(Period::new(start, peak), self.position_near(peak, first + TREND / 2))?;
         Some(Trend { has_recovered: has_recovered || lag(latest) == 0.0, ..trend })
+    }
+
+    /// The nearest time at which the offset is known, from `earliest` on. A period that ends between two commits would
+    /// be credited with a part of the second.
+    fn position_near(&self, time: Time, earliest: Time) -> Time {
+        if self.evidence.last() <= Some(time) {
+            return time;
+        }
+        let known = self.offsets.points().iter().map(|(known, _)| *known).filter(|known| *known >= earliest);
+        known.min_by_key(|known| (*known - time).abs()).unwrap_or(time)
     }
 
     /// The ends of the episode. Those of the log are coarser, but reach before the first position and after the last.
@@ -226,5 +236,24 @@ impl Progress {
         points.sort_unstable();
         points.dedup();
         Samples::of(points)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_trend_that_recovers_ends_at_a_commit() {
+        let at = |second: i64| Time(0) + Duration::from_secs(second);
+        let mut log = Samples::default();
+        let mut progress = Progress::default();
+        for (second, offset) in [(5, 30), (10, 40), (15, 50), (20, 60), (25, 220), (30, 260)] {
+            log.add(Some(at(second - 1)), 10 * (second - 1));
+            progress.advance(Stamp { time: Some(at(second)), ..Stamp::default() }, offset, &log);
+        }
+        let trend = progress.trend(&log, None).or(progress.ended.map(|ended| *ended)).unwrap();
+        assert_eq!(trend.evidence.times, Some(Period::new(at(5), at(20))));
+        assert!(trend.has_recovered && (trend.consumed - 2.0).abs() < 0.01);
     }
 }

@@ -86,6 +86,13 @@ def processes_slowly(claim: Claim) -> None:
     require(share >= BUSY or stalls, f"processing took {share:.0%} of the busiest member's time")
 
 
+@says("growing-lag", r"Slow commits took much of that time")
+def commits_slowly(claim: Claim) -> None:
+    calls = claim.truth.calls("OffsetCommit", "TxnOffsetCommit", group=claim.group_id, during=claim.span)
+    waited = sum(min(call.until, claim.span.last) - max(call.exchange.asked, claim.span.first) for call in calls)
+    require(waited >= (claim.span.last - claim.span.first) / 4, f"commits took {waited:.1f} s")
+
+
 @says("records-late", r"The consumer paused between fetches, then received all available records")
 def pauses(claim: Claim) -> None:
     calls = claim.truth.calls("Fetch", group=claim.group_id, during=Span(claim.truth.capture.first, claim.around.last))
