@@ -173,6 +173,14 @@ class Truth:
         views = [view for view in self.plan.environment.views if view.broker in (connection.caller, connection.broker)]
         return Span(min((view.begin or self.capture.first for view in views), default=math.inf), self.capture.last)
 
+    def may_show(self, call: Call) -> bool:
+        """Whether a capture can have any part of a request."""
+        began = call.exchange.asking
+        if began > self.capture.last:
+            # A request that arrived behind a lost segment has the time at which the previous one became complete.
+            began = min([began] + [each.asking for each in call.connection.exchanges if each.asked == began])
+        return Span(began, call.exchange.asked).overlaps(self.coverage(call.connection))
+
     def is_captured(self, connection: Connection) -> bool:
         return self.capture.last in self.coverage(connection)
 

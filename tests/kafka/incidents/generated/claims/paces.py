@@ -50,8 +50,8 @@ def is_limited_by_commits(claim: Claim) -> None:
 
 @says(
     "growing-lag many-commits producer-waits",
-    r"Each request took {time}(?: \(round trip (?:up to )?{time}(?:, may include client time)?\))?, which "
-    r"limited the client to \d+ records per second",
+    r"Each request took {time}(?: \(round trip (?:up to )?{time}(?:, may include client time)?\))?, and the "
+    r"client handled \d+ records per second",
 )
 def each_takes(claim: Claim, time: str, trip: str | None) -> None:
     # The stretch can be a part of the finding's time, and belong to one of several members.

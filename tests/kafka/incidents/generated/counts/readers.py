@@ -191,6 +191,9 @@ class Readers(Tables):
         begun = truth.decisions(group, "Preparing to rebalance", *NEW_EPOCHS)
         done = truth.decisions(group, "Assignment received", "Computed a new target assignment")
         syncs = [call for call in truth.calls("SyncGroup", group=group) if call.has_request and call.is_success]
+        # A static member that returns also syncs, so the end of a rebalance alone does not show one.
+        joins = [call.until for call in truth.calls("JoinGroup", group=group) if call.has_request]
+        syncs = [call for call in syncs if any(time <= call.until for time in joins)]
         seen = [each for each in done if any(each.time in call.span.widened(0.002, 0.002) for call in syncs)]
         # A member with the newer protocol can take some heartbeats to learn of an epoch.
         earlier = [each for each in begun if each.time < truth.capture.first]

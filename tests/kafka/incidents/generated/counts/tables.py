@@ -4,7 +4,7 @@ from collections.abc import Iterable
 from typing import Any
 
 from ledger import Ledger
-from truth import Bounds, Call, Span
+from truth import Bounds, Call
 from verdict import Verdict
 
 Row = dict[str, Any]
@@ -49,11 +49,7 @@ class Tables:
 
     def requests(self, calls: list[Call]) -> Bounds:
         """A request that the start or the end of the capture cuts may count."""
-        cut = sum(
-            Span(call.exchange.asking, call.exchange.asked).overlaps(self.truth.coverage(call.connection))
-            for call in calls
-        )
-        return Bounds(sum(call.has_request for call in calls), cut)
+        return Bounds(sum(call.has_request for call in calls), sum(map(self.truth.may_show, calls)))
 
     def group_of(self, row: Row) -> str | None:
         """A reader is a group, or a client whose group the program does not know."""

@@ -46,7 +46,7 @@ class Traffic(Tables):
             ]
         sent = [each for each in self.ledger.writes if each.partition in partitions and each.call.has_request]
         refused = sum(bool(each.error) and each.call.has_response for each in sent)
-        delivered = [self.ledger.delivered(group, partitions) for group in self.truth.group_ids()]
+        delivered = [self.delivered(group, partitions) for group in self.truth.group_ids()]
         true = {
             "producedRecords": exactly(len(sent) - refused),
             "refusedRecords": exactly(refused),
@@ -65,6 +65,15 @@ class Traffic(Tables):
             yield compare(f"{table}.fetchedRecords", f"{subject}, with those fetched again", stated, got)
         for key, bounds in true.items():
             yield compare(f"{table}.{key}", subject, total(rows, key), bounds)
+
+    def delivered(self, group: str, partitions: list[int]) -> tuple[Bounds, Bounds]:
+        """Fetch requests name no group. Without the coordinator's traffic, each member can be a reader of its own."""
+        first, again = self.ledger.delivered(group, partitions)
+        if all(self.truth.is_captured(call.connection) for call in self.truth.calls("OffsetFetch", group=group)):
+            return first, again
+        captured = [each for each in self.ledger.deliveries(group, partitions) if each.call.has_response]
+        handed_over = len({(each.record, each.call.connection.mark) for each in captured}) - first.high
+        return first + Bounds(0, handed_over), Bounds(max(0, again.low - handed_over), again.high)
 
     def replicated(self, partitions: list[int], follower: str | None = None) -> Bounds:
         copies = [each for each in self.ledger.fetched if each.record.partition in partitions and not each.call.run]
@@ -98,7 +107,7 @@ class Traffic(Tables):
                 yield compare("profiles.fetchedRecords", client, total(profiles, "fetchedRecords"), true)
             if self.truth.producer(client):
                 sent = [each for one in ledgers for each in one.writes if each.call.connection.client_id == client]
-                true = exactly(sum(each.call.has_request for each in sent))
+                true = self.requests([each.call for each in sent])
                 yield compare("profiles.sentRecords", client, total(profiles, "sentRecords"), true)
 
     def flows(self) -> Iterator[Verdict]:
@@ -119,5 +128,5 @@ class Traffic(Tables):
             rows = [row for row in self.rows("flows") if self.group_of(row) == group]
             by_reader = {row["reader"]: row["deliveredRecords"] for row in rows}
             if by_reader and not self.truth.is_changelog:
-                first, _ = self.ledger.delivered(group, self.truth.partitions)
+                first, _ = self.delivered(group, list(self.truth.partitions))
                 yield compare("flows.deliveredRecords", group, sum(by_reader.values()), first)
