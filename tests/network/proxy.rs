@@ -154,6 +154,34 @@ fn an_output_that_nobody_reads_stalls_nothing_and_its_lines_are_counted() {
 }
 
 #[test]
+fn the_list_of_a_busy_proxy_has_all_traffic_up_to_its_end() {
+    const COUNT: usize = 1000;
+    // It answers only once the proxy is stopping.
+    let (sender, received) = mpsc::channel();
+    let port = broker(move |mut stream, _| {
+        let requests = Vec::from_iter((0..COUNT).map(|_| read_frame(&mut stream).unwrap()));
+        sender.send(()).unwrap();
+        assert!(read_frame(&mut stream).is_none());
+        for request in requests {
+            stream.write_all(&[&[0, 0, 0, 6], &request[8..12], &[0, 0]].concat()).unwrap();
+        }
+    });
+    let mut proxy = Proxy::start(&[&address(port), "--responses"]);
+    let shown = proxy.output();
+    let mut client = connect(proxy.port);
+    let mut heartbeat = request("Heartbeat", 0, 0, json!({"groupId": "g", "memberId": "m".repeat(2000)}));
+    for id in 0..COUNT as u32 {
+        heartbeat[8..12].copy_from_slice(&id.to_be_bytes());
+        client.write_all(&heartbeat).unwrap();
+    }
+    received.recv_timeout(LONG).unwrap();
+    assert_eq!(proxy.interrupt(), 0, "{}", proxy.said);
+    let shown = Vec::from_iter(shown).join("\n") + &proxy.said;
+    assert_eq!(shown.matches("Heartbeat").count(), COUNT);
+    assert!(!shown.contains("snap length") && !shown.contains("no response"), "{shown}");
+}
+
+#[test]
 fn views_hide_a_password_and_mechanisms_that_are_bound_to_the_host_are_named() {
     let port = answering(|_, _| Some(json!({})));
     let mut proxy = Proxy::start(&[&address(port), "--view", "page", "--requests"]);

@@ -2,8 +2,10 @@
 
 mod gate;
 
+use std::io;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
+use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
 use std::thread;
 use std::time::Duration;
 
@@ -161,20 +163,20 @@ pub fn run(args: &ProxyArgs) -> Result<Outcome, Error> {
     let is_shown = !args.quiet && path != Some(Path::new("-"));
     let traffic = is_shown.then(|| CaptureInput::stream("traffic", proxy.feed()));
     signals::stop_flag();
-    proxy.start().map_err(|error| Error(format!("cannot start a thread: {error}")))?;
+    let no_thread = |error| Error(format!("cannot start a thread: {error}"));
+    proxy.start().map_err(no_thread)?;
     introduce(args, tls.as_ref(), &proxy);
 
-    spool::begin().map_err(|error| Error(format!("cannot start a thread: {error}")))?;
-    let shown = match traffic {
-        Some(traffic) => show(args, &capture, (catalogue, &filter), traffic),
-        None => {
-            while !signals::has_stopped() {
-                thread::sleep(INTERVAL);
-            }
-            Ok(Outcome::Fine)
-        }
-    };
-    let recorded = proxy.stop();
+    // The view lags behind the traffic. So a signal only stops the proxy, and the view reads its feed to the end.
+    let (view_sender, view_end) = mpsc::channel();
+    let serving = thread::Builder::new().spawn(move || serve(proxy, &view_end)).map_err(no_thread)?;
+    spool::begin().map_err(no_thread)?;
+    let mut shown = Ok(Outcome::Fine);
+    if let Some(traffic) = traffic {
+        shown = show(args, &capture, (catalogue, &filter), traffic);
+        drop(view_sender);
+    }
+    let recorded = serving.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic));
     let skipped = spool::end();
     if skipped > 0 {
         let rest =
@@ -185,6 +187,12 @@ pub fn run(args: &ProxyArgs) -> Result<Outcome, Error> {
     }
     recorded.map_err(failed)?;
     shown.map(|outcome| if skipped > 0 && path.is_none() { outcome.max(Outcome::Malformed) } else { outcome })
+}
+
+/// Stops the proxy once a signal has come or the view has ended.
+fn serve(proxy: Proxy, view_end: &Receiver<()>) -> io::Result<()> {
+    while !signals::has_stopped() && view_end.recv_timeout(INTERVAL) == Err(RecvTimeoutError::Timeout) {}
+    proxy.stop()
 }
 
 fn settings(
@@ -246,7 +254,9 @@ fn show(
     traffic: CaptureInput,
 ) -> Result<Outcome, Error> {
     if args.tree.view.is_none() {
-        let source = RowSource::Captures(Box::new(Source::of(capture, vec![traffic])?));
+        let mut source = Source::of(capture, vec![traffic])?;
+        source.stops_on_signal = false;
+        let source = RowSource::Captures(Box::new(source));
         // Unlike a file, live traffic cannot be opened again for the cause.
         let (report, hints) = (ReportArgs { output: None }, Some(Hints::default()));
         return list::show(source, capture, (catalogue, filter), &args.lines, &report, hints);

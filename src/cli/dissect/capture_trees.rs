@@ -11,7 +11,6 @@ use crate::cli::inputs::capture_reader::{read, reader, say_notes};
 use crate::cli::inputs::related_messages;
 use crate::cli::inputs::sources::CaptureInput;
 use crate::cli::output::output_files;
-use crate::cli::signals;
 use crate::cli::terminal::streams::say;
 use kdissect::capture::SessionSink;
 use kdissect::capture::reader::workers::{Work, Workers};
@@ -76,7 +75,6 @@ impl Dissector<'_> {
             .undivided(self.is_undivided)
             .filter(&filter)
             .first(first);
-        let reader = if is_live { reader.stop_on(signals::stop_flag()) } else { reader };
         let is_whole =
             !is_live && filter == Filter::default() && args.filter.first.is_none() && self.at.is_none();
         if is_whole && args.output.format.is_plain_text() && self.out.get_ref().is_terminal() {

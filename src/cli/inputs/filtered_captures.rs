@@ -116,10 +116,12 @@ pub struct Source {
     pub first: Option<u64>,
     /// Whether messages are checked against the rules beyond their layout.
     pub rules: bool,
-    /// What the sink makes of the messages.
     /// Whether records are decoded, so that mistakes within batches show.
     pub records: bool,
+    /// What the sink makes of the messages.
     pub product: Product,
+    /// Whether the first signal ends the reading of a stream. Otherwise the writer of the stream must end it.
+    pub stops_on_signal: bool,
 }
 
 /// The kind of a command's result. It decides in which ways that can be wider than the filter.
@@ -167,6 +169,7 @@ impl Source {
             rules: false,
             records: false,
             product: Product::Summary,
+            stops_on_signal: true,
         })
     }
 
@@ -204,7 +207,7 @@ impl Source {
         if needs_groups {
             reader = reader.keep_summaries(KeptSummaries::Groups);
         }
-        if is_live {
+        if is_live && self.stops_on_signal {
             reader = reader.stop_on(signals::stop_flag());
         }
         let (read, result) = match has_packets {

@@ -61,6 +61,13 @@ impl Feed {
     }
 }
 
+impl Drop for FeedReader {
+    fn drop(&mut self) {
+        // Traffic must not wait for a reader that is gone.
+        self.feed.close();
+    }
+}
+
 impl Read for FeedReader {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         if self.taken.position() == self.taken.get_ref().len() as u64 {

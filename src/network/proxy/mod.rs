@@ -151,7 +151,7 @@ impl Proxy {
         self.shared.recorder.set_file(file)
     }
 
-    /// The same bytes as a stream. Traffic waits if it is not read.
+    /// The same bytes as a stream. Traffic and [`Proxy::stop`] wait until it is read or dropped.
     pub fn feed(&self) -> impl Read + Send + use<> {
         let feed = Feed::new(self.shared.budget.limit(Share::Buffers) / 8);
         self.shared.recorder.set_feed(feed.clone());

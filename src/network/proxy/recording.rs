@@ -24,7 +24,6 @@ const SYN_OPTIONS: [u8; 8] = [2, 4, (MAX_PAYLOAD >> 8) as u8, MAX_PAYLOAD as u8,
 
 pub(super) struct Recorder {
     output: Mutex<Output>,
-    /// It is outside of the lock, so that it can be closed while a writer waits for it.
     feed: OnceLock<Feed>,
     /// Whether connections end because the proxy does, which is no fact about clients or brokers.
     is_winding_down: AtomicBool,
@@ -85,16 +84,18 @@ impl Recorder {
         recording
     }
 
-    /// Ends the feed, and records only data from now on.
+    /// Records only data from now on.
     pub fn wind_down(&self) {
         self.is_winding_down.store(true, Relaxed);
-        self.feed.get().inspect(|feed| feed.close());
     }
 
-    /// Closes the file. Returns the error that has ended it early.
+    /// Ends the file and the feed after the same packet. Returns the error that has ended the file early.
     pub fn finish(&self) -> io::Result<()> {
         let mut output = lock(&self.output);
         output.file = None;
+        if let Some(feed) = self.feed.get() {
+            feed.close();
+        }
         output.error.take().map_or(Ok(()), Err)
     }
 }
