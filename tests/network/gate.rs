@@ -1,6 +1,7 @@
 //! `kdissect proxy -- COMMAND`. The client is `kdissect send`, or a real one.
 
 use std::fs;
+use std::os::unix::process::CommandExt;
 use std::process::{Command, Stdio};
 
 use serde_json::json;
@@ -103,6 +104,64 @@ fn no_shell_reads_the_arguments() {
 }
 
 #[test]
+fn an_unwritable_output_is_reported_before_the_command_runs() {
+    let bench = Bench::new(0);
+    for output in ["absent/found", "request/found", "."] {
+        let ran = bench.shell(&["-o", output], "echo started");
+        assert_eq!((ran.status, ran.text()), (2, ""), "{output}");
+    }
+    for output in ["/dev/null", "found"] {
+        assert_eq!(bench.shell(&["-o", output], &format!("{SEND}; ls -A")).ok(), "request\n");
+    }
+}
+
+/// Sets whether a command starts with a signal ignored, however the tests were started.
+fn inherit(command: &mut Command, signal: i32, action: libc::sighandler_t) {
+    let set = move || {
+        // SAFETY: it is safe between fork and exec, and the action is not a function.
+        unsafe { libc::signal(signal, action) };
+        Ok(())
+    };
+    // SAFETY: the closure neither allocates nor takes a lock.
+    unsafe { command.pre_exec(set) };
+}
+
+#[test]
+fn the_command_inherits_an_ignored_signal() {
+    let bench = Bench::new(0);
+    for signal in [libc::SIGINT, libc::SIGTERM, libc::SIGHUP] {
+        for (action, status) in [(libc::SIG_IGN, 7), (libc::SIG_DFL, 128 + signal)] {
+            let mut command = bench.command(&[], &["sh", "-c", &format!("kill -{signal} $$; exit 7")]);
+            inherit(&mut command, signal, action);
+            assert_eq!(command.run().status, status);
+        }
+    }
+}
+
+#[test]
+fn a_signal_to_the_group_or_to_the_proxy_reaches_the_command_once() {
+    let bench = Bench::new(0);
+    let script = "trap 'echo INT' INT; trap 'echo TERM' TERM; echo ready
+        while [ -e request ]; do sleep 0.01 & wait; done; exit 9";
+    let mut command = bench.command(&[], &["sh", "-c", script]);
+    inherit(&mut command, libc::SIGINT, libc::SIG_DFL);
+    let mut child = command.process_group(0).stdin(Stdio::null()).stdout(Stdio::piped()).spawn().unwrap();
+    let output = lines(child.stdout.take().unwrap());
+    assert_eq!(output.recv_timeout(LONG).unwrap(), "ready");
+    let proxy = child.id() as i32;
+    for target in [-proxy, proxy, -proxy] {
+        // A second SIGINT would arrive before the SIGTERM.
+        for (target, signal, name) in [(target, libc::SIGINT, "INT"), (proxy, libc::SIGTERM, "TERM")] {
+            // SAFETY: it takes no pointer, and the process and its group are those of our child.
+            assert_eq!(unsafe { libc::kill(target, signal) }, 0);
+            assert_eq!(output.recv_timeout(LONG).unwrap(), name);
+        }
+    }
+    fs::remove_file(bench.folder.path().join("request")).unwrap();
+    assert_eq!(child.wait().unwrap().code(), Some(9));
+}
+
+#[test]
 fn signals_reach_the_command() {
     let bench = Bench::new(0);
     for signal in [libc::SIGINT, libc::SIGTERM, libc::SIGHUP] {
@@ -110,14 +169,7 @@ fn signals_reach_the_command() {
         let script =
             format!("trap '{SEND}; exit 9' INT TERM HUP; {SEND}; echo ready; while :; do sleep 0.1; done");
         let mut command = bench.command(&[], &["sh", "-c", &script]);
-        // A shell cannot trap a signal that it inherits as ignored, as under nohup.
-        let restore = || {
-            // SAFETY: it is safe between fork and exec, and takes no pointer.
-            unsafe { libc::signal(libc::SIGHUP, libc::SIG_DFL) };
-            Ok(())
-        };
-        // SAFETY: the closure neither allocates nor takes a lock.
-        unsafe { std::os::unix::process::CommandExt::pre_exec(&mut command, restore) };
+        inherit(&mut command, signal, libc::SIG_DFL);
         let mut child = command.stdout(Stdio::piped()).spawn().unwrap();
         let output = lines(child.stdout.take().unwrap());
         assert_eq!(output.recv_timeout(LONG).unwrap(), "ready");
@@ -132,9 +184,10 @@ fn signals_reach_the_command() {
 #[cfg(target_os = "linux")]
 #[ignore = "needs script"]
 fn ctrl_c_reaches_the_command_once() {
-    let script = "n=0; trap \"n=\\$((n+1))\" INT; echo ready; while [ $n = 0 ]; do sleep 0.1; done; sleep 0.5; exit $((10+n))";
+    let script = "n=0; trap \"n=\\$((n+1))\" INT; read word; echo ${word}dy; while [ $n = 0 ]; do sleep 0.1; done; sleep 0.5; exit $((10+n))";
     let line = format!("exec $KDISSECT proxy --first-port 0 {} -- sh -c '{script}'", Bench::new(0).broker);
     let mut terminal = Terminal::run(&line, 80);
+    terminal.press("rea\n");
     terminal.wait_for("ready");
     terminal.press("\x03");
     assert_eq!(terminal.end().status, 11);

@@ -1,5 +1,10 @@
 //! The command whose traffic `kdissect proxy -- COMMAND` checks.
 
+#[cfg(unix)]
+mod signals;
+mod windows_path;
+
+use std::env;
 use std::ffi::OsString;
 use std::io;
 use std::path::Path;
@@ -25,7 +30,7 @@ const INTERVAL: Duration = Duration::from_millis(20);
 pub fn run(program: &OsString, arguments: &[OsString], servers: &str) -> Result<u8, Error> {
     // Its arguments can be secret, so only the program is named.
     let name = escape::file_name(Path::new(program));
-    let status = wait_for(Command::new(program).args(arguments).env(SERVERS, servers)).map_err(|error| {
+    let status = wait_for(command(Path::new(program)).args(arguments).env(SERVERS, servers)).map_err(|error| {
         let is_line = error.kind() == io::ErrorKind::NotFound && name.contains([' ', '=']);
         if is_line {
             let shell = if cfg!(windows) { "cmd /c \"LINE\"" } else { "sh -c 'LINE'" };
@@ -47,10 +52,18 @@ pub fn run(program: &OsString, arguments: &[OsString], servers: &str) -> Result<
     Ok(u8::try_from(code).unwrap_or(u8::MAX))
 }
 
+fn command(program: &Path) -> Command {
+    if cfg!(windows)
+        && let Some(file) = windows_path::find(program, &env::var_os("PATH").unwrap_or_default())
+    {
+        return Command::new(file);
+    }
+    Command::new(program)
+}
+
 fn wait_for(command: &mut Command) -> io::Result<ExitStatus> {
     let mut forwarder = Forwarder::new()?;
     let mut child = command.spawn()?;
-    forwarder.add_others();
     loop {
         // The child keeps its id until `try_wait` has seen its end, so no other process can get a signal.
         forwarder.pass_on(&child);
@@ -58,57 +71,6 @@ fn wait_for(command: &mut Command) -> io::Result<ExitStatus> {
             return Ok(status);
         }
         thread::sleep(INTERVAL);
-    }
-}
-
-#[cfg(unix)]
-mod signals {
-    use std::io;
-    use std::os::unix::process::ExitStatusExt;
-    use std::process::{Child, ExitStatus};
-
-    use rustix::process::{Pid, Signal, kill_process};
-    use signal_hook::consts::{SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2};
-    use signal_hook::iterator::SignalsInfo;
-    use signal_hook::iterator::exfiltrator::WithRawSiginfo;
-
-    /// The `si_code` of a signal that Linux itself has sent.
-    const SI_KERNEL: i32 = 0x80;
-
-    /// Catches the signals that would end this process.
-    pub struct Forwarder(SignalsInfo<WithRawSiginfo>);
-
-    impl Forwarder {
-        pub fn new() -> io::Result<Forwarder> {
-            SignalsInfo::new([SIGINT, SIGTERM]).map(Forwarder)
-        }
-
-        /// Catches the rarer signals. Before the start of the child, this would keep it from inheriting that one of them
-        /// is ignored, as under nohup.
-        pub fn add_others(&mut self) {
-            for signal in [SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2] {
-                // The signal then keeps its usual effect.
-                _ = self.0.add_signal(signal);
-            }
-        }
-
-        pub fn pass_on(&mut self, child: &Child) {
-            for info in self.0.pending() {
-                // A terminal sends these to the child too, and a second Ctrl-C makes test runners skip their cleanup.
-                let is_from_terminal = cfg!(target_os = "linux")
-                    && info.si_code == SI_KERNEL
-                    && matches!(info.si_signo, SIGINT | SIGQUIT);
-                if !is_from_terminal && let Some(signal) = Signal::from_named_raw(info.si_signo) {
-                    // It may have ended.
-                    _ = kill_process(Pid::from_child(child), signal);
-                }
-            }
-        }
-    }
-
-    /// The signal that has ended a process.
-    pub fn fatal(status: ExitStatus) -> Option<i32> {
-        status.signal()
     }
 }
 
@@ -125,8 +87,6 @@ mod signals {
         pub fn new() -> io::Result<Forwarder> {
             signal_hook::flag::register(signal_hook::consts::SIGINT, Arc::default()).map(|_| Forwarder)
         }
-
-        pub fn add_others(&mut self) {}
 
         pub fn pass_on(&mut self, _: &Child) {}
     }

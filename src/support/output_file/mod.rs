@@ -61,6 +61,17 @@ pub fn create(path: &Path) -> io::Result<(File, PendingFile)> {
     Ok((file, PendingFile { target, temporary: Some(temporary) }))
 }
 
+/// Tests whether a file can be created, and leaves nothing behind.
+///
+/// # Errors
+/// Those of [`create`]. A pipe or a device only has to exist, since closing a pipe would end its reader.
+pub fn probe(path: &Path) -> io::Result<()> {
+    if regular_target(path).is_some() || fs::metadata(path)?.is_dir() {
+        create(path)?;
+    }
+    Ok(())
+}
+
 /// Removes all files that are not committed, for a process that is about to end. No file can be created afterwards.
 pub fn remove_pending() {
     for path in temporary_files().take().unwrap_or_default() {

@@ -15,11 +15,12 @@ use crate::cli::inputs::filtered_captures::{Product, Source};
 use crate::cli::network::recording::{self, Both};
 use crate::cli::network::tested_command;
 use crate::cli::output::html_report::ReportArgs;
+use crate::cli::output::output_files;
 use crate::cli::signals;
 use crate::cli::terminal::streams::say;
 use kdissect::CaptureInput;
 use kdissect::network::proxy::Proxy;
-use kdissect::support::escape;
+use kdissect::support::{escape, output_file};
 
 /// The options for showing messages. The terminal belongs to the command instead.
 const FOR_TRAFFIC: [&str; 5] = ["view", "columns", "records", "record_format", "skip_aborted"];
@@ -60,6 +61,10 @@ pub fn run(
         && std::path::absolute(recording).ok() == std::path::absolute(report).ok()
     {
         return Err(Error(format!("{}: -w and -o need different files", escape::file_name(report))));
+    }
+    if let Some(report) = output_files::named(&args.gate.output) {
+        output_file::probe(report)
+            .map_err(|error| Error(format!("{}: {error}", escape::file_name(report))))?;
     }
     let copy = record(args.save_capture.as_deref(), &proxy)?;
     proxy.start().map_err(|error| Error(format!("cannot start a thread: {error}")))?;
