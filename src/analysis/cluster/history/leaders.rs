@@ -2,18 +2,21 @@
 //!
 //! Periods come from Metadata, DescribeTopicPartitions, AlterPartition and LeaderAndIsr, from errors that name the new
 //! leader, and from fetches that only a leader answers: those of followers and share consumers, and those before
-//! version 11. Responses with an outdated leader epoch are ignored.
+//! version 11. Responses with an outdated leader epoch are ignored, and so are those without an epoch that can
+//! predate the current one.
 
 use super::elections::{Eligibility, LeaderChange, may_lack_epoch};
 use super::reassignments::Reassignment;
 use crate::analysis::events::{Election, Replicas, Stamp};
-use crate::capture::Duration;
+use crate::capture::{Duration, elapsed};
 use crate::support::budget::Account;
 
 /// The number of periods that are kept of a partition. A rolling restart adds about ten.
 const PERIODS: usize = 256;
 /// A replica needs longer than this to join the ISR and then leave it, or be left as its only member.
 pub(super) const RECENT: Duration = Duration::from_secs(3);
+/// The time for which some brokers still answer with the state before an election, above all one that shuts down.
+const PROPAGATION: Duration = Duration::from_secs(2);
 
 /// A time in which the leader, its epoch, the replicas and the ISR were the same.
 #[derive(Clone, Debug)]
@@ -97,9 +100,10 @@ impl Leaders {
         if seen.leader_epoch.is_some() && seen.leader_epoch < self.highest_epoch {
             return false;
         }
-        if self.hides_leader(seen) {
+        if self.hides_leader(seen) || self.may_predate_epoch(seen, stamp) {
             return false;
         }
+        let may_be_new_epoch = seen.leader_epoch > self.highest_epoch.max(Some(0));
         self.highest_epoch = self.highest_epoch.max(seen.leader_epoch);
         if is_listed {
             self.follow_reassignment(seen, stamp, account);
@@ -119,8 +123,10 @@ impl Leaders {
         if is_listed && seen.leader.is_none() && seen.in_sync.len() == 1 && seen.leader_epoch.is_some() {
             self.eligibility.is_off = true;
         }
+        // A period without an epoch must not get one that can have begun later.
         if let Some(current) = self.periods.last_mut()
             && is_same_term(&current.replicas, seen)
+            && (!may_be_new_epoch || is_listed && is_propagating(current, stamp))
         {
             // Older versions of Metadata have no epoch.
             let leader_epoch = current.replicas.leader_epoch.or(seen.leader_epoch);
@@ -161,6 +167,25 @@ impl Leaders {
         let Some(current) = self.periods.last().map(|period| &period.replicas) else { return false };
         let is_same_epoch = seen.leader_epoch.is_some() && seen.leader_epoch == current.leader_epoch;
         is_same_epoch && seen.leader.is_none() && current.leader.is_some()
+    }
+
+    /// Whether a message without an epoch can come from a broker that has not yet learned of the latest one.
+    fn may_predate_epoch(&self, seen: &Replicas, stamp: Stamp) -> bool {
+        if seen.leader_epoch.is_some() || self.highest_epoch <= Some(0) {
+            return false;
+        }
+        let Some(place) =
+            self.periods.iter().position(|period| period.replicas.leader_epoch == self.highest_epoch)
+        else {
+            return false;
+        };
+        let latest = &self.periods[place];
+        let names_old_leader =
+            match self.periods[..place].iter().rev().find_map(|period| period.replicas.leader) {
+                Some(old) => seen.leader == Some(old),
+                None => seen.leader.is_some() && seen.leader != latest.replicas.leader,
+            };
+        names_old_leader && is_propagating(latest, stamp)
     }
 
     fn begin(&mut self, mut period: LeaderPeriod, account: &mut Account) -> bool {
@@ -209,6 +234,10 @@ impl Leaders {
     }
 }
 
+fn is_propagating(period: &LeaderPeriod, now: Stamp) -> bool {
+    elapsed(period.first.time, now.time).is_some_and(|age| age < PROPAGATION)
+}
+
 fn is_same_term(a: &Replicas, b: &Replicas) -> bool {
     a.leader == b.leader && a.leader_epoch.zip(b.leader_epoch).is_none_or(|(a, b)| a == b)
 }
@@ -230,4 +259,45 @@ pub(super) fn missing_in(list: &[i32], wanted: &[i32]) -> Vec<i32> {
 fn lists_memory(replicas: &Replicas) -> usize {
     size_of::<Replicas>()
         + (replicas.all.len() + replicas.in_sync.len() + replicas.offline.len()) * size_of::<i32>()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::capture::Time;
+    use crate::support::budget::{Budget, Share};
+
+    /// The leader, epoch and ISR size of each period. A message has its time in seconds and then these three.
+    fn periods(messages: &[(i64, i32, Option<i32>, i32)]) -> Vec<(i32, Option<i32>, usize)> {
+        let mut leaders = Leaders::default();
+        let mut account = Budget::default().account(Share::Tables, "periods are missing");
+        for &(second, leader, leader_epoch, in_sync) in messages {
+            let seen = Replicas {
+                leader: Some(leader),
+                leader_epoch,
+                in_sync: (1..=in_sync).collect(),
+                ..Replicas::default()
+            };
+            let stamp = Stamp { time: Some(Time(second * 1_000_000_000)), ..Stamp::default() };
+            leaders.observe(&seen, in_sync > 0, stamp, &mut account);
+        }
+        let states = leaders.periods.iter().map(|period| &period.replicas);
+        states.map(|state| (state.leader.unwrap(), state.leader_epoch, state.in_sync.len())).collect()
+    }
+
+    #[test]
+    fn stale_metadata_without_an_epoch_is_no_election() {
+        let count = |second, leader| {
+            periods(&[(1, 1, Some(0), 3), (10, 2, Some(1), 3), (second, leader, None, 3)]).len()
+        };
+        assert_eq!([count(11, 1), count(13, 1), count(11, 3)], [2, 3, 3]);
+    }
+
+    #[test]
+    fn an_epoch_does_not_get_the_isr_of_an_earlier_one() {
+        let stale = [(1, 1, Some(0), 3), (10, 1, Some(1), 0), (10, 1, None, 3), (11, 1, Some(1), 2)];
+        assert_eq!(periods(&stale), [(1, Some(0), 3), (1, Some(1), 2)]);
+        assert_eq!(periods(&[(1, 1, None, 3), (2, 1, Some(1), 0)]), [(1, None, 3), (1, Some(1), 0)]);
+        assert_eq!(periods(&[(1, 1, None, 3), (2, 1, Some(1), 3)]), [(1, Some(1), 3)]);
+    }
 }

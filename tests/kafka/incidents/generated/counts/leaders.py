@@ -4,11 +4,12 @@ from collections.abc import Iterator
 
 from counts.tables import Tables
 from plan import Kind
-from truth import Span
+from truth import BROKER_FAULTS, Span
 from verdict import Verdict
 
 # Brokers learn of the controller's decisions at once, unless they are paused. Responses can be slow, too.
 STALE_SECONDS = 12
+LEADER_NOT_AVAILABLE = 5
 LISTINGS = ("Metadata", "DescribeTopicPartitions")
 
 
@@ -22,7 +23,8 @@ class Leaders(Tables):
             states = self.truth.states(row["partition"], Span(oldest, time))
             subject = f"partition {row['partition']} at {time:.1f} s"
             leader, epoch = -1 if row["leader"] is None else row["leader"], row["leaderEpoch"]
-            states = [each for each in states if each.leader == leader and epoch in (None, each.epoch)]
+            leaders = {leader} | (self.hidden_leaders(time) if leader == -1 else set())
+            states = [each for each in states if each.leader in leaders and epoch in (None, each.epoch)]
             reason = None if states else "the controller has no such state"
             yield Verdict("leaders.leader", f"{subject}: leader {leader} in epoch {epoch}", reason)
             if not states:
@@ -45,3 +47,10 @@ class Leaders(Tables):
                 is_unclean = any(each.is_unclean and each.leader == leader and each.time <= time for each in history)
                 reason = None if is_unclean else "the controller elected it cleanly"
                 yield Verdict("leaders.isUncleanElection", f"{subject}: unclean", reason)
+
+    def hidden_leaders(self, time: float) -> set[int | None]:
+        """Metadata has no leader as soon as its broker is gone, even before the partition's state changes."""
+        calls = [call for call in self.truth.calls("Metadata") if abs(call.until - time) < 1e-3]
+        if not any(LEADER_NOT_AVAILABLE in call.exchange.errors for call in calls):
+            return set()
+        return {each.broker for each in self.truth.events(BROKER_FAULTS, Span(time - 1, time))}
