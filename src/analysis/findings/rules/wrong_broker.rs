@@ -46,7 +46,10 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let harmful = combined(harmful)
         .into_iter()
         .map(|failure| (if failure.persists() { Error } else { Warning }, failure));
-    let passing = combined(passing).into_iter().filter(|failure| is_repeated(&failure.evidence));
+    // Followers get these errors at each new leader epoch, until the controller has told them of it.
+    let passing = combined(passing)
+        .into_iter()
+        .filter(|failure| !failure.request.is_follower && is_repeated(&failure.evidence));
     for (severity, failure) in harmful.chain(passing.map(|failure| (Info, failure))) {
         let cluster = report.cluster;
         let finding = report
@@ -92,7 +95,11 @@ fn explain(finding: &mut Finding, failure: &Failure, partition: PartitionKey, cl
         return;
     };
     let name = cluster.partition_name(partition);
-    let changes = history.leader_changes().count();
+    // Without epochs, brokers that disagree about the leader look like elections.
+    let dated = history.periods().iter().filter(|period| period.replicas.leader_epoch.is_some());
+    let mut leaders = Vec::from_iter(dated.filter_map(|period| period.replicas.leader));
+    leaders.dedup();
+    let changes = leaders.len().saturating_sub(1);
     if changes as u64 >= REPEATED {
         finding
             .and(format!("The leader of {name} changed {changes} times."))
@@ -207,5 +214,31 @@ mod tests {
             })
         };
         assert!(detail(3).contains(FOLLOWS) && !detail(2).contains("refreshed its metadata"));
+    }
+
+    #[test]
+    fn errors_on_connections_long_apart_are_separate_moves() {
+        let causes = |later_port: u16| {
+            let mut talk = checked();
+            talk.produce(50000, 1, 6);
+            talk.wait(8000);
+            talk.repeat(2, 300, |talk, _| talk.produce(later_port, 1, 6)).causes()
+        };
+        assert_eq!(causes(50000), [("wrong-broker", Error)]);
+        assert_eq!(causes(50001), []);
+    }
+
+    #[test]
+    fn a_truncated_request_can_be_the_recovery() {
+        let causes = |is_retried: bool| {
+            let mut talk = checked().repeat(6, 300, |talk, _| talk.produce(50000, 1, 6));
+            if is_retried {
+                talk.snap_length = 70;
+                talk.produce(50000, 1, 0);
+            }
+            talk.causes()
+        };
+        assert_eq!(causes(false), [("wrong-broker", Warning)]);
+        assert_eq!(causes(true), [("wrong-broker", Info)]);
     }
 }

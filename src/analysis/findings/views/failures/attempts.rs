@@ -10,7 +10,7 @@ use crate::analysis::events::{Exchange, Produced, Stamp};
 use crate::analysis::processes::{Channel, Continuity, LastUse};
 use crate::capture::{Duration, elapsed};
 use crate::protocol::api_keys::METADATA;
-use crate::protocol::error_codes::COORDINATOR_NOT_AVAILABLE;
+use crate::protocol::error_codes::{COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR, NOT_LEADER_OR_FOLLOWER};
 
 /// The attempts in a row, and their duration, from which on an operation keeps failing.
 const ATTEMPTS: u64 = 3;
@@ -46,12 +46,23 @@ impl Attempts {
 
     /// Whether a refusal belongs to this episode rather than to a new one.
     pub fn continues_with(&self, exchange: &Exchange) -> bool {
+        if self.is_another_move(exchange) {
+            return false;
+        }
         self.failure.success.is_none()
             || self.last.is_some_and(|last| {
                 !self.has_recovered
                     && last.used.channel.connection == exchange.connection
                     && elapsed(last.response.time, exchange.last().time).is_none_or(|pause| pause <= BACKOFF)
             })
+    }
+
+    /// Whether a client is at the wrong broker anew. Clients retry at once after such an error, so one that stays away
+    /// and then reconnects was not being rejected meanwhile.
+    fn is_another_move(&self, exchange: &Exchange) -> bool {
+        matches!(self.failure.code, NOT_COORDINATOR | NOT_LEADER_OR_FOLLOWER)
+            && self.has_reconnected(exchange)
+            && elapsed(self.failure.evidence.last(), exchange.request.time) >= Some(PERSISTENT)
     }
 
     /// Whether a request uses a connection to the same listener that is newer than the last refusal.
@@ -124,8 +135,9 @@ impl Attempts {
             return failure;
         }
         let until = last.map(|last| last + due.max(BACKOFF)).min(end);
-        let is_observed = self.last.is_some_and(|attempt| unclear < attempt.response.number)
-            && cluster.coverage().has_all_messages(failure.client, last, until);
+        let may_have_succeeded = self.last.is_none_or(|attempt| unclear >= attempt.response.number);
+        let is_observed =
+            !may_have_succeeded && cluster.coverage().has_all_messages(failure.client, last, until);
         // If a topic id got its name too late, the success can come under the key of that name.
         let is_renamed = failure.topic.is_some_and(|topic| cluster.canonical(topic) != topic);
         failure.success = None;
@@ -133,6 +145,8 @@ impl Attempts {
             Ending::Unknown
         } else if self.lasts(if failure.meaning == Meaning::Step { ENDLESS } else { PERSISTENT }) {
             Ending::Persists
+        } else if may_have_succeeded && failure.meaning != Meaning::Final {
+            Ending::Unknown
         } else {
             Ending::Open
         };
