@@ -1,5 +1,6 @@
 //! Advertised address cannot be reached.
 
+use super::broker_down::{FENCED, was_dropped};
 use super::prelude::*;
 use crate::analysis::cluster::{AddressSource, Advertised};
 use crate::analysis::findings::views::availability::Outage;
@@ -56,8 +57,8 @@ pub(super) fn advertised_at<'r>(
 pub(super) fn report(report: &mut Report<'_>) {
     let Report { cluster, availability, .. } = *report;
     for (endpoint, outage) in availability.unreachable() {
-        let Some(known) =
-            advertised_at(report, endpoint, outage).filter(|known| !cluster.has_left(known.key()))
+        let Some(known) = advertised_at(report, endpoint, outage)
+            .filter(|known| !was_dropped(known.key(), outage, cluster))
         else {
             continue;
         };
@@ -70,6 +71,7 @@ pub(super) fn report(report: &mut Report<'_>) {
         let answering = listed(answering.filter(|at| cluster.cluster_at(*at) == Some(known.cluster)));
         let attempts = counted(outage.attempts.count, "attempt");
         let detail = format!("{attempts} to connect to broker {id} ({endpoint}) failed.");
+        let may_be_down = may_have_crashed(known.key(), outage, report);
         let finding = report
             .add(&KIND, endpoint, &evidence, detail)
             .and(format!("The {}.", outage.failure()))
@@ -85,7 +87,23 @@ pub(super) fn report(report: &mut Report<'_>) {
         if !answering.is_empty() {
             finding.and(format!("The cluster responded at {answering}."));
         }
+        if may_be_down {
+            finding.and("The capture does not show whether the broker was running.").advise(
+                "Check that the broker is running: after a crash, it stays listed until its session expires. \
+                 If it is running, check firewalls and its address in advertised.listeners.",
+            );
+        }
     }
+}
+
+/// Whether another broker is reachable at its own address, and this one was listed no longer than a dead one is.
+fn may_have_crashed(node: NodeKey, outage: &Outage, report: &Report<'_>) -> bool {
+    let Report { cluster, availability, .. } = *report;
+    let answers = |node: NodeKey| cluster.endpoints_of(node).any(|at| availability.has_answered(at));
+    let last_listed = report.end().and_then(|end| cluster.last_listed(node, end));
+    !answers(node)
+        && cluster.listed_nodes(node.cluster).any(answers)
+        && elapsed(outage.attempts.first(), last_listed) < Some(FENCED)
 }
 
 #[cfg(test)]
@@ -106,5 +124,30 @@ mod tests {
             "refused. Metadata advertised broker 1 as 10.0.0.3:9092",
         );
         assert_eq!(talk("10.0.0.2").causes(), [("broker-unreachable", Info)]);
+    }
+
+    /// Broker 2 refuses connections for some seconds, while broker 1 lists it.
+    fn refusing(seconds: u16) -> Talk {
+        checked().repeat(seconds, 1000, |talk, number| {
+            talk.broker = (2, 9092);
+            talk.replicas((2, 0), &[2, 1], &[2, 1], &[]);
+            talk.broker = (3, 9092);
+            talk.refused(50001 + number);
+        })
+    }
+
+    #[test]
+    fn a_broker_stays_listed_for_a_while_after_a_crash() {
+        assert!(refusing(5).action("advertised-unreachable").starts_with("Check that the broker is running"));
+        assert!(refusing(25).action("advertised-unreachable").starts_with("Check that clients can reach"));
+    }
+
+    #[test]
+    fn a_broker_that_leaves_the_list_and_returns_was_down() {
+        let mut talk = refusing(5);
+        talk.metadata(50900, "10.0.0.2", &[]);
+        talk.replicas((2, 2), &[2, 1], &[2, 1], &[]);
+        let ids = Vec::from_iter(talk.found().into_iter().map(|(id, _)| id));
+        assert!(ids.contains(&"broker-down") && !ids.contains(&"advertised-unreachable"), "{ids:?}");
     }
 }

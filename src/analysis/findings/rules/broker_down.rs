@@ -62,7 +62,7 @@ pub(super) static KIND: Kind = Kind {
 /// The time without a leader that is more than a short disturbance.
 const OUTAGE: Duration = Duration::from_secs(3);
 /// The time by which a controller has replaced a leader that has died. `broker.session.timeout.ms` is 9 s by default.
-const FENCED: Duration = Duration::from_secs(18);
+pub(super) const FENCED: Duration = Duration::from_secs(18);
 
 pub(super) fn report(report: &mut Report<'_>) {
     let availability = report.availability;
@@ -118,8 +118,15 @@ fn find_broker<'r>(
         .or_else(|| Some(super::advertised_unreachable::advertised_at(report, endpoint, outage)?.key()));
     let has_left = node.is_some_and(|node| cluster.has_left(node));
     let is_broker = uptime.is_kafka_port || cluster.is_broker(endpoint);
-    let has_worked = has_left || is_broker && availability.has_answered(endpoint);
+    let has_worked = node.is_some_and(|node| was_dropped(node, outage, cluster))
+        || is_broker && availability.has_answered(endpoint);
     has_worked.then_some(Down { endpoint, node, uptime, outage, attempts, has_left })
+}
+
+/// Whether the cluster has dropped a broker, for good or until after an outage. Its address is not at fault then.
+pub(super) fn was_dropped(node: NodeKey, outage: &Outage, cluster: &Cluster) -> bool {
+    cluster.has_left(node)
+        || outage.attempts.last().is_some_and(|last| cluster.has_returned_since(node, last))
 }
 
 fn describe(down: &Down<'_>, report: &mut Report<'_>) {
@@ -164,7 +171,8 @@ impl Impact {
         // A broker that shuts down leaves the cluster at once. An election or a reassignment can precede a crash
         // too.
         let last_listed = node.and_then(|node| cluster.last_listed(node, end));
-        let is_controlled = outage.handover.is_some() && last_listed.is_none_or(|last| last - start < OUTAGE);
+        let is_controlled =
+            outage.handover.is_some() && led < SECOND && last_listed.is_none_or(|last| last - start < OUTAGE);
         let peers = availability.peers(endpoint, &outage.callers, cluster);
         let has_unseen_peers = lacks_peers(down, !peers.is_empty(), report);
         // Followers keep calling a broker only while it is their leader.
@@ -448,5 +456,21 @@ mod tests {
             talk.findings().iter().find(|found| found.kind.id == "broker-down").unwrap().severity
         };
         assert_eq!([severity(&[]), severity(&[2]), severity(&[2, 1])], [Info, Info, Warning]);
+    }
+
+    #[test]
+    fn a_broker_that_still_leads_has_not_handed_over() {
+        let is_controlled = |leader: i64| {
+            let mut talk = checked();
+            talk.produce(50000, 1, 6);
+            let talk = talk.repeat(3, 1200, |talk, number| {
+                talk.broker = (2, 9092);
+                talk.refused(50001 + number);
+                talk.broker = (3, 9092);
+                talk.replicas((leader, 1), &[1, 2], &[1, 2], &[]);
+            });
+            talk.details().iter().any(|(_, detail)| detail.contains("A controlled shutdown"))
+        };
+        assert!(is_controlled(2) && !is_controlled(1));
     }
 }

@@ -118,7 +118,11 @@ def others_responded(claim: Claim) -> None:
     require(other_answers(claim, claim.truth.capture), "no other broker answered")
 
 
-never("advertised-unreachable", r"advertised\.listeners", "each broker advertises a reachable address", ACTIONS)
+@advises("advertised-unreachable", r"advertised\.listeners")
+def doubts_address(claim: Claim) -> None:
+    is_second = claim.finding["action"].startswith("Check that the broker is running")
+    require(is_second, "each broker advertises a reachable address")
+    require(claim.truth.events(BROKER_STOPS, claim.around, claim.broker), "the broker was running")
 
 
 @says("broker-down", r"Established connections still worked")
