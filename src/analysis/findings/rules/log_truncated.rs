@@ -334,7 +334,9 @@ fn explain(finding: &mut Finding, reason: Reason, loss: &Loss<'_>, place: &str) 
             KIND.action.to_owned(),
         ),
     };
-    finding.likely_cause = cause;
+    if let Some(cause) = cause {
+        finding.infer(cause);
+    }
     finding
         .and(capitalized(format!("{place}{clause}.")))
         .advise(action)
