@@ -96,7 +96,10 @@ impl Step<'_> {
             Step::Ended(ended) => ended.apply(cluster, ledger, emit),
             Step::Note(note) => emit.event(&Event::Noted(&note), cluster, ledger),
             Step::FullWindow(segment) => emit.event(&Event::FullWindow(&segment), cluster, ledger),
-            Step::SlowAck(slow) => emit.event(&Event::SlowAck(&slow), cluster, ledger),
+            Step::SlowAck(slow) => {
+                cluster.add_slow_ack(&slow);
+                emit.event(&Event::SlowAck(&slow), cluster, ledger);
+            }
         }
     }
 

@@ -1,7 +1,7 @@
 //! The followers of a partition, as their Fetch requests show them. Only a capture at a broker has those.
 
 use crate::analysis::cluster::{ClientKey, Cluster};
-use crate::analysis::events::{Details, Exchange, Fetch, Fetched, Stamp, Status};
+use crate::analysis::events::{Details, Exchange, Fetch, Fetched, SlowAck, Stamp, Status};
 use crate::capture::{Duration, Endpoint, Period, elapsed};
 use crate::support::budget::HeapSize;
 
@@ -76,11 +76,18 @@ pub struct Fetcher {
     /// The last response, and whether it has fetched again since.
     pub answered: Option<Stamp>,
     pub is_waiting: bool,
-    /// The last long time from a response to the next request.
+    /// Whether that exchange had an error or gave up partitions. The follower then backs off, or turns to
+    /// another leader.
+    pub may_back_off: bool,
+    /// The last long time from a response to the next request, other than for backing off.
     pub absence: Option<Period>,
     /// The last time from a request to a response with fewer bytes of records than it asks for at least.
     pub held: Option<Period>,
     responses: Responses,
+    /// Its end of the connection, once the capture is known to have the segments without data.
+    endpoint: Option<Endpoint>,
+    /// The longest time that a response has waited for its TCP acknowledgment.
+    slowest_ack: Option<Period>,
 }
 
 #[derive(Clone, Copy, Default, Debug)]
@@ -88,6 +95,14 @@ struct Responses {
     all: u64,
     /// Those that reached the limit for a whole response.
     full: u64,
+}
+
+impl Fetcher {
+    /// The longest time for which TCP left a response unacknowledged, if that was during a period. The follower
+    /// has no share in it: its host acknowledges data even while the process is paused.
+    pub fn network_delay(&self, during: Period) -> Option<Duration> {
+        self.slowest_ack.filter(|wait| wait.overlaps(during)).map(Period::duration)
+    }
 }
 
 impl Behind {
@@ -233,8 +248,18 @@ impl Cluster {
             && let Some((from, to)) =
                 fetcher.answered.and_then(|response| response.time).zip(exchange.request.time)
             && to - from >= ABSENT
+            && !fetcher.may_back_off
         {
             fetcher.absence = Some(Period::new(from, to));
+        }
+    }
+
+    pub(in crate::analysis) fn add_slow_ack(&mut self, slow: &SlowAck) {
+        for (key, fetcher) in self.fetchers.iter_mut() {
+            let is_own = key.leader == slow.sender && fetcher.endpoint == Some(slow.receiver);
+            if is_own && fetcher.slowest_ack.is_none_or(|known| known.duration() < slow.waited) {
+                fetcher.slowest_ack = Some(Period::new(slow.time - slow.waited, slow.time));
+            }
         }
     }
 
@@ -245,6 +270,10 @@ impl Cluster {
         let bytes: u64 = fetch.partitions.iter().map(|row| row.place.len() as u64).sum();
         fetcher.answered = Some(response);
         fetcher.is_waiting = false;
+        fetcher.may_back_off = !exchange.errors.is_empty() || !fetch.forgotten.is_empty();
+        if exchange.round_trip.latest_broker_leg().is_some() {
+            fetcher.endpoint = Some(exchange.from);
+        }
         fetcher.responses.all += 1;
         fetcher.responses.full += u64::from(fetch.max_bytes.is_some_and(|limit| is_nearly(bytes, limit)));
         if (1..u64::try_from(fetch.min_bytes).unwrap_or(0)).contains(&bytes) {

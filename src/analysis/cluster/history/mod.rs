@@ -102,6 +102,11 @@ impl PartitionHistory {
         self.leaders.elections()
     }
 
+    /// The message that first showed the current leader or its epoch, if the capture has an earlier one.
+    pub fn last_election(&self) -> Option<Stamp> {
+        self.leaders.last_election()
+    }
+
     /// The elections that another broker than the old leader has won.
     pub fn leader_changes(&self) -> impl Iterator<Item = LeaderChange<'_>> {
         self.elections().filter(|election| !election.is_return())

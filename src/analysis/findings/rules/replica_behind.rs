@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use super::prelude::*;
-use crate::analysis::cluster::{Behind, Follower, LeaderPeriod, PartitionHistory};
+use super::slow_follower::explain_by_network;
+use crate::analysis::cluster::{Behind, ClusterMode, Fetcher, Follower, LeaderPeriod, PartitionHistory};
 use crate::analysis::events::Replicas;
 use crate::analysis::findings::Finding;
 
@@ -17,7 +18,8 @@ pub(super) static KIND: Kind = Kind {
              another 100 offsets behind.",
             "Metadata shows an offline replica on a running broker. If the broker may be shutting down, the \
              replica must stay offline for 5 s.",
-            "A replica's broker is down throughout the capture, or while a reassignment waits for that broker.",
+            "A replica's broker is missing from Metadata throughout the capture, during a reassignment, or while \
+             it keeps responding.",
             "A replica leaves the ISR twice under the same leader.",
             "A running broker is out of the ISR. During a reassignment or leader change, this must last 10 s.",
         ],
@@ -42,6 +44,8 @@ pub(super) static KIND: Kind = Kind {
 const LASTING: Duration = Duration::from_secs(5);
 /// Metadata shows a follower that has restarted outside of the ISR for longer.
 const OUT_OF_SYNC: Duration = Duration::from_secs(10);
+/// A broker with a consumer or a follower responds more often than this.
+const SILENT: Duration = Duration::from_millis(1500);
 /// The growth of a lag that is more than the batches in flight, in offsets.
 const GROWTH: u64 = 100;
 /// A replica that needs longer than this to catch up does not, for practical purposes.
@@ -65,6 +69,8 @@ enum Cause {
     DiskFailed,
     /// Its broker is not in the cluster.
     BrokerAbsent,
+    /// Its broker is not in the cluster, but keeps responding at this endpoint.
+    CutOff(Endpoint),
     /// It leaves the ISR again and again.
     Flapping,
     OutOfSync,
@@ -180,7 +186,9 @@ fn by_listings(
     let listings: Vec<&LeaderPeriod> = history.listings().collect();
     let replica = ListedReplica { partition, node, history, listings };
     let is_absent = !cluster.listed_nodes(node.cluster).any(|listed| listed == node);
-    if is_absent {
+    if let Some(found) = replica.find_cut_off_broker(report) {
+        Some(found)
+    } else if is_absent {
         replica.find_absent_broker(cluster)
     } else if replica
         .listings
@@ -237,6 +245,24 @@ impl ListedReplica<'_> {
     fn down_since(&self, is_down: impl Fn(&LeaderPeriod) -> bool, cluster: &Cluster) -> Option<Evidence> {
         last_run(&self.listings, is_down)
             .filter(|evidence| cluster.has_list_since(self.node.cluster, evidence.messages[0]))
+    }
+
+    /// Its broker responded before and after the cluster had dropped it. One that is paused or restarts falls silent.
+    fn find_cut_off_broker(&self, report: &Report<'_>) -> Option<(Cause, Lagging)> {
+        let unlisted = self.listings.iter().find(|period| {
+            let last_listed = period.last.time.and_then(|time| report.cluster.last_listed(self.node, time));
+            self.is_out(period) && period.is_in_metadata && last_listed < period.first.time
+        })?;
+        let dropped = unlisted.first.time?;
+        let endpoint = endpoint_of_unlisted(self.node, report)?;
+        let uptime = report.availability.at(endpoint)?;
+        let around = Period::new(dropped - LASTING, dropped + LASTING);
+        if !uptime.outages.is_empty() || uptime.answers.longest_pause(around).duration() >= SILENT {
+            return None;
+        }
+        let mut evidence = Evidence::of(unlisted.first);
+        evidence.extend_to(unlisted.last.time);
+        Some((Cause::CutOff(endpoint), self.lagging(evidence, true)))
     }
 
     /// Its broker is not among the brokers of the cluster.
@@ -306,12 +332,41 @@ impl ListedReplica<'_> {
                 .endpoints_of(self.node)
                 .filter_map(|at| report.availability.at(at))
                 .any(|known| known.resignations.last().is_some());
+        // Listings can be rare, and a leader adds a follower to the ISR as soon as it has caught up.
+        let has_caught_up = self.history.followers().iter().any(|follower| {
+            follower.fetcher.node == self.node.id
+                && follower.last.time > evidence.last()
+                && follower.lag() == Some(0)
+        });
+        // Controllers name the ISR without saying which brokers run, so the broker can have been away.
+        let is_shown_running = report.cluster.is_listed_since(self.node, evidence.messages[0])
+            && report.cluster.has_list_since(self.node.cluster, evidence.messages[0]);
         // A reassignment takes the time that it takes, and only the fetches show whether it gets on.
-        if !is_lasting && (is_being_added || is_moving) {
+        if !is_lasting && (is_being_added || is_moving || has_caught_up || !is_shown_running) {
             return None;
         }
         Some((Cause::OutOfSync, self.lagging(evidence, is_lasting && !is_being_added)))
     }
+}
+
+/// The endpoint of a broker. If Metadata never lists it, that is the only one in its cluster at which clients work
+/// and that belongs to no listed broker.
+fn endpoint_of_unlisted(node: NodeKey, report: &Report<'_>) -> Option<Endpoint> {
+    let Report { cluster, availability, .. } = *report;
+    if let Some(known) = cluster.endpoints_of(node).next() {
+        return Some(known);
+    }
+    let listed: Vec<Endpoint> = cluster
+        .listed_nodes(node.cluster)
+        .map(|other| cluster.endpoints_of(other).next())
+        .collect::<Option<_>>()?;
+    let mut strangers = availability.iter().map(|(at, _)| at).filter(|at| {
+        cluster.cluster_at(*at) == Some(node.cluster)
+            && listed.iter().all(|other| other.address != at.address && other.port == at.port)
+            && availability.has_served(*at)
+    });
+    let only = strangers.next()?;
+    strangers.next().is_none().then_some(only)
 }
 
 /// The evidence of the last periods, as far back as they meet a condition.
@@ -334,10 +389,10 @@ fn judge(report: &mut Report<'_>, topic: TopicKey, id: i32, cause: Cause, all: &
     let names = listed(all.iter().map(|one| cluster.partition_name(one.partition)));
     let name = cluster.partition_name(worst.partition);
     let time = worst.evidence.duration();
-    let has_figures = worst.behind.is_some() || cause == Cause::OutOfSync && time > Duration::ZERO;
+    let has_figures = worst.behind.is_some() || cause == Cause::OutOfSync && time >= SECOND;
     let what = match cause {
         Cause::DiskFailed => format!("was running, but its replica of {names} was offline"),
-        Cause::BrokerAbsent => {
+        Cause::BrokerAbsent | Cause::CutOff(_) => {
             format!("has a replica of {names}, but was missing from the broker list")
         }
         Cause::Flapping => format!("repeatedly dropped out of the ISR of {names}"),
@@ -356,6 +411,9 @@ fn judge(report: &mut Report<'_>, topic: TopicKey, id: i32, cause: Cause, all: &
         .fact("partitions", Vec::from_iter(all.iter().map(|one| one.partition.index)));
     if has_figures {
         finding.fact("examplePartition", worst.partition.index).fact("durationMs", time.as_millis());
+    }
+    if let Cause::CutOff(endpoint) = cause {
+        return explain_cut_off(finding.lasts_until(end), node, endpoint, cluster);
     }
     if worst.behind.is_none_or(|behind| !behind.has_ended) {
         finding.lasts_until(end).standing();
@@ -377,6 +435,9 @@ fn judge(report: &mut Report<'_>, topic: TopicKey, id: i32, cause: Cause, all: &
         finding.and(format!("A reassignment is adding this broker as a replica of {added}."));
     }
     match worst.behind {
+        Some(_) if cause == Cause::Slow && is_held_up_by_network(node, &evidence, cluster) => {
+            explain_by_network(finding)
+        }
         Some(behind) => explain_fetches(finding, cause, &behind, worst.max_bytes),
         None if cause == Cause::DiskFailed => {
             _ = finding.because(
@@ -389,11 +450,13 @@ fn judge(report: &mut Report<'_>, topic: TopicKey, id: i32, cause: Cause, all: &
             let is_replaced = super::no_leader::explain_replacement(finding, node, cluster);
             if !is_replaced {
                 finding.because(
-                    "The broker is down, which leaves its partitions under-replicated.",
-                    "Start the broker, or move its replicas elsewhere with kafka-reassign-partitions.sh.",
+                    "The broker is down, stalled or cut off from the cluster.",
+                    "Start the broker, or check its log for a lost session. If it is gone for good, move its \
+                 replicas with kafka-reassign-partitions.sh.",
                 );
             }
         }
+        None if is_held_up_by_network(node, &evidence, cluster) => explain_by_network(finding),
         None => explain_listings(finding, node, cluster),
     }
     if has_figures && all.len() > 1 {
@@ -457,15 +520,47 @@ fn explain_fetches(finding: &mut Finding, cause: Cause, behind: &Behind, max_byt
     }
 }
 
+fn explain_cut_off(finding: &mut Finding, node: NodeKey, endpoint: Endpoint, cluster: &Cluster) {
+    let registry = match cluster.mode(node.cluster) {
+        Some(ClusterMode::ZooKeeper) => "ZooKeeper",
+        Some(ClusterMode::KRaft) => "the KRaft controller",
+        None => "ZooKeeper or the KRaft controller",
+    };
+    finding
+        .and(format!("The broker at {endpoint} kept responding, although Metadata did not list it."))
+        .in_brief(format!("Broker {} dropped out of the cluster", node.id))
+        .involves([Key::Broker(endpoint)])
+        .because(
+            format!("Broker {} was running, but had lost its session with {registry}.", node.id),
+            format!(
+                "Check the broker log, and the network from the broker to {registry}. Records that the \
+                 broker accepted meanwhile with acks=0 or acks=1 can be lost."
+            ),
+        );
+}
+
+fn fetchers_of(node: NodeKey, cluster: &Cluster) -> impl Iterator<Item = &Fetcher> {
+    let own = cluster.fetchers().filter(move |(key, _)| {
+        key.node == node.id && cluster.cluster_at(key.leader).is_none_or(|known| known == node.cluster)
+    });
+    own.map(|(_, fetcher)| fetcher)
+}
+
+/// Whether responses were slow to reach a follower, for at least half as long as it seemed to pause.
+fn is_held_up_by_network(node: NodeKey, evidence: &Evidence, cluster: &Cluster) -> bool {
+    let Some(times) = evidence.times else { return false };
+    // Listings show only a part of the time outside of the ISR.
+    let around = Period::new(times.start - OUT_OF_SYNC, times.end + OUT_OF_SYNC);
+    fetchers_of(node, cluster).any(|fetcher| {
+        fetcher.absence.is_some_and(|absence| fetcher.network_delay(around) >= Some(absence.duration() / 2))
+    })
+}
+
 /// Adds what the requests of a follower say, if the capture has any.
 fn explain_listings(finding: &mut Finding, node: NodeKey, cluster: &Cluster) {
     /// With a longer wait, one idle fetch can outlast the `replica.lag.time.max.ms` of a cluster.
     const LONG_WAIT_MS: i32 = 2000;
-    let own = || {
-        let all = cluster.fetchers().filter(|(key, _)| key.node == node.id);
-        all.filter(|(key, _)| cluster.cluster_at(key.leader).is_none_or(|known| known == node.cluster))
-            .map(|(_, one)| one)
-    };
+    let own = || fetchers_of(node, cluster);
     let absence = own().filter_map(|fetcher| fetcher.absence).map(Period::duration).max();
     if let Some(absence) = absence.filter(|absence| *absence >= SECOND) {
         finding
@@ -715,5 +810,45 @@ mod tests {
         let (_, detail) = talk.details().remove(0);
         assert!(detail.contains("out of the ISR of orders-1 for 24.0"), "{detail}");
         assert!(detail.ends_with("The follower also lagged on orders-0."), "{detail}");
+    }
+
+    #[test]
+    fn a_missing_broker_that_keeps_responding_is_not_down() {
+        let talk = |silent: std::ops::Range<u16>| {
+            checked().repeat(28, 500, |talk, round| {
+                if round == 14 {
+                    talk.broker = (2, 9092);
+                    talk.replicas((1, 1), &[7, 1], &[1], &[]);
+                }
+                if !silent.contains(&round) {
+                    talk.broker = (8, 9092);
+                    talk.heartbeat(0);
+                }
+            })
+        };
+        talk(0..0).assert_cause("replica-behind", Warning, "Broker 7 was running, but had lost its session");
+        talk(6..16).assert_cause("replica-behind", Info, "down, stalled or cut off");
+    }
+
+    #[test]
+    fn a_follower_that_has_caught_up_is_no_longer_out_of_sync() {
+        let found = |high_watermark: i64| {
+            let mut talk = checked();
+            talk.replicas((1, 0), &[1, 3], &[1], &[]);
+            let response = [
+                text("Responses.Topic", "orders"),
+                int("Responses.Partitions.HighWatermark", high_watermark),
+            ];
+            talk.exchange(
+                50001,
+                ("Fetch", 11),
+                5,
+                &[int("ReplicaId", 3), text("Topics.Topic", "orders")],
+                &response,
+            );
+            talk.found()
+        };
+        assert_eq!(found(0), []);
+        assert_eq!(found(900), [("replica-behind", 1)]);
     }
 }

@@ -4,6 +4,7 @@ use std::net::IpAddr;
 
 use super::prelude::*;
 use crate::analysis::cluster::FetcherKey;
+use crate::analysis::findings::Finding;
 use crate::analysis::findings::tools::episode_log::{EpisodeLog, note};
 use crate::analysis::findings::views::availability::{ZooKeeperOutage, identified};
 
@@ -40,6 +41,8 @@ const SLOW: Duration = Duration::from_millis(250);
 /// The total waiting times that are reported, and that are a warning.
 const NOTABLE: Duration = Duration::from_secs(1);
 const SERIOUS: Duration = Duration::from_secs(3);
+/// The time that followers need to turn to a new leader. It includes one `replica.fetch.backoff.ms`.
+const TAKEOVER: Duration = Duration::from_secs(2);
 const WAITS: Threshold = Threshold::times(1).pause(Duration::from_secs(30));
 
 /// The slow writes by the leader and the node id of the follower.
@@ -107,6 +110,9 @@ impl Observer for State {
         let mut led =
             produce.partitions.iter().filter(|sent| sent.status != Status::Refused(NOT_LEADER_OR_FOLLOWER));
         let late = led.find_map(|sent| {
+            if follows_election(sent.partition, times, cluster) {
+                return None;
+            }
             Some((sent.partition, late_follower(exchange.broker, sent.partition, times, cluster)?))
         });
         let Some((partition, late)) = late else { return };
@@ -118,6 +124,13 @@ impl Observer for State {
             note(&mut waits.clients, exchange.client);
         });
     }
+}
+
+/// Whether a write can have waited only because the followers had to learn of a new leader epoch.
+fn follows_election(partition: PartitionKey, write: Period, cluster: &Cluster) -> bool {
+    let election = cluster.history(partition).and_then(|history| history.last_election()?.time);
+    // An epoch that begins later in the write can be the one that removes the follower from the ISR.
+    election.is_some_and(|time| time - write.start < SLOW && write.end - time < TAKEOVER)
 }
 
 /// The follower that took most of the time of a write, and up to its end.
@@ -158,7 +171,8 @@ fn late_follower(
         }
         // One that left long before the write is no longer in sync.
         let left = fetcher.answered.and_then(|response| response.time);
-        let ongoing = left.filter(|since| !fetcher.is_waiting && start - *since < Duration::from_secs(5));
+        let is_due = !fetcher.is_waiting && !fetcher.may_back_off;
+        let ongoing = left.filter(|since| is_due && start - *since < Duration::from_secs(5));
         let absent = overlap(fetcher.absence).max(overlap(ongoing.map(|since| Period::new(since, end))));
         let host = cluster.client(key.client).address;
         let held = Some((fetcher.min_bytes, fetcher.max_wait_ms));
@@ -173,6 +187,14 @@ fn late_follower(
 fn was_out_of_sync(key: FetcherKey, partition: PartitionKey, since: Time, cluster: &Cluster) -> bool {
     let Some(history) = cluster.history(partition) else { return false };
     let follower = history.followers().iter().find(|follower| follower.fetcher == key);
+    let last_fetch = cluster.fetcher(key).and_then(|fetcher| fetcher.answered?.time);
+    // It cannot have returned to the ISR without fetching.
+    if let Some(listing) = history.listings().next_back()
+        && !listing.replicas.in_sync.contains(&key.node)
+        && (last_fetch..Some(since)).contains(&listing.first.time)
+    {
+        return true;
+    }
     // The ISR has all committed records. Its listing can be older than the return of a follower.
     follower
         .and_then(|follower| follower.behind)
@@ -252,8 +274,26 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                     "On the follower, set replica.fetch.min.bytes back to 1, or reduce \
                      replica.fetch.wait.max.ms.",
                 );
+        } else if let Some(times) = evidence.times {
+            let during = Period::new(waits.start.unwrap_or(times.start), times.end + slowest.time);
+            let own = cluster
+                .fetchers()
+                .filter(|(key, _)| key.node == node && key.leader.address == leader.address);
+            let delay = own.filter_map(|(_, fetcher)| fetcher.network_delay(during)).max();
+            // A write needs up to two Fetch responses: the one that is under way, and the one with its records.
+            if delay >= Some(slowest.time / 3) {
+                explain_by_network(finding);
+            }
         }
     }
+}
+
+/// States that a follower was late because the leader's responses were slow to reach it.
+pub(super) fn explain_by_network(finding: &mut Finding) {
+    finding.and("TCP ACKs for the leader's Fetch responses were delayed.").because(
+        "A network or host problem. A paused follower's host would still send TCP ACKs.",
+        "Look for latency, packet loss or a saturated link between the two brokers.",
+    );
 }
 
 #[cfg(test)]
@@ -351,5 +391,62 @@ mod tests {
             talk.found().iter().any(|(id, _)| *id == "slow-follower")
         };
         assert_eq!([is_blamed(1, 7), is_blamed(3, 7), is_blamed(1, 6)], [true, false, false]);
+    }
+
+    /// Broker 3 fetches before and after each of three writes of 1.5 s. Returns the detail of the finding.
+    fn between_fetches(error: i64, before_write: impl Fn(&mut Talk, u16)) -> Option<String> {
+        let fetch = |talk: &mut Talk| {
+            let id = talk.request(50001, "Fetch", 11, &[int("ReplicaId", 3), text("Topics.Topic", "orders")]);
+            talk.wait(1);
+            talk.acknowledge(50001, false, 512);
+            let response = [text("Responses.Topic", "orders"), int("Responses.Partitions.ErrorCode", error)];
+            talk.response(50001, "Fetch", 11, &response, id);
+        };
+        let mut talk = checked();
+        talk.replicas((1, 0), &[1, 3], &[1, 3], &[]);
+        let talk = talk.repeat(3, 0, |talk, round| {
+            fetch(talk);
+            before_write(talk, round);
+            talk.produce(50000, 1500, 0);
+            fetch(talk);
+        });
+        talk.details().into_iter().find(|(id, _)| *id == "slow-follower").map(|(_, detail)| detail)
+    }
+
+    #[test]
+    fn only_a_follower_that_has_the_response_is_slow_itself() {
+        assert!(between_fetches(0, |_, _| {}).unwrap().contains("A network or host problem"));
+        assert!(
+            !between_fetches(0, |talk, _| talk.acknowledge(50001, true, 512)).unwrap().contains("network")
+        );
+    }
+
+    #[test]
+    fn a_follower_is_not_slow_after_an_error_an_election_or_its_removal() {
+        let listing = |epoch: fn(u16) -> u16, in_sync: &[i64]| {
+            between_fetches(0, |talk, round| {
+                talk.replicas((1, epoch(round).into()), &[1, 3], &[1, 3], &[]);
+                talk.replicas((1, epoch(round).into()), &[1, 3], in_sync, &[]);
+                talk.wait(10);
+            })
+        };
+        assert!(listing(|_| 0, &[1, 3]).is_some());
+        assert_eq!(listing(|_| 0, &[1]), None);
+        assert_eq!(listing(|round| round + 1, &[1, 3]), None);
+        assert_eq!(between_fetches(75, |_, _| {}), None);
+    }
+
+    #[test]
+    fn a_follower_that_gives_up_a_partition_is_not_slow() {
+        let forget = |talk: &mut Talk, _| {
+            let request = [
+                int("ReplicaId", 3),
+                int("SessionEpoch", 1),
+                text("ForgottenTopicsData.Topic", "orders"),
+                ints("ForgottenTopicsData.Partitions", &[0]),
+            ];
+            talk.exchange(50001, ("Fetch", 11), 1, &request, &[]);
+        };
+        assert_eq!(between_fetches(0, forget), None);
     }
 }

@@ -225,6 +225,11 @@ impl Availability {
         self.routes.get(route).is_some_and(|used| used.is_working)
     }
 
+    /// Whether any host got beyond the bootstrap at an endpoint.
+    pub fn has_served(&self, endpoint: Endpoint) -> bool {
+        self.routes.iter().any(|((_, to), used)| to == endpoint && used.is_working)
+    }
+
     /// Whether a host got beyond the bootstrap at a broker that can belong to a cluster.
     pub fn is_working(&self, host: IpAddr, scope: ClusterKey, cluster: &Cluster) -> bool {
         self.used_by(host).any(|(endpoint, used)| {

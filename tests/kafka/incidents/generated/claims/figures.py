@@ -8,6 +8,7 @@ import math
 
 from claims.errors import CODES, REFUSALS, refusals
 from claims.patterns import node
+from claims.replicas import internal_topic, lagging
 from claims.table import PRECISION, Claim, measures, require, says
 from truth import Call
 
@@ -57,8 +58,8 @@ def waits_for_client(claim: Claim, place: str) -> None:
 
 @measures("replica-behind", r".* (?:lagged behind the leader|out of the ISR) of [\w-]+ for {time:durationMs}")
 def is_behind_so_long(claim: Claim) -> None:
-    partition, follower = claim.index("examplePartition"), claim.facts["follower"]
-    history = claim.truth.history(partition)
+    partition, follower = lagging(claim, "examplePartition")[0], claim.facts["follower"]
+    history = claim.truth.history(partition, internal_topic(claim))
     ends = [state.time for state in history[1:]] + [claim.truth.capture.last]
     outside = sum(end - state.time for state, end in zip(history, ends, strict=True) if follower not in state.isr)
     require(

@@ -3,12 +3,12 @@
 import itertools
 import re
 
-from claims.patterns import node
+from claims.patterns import as_list, node
 from claims.table import ACTIONS, PRECISION, Claim, never, remark, require, says
 from ledger import Election
 from plan import Kind
 from recording import Staged
-from truth import BROKER_FAULTS, BROKER_HALTS, BROKER_STOPS, Bounds, Span
+from truth import BROKER_FAULTS, BROKER_HALTS, BROKER_STOPS, LINKS, Bounds, Span
 
 # What a client knows of a partition can be this much older than its request.
 KNOWN_SECONDS = 5
@@ -30,8 +30,9 @@ def credit_election(claim: Claim, election: Election) -> None:
 
 
 def follower_faults(claim: Claim, during: Span, follower: int, leader: int) -> list[Staged]:
-    """A follower's fetches are also late if the leader loses packets."""
-    losses = claim.truth.events([Kind.LOSE_PACKETS], during, leader)
+    """A follower's fetches are also late if the leader loses packets, or has a slow link that the finding names."""
+    links = LINKS if claim.mentions("A network or host problem") else ()
+    losses = claim.truth.events([Kind.LOSE_PACKETS, *links], during, leader)
     return claim.truth.events(BROKER_HALTS, during, follower) + losses
 
 
@@ -229,6 +230,18 @@ def waits_for_follower(claim: Claim) -> None:
     claim.blame(events, "nothing was wrong with that follower")
 
 
+@says("slow-follower replica-behind", r"TCP ACKs for the leader's Fetch responses were delayed")
+@says("slow-follower replica-behind", r"A network or host problem|A paused follower's host would still send TCP ACKs")
+def replicates_over_bad_link(claim: Claim) -> None:
+    if "leader" in claim.facts:
+        leaders = {node(claim.facts["leader"])}
+    else:
+        histories = [claim.truth.history(each, internal_topic(claim)) for each in lagging(claim)]
+        leaders = {state.leader for history in histories for state in history} - {claim.facts["follower"]}
+    events = claim.truth.events([Kind.LOSE_PACKETS, *LINKS], claim.span.widened(KNOWN_SECONDS, 1))
+    claim.blame([each for each in events if each.broker in leaders], "the leader's link was fast")
+
+
 @says("slow-follower", r"The count includes slow writes to {list:otherPartitions}")
 def others_waited(claim: Claim) -> None:
     partitions = ", ".join(claim.facts["otherPartitions"])
@@ -237,10 +250,20 @@ def others_waited(claim: Claim) -> None:
     require(set(claim.partitions(partitions)) <= written, "that leader got no write to one of them")
 
 
+def internal_topic(claim: Claim) -> str | None:
+    """The finding's topic if it is one of Kafka's own, of which the truth has only the states."""
+    topic: str = claim.facts["topic"]
+    return topic if topic.startswith("__") else None
+
+
+def lagging(claim: Claim, fact: str = "partitions") -> list[int]:
+    return as_list(claim.facts[fact]) if internal_topic(claim) else claim.indexes(fact)
+
+
 def is_outside(claim: Claim, partitions: list[int]) -> None:
     follower = claim.facts["follower"]
     for partition in partitions:
-        states = claim.truth.states(partition, claim.span.widened(KNOWN_SECONDS, 0))
+        states = claim.truth.states(partition, claim.span.widened(KNOWN_SECONDS, 0), internal_topic(claim))
         is_out = any(follower in each.replicas and follower not in each.isr for each in states)
         require(is_out, f"it was in the ISR of partition {partition}")
 
@@ -252,7 +275,7 @@ def is_outside(claim: Claim, partitions: list[int]) -> None:
 )
 def runs_outside(claim: Claim) -> None:
     follower = claim.facts["follower"]
-    is_outside(claim, claim.indexes("examplePartition" if "durationMs" in claim.facts else "partitions"))
+    is_outside(claim, lagging(claim, "examplePartition" if "durationMs" in claim.facts else "partitions"))
     last = Span(claim.span.last, claim.span.last)
     # A broker is listed, and answers, a moment before its start is noticed.
     stops = [each for each in claim.truth.events(BROKER_STOPS, last, follower) if (each.gone or 0) < last.first]
@@ -263,19 +286,29 @@ def runs_outside(claim: Claim) -> None:
     "replica-behind",
     r"{broker:follower} has a replica of {partitions:partitions}, but was missing from the broker list",
 )
+@says("replica-behind", r"The broker is down, stalled or cut off from the cluster")
 def is_absent(claim: Claim) -> None:
     claim.blame(claim.truth.events(BROKER_FAULTS, claim.around, claim.facts["follower"]), "it was running")
 
 
-@says("replica-behind", r"The broker is down, which leaves its partitions under-replicated")
-def is_down(claim: Claim) -> None:
-    claim.blame(claim.truth.events(BROKER_HALTS, claim.around, claim.facts["follower"]), "it was running")
+@says("replica-behind", r"The broker at {broker:follower} kept responding, although Metadata did not list it")
+def responds_unlisted(claim: Claim) -> None:
+    is_absent(claim)
+    calls = claim.truth.calls(broker=claim.facts["follower"])
+    require(any(call.has_response and call.until in claim.around for call in calls), "it answered nothing then")
+
+
+@says("replica-behind", r"{broker:follower} was running, but had lost its session with {list}")
+def has_lost_session(claim: Claim, registry: str) -> None:
+    require("ZooKeeper" in registry, "no broker is cut off from a KRaft controller")
+    claim.blame(claim.truth.events([Kind.CUT_ZOOKEEPER], claim.around, claim.facts["follower"]), "it was not cut off")
 
 
 @says("replica-behind", r"{broker:follower} repeatedly dropped out of the ISR of {partitions:partitions}")
 def flaps(claim: Claim) -> None:
-    for partition in claim.indexes():
-        inside = "".join("+" if claim.facts["follower"] in each.isr else "-" for each in claim.truth.history(partition))
+    for partition in lagging(claim):
+        history = claim.truth.history(partition, internal_topic(claim))
+        inside = "".join("+" if claim.facts["follower"] in each.isr else "-" for each in history)
         require(inside.count("+-") >= 2, f"it left the ISR of partition {partition} {inside.count('+-')} times")
 
 
@@ -284,12 +317,14 @@ def flaps(claim: Claim) -> None:
     r"{broker:follower} lagged behind the leader of {partition:examplePartition} for {time:durationMs}",
 )
 def is_behind(claim: Claim) -> None:
-    is_outside(claim, claim.indexes("examplePartition"))
+    is_outside(claim, lagging(claim, "examplePartition"))
 
 
 @says("replica-behind", r"The follower also lagged on {list}")
 def is_also_behind(claim: Claim, partitions: str) -> None:
-    is_outside(claim, claim.partitions(partitions))
+    topic = internal_topic(claim)
+    internal = [int(index) for index in re.findall(rf"{topic}-(\d+)", partitions)] if topic else []
+    is_outside(claim, internal or claim.partitions(partitions))
 
 
 @says("replica-behind", r"The follower's lag went from {n:firstLag} to {n:lag} offsets")
