@@ -38,6 +38,16 @@ fn notes_follow_the_result_and_are_counted() {
 }
 
 #[test]
+fn a_file_that_ends_within_a_packet_has_no_snap_length() {
+    for (length, has_note) in [(u32::MAX, false), (160, true)] {
+        let ran = kdissect(["list", "-"]).run_with(&snapped(length)[..1000]);
+        let shown = format!("{}{}", ran.text(), ran.errors);
+        assert!(shown.contains("truncated by the end of the file"), "{shown}");
+        assert_eq!(shown.contains("snap length"), has_note, "{shown}");
+    }
+}
+
+#[test]
 fn a_snap_length_truncates_messages_and_explains_the_status() {
     let capture = snapped(160);
     let list = kdissect(["list", "-"]).run_with(&capture);

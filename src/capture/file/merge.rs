@@ -10,6 +10,14 @@ use super::{CaptureError, FileNote, Packet, PacketReader};
 use crate::capture::points::Clock;
 use crate::capture::{InFile, Time};
 
+/// A packet with its place in its own file.
+pub(crate) struct FilePacket<'p> {
+    pub packet: Packet<'p>,
+    pub in_file: InFile,
+    /// Whether the file ends within the packet.
+    pub is_unfinished: bool,
+}
+
 /// Several capture files, read as one in order of time. Each file is assumed to be in order. A packet without
 /// a time directly follows the packet before it.
 ///
@@ -114,12 +122,12 @@ impl<R: Read> Merge<R> {
     #[inline]
     pub fn next_packet(&mut self) -> Option<Merged<Result<Packet<'_>, CaptureError>>> {
         let Merged { file, item } = self.next_in_file()?;
-        Some(Merged { file, item: item.map(|(packet, _)| packet) })
+        Some(Merged { file, item: item.map(|found| found.packet) })
     }
 
-    /// Like [`Merge::next_packet`], and also returns the number of the packet in its own file.
+    /// Like [`Merge::next_packet`], and also returns the place of the packet in its own file.
     #[inline]
-    pub(crate) fn next_in_file(&mut self) -> Option<Merged<Result<(Packet<'_>, InFile), CaptureError>>> {
+    pub(crate) fn next_in_file(&mut self) -> Option<Merged<Result<FilePacket<'_>, CaptureError>>> {
         while self.error.is_none() && !self.to_advance.is_empty() {
             self.advance();
         }
@@ -128,15 +136,21 @@ impl<R: Read> Merge<R> {
         }
         let (time, file) = self.next.take()?;
         self.to_advance.push((file, time));
-        let own = self.files[file].reader.as_ref()?.packet();
+        let reader = self.files[file].reader.as_ref()?;
+        let own = reader.packet();
         self.packets += own.number.saturating_sub(self.numbers[file]);
         self.numbers[file] = own.number;
         Some(Merged {
             file,
-            item: Ok((
-                Packet { number: self.packets, time: corrected(own.time, self.clocks.get(file)), ..own },
-                InFile::new(file, own.number),
-            )),
+            item: Ok(FilePacket {
+                packet: Packet {
+                    number: self.packets,
+                    time: corrected(own.time, self.clocks.get(file)),
+                    ..own
+                },
+                in_file: InFile::new(file, own.number),
+                is_unfinished: reader.is_unfinished(),
+            }),
         })
     }
 

@@ -38,6 +38,7 @@ mod words;
 mod writer;
 
 pub use error::CaptureError;
+pub(crate) use merge::FilePacket;
 pub(crate) use merge::MergeSource;
 pub use merge::{Merge, Merged};
 pub use note::{FileNote, FileNoteKind};

@@ -52,6 +52,7 @@ struct Current {
     len: usize,
     /// The number of bytes in the window including its headers.
     taken: usize,
+    is_unfinished: bool,
 }
 
 impl<R: Read> PacketReader<R> {
@@ -133,6 +134,12 @@ impl<R: Read> PacketReader<R> {
             data,
             original_length: current.original_length,
         }
+    }
+
+    /// Whether the file ends within the packet that was read last.
+    #[inline]
+    pub(super) fn is_unfinished(&self) -> bool {
+        self.current.is_unfinished
     }
 
     fn step(&mut self) -> Result<Option<Reached>, CaptureError> {
@@ -240,7 +247,8 @@ impl<R: Read> PacketReader<R> {
         current.at = at;
         current.len = there.min(captured as usize);
         let found = current.len as u32;
-        if found < captured {
+        current.is_unfinished = found < captured;
+        if current.is_unfinished {
             self.note(FileNoteKind::PacketTruncated { wanted: captured, found });
         }
         if captured > original {

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::io::Read;
 
 use super::CaptureInput;
-use crate::capture::file::{CaptureError, FileNote, Merge, Merged};
+use crate::capture::file::{CaptureError, FileNote, FilePacket, Merge, Merged};
 use crate::capture::layers::LayerNote;
 use crate::capture::points::{Comparison, EarlyEnds, FileTimes, PointsNote};
 use crate::capture::{Layers, Packet, PacketReader, Period, Segment};
@@ -97,7 +97,7 @@ impl<R: Read> Items<R> {
         }
         let mut is_over = false;
         match packets.next_in_file() {
-            Some(Merged { file, item: Ok((packet, in_file)) }) => {
+            Some(Merged { file, item: Ok(FilePacket { packet, in_file, is_unfinished }) }) => {
                 *number = packet.number;
                 if let Some(&period) = interruptions.front()
                     && packet.time >= Some(period.end)
@@ -108,7 +108,11 @@ impl<R: Read> Items<R> {
                 let mut is_copy = false;
                 match layers.tcp_segment(&packet) {
                     Ok(Some(tcp)) => {
-                        let segment = Segment { in_file, ..tcp.of(&packet) };
+                        let mut segment = Segment { in_file, ..tcp.of(&packet) };
+                        if is_unfinished {
+                            // The end of the file has truncated the packet, not the capture tool.
+                            segment.snap_length = 0;
+                        }
                         let selected = match comparison {
                             Some(comparison) => comparison.select(file, segment, tcp.timestamp()),
                             None => Some(segment),
