@@ -133,6 +133,7 @@ fn describe(down: &Down<'_>, report: &mut Report<'_>) {
     let Down { endpoint, node, uptime, outage, .. } = *down;
     let cluster = report.cluster;
     let impact = Impact::of(down, report);
+    let has_offline_partitions = takes_partitions_offline(down, report);
     let length = down.attempts.duration();
     let name = node.map_or_else(|| endpoint.to_string(), |node| format!("broker {} ({endpoint})", node.id));
     let time = if length > Duration::ZERO { format!(" over {length}") } else { String::new() };
@@ -156,7 +157,7 @@ fn describe(down: &Down<'_>, report: &mut Report<'_>) {
     finding.involves(node.map(Key::Node)).may_begin_at(uptime.first_sign(outage)).lasts_until(until);
 
     explain_impact(finding, down, &impact, cluster);
-    rate_by_outcome(finding, down, &impact, until, cluster);
+    rate_by_outcome(finding, down, &impact, has_offline_partitions, until, cluster);
 }
 
 impl Impact {
@@ -189,6 +190,24 @@ impl Impact {
             && !peers.iter().any(|peer| peer.answers.overlaps(Period::new(start + SECOND, end)));
         Impact { led, is_controlled, has_unseen_peers, is_total }
     }
+}
+
+/// Whether one of its partitions lost its leader during the outage, and clients waited long for another.
+fn takes_partitions_offline(down: &Down<'_>, report: &Report<'_>) -> bool {
+    let Some(node) = down.node else { return false };
+    let cluster = report.cluster;
+    let is_own = |partition: &PartitionKey| {
+        cluster.node_of(*partition, node.id) == node
+            && cluster.replicas(*partition).is_some_and(|replicas| replicas.all.contains(&node.id))
+    };
+    let start = down.attempts.start;
+    let aftermath = Period::new(start, down.outage.back.unwrap_or(start + FENCED));
+    report.failures.iter().any(|failure| {
+        failure.code == LEADER_NOT_AVAILABLE
+            && failure.is_lasting()
+            && failure.evidence.first().is_some_and(|first| aftermath.contains(first))
+            && failure.partitions.iter().any(is_own)
+    })
 }
 
 /// Whether the cluster has other brokers, and the capture does not show how clients fared with them.
@@ -253,12 +272,13 @@ fn rate_by_outcome(
     finding: &mut Finding,
     down: &Down<'_>,
     impact: &Impact,
+    has_offline_partitions: bool,
     until: Option<Time>,
     cluster: &Cluster,
 ) {
     let Down { endpoint, outage, attempts, has_left, .. } = *down;
     let Period { start, end } = attempts;
-    let is_short = impact.led < OUTAGE && !impact.is_total;
+    let is_short = impact.led < OUTAGE && !impact.is_total && !has_offline_partitions;
     let untried = until.unwrap_or(end) - end;
     // Its return, or the Metadata that drops it, can be in what the capture lacks.
     let fails_to_the_end = !is_short && untried < attempts.duration();
@@ -472,5 +492,29 @@ mod tests {
             talk.details().iter().any(|(_, detail)| detail.contains("A controlled shutdown"))
         };
         assert!(is_controlled(2) && !is_controlled(1));
+    }
+
+    #[test]
+    fn an_outage_is_the_cause_of_its_own_offline_partitions() {
+        let causes = |replica: i64| {
+            let mut talk = checked();
+            talk.produce(50000, 1, 0);
+            talk.metadata(50000, "10.0.0.2", &[]);
+            let talk = talk.repeat(6, 1000, |talk, number| {
+                talk.broker = (2, 9092);
+                talk.refused(50001 + number);
+                talk.broker = (3, 9092);
+                let more = [
+                    int("Brokers.NodeId", 2),
+                    int("Topics.Partitions.ErrorCode", 5),
+                    int("Topics.Partitions.LeaderId", -1),
+                    ints("Topics.Partitions.ReplicaNodes", &[replica]),
+                ];
+                talk.metadata(50100, "10.0.0.3", &more);
+            });
+            talk.causes()
+        };
+        assert_eq!(causes(1), [("broker-down", Error)]);
+        assert_eq!(causes(3), [("no-leader", Error), ("broker-down", Info)]);
     }
 }
