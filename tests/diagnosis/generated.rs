@@ -25,8 +25,8 @@ fn nothing_false_is_said_about_the_sample_and_its_causes_come_first() {
     let mut missed: Vec<_> =
         verdicts.lines().filter_map(|line| Some(line.split_once(": missed: ")?.0)).collect();
     missed.sort_unstable();
-    // In the first, a member stalls within its poll interval. In the second, a lasting lag outranks a brief pause.
-    assert_eq!(missed, ["102", "220"], "{verdicts}");
+    // A member stalls within its poll interval.
+    assert_eq!(missed, ["102"], "{verdicts}");
 }
 
 #[test]

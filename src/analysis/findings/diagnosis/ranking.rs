@@ -20,12 +20,12 @@ pub(super) struct Rank {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Urgency {
     Error,
-    /// A warning about harm that began during the capture.
-    NewWarning,
+    /// A warning about a disruption, or about harm that began during the capture.
+    Warning,
     /// Info about a disruption that began during the capture, or about its cause.
     Disruption,
-    /// A warning about harm that was always there.
-    Warning,
+    /// A warning about other harm that was always there.
+    OldWarning,
     /// A warning about something that began during the capture, and has done no harm.
     NewRisk,
     /// Info about something that began during the capture, up to the last that is [a mishap](is_mishap).
@@ -96,8 +96,8 @@ fn urgency(cause: &Finding, outcome: &Finding) -> Urgency {
         Severity::Error => Urgency::Error,
         Severity::Warning if cause.span.was_always_so && cause.kind.harm == Harm::Risk => Urgency::Risk,
         Severity::Warning if cause.kind.harm == Harm::Risk => Urgency::NewRisk,
-        Severity::Warning if cause.span.was_always_so => Urgency::Warning,
-        Severity::Warning => Urgency::NewWarning,
+        Severity::Warning if cause.span.was_always_so && !outcome.span.is_disruption => Urgency::OldWarning,
+        Severity::Warning => Urgency::Warning,
         Severity::Info if outcome.span.is_disruption && is_mishap(cause) => Urgency::Disruption,
         Severity::Info => Urgency::Info,
     }
