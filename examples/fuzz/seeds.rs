@@ -60,6 +60,14 @@ pub fn of(entry: &str, random: &mut Rng) -> Vec<Vec<u8>> {
             [samples(&["hex", "json", "txt"]), texts.into(), frames.into_iter().map(hex).collect()].concat()
         }
         "logs" => logs(),
+        "error_texts" => [
+            "ssl://[::1]:9093/1: Invalid response size 1213486160\nLocal: Timed out\nerrorCode=-1 for topic a",
+            "Error reading field 'brokers': field host: reading array of size 70000, only 4\n\tat a.MetadataResponse.b(C)",
+            "kafka.errors.NotCoordinatorError at a:9092\nBroker: Offset out of range\nthe group is rebalancing",
+            "\x1b[31mThe node does not support FETCH with version in range [13,15]\\nfield Topics[0].Name",
+        ]
+        .map(Vec::from)
+        .into(),
         "modules" => vec![b"\0asm\x01\0\0\0\x0b\x01\0\0\x0c\x08licensesMIT\0\x05\x04name".to_vec()],
         "playground" => {
             let texts = [

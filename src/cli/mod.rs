@@ -65,5 +65,6 @@ pub fn main() -> ExitCode {
     if let Some(message) = failure {
         usage::advise(&message);
     }
+    inputs::error_messages::say_pending();
     status
 }

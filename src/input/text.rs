@@ -66,6 +66,20 @@ impl TextError {
         &self.message
     }
 
+    /// Whether nothing in the text resembles bytes.
+    pub fn is_without_bytes(&self) -> bool {
+        self.message.starts_with(reading::NOTHING)
+    }
+
+    /// Leaves out the first words of a text without bytes, since a log may begin with a secret.
+    #[must_use]
+    pub fn without_excerpt(mut self) -> TextError {
+        if self.is_without_bytes() {
+            self.message.truncate(reading::NOTHING.len());
+        }
+        self
+    }
+
     fn new(text: &[u8], error: PlacedError) -> TextError {
         let (line, column) = place::line_and_column(text, error.at);
         TextError { line, column, message: error.message, is_loss: true }

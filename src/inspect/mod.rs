@@ -5,10 +5,12 @@
 //! - [`diff`]: how does it differ from another one ([`Comparison`](diff::Comparison))?
 //! - [`explain`]: how does a value follow from its bytes ([`Explainer`](explain::Explainer))?
 //! - `error_meaning`: is its error code a failure?
+//! - [`error_text`]: without its bytes, what does an error message say about it?
 //! - [`scrub`]: what is left without names and contents?
 
 pub mod diff;
 pub(crate) mod error_meaning;
+pub mod error_text;
 pub mod explain;
 pub mod matching;
 pub mod query;

@@ -24,6 +24,7 @@ use super::page::{self, Documented};
 use super::theme::{Role, Text};
 use super::{Options, Theme, View, catalogue, diff};
 use crate::inspect::diff::Comparison;
+use crate::inspect::error_text::ErrorText;
 use crate::inspect::matching::names::Alternative;
 use crate::protocol::decode::{Frame, Heading};
 use crate::protocol::layout::Catalogue;
@@ -431,6 +432,16 @@ impl<'p> Printer<'p> {
         match self.form.for_lists() {
             ListForm::Text => catalogue::errors::write_error(out, error, self.options.width, &self.theme),
             ListForm::Json => catalogue::json::write_one(out, error),
+        }
+    }
+
+    /// Writes the explanations of error messages.
+    pub fn error_text(&self, out: &mut dyn Write, read: &ErrorText) -> io::Result<()> {
+        match self.form.for_lists() {
+            ListForm::Text => {
+                out.write_all(catalogue::errors::explained(read, self.options.width, &self.theme).as_bytes())
+            }
+            ListForm::Json => catalogue::json::write_one(out, read),
         }
     }
 

@@ -3,6 +3,7 @@
 mod advice;
 mod capture_reports;
 mod checked;
+mod error_texts;
 mod findings;
 mod frames;
 mod generated;

@@ -7,6 +7,7 @@ mod captures;
 mod conversations;
 mod definitions;
 mod diff;
+mod error_texts;
 #[cfg(feature = "export")]
 pub mod exports;
 mod frames;
@@ -44,6 +45,7 @@ pub const ENTRIES: &[(&str, FuzzedFunction)] = &[
     ("conversations", conversations::check),
     ("definitions", definitions::check),
     ("diff", diff::check),
+    ("error_texts", error_texts::check),
     #[cfg(feature = "export")]
     ("format_strings", exports::check_format),
     ("frames", frames::check),

@@ -1,12 +1,15 @@
-//! `kdissect errors`: the error codes, and what to do about one.
+//! `kdissect errors`: the error codes, what to do about one, and what an error message means.
 
 use std::io::{BufWriter, Write};
+use std::path::Path;
 
 use crate::cli::arguments::options::{ColorArgs, format};
 use crate::cli::arguments::settings;
 use crate::cli::arguments::similar_names::did_you_mean;
 use crate::cli::exit::{Error, Outcome};
+use crate::cli::inputs::{error_messages, sources};
 use crate::cli::terminal::streams::{Output, written};
+use kdissect::inspect::error_text::ErrorText;
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::schema::ErrorCode;
 use kdissect::render::Options;
@@ -15,14 +18,19 @@ use kdissect::support::escape;
 
 const LEGEND: &str = "\
 retriable  whether Kafka's clients retry the request
-APIs       the APIs that document the error; others can return it too";
+APIs       the APIs that document the error; others can return it too
+
+Examples:
+  kdissect errors NOT_COORDINATOR
+  kdissect errors 'Invalid receive (size = 369296129 larger than 104857600)'
+  kdissect errors - < client.log";
 
 /// Arguments of `kdissect errors`.
 #[derive(clap::Args, Debug)]
 #[command(after_help = LEGEND)]
 pub struct ErrorsArgs {
-    /// Explain this error
-    #[arg(value_name = "CODE-OR-NAME", allow_negative_numbers = true)]
+    /// An error code, its name, or an error message in quotes; - reads a log from standard input
+    #[arg(value_name = "TEXT", allow_negative_numbers = true)]
     pub error: Option<String>,
 
     /// Output format: text, or JSON (an array of all errors, or an object for one)
@@ -36,26 +44,52 @@ pub struct ErrorsArgs {
 /// Runs `kdissect errors`.
 ///
 /// # Errors
-/// If the error code is unknown.
+/// If the text has no known error.
 pub fn run(args: &ErrorsArgs) -> Result<Outcome, Error> {
     let catalogue = Catalogue::embedded();
     let options = Options { width: settings::width(), ..Options::default() };
     let printer = Printer::new(&catalogue, args.format, options, settings::theme(&args.color));
     let mut out = BufWriter::new(Output::plain());
+    let mut outcome = Outcome::Fine;
     let result = match args.error.as_deref() {
         None => printer.errors(&mut out, ErrorCode::all()),
         Some("0" | "NONE" | "none") => {
             return Err(Error("0 (NONE) means that there was no error".to_owned()));
         }
-        Some(name) => {
-            let error = ErrorCode::find(name).ok_or_else(|| {
-                let names = ErrorCode::all().iter().map(|error| error.name);
-                let (quoted, suggestion) = (escape::quoted(name), did_you_mean(name, names));
-                Error(format!("unknown error {quoted}{suggestion} (see `kdissect errors`)"))
-            })?;
-            printer.error(&mut out, error)
-        }
+        Some(text) => match ErrorCode::find(text) {
+            // The last sentence of a message can look like a class after its package.
+            Some(error) if !text.contains(". ") => printer.error(&mut out, error),
+            _ => {
+                let read = explain(text)?;
+                if read.omitted > 0 {
+                    outcome = Outcome::Malformed;
+                }
+                printer.error_text(&mut out, &read)
+            }
+        },
     };
     written(result.and_then(|()| out.flush()))?;
-    Ok(Outcome::Fine)
+    Ok(outcome)
+}
+
+fn explain(text: &str) -> Result<ErrorText, Error> {
+    let read = match text {
+        "-" => error_messages::read(&sources::read(Path::new("-"))?.1),
+        _ => error_messages::read(text.as_bytes()),
+    };
+    if !read.explanations.is_empty() {
+        return Ok(read);
+    }
+    let is_name =
+        text != "-" && text.chars().all(|letter| letter.is_alphanumeric() || "_-.".contains(letter));
+    let quoted = escape::quoted(text);
+    if Path::new(text).is_file() {
+        return Err(Error(format!("unknown error {quoted} (to read a log, use `kdissect errors - < FILE`)")));
+    }
+    if is_name {
+        let suggestion = did_you_mean(text, ErrorCode::all().iter().map(|error| error.name));
+        return Err(Error(format!("unknown error {quoted}{suggestion} (see `kdissect errors`)")));
+    }
+    error_messages::say_later("", read);
+    Err(Error("unknown error: the text has no error message that kdissect recognizes".to_owned()))
 }

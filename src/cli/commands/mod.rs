@@ -41,7 +41,7 @@ pub enum Command {
     Site(site::SiteArgs),
     /// Explain a type or a term, or show the bytes of a value
     Types(types::TypesArgs),
-    /// List the error codes, or explain one
+    /// Explain an error message or code, or list the codes
     Errors(errors::ErrorsArgs),
     /// Generate a sample message
     Sample(sample::SampleArgs),

@@ -5,6 +5,7 @@
 
 pub mod capture_reader;
 pub mod dumps;
+pub mod error_messages;
 pub mod filtered_captures;
 pub mod held_notes;
 pub mod key_log;

@@ -5,6 +5,7 @@ use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use super::error_messages::{self, explain_later};
 use super::sources::{CaptureInput, Input, Source, by_content};
 use crate::cli::arguments::options::InputArgs;
 use crate::cli::budget;
@@ -51,14 +52,30 @@ pub fn say_readings() {
 }
 
 /// Parses a text input. `None` for binary data. If the user `wants_bytes`, a few lines of a log are no capture.
-pub fn read_text(bytes: &[u8], wants_bytes: bool) -> Option<Result<Decoded, TextError>> {
+pub fn read_text(name: &str, bytes: &[u8], wants_bytes: bool) -> Option<Result<Decoded, TextError>> {
     let budget = budget::get();
     match if wants_bytes { text::read_bytes(bytes, budget) } else { text::read_within(bytes, budget) } {
         // Text of another protocol, such as `HTTP/1.1 400 Bad Request`, is decoded as a frame: the diagnostic
         // then names the protocol.
         Err(_) if bad_size(bytes, MIN_RESPONSE_SIZE).flatten().is_some() => None,
-        read => read.transpose(),
+        Err(error) => Some(Err(explain_later(name, bytes, error))),
+        Ok(decoded) => {
+            if decoded.as_ref().is_some_and(|decoded| may_be_chance(decoded, bytes.len())) {
+                let read = error_messages::read(bytes);
+                if !read.explanations.is_empty() {
+                    error_messages::say_later(name, read);
+                }
+            }
+            decoded.map(Ok)
+        }
     }
+}
+
+/// Whether the bytes of a text may just be trace ids or the names of segments: they are few, and no frames.
+fn may_be_chance(decoded: &Decoded, text_length: usize) -> bool {
+    let Content::Dumps(dumps) = &decoded.content else { return false };
+    let length: usize = dumps.iter().map(|dump| dump.bytes.len()).sum();
+    length * 6 < text_length && dumps.iter().all(Dump::needs_guess)
 }
 
 /// The number of bytes of a text that are searched for packets.
@@ -79,7 +96,7 @@ pub fn shows_packets(head: &[u8]) -> bool {
 pub fn packets_of_text(name: &str, text: &[u8], is_needed: bool) -> Option<CaptureInput> {
     let decoded = or_idle_thread(name, text::read_packets(text, budget::get()).transpose()?);
     if let (Err(error), true) = (&decoded, is_needed) {
-        say(format!("{name}: {error}"));
+        say(format!("{name}: {}", explain_later(name, text, error.clone())));
     }
     let decoded = decoded.ok()?;
     if matches!(decoded.content, Content::Capture(_)) {

@@ -6,6 +6,7 @@ use std::io::{self, Cursor, IsTerminal, Read};
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
+use super::error_messages::explain_later;
 use super::pasted_text::{TEXT_HEAD, packets_of_text, read_text, shows_packets, text_sources};
 use crate::cli::arguments::options::{InputArg, InputArgs};
 use crate::cli::budget;
@@ -186,7 +187,10 @@ pub fn first_argument(args: &InputArgs) -> Option<Input> {
 
 /// The content of `--hex` and `--base64` arguments, with names for messages.
 fn texts(args: &InputArgs) -> Vec<(String, Result<Decoded, text::TextError>)> {
-    let hex = args.hex.iter().map(|hex| ("--hex".to_owned(), text::read_argument(hex)));
+    let hex = args.hex.iter().map(|hex| {
+        let decoded = text::read_argument(hex).map_err(|error| explain_later("--hex", hex.as_bytes(), error));
+        ("--hex".to_owned(), decoded)
+    });
     let base64 = args.base64.iter().map(|base64| {
         let dump = |bytes| Dump { line: 1, bytes, ..Dump::default() };
         let content = |bytes| Decoded { content: Content::Dumps(vec![dump(bytes)]), notes: Vec::new() };
@@ -212,7 +216,7 @@ impl Input {
     /// The bytes that the content of a file is, or stands for as text.
     #[cfg(feature = "network")]
     pub fn of_file(name: String, content: Vec<u8>) -> Input {
-        match read_text(&content, false) {
+        match read_text(&name, &content, false) {
             Some(decoded) => Input::of_text(name, decoded),
             None => Input::new(name, Ok(content)),
         }
@@ -367,7 +371,7 @@ fn detect(
         bytes.truncate(len);
         return Ok(vec![Source::Frames(Input::new(name(path), Ok(bytes)))]);
     }
-    Ok(match read_text(&bytes, args.no_size || args.input == InputArg::Frames) {
+    Ok(match read_text(&name(path), &bytes, args.no_size || args.input == InputArg::Frames) {
         Some(decoded) if matches!(specified, Specified::Nothing) || args.reads_titles => {
             with_titles(text_sources(name(path), decoded, path, args), titles(&bytes))
         }

@@ -13,7 +13,7 @@ use super::wholeness::{frames, is_whole};
 use super::{TextError, directions, lex};
 
 /// The start of the error for a text without bytes.
-const NOTHING: &str = "no bytes found";
+pub(super) const NOTHING: &str = "no bytes found";
 
 /// Reads a text.
 pub(super) fn read(text: &str, limits: TextLimits) -> Result<Decoded, TextError> {

@@ -10,7 +10,7 @@ use super::exchanges::Exchange;
 use super::meanings::Meanings;
 use super::spelling::bare;
 
-/// The Java exceptions that are not named after their error codes, and former names.
+/// The Java exceptions that are not named after their error codes, former names, and those of other clients.
 const EXCEPTIONS: &[(&str, &str)] = &[
     ("UnknownServer", "UNKNOWN_SERVER_ERROR"),
     ("CorruptRecord", "CORRUPT_MESSAGE"),
@@ -37,6 +37,12 @@ const EXCEPTIONS: &[(&str, &str)] = &[
     ("PrincipalDeserialization", "PRINCIPAL_DESERIALIZATION_FAILURE"),
     ("FetchSessionTopicId", "FETCH_SESSION_TOPIC_ID_ERROR"),
     ("NotLeaderForPartition", "NOT_LEADER_OR_FOLLOWER"),
+    ("GroupCoordinatorNotAvailable", "COORDINATOR_NOT_AVAILABLE"),
+    ("GroupLoadInProgress", "COORDINATOR_LOAD_IN_PROGRESS"),
+    ("NotCoordinatorForGroup", "NOT_COORDINATOR"),
+    ("MessageSizeTooLarge", "MESSAGE_TOO_LARGE"),
+    ("MsgSizeTooLarge", "MESSAGE_TOO_LARGE"),
+    ("UnknownTopicOrPart", "UNKNOWN_TOPIC_OR_PARTITION"),
 ];
 
 /// An error code.
@@ -56,6 +62,12 @@ pub struct ErrorCode {
     pub apis: Vec<&'static str>,
     #[serde(skip)]
     appended: Appended,
+    /// Patterns for the sentences that clients print instead of the name.
+    #[serde(skip)]
+    pub(crate) keywords: &'static [String],
+    /// Whether clients also raise it, or its exception, without a response.
+    #[serde(skip)]
+    local: bool,
 }
 
 /// Whether the records of a Produce request are in the leader's log despite an error.
@@ -88,6 +100,10 @@ struct ErrorDescription {
     retriable: bool,
     #[serde(default)]
     appended: Appended,
+    #[serde(default)]
+    keywords: Vec<String>,
+    #[serde(default)]
+    local: bool,
     about: String,
     action: String,
 }
@@ -111,6 +127,8 @@ impl ErrorCode {
                     name,
                     retriable: entry.retriable,
                     appended: entry.appended,
+                    keywords: &entry.keywords,
+                    local: entry.local,
                     about: &entry.about,
                     action: &entry.action,
                     apis: apis.map(|(api, _)| api.as_str()).collect(),
@@ -123,15 +141,33 @@ impl ErrorCode {
     /// Returns the error code with this number, name or Java exception. Case, hyphens and underscores
     /// do not matter.
     pub fn find(code_or_name: &str) -> Option<&'static ErrorCode> {
-        let stem = |name: &str| bare(name).trim_end_matches("exception").to_owned();
-        let code = code_or_name.parse::<i16>().ok();
-        let class = stem(code_or_name.trim_end_matches(':').rsplit('.').next()?);
-        let exception = EXCEPTIONS.iter().find(|(exception, _)| bare(exception) == class);
-        let wanted = exception.map_or(class, |(_, name)| stem(name));
-        ErrorCode::all().iter().find(|known| match code {
-            Some(code) => known.code == code,
-            None => stem(known.name) == wanted,
-        })
+        match code_or_name.parse::<i16>() {
+            Ok(code) => described(code),
+            Err(_) => ErrorCode::by_bare_name(&bare(code_or_name.trim_end_matches(':').rsplit('.').next()?)),
+        }
+    }
+
+    /// Looks up a name or a class that has only lower-case letters.
+    pub(crate) fn by_bare_name(name: &str) -> Option<&'static ErrorCode> {
+        static BY_STEM: OnceLock<foldhash::HashMap<String, &ErrorCode>> = OnceLock::new();
+        fn stem(name: &str) -> &str {
+            name.trim_end_matches("exception").trim_end_matches("error").trim_end_matches("exception")
+        }
+        let by_stem = BY_STEM.get_or_init(|| {
+            let mut by_stem = foldhash::HashMap::default();
+            for error in ErrorCode::all() {
+                let others =
+                    EXCEPTIONS.iter().filter(|(_, name)| *name == error.name).map(|(other, _)| *other);
+                by_stem.extend(others.chain([error.name]).map(|name| (stem(&bare(name)).to_owned(), error)));
+            }
+            by_stem
+        });
+        by_stem.get(stem(name)).copied()
+    }
+
+    /// A warning for those who know the error only from a client's message.
+    pub(crate) fn caveat(&self) -> Option<&'static str> {
+        self.local.then_some("This error can also be raised locally, without any response from a broker.")
     }
 }
 

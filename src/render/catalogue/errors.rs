@@ -1,9 +1,11 @@
-//! Error codes as text: a table of all, or one with the action to take.
+//! Error codes as text: a table of all, one with the action to take, or the explanation of an error message.
 
 use std::io::{self, Write};
 
+use crate::inspect::error_text::{ErrorText, MAX_CLUES};
 use crate::protocol::schema::ErrorCode;
 use crate::render::table::{Cell, Table};
+use crate::render::text::string;
 use crate::render::theme::{Role, Theme};
 use crate::support::escape;
 
@@ -33,7 +35,9 @@ pub fn write_error(out: &mut dyn Write, error: &ErrorCode, width: usize, theme: 
     let mut text = Vec::new();
     theme.paint(&mut text, Role::Heading, &format!("{}, error code {}", error.name, error.code));
     text.push(b'\n');
-    for row in textwrap::wrap(error.about, width.max(40)) {
+    for row in
+        [error.about].into_iter().chain(error.caveat()).flat_map(|about| textwrap::wrap(about, width.max(40)))
+    {
         text.extend_from_slice(escape::line(&row).as_bytes());
         text.push(b'\n');
     }
@@ -47,6 +51,39 @@ pub fn write_error(out: &mut dyn Write, error: &ErrorCode, width: usize, theme: 
         writeln!(text, "{}", textwrap::fill(&format!("{name}{value}"), options))?;
     }
     out.write_all(&text)
+}
+
+/// Returns the explanations of error messages, followed by the next step. Commands are not wrapped.
+pub fn explained(read: &ErrorText, width: usize, theme: &Theme) -> String {
+    let fill = |text: &str, first: &str, others: &str| {
+        let options =
+            textwrap::Options::new(width.max(40)).word_splitter(textwrap::WordSplitter::NoHyphenation);
+        textwrap::fill(text, options.break_words(false).initial_indent(first).subsequent_indent(others))
+    };
+    let mut lines = Vec::new();
+    for each in &read.explanations {
+        let place = match (each.line, each.count) {
+            (1, 1) => String::new(),
+            (line, 1) => format!(" (line {line})"),
+            (line, count) => format!(" ({count} times, first in line {line})"),
+        };
+        lines.push(string(|text| theme.paint(text, Role::Heading, &each.title)) + &place);
+        lines.push(fill(&each.about.join(" "), "  ", "  "));
+        lines.extend(each.tree.iter().map(|line| format!("    {line}")));
+        lines.extend(each.likely_cause.iter().map(|cause| fill(cause, "  likely cause: ", "    ")));
+        lines.extend(each.action.iter().map(|action| fill(action, "  action: ", "    ")));
+        lines.extend(each.page.iter().map(|page| format!("  show: {page}")));
+        lines.push(String::new());
+    }
+    if read.omitted > 0 {
+        lines.push(format!(
+            "incomplete: the limit is {MAX_CLUES} explanations; {} more left out\n",
+            read.omitted
+        ));
+    }
+    lines.push(fill(read.next_step.about, "next step: ", "  "));
+    lines.push(format!("    {}\n", read.next_step.command));
+    lines.join("\n")
 }
 
 fn yes_or_no(flag: bool) -> &'static str {

@@ -88,7 +88,7 @@ const KNOWN: [Known; 11] = [
         advice: JAVA_ADVICE,
     },
     Known {
-        marks: &[" IP * > *: Flags [", " IP6 * > *: Flags ["],
+        marks: &[".* > *.*: Flags ["],
         name: "the summary that tcpdump prints, without the bytes of packets",
         advice: "add -X, or ",
     },

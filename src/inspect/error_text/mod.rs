@@ -1,0 +1,181 @@
+//! Explains the error messages in a text, such as a log or a stack trace.
+//!
+//! The text is split into entries, and each entry into words (`entry.rs`). Four extractors look for clues:
+//!
+//! | File | Clue |
+//! |---|---|
+//! | `size.rs` | a size that a parser has rejected |
+//! | `failure.rs` | a classic failure of a parser, a handshake or a client |
+//! | `code.rs` | an error code |
+//! | `mention.rs` | an API, its version and a field, which `layout.rs` looks up |
+//!
+//! An explanation has only numbers and names that kdissect knows, so a secret in the text cannot reach the output. The one
+//! exception is the broker's address in the next step.
+
+mod code;
+mod entry;
+mod failure;
+mod keywords;
+mod layout;
+mod mention;
+mod next_step;
+mod size;
+
+use serde::Serialize;
+
+use crate::protocol::schema::Definitions;
+use entry::LogEntry;
+use failure::{ClassicFailure, Stage};
+use mention::{Mention, Vocabulary};
+use next_step::BrokerAddress;
+pub use next_step::NextStep;
+use size::RejectedSize;
+
+/// The maximum number of different clues that are explained.
+pub const MAX_CLUES: usize = 200;
+
+/// What follows from the error messages in a text.
+#[derive(Serialize, Debug)]
+#[serde(rename_all = "camelCase")]
+pub struct ErrorText {
+    /// In the order of their first lines.
+    pub explanations: Vec<ClueExplanation>,
+    /// The number of clues that are left out because of [`MAX_CLUES`].
+    pub omitted: usize,
+    /// How to get the bytes.
+    pub next_step: NextStep,
+    /// Whether the text seems to report an error, known or not.
+    #[serde(skip)]
+    pub has_complaint: bool,
+}
+
+/// The explanation of one clue.
+#[derive(Serialize, Default, Debug)]
+#[serde(rename_all = "camelCase")]
+pub struct ClueExplanation {
+    /// What was found.
+    pub title: String,
+    /// The first line that has it, from 1.
+    pub line: usize,
+    /// The number of log entries that have it.
+    pub count: usize,
+    /// Kafka's error code, if the clue is one.
+    pub code: Option<i16>,
+    /// What it means, in sentences.
+    pub about: Vec<String>,
+    /// Lines of the object tree, without values.
+    pub tree: Vec<String>,
+    /// The usual reason, which the text does not prove.
+    pub likely_cause: Option<String>,
+    /// What to do.
+    pub action: Option<String>,
+    /// The command that shows the whole message.
+    pub page: Option<String>,
+}
+
+#[derive(PartialEq)]
+enum Clue {
+    Size(RejectedSize),
+    Failure(&'static ClassicFailure),
+    Code(code::FoundCode),
+    Mention(Mention),
+}
+
+struct CountedClue {
+    clue: Clue,
+    line: usize,
+    count: usize,
+}
+
+impl ErrorText {
+    /// Reads a text, in linear time. Never panics.
+    pub fn read(definitions: &Definitions, text: &str) -> ErrorText {
+        let vocabulary = Vocabulary::new(definitions);
+        let mut found: Vec<CountedClue> = Vec::new();
+        let mut omitted = 0;
+        let mut address = None;
+        let mut has_complaint = false;
+        for (line, text) in entry::split(text).filter(|(_, text)| !entry::is_python_frame(text)) {
+            let entry = LogEntry::new(text);
+            has_complaint |= entry.complains();
+            let clues = clues(&entry, &vocabulary);
+            if address.is_none() && !clues.is_empty() {
+                address = BrokerAddress::find(text);
+            }
+            for clue in clues {
+                if let Some(known) = found.iter_mut().find(|known| known.clue == clue) {
+                    known.count += 1;
+                } else if found.len() < MAX_CLUES {
+                    found.push(CountedClue { clue, line, count: 1 });
+                } else {
+                    omitted += 1;
+                }
+            }
+        }
+        let next_step = NextStep::new(address, found.iter().any(|each| each.clue.is_about_connection()));
+        let explain =
+            |CountedClue { clue, line, count }| ClueExplanation { line, count, ..clue.explain(definitions) };
+        ErrorText {
+            explanations: found.into_iter().map(explain).collect(),
+            omitted,
+            next_step,
+            has_complaint,
+        }
+    }
+}
+
+fn clues(entry: &LogEntry<'_>, vocabulary: &Vocabulary<'_>) -> Vec<Clue> {
+    let size = RejectedSize::find(entry);
+    if let Some(size) = size.filter(RejectedSize::is_absurd_frame) {
+        // Whatever else the message says is the client's attempt to make sense of that size.
+        return vec![Clue::Size(size)];
+    }
+    let mut codes = code::find(entry);
+    let failure = ClassicFailure::find(entry, !codes.is_empty() || size.is_some());
+    if let Some(failure) = failure {
+        codes.retain(|code| !failure.replaces(code));
+    }
+    let mut clues = Vec::from_iter(failure.map(Clue::Failure));
+    if codes.is_empty() {
+        clues.extend(size.map(Clue::Size));
+    }
+    clues.extend(codes.into_iter().map(Clue::Code));
+
+    // Debug logs name an API in every line. Beside a timeout or an error code, its layout explains nothing.
+    let stage = failure.map(|failure| failure.stage);
+    let is_parser = stage == Some(Stage::Parser);
+    let is_about_format =
+        is_parser || stage == Some(Stage::Version) || clues.iter().any(Clue::is_about_format);
+    if is_about_format || (clues.is_empty() && entry.complains()) {
+        clues.extend(Mention::find(entry, vocabulary, is_parser).map(Clue::Mention));
+    }
+    clues
+}
+
+impl Clue {
+    fn is_about_format(&self) -> bool {
+        match self {
+            Clue::Code(code) => matches!(code.error.name, "UNSUPPORTED_VERSION" | "INVALID_REQUEST"),
+            Clue::Size(_) => true,
+            Clue::Failure(_) | Clue::Mention(_) => false,
+        }
+    }
+
+    /// Whether a proxy, which makes its own connections, could hide the problem.
+    fn is_about_connection(&self) -> bool {
+        match self {
+            Clue::Size(_) => true,
+            Clue::Failure(failure) => failure.stage == Stage::Connection,
+            Clue::Code(_) | Clue::Mention(_) => false,
+        }
+    }
+
+    fn explain(&self, definitions: &Definitions) -> ClueExplanation {
+        match self {
+            Clue::Size(size) => size.explain(),
+            Clue::Failure(failure) => failure.explain(),
+            Clue::Code(code) => code.explain(),
+            Clue::Mention(mention) => layout::explain(definitions, mention),
+        }
+    }
+}

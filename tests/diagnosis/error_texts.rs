@@ -1,0 +1,246 @@
+//! Error messages as input. The law: a generated message gets exactly its own explanation, in any spelling and among
+//! any log lines, and no other line is repeated in the output.
+
+use fastrand::Rng;
+use kdissect::inspect::error_text::{ErrorText, MAX_CLUES};
+use kdissect::protocol::schema::ErrorCode;
+
+use crate::common::program::{Run, kdissect};
+use crate::common::{catalogue, folded, seed};
+
+const SECRET: &str = "opensesame";
+
+/// Lines that resemble errors of Kafka, or have its words, and must not be explained.
+const UNRELATED: &[&str] = &[
+    "sasl.password = opensesame",
+    "\tmax.request.size = 1048576",
+    "\tsocket.request.max.bytes = 369296129",
+    "INFO Kafka consumer is at offset 1213486160",
+    "DEBUG Received FETCH response from broker 1 (apiVersion=12, correlationId=7): errorCode=0",
+    "DEBUG kafka: Metadata response v9, error=NONE",
+    "INFO Kafka sent SASL_HANDSHAKE request with correlation id 3",
+    "ERROR java.util.concurrent.TimeoutException: the database is slow",
+    "ERROR kafka sink: com.example.storage.ResourceNotFoundException: opensesame",
+    "ERROR {\"error\":\"invalid_request\"} from https://me:9092@login.example.com",
+    "ERROR kafka: cannot open the file of topic a: [Errno 13], error code 13",
+    "kafka: invalid configuration (a setting is missing)",
+    "org.apache.kafka.connect.errors.ConnectException: java.sql.SQLException: Connection refused",
+    "psql: SASL authentication failed",
+    "ERROR the image has an invalid checksum",
+    "\tat org.apache.kafka.common.errors.NotCoordinatorException.describe(Errors.java:9092)",
+];
+
+fn titles(text: &str) -> Vec<String> {
+    ErrorText::read(catalogue(), text).explanations.into_iter().map(|each| each.title).collect()
+}
+
+fn explained(text: &str) -> String {
+    folded(&kdissect(["errors", text]).run().ok())
+}
+
+fn spelled(name: &str, random: &mut Rng) -> String {
+    let camel: String =
+        name.split('_').map(|word| word[..1].to_owned() + &word[1..].to_lowercase()).collect();
+    match random.u8(..5) {
+        0 => name.to_owned(),
+        1 => name.to_lowercase(),
+        2 => format!("RD_KAFKA_RESP_ERR_{name}"),
+        3 => format!("kafka.errors.{camel}Error"),
+        _ => format!("org.apache.kafka.common.errors.{camel}Exception"),
+    }
+}
+
+/// A message, and the start of the title of its explanation.
+fn generate(random: &mut Rng) -> (String, String) {
+    match random.u8(..3) {
+        0 => {
+            let error = random.choice(ErrorCode::all()).unwrap();
+            (format!("Kafka failed with {}", spelled(error.name, random)), format!("{}, ", error.name))
+        }
+        1 => {
+            let bytes =
+                random.choice([b"HTTP", b"GET ", b"SSH-", b"\x16\x03\x01\x02", b"\x2a\0\0\0"]).unwrap();
+            let size = i32::from_be_bytes(*bytes);
+            let start = random.choice(["invalid response size ", "frame too large, frame_length="]).unwrap();
+            (format!("Kafka: {start}{size}"), format!("Size {size} "))
+        }
+        _ => {
+            let api = random.choice(Vec::from_iter(catalogue().apis())).unwrap();
+            let (name, version) = (&api.name, random.choice(api.versions.iter()).unwrap());
+            let forms = [
+                format!("{name}Request_v{version}"),
+                format!("{name} request (version: {version})"),
+                format!("request (apiKey={}, apiVersion={version})", api.key),
+            ];
+            (format!("Kafka failed: {}", random.choice(forms).unwrap()), format!("{name}Request v{version}"))
+        }
+    }
+}
+
+#[test]
+fn a_message_is_explained_once_among_other_lines() {
+    let mut random = Rng::with_seed(seed());
+    for _ in 0..600 {
+        let (message, title) = generate(&mut random);
+        let line = match random.u8(..4) {
+            0 => format!("[2026-01-05 10:00:00,123] WARN {message} (app.Main)"),
+            1 => format!("{{\"password\":\"{SECRET}\",\"stack\":\"x\\n{message}\\n\\tat a.B.c(B.java:1)\"}}"),
+            2 => format!("\x1b[31m{message}\x1b[0m"),
+            _ => message,
+        };
+        let count = random.usize(1..4);
+        let mut lines = [UNRELATED, &vec![&*line; count]].concat();
+        random.shuffle(&mut lines);
+        let read = ErrorText::read(catalogue(), &lines.join(random.choice(["\n", "\r\n"]).unwrap()));
+        let [only] = &read.explanations[..] else { panic!("{line}: {read:?}") };
+        assert!(only.title.starts_with(&title), "{line}: {}", only.title);
+        assert_eq!((only.count, lines[only.line - 1]), (count, &*line));
+        assert!(!format!("{read:?}").contains(SECRET), "{line}");
+    }
+}
+
+#[test]
+fn unrelated_lines_are_not_explained() {
+    for line in UNRELATED {
+        assert_eq!(titles(line), [""; 0], "{line}");
+    }
+}
+
+#[test]
+fn only_an_absurd_size_is_called_wrong() {
+    for (size, meaning) in
+        [(369_296_129, "16 03 01 01"), (1_213_486_160, "HTTP"), (0x1b00_0000, "little-endian")]
+    {
+        let text = explained(&format!("Invalid receive (size = {size} larger than 104857600)"));
+        assert!(text.contains(meaning) && text.contains("will not help"), "{text}");
+    }
+    for size in [120_000_123, 150 << 20] {
+        let text = explained(&format!("Invalid receive (size = {size} larger than 104857600)"));
+        assert!(
+            text.contains("too large") && !text.contains("will not help") && !text.contains("TLS"),
+            "{text}"
+        );
+    }
+}
+
+#[test]
+fn a_field_has_its_path_its_lines_and_its_page() {
+    let text = explained("Error reading field 'brokers': Error reading field 'host': in MetadataResponse v1");
+    for part in ["Brokers[].Host", "+-- NodeId int32", "kdissect page Metadata --api-version 1", "earlier"] {
+        assert!(text.contains(part), "{part}: {text}");
+    }
+    assert!(!text.contains("ThrottleTimeMs") && !text.contains("DescribeCluster"), "{text}");
+    let text = explained("Error reading field 'brokers': Error reading field 'host'");
+    assert!(text.contains("does not name the message") && text.contains("DescribeCluster"), "{text}");
+}
+
+#[test]
+fn a_stack_frame_names_the_structure_but_no_error() {
+    let null = "non-nullable field name was serialized as null\n\tat a.CreateTopicsRequestData";
+    let text = explained(&format!("{null}$CreatableTopicConfig.read(A.java:1)"));
+    assert!(text.contains("Topics[].Configs[].Name") && !text.contains("Topics[].Name"), "{text}");
+    let frame = "  File \"kafka/a.py\", line 7, in b\n    raise Errors.NotCoordinatorError(\n";
+    assert_eq!(
+        titles(&format!("{frame}kafka.errors.UnknownMemberIdError")),
+        ["UNKNOWN_MEMBER_ID, error code 25"]
+    );
+}
+
+#[test]
+fn an_unsupported_version_has_its_release() {
+    let text = explained("UnsupportedVersionException: the node does not support FETCH with version 13");
+    assert!(text.contains("Kafka 3.1") && !text.contains("error code 35"), "{text}");
+    assert!(explained("unsupported version 3 of the Fetch request").contains("removed in Kafka 4.0"));
+}
+
+#[test]
+fn keywords_count_within_one_clause() {
+    assert_eq!(
+        titles("kafka: this node is not the current leader"),
+        ["NOT_LEADER_OR_FOLLOWER, error code 6"]
+    );
+    assert_eq!(titles("kafka: this node is not. The current leader is"), [""; 0]);
+}
+
+#[test]
+fn errors_of_the_client_get_no_error_code() {
+    for local in [
+        "Local: Unknown partition",
+        "KafkaError{code=_UNKNOWN_TOPIC,val=-188}",
+        "org.apache.kafka.common.errors.TimeoutException: Expiring 3 record(s) for orders-0",
+        "RecordTooLargeException: 2000088 bytes when serialized, above max.request.size",
+    ] {
+        let titles = titles(local);
+        assert!(titles.len() == 1 && !titles[0].contains("error code"), "{local}: {titles:?}");
+    }
+}
+
+#[test]
+fn running_out_of_memory_counts_only_while_reading_a_size() {
+    let trace =
+        |class| format!("java.lang.OutOfMemoryError\n\tat org.apache.kafka.{class}.readFrom(A.java:1)");
+    assert_eq!((titles(&trace("NetworkReceive")).len(), titles(&trace("BufferPool")).len()), (1, 0));
+}
+
+#[test]
+fn the_last_line_records_the_bytes() {
+    for (text, command) in [
+        ("kafka-1.invalid:9094/1: NOT_COORDINATOR", "kdissect proxy -w kafka.pcapng kafka-1.invalid:9094"),
+        ("ssl://[::1]:9093/1: NOT_COORDINATOR", "kdissect proxy --tls -w kafka.pcapng '[::1]:9093'"),
+        ("kafka-1.invalid:9094/1: invalid response size 352518912", "tcp port 9094"),
+        ("$(reboot):9094 --listen:9094 NOT_COORDINATOR", "tcp port 9092"),
+    ] {
+        let text = explained(text).replace('"', "'");
+        assert!(text.trim_end().ends_with(command), "{text}");
+    }
+}
+
+#[test]
+fn text_without_bytes_is_explained_and_keeps_its_status() {
+    let log = format!("{SECRET} is the password\nInvalid receive (size = 369296129 larger than 104857600)\n");
+    let explanation = kdissect(["errors", "-"]).run_with(log.as_bytes()).ok();
+    for (arguments, status) in [(&["-"][..], 1), (&["list", "-"], 2), (&["check", "-"], 2)] {
+        let ran = kdissect(arguments).run_with(log.as_bytes());
+        assert_eq!((ran.status, ran.text()), (status, ""), "{arguments:?}");
+        assert!(
+            ran.errors.contains("no bytes found") && ran.errors.ends_with(&explanation),
+            "{}",
+            ran.errors
+        );
+        assert!(!ran.errors.contains(SECRET), "{}", ran.errors);
+    }
+}
+
+#[test]
+fn an_id_that_looks_like_bytes_does_not_hide_the_error() {
+    let start = "The commit of the consumer in the billing service has failed with NOT_COORDINATOR, so it will retry soon";
+    let is_explained =
+        |hex| kdissect(["-"]).run_with(format!("{start}: {hex}").as_bytes()).errors.contains("next step");
+    assert!(is_explained("00000000000000004bf92f3577b34da6"));
+    assert!(!is_explained("0000000a0012000000000001ffff"));
+}
+
+#[test]
+fn unrecognized_text_gets_the_next_step_and_is_not_repeated() {
+    let ran = kdissect(["errors", "it broke, password=opensesame"]).run();
+    assert_eq!(ran.status, 2);
+    assert!(ran.errors.contains("tcpdump") && !ran.errors.contains(SECRET), "{}", ran.errors);
+}
+
+#[test]
+fn the_limit_is_reported() {
+    let line = |version| format!("Kafka failed: FetchRequest v{version}\n");
+    for (lines, status) in [(MAX_CLUES, 0), (MAX_CLUES + 1, 1)] {
+        let log: String = (0..lines).map(line).collect();
+        let ran = kdissect(["errors", "-", "--format", "json"]).run_with(log.as_bytes());
+        assert_eq!((ran.status, &ran.json()["omitted"]), (status, &status.into()));
+    }
+}
+
+#[test]
+fn verbose_output_of_tcpdump_gets_the_command_that_records() {
+    let text = "10:00:00.000001 IP (tos 0x0, ttl 64, id 7, offset 0, flags [DF], proto TCP (6), length 80)\n    \
+                127.0.0.1.40000 > 127.0.0.1.9092: Flags [P.], cksum 0xfe44 (incorrect -> 0x1a2b), seq 1:29, length 28\n";
+    let ran = kdissect(["-"]).run_with(text.repeat(3).as_bytes());
+    assert!(ran.errors.contains("-w kafka.pcap") && !ran.errors.contains("checksum"), "{}", ran.errors);
+}
