@@ -98,14 +98,14 @@ pub(super) fn report(report: &mut Report<'_>) {
             reprocessing.explain(finding);
         } else if 2 * content.copies_of_others > copies {
             finding
-                .and("Another client had sent most of the originals.")
+                .and("Another client had sent most of those earlier records.")
                 .and(format!("{} also wrote to the topic.", capitalized(listed_as("client", others))))
                 .advise(
                     "Unless duplicates are intended, send this data from only one instance, or split it \
                      between the instances.",
                 );
         } else {
-            finding.and("The same client had sent most of the originals.").lacks_cause(
+            finding.and("The same client had sent most of those earlier records.").lacks_cause(
                 "Unless duplicates are intended, look for a retry in the application, or for two instances \
                  that share this client id and host.",
             );

@@ -26,7 +26,7 @@ pub(super) static KIND: Kind = Kind {
         severity: "Warning. Info if the backlog then shrinks, or the consumer is catching up in other \
                    partitions.",
     },
-    why: "The consumer falls further and further behind. Records are lost if retention deletes them first.",
+    why: "Each record waits longer while the lag grows. Records are lost if retention deletes them first.",
     action: "Make processing faster, or add consumers, up to the number of partitions.",
     reference: "Kafka documentation, monitoring, records-lag-max",
     explains: &[],
