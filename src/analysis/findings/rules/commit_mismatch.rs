@@ -383,9 +383,7 @@ mod tests {
         // The consumer can be busy with that record each time.
         assert_eq!([behind(&[1; 4]).found(), at_rest(behind(&[1; 4]), 40).found()], [[], []]);
         let always = behind(&[1; 12]).findings().remove(0);
-        assert!(
-            !always.detail.contains("off by one") && always.action.starts_with("The capture does not show")
-        );
+        assert!(!always.detail.contains("off by one") && always.is_unexplained);
     }
 
     #[test]

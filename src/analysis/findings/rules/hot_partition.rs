@@ -20,7 +20,7 @@ pub(super) static KIND: Kind = Kind {
     },
     why: "One broker and one consumer do most of the work.",
     action: "If records with the same key need not stay in order, spread them over more keys or send them \
-             without a key. Otherwise keep the keys: only one partition can preserve that order.",
+             without a key. Otherwise keep the keys.",
     reference: "KIP-794",
     explains: &[],
     harm: Harm::Own,

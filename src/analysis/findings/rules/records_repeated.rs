@@ -492,7 +492,7 @@ mod tests {
         let [(_, detail)] = &one_again(0, 50000, second_joins)[..] else { panic!("not one finding") };
         assert!(
             detail.contains("After a rebalance, the consumer rewound")
-                && detail.ends_with("only to refunds."),
+                && detail.ends_with("only to topic refunds."),
             "{detail}"
         );
         // Much later, it is the application that goes back.
