@@ -36,8 +36,14 @@ const REPEATED: u64 = 5;
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let is_repeated = |evidence: &Evidence| evidence.count >= REPEATED && evidence.duration() >= SECOND;
+    let mut failures = Vec::from_iter(report.refused(&KIND).cloned());
+    for failure in &mut failures {
+        if failure.ending >= Ending::Open && state.may_have_left(failure, report) {
+            failure.ending = Ending::Unknown;
+        }
+    }
     // The last attempt of a client can fail just before it stops, or loses the partition to another member.
-    let (harmful, passing): (Vec<_>, Vec<_>) = report.refused(&KIND).partition(|failure| {
+    let (harmful, passing): (Vec<_>, Vec<_>) = failures.iter().partition(|failure| {
         failure.is_lasting()
             || failure.ending == Ending::Open
                 && failure.attempts >= REPEATED
@@ -226,6 +232,34 @@ mod tests {
         };
         assert_eq!(causes(50000), [("wrong-broker", Error)]);
         assert_eq!(causes(50001), []);
+    }
+
+    #[test]
+    fn the_recovery_can_be_at_a_broker_that_is_not_captured() {
+        fn look_up(talk: &mut Talk) {
+            let found = [int("NodeId", 2), text("Host", "10.0.0.3"), int("Port", 9092)];
+            talk.exchange(50900, ("FindCoordinator", 3), 1, &[text("Key", "billing")], &found);
+        }
+        let severity = |then: fn(&mut Talk)| {
+            let mut talk = checked();
+            talk.replicas((1, 0), &[1, 2], &[1, 2], &[]);
+            talk.produce(50000, 1, 0);
+            let mut talk = talk.repeat(6, 1000, |talk, _| {
+                talk.heartbeat(16);
+            });
+            then(&mut talk);
+            talk.findings().iter().find(|found| found.kind.id == "wrong-broker").unwrap().severity
+        };
+        let stays_away = |talk: &mut Talk| {
+            talk.wait(4000);
+            talk.produce(50000, 1, 0);
+        };
+        let comes_back = |talk: &mut Talk| {
+            look_up(talk);
+            talk.heartbeat(16);
+        };
+        assert_eq!([severity(look_up), severity(stays_away)], [Info, Info]);
+        assert_eq!([severity(|_| {}), severity(comes_back)], [Error, Error]);
     }
 
     #[test]

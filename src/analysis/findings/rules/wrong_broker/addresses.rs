@@ -11,11 +11,15 @@ use crate::analysis::findings::views::failures::Failure;
 
 /// A broker can learn of its new role later than others, but not by this much.
 const CONFIRMED: Duration = Duration::from_secs(3);
+/// Clients retry at once, so one that is not refused for this long has stopped asking that broker.
+const QUIET: Duration = Duration::from_secs(3);
 
 pub(in super::super) struct State {
     runs: Rows<(ClientKey, Role), Run, 0>,
     /// The last connection of a client on which an address has refused the role of its broker.
     connections: Rows<(ClientKey, Endpoint), Refusing, 0>,
+    /// The node that was known to have a role at the last refusal.
+    holders: Rows<(ClientKey, Role), Option<NodeKey>, 0>,
 }
 
 /// What a request needs its broker to be.
@@ -45,7 +49,7 @@ struct Refusing {
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State { runs: Rows::new(budget), connections: Rows::new(budget) }
+        State { runs: Rows::new(budget), connections: Rows::new(budget), holders: Rows::new(budget) }
     }
 
     fn completed(&mut self, exchange: &Exchange, _: &Turn, cluster: &Cluster) {
@@ -74,6 +78,7 @@ impl Observer for State {
 impl State {
     fn add_refusal(&mut self, role: Role, exchange: &Exchange, cluster: &Cluster) {
         let Exchange { client, broker, connection, .. } = *exchange;
+        self.holders.set((client, role), role.holder(exchange.cluster, cluster));
         let Some(node) = role.holder_at(exchange, cluster) else {
             self.runs.remove((client, role));
             return;
@@ -92,14 +97,37 @@ impl State {
         }
     }
 
+    /// Whether the client of a failure can have gone on to a broker that the capture does not show.
+    pub(super) fn may_have_left(&self, failure: &Failure, report: &Report<'_>) -> bool {
+        let cluster = report.cluster;
+        if failure.request.is_follower
+            || failure.code == REBOOTSTRAP_REQUIRED
+            || !self.misleading(failure, cluster).is_empty()
+        {
+            return false;
+        }
+        if elapsed(failure.evidence.last(), report.end()) >= Some(QUIET) {
+            // The lookup of the right broker can be outside the capture too.
+            let has = |is_shown: bool| {
+                cluster.advertised().any(|known| {
+                    known.cluster == failure.cluster && report.shows_clients_of(known.key()) == is_shown
+                })
+            };
+            return has(true) && has(false);
+        }
+        let roles = Role::needed(failure, cluster);
+        !roles.is_empty()
+            && roles.into_iter().all(|role| {
+                role.holder(failure.cluster, cluster).is_some_and(|node| {
+                    self.holders.get((failure.client, role)).is_some_and(|earlier| *earlier != Some(node))
+                        && !report.shows_clients_of(node)
+                })
+            })
+    }
+
     /// The advertised addresses that have kept refusing the client of a failure, by the ids of their nodes.
     pub(super) fn misleading(&self, failure: &Failure, cluster: &Cluster) -> BTreeMap<i32, String> {
-        let roles = match failure.code {
-            NOT_LEADER_OR_FOLLOWER => failure.partitions.iter().copied().map(Role::Leader).collect(),
-            NOT_COORDINATOR => Vec::from_iter(failure.group.map(Role::Coordinator)),
-            REBOOTSTRAP_REQUIRED => cluster.advertised().map(|known| Role::Node(known.key())).collect(),
-            _ => Vec::new(),
-        };
+        let roles = Role::needed(failure, cluster);
         let mut found = BTreeMap::new();
         for run in roles.into_iter().filter_map(|role| self.runs.get((failure.client, role))) {
             let connection = self.connections.get((failure.client, run.broker));
@@ -116,6 +144,15 @@ impl State {
 }
 
 impl Role {
+    fn needed(failure: &Failure, cluster: &Cluster) -> Vec<Role> {
+        match failure.code {
+            NOT_LEADER_OR_FOLLOWER => failure.partitions.iter().copied().map(Role::Leader).collect(),
+            NOT_COORDINATOR => Vec::from_iter(failure.group.map(Role::Coordinator)),
+            REBOOTSTRAP_REQUIRED => cluster.advertised().map(|known| Role::Node(known.key())).collect(),
+            _ => Vec::new(),
+        }
+    }
+
     fn refused(exchange: &Exchange, error: &Refusal) -> Option<Role> {
         match (error.code, &exchange.details) {
             (NOT_LEADER_OR_FOLLOWER, _) => {
