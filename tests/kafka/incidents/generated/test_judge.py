@@ -4,6 +4,7 @@ import copy
 import inspect
 import unittest
 from collections import Counter
+from dataclasses import replace
 from datetime import UTC, datetime
 from functools import cache
 from pathlib import Path
@@ -17,7 +18,7 @@ from claims.patterns import Pattern
 from claims.table import ACTIONS, FIGURES, STATEMENTS
 from judge import Judgment, judge
 from ledger import outcomes, read_ledgers
-from recording import Batch, Recording
+from recording import Batch, Exchange, Part, Recording
 
 RECORDINGS = Path(__file__).resolve().parent / "recordings"
 # Nothing happens.
@@ -224,6 +225,32 @@ class Rewinds(unittest.TestCase):
         self.assertFalse(went_back(HEALTHY, "billing"))
 
 
+class Stalls(unittest.TestCase):
+    def test_only_a_side_that_does_not_read_has_a_full_window(self) -> None:
+        def is_full(seed: int, side: str) -> bool:
+            text = f"The {side} advertised a TCP zero window 1 time."
+            return truths(seed, finding(seed, "zero-window", {"broker": "127.0.0.53:9092"}, text, 9, 13))[0]
+
+        self.assertEqual([is_full(UNCLEAN, "broker"), is_full(REPEATED, "client")], [True, True])
+        self.assertEqual([is_full(HEALTHY, "broker"), is_full(HEALTHY, "client")], [False, False])
+
+    def test_the_reason_for_empty_fetches_must_be_in_the_responses(self) -> None:
+        text = (
+            "The fetch offset was above the high watermark. The broker throttled the client. "
+            "The client exceeds a quota and ignores the throttle time."
+        )
+        truth = copy.deepcopy(load(HEALTHY))
+        calls = read_ledgers(truth)[0].truth.calls("Fetch")
+        call = next(each for each in calls if each.run and each.is_success and each.wait < 0.2)
+        found = finding(HEALTHY, "empty-fetches", {"clientId": str(call.connection.client_id)}, text, 0, 26)
+        self.assertEqual(truths(HEALTHY, found), [False] * 3)
+        for connection in truth.connections:
+            for exchange in connection.exchanges:
+                if exchange.asked == call.exchange.asked:
+                    exchange.parts, exchange.throttle_ms = [Part(0, 0, 9, 8)], 900
+        self.assertEqual(reasons(judge(truth, {"findings": [found]}, {})), [None, *["the client had no quota"] * 2])
+
+
 class Facts(unittest.TestCase):
     def test_a_sentence_must_show_its_facts(self) -> None:
         def reason(**facts: int) -> str | None:
@@ -379,6 +406,15 @@ class Counts(unittest.TestCase):
         self.assertEqual(false(sent, got), set())
         self.assertEqual(false(sent + 1, got), {"topics.producedRecords"})
         self.assertEqual(false(sent, got - 1), {"ledger.deliveredRecords"})
+
+    def test_a_request_may_count_only_if_the_capture_can_have_part_of_it(self) -> None:
+        truth = read_ledgers(load(HEALTHY))[0].truth
+        call = copy.copy(next(each for each in truth.calls("Produce") if each.has_request))
+        end = truth.capture.last
+        cut, behind, later = (Exchange(0, end + first, end + last) for first, last in [(-1, 1), (1, 1), (2, 2)])
+        call.connection = replace(call.connection, exchanges=[cut, behind, later])
+        shown = [truth.may_show(replace(call, exchange=each)) for each in (cut, behind, later)]
+        self.assertEqual(shown, [True, True, False])
 
 
 class Recordings(unittest.TestCase):

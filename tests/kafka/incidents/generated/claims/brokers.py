@@ -432,6 +432,53 @@ def fetches_nothing(claim: Claim) -> None:
     require(empty >= stated / 2, f"only {empty} prompt responses were empty")
 
 
+def empty_fetches(claim: Claim) -> list[Call]:
+    calls = claim.truth.calls("Fetch", client=claim.client, during=claim.span)
+    return [call for call in calls if call.is_success and not any(part.batches for part in call.exchange.parts)]
+
+
+@says("empty-fetches", r"The broker throttled the client|Throttled fetches return empty immediately")
+def fetches_throttled(claim: Claim) -> None:
+    is_seen = any(call.exchange.throttle_ms and call.wait < LATE for call in empty_fetches(claim))
+    require(is_seen, "no prompt empty response had a throttle time")
+    claim.blame(claim.truth.events([Kind.QUOTA], claim.around, runs=claim.runs), "the client had no quota")
+
+
+@says("empty-fetches", r"The client exceeds a quota and ignores the throttle time")
+def ignores_throttle(claim: Claim) -> None:
+    fetches_throttled(claim)
+    is_early = any(
+        0 < each.asking - call.until < call.exchange.throttle_ms / 2000
+        for call in empty_fetches(claim)
+        for each in call.connection.exchanges
+    )
+    require(is_early, "it always waited for at least half of the throttle time")
+
+
+@says("empty-fetches", r"The fetch offset was above the high watermark")
+@says("empty-fetches", r"The broker does not wait for records while a consumer is ahead of the high watermark")
+def fetches_ahead(claim: Claim) -> None:
+    parts = [part for call in empty_fetches(claim) if call.wait < LATE for part in call.exchange.parts]
+    is_ahead = any(part.high_watermark is not None and 0 <= part.high_watermark < (part.offset or 0) for part in parts)
+    require(is_ahead, "no prompt empty response had a high watermark below the fetch offset")
+
+
+@says("zero-window", r"The (broker|client) advertised a TCP zero window {n:count} times?")
+def stops_reading(claim: Claim, side: str) -> None:
+    """The truth has no windows. It shows whether that side had a reason not to read, or a message to it was held up."""
+    calls = claim.truth.calls(broker=claim.broker, during=claim.around)
+    if side == "broker":
+        events = claim.truth.events([Kind.PAUSE_BROKER], claim.around, claim.broker)
+        # A broker does not read from a connection while it handles a request or throttles the client.
+        writes = [call for call in calls if call.exchange.api == APIS["Produce"]]
+        is_held = any(call.duration >= LATE or call.exchange.throttle_ms for call in writes)
+    else:
+        events = claim.truth.events([Kind.PAUSE_CLIENT, Kind.STALL_CLIENT], claim.around)
+        is_held = any(call.until - (call.exchange.answering or call.until) >= LATE for call in calls)
+    require(events or is_held, f"the {side} was running, and no message to it was held up")
+    claim.behind += events
+
+
 @says("throttled", r"Responses had a throttle time of up to {n:throttleMs} ms")
 def is_throttled(claim: Claim) -> None:
     waits = [call.exchange.throttle_ms for call in claim.truth.calls(client=claim.client) if call.has_response]

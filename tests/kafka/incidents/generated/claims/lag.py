@@ -89,7 +89,11 @@ def processes_slowly(claim: Claim) -> None:
 @says("growing-lag", r"Slow commits took much of that time")
 def commits_slowly(claim: Claim) -> None:
     calls = claim.truth.calls("OffsetCommit", "TxnOffsetCommit", group=claim.group_id, during=claim.span)
-    waited = sum(min(call.until, claim.span.last) - max(call.exchange.asked, claim.span.first) for call in calls)
+    # Commits that wait at the same time count once.
+    waited, reached = 0.0, claim.span.first
+    for asked, until in sorted((call.exchange.asked, min(call.until, claim.span.last)) for call in calls):
+        waited += max(0, until - max(asked, reached))
+        reached = max(reached, until)
     require(waited >= (claim.span.last - claim.span.first) / 4, f"commits took {waited:.1f} s")
 
 
