@@ -74,8 +74,8 @@ impl TextError {
     /// Leaves out the first words of a text without bytes, since a log may begin with a secret.
     #[must_use]
     pub fn without_excerpt(mut self) -> TextError {
-        if self.is_without_bytes() {
-            self.message.truncate(reading::NOTHING.len());
+        if let Some(end) = self.message.find(reading::BEFORE_EXCERPT) {
+            self.message.truncate(end);
         }
         self
     }

@@ -27,7 +27,7 @@ const UNRELATED: &[&str] = &[
     "org.apache.kafka.connect.errors.ConnectException: java.sql.SQLException: Connection refused",
     "psql: SASL authentication failed",
     "ERROR the image has an invalid checksum",
-    "\tat org.apache.kafka.common.errors.NotCoordinatorException.describe(Errors.java:9092)",
+    "DEBUG called from\n\tat org.apache.kafka.common.errors.NotCoordinatorException.describe(Errors.java:9092)",
 ];
 
 fn titles(text: &str) -> Vec<String> {
@@ -94,7 +94,7 @@ fn a_message_is_explained_once_among_other_lines() {
         let read = ErrorText::read(catalogue(), &lines.join(random.choice(["\n", "\r\n"]).unwrap()));
         let [only] = &read.explanations[..] else { panic!("{line}: {read:?}") };
         assert!(only.title.starts_with(&title), "{line}: {}", only.title);
-        assert_eq!((only.count, lines[only.line - 1]), (count, &*line));
+        assert_eq!((only.count, lines.join("\n").lines().nth(only.line - 1).unwrap()), (count, &*line));
         assert!(!format!("{read:?}").contains(SECRET), "{line}");
     }
 }
@@ -109,7 +109,7 @@ fn unrelated_lines_are_not_explained() {
 #[test]
 fn only_an_absurd_size_is_called_wrong() {
     for (size, meaning) in
-        [(369_296_129, "16 03 01 01"), (1_213_486_160, "HTTP"), (0x1b00_0000, "little-endian")]
+        [(369_296_129, "16 03 03 01"), (1_213_486_160, "HTTP"), (0x1b00_0000, "little-endian")]
     {
         let text = explained(&format!("Invalid receive (size = {size} larger than 104857600)"));
         assert!(text.contains(meaning) && text.contains("will not help"), "{text}");

@@ -14,6 +14,8 @@ use super::{TextError, directions, lex};
 
 /// The start of the error for a text without bytes.
 pub(super) const NOTHING: &str = "no bytes found";
+/// The words before the quotation that ends this error.
+pub(super) const BEFORE_EXCERPT: &str = "; the text starts with ";
 
 /// Reads a text.
 pub(super) fn read(text: &str, limits: TextLimits) -> Result<Decoded, TextError> {
@@ -216,7 +218,7 @@ fn nothing(text: &str) -> PlacedError {
     } else {
         format!(
             "{NOTHING}: expected hex (such as 0000000e0041), a dump, a string with \
-             escapes, a list of numbers or base64; the text starts with {}",
+             escapes, a list of numbers or base64{BEFORE_EXCERPT}{}",
             line.show()
         )
     };

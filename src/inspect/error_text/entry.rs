@@ -172,7 +172,7 @@ impl<'t> LogEntry<'t> {
     pub fn is_about_kafka(&self) -> bool {
         /// Connectors and serializers also talk to these.
         const OTHER_PEERS: [&str; 5] = ["sql", "jdbc", "rest", "schemaregistry", "zookeeper"];
-        const STEMS: [&str; 24] = [
+        const STEMS: [&str; 23] = [
             "kafka",
             "rdkafka",
             "aiokafka",
@@ -196,7 +196,6 @@ impl<'t> LogEntry<'t> {
             "cluster",
             "bootstrap",
             "thrd",
-            "9092",
         ];
         (0..self.words.len()).any(|at| STEMS.iter().any(|stem| self.word(at).starts_with(stem)))
             && !self.has_any(&OTHER_PEERS)
