@@ -270,7 +270,8 @@ impl Cluster {
         let bytes: u64 = fetch.partitions.iter().map(|row| row.place.len() as u64).sum();
         fetcher.answered = Some(response);
         fetcher.is_waiting = false;
-        fetcher.may_back_off = !exchange.errors.is_empty() || !fetch.forgotten.is_empty();
+        fetcher.may_back_off =
+            !exchange.errors.is_empty() || (fetch.is_incremental && !fetch.forgotten.is_empty());
         if exchange.round_trip.latest_broker_leg().is_some() {
             fetcher.endpoint = Some(exchange.from);
         }

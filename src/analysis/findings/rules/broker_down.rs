@@ -499,12 +499,17 @@ mod tests {
         let causes = |replica: i64| {
             let mut talk = checked();
             talk.produce(50000, 1, 0);
-            talk.metadata(50000, "10.0.0.2", &[]);
+            talk.metadata(
+                50000,
+                "10.0.0.2",
+                &[text("ClusterId", "one"), ints("Topics.Partitions.ReplicaNodes", &[replica])],
+            );
             let talk = talk.repeat(6, 1000, |talk, number| {
                 talk.broker = (2, 9092);
                 talk.refused(50001 + number);
                 talk.broker = (3, 9092);
                 let more = [
+                    text("ClusterId", "one"),
                     int("Brokers.NodeId", 2),
                     int("Topics.Partitions.ErrorCode", 5),
                     int("Topics.Partitions.LeaderId", -1),

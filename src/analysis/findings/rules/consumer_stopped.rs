@@ -171,7 +171,7 @@ pub(super) fn poison_pill(change: Change) -> &'static str {
 pub(super) fn remedy(change: Change) -> &'static str {
     match change {
         Change::Codec(_) => {
-            "If the consumer lacks that codec, install it. Changing the producer's `compression.type` only \
+            "Install the codec if the consumer lacks it. Changing the producer's `compression.type` only \
              helps for new batches."
         }
         Change::Magic(_) => "If the client library cannot read that message format, upgrade it.",

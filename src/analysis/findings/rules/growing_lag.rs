@@ -716,14 +716,14 @@ mod tests {
     fn only_a_lag_that_was_always_growing_follows_a_brief_delay() {
         let first = |healthy_seconds: i64| {
             let mut talk = checked();
-            talk.exchange(50001, ("ListGroups", 2), 1, &[], &[]);
+            talk.exchange(50001, ("FindCoordinator", 2), 1, &[], &[]);
             talk.wait(5000);
             talk = talk.repeat(40, 998, |talk, second| {
                 let second = i64::from(second);
                 talk.fetch(10 * second, 10, 10 + 10 * second + 20 * (second - healthy_seconds).max(0), &[]);
                 talk.commit(10 * second + 10);
             });
-            talk.exchange(50001, ("ListGroups", 2), 2200, &[], &[]);
+            talk.exchange(50001, ("FindCoordinator", 2), 2200, &[], &[]);
             talk.causes()[0].1
         };
         assert_eq!([0, 10].map(first), [Info, Warning]);
