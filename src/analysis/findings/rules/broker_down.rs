@@ -495,6 +495,26 @@ mod tests {
     }
 
     #[test]
+    fn retries_with_an_old_epoch_are_no_handover() {
+        let is_controlled = |still_leads: bool| {
+            let talk = checked().repeat(8, 300, |talk, _| {
+                if still_leads {
+                    talk.produce(50000, 1, 0);
+                }
+                talk.produce(50000, 1, 74);
+            });
+            let talk = talk.repeat(3, 1200, |talk, number| {
+                talk.broker = (2, 9092);
+                talk.refused(50001 + number);
+                talk.broker = (3, 9092);
+                talk.replicas((2, 1), &[1, 2], &[1, 2], &[]);
+            });
+            talk.details().iter().any(|(_, detail)| detail.contains("A controlled shutdown"))
+        };
+        assert_eq!([false, true].map(is_controlled), [true, false]);
+    }
+
+    #[test]
     fn an_outage_is_the_cause_of_its_own_offline_partitions() {
         let causes = |replica: i64| {
             let mut talk = checked();

@@ -191,7 +191,7 @@ fn judge(report: &mut Report<'_>, parts: &[Part<'_>], is_once: bool) {
     };
     let failed: Vec<_> = parts.iter().filter(|part| !has_recovered(part)).collect();
     let has_handed_over =
-        availability.at(broker).zip(closed).is_some_and(|(uptime, closed)| uptime.stops_at(closed));
+        availability.at(broker).zip(closed).is_some_and(|(uptime, closed)| uptime.has_handed_over(closed));
     let may_have_recovered = |part: &&Part<'_>| {
         (part.answered.is_some() || is_once && part.evidence.count == 1)
             && !cluster.coverage().has_all_messages(part.client, part.facts.last_end, None)

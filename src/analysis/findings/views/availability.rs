@@ -67,6 +67,10 @@ pub struct Uptime {
     pub resignations: Periods,
     /// The first resignation since it last acted as a leader or a coordinator.
     handover: Option<Time>,
+    /// The last resignation that was not the answer to a retry with an old epoch.
+    last_step: Option<Time>,
+    /// The last time at which it refused an old leader epoch.
+    last_fenced: Option<Time>,
 }
 
 /// An episode of failed attempts to connect.
@@ -139,10 +143,13 @@ impl Availability {
     /// Follows the roles of a broker, to find the start of a controlled shutdown.
     pub fn completed(&mut self, exchange: &Exchange) {
         // With ZooKeeper, the controller also stops the replicas of a broker that has only followed.
-        let resigns = exchange.api == STOP_REPLICA
-            || exchange.errors.iter().any(|error| {
-                matches!(error.code, NOT_LEADER_OR_FOLLOWER | FENCED_LEADER_EPOCH | NOT_COORDINATOR)
-            });
+        let lacks_role = exchange.api == STOP_REPLICA
+            || exchange
+                .errors
+                .iter()
+                .any(|error| matches!(error.code, NOT_LEADER_OR_FOLLOWER | NOT_COORDINATOR));
+        let is_fenced = exchange.errors.iter().any(|error| error.code == FENCED_LEADER_EPOCH);
+        let resigns = lacks_role || is_fenced;
         let leads =
             matches!(exchange.details, Details::Produce(_) | Details::Membership(_)) && exchange.succeeded();
         if (resigns || leads)
@@ -151,11 +158,19 @@ impl Availability {
             let time = exchange.last().time;
             // Partitions move one after the other, so a success right after a resignation does not undo it.
             let limit = if resigns { SHUTDOWN } else { SECOND };
-            if elapsed(uptime.resignations.last(), time).is_some_and(|pause| pause > limit) {
+            if elapsed(uptime.last_step, time).is_some_and(|pause| pause > limit) {
                 uptime.handover = None;
             }
             if resigns {
                 uptime.resignations.add(time);
+            }
+            // A broker that still leads also refuses an old epoch, for as long as a client retries with it.
+            let is_retry = elapsed(uptime.last_fenced, time).is_some_and(|pause| pause < SECOND);
+            if is_fenced {
+                uptime.last_fenced = time;
+            }
+            if lacks_role || is_fenced && !is_retry {
+                uptime.last_step = uptime.last_step.max(time);
                 uptime.handover = uptime.handover.or(exchange.request.time);
             }
         }
@@ -321,6 +336,15 @@ impl Uptime {
     pub fn stops_at(&self, time: Time) -> bool {
         self.resignations.overlaps(Period::new(time - BACKOFF, time))
             && !self.answers.overlaps(Period::new(time + SECOND, time + Duration::from_secs(2)))
+    }
+
+    /// Whether it stops at a time, and no outage shows that it has kept its roles until then.
+    pub fn has_handed_over(&self, time: Time) -> bool {
+        let around = Period::new(time - SECOND, time + SECOND);
+        let is_sudden = |outage: &Outage| {
+            outage.handover.is_none() && outage.attempts.first().is_some_and(|first| around.contains(first))
+        };
+        self.stops_at(time) && !self.outages.iter().any(is_sudden)
     }
 
     /// The first sign of an outage: the handover, or the end of the connections after the last answer.
