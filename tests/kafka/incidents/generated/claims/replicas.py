@@ -15,6 +15,8 @@ KNOWN_SECONDS = 5
 # The leaders around a truncation. They are arguments, since one that is only known by its address has no fact.
 OLD = r"({broker:oldLeader}|[Tt]he broker at [\d.:]+)"
 NEW = r"({broker:newLeader}|[Tt]he broker at [\d.:]+)"
+# The partition is named if the leaders of the others differ.
+PLACE = r"(?:In [\w-]+, )?"
 
 
 def elections(claim: Claim, leader: str | None = None) -> list[Election]:
@@ -59,7 +61,7 @@ remark("log-truncated", r"The capture does not show why the log was truncated")
     r"Producers? {list:producers} lost (at least )?{n:lostRecords} acknowledged records? \(acks=(all|1)\)",
 )
 def loses(claim: Claim, at_least: str | None, acks: str) -> None:
-    partitions = claim.partitions(" ".join(claim.sentences))
+    partitions = set(claim.partitions(" ".join(claim.sentences)))
     possible = [each for partition in partitions for each in claim.ledger.lost(partition, is_certain=False)]
     certain = [each for partition in partitions for each in claim.ledger.lost(partition, is_certain=True)]
     true = Bounds(0 if at_least or claim.mentions("approximate") else len(certain), len(possible))
@@ -86,8 +88,8 @@ def had_got(claim: Claim) -> None:
     require(claim.facts["deliveredOffsets"] in true, f"they had got {true}")
 
 
-@says("log-truncated", rf"{NEW} was not in sync when it became leader after {OLD}")
-@says("log-truncated", rf"{NEW} became leader after {OLD}, but lacked fully replicated records")
+@says("log-truncated", rf"{PLACE}{NEW} was not in sync when it became leader after {OLD}")
+@says("log-truncated", rf"{PLACE}{NEW} became leader after {OLD}, but lacked fully replicated records")
 def is_unclean(claim: Claim, new: str, old: str) -> None:
     unclean = [each for each in elections(claim, new) if each.state.is_unclean]
     require(unclean, "the controller elected it cleanly" if elections(claim, new) else "it was not elected")
@@ -101,7 +103,7 @@ def has_unclean_election(claim: Claim, new: str | None = None) -> None:
     require(any(each.state.is_unclean for each in elections(claim, new)), "no election was unclean")
 
 
-@says("log-truncated", rf"Leadership moved from {OLD} to {NEW}")
+@says("log-truncated", rf"{PLACE}[Ll]eadership moved from {OLD} to {NEW}")
 def changes_leader(claim: Claim, old: str, new: str) -> None:
     require(any(each.previous == node(old) for each in elections(claim, new)), "there was no such election")
 
@@ -115,7 +117,7 @@ def was_not_replicated(claim: Claim, new: str) -> None:
     credit_election(claim, own[0])
 
 
-@says("log-truncated", rf"{OLD} kept acknowledging records after {NEW} had become leader")
+@says("log-truncated", rf"{PLACE}{OLD} kept acknowledging records after {NEW} had become leader")
 def had_two_leaders(claim: Claim, old: str, new: str) -> None:
     for election in elections(claim, new):
         lost = claim.ledger.lost(election.state.partition, is_certain=False)
@@ -147,7 +149,7 @@ def misses_new_records(claim: Claim, reader: str) -> None:
         require(all(each.epoch < election.state.epoch for each in records if each.offset in replaced), "it got them")
 
 
-@says("log-truncated", rf"{OLD} served the partition both before and after the truncation")
+@says("log-truncated", rf"{PLACE}{OLD} served the partition both before and after the truncation")
 def leads_again(claim: Claim, leader: str) -> None:
     own = elections(claim)
     has_returned = any(
