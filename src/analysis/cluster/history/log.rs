@@ -641,11 +641,12 @@ impl Log {
             // The epochs of a topic that is created again are the same.
             self.epochs.iter_mut().for_each(|span| span.cut = None);
         }
-        // A later high watermark is that of the new records.
+        // A later high watermark is that of the new records. So is that of a deposed leader's successor.
+        let is_deposed = sign == Sign::Acknowledgment && lost.before.number == lost.shown.number;
         let is_old = |known: &Watermark| {
             contradicted.has_watermark
                 || known.server == lost.old && lost.old != lost.new
-                || known.stamp.number <= lost.before.number
+                || known.stamp.number <= lost.before.number && (!is_deposed || known.server == lost.old)
         };
         if let Some(known) = self.high_watermark.filter(|known| known.offset > offset && is_old(known)) {
             is_known &= known.stamp.number < known_since;
@@ -654,7 +655,24 @@ impl Log {
             self.high_watermark = Some(Watermark { offset, ..known });
         }
         lost.was_committed |= lost.had_acks_all || lost.delivered.count() > 0;
+        is_known |= self.extends_last_truncation(&lost);
         self.add_truncation(lost, is_known, account);
+    }
+
+    /// Whether the successor in the last truncation writes on where it had stopped, over more records of the same
+    /// old leader. It has taken nothing from that one in between, so their logs have diverged only once.
+    fn extends_last_truncation(&self, lost: &Truncation) -> bool {
+        let Some(known) = self.truncations.last() else { return false };
+        let writes_on = |stint: &Stint| {
+            stint.server == lost.new
+                && stint.cut.is_none()
+                && stint.first_number <= known.shown.number
+                && stint.last.end == lost.offset
+        };
+        lost.sign == Sign::Acknowledgment
+            && lost.old != lost.new
+            && (known.old, known.new) == (lost.old, lost.new)
+            && self.stints.iter().any(writes_on)
     }
 
     fn add_truncation(&mut self, lost: Truncation, is_known: bool, account: &mut Account) {

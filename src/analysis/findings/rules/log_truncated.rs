@@ -469,6 +469,23 @@ mod tests {
     }
 
     #[test]
+    fn a_deposed_leader_loses_its_records_in_one_truncation() {
+        let detail = |old_offset: i64, new_offset: i64| {
+            let mut talk = failover(1, &[1, 2], 6);
+            write(&mut talk, 50002, -1, 7..11);
+            talk.broker = (2, 9092);
+            write(&mut talk, 50001, 1, old_offset..14);
+            talk.broker = (3, 9092);
+            write(&mut talk, 50002, -1, new_offset..new_offset + 2);
+            loss(talk).unwrap()
+        };
+        assert!(detail(10, 11).contains("from offset 14 to 6. Producer order-service lost 8 "));
+        assert!(detail(11, 11).contains("from offset 14 to 6. Producer order-service lost 7 "));
+        // Broker 2 can have replicated offset 11, after an election that the capture lacks.
+        assert!(!detail(11, 12).contains("from offset 14 to 6"));
+    }
+
+    #[test]
     fn a_log_that_goes_on_was_not_deleted() {
         let mut talk = checked();
         write(&mut talk, 50001, 1, 0..10);
