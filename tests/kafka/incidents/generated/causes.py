@@ -24,6 +24,12 @@ UNREAD = 5
 def reaches(event: Staged, claim: Claim) -> bool:
     """Whether an event can have an effect on the subject of a finding, at its time."""
     truth = claim.truth
+    if claim.id == "no-response" and event.kind in BROKER_STOPS and event.broker == claim.broker:
+        # The finding has the times of its requests, which can have waited long when the stop cuts them off.
+        calls = truth.calls(broker=claim.broker, during=claim.span)
+        cut = [call for call in calls if call.exchange.answered is None and call.connection.is_closed_by_broker]
+        if any(call.until in lifetime(event) for call in cut):
+            return True
     if not lifetime(event).widened(0, AFTERMATH).overlaps(claim.around):
         return False
     # A cause begins before its effect. The time of an unanswered request is earlier than its failure.
