@@ -265,7 +265,10 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             if followers.is_empty() {
                 continue;
             }
-            finding.and(format!("The partition is replicated to {followers}.")).fact("followers", ids);
+            // A broker without a known id can be a former leader, which is not its own follower.
+            if cluster.node_at(broker).is_some() {
+                finding.and(format!("The partition is replicated to {followers}.")).fact("followers", ids);
+            }
         }
         finding.lacks_cause(
             "Check the leader's RemoteTimeMs metric, or capture its replication traffic, to \
