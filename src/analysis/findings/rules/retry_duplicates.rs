@@ -407,11 +407,18 @@ impl Writer {
             return None;
         }
         self.take(first.request);
+        // A broker writes the requests of a connection in order, so the gap can hold an earlier one instead.
+        let is_queued = self.doubtful.iter().any(|other| {
+            other.used.channel.connection == first.used.channel.connection
+                && other.request < first.request
+                && other.failure.is_none()
+                && other.twin.is_none()
+        });
         Some(Twin {
             connection: first.used.channel.connection,
             request: first.request,
             records: first.records,
-            offset: gap.filter(|gap| gap.length == records).map(|gap| gap.start),
+            offset: gap.filter(|gap| gap.length == records && !is_queued).map(|gap| gap.start),
         })
     }
 
@@ -539,6 +546,24 @@ mod tests {
         assert!(talk(-1, 3).details()[0].1.ends_with("offsets 1 and 3 of orders-0."));
         assert_eq!(talk(-1, 1).found(), [("request-timeout", 1)]);
         assert_eq!(talk(7, 3).found(), [("request-timeout", 1)]);
+    }
+
+    #[test]
+    fn a_gap_can_hold_an_earlier_request_of_the_connection() {
+        let has_offsets = |sizes: [usize; 2]| {
+            let mut talk = checked();
+            talk.produce(50000, 1, 0);
+            for size in sizes {
+                talk.send_records(50000, &[(RECORDS, records(2, size, |_| {}))]);
+            }
+            talk.acknowledge(50000, false, 512);
+            talk.wait(3000);
+            talk.reset(50000, true);
+            let id = talk.send_records(50001, &[(RECORDS, records(2, 20, |_| {}))]);
+            talk.confirm(50001, id, &[int("Responses.PartitionResponses.BaseOffset", 3)]);
+            talk.details().iter().any(|(_, detail)| detail.contains("The first duplicated record is at"))
+        };
+        assert_eq!([[20, 7], [7, 20]].map(has_offsets), [true, false]);
     }
 
     #[test]
