@@ -109,6 +109,10 @@ impl Observer for State {
             {
                 continue;
             }
+            // A client that has closed its socket answers a late response with a reset, not with an ACK.
+            if side == Side::Broker && closed.hung_up_at().is_some_and(|end| Some(end) < flow.last_data) {
+                continue;
+            }
             let last = flow.retransmissions.times.map(|times| times.end);
             let view = View::from(number);
             let acknowledgments = if side == Side::Client { view.responses() } else { view.requests() };
