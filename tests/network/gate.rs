@@ -185,7 +185,11 @@ fn signals_reach_the_command() {
 #[ignore = "needs script"]
 fn ctrl_c_reaches_the_command_once() {
     let script = "n=0; trap \"n=\\$((n+1))\" INT; read word; echo ${word}dy; while [ $n = 0 ]; do sleep 0.1; done; sleep 0.5; exit $((10+n))";
-    let line = format!("exec $KDISSECT proxy --first-port 0 {} -- sh -c '{script}'", Bench::new(0).broker);
+    // Tests that run in the background inherit SIGINT as ignored, and so would the command.
+    let line = format!(
+        "exec env --default-signal=INT $KDISSECT proxy --first-port 0 {} -- sh -c '{script}'",
+        Bench::new(0).broker
+    );
     let mut terminal = Terminal::run(&line, 80);
     terminal.press("rea\n");
     terminal.wait_for("ready");
