@@ -71,12 +71,14 @@ impl TextError {
         self.message.starts_with(reading::NOTHING)
     }
 
-    /// Leaves out the first words of a text without bytes, since a log may begin with a secret.
+    /// Shortens the error for a text whose error messages are explained below it. That explanation has its own
+    /// command for recording, and the first words of a log may be a secret.
     #[must_use]
-    pub fn without_excerpt(mut self) -> TextError {
+    pub fn before_explanation(mut self) -> TextError {
         if let Some(end) = self.message.find(reading::BEFORE_EXCERPT) {
             self.message.truncate(end);
         }
+        self.message = self.message.replace(logs::WITH_TCPDUMP, "as shown below");
         self
     }
 

@@ -25,6 +25,7 @@ const UNRELATED: &[&str] = &[
     "ERROR kafka: cannot open the file of topic a: [Errno 13], error code 13",
     "kafka: invalid configuration (a setting is missing)",
     "org.apache.kafka.connect.errors.ConnectException: java.sql.SQLException: Connection refused",
+    "DEBUG kafka: closing a connection (disconnected)",
     "psql: SASL authentication failed",
     "ERROR the image has an invalid checksum",
     "DEBUG called from\n\tat org.apache.kafka.common.errors.NotCoordinatorException.describe(Errors.java:9092)",

@@ -30,7 +30,7 @@ pub fn explain_later(name: &str, text: &[u8], error: TextError) -> TextError {
         return error;
     }
     say_later(name, read);
-    error.without_excerpt()
+    error.before_explanation()
 }
 
 /// Keeps an explanation for [`say_pending`].

@@ -12,6 +12,7 @@ struct Known {
     advice: &'static str,
 }
 
+pub(in crate::input::text) const WITH_TCPDUMP: &str = "with `tcpdump -i any -w kafka.pcap tcp port 9092`";
 const JAVA_ADVICE: &str = "with TLS, run Java with -Djavax.net.debug=ssl:record:plaintext, or ";
 
 /// A log counts as the first of these that it has a line of.
@@ -106,7 +107,7 @@ pub(in crate::input::text) fn without_bytes(text: &str) -> Option<PlacedError> {
         let line =
             Piece::whole(text).lines().find(|line| marks.iter().any(|mark| has(head(line.text), mark)))?;
         let message = format!(
-            "this is {name}; {advice}record them with `tcpdump -i any -w kafka.pcap tcp port 9092`, or \
+            "this is {name}; {advice}record them {WITH_TCPDUMP}, or \
              without root with `strace -f -ttt -yy -xx -s 10000000 -o client.trace COMMAND`"
         );
         Some(PlacedError::new(line.at, message))
