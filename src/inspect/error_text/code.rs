@@ -9,22 +9,6 @@ use super::keywords::Keywords;
 use crate::protocol::schema::ErrorCode;
 use crate::protocol::schema::error_codes::described;
 
-/// Names that other software has too.
-const COMMON_NAMES: [&str; 12] = [
-    "DUPLICATE_RESOURCE",
-    "INVALID_CONFIG",
-    "INVALID_REGULAR_EXPRESSION",
-    "INVALID_REQUEST",
-    "INVALID_TIMESTAMP",
-    "NETWORK_EXCEPTION",
-    "POLICY_VIOLATION",
-    "REQUEST_TIMED_OUT",
-    "RESOURCE_NOT_FOUND",
-    "SECURITY_DISABLED",
-    "SNAPSHOT_NOT_FOUND",
-    "UNSUPPORTED_VERSION",
-];
-
 /// Fewer keywords count only in an entry about Kafka.
 const DISTINCTIVE_KEYWORDS: usize = 5;
 
@@ -66,7 +50,7 @@ pub(super) fn find(entry: &LogEntry<'_>) -> Vec<FoundCode> {
     if codes.is_empty() {
         codes.extend(by_keywords(entry));
     }
-    codes.retain(|code| !COMMON_NAMES.contains(&code.error.name) || entry.is_about_kafka());
+    codes.retain(|code| !code.error.has_common_name || entry.is_about_kafka());
     codes
 }
 
@@ -112,7 +96,7 @@ fn by_clause(entry: &LogEntry<'_>, at: usize) -> Option<&'static ErrorCode> {
     // Any program may say "invalid configuration", so such words need their source or their number before them.
     let is_attributed =
         matches!(entry.before(at, 1), "broker" | "server") || entry.before(at, 1).parse() == Ok(error.code);
-    let is_ambiguous = COMMON_NAMES.contains(&error.name) || error.caveat().is_some();
+    let is_ambiguous = error.has_common_name || error.caveat().is_some();
     (is_attributed || !is_ambiguous).then_some(error)
 }
 

@@ -68,6 +68,9 @@ pub struct ErrorCode {
     /// Whether clients also raise it, or its exception, without a response.
     #[serde(skip)]
     local: bool,
+    /// Whether other software has an error of this name too.
+    #[serde(skip)]
+    pub(crate) has_common_name: bool,
 }
 
 /// Whether the records of a Produce request are in the leader's log despite an error.
@@ -104,6 +107,8 @@ struct ErrorDescription {
     keywords: Vec<String>,
     #[serde(default)]
     local: bool,
+    #[serde(default)]
+    common: bool,
     about: String,
     action: String,
 }
@@ -129,6 +134,7 @@ impl ErrorCode {
                     appended: entry.appended,
                     keywords: &entry.keywords,
                     local: entry.local,
+                    has_common_name: entry.common,
                     about: &entry.about,
                     action: &entry.action,
                     apis: apis.map(|(api, _)| api.as_str()).collect(),
