@@ -1,6 +1,7 @@
 //! Splits a text into log entries, and an entry into words. `apiVersion`, `API_VERSION` and "api version" all become
 //! the same two words, so no extractor has to know about spellings.
 
+use std::cell::OnceCell;
 use std::ops::Range;
 
 /// Longer entries are read in pieces, which bounds the memory for their words.
@@ -60,6 +61,10 @@ pub(super) struct LogEntry<'t> {
     text: &'t str,
     lower_case: String,
     pub words: Vec<EntryWord>,
+    /// Whether it reports that something went wrong.
+    pub complains: bool,
+    /// Computed on demand, since most entries have no clue that depends on it.
+    is_about_kafka: OnceCell<bool>,
 }
 
 /// A run of letters or of digits.
@@ -109,7 +114,11 @@ impl<'t> LogEntry<'t> {
             }
             at += length;
         }
-        LogEntry { text, lower_case: text.to_ascii_lowercase(), words }
+        let lower_case = text.to_ascii_lowercase();
+        let mut entry =
+            LogEntry { text, lower_case, words, complains: false, is_about_kafka: OnceCell::new() };
+        entry.complains = entry.has_complaint();
+        entry
     }
 
     /// A word in lower case; empty beyond the end.
@@ -197,12 +206,13 @@ impl<'t> LogEntry<'t> {
             "bootstrap",
             "thrd",
         ];
-        (0..self.words.len()).any(|at| STEMS.iter().any(|stem| self.word(at).starts_with(stem)))
-            && !self.has_any(&OTHER_PEERS)
+        *self.is_about_kafka.get_or_init(|| {
+            (0..self.words.len()).any(|at| STEMS.iter().any(|stem| self.word(at).starts_with(stem)))
+                && !self.has_any(&OTHER_PEERS)
+        })
     }
 
-    /// Whether it reports that something went wrong.
-    pub fn complains(&self) -> bool {
+    fn has_complaint(&self) -> bool {
         self.prose().any(|at| match self.word(at) {
             // Debug logs print the fields of successful responses.
             "error" | "err" => {

@@ -29,6 +29,7 @@ use failure::{ClassicFailure, Stage};
 use mention::{Mention, Vocabulary};
 use next_step::BrokerAddress;
 pub use next_step::NextStep;
+pub(crate) use next_step::{DEFAULT_PORT, tcpdump};
 use size::RejectedSize;
 
 /// The maximum number of different clues that are explained.
@@ -97,7 +98,7 @@ impl ErrorText {
         let mut has_complaint = false;
         for (line, text) in entry::split(text).filter(|(_, text)| !entry::is_python_frame(text)) {
             let entry = LogEntry::new(text);
-            has_complaint |= entry.complains();
+            has_complaint |= entry.complains;
             let clues = clues(&entry, &vocabulary);
             if address.is_none() && !clues.is_empty() {
                 address = BrokerAddress::find(text);
@@ -146,7 +147,7 @@ fn clues(entry: &LogEntry<'_>, vocabulary: &Vocabulary<'_>) -> Vec<Clue> {
     let is_parser = stage == Some(Stage::Parser);
     let is_about_format =
         is_parser || stage == Some(Stage::Version) || clues.iter().any(Clue::is_about_format);
-    if is_about_format || (clues.is_empty() && entry.complains()) {
+    if is_about_format || (clues.is_empty() && entry.complains) {
         clues.extend(Mention::find(entry, vocabulary, is_parser).map(Clue::Mention));
     }
     clues

@@ -1,5 +1,6 @@
 //! The command that records the bytes behind an error message.
 
+use std::fmt::Display;
 use std::sync::LazyLock;
 
 use regex::bytes::Regex;
@@ -14,6 +15,13 @@ pub struct NextStep {
     pub about: &'static str,
     /// The command, quoted for a shell.
     pub command: String,
+}
+
+pub(crate) const DEFAULT_PORT: u16 = 9092;
+
+/// The command that records the traffic of a port.
+pub(crate) fn tcpdump(port: impl Display) -> String {
+    format!("tcpdump -i any -w kafka.pcap tcp port {port}")
 }
 
 pub(super) struct BrokerAddress {
@@ -52,11 +60,11 @@ impl BrokerAddress {
 
 impl NextStep {
     pub(super) fn new(address: Option<BrokerAddress>, needs_packets: bool) -> NextStep {
-        let tcpdump = |port: u16| format!("sudo tcpdump -i any -w kafka.pcap tcp port {port}");
+        let as_root = |port: u16| format!("sudo {}", tcpdump(port));
         let Some(BrokerAddress { host, port, has_tls }) = address else {
             let about = "Record the bytes while the error recurs, then run `kdissect check kafka.pcap`. Replace 9092 \
                          with your broker's port:";
-            return NextStep { about, command: tcpdump(9092) };
+            return NextStep { about, command: as_root(DEFAULT_PORT) };
         };
         match escape::shell_word(&format!("{host}:{port}")) {
             Some(address) if cfg!(feature = "network") && !needs_packets => NextStep {
@@ -69,7 +77,7 @@ impl NextStep {
             },
             _ => NextStep {
                 about: "Record the bytes while the error recurs, then run `kdissect check kafka.pcap`:",
-                command: tcpdump(port),
+                command: as_root(port),
             },
         }
     }

@@ -41,7 +41,7 @@ impl RejectedSize {
         let is_meant = match size.meaning {
             // A producer has measured this size, instead of reading it.
             _ if entry.has_any(&["serialized"]) => false,
-            SizeMeaning::OtherProtocol(_) => is_rejected || entry.complains() || entry.words.len() == 1,
+            SizeMeaning::OtherProtocol(_) => is_rejected || entry.complains || entry.words.len() == 1,
             SizeMeaning::Plausible => is_rejected && (entry.is_about_kafka() || entry.has_any(&["receive"])),
             _ => is_rejected,
         };
