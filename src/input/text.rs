@@ -42,7 +42,7 @@ use crate::support::budget::Budget;
 pub use decoded::{Content, Decoded, Dump, HEX, concatenate, join};
 use limits::TextLimits;
 pub use logs::NO_SOCKETS;
-use place::{Piece, PlacedError};
+use place::{Piece, PlacedError, TextErrorKind};
 
 /// The maximum number of bytes that repetitions may add to a text. A few characters could request any number of
 /// bytes, and frames that brokers accept by default are much smaller.
@@ -56,6 +56,7 @@ pub struct TextError {
     line: usize,
     column: usize,
     message: String,
+    kind: TextErrorKind,
     /// Whether bytes are missing or left out. Some notes on logs only explain.
     is_loss: bool,
 }
@@ -68,23 +69,24 @@ impl TextError {
 
     /// Whether nothing in the text resembles bytes.
     pub fn is_without_bytes(&self) -> bool {
-        self.message.starts_with(reading::NOTHING)
+        self.kind == TextErrorKind::NoBytes
     }
 
     /// Shortens the error for a text whose error messages are explained below it. That explanation has its own
     /// command for recording, and the first words of a log may be a secret.
     #[must_use]
-    pub fn before_explanation(mut self) -> TextError {
-        if let Some(end) = self.message.find(reading::BEFORE_EXCERPT) {
-            self.message.truncate(end);
-        }
-        self.message = self.message.replace(logs::WITH_TCPDUMP, "as shown below");
-        self
+    pub fn before_explanation(self) -> TextError {
+        let message = match self.kind {
+            TextErrorKind::NoBytes => reading::NO_BYTES.to_owned(),
+            TextErrorKind::LogWithoutBytes(log) => log.message("as shown below"),
+            TextErrorKind::Other => return self,
+        };
+        TextError { message, ..self }
     }
 
     fn new(text: &[u8], error: PlacedError) -> TextError {
         let (line, column) = place::line_and_column(text, error.at);
-        TextError { line, column, message: error.message, is_loss: true }
+        TextError { line, column, message: error.message, kind: error.kind, is_loss: true }
     }
 }
 

@@ -17,7 +17,7 @@ mod without_bytes;
 pub(super) use self::exchange::is_sound;
 pub use self::strace::NO_SOCKETS;
 pub(super) use self::traffic::Traffic;
-pub(super) use self::without_bytes::{WITH_TCPDUMP, is_like_log, without_bytes};
+pub(super) use self::without_bytes::{KnownLog, is_like_log, without_bytes};
 use super::limits::TextLimits;
 use super::unwrap::{Line, unwrap};
 

@@ -1,5 +1,6 @@
 //! Slices of text with their positions, and errors with a position.
 
+use super::logs::KnownLog;
 use crate::protocol::decode::payload;
 
 /// An error at a byte of the text. [`super::TextError`] converts the position to line and column.
@@ -7,11 +8,21 @@ use crate::protocol::decode::payload;
 pub(super) struct PlacedError {
     pub(super) at: usize,
     pub(super) message: String,
+    pub(super) kind: TextErrorKind,
+}
+
+/// The errors that callers treat differently.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum TextErrorKind {
+    /// Nothing in the text resembles bytes.
+    NoBytes,
+    LogWithoutBytes(&'static KnownLog),
+    Other,
 }
 
 impl PlacedError {
     pub(super) fn new(at: usize, message: impl Into<String>) -> PlacedError {
-        PlacedError { at, message: message.into() }
+        PlacedError { at, message: message.into(), kind: TextErrorKind::Other }
     }
 }
 

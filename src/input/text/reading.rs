@@ -7,15 +7,14 @@ use super::dump::{self, listing, table};
 use super::limits::{TextLimits, is_limit};
 use super::logs::{self, Traffic, without_bytes};
 use super::packets::{Packet, capture, link_type, split};
-use super::place::{Piece, PlacedError, Places};
+use super::place::{Piece, PlacedError, Places, TextErrorKind};
 use super::unwrap::unwrap;
 use super::wholeness::{frames, is_whole};
 use super::{TextError, directions, lex};
 
-/// The start of the error for a text without bytes.
-pub(super) const NOTHING: &str = "no bytes found";
-/// The words before the quotation that ends this error.
-pub(super) const BEFORE_EXCERPT: &str = "; the text starts with ";
+/// The error for a text without bytes.
+pub(super) const NO_BYTES: &str = "no bytes found: expected hex (such as 0000000e0041), a dump, a string with \
+                                   escapes, a list of numbers or base64";
 
 /// Reads a text.
 pub(super) fn read(text: &str, limits: TextLimits) -> Result<Decoded, TextError> {
@@ -61,7 +60,7 @@ fn unwrapped(text: &str, limits: TextLimits) -> Result<Vec<Found>, PlacedError> 
     let mut all = match pasted(&joined.text, text, limits) {
         Ok(all) => all,
         // The bytes may be in what looks like wrapping, such as a field of JSON.
-        Err(error) if error.message.starts_with(NOTHING) || without_bytes(text).is_some() => {
+        Err(error) if error.kind == TextErrorKind::NoBytes || without_bytes(text).is_some() => {
             return pasted(text, text, limits);
         }
         Err(error) => return Err(original(error)),
@@ -213,16 +212,11 @@ pub(super) fn find_in(text: &str, limits: TextLimits) -> Result<Vec<Found>, Plac
 fn nothing(text: &str) -> PlacedError {
     let first = Piece::whole(text).trim();
     let line = first.lines().next().unwrap_or(first);
-    let message = if line.text.is_empty() {
-        "expected bytes, found only white space".to_owned()
-    } else {
-        format!(
-            "{NOTHING}: expected hex (such as 0000000e0041), a dump, a string with \
-             escapes, a list of numbers or base64{BEFORE_EXCERPT}{}",
-            line.show()
-        )
-    };
-    PlacedError::new(line.at, message)
+    if line.text.is_empty() {
+        return PlacedError::new(line.at, "expected bytes, found only white space");
+    }
+    let message = format!("{NO_BYTES}; the text starts with {}", line.show());
+    PlacedError { at: line.at, message, kind: TextErrorKind::NoBytes }
 }
 
 fn decoded(text: &str, mut found: Vec<Found>) -> Decoded {
@@ -258,7 +252,7 @@ fn placed_notes(text: &str, mut notes: Vec<PlacedError>) -> Vec<TextError> {
     let mut places = Places::new(text.as_bytes());
     let placed = |note: PlacedError| {
         let (line, column) = places.of(note.at);
-        TextError { line, column, message: note.message, is_loss: true }
+        TextError { line, column, message: note.message, kind: note.kind, is_loss: true }
     };
     notes.into_iter().map(placed).collect()
 }

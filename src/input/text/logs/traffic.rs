@@ -167,7 +167,7 @@ impl Traffic {
         for at in self.notes.iter_mut().map(|note| &mut note.at).chain(cut) {
             *at = text.lines[*at].at;
         }
-        for PlacedError { at, message } in text.notes {
+        for PlacedError { at, message, .. } in text.notes {
             self.note_loss(at, &message);
         }
     }

@@ -1,10 +1,12 @@
 //! Logs that describe messages but do not have their bytes. They are named, with the way to get the bytes.
 
-use crate::input::text::place::{Piece, PlacedError};
+use crate::input::text::place::{Piece, PlacedError, TextErrorKind};
 use crate::input::text::unwrap::head;
+use crate::inspect::error_text::{DEFAULT_PORT, tcpdump};
 
 /// A kind of log.
-struct Known {
+#[derive(PartialEq, Eq, Debug)]
+pub(in crate::input::text) struct KnownLog {
     /// Texts of which a line has one. Those with a `*` are two texts in this order.
     marks: &'static [&'static str],
     name: &'static str,
@@ -12,53 +14,63 @@ struct Known {
     advice: &'static str,
 }
 
-pub(in crate::input::text) const WITH_TCPDUMP: &str = "with `tcpdump -i any -w kafka.pcap tcp port 9092`";
+impl KnownLog {
+    /// Names the log, and says `how` to record the bytes.
+    pub fn message(&self, how: &str) -> String {
+        let KnownLog { name, advice, .. } = self;
+        format!(
+            "this is {name}; {advice}record them {how}, or without root with \
+             `strace -f -ttt -yy -xx -s 10000000 -o client.trace COMMAND`"
+        )
+    }
+}
+
 const JAVA_ADVICE: &str = "with TLS, run Java with -Djavax.net.debug=ssl:record:plaintext, or ";
 
 /// A log counts as the first of these that it has a line of.
-const KNOWN: [Known; 11] = [
-    Known {
+static KNOWN: [KnownLog; 11] = [
+    KnownLog {
         marks: &["Completed request:"],
         name: "a broker request log, which has the fields of messages but not their bytes",
         advice: "",
     },
-    Known {
+    KnownLog {
         marks: &["javax.net.ssl|", ", WRITE: TLSv1", ", READ: TLSv1"],
         name: "a Java TLS debug log (javax.net.debug) without the plaintext",
         advice: "run Java with -Djavax.net.debug=ssl:record:plaintext, or ",
     },
-    Known {
+    KnownLog {
         marks: &["%*|*[thrd:", "[thrd:*]: ", "|rdkafka#"],
         name: "a librdkafka log, which does not contain message bytes at any debug level",
         advice: "",
     },
-    Known {
+    KnownLog {
         marks: &["\"kafkajs\"", "[Connection] *(key: "],
         name: "a kafkajs log without readable bytes (it filters them by default)",
         advice: "for the bytes of failed responses, set KAFKAJS_DEBUG_PROTOCOL_BUFFERS=1 and \
                  KAFKAJS_LOG_LEVEL=debug; for all messages, ",
     },
-    Known {
+    KnownLog {
         marks: &["aiokafka.", "<AIOKafkaConnection "],
         name: "an aiokafka log, which does not contain message bytes",
         advice: "",
     },
-    Known {
+    KnownLog {
         marks: &["<BrokerConnection ", "<KafkaConnection ", "kafka.protocol.parser", "kafka.conn:"],
         name: "a kafka-python log without message bytes",
         advice: "from release 3.0 on, set the logger `kafka` to DEBUG, or ",
     },
-    Known {
+    KnownLog {
         marks: &["[Sarama] ", "[sarama] ", "client/metadata ", "client/brokers ", "Connected to broker at "],
         name: "a sarama log, which does not contain message bytes",
         advice: "",
     },
-    Known {
+    KnownLog {
         marks: &["wrote * v*bytes_written", "read * v*bytes_read", "opening connection to broker"],
         name: "a franz-go log, which does not contain message bytes",
         advice: "",
     },
-    Known {
+    KnownLog {
         marks: &[
             "(kafka.server.",
             "(kafka.log.",
@@ -75,7 +87,7 @@ const KNOWN: [Known; 11] = [
         name: "a Kafka broker log, which does not contain message bytes",
         advice: "",
     },
-    Known {
+    KnownLog {
         marks: &[
             "[Producer clientId=",
             "[Consumer clientId=",
@@ -88,7 +100,7 @@ const KNOWN: [Known; 11] = [
         name: "a Kafka Java client log, which does not contain message bytes at any level",
         advice: JAVA_ADVICE,
     },
-    Known {
+    KnownLog {
         marks: &[".* > *.*: Flags ["],
         name: "the summary that tcpdump prints, without the bytes of packets",
         advice: "add -X, or ",
@@ -100,17 +112,14 @@ pub(in crate::input::text) fn without_bytes(text: &str) -> Option<PlacedError> {
     let has = |line: &str, mark: &str| {
         mark.split('*').try_fold(line, |rest, part| Some(rest.split_once(part)?.1)).is_some()
     };
-    KNOWN.iter().find_map(|Known { marks, name, advice }| {
+    KNOWN.iter().find_map(|log| {
         let is_possible = |mark: &&&str| mark.split('*').all(|part| text.contains(part));
-        let marks: Vec<&&str> = marks.iter().filter(is_possible).collect();
+        let marks: Vec<&&str> = log.marks.iter().filter(is_possible).collect();
         marks.first()?;
         let line =
             Piece::whole(text).lines().find(|line| marks.iter().any(|mark| has(head(line.text), mark)))?;
-        let message = format!(
-            "this is {name}; {advice}record them {WITH_TCPDUMP}, or \
-             without root with `strace -f -ttt -yy -xx -s 10000000 -o client.trace COMMAND`"
-        );
-        Some(PlacedError::new(line.at, message))
+        let message = log.message(&format!("with `{}`", tcpdump(DEFAULT_PORT)));
+        Some(PlacedError { at: line.at, message, kind: TextErrorKind::LogWithoutBytes(log) })
     })
 }
 
