@@ -1,12 +1,19 @@
 //! What a capture lacks, and when.
 
-use std::net::Ipv4Addr;
-
 use super::{Endpoint, Period, Side};
+
+/// Traffic that the capture lacks.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Gap {
+    /// Data of one connection.
+    Connection(ConnectionGap),
+    /// Nothing was captured, since the capture tool paused or no file covers the time. Whole connections can be missing.
+    Blackout(Period),
+}
 
 /// Data of a connection that the capture lacks.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Gap {
+pub struct ConnectionGap {
     /// What is missing.
     pub kind: GapKind,
     /// The data was sent at some time in this period.
@@ -23,23 +30,7 @@ pub struct Gap {
     pub is_kafka: bool,
 }
 
-impl Gap {
-    /// A time that no file covers. It belongs to no connection.
-    pub(super) fn between_files(period: Period) -> Gap {
-        let nobody = Endpoint { address: Ipv4Addr::UNSPECIFIED.into(), port: 0 };
-        Gap {
-            kind: GapKind::Blackout,
-            period,
-            connection: 0,
-            client: nobody,
-            broker: nobody,
-            sender: None,
-            is_kafka: false,
-        }
-    }
-}
-
-/// What a [`Gap`] costs.
+/// What a [`ConnectionGap`] costs.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum GapKind {
     /// A part of one message, whose header was captured.
@@ -48,6 +39,4 @@ pub enum GapKind {
     Messages,
     /// The messages before the connection was joined.
     Beginning,
-    /// Nothing was captured, since the capture tool paused or no file covers the time. Whole connections can be missing.
-    Blackout,
 }

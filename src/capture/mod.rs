@@ -64,7 +64,7 @@ pub use exchange::{Identity, PendingRequest};
 pub use file::{Packet, PacketReader};
 pub use filter::{Filter, Host};
 pub(crate) use foreign_response::ForeignResponse;
-pub use gap::{Gap, GapKind};
+pub use gap::{ConnectionGap, Gap, GapKind};
 pub(crate) use handshake::FailedHandshake;
 pub use layers::Layers;
 pub use message::{Latency, Message, RequestInfo};

@@ -16,7 +16,7 @@ use foldhash::HashMap;
 
 use super::intervals::Gaps;
 use super::keys::ClientKey;
-use crate::capture::{ClosedConnection, Duration, Endpoint, Gap, GapKind, Period, Side, Time};
+use crate::capture::{ClosedConnection, ConnectionGap, Duration, Endpoint, Gap, GapKind, Period, Side, Time};
 use crate::support::budget::{Account, Budget, Share};
 use crate::support::sort::IndexSort;
 
@@ -145,16 +145,19 @@ impl Coverage {
 
     /// Adds a gap. `client` is that of the last message of the connection.
     pub(super) fn add_gap(&mut self, gap: &Gap, client: Option<ClientKey>) {
-        if gap.kind == GapKind::Blackout {
-            self.blackouts.add(gap.period, Some(&mut self.account));
-            for set in &mut self.everywhere.messages {
-                set.add(gap.period, Some(&mut self.account));
+        match *gap {
+            Gap::Blackout(period) => {
+                self.blackouts.add(period, Some(&mut self.account));
+                for set in &mut self.everywhere.messages {
+                    set.add(period, Some(&mut self.account));
+                }
             }
-            return;
-        }
-        let wider = wider_scopes([gap.client, gap.broker], client).filter(|_| gap.is_kafka);
-        for scope in wider.chain([Scope::Connection(gap.connection)]) {
-            self.add(scope, gap.kind, gap.sender, gap.period);
+            Gap::Connection(gap) => {
+                let wider = wider_scopes([gap.client, gap.broker], client).filter(|_| gap.is_kafka);
+                for scope in wider.chain([Scope::Connection(gap.connection)]) {
+                    self.add(scope, gap.kind, gap.sender, gap.period);
+                }
+            }
         }
     }
 
@@ -181,7 +184,7 @@ impl Coverage {
     /// Adds a connection at its end. Only then is it certain that it is not decrypted.
     pub(super) fn add_closed(&mut self, closed: &ClosedConnection) {
         if closed.is_encrypted && closed.failed_handshake.is_none() && closed.has_data == [true; 2] {
-            let gap = Gap {
+            let gap = ConnectionGap {
                 kind: GapKind::Messages,
                 period: Period::covering(closed.first.time, closed.ended_at()),
                 connection: closed.number,
@@ -190,7 +193,7 @@ impl Coverage {
                 sender: None,
                 is_kafka: closed.is_kafka_port,
             };
-            self.add_gap(&gap, None);
+            self.add_gap(&Gap::Connection(gap), None);
         }
     }
 

@@ -25,7 +25,8 @@ use super::{Api, TlsParameters};
 use crate::capture::tcp::CloseReason;
 use crate::capture::walk::Walk;
 use crate::capture::{
-    CaptureNote, ClosedConnection, Gap, GapKind, Identity, Message, Period, Segment, Side, Time, TopicNames,
+    CaptureNote, ClosedConnection, ConnectionGap, Gap, GapKind, Identity, Message, Period, Segment, Side,
+    Time, TopicNames,
 };
 use crate::protocol::api_keys::{FETCH, METADATA, SASL_AUTHENTICATE, SASL_HANDSHAKE, SHARE_FETCH};
 use crate::protocol::layout::{Catalogue, Marks};
@@ -192,9 +193,12 @@ impl<'c> Events<'c> {
         }
     }
 
-    /// Adds what a connection lacks.
+    /// Adds what the capture lacks.
     fn gap(&mut self, gap: &Gap, emit: Observer<'_>) {
-        let client = self.connections.get(&gap.connection).map(|connection| connection.client);
+        let client = match gap {
+            Gap::Connection(gap) => self.connections.get(&gap.connection).map(|connection| connection.client),
+            Gap::Blackout(_) => None,
+        };
         self.backlog.push(Step::Gap(*gap, client), emit);
     }
 
@@ -223,7 +227,7 @@ impl<'c> Events<'c> {
     #[cold]
     fn lose_response(&mut self, response: &Sent, requested: Option<Time>, emit: Observer<'_>) {
         self.budget.report(FORGOTTEN);
-        let gap = Gap {
+        let gap = ConnectionGap {
             kind: GapKind::Messages,
             period: Period::covering(requested, response.stamp.time),
             connection: response.connection,
@@ -232,7 +236,7 @@ impl<'c> Events<'c> {
             sender: Some(Side::Broker),
             is_kafka: true,
         };
-        self.backlog.push(Step::Gap(gap, Some(response.client)), emit);
+        self.backlog.push(Step::Gap(Gap::Connection(gap), Some(response.client)), emit);
     }
 
     /// Ends a connection. `stage` is that for its remaining requests.

@@ -71,7 +71,7 @@ impl<'d> CaptureDecoder<'d> {
             Item::Other(Other::FileNote(Merged { file, item: note })) => {
                 output.see_note(&CaptureNote::File { file, note });
             }
-            Item::Other(Other::Interruption(period)) => output.see_gap(&Gap::between_files(period)),
+            Item::Other(Other::Interruption(period)) => output.see_gap(&Gap::Blackout(period)),
             Item::Other(Other::EarlyEnds(ends)) => self.session.set_early_ends(ends),
             Item::Other(Other::Points(note)) => {
                 if *note == PointsNote::TooManyConnections {

@@ -5,7 +5,7 @@ use super::recognition::Reason;
 use super::{SessionSink, SessionState, StreamHandler};
 use crate::capture::connection::SessionConnection;
 use crate::capture::tcp::{ConnectionId, Flow, GapReason, StreamPosition};
-use crate::capture::{Duration, Gap, GapKind, Period, Side, Time};
+use crate::capture::{ConnectionGap, Duration, Gap, GapKind, Period, Side, Time};
 
 /// The time within which data is acknowledged or repeated (RFC 6298).
 const RETRANSMISSION_TIMEOUT: Duration = Duration::from_secs(1);
@@ -20,14 +20,15 @@ impl SessionState<'_> {
         period: Period,
         output: &mut dyn SessionSink,
     ) {
-        if conn.is_foreign() && kind != GapKind::Blackout {
+        if conn.is_foreign() {
             return;
         }
         let side = conn.side(flow);
         let (client, broker) = conn.endpoints(conn.client_flow());
         let sender = (conn.is_recognized() || conn.opening.client_is_known).then_some(side);
         let is_kafka = conn.has_frames || conn.is_forced || self.brokers.is_expected_at(broker);
-        output.see_gap(&Gap { kind, period, connection: conn.number, client, broker, sender, is_kafka });
+        let gap = ConnectionGap { kind, period, connection: conn.number, client, broker, sender, is_kafka };
+        output.see_gap(&Gap::Connection(gap));
     }
 }
 
@@ -67,7 +68,7 @@ impl StreamHandler<'_, '_> {
             conn.flows[flow].skipped_at = self.state.progress.read;
             self.state.waits.events.let_overtake(connection);
             if let Some(blackout) = self.state.flaws.silences.blackout(connection, flow, period) {
-                self.state.report_gap(conn, flow, GapKind::Blackout, blackout, self.output);
+                self.output.see_gap(&Gap::Blackout(blackout));
             }
         }
         let Some(tls) = &mut conn.encryption.tls else {
