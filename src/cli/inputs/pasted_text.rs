@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use super::error_messages::{self, explain_later};
+use super::error_messages::explain_later;
 use super::sources::{CaptureInput, Input, Source, by_content};
 use crate::cli::arguments::options::InputArgs;
 use crate::cli::budget;
@@ -59,23 +59,8 @@ pub fn read_text(name: &str, bytes: &[u8], wants_bytes: bool) -> Option<Result<D
         // then names the protocol.
         Err(_) if bad_size(bytes, MIN_RESPONSE_SIZE).flatten().is_some() => None,
         Err(error) => Some(Err(explain_later(name, bytes, error))),
-        Ok(decoded) => {
-            if decoded.as_ref().is_some_and(|decoded| may_be_chance(decoded, bytes.len())) {
-                let read = error_messages::read(bytes);
-                if !read.explanations.is_empty() {
-                    error_messages::say_later(name, read);
-                }
-            }
-            decoded.map(Ok)
-        }
+        Ok(decoded) => decoded.map(Ok),
     }
-}
-
-/// Whether the bytes of a text may just be trace ids or the names of segments: they are few, and no frames.
-fn may_be_chance(decoded: &Decoded, text_length: usize) -> bool {
-    let Content::Dumps(dumps) = &decoded.content else { return false };
-    let length: usize = dumps.iter().map(|dump| dump.bytes.len()).sum();
-    length * 6 < text_length && dumps.iter().all(Dump::needs_guess)
 }
 
 /// The number of bytes of a text that are searched for packets.

@@ -13,6 +13,7 @@
 //!   form a single message.
 //! - The elements of a list and the lines of plain hex are joined, unless each begins with a request header.
 //! - Comments are skipped, unless all the bytes are in comments.
+//! - File names are skipped. So are ids and hashes within a sentence, unless they may continue other bytes.
 //! - Numbers in brackets or between commas are decimal. They are hex if they contain letters, or are all padded
 //!   to two digits.
 //! - An escape sequence is read in the language that the string resembles, unless another language makes the size
@@ -36,6 +37,7 @@ pub(super) mod base64;
 mod caret;
 mod escapes;
 pub(super) mod hex;
+mod ids;
 mod literal;
 mod numbers;
 pub(super) mod quoted;

@@ -70,6 +70,15 @@ impl Literal {
         }
     }
 
+    /// Whether it begins as messages do, but is not exactly one frame.
+    pub fn is_part_of_message(&self) -> bool {
+        let bytes = self.bytes();
+        let is_frame = bytes
+            .split_first_chunk()
+            .is_some_and(|(size, rest)| u32::from_be_bytes(*size) as usize == rest.len() && !rest.is_empty());
+        self.is_anchor && bytes.starts_with(&[0]) && !is_frame
+    }
+
     /// The bytes so far. Those of numbers may still change their base.
     pub fn bytes(&self) -> &[u8] {
         match &self.value {

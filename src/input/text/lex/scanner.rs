@@ -9,6 +9,7 @@ mod rows;
 mod strings;
 
 pub use self::rows::is_table;
+use super::ids;
 use super::literal::{Link, Literal, Value};
 use super::tokens::{Bracket, Comments, Kind, Token, Tokens};
 use super::trivia::{is_decoder, is_writer, split_path};
@@ -174,6 +175,10 @@ impl<'a> Scanner<'a> {
     }
 
     fn token(&mut self, token: Token<'a>) {
+        if self.is_id(token) {
+            self.scan.words += 1;
+            return self.interrupt(token);
+        }
         match token.kind {
             Kind::Number => self.number(token),
             Kind::Sized { bytes, width } => self.push_bytes(token, &bytes[..width], true),
@@ -198,6 +203,28 @@ impl<'a> Scanner<'a> {
             Kind::Omission => self.omission(token),
             Kind::Colon | Kind::Bar | Kind::Other => self.interrupt(token),
         }
+    }
+
+    /// Whether a token is an id, a hash or a path that is no field of a message.
+    fn is_id(&self, token: Token<'a>) -> bool {
+        /// Looking further back would take quadratic time.
+        const RECENT: usize = 8;
+        let word = match token.kind {
+            Kind::String { content, .. } if ids::is_windows_path(content.text) => return true,
+            Kind::Number | Kind::Base64 => token.piece.text,
+            Kind::String { content, .. } => content.text,
+            _ => return false,
+        };
+        let after = self.tokens.after(token.piece.end()).text;
+        let after =
+            (0..=after.len().min(ids::CONTEXT)).rev().find_map(|end| after.get(..end)).unwrap_or_default();
+        if !ids::is_id(self.tokens.before(token.piece.at, ids::CONTEXT), word, after) {
+            return false;
+        }
+        let is_operand =
+            self.between == Between::Operator || self.is_appending || self.tokens.next_is(Kind::Plus);
+        let may_continue = self.scan.literals.iter().rev().take(RECENT).any(Literal::is_part_of_message);
+        !(self.scope.is_typed || self.scope.is_encoded || is_operand || may_continue)
     }
 
     /// The link of a literal that begins now.

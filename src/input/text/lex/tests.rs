@@ -282,3 +282,46 @@ fn other_text_has_no_bytes() {
         assert!(read(text.as_bytes()).is_err(), "{text}");
     }
 }
+
+#[test]
+fn file_names_and_ids_in_a_log_are_skipped() {
+    let frame = "0000000c001200000000000100026162";
+    for name in [
+        "/var/lib/kafka/a-0/00000000000000000000.timeindex",
+        r"C:\kafka\a-0\00000000000000000000.log.deleted",
+        "'00000000000000001234-0000000002.checkpoint'",
+        r"'C:\kafka\a-0\00000000000000000000.log'",
+        "snapshot 00000000000000001234-0000000002",
+        "traceId=00000000000000000000000000000000",
+        "{\"trace_id\":\"4bf92f3577b34da6a3ce929d0e0e4736\"}",
+        "[shop,00000000000000004bf92f3577b34da6,4bf92f3577b34da6]",
+        "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01",
+        "key 550e8400-e29b-41d4-a716-446655440000",
+        "member consumer-shop-1-c50e8400-e29b-41d4-a716-446655440000",
+        "commit 9fceb02d0ae598e95dc970b74767f19372d61af8",
+        "topicId=AAAAAAAAAAAAAAAAAAAAAA",
+    ] {
+        let line = format!("the task has failed for {name}\n");
+        assert!(error(&line).is_without_bytes() && error(&line.repeat(2)).is_without_bytes(), "{name}");
+        assert_eq!(
+            messages(&format!("{line}wrote {frame}\n{line}got id {frame}")),
+            [bytes(frame), bytes(frame)],
+            "{name}"
+        );
+    }
+}
+
+#[test]
+fn bytes_with_the_length_of_an_id_are_read() {
+    for (text, length) in [
+        ("550e8400-e29b-41d4-a716-446655440000", 16),
+        ("wire = '4bf92f3577b34da6a3ce929d0e0e4736'", 16),
+        ("the task cannot read the value 4bf92f3577b34da6a3ce929d0e0e4736", 16),
+        ("the task has failed for 0000002c001200000000000100026162", 16),
+        ("the task has failed for 474554202f204854", 8),
+        ("the task has sent 0000000a0012000000000001ffff.Retrying", 14),
+        ("count: 00000001\nthe first topic id: 4bf92f3577b34da6a3ce929d0e0e4736", 20),
+    ] {
+        assert_eq!(bytes(text).len(), length, "{text}");
+    }
+}

@@ -4,7 +4,7 @@ use super::escapes::is_numeric;
 use super::numbers::Number;
 use super::quoted::{bare, quoted};
 use super::trivia::{self, Method, is_name};
-use super::{base64, hex, is_binary_data};
+use super::{base64, hex, ids, is_binary_data};
 use crate::input::text::language::{Meaning, meaning};
 use crate::input::text::place::Piece;
 
@@ -315,6 +315,9 @@ impl<'a> Tokens<'a> {
         let text = self.rest.text;
         if let Some(length) = trivia::omission(text) {
             return (Kind::Omission, length);
+        }
+        if let Some(length) = ids::file_name(text).or_else(|| ids::uuid_suffix(text)) {
+            return (Kind::Other, length);
         }
         if let Some(string) = self.string(starts_line) {
             return string;
