@@ -1,7 +1,6 @@
 //! Error messages that were given in place of bytes. Each command reports such an input in its own way, so the
 //! explanation waits for the end of the run.
 
-use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 
 use crate::cli::arguments::settings;
@@ -13,8 +12,8 @@ use kdissect::render::Theme;
 use kdissect::render::catalogue::errors::explained;
 use kdissect::support::text_file;
 
-/// By the names of their inputs.
-static PENDING: Mutex<BTreeMap<String, ErrorText>> = Mutex::new(BTreeMap::new());
+/// With the names of their inputs, in order.
+static PENDING: Mutex<Vec<(String, ErrorText)>> = Mutex::new(Vec::new());
 
 /// Reads the error messages in a text of any encoding.
 pub fn read(text: &[u8]) -> ErrorText {
@@ -35,7 +34,11 @@ pub fn explain_later(name: &str, text: &[u8], error: TextError) -> TextError {
 
 /// Keeps an explanation for [`say_pending`].
 pub fn say_later(name: &str, read: ErrorText) {
-    PENDING.lock().unwrap_or_else(PoisonError::into_inner).insert(name.to_owned(), read);
+    let mut pending = PENDING.lock().unwrap_or_else(PoisonError::into_inner);
+    // A command may read an input twice.
+    if pending.iter().all(|(known, _)| known != name) {
+        pending.push((name.to_owned(), read));
+    }
 }
 
 /// Prints the explanations to standard error.

@@ -187,8 +187,9 @@ pub fn first_argument(args: &InputArgs) -> Option<Input> {
 
 /// The content of `--hex` and `--base64` arguments, with names for messages.
 fn texts(args: &InputArgs) -> Vec<(String, Result<Decoded, text::TextError>)> {
-    let hex = args.hex.iter().map(|hex| {
-        let decoded = text::read_argument(hex).map_err(|error| explain_later("--hex", hex.as_bytes(), error));
+    let hex = args.hex.iter().zip(1..).map(|(hex, number)| {
+        let name = format!("--hex argument {number}");
+        let decoded = text::read_argument(hex).map_err(|error| explain_later(&name, hex.as_bytes(), error));
         ("--hex".to_owned(), decoded)
     });
     let base64 = args.base64.iter().map(|base64| {
