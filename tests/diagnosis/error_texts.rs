@@ -26,6 +26,11 @@ const UNRELATED: &[&str] = &[
     "kafka: invalid configuration (a setting is missing)",
     "org.apache.kafka.connect.errors.ConnectException: java.sql.SQLException: Connection refused",
     "DEBUG kafka: closing a connection (disconnected)",
+    "ERROR curl: wrong version number",
+    "ERROR kafka.server: ZooKeeper: Connection refused",
+    "kafka-1 | java.io.IOException: Packet len 4194399 is out of range!",
+    "ERROR [nioEventLoopGroup-1] Frame size (700000123) larger than max length",
+    "WARN kafka: dropped (disconnected=false, correlationId=6) due to a version mismatch",
     "psql: SASL authentication failed",
     "ERROR the image has an invalid checksum",
     "DEBUG called from\n\tat org.apache.kafka.common.errors.NotCoordinatorException.describe(Errors.java:9092)",
@@ -121,6 +126,89 @@ fn only_an_absurd_size_is_called_wrong() {
             text.contains("too large") && !text.contains("will not help") && !text.contains("TLS"),
             "{text}"
         );
+    }
+}
+
+#[test]
+fn a_size_of_another_parser_gets_no_claims_about_kafka() {
+    for line in [
+        "java.io.IOException: Len error 1195725856",
+        "kafka-1:9092 | Packet len1195725856 is out of range!",
+        "Unreasonable length = 1195725856\n\tat org.apache.jute.BinaryInputArchive.readRecord(A.java:1)",
+        "kafka sink: thrift: Frame size (1195725856) larger than max length (16384000)",
+        "grpc: received message larger than max, length 1195725856",
+    ] {
+        let text = explained(line);
+        assert!(
+            text.contains("47 45 54 20") && text.contains("HTTP request") && text.contains("port PORT"),
+            "{text}"
+        );
+        assert!(["speak Kafka", "Kafka reads", "9092"].iter().all(|claim| !text.contains(claim)), "{text}");
+    }
+    for line in ["Invalid receive (size = 1195725856)", "kafka: bad frame length 1195725856"] {
+        let text = explained(&format!("Len error 1195725856\n{line}"));
+        assert!(text.matches("speak Kafka").count() == 1 && text.contains("port 9092"), "{text}");
+    }
+}
+
+#[test]
+fn different_sizes_are_counted_apart_and_crowd_out_nothing() {
+    let line = |more| format!("Invalid receive (size = {})\n", 120_000_000 + more);
+    let log = (0..3000).chain([1]).map(line).collect::<String>() + "Invalid receive (size = 1213486160)";
+    let read = ErrorText::read(catalogue(), &log);
+    assert_eq!(
+        Vec::from_iter(read.explanations.iter().map(|each| (&*each.title, each.count))),
+        [
+            ("Size 120000000 was rejected", 1),
+            ("Size 120000001 was rejected", 2),
+            ("Size 120000002 was rejected", 1),
+            ("Other sizes were rejected too", 2997),
+            ("Size 1213486160 is the start of an HTTP response", 1)
+        ]
+    );
+}
+
+#[test]
+fn a_stored_cluster_id_is_not_that_of_a_request() {
+    for stored in [
+        "kafka.common.InconsistentClusterIdException: a differs from b in meta.properties",
+        "Invalid cluster.id in: /data/meta.properties",
+    ] {
+        assert_eq!(titles(stored), ["A log directory belongs to another cluster"]);
+    }
+    assert_eq!(
+        titles("INCONSISTENT_CLUSTER_ID in FETCH response"),
+        ["INCONSISTENT_CLUSTER_ID, error code 104"]
+    );
+}
+
+#[test]
+fn a_mismatch_must_be_that_of_the_correlation_id() {
+    for (line, count) in [
+        ("correlation ID mismatch", 1),
+        ("correlation id (7) does not match request (0)", 1),
+        ("correlationId=7, the epoch does not match", 0),
+    ] {
+        assert_eq!(titles(line).len(), count, "{line}");
+    }
+}
+
+#[test]
+fn a_vague_clue_yields_to_a_precise_one() {
+    let trace = "buffer underrun\n    at decode (kafkajs/requests/metadata/v5/response.js:30:17)";
+    let after = |api| titles(&format!("Kafka failed: {api}Response v6\n{trace}")).pop().unwrap();
+    assert_eq!(after("Fetch"), "Metadata");
+    assert!(after("Metadata").contains("layout"));
+    let sentence = "kafka: this node is not the current leader";
+    assert!(explained(sentence).contains("guess"));
+    assert!(!explained(&format!("{sentence}\ntype: NOT_LEADER_OR_FOLLOWER")).contains("guess"));
+}
+
+#[test]
+fn each_argument_is_explained_once() {
+    let ran = kdissect(["--hex", "got NOT_COORDINATOR", "--hex", "got UNKNOWN_MEMBER_ID"]).run();
+    for part in ["argument 1: NOT_COORDINATOR", "argument 2: UNKNOWN_MEMBER_ID"] {
+        assert_eq!(folded(&ran.errors).matches(part).count(), 1, "{}", ran.errors);
     }
 }
 

@@ -180,7 +180,7 @@ impl<'t> LogEntry<'t> {
     /// Whether it has a word of Kafka's. Other software has checksums, timeouts and invalid requests too.
     pub fn is_about_kafka(&self) -> bool {
         /// Connectors and serializers also talk to these.
-        const OTHER_PEERS: [&str; 5] = ["sql", "jdbc", "rest", "schemaregistry", "zookeeper"];
+        const OTHER_PEERS: [&str; 6] = ["sql", "jdbc", "rest", "schemaregistry", "zookeeper", "keeper"];
         const STEMS: [&str; 23] = [
             "kafka",
             "rdkafka",

@@ -52,7 +52,8 @@ pub(super) fn has(entry: &LogEntry<'_>, pattern: &str) -> bool {
 
 fn matches(entry: &LogEntry<'_>, at: usize, clause: usize, pattern: &str) -> bool {
     match split_first(pattern) {
-        ("", _) => true,
+        // A field such as `disconnected=false` says the opposite.
+        ("", _) => entry.word(at) != "false",
         _ if entry.words.get(at).is_none_or(|word| word.clause != clause) => false,
         ("*", rest) => (at..=at + MAX_SKIPPED).any(|at| matches(entry, at, clause, rest)),
         (first, rest) => {

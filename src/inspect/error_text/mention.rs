@@ -40,6 +40,13 @@ struct NamedApi {
 }
 
 impl Mention {
+    /// Whether it names only an API or a message, of which another mention has the version too.
+    pub fn is_implied_by(&self, other: &Mention) -> bool {
+        let is_same_message =
+            self.api_key == other.api_key && (self.direction.is_none() || self.direction == other.direction);
+        is_same_message && self.fields.is_empty() && self.version.is_none() && other.version.is_some()
+    }
+
     /// If `is_parser`, the classes in the stack trace tell which message was being read.
     pub fn find(entry: &LogEntry<'_>, vocabulary: &Vocabulary<'_>, is_parser: bool) -> Option<Mention> {
         let mut places = (0..entry.words.len()).filter(|at| is_parser || !entry.words[*at].is_in_frame);

@@ -35,6 +35,10 @@ use size::RejectedSize;
 /// The maximum number of different clues that are explained.
 pub const MAX_CLUES: usize = 200;
 
+/// The maximum number of sizes with the same meaning that are explained. A repeated error can have another size each
+/// time, which must not crowd out the other clues.
+const MAX_SIMILAR_SIZES: usize = 3;
+
 /// What follows from the error messages in a text.
 #[derive(Serialize, Debug)]
 #[serde(rename_all = "camelCase")]
@@ -77,6 +81,8 @@ pub struct ClueExplanation {
 #[derive(PartialEq)]
 enum Clue {
     Size(RejectedSize),
+    /// The sizes beyond [`MAX_SIMILAR_SIZES`].
+    MoreSizes,
     Failure(&'static ClassicFailure),
     Code(code::FoundCode),
     Mention(Mention),
@@ -100,12 +106,18 @@ impl ErrorText {
             let entry = LogEntry::new(text);
             has_complaint |= entry.complains;
             let clues = clues(&entry, &vocabulary);
-            if address.is_none() && !clues.is_empty() {
+            if address.is_none() && clues.iter().any(Clue::is_of_kafka) {
                 address = BrokerAddress::find(text);
             }
-            for clue in clues {
+            for mut clue in clues {
+                if clue.is_excess_size(&found) {
+                    clue = Clue::MoreSizes;
+                }
                 if let Some(known) = found.iter_mut().find(|known| known.clue == clue) {
                     known.count += 1;
+                    if let (Clue::Code(known), Clue::Code(new)) = (&mut known.clue, clue) {
+                        known.is_guess &= new.is_guess;
+                    }
                 } else if found.len() < MAX_CLUES {
                     found.push(CountedClue { clue, line, count: 1 });
                 } else {
@@ -113,11 +125,18 @@ impl ErrorText {
                 }
             }
         }
-        let next_step = NextStep::new(address, found.iter().any(|each| each.clue.is_about_connection()));
-        let explain =
-            |CountedClue { clue, line, count }| ClueExplanation { line, count, ..clue.explain(definitions) };
+        let next_step = if found.is_empty() || found.iter().any(|each| each.clue.is_of_kafka()) {
+            NextStep::new(address, found.iter().any(|each| each.clue.is_about_connection()))
+        } else {
+            NextStep::for_any_protocol()
+        };
+        let explain = |each: &CountedClue| ClueExplanation {
+            line: each.line,
+            count: each.count,
+            ..each.clue.explain(definitions)
+        };
         ErrorText {
-            explanations: found.into_iter().map(explain).collect(),
+            explanations: found.iter().filter(|each| !each.clue.is_implied(&found)).map(explain).collect(),
             omitted,
             next_step,
             has_complaint,
@@ -154,26 +173,50 @@ fn clues(entry: &LogEntry<'_>, vocabulary: &Vocabulary<'_>) -> Vec<Clue> {
 }
 
 impl Clue {
+    fn is_excess_size(&self, found: &[CountedClue]) -> bool {
+        let Clue::Size(size) = self else { return false };
+        let is_similar = |known: &&CountedClue| matches!(&known.clue, Clue::Size(other) if other != size && other.is_like(size));
+        found.iter().filter(is_similar).count() >= MAX_SIMILAR_SIZES
+    }
+
+    fn is_implied(&self, found: &[CountedClue]) -> bool {
+        let Clue::Mention(mention) = self else { return false };
+        found.iter().any(|known| matches!(&known.clue, Clue::Mention(other) if mention.is_implied_by(other)))
+    }
+
+    fn is_of_kafka(&self) -> bool {
+        match self {
+            Clue::Size(size) => size.is_of_kafka,
+            Clue::MoreSizes => false,
+            Clue::Failure(_) | Clue::Code(_) | Clue::Mention(_) => true,
+        }
+    }
+
     fn is_about_format(&self) -> bool {
         match self {
             Clue::Code(code) => matches!(code.error.name, "UNSUPPORTED_VERSION" | "INVALID_REQUEST"),
-            Clue::Size(_) => true,
-            Clue::Failure(_) | Clue::Mention(_) => false,
+            Clue::Size(size) => size.is_of_kafka,
+            Clue::Failure(_) | Clue::Mention(_) | Clue::MoreSizes => false,
         }
     }
 
     /// Whether a proxy, which makes its own connections, could hide the problem.
     fn is_about_connection(&self) -> bool {
         match self {
-            Clue::Size(_) => true,
+            Clue::Size(size) => size.is_of_kafka,
             Clue::Failure(failure) => failure.stage == Stage::Connection,
-            Clue::Code(_) | Clue::Mention(_) => false,
+            Clue::Code(_) | Clue::Mention(_) | Clue::MoreSizes => false,
         }
     }
 
     fn explain(&self, definitions: &Definitions) -> ClueExplanation {
         match self {
             Clue::Size(size) => size.explain(),
+            Clue::MoreSizes => ClueExplanation {
+                title: "Other sizes were rejected too".to_owned(),
+                about: vec![format!("Only the first {MAX_SIMILAR_SIZES} sizes of each kind are shown.")],
+                ..ClueExplanation::default()
+            },
             Clue::Failure(failure) => failure.explain(),
             Clue::Code(code) => code.explain(),
             Clue::Mention(mention) => layout::explain(definitions, mention),

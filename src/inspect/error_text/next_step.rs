@@ -59,6 +59,14 @@ impl BrokerAddress {
 }
 
 impl NextStep {
+    pub(super) fn for_any_protocol() -> NextStep {
+        NextStep {
+            about: "The text does not show that this connection is Kafka's. Record its bytes while the error recurs. \
+                    Replace PORT with the server's port:",
+            command: format!("sudo {}", tcpdump("PORT")),
+        }
+    }
+
     pub(super) fn new(address: Option<BrokerAddress>, needs_packets: bool) -> NextStep {
         let as_root = |port: u16| format!("sudo {}", tcpdump(port));
         let Some(BrokerAddress { host, port, has_tls }) = address else {

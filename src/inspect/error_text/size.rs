@@ -1,17 +1,19 @@
 //! Sizes that a parser has rejected. A frame begins with its size, so any other protocol begins with a huge one.
 
-use super::ClueExplanation;
 use super::entry::LogEntry;
+use super::{ClueExplanation, keywords};
 use crate::protocol::codec::hex;
 use crate::protocol::decode::frame::{MIN_RESPONSE_SIZE, bad_size};
 
 /// Five times the default of `socket.request.max.bytes`. Four printable characters exceed it.
 const MAX_PLAUSIBLE: i32 = 500 << 20;
 
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq)]
 pub(super) struct RejectedSize {
     size: i32,
     meaning: SizeMeaning,
+    /// Whether the text shows that the parser is Kafka's. Many protocols have a length prefix.
+    pub is_of_kafka: bool,
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -25,30 +27,38 @@ enum SizeMeaning {
     OfField,
 }
 
-/// A repeated error has another size each time, but needs only one explanation.
-impl PartialEq for RejectedSize {
-    fn eq(&self, other: &RejectedSize) -> bool {
-        self.meaning == other.meaning
-    }
-}
-
 impl RejectedSize {
     pub fn find(entry: &LogEntry<'_>) -> Option<RejectedSize> {
-        const REJECTING: [&str; 8] =
-            ["invalid", "too", "larger", "exceeds", "exceeded", "negative", "only", "bad"];
-        let size = entry.prose().find_map(|at| RejectedSize::at(entry, at))?;
+        const REJECTING: [&str; 10] = [
+            "invalid",
+            "too",
+            "larger",
+            "exceeds",
+            "exceeded",
+            "negative",
+            "only",
+            "bad",
+            "unreasonable",
+            "range",
+        ];
+        let (size, meaning) = entry.prose().find_map(|at| RejectedSize::at(entry, at))?;
         let is_rejected = entry.has_any(&REJECTING);
-        let is_meant = match size.meaning {
+        let is_meant = match meaning {
             // A producer has measured this size, instead of reading it.
             _ if entry.has_any(&["serialized"]) => false,
             SizeMeaning::OtherProtocol(_) => is_rejected || entry.complains || entry.words.len() == 1,
-            SizeMeaning::Plausible => is_rejected && (entry.is_about_kafka() || entry.has_any(&["receive"])),
             _ => is_rejected,
         };
-        is_meant.then_some(size)
+        if !is_meant {
+            return None;
+        }
+        let is_of_kafka = is_of_kafka(entry);
+        // Which sizes are plausible depends on the protocol.
+        let needs_kafka = size >= 0 && matches!(meaning, SizeMeaning::Plausible | SizeMeaning::Implausible);
+        (is_of_kafka || !needs_kafka).then_some(RejectedSize { size, meaning, is_of_kafka })
     }
 
-    fn at(entry: &LogEntry<'_>, at: usize) -> Option<RejectedSize> {
+    fn at(entry: &LogEntry<'_>, at: usize) -> Option<(i32, SizeMeaning)> {
         let number = entry.number(at)?;
         let size = i32::try_from(number).or_else(|_| u32::try_from(number).map(u32::cast_signed)).ok()?;
         let follows =
@@ -60,8 +70,7 @@ impl RejectedSize {
             && follows(&["array", "collection", "string", "bytes"], 3)
             && follows(&["reading", "allocate"], 5)
         {
-            return (size > i32::from(i16::MAX))
-                .then_some(RejectedSize { size, meaning: SizeMeaning::OfField });
+            return (size > i32::from(i16::MAX)).then_some((size, SizeMeaning::OfField));
         }
         let is_meant = if let SizeMeaning::OtherProtocol(_) = meaning {
             // Few numbers have such bytes, so any hint of a size is enough.
@@ -71,9 +80,15 @@ impl RejectedSize {
         } else {
             let is_of_frame = follows(&["receive", "response", "request", "frame", "packet"], 3)
                 || (entry.before(at, 3), entry.before(at, 1)) == ("message", "length");
-            is_size && is_of_frame && !follows(&["max", "maximum", "limit", "than"], 3)
+            let is_limit = follows(&["max", "maximum", "limit", "than"], 3) || follows(&["exceeds"], 1);
+            is_size && is_of_frame && !is_limit
         };
-        is_meant.then_some(RejectedSize { size, meaning })
+        is_meant.then_some((size, meaning))
+    }
+
+    /// Whether both get the same explanation, apart from their numbers.
+    pub fn is_like(&self, other: &RejectedSize) -> bool {
+        self.meaning == other.meaning && self.is_of_kafka == other.is_of_kafka
     }
 
     pub fn is_absurd_frame(&self) -> bool {
@@ -81,7 +96,7 @@ impl RejectedSize {
     }
 
     pub fn explain(self) -> ClueExplanation {
-        let RejectedSize { size, meaning } = self;
+        let RejectedSize { size, meaning, is_of_kafka } = self;
         let bytes = size.to_be_bytes();
         let mut shown = hex::pairs(&bytes);
         if is_text(bytes) {
@@ -124,15 +139,52 @@ impl RejectedSize {
                 return ClueExplanation { title, about: vec![about], ..ClueExplanation::default() };
             }
         };
+        let title = format!("Size {size} {verdict}");
+        if !is_of_kafka {
+            return ClueExplanation {
+                title,
+                about: vec![format!("As a big-endian length prefix, this number is the bytes {shown}.")],
+                likely_cause: Some(
+                    "The sender does not use the protocol that the receiver expects.".to_owned(),
+                ),
+                action: Some(
+                    "Check which program sent these bytes before you raise a size limit.".to_owned(),
+                ),
+                ..ClueExplanation::default()
+            };
+        }
         let warning = if self.is_absurd_frame() { " Raising a size limit will not help." } else { "" };
         ClueExplanation {
-            title: format!("Size {size} {verdict}"),
+            title,
             about: vec![about],
             likely_cause: cause.map(str::to_owned),
             action: Some(format!("{action}{warning}")),
             ..ClueExplanation::default()
         }
     }
+}
+
+fn is_of_kafka(entry: &LogEntry<'_>) -> bool {
+    const OWN_WORDING: [&str; 4] = [
+        "invalid receive",
+        "invalid * response size",
+        "message|request of length",
+        "reading * array|string|bytes",
+    ];
+    // These also appear in the logs of brokers and clients. The last three are the words of ZooKeeper.
+    const OTHER_PARSERS: [&str; 6] = [
+        "zookeeper|keeper|jute|grpc|thrift|netty|jdbc",
+        "g rpc",
+        "adjusted frame length",
+        "len error",
+        "packet len",
+        "unreasonable length",
+    ];
+    let has_any = |patterns: &[&str]| patterns.iter().any(|pattern| keywords::has(entry, pattern));
+    // A number by itself is a question to kdissect, not the message of some program.
+    entry.words.len() == 1
+        || has_any(&OWN_WORDING)
+        || (keywords::has(entry, "kafka|rdkafka|aiokafka|kafkajs|sarama|broker") && !has_any(&OTHER_PARSERS))
 }
 
 fn meaning(size: i32) -> SizeMeaning {
