@@ -26,6 +26,8 @@ pub struct Log {
     pub accounts: Vec<AccountKey>,
     /// The lowest end that was seen.
     first_end: i64,
+    /// Only then can a write be lost at once, which saves other logs a lookup for each write.
+    was_truncated: bool,
     incarnation: u32,
     pub(super) writes: Marks,
 }
@@ -86,6 +88,7 @@ impl Ledger {
         for (partition, change) in cluster.changes() {
             let Change::Truncated(offsets) = change else { continue };
             let Some(log) = self.logs.get_mut(partition) else { continue };
+            log.was_truncated = true;
             log.written.remove(offsets.clone());
             log.writes = Marks::default();
             if log.end.is_some_and(|end| offsets.contains(&end)) {
@@ -141,7 +144,11 @@ impl Ledger {
         let (partition, client, records) = (row.partition, exchange.client, row.sent.records);
         let Some(index) = self.open_log(partition, cluster) else { return };
         let log = self.logs.at_mut(index);
+        let is_lost = log.was_truncated
+            && cluster.history(partition).is_some_and(|history| history.has_lost_write(exchange.last()));
         match row.base_offset.map(|base| base..base.saturating_add_unsigned(records)) {
+            // The offsets of a deposed leader say nothing about the log that consumers read.
+            Some(_) if is_lost => {}
             // The retry of an idempotent producer is answered with the offset of the first attempt.
             Some(offsets)
                 if exchange.details.producer().is_some()
@@ -178,7 +185,9 @@ impl Ledger {
                 sending.until_acknowledgment.add(latency, records);
             }
         }
-        if let Some((offset, time)) = row.base_offset.zip(exchange.last().time) {
+        if let Some((offset, time)) = row.base_offset.zip(exchange.last().time)
+            && !is_lost
+        {
             self.mark_write(index, partition.topic, Mark { offset, time, client, records: records as u32 });
         }
         self.news.push(LedgerEntry::Written(Write { partition, ages, records, bytes: row.sent.bytes }));

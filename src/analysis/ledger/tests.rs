@@ -352,6 +352,41 @@ fn the_ledger_equals_the_books_of_a_simulation() {
 }
 
 #[test]
+fn a_deposed_leader_does_not_extend_the_log() {
+    let mut talk = counted(TableKind::Ledger);
+    // The leader, the broker that acknowledges, and the offsets. Broker 1 misses the election of broker 2.
+    for (leader, broker, offsets) in [(1, 1, 0..10), (2, 2, 6..7), (2, 1, 10..14), (2, 2, 7..9)] {
+        let metadata = [
+            int("Brokers.0.NodeId", 1),
+            ("Brokers.0.Host", Value::from("10.0.0.2")),
+            int("Brokers.0.Port", 9092),
+            int("Brokers.1.NodeId", 2),
+            ("Brokers.1.Host", Value::from("10.0.0.3")),
+            int("Brokers.1.Port", 9092),
+            ("Topics.Name", Value::from("orders")),
+            int("Topics.Partitions.LeaderId", leader),
+            int("Topics.Partitions.LeaderEpoch", leader),
+        ];
+        talk.exchange(50000, ("Metadata", 12), 1, &[], &metadata);
+        let request = [
+            int("Acks", 1),
+            ("TopicData.Name", Value::from("orders")),
+            ("TopicData.PartitionData.Records", records(offsets.end - offsets.start, 1, |_| {})),
+        ];
+        let response = [
+            ("Responses.Name", Value::from("orders")),
+            int("Responses.PartitionResponses.BaseOffset", offsets.start),
+        ];
+        talk.broker = (1 + broker, 9092);
+        talk.exchange(50000 + u16::from(broker), ("Produce", 9), 1, &request, &response);
+    }
+    let Table::Ledger(rows) = talk.table() else { panic!("another table") };
+    let [row] = &rows[..] else { panic!("{rows:?}") };
+    assert_eq!(row.counts.log_end, Some(9));
+    assert_eq!(set(&row.counts.written), (0..9).collect());
+}
+
+#[test]
 fn each_stage_has_its_own_time() {
     let mut talk = counted(TableKind::Flow);
     talk.exchange(50000, ("OffsetFetch", 5), 20, &[("GroupId", Value::from("billing"))], &[]);

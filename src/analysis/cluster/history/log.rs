@@ -287,6 +287,13 @@ impl Log {
         }
     }
 
+    /// Whether the batch that a response has just acknowledged already counts as lost.
+    pub fn has_lost_write(&self, response: Stamp) -> bool {
+        self.stints.iter().any(|stint| {
+            stint.last.stamp.number == response.number && stint.acknowledged.end() < Some(stint.last.end)
+        })
+    }
+
     /// For a broker that goes on as the leader after another has taken over, the offset at which that one began.
     fn deposed_at(
         &self,

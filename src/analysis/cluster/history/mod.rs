@@ -141,6 +141,11 @@ impl PartitionHistory {
         self.traffic.as_ref().map_or(&[], |traffic| &traffic.log.truncations)
     }
 
+    /// Whether the latest Produce response came from a deposed leader, so that its records are not in the log.
+    pub fn has_lost_write(&self, response: Stamp) -> bool {
+        self.traffic.as_ref().is_some_and(|traffic| traffic.log.has_lost_write(response))
+    }
+
     /// The number of acknowledged records that are gone.
     pub fn lost_records(&self) -> u64 {
         self.truncations()
