@@ -271,10 +271,15 @@ impl<O: Sink> Conversation<O> {
         self.segment(port, true, SYN, 512, &[]);
     }
 
+    /// Sends the FIN of one side.
+    pub fn half_close(&mut self, port: u16, from_client: bool) {
+        self.segment(port, from_client, FIN | ACK, 512, &[]);
+    }
+
     /// Ends a connection by FIN, which the other side answers with its own.
     pub fn close(&mut self, port: u16, from_client: bool) {
-        self.segment(port, from_client, FIN | ACK, 512, &[]);
-        self.segment(port, !from_client, FIN | ACK, 512, &[]);
+        self.half_close(port, from_client);
+        self.half_close(port, !from_client);
         self.acknowledge(port, from_client, 512);
         self.sequences.remove(&port);
     }

@@ -232,6 +232,25 @@ mod tests {
     }
 
     #[test]
+    fn a_response_to_a_closed_socket_is_no_black_hole() {
+        let is_found = |has_hung_up: bool| {
+            let mut talk = checked();
+            let id = talk.send_records(50000, &[]);
+            if has_hung_up {
+                talk.half_close(50000, true);
+            }
+            talk.wait(100);
+            talk.confirm(50000, id, &[]);
+            let talk = talk.repeat(4, 0, |talk, _| {
+                talk.wait(500);
+                talk.send_again(50000, false, 20);
+            });
+            talk.found().iter().any(|(id, _)| *id == "black-hole")
+        };
+        assert_eq!([false, true].map(is_found), [true, false]);
+    }
+
+    #[test]
     fn a_lossy_link_is_no_black_hole() {
         let causes = |losses: u16, in_vain: u16| {
             let mut talk = checked().repeat(losses, 10, |talk, _| {

@@ -353,6 +353,21 @@ mod tests {
     }
 
     #[test]
+    fn followers_are_named_only_for_a_broker_with_a_known_id() {
+        let detail = |host: u8| {
+            let mut talk = checked();
+            talk.replicas((1, 0), &[1, 2], &[1, 2], &[]);
+            talk.broker = (host, 9092);
+            // A successful write would identify the broker as the leader.
+            talk.produce(50000, 11_000, crate::protocol::error_codes::REQUEST_TIMED_OUT.into());
+            talk.details().into_iter().find(|(id, _)| *id == "slow-responses").unwrap().1
+        };
+        let [known, unknown] = [2, 9].map(detail);
+        assert!(known.contains("The partition is replicated to broker 2"), "{known}");
+        assert!(unknown.ends_with("a write to orders-0 with acks=all."), "{unknown}");
+    }
+
+    #[test]
     fn a_join_may_wait() {
         let mut talk = checked();
         talk.exchange(50000, ("JoinGroup", 5), 6000, &[], &[]);
