@@ -60,10 +60,13 @@ class LanSite:
     @contextmanager
     def capturing(self, folder: Path) -> Iterator[None]:
         with lan.client_host(self._address, self._has_nat, self.marks):
-            captures = [network.Capture(folder / "client.pcap", "port 9092", lan.CLIENTS, lan.DEVICE)]
+            # The bridge floods packets for a host that is gone to all others, so each keeps only its own.
+            packets = f"port 9092 and (host {self._address} or net {lan.PRIVATE_SUBNET}.0/24)"
+            captures = [network.Capture(folder / "client.pcap", packets, lan.CLIENTS, lan.DEVICE)]
             for node, namespace in lan.BROKER_NAMESPACES.items():
                 peers = [self._address, *(host for other, host in lan.BROKER_HOSTS.items() if other != node)]
                 packets = f"port {zookeeper.PORT} or (port 9092 and (host {' or '.join(peers)}))"
+                packets = f"host {lan.BROKER_HOSTS[node]} and ({packets})"
                 captures.append(network.Capture(folder / f"broker-{node}.pcap", packets, namespace, lan.DEVICE))
             with stopping(captures):
                 yield
