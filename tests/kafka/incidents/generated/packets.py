@@ -35,6 +35,11 @@ class Frame:
     body: bytes
 
 
+def packet_time(seconds: int, microseconds: int, origin: float) -> float:
+    """The seconds since the origin. Two times of one packet are equal only if they are rounded in the same way."""
+    return round(seconds - origin + microseconds / 1e6, 6)
+
+
 def read(capture: bytes, origin: float) -> Iterator[Packet]:
     at = FILE_HEADER
     while at < len(capture):
@@ -46,7 +51,7 @@ def read(capture: bytes, origin: float) -> Iterator[Packet]:
         source, destination, sequence = struct.unpack_from("!HHI", tcp)
         is_request = destination == KAFKA_PORT
         yield Packet(
-            time=round(seconds - origin + microseconds / 1e6, 6),
+            time=packet_time(seconds, microseconds, origin),
             mark=ip[8],
             dscp=ip[1] >> 2,
             is_kafka=KAFKA_PORT in (source, destination),

@@ -16,9 +16,14 @@ import seeds
 from claims.advice import DOWN, OTHER, UP, Change, changes
 from claims.patterns import Pattern
 from claims.table import ACTIONS, FIGURES, STATEMENTS
+from counts.leaders import LEADER_NOT_AVAILABLE, Leaders
+from counts.readers import Readers
+from counts.traffic import Traffic
+from environment import View
 from judge import Judgment, judge
 from ledger import outcomes, read_ledgers
-from recording import Batch, Exchange, Part, Recording
+from recording import Batch, Connection, Exchange, Part, Recording
+from truth import APIS, Bounds
 
 RECORDINGS = Path(__file__).resolve().parent / "recordings"
 # Nothing happens.
@@ -46,13 +51,14 @@ def load(seed: int) -> Recording:
     return recording.load(RECORDINGS / str(seed))
 
 
+def timestamp(seed: int, second: float) -> str:
+    return datetime.fromtimestamp(load(seed).origin + second, UTC).strftime("%Y-%m-%dT%H:%M:%S.%f000Z")
+
+
 def finding(
     seed: int, kind: str, subject: dict[str, str], text: str, first: float, last: float, **facts: object
 ) -> dict[str, Any]:
-    def time(second: float) -> str:
-        return datetime.fromtimestamp(load(seed).origin + second, UTC).strftime("%Y-%m-%dT%H:%M:%S.%f000Z")
-
-    times = {"firstTime": time(first), "lastTime": time(last)}
+    times = {"firstTime": timestamp(seed, first), "lastTime": timestamp(seed, last)}
     return {
         "id": kind,
         "subject": subject,
@@ -172,6 +178,15 @@ class ZooKeeper(unittest.TestCase):
             "ZooKeeper then responded on a new connection. ZooKeeper did not respond again before the capture ended."
         )
         self.assertEqual(truths(CUT_OFF, self.outage(sequel=sequel)), [True, True, False])
+
+    def test_only_the_broker_that_is_cut_off_has_lost_its_session(self) -> None:
+        for broker in (1, 2):
+            text = (
+                "The broker is down, stalled or cut off from the cluster. "
+                f"Broker {broker} was running, but had lost its session with ZooKeeper."
+            )
+            found = finding(CUT_OFF, "replica-behind", {"topic": load(CUT_OFF).topic}, text, 12, 17, follower=broker)
+            self.assertEqual(truths(CUT_OFF, found), [broker == 2] * 2)
 
     def test_a_cut_is_no_pause(self) -> None:
         paused = {"id": "broker-frozen", "evidence": [], "action": "Check the broker and any proxy for a GC pause."}
@@ -415,6 +430,93 @@ class Counts(unittest.TestCase):
         call.connection = replace(call.connection, exchanges=[cut, behind, later])
         shown = [truth.may_show(replace(call, exchange=each)) for each in (cut, behind, later)]
         self.assertEqual(shown, [True, True, False])
+
+    def test_a_finding_has_exactly_the_times_of_its_packets(self) -> None:
+        truth = read_ledgers(load(HEALTHY))[0].truth
+        times = [call.exchange.asked for call in truth.calls("Produce")]
+        self.assertEqual([truth.since_origin(timestamp(HEALTHY, each)) for each in times], times)
+
+    def test_the_flow_of_a_group_is_judged(self) -> None:
+        ledger = read_ledgers(load(HEALTHY))[0]
+        group = ledger.truth.group_ids()[0]
+        true = ledger.delivered(group, ledger.truth.partitions)[0].high
+        row = {"topic": ledger.truth.topic.name, "producer": None, "reader": f"group {group}"}
+        for stated in (true, true + 1):
+            verdicts = Traffic(ledger, {"flows": [row | {"deliveredRecords": stated}]}).flows()
+            self.assertEqual([each.reason is None for each in verdicts], [stated == true])
+
+    def test_a_handover_is_a_redelivery_only_with_the_traffic_of_the_coordinator(self) -> None:
+        def repeated(*views: View) -> Bounds:
+            truth = copy.deepcopy(load(CUT_OFF))
+            assert truth.plan.environment
+            truth.plan.environment.views = list(views)
+            # Broker 3 is the coordinator, and two members get the same record from broker 2.
+            member = next(run for run in truth.runs if run.group_id)
+            truth.runs = [replace(member, mark=mark) for mark in (101, 102)]
+            lookup = Exchange(APIS["OffsetFetch"], 1, 1, 1, 1)
+            fetch = Exchange(APIS["Fetch"], 2, 2, 2, 2, parts=[Part(1, 0, 0, 1, [Batch(0, 0, ["1.0"])])])
+            truth.connections = [
+                Connection(run.mark, 50000, broker, exchanges=[exchange])
+                for run in truth.runs
+                for broker, exchange in [(3, lookup), (2, fetch)]
+            ]
+            return Traffic(read_ledgers(truth)[0], {}).delivered(str(member.group_id), [1])[1]
+
+        self.assertEqual(repeated(View(None, 0.5), View(2, None)), Bounds(1, 1))
+        self.assertEqual(repeated(View(None, 2.5), View(2, None)), Bounds(0, 1))
+        self.assertEqual(repeated(View(2, None)), Bounds(0, 1))
+
+    def test_a_rebalance_must_count_only_if_a_join_is_captured(self) -> None:
+        def rebalances(first_api: str) -> Bounds:
+            whole = read_ledgers(load(AUTOMATIC))[0].truth
+            group = next(each for each in whole.group_ids() if whole.calls("SyncGroup", group=each))
+            end = next(call for call in whole.calls("SyncGroup", group=group) if call.is_success).until
+            begin = whole.calls(first_api, group=group)[0].exchange.asking
+            return Readers(read_ledgers(replace(load(AUTOMATIC), begin=begin, end=end))[0], {}).rebalances(group)
+
+        self.assertEqual([rebalances("JoinGroup").low, rebalances("SyncGroup").low], [1, 0])
+
+    def test_the_records_of_a_deposed_leader_are_lost_and_not_written(self) -> None:
+        def wrote(broker: int, time: float, *names: str) -> Connection:
+            parts = [Part(1, 0, 0, batches=[Batch(0, 0, list(names))])]
+            exchange = Exchange(APIS["Produce"], time, time, time, time, parts=parts)
+            return Connection(101, 50000, broker, exchanges=[exchange])
+
+        # Broker 1 is elected at 11.6 s.
+        truth = replace(load(CUT_OFF), connections=[wrote(2, 12, "1.0", "1.1", "1.2"), wrote(1, 13, "1.3", "1.4")])
+
+        def reason(last: int) -> str | None:
+            row = {"topic": truth.topic, "partition": 1, "group": "billing", "lostRecords": 3}
+            ranges = {"delivered": {"ranges": []}, "written": {"ranges": [[0, last]]}}
+            verdicts = Readers(read_ledgers(truth)[0], {"ledger": [row | ranges]}).account("billing", 1)
+            return next(each.reason for each in verdicts if each.source == "ledger.written")
+
+        self.assertEqual([reason(0), reason(1), reason(2)], ["it lacks [1]", None, "not true of [2]"])
+
+
+class StaleLeaders(unittest.TestCase):
+    """Broker 2 is cut off at 7.9 s, and leads partition 1 in epoch 0 until 11.5 s. Broker 1 leads partition 0."""
+
+    def is_true(self, truth: Recording, time: float, partition: int, leader: int | None) -> bool:
+        row = {"topic": truth.topic, "partition": partition, "time": timestamp(CUT_OFF, time)}
+        state = {"leader": leader, "leaderEpoch": 0, "replicas": []}
+        return next(Leaders(read_ledgers(truth)[0], {"leaders": [row | state]}).judge()).reason is None
+
+    def test_only_a_broker_without_zookeeper_keeps_an_old_state(self) -> None:
+        self.assertTrue(self.is_true(load(CUT_OFF), 25, 1, 2))
+        self.assertFalse(self.is_true(load(CUT_OFF), 25, 1, 3))
+        self.assertFalse(self.is_true(replace(load(CUT_OFF), events=[]), 25, 1, 2))
+
+    def test_a_row_without_a_leader_needs_the_error_and_a_fault_of_that_leader(self) -> None:
+        def is_leaderless(time: float, partition: int, *errors: int) -> bool:
+            listing = Exchange(APIS["Metadata"], time, time, time, time, list(errors))
+            truth = replace(load(CUT_OFF), connections=[Connection(101, 50000, 1, exchanges=[listing])])
+            return self.is_true(truth, time, partition, None)
+
+        self.assertTrue(is_leaderless(11, 1, LEADER_NOT_AVAILABLE))
+        self.assertFalse(is_leaderless(11, 1))
+        self.assertFalse(is_leaderless(11, 0, LEADER_NOT_AVAILABLE))
+        self.assertFalse(is_leaderless(7, 1, LEADER_NOT_AVAILABLE))
 
 
 class Recordings(unittest.TestCase):

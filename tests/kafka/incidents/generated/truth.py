@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from datetime import datetime
 
+from packets import packet_time
 from plan import INVOICES, Group, Kind, Producer
 from recording import Connection, Decision, Exchange, PartitionState, Recording, Run, Staged, Topic
 
@@ -194,7 +195,8 @@ class Truth:
 
     def since_origin(self, time: str) -> float:
         """Converts a time of the program's output, which has nanoseconds."""
-        return datetime.fromisoformat(f"{time[:26]}+00:00").timestamp() - self.recording.origin
+        moment = datetime.fromisoformat(f"{time[:26]}+00:00")
+        return packet_time(int(moment.timestamp()), moment.microsecond, self.recording.origin)
 
     def calls(
         self,

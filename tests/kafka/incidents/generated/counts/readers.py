@@ -49,7 +49,13 @@ class Readers(Tables):
         yield compare_sets("ledger.delivered", subject, stated("delivered"), certain, possible)
 
         writes = [each for each in ledger.writes if each.partition == partition and each.call.has_response]
-        written = {each.offset or 0 for each in writes if each.is_acknowledged_in_capture}
+        # A deposed leader can acknowledge records after the election, beyond the end that any log had then.
+        lost = ledger.lost(partition, is_certain=True)
+        kept = [each for each in writes if each not in lost]
+        written = {each.offset or 0 for each in kept if each.is_acknowledged_in_capture}
+        if rows[0]["lostRecords"] == ledger.lost_in_capture(partition).high:
+            # A row that knows of all losses must not list them as written.
+            writes = kept
         acknowledged = {each.offset for each in writes if each.offset is not None}
         if any(row["written"].get("unlisted") for row in rows):
             # The lowest of too many ranges are only counted.

@@ -53,5 +53,8 @@ class Tables:
 
     def group_of(self, row: Row) -> str | None:
         """A reader is a group, or a client whose group the program does not know."""
-        runs = [run for word in (row.get("reader") or "").split() for run in self.truth.runs(word)]
+        reader: str = row.get("reader") or ""
+        if reader.startswith("group "):
+            return reader.split()[1]
+        runs = [run for word in reader.split() for run in self.truth.runs(word)]
         return row.get("group") or next((run.group_id for run in runs), None)

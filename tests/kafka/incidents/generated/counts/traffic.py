@@ -69,7 +69,10 @@ class Traffic(Tables):
     def delivered(self, group: str, partitions: list[int]) -> tuple[Bounds, Bounds]:
         """Fetch requests name no group. Without the coordinator's traffic, each member can be a reader of its own."""
         first, again = self.ledger.delivered(group, partitions)
-        if all(self.truth.is_captured(call.connection) for call in self.truth.calls("OffsetFetch", group=group)):
+        lookups = self.truth.calls("OffsetFetch", group=group)
+        # The capture that has the coordinator's traffic can begin later than the one with the records.
+        is_late = any(call.exchange.asked in self.truth.capture and not self.truth.may_show(call) for call in lookups)
+        if not is_late and all(self.truth.is_captured(call.connection) for call in lookups):
             return first, again
         captured = [each for each in self.ledger.deliveries(group, partitions) if each.call.has_response]
         handed_over = len({(each.record, each.call.connection.mark) for each in captured}) - first.high
