@@ -5,6 +5,7 @@ use crate::analysis::{GroupCounts, PartitionCounts, Statistics, Table, TableKind
 use crate::capture::Filter;
 use crate::protocol::encode::record_values::{Batch, Record, Records};
 use crate::protocol::layout::value::Value::{self, Int};
+use crate::protocol::schema::Direction;
 use crate::support::budget::Budget;
 
 type Talk = Conversation<Statistics<'static>>;
@@ -278,6 +279,29 @@ fn a_member_whose_partition_another_one_gets_is_gone() {
         counts.members_at_end
     };
     assert_eq!([0, 1].map(at_end), [1, 2]);
+}
+
+#[test]
+fn the_records_of_a_partly_sent_request_are_unconfirmed() {
+    for (acks, is_closed) in [(0, false), (0, true), (1, false), (1, true)] {
+        let produced = |unsent: usize| {
+            let counts = partition(|talk| {
+                talk.exchange(50000, ("ApiVersions", 0), 1, &[], &[]);
+                let request = [
+                    ("Acks", Int(acks)),
+                    ("TopicData.Name", "orders".into()),
+                    ("TopicData.PartitionData.Records", Value::Bytes(plain(0, 10))),
+                ];
+                let frame = talk.frame(Direction::Request, "Produce", 9, &request, 2);
+                talk.send(50000, true, &frame[..frame.len() - unsent]);
+                if is_closed {
+                    talk.close(50000, true);
+                }
+            });
+            (counts.produced.records, counts.produced.unconfirmed)
+        };
+        assert_eq!([0, 50].map(produced), [(10, 0), (0, 10)], "acks={acks}, closed: {is_closed}");
+    }
 }
 
 /// A response with ten records whose request precedes the capture, and then something else.

@@ -110,6 +110,8 @@ pub struct Exchange {
     pub round_trip: RoundTrip,
     pub request: Stamp,
     pub response: Option<Stamp>,
+    /// Whether only a response would show that the broker got all of the request.
+    pub is_request_partial: bool,
     /// The ways of the two messages. [`Exchange::timing`] adds the wait between them.
     pub request_transfer: Transfer,
     pub response_transfer: Transfer,
@@ -243,9 +245,15 @@ impl Exchange {
         self.outcome == Outcome::Pending && waited.is_none_or(|waited| waited <= limit)
     }
 
-    /// Whether the capture lacks the response or a part of it, so that an operation may have been refused.
+    /// Whether the capture lacks the response or a part of it, so that an operation may have been refused, or
+    /// has only the beginning of a request that may never have arrived.
     pub fn lacks_outcome(&self) -> bool {
-        self.outcome == Outcome::Unknown || self.outcome == Outcome::Answered && !self.last().is_whole
+        match self.outcome {
+            Outcome::Unknown => true,
+            Outcome::Answered => !self.last().is_whole,
+            Outcome::Malformed => false,
+            Outcome::NotExpected | Outcome::Unanswered(_) | Outcome::Pending => self.is_request_partial,
+        }
     }
 
     /// Whether a partition of a Produce request was not refused, as far as a complete capture would show.

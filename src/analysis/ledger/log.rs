@@ -130,8 +130,9 @@ impl Ledger {
                 }
             }
             Details::Produce(produce) => {
+                let needs_no_response = exchange.outcome == Outcome::NotExpected && !exchange.lacks_outcome();
                 for row in produce.partitions.iter().filter(|row| row.sent.records > 0) {
-                    if row.status == Status::Succeeded || exchange.outcome == Outcome::NotExpected {
+                    if row.status == Status::Succeeded || needs_no_response {
                         self.add_write(exchange, row, cluster);
                     }
                 }

@@ -38,6 +38,9 @@ impl Events<'_> {
         self.read(&mut labeled, message, names);
         let exchange = &mut labeled.exchange;
         exchange.request_transfer = self.transfer(message);
+        // With acks=0, no response tells a lost packet from a snap length, which is far more common.
+        let has_hole = message.missing > 0 && message.heading.answered;
+        exchange.is_request_partial = message.interrupted_by.is_some() || message.is_unfinished || has_hole;
         if !exchange.request.is_whole {
             exchange.details.drop_truncated_request(exchange.version);
         }
@@ -233,6 +236,7 @@ impl Exchange {
             round_trip: RoundTrip::default(),
             request: sent.stamp,
             response: None,
+            is_request_partial: false,
             request_transfer: Transfer::default(),
             response_transfer: Transfer::default(),
             outcome: Outcome::Pending,
