@@ -20,6 +20,7 @@ from counts import TABLES, judge_tables, skipped_tables
 from ledger import read_ledgers
 from plan import Flaw
 from recording import Recording, Staged
+from truth import Truth
 from verdict import Verdict
 
 
@@ -83,6 +84,12 @@ def alarms(report: dict[str, Any]) -> list[str]:
     return [f"{each['severity']}: {each['id']}" for each in report["findings"] if each["severity"] != "info"]
 
 
+def judge_status(truth: Recording, command: str, status: int) -> Verdict:
+    is_true = status == 0 or any(each.has_hole for each in Truth(truth).fragments())
+    reason = "real clients and brokers sent every message, and the capture has all packets"
+    return Verdict("exit status", f"{command}: malformed or incomplete", None if is_true else reason)
+
+
 def run(program: Path, folder: Path) -> Judgment:
     truth = recording.load(folder)
     files = [folder / name for name in truth.files()]
@@ -93,10 +100,7 @@ def run(program: Path, folder: Path) -> Judgment:
         if done.returncode not in (0, 1):
             raise OSError(f"{arguments[0]} ended with status {done.returncode}: {done.stderr}")
         outputs.append(json.loads(done.stdout))
-        reason = "real clients and brokers sent every message, and the capture has all packets"
-        statuses.append(
-            Verdict("exit status", f"{arguments[0]}: malformed or incomplete", reason if done.returncode else None)
-        )
+        statuses.append(judge_status(truth, arguments[0], done.returncode))
     judgment = judge(truth, *outputs)
     judgment.counts += statuses
     return judgment

@@ -5,6 +5,8 @@ import struct
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
+from recording import Fragment
+
 FILE_HEADER, PACKET_HEADER, ETHERNET_HEADER = 24, 16, 14
 FIN, SYN, RST = 1, 2, 4
 KAFKA_PORT = 9092
@@ -74,6 +76,7 @@ class Stream:
     early: list[Packet] = field(default_factory=list)
     pending: bytes = b""
     pending_since: float = 0
+    fin: Packet | None = None
     seen: set[tuple[int, bool]] = field(default_factory=set)
 
     def is_retransmission(self, packet: Packet) -> bool:
@@ -87,6 +90,8 @@ class Stream:
     def add(self, packet: Packet) -> Iterator[Frame]:
         if packet.flags & SYN and self.expected is None:
             self.expected = (packet.sequence + 1) % 2**32
+        if packet.flags & FIN:
+            self.fin = packet
         if not packet.payload:
             return
         if self.expected is None:
@@ -105,6 +110,14 @@ class Stream:
         while len(self.pending) >= (size := 4 + int.from_bytes(self.pending[:4])):
             yield Frame(self.pending_since, packet.time, self.pending[4:size])
             self.pending, self.pending_since = self.pending[size:], packet.time
+
+    def fragment(self) -> Fragment | None:
+        """The request that is left over at the end."""
+        if len(self.pending) < 6:
+            return None
+        size, api = struct.unpack_from("!ih", self.pending)
+        has_hole = bool(self.early) or self.fin is not None and self._known_bytes(self.fin) >= 2**31
+        return Fragment(api, self.pending_since, size, has_hole)
 
     def _known_bytes(self, packet: Packet) -> int:
         assert self.expected is not None

@@ -150,6 +150,17 @@ class Exchange:
 
 
 @dataclass
+class Fragment:
+    """The beginning of a request whose rest never came."""
+
+    api: int
+    asking: float
+    size: int
+    # Whether a later segment shows that more bytes were sent, which the network has lost.
+    has_hole: bool
+
+
+@dataclass
 class Connection:
     # The mark of a run, of the administrator, or of a follower.
     mark: int
@@ -163,6 +174,7 @@ class Connection:
     exchanges: list[Exchange] = field(default_factory=list)
     # When either side sent bytes or a SYN again.
     retransmissions: list[float] = field(default_factory=list)
+    fragment: Fragment | None = None
 
     @property
     def caller(self) -> int | None:

@@ -20,10 +20,11 @@ from counts.leaders import LEADER_NOT_AVAILABLE, Leaders
 from counts.readers import Readers
 from counts.traffic import Traffic
 from environment import View
-from judge import Judgment, judge
+from judge import Judgment, judge, judge_status
 from ledger import outcomes, read_ledgers
+from packets import FIN, Packet, Stream
 from recording import Batch, Connection, Exchange, Part, Recording
-from truth import APIS, Bounds
+from truth import APIS, Bounds, Truth
 
 RECORDINGS = Path(__file__).resolve().parent / "recordings"
 # Nothing happens.
@@ -492,6 +493,27 @@ class Counts(unittest.TestCase):
             return next(each.reason for each in verdicts if each.source == "ledger.written")
 
         self.assertEqual([reason(0), reason(1), reason(2)], ["it lacks [1]", None, "not true of [2]"])
+
+
+class Fragments(unittest.TestCase):
+    def recorded(self, arrived: int, sent: int, time: float = 10) -> Recording:
+        """A Produce request of 100 bytes, and then a FIN."""
+        frame = (96).to_bytes(4) + bytes(96)
+        stream = Stream(expected=0)
+        for sequence, flags, payload in [(0, 0, frame[:arrived]), (sent, FIN, b"")]:
+            list(stream.add(Packet(time, 101, 0, True, True, "", 50000, 1, sequence, flags, payload, b"")))
+        return replace(load(HEALTHY), connections=[Connection(101, 50000, 1, "shop", fragment=stream.fragment())])
+
+    def test_a_fragment_may_count_for_its_api_and_client(self) -> None:
+        truth = Truth(self.recorded(40, 40))
+        self.assertEqual(truth.requests("Produce", client="shop"), Bounds(0, 1))
+        self.assertEqual([truth.requests("Fetch").high, truth.requests(client="audit").high], [0, 0])
+        self.assertEqual(Truth(self.recorded(100, 100)).fragments(), [])
+        self.assertEqual(Truth(self.recorded(40, 40, time=27)).fragments(), [])
+
+    def test_a_capture_is_incomplete_only_if_it_lacks_bytes_that_were_sent(self) -> None:
+        self.assertIsNone(judge_status(self.recorded(40, 100), "check", 1).reason)
+        self.assertIsNotNone(judge_status(self.recorded(40, 40), "check", 1).reason)
 
 
 class StaleLeaders(unittest.TestCase):

@@ -8,7 +8,7 @@ from datetime import datetime
 
 from packets import packet_time
 from plan import INVOICES, Group, Kind, Producer
-from recording import Connection, Decision, Exchange, PartitionState, Recording, Run, Staged, Topic
+from recording import Connection, Decision, Exchange, Fragment, PartitionState, Recording, Run, Staged, Topic
 
 APIS = {
     "Produce": 0,
@@ -181,6 +181,20 @@ class Truth:
             # A request that arrived behind a lost segment has the time at which the previous one became complete.
             began = min([began] + [each.asking for each in call.connection.exchanges if each.asked == began])
         return Span(began, call.exchange.asked).overlaps(self.coverage(call.connection))
+
+    def fragments(self, *apis: str, client: str | None = None) -> list[Fragment]:
+        """The requests that begin in a capture, and never end."""
+        own = [each for each in self.recording.connections if client in (None, each.client_id)]
+        found = [each.fragment for each in own if each.fragment and each.fragment.asking in self.coverage(each)]
+        return [each for each in found if not apis or each.api in [APIS[name] for name in apis]]
+
+    def requests(self, *apis: str, client: str | None = None) -> Bounds:
+        """The number of captured requests. One of which a capture has only a part may count."""
+        return self.captured(self.calls(*apis, client=client)) + Bounds(0, len(self.fragments(*apis, client=client)))
+
+    def captured(self, calls: list[Call]) -> Bounds:
+        """A request that the start or the end of the capture cuts may count."""
+        return Bounds(sum(call.has_request for call in calls), sum(map(self.may_show, calls)))
 
     def is_captured(self, connection: Connection) -> bool:
         return self.capture.last in self.coverage(connection)

@@ -63,7 +63,8 @@ class Conversation:
                 self._response(frame)
 
     def finish(self) -> None:
-        """Notes the start of a response that never arrived completely."""
+        """Notes the start of a request or a response that never arrived completely."""
+        self.connection.fragment = self.requests.fragment()
         partial = self.responses.pending
         if len(partial) >= 8 and (waiting := self.waiting.get(int.from_bytes(partial[4:8], signed=True))):
             waiting[0].answering = self.responses.pending_since

@@ -24,8 +24,8 @@ def writes(claim: Claim) -> list[Write]:
 def has_acks(claim: Claim) -> None:
     claim.is_setting = True
     require(settings(claim).acks == claim.facts["acks"], f"it has acks={settings(claim).acks}")
-    true = sum(call.has_request for call in claim.truth.calls("Produce", client=claim.client))
-    require(claim.count == true, f"it sent {true} requests, not {claim.count}")
+    true = claim.truth.requests("Produce", client=claim.client)
+    require(claim.count in true, f"it sent {true} requests, not {claim.count}")
 
 
 @says("request-timeout", r"The producer is not idempotent, so a retry can write the records twice")

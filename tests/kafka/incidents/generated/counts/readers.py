@@ -189,7 +189,7 @@ class Readers(Tables):
         """The docs leave open whether requests count that were refused or not answered."""
         calls = [call for call in self.truth.calls(*apis, group=group) if self.ledger.takes_effect(call) is not False]
         certain = [call for call in calls if call.has_request and call.is_success and self.ledger.takes_effect(call)]
-        return Bounds(len(certain), self.requests(calls).high)
+        return Bounds(len(certain), self.truth.captured(calls).high)
 
     def rebalances(self, group: str) -> Bounds:
         """Changes that overlap can count as one, and a rebalance can have begun before the capture."""

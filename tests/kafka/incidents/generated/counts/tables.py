@@ -4,7 +4,7 @@ from collections.abc import Iterable
 from typing import Any
 
 from ledger import Ledger
-from truth import Bounds, Call
+from truth import Bounds
 from verdict import Verdict
 
 Row = dict[str, Any]
@@ -46,10 +46,6 @@ class Tables:
         names = (self.truth.topic.name, self.truth.topic.id)
         own = [row for row in self.tables.get(table, []) if row["topic"] in names]
         return [row for row in own if partition is None or row["partition"] == partition]
-
-    def requests(self, calls: list[Call]) -> Bounds:
-        """A request that the start or the end of the capture cuts may count."""
-        return Bounds(sum(call.has_request for call in calls), sum(map(self.truth.may_show, calls)))
 
     def group_of(self, row: Row) -> str | None:
         """A reader is a group, or a client whose group the program does not know."""

@@ -22,7 +22,7 @@ class Traffic(Tables):
             calls = self.truth.calls(name)
             if not rows and not any(call.has_request for call in calls):
                 continue
-            yield compare("apis.requests", name, total(rows, "requests"), self.requests(calls))
+            yield compare("apis.requests", name, total(rows, "requests"), self.truth.requests(name))
             # A response whose request precedes the capture does not always show its API.
             low = sum(call.has_request and call.has_response and not call.is_abandoned for call in calls)
             covered = [(call.exchange, self.truth.coverage(call.connection)) for call in calls]
@@ -99,18 +99,18 @@ class Traffic(Tables):
     def clients(self, ledgers: list[Ledger]) -> Iterator[Verdict]:
         for client in sorted({each.client_id for each in self.truth.recording.connections if each.client_id}):
             rows = [row for row in self.tables.get("clients", []) if row["clientId"] == client]
-            yield compare(
-                "clients.requests", client, total(rows, "requests"), self.requests(self.truth.calls(client=client))
-            )
+            yield compare("clients.requests", client, total(rows, "requests"), self.truth.requests(client=client))
             profiles = [row for row in self.tables.get("profiles", []) if row["clientId"] == client]
             if any(run.group_id for run in self.truth.runs(client)):
                 got = [each for one in ledgers for each in one.fetched if each.call.connection.client_id == client]
                 got = [each for each in got if each.is_wanted and each.call.has_response]
                 true = Bounds(sum(map(is_certain, got)), len(got))
                 yield compare("profiles.fetchedRecords", client, total(profiles, "fetchedRecords"), true)
-            if self.truth.producer(client):
+            if producer := self.truth.producer(client):
                 sent = [each for one in ledgers for each in one.writes if each.call.connection.client_id == client]
-                true = self.requests([each.call for each in sent])
+                true = self.truth.captured([each.call for each in sent])
+                fragments = self.truth.fragments("Produce", client=client)
+                true += Bounds(0, sum(each.size // producer.size for each in fragments))
                 yield compare("profiles.sentRecords", client, total(profiles, "sentRecords"), true)
 
     def flows(self) -> Iterator[Verdict]:
