@@ -42,6 +42,9 @@ pub(super) struct State {
 
 #[derive(Default)]
 struct Storm {
+    /// The requests until the rate fell for good. The episode also has the routine refreshes of the next seconds,
+    /// which would understate the rate and make the storm outlast its cause.
+    requests: Evidence,
     /// The brokers of the connections that have reached the threshold.
     brokers: Vec<Endpoint>,
     /// The time of the last usual request of the first such connection.
@@ -73,6 +76,9 @@ impl Observer for State {
         self.clients.update(exchange.client, |episodes| {
             let Episode { evidence, facts: storm, .. } = episodes.add_time(exchange.request.time, &REQUESTS);
             evidence.cite(exchange.request.number);
+            if storm.brokers.is_empty() || REQUESTS.is_sustained(&storm.requests, evidence) {
+                storm.requests.clone_from(evidence);
+            }
             if let Some(Episode { facts: onset, .. }) = connection.ongoing() {
                 note(&mut storm.brokers, exchange.broker);
                 storm.onset = storm.onset.or(*onset);
@@ -93,8 +99,9 @@ impl Observer for State {
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    for (client, Episode { evidence, facts: storm, .. }) in state.clients.iter() {
-        let is_for_all = storm.for_all_topics > evidence.count / 2;
+    for (client, Episode { evidence: all, facts: storm, .. }) in state.clients.iter() {
+        let evidence = &storm.requests;
+        let is_for_all = storm.for_all_topics > all.count / 2;
         let error = if storm.refused >= storm.succeeded { storm.last_error.map(error_text) } else { None };
         let scope = if is_for_all { " for all topics" } else { "" };
         let rate = evidence.rate().round_ties_even() as i64;
@@ -193,5 +200,14 @@ mod tests {
         };
         talk(2).assert_cause("metadata-storm", Warning, "10 Metadata requests per second");
         assert_eq!(talk(10).found(), []);
+    }
+
+    #[test]
+    fn routine_refreshes_after_a_storm_are_not_part_of_it() {
+        let ask = |talk: &mut Talk, _: u16| talk.exchange(50000, ("Metadata", 9), 1, &[], &[]);
+        let talk = || checked().repeat(49, 99, ask).repeat(4, 2000, ask);
+        talk().assert_cause("metadata-storm", Warning, "10 Metadata requests per second");
+        assert_eq!(talk().found(), [("metadata-storm", 50)]);
+        assert_eq!(talk().repeat(47, 99, ask).found(), [("metadata-storm", 100)]);
     }
 }

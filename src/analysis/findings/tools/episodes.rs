@@ -63,6 +63,12 @@ impl Threshold {
         Threshold { others_each, ..self }
     }
 
+    /// Whether the occurrences since an earlier state of some evidence have the required rate by themselves.
+    pub fn is_sustained(&self, earlier: &Evidence, now: &Evidence) -> bool {
+        let added = (now.count - earlier.count) as i64;
+        self.interval.is_none_or(|interval| now.duration() - earlier.duration() <= interval * added)
+    }
+
     fn is_met(&self, evidence: &Evidence) -> bool {
         evidence.count >= self.count && evidence.duration() >= self.duration
     }
