@@ -37,6 +37,8 @@ pub struct Span {
     is_symptom: bool,
     /// The kinds of causes that its own evidence speaks against.
     refuted_causes: Vec<Id>,
+    /// The kinds of consequences that it cannot have, although others of its kind can.
+    excluded_effects: &'static [Id],
     /// The kinds of consequences that it can only have if they have begun by a time.
     early_effects: Option<(&'static [Id], Time)>,
     /// Set if it is one of several episodes of its subject: a hash of what they must agree in to be folded.
@@ -103,6 +105,12 @@ impl Finding {
         self
     }
 
+    /// States that a standing finding began at a time in the capture.
+    pub(crate) fn not_before(&mut self, time: Time) -> &mut Finding {
+        self.span.not_before = Some(time);
+        self
+    }
+
     /// States that its evidence speaks against these kinds of causes.
     pub(crate) fn refutes(&mut self, ids: &[Id]) -> &mut Finding {
         self.span.refuted_causes.extend(ids);
@@ -124,6 +132,12 @@ impl Finding {
     /// States that it is the cause of no other finding.
     pub(crate) fn explains_nothing(&mut self) -> &mut Finding {
         self.span.is_symptom = true;
+        self
+    }
+
+    /// States that it is not the cause of these kinds of findings.
+    pub(crate) fn does_not_explain(&mut self, ids: &'static [Id]) -> &mut Finding {
+        self.span.excluded_effects = ids;
         self
     }
 
@@ -158,7 +172,7 @@ pub(super) fn can_explain(cause: &Finding, effect: &Finding) -> bool {
     {
         return false;
     }
-    if cause.kind.is_among(&effect.span.refuted_causes) {
+    if cause.kind.is_among(&effect.span.refuted_causes) || effect.kind.is_among(cause.span.excluded_effects) {
         return false;
     }
     if effect

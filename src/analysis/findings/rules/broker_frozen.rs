@@ -59,7 +59,7 @@ pub(super) static KIND: Kind = Kind {
                 Id::RetryReordered,
             ],
         ),
-        (Link::Partition, &[Id::SlowResponses, Id::SlowFollower, Id::RequestTimeout]),
+        (Link::Partition, &[Id::SlowResponses, Id::SlowFollower, Id::RequestTimeout, Id::RetryDuplicates]),
         (Link::Client, &[Id::MetadataStorm]),
     ],
     harm: Harm::Passing,

@@ -47,6 +47,8 @@ pub(super) static KIND: Kind = Kind {
 const LASTING: Duration = Duration::from_secs(5);
 /// Metadata shows a follower that has restarted outside of the ISR for longer.
 const OUT_OF_SYNC: Duration = Duration::from_secs(10);
+/// The shortest time between two fetches that can take a follower out of the ISR.
+const PAUSE: Duration = SECOND;
 /// The growth of a lag that is more than the batches in flight, in offsets.
 const GROWTH: u64 = 100;
 /// A replica that needs longer than this to catch up does not, for practical purposes.
@@ -204,6 +206,11 @@ fn judge(report: &mut Report<'_>, topic: TopicKey, id: i32, cause: Cause, all: &
     if worst.behind.is_none_or(|behind| !behind.has_ended) {
         finding.lasts_until(end).standing();
     }
+    if cause == Cause::OutOfSync
+        && let Some(pause) = pause_before(&evidence, node, cluster)
+    {
+        finding.disrupts().not_before(pause.start);
+    }
     // A follower holds up writes before it is taken out of the ISR, and no longer afterwards.
     if cause != Cause::Flapping {
         finding.explains_only_earlier(&[Id::SlowFollower, Id::SlowResponses]);
@@ -307,22 +314,26 @@ fn explain_fetches(finding: &mut Finding, cause: Cause, behind: &Behind, max_byt
 }
 
 fn explain_cut_off(finding: &mut Finding, node: NodeKey, endpoint: Endpoint, cluster: &Cluster) {
+    finding
+        .and(format!("The broker at {endpoint} kept responding, although Metadata did not list it."))
+        .in_brief(format!("Broker {} dropped out of the cluster", node.id))
+        .involves([Key::Broker(endpoint)]);
+    explain_lost_session(finding, node, cluster);
+}
+
+pub(super) fn explain_lost_session(finding: &mut Finding, node: NodeKey, cluster: &Cluster) {
     let registry = match cluster.mode(node.cluster) {
         Some(ClusterMode::ZooKeeper) => "ZooKeeper",
         Some(ClusterMode::KRaft) => "the KRaft controller",
         None => "ZooKeeper or the KRaft controller",
     };
-    finding
-        .and(format!("The broker at {endpoint} kept responding, although Metadata did not list it."))
-        .in_brief(format!("Broker {} dropped out of the cluster", node.id))
-        .involves([Key::Broker(endpoint)])
-        .because(
-            format!("Broker {} was running, but had lost its session with {registry}.", node.id),
-            format!(
-                "Check the broker log, and the network from the broker to {registry}. Records that the \
+    finding.because(
+        format!("Broker {} was running, but had lost its session with {registry}.", node.id),
+        format!(
+            "Check the broker log, and the network from the broker to {registry}. Records that the \
                  broker accepted meanwhile with acks=0 or acks=1 can be lost."
-            ),
-        );
+        ),
+    );
 }
 
 fn fetchers_of(node: NodeKey, cluster: &Cluster) -> impl Iterator<Item = &Fetcher> {
@@ -330,6 +341,15 @@ fn fetchers_of(node: NodeKey, cluster: &Cluster) -> impl Iterator<Item = &Fetche
         key.node == node.id && cluster.cluster_at(key.leader).is_none_or(|known| known == node.cluster)
     });
     own.map(|(_, fetcher)| fetcher)
+}
+
+/// The pause in a follower's fetches during which, or right after which, it was first listed outside of the ISR.
+fn pause_before(listings: &Evidence, node: NodeKey, cluster: &Cluster) -> Option<Period> {
+    let dropped = listings.first()?;
+    let mut pauses = fetchers_of(node, cluster).filter_map(|fetcher| fetcher.absence);
+    pauses.find(|pause| {
+        pause.duration() >= PAUSE && Period::new(pause.start, pause.end + SECOND).contains(dropped)
+    })
 }
 
 /// Whether responses were slow to reach a follower, for at least half as long as it seemed to pause.
@@ -348,7 +368,7 @@ fn explain_listings(finding: &mut Finding, node: NodeKey, cluster: &Cluster) {
     const LONG_WAIT_MS: i32 = 2000;
     let own = || fetchers_of(node, cluster);
     let absence = own().filter_map(|fetcher| fetcher.absence).map(Period::duration).max();
-    if let Some(absence) = absence.filter(|absence| *absence >= SECOND) {
+    if let Some(absence) = absence.filter(|absence| *absence >= PAUSE) {
         finding
             .and(format!("The follower paused for {absence} between fetches."))
             .fact("pauseMs", absence.as_millis())
@@ -636,5 +656,23 @@ mod tests {
         };
         assert_eq!(found(0), []);
         assert_eq!(found(900), [("replica-behind", 1)]);
+    }
+
+    #[test]
+    fn a_follower_that_pauses_and_drops_out_ranks_before_a_risk() {
+        let first = |pause: i64, until_listed: i64| {
+            let mut talk = checked();
+            talk.replicas((1, 0), &[1, 3], &[1, 3], &[]);
+            let request = [int("ReplicaId", 3), text("Topics.Topic", "orders")];
+            for wait in [100, pause, until_listed] {
+                talk.send_records(50000, &[int("Acks", 0)]);
+                talk.exchange(50001, ("Fetch", 11), 5, &request, &[text("Responses.Topic", "orders")]);
+                talk.wait(wait);
+            }
+            talk.replicas((1, 0), &[1, 3], &[1], &[]);
+            talk.causes()[0].0
+        };
+        assert_eq!(first(2000, 100), "replica-behind");
+        assert_eq!([first(100, 100), first(2000, 4000)], ["acks-zero"; 2]);
     }
 }

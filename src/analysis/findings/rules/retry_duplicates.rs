@@ -46,7 +46,7 @@ const WINDOW: usize = 8;
 /// The time after which the same records on a new connection are a retry.
 const RECONNECT: Duration = Duration::from_millis(20);
 /// The shortest time that a client waits for a response on a connection that works.
-const PATIENCE: Duration = Duration::from_secs(1);
+pub(super) const PATIENCE: Duration = Duration::from_secs(1);
 /// The bytes before the key of a message with magic 0. With magic 1, a timestamp follows.
 const MESSAGE_OVERHEAD: usize = 18;
 /// The largest compressed records that are kept until their response, and their largest decompressed size. Larger
@@ -142,6 +142,10 @@ struct Duplicates {
     evidence: Evidence,
     records: i64,
     involved: Vec<Key>,
+    /// The time of the first attempt of the first duplicate. After a long backoff, its cause is over by the retry.
+    onset: Option<Time>,
+    /// Whether any retry is not known to follow a timeout.
+    has_other_failure: bool,
     /// The connections of the first attempts.
     connections: Vec<u64>,
     /// The partition and the two offsets of the first duplicate.
@@ -266,8 +270,8 @@ impl Observer for State {
                 let taken = history.map_or(0, |history| history.acknowledged_within(offsets));
                 Gap { start, length: base.saturating_sub(start), taken }
             });
-            let unlikely =
-                writer.first_of(&attempt).filter(Attempt::is_unlikely).and_then(|first| first.failure);
+            let first = writer.first_of(&attempt);
+            let unlikely = first.filter(Attempt::is_unlikely).and_then(|first| first.failure);
             let Some(twin) = writer.acknowledged(&attempt, now, base, gap) else { continue };
             // Two leaders have acknowledged the same offset, so no log has both attempts.
             if twin.offset.is_some_and(|offset| offset.abs_diff(base) < u64::from(twin.records)) {
@@ -284,8 +288,11 @@ impl Observer for State {
                 found.evidence.cite(twin.request);
                 found.evidence.add(exchange.request);
                 found.records += i64::from(twin.records);
+                found.has_other_failure |= !first.is_some_and(|first| first.has_timed_out(attempt.time));
                 if found.involved.is_empty() {
-                    found.involved = vec![Key::Partition(sent.partition), Key::Broker(exchange.broker)];
+                    let Attempt { time, used, .. } = first.unwrap_or(attempt);
+                    found.involved = vec![Key::Partition(sent.partition), Key::Broker(used.channel.broker)];
+                    found.onset = time;
                 }
                 if let Some((FailedWrite { code, .. }, gap)) = unlikely.zip(gap) {
                     found.suspicion.get_or_insert(Suspicion { partition: sent.partition, code, gap });
@@ -329,6 +336,14 @@ impl Attempt {
             Continuity::OtherProcess => false,
         };
         self.twin.is_none() && (self.failure.is_some() || is_overdue)
+    }
+
+    /// Whether the broker or the producer had stopped waiting by the time of the retry.
+    fn has_timed_out(&self, retry: Option<Time>) -> bool {
+        match self.failure {
+            Some(failure) => failure.code == REQUEST_TIMED_OUT,
+            None => elapsed(self.time, retry).is_some_and(|waited| waited >= PATIENCE),
+        }
     }
 
     /// Whether it counts as not written unless the offsets say otherwise. Each change of leaders causes such errors.
@@ -466,11 +481,15 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .add(&KIND, client, &found.evidence, detail)
             .in_brief(format!("{} resent without idempotence", counted(found.records, "record")))
             .involves(found.involved.iter().copied())
+            .may_begin_at(found.onset)
             .fact("topic", name)
             .fact("records", found.records);
         // Of the faults of a replica, only a failed disk is known to have forced the retry.
         if found.suspicion.is_none_or(|suspicion| suspicion.code != KAFKA_STORAGE_ERROR) {
             finding.refutes(&[Id::ReplicaBehind]);
+        }
+        if found.has_other_failure {
+            finding.refutes(&[Id::SlowResponses]);
         }
         if !has_idempotence {
             finding.advise(
@@ -675,5 +694,54 @@ mod tests {
         for offsets in [[4, 5, 6], [4, 5, 20], [3, 5, 7]] {
             assert_eq!(severity(NOT_LEADER_OR_FOLLOWER, offsets), None, "{offsets:?}");
         }
+    }
+
+    /// The id of the cause of the duplicates.
+    fn cause(talk: Talk) -> Option<&'static str> {
+        let findings = talk.findings();
+        let duplicates = findings.iter().find(|found| found.kind.id == "retry-duplicates").unwrap();
+        duplicates.cause.map(|index| findings[index].kind.id)
+    }
+
+    #[test]
+    fn a_pause_explains_a_late_retry_only_if_it_held_up_the_first_attempt() {
+        const REQUEST_TIMED_OUT: i64 = 7;
+        const NOT_ENOUGH_REPLICAS: i64 = 19;
+        let talk = |during: i64, after: i64| {
+            let mut talk = checked();
+            talk.broker = (3, 9092);
+            talk.exchange(50001, ("ListOffsets", 5), 1, &[], &[]);
+            let id = talk.request(50001, "ListOffsets", 5, &[]);
+            talk.broker = (2, 9092);
+            talk.produce(50000, 3000, during);
+            talk.wait(2000);
+            talk.response(50001, "ListOffsets", 5, &[], id);
+            talk.wait(5000);
+            if after != 0 {
+                talk.produce(50000, 1, after);
+            }
+            talk.produce(50000, 1, 0);
+            talk
+        };
+        assert_eq!(cause(talk(REQUEST_TIMED_OUT, 0)), Some("broker-frozen"));
+        assert_eq!(cause(talk(NOT_ENOUGH_REPLICAS, REQUEST_TIMED_OUT)), None);
+    }
+
+    #[test]
+    fn a_slow_network_explains_only_the_retries_after_a_timeout() {
+        const REQUEST_TIMED_OUT: i64 = 7;
+        const NOT_ENOUGH_REPLICAS_AFTER_APPEND: i64 = 20;
+        let talk = |acknowledgment: i64, error: i64| {
+            checked().repeat(2, 100, |talk, round| {
+                let id = talk.send_records(50000, &[]);
+                talk.wait(acknowledgment);
+                talk.acknowledge(50000, false, 512);
+                talk.wait(3000 - acknowledgment);
+                talk.confirm(50000, id, &[int(PRODUCE_ERROR, if round == 0 { error } else { 0 })]);
+            })
+        };
+        assert_eq!(cause(talk(2900, REQUEST_TIMED_OUT)), Some("slow-responses"));
+        assert_eq!(cause(talk(10, REQUEST_TIMED_OUT)), None);
+        assert_eq!(cause(talk(2900, NOT_ENOUGH_REPLICAS_AFTER_APPEND)), None);
     }
 }

@@ -41,6 +41,7 @@ pub(super) struct State {
 
 struct Failed {
     request: u64,
+    time: Option<Time>,
     connection: u64,
     crc: u32,
     content: Option<u64>,
@@ -61,6 +62,8 @@ struct Reordered {
     partition: PartitionKey,
     offset: i64,
     overtaker: i64,
+    /// The time of the first failed attempt, whose cause can be over by the retry.
+    onset: Option<Time>,
 }
 
 impl Failed {
@@ -109,6 +112,7 @@ impl Observer for State {
                     all.drain(..all.len().saturating_sub(WINDOW - 1));
                     all.push(Failed {
                         request,
+                        time: exchange.request.time,
                         connection,
                         crc: batch.crc,
                         content,
@@ -146,7 +150,13 @@ impl State {
         if later.offset >= offset || !is_own {
             return;
         }
-        let new = || Reordered { evidence: Evidence::default(), partition, offset, overtaker: later.offset };
+        let new = || Reordered {
+            evidence: Evidence::default(),
+            partition,
+            offset,
+            overtaker: later.offset,
+            onset: failed.time,
+        };
         if let Some(Reordered { evidence, .. }) = self.found.at_or((client, partition.topic), new) {
             evidence.cite(failed.request);
             evidence.cite(later.request);
@@ -157,7 +167,7 @@ impl State {
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
-    for ((client, topic), Reordered { evidence, partition, offset, overtaker }) in state.found.iter() {
+    for ((client, topic), Reordered { evidence, partition, offset, overtaker, onset }) in state.found.iter() {
         let detail = format!("A retry wrote records to {} out of order.", cluster.partition_name(*partition));
         let action = if report.library(client).has("enable.idempotence") {
             KIND.action
@@ -172,6 +182,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             ))
             .and("The producer is not idempotent.")
             .advise(action)
+            .may_begin_at(*onset)
             .involves([Key::Partition(*partition)])
             .fact("topic", cluster.topic_name(topic))
             .fact("offsets", vec![*overtaker, *offset])
@@ -210,5 +221,30 @@ mod tests {
         assert!(!is_found([1, 1, 2], [1, 1, 2]));
         assert!(!is_found([1, 1, 2], [1, 2, 3]));
         assert!(!is_found([1, 2, 3], [1, 2, 3]));
+    }
+
+    #[test]
+    fn a_pause_explains_a_late_retry_only_if_the_first_attempt_failed_during_it() {
+        const NOT_ENOUGH_REPLICAS: i64 = 19;
+        let is_explained = |fails_during_pause: bool| {
+            let mut talk = checked();
+            talk.replicas((1, 0), &[1, 2], &[1, 2], &[]);
+            talk.broker = (3, 9092);
+            talk.exchange(50001, ("ListOffsets", 5), 1, &[], &[]);
+            let id = talk.request(50001, "ListOffsets", 5, &[]);
+            talk.broker = (2, 9092);
+            talk.wait(5000);
+            if fails_during_pause {
+                talk.produce(50000, 1, NOT_ENOUGH_REPLICAS);
+            }
+            talk.response(50001, "ListOffsets", 5, &[], id);
+            talk.wait(3000);
+            talk.produce(50000, 1, NOT_ENOUGH_REPLICAS);
+            talk.produce_to(50000, 0, records(1, 2, |batch| batch.base_timestamp += 1));
+            let id = talk.send_records(50000, &[]);
+            talk.confirm(50000, id, &[int("Responses.PartitionResponses.BaseOffset", 1)]);
+            talk.findings().iter().find(|found| found.kind.id == "retry-reordered").unwrap().cause.is_some()
+        };
+        assert_eq!([true, false].map(is_explained), [true, false]);
     }
 }

@@ -23,7 +23,10 @@ pub(super) static KIND: Kind = Kind {
     why: "Later requests on the connection also wait, and clients may time out.",
     action: "Check the load on the broker and any proxy, and the network path to the client.",
     reference: "Kafka documentation, monitoring, TotalTimeMs",
-    explains: &[(Link::Broker, &[Id::RequestTimeout, Id::ProducerWaits])],
+    explains: &[
+        (Link::Broker, &[Id::RequestTimeout, Id::ProducerWaits]),
+        (Link::Route, &[Id::RetryDuplicates]),
+    ],
     harm: Harm::Passing,
     codes: Codes::NONE,
     proof: Proof::fields("TimeoutMs,MaxWaitMs,Acks,request_api_key").with("pair").examples(3),
@@ -244,7 +247,12 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         if delays.is_pending {
             finding.and("The slowest request was still unanswered when the capture ended.");
         }
-        if explain_by_network(finding, delays, late) {
+        let is_network = explain_by_network(finding, delays, late);
+        // A delay without a known cause would hide the remedy for the duplicates, and offer none of its own.
+        if api != PRODUCE || longest < super::retry_duplicates::PATIENCE || finding.likely_cause.is_none() {
+            finding.does_not_explain(&[Id::RetryDuplicates]);
+        }
+        if is_network {
             continue;
         }
         // Only the time at the broker can be spent waiting for replicas.
