@@ -2,7 +2,7 @@
 
 use super::prelude::*;
 use crate::analysis::Protocol;
-use crate::analysis::cluster::{ClusterMode, codec_name};
+use crate::analysis::cluster::{ClusterMode, codec_name, is_control_request};
 use crate::analysis::findings::Finding;
 use crate::analysis::findings::views::failures::{Ending, Failure, Meaning};
 use crate::protocol::compression::Codec;
@@ -89,8 +89,15 @@ pub(super) fn add<'r>(report: &'r mut Report<'_>, kind: &'static Kind, failure: 
         Codec::ALL.iter().filter(|codec| codecs & (1 << codec.number()) != 0).map(|codec| codec.name()),
     );
     let compression = if codecs.is_empty() { codecs } else { format!(" with {codecs} batches") };
+    let cluster = report.cluster;
+    let peer = sending_broker(failure, cluster);
+    let sender = match peer {
+        Some((node, _)) => format!("Broker {}", node.id),
+        None if is_control_request(failure.api) => "A broker or controller".to_owned(),
+        None => "The client".to_owned(),
+    };
     let request = format!(
-        "The client had sent {}{compression} to {}.",
+        "{sender} had sent {}{compression} to {}.",
         report.catalogue.api_name(failure.api),
         failure.broker
     );
@@ -99,7 +106,6 @@ pub(super) fn add<'r>(report: &'r mut Report<'_>, kind: &'static Kind, failure: 
         failure.code == UNKNOWN_MEMBER_ID && failure.api == OFFSET_COMMIT && failure.request.is_admin;
     let is_consumer =
         is_outsider && failure.topic.is_some_and(|topic| report.profiles.reads(failure.client, topic));
-    let cluster = report.cluster;
     let finding = report.add_failure(kind, failure).and(request);
     if failure.code != INVALID_RECORD_STATE {
         finding.refutes(&[Id::RecordsRepeated]);
@@ -121,10 +127,22 @@ pub(super) fn add<'r>(report: &'r mut Report<'_>, kind: &'static Kind, failure: 
     {
         finding.and(format!("The client requested a timeout of {timeout} ms.")).fact("timeoutMs", timeout);
     }
+    let mode = cluster.cluster_at(failure.broker).and_then(|key| cluster.mode(key));
+    if let Some((node, endpoint)) = peer {
+        finding.subject = Subject::Broker(endpoint.to_string());
+        finding.fact("nodeId", node.id);
+        // AlterPartition has the sender's epoch, which ends with its ZooKeeper session. KRaft fences a broker
+        // without ending its epoch.
+        if (failure.api, failure.code, mode)
+            == (ALTER_PARTITION, STALE_BROKER_EPOCH, Some(ClusterMode::ZooKeeper))
+        {
+            super::replica_behind::explain_lost_session(finding, node, cluster);
+            return finding;
+        }
+    }
     if let Some(cause) = likely_cause(failure) {
         finding.infer(cause);
     }
-    let mode = cluster.cluster_at(failure.broker).and_then(|key| cluster.mode(key));
     if let Some(action) = advice(failure, mode) {
         finding.advise(action);
     } else if let Some(code) = described(failure.code) {
@@ -133,6 +151,18 @@ pub(super) fn add<'r>(report: &'r mut Report<'_>, kind: &'static Kind, failure: 
         finding.infer(code.about.replace("; ", ", and ")).advise(format!("{lead}{}", code.action));
     }
     finding
+}
+
+/// The broker that sent a control request, and its listener. Brokers use their node id as the client id.
+fn sending_broker(failure: &Failure, cluster: &Cluster) -> Option<(NodeKey, Endpoint)> {
+    if !is_control_request(failure.api) {
+        return None;
+    }
+    let client = cluster.client(failure.client);
+    let node =
+        NodeKey { cluster: cluster.cluster_at(failure.broker)?, id: client.id.as_deref()?.parse().ok()? };
+    let listener = cluster.endpoints_of(node).find(|listener| listener.address == client.address)?;
+    Some((node, listener))
 }
 
 /// What a code implies, for those whose [`advice`] builds on it.
@@ -156,6 +186,7 @@ fn likely_cause(failure: &Failure) -> Option<&'static str> {
         UNSTABLE_OFFSET_COMMIT => "A transaction that includes this group's offsets is still open.",
         CONCURRENT_TRANSACTIONS => "The coordinator cannot complete the previous transaction.",
         COORDINATOR_LOAD_IN_PROGRESS => "The coordinator is slow to load its internal topic.",
+        STALE_BROKER_EPOCH => "The broker and the controller disagree about the broker's registration.",
         UNKNOWN_LEADER_EPOCH => "The broker's metadata is older than the client's.",
         OFFSET_NOT_AVAILABLE => "The new leader's high watermark is not advancing.",
         POLICY_VIOLATION if failure.api == DELETE_RECORDS => {
@@ -240,6 +271,9 @@ fn advice(failure: &Failure, mode: Option<ClusterMode>) -> Option<&'static str> 
         UNKNOWN_LEADER_EPOCH => {
             "Check the broker's connection to the controller, and that the client is not talking to two \
              clusters."
+        }
+        STALE_BROKER_EPOCH => {
+            "Check the broker and controller logs for a lost session, or for a second broker with the same id."
         }
         OFFSET_NOT_AVAILABLE => "Check that the in-sync followers are fetching from the new leader.",
         NOT_CONTROLLER if mode == Some(ClusterMode::ZooKeeper) => {
@@ -394,5 +428,31 @@ mod tests {
         assert_eq!(causes("PartitionErrors.ErrorCode", 6), []);
         assert_eq!(causes("ErrorCode", 1), []);
         assert_eq!(causes("ErrorCode", 6), [("keeps-failing", Error)]);
+    }
+
+    #[test]
+    fn a_broker_with_a_stale_epoch_is_not_called_a_client() {
+        let finding = |host: u8, has_zookeeper: bool| {
+            let mut talk = checked();
+            talk.replicas((1, 0), &[1, 2], &[1, 2], &[]);
+            if has_zookeeper {
+                talk.exchange(50001, ("UpdateMetadata", 6), 1, &[], &[]);
+            }
+            talk.client_id = "2";
+            talk.client_host = host;
+            let stale = [int("ErrorCode", 77)];
+            let talk =
+                talk.repeat(6, 1000, |talk, _| talk.exchange(50000, ("AlterPartition", 2), 1, &[], &stale));
+            talk.findings().remove(0)
+        };
+        let cut_off = finding(3, true);
+        assert_eq!(cut_off.subject.to_string(), "broker at 10.0.0.3:9092");
+        assert!(cut_off.detail.ends_with("Broker 2 was running, but had lost its session with ZooKeeper."));
+        for (other, sender) in
+            [(finding(3, false), "Broker 2 had"), (finding(9, true), "A broker or controller had")]
+        {
+            assert!(other.detail.contains(sender) && !other.detail.contains("ZooKeeper"), "{}", other.detail);
+            assert!(other.action.contains("a second broker with the same id"));
+        }
     }
 }

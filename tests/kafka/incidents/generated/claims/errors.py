@@ -85,7 +85,7 @@ MEANINGS = {
     "The broker does not know the fetch session, which may have been evicted": "FETCH_SESSION_ID_NOT_FOUND",
     "The fetch session epoch is not the expected one": "INVALID_FETCH_SESSION_EPOCH",
     "The leader epoch in the request is older than the broker's leader epoch": "FENCED_LEADER_EPOCH",
-    "The broker epoch does not match the broker's latest registration": "STALE_BROKER_EPOCH",
+    "The broker and the controller disagree about the broker's registration": "STALE_BROKER_EPOCH",
     "The member has to join with the id in this response": "MEMBER_ID_REQUIRED",
     "The version of the state in the request is stale": "INVALID_UPDATE_VERSION",
     "The requests of a fetch session mix topic names and topic ids": "FETCH_SESSION_TOPIC_ID_ERROR",
@@ -101,6 +101,8 @@ MEANINGS = {
 
 def refusals(claim: Claim, code: str, during: Span | None = None) -> list[Call]:
     calls = claim.truth.calls(client=claim.client, during=during)
+    if claim.broker and claim.id in ("request-refused", "keeps-failing"):
+        calls = [call for call in calls if call.connection.caller == claim.broker]
     return [call for call in calls if call.has_response and CODES.get(code) in call.exchange.errors]
 
 
@@ -151,6 +153,23 @@ def is_first_from(claim: Claim) -> None:
 def was_sent(claim: Claim) -> None:
     api, broker = claim.facts["api"], claim.facts["broker"]
     require(claim.truth.calls(known(api), client=claim.client, broker=node(broker)), "it sent no such request")
+
+
+@says(
+    "request-refused keeps-failing",
+    r"(?:{broker:nodeId}|A broker or controller) had sent {name:api} to {broker:broker}",
+)
+def was_sent_by_broker(claim: Claim) -> None:
+    require(claim.facts.get("nodeId") == claim.broker, "its subject is another broker")
+    calls = claim.truth.calls(known(claim.facts["api"]), client=claim.client, broker=node(claim.facts["broker"]))
+    callers = {call.connection.caller for call in calls if call.connection.caller}
+    require(claim.broker in callers if claim.broker else callers, "it sent no such request")
+
+
+@says("keeps-failing", r"{broker:nodeId} was running, but had lost its session with ZooKeeper")
+def has_stale_registration(claim: Claim) -> None:
+    require_code(claim, "STALE_BROKER_EPOCH")
+    claim.blame(claim.truth.events([Kind.CUT_ZOOKEEPER], claim.around, claim.broker), "it was not cut off")
 
 
 @says("request-refused", r"The client did not retry")
