@@ -31,6 +31,7 @@ const UNRELATED: &[&str] = &[
     "kafka-1 | java.io.IOException: Packet len 4194399 is out of range!",
     "ERROR [nioEventLoopGroup-1] Frame size (700000123) larger than max length",
     "WARN kafka: dropped (disconnected=false, correlationId=6) due to a version mismatch",
+    "INFO kafka: response size 1234 for the range 1 to 5",
     "psql: SASL authentication failed",
     "ERROR the image has an invalid checksum",
     "DEBUG called from\n\tat org.apache.kafka.common.errors.NotCoordinatorException.describe(Errors.java:9092)",

@@ -29,24 +29,19 @@ enum SizeMeaning {
 
 impl RejectedSize {
     pub fn find(entry: &LogEntry<'_>) -> Option<RejectedSize> {
-        const REJECTING: [&str; 10] = [
-            "invalid",
-            "too",
-            "larger",
-            "exceeds",
-            "exceeded",
-            "negative",
-            "only",
-            "bad",
-            "unreasonable",
-            "range",
-        ];
+        const REJECTING: [&str; 9] =
+            ["invalid", "too", "larger", "exceeds", "exceeded", "negative", "only", "bad", "unreasonable"];
         let (size, meaning) = entry.prose().find_map(|at| RejectedSize::at(entry, at))?;
         let is_rejected = entry.has_any(&REJECTING);
         let is_meant = match meaning {
             // A producer has measured this size, instead of reading it.
             _ if entry.has_any(&["serialized"]) => false,
-            SizeMeaning::OtherProtocol(_) => is_rejected || entry.complains || entry.words.len() == 1,
+            SizeMeaning::OtherProtocol(_) => {
+                is_rejected
+                    || keywords::has(entry, "out of range")
+                    || entry.complains
+                    || entry.words.len() == 1
+            }
             _ => is_rejected,
         };
         if !is_meant {
