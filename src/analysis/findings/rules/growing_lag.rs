@@ -12,6 +12,7 @@ use progress::{IDLE, Progress, TREND, Trend};
 use transfers::Transfers;
 
 use super::prelude::*;
+use crate::analysis::cluster::Known;
 use crate::analysis::events::Listed;
 use crate::analysis::profiles::Skew;
 use crate::support::sort::IndexSort;
@@ -43,6 +44,8 @@ const BEHIND: f64 = 20.0;
 const STALLED: f64 = 50.0;
 /// A consumer that fetches rarely, and commits every few seconds, is behind by the records of at most this many seconds.
 const WAITING_SECONDS: f64 = 15.0;
+/// Healthy followers copy a write in less time.
+const STUCK: Duration = Duration::from_secs(2);
 
 pub(super) struct State {
     logs: Rows<PartitionKey, Log, 256>,
@@ -55,6 +58,16 @@ struct Log {
     ends: Samples,
     /// The last stable offset at which an open transaction holds a read_committed consumer.
     held_at: Option<i64>,
+    unreplicated: Option<Unreplicated>,
+}
+
+/// Writes with acks=1 above a high watermark.
+#[derive(Clone, Copy)]
+struct Unreplicated {
+    high_watermark: i64,
+    since: Option<Time>,
+    /// Whether the leader still reported that high watermark long afterwards.
+    is_stuck: bool,
 }
 
 /// The offset by which the lag of a reader is measured.
@@ -86,10 +99,17 @@ impl Observer for State {
         State { logs: Rows::new(budget), positions: Rows::new(budget), transfers: Transfers::new(budget) }
     }
 
-    fn produced(&mut self, exchange: &Exchange, produce: &Produce, _: &Cluster) {
+    fn produced(&mut self, exchange: &Exchange, produce: &Produce, cluster: &Cluster) {
         for sent in produce.partitions.iter().filter(|sent| sent.status == Status::Succeeded) {
             if let Some((log, base)) = self.logs.get_mut(sent.partition).zip(sent.base_offset) {
-                log.ends.add(exchange.last().time, base.saturating_add_unsigned(sent.sent.records));
+                let end = base.saturating_add_unsigned(sent.sent.records);
+                log.ends.add(exchange.last().time, end);
+                if produce.acks == Some(1) {
+                    log.await_replication(
+                        exchange.last().time,
+                        cluster.high_watermark(sent.partition).filter(|known| known.value < end),
+                    );
+                }
             }
         }
     }
@@ -99,6 +119,7 @@ impl Observer for State {
         let Some(log) = self.logs.at(row.partition) else { return };
         let readable = if fetch.is_read_committed { row.last_stable_offset.unwrap_or(end) } else { end };
         log.ends.add(exchange.last().time, end);
+        log.unreplicated.take_if(|writes| writes.high_watermark != end);
         if fetch.is_read_committed {
             log.held_at = (readable < end).then_some(readable);
         }
@@ -164,9 +185,21 @@ impl State {
 }
 
 impl Log {
-    /// Whether a reader has all that is stable. Its offset can be before the marker of the last transaction.
+    /// Notes a write, and the last high watermark if the write is above it.
+    fn await_replication(&mut self, now: Option<Time>, high_watermark: Option<Known<i64>>) {
+        self.unreplicated = high_watermark.map(|known| {
+            let earlier = self.unreplicated.filter(|writes| writes.high_watermark == known.value);
+            let since = earlier.map_or(now, |writes| writes.since);
+            let is_stuck = elapsed(since, known.time).is_some_and(|wait| wait >= STUCK);
+            Unreplicated { high_watermark: known.value, since, is_stuck }
+        });
+    }
+
+    /// Whether a reader has all that the broker lets it read, because a transaction is open or replication is stuck.
+    /// Its offset can be before the marker of the last transaction.
     fn holds(&self, offset: i64) -> bool {
-        self.held_at.is_some_and(|stable| (0..=1).contains(&stable.saturating_sub(offset)))
+        let stuck = self.unreplicated.filter(|writes| writes.is_stuck).map(|writes| writes.high_watermark);
+        [self.held_at, stuck].into_iter().flatten().any(|end| (0..=1).contains(&end.saturating_sub(offset)))
     }
 
     fn known_for(&self) -> Duration {
@@ -337,12 +370,17 @@ impl Lagging<'_> {
         self.0.iter().map(|(_, trend)| value(trend)).sum()
     }
 
+    /// The time in which all partitions fell behind, if it is long enough to measure a rate.
+    fn common_period(&self) -> Option<Period> {
+        let periods = self.0.iter().filter_map(|(_, trend)| trend.evidence.times);
+        periods.reduce(Period::intersection).filter(|common| common.duration() >= TREND / 2)
+    }
+
     /// The records per second. A consumer serves its partitions in turn, so only rates of the same time add up.
     fn consumed(&self) -> f64 {
-        let periods = self.0.iter().filter_map(|(_, trend)| trend.evidence.times);
-        match periods.reduce(Period::intersection) {
-            Some(common) if common.duration() >= TREND / 2 => self.sum(|trend| trend.consumed_in(common)),
-            _ => self.sum(|trend| trend.consumed),
+        match self.common_period() {
+            Some(common) => self.sum(|trend| trend.consumed_in(common)),
+            None => self.sum(|trend| trend.consumed),
         }
     }
 
@@ -401,10 +439,12 @@ impl Lagging<'_> {
         let arriving = self.sum(|trend| trend.arriving);
         let consumed = self.consumed();
         let digits = usize::from(arriving < 5.0);
+        let measured = self.common_period().map(Period::duration).filter(|time| *time < evidence.duration());
+        let during = measured.map(|time| format!("For {time}, ")).unwrap_or_default();
         let symptom = |verb| {
             format!(
-                "{arriving:.digits$} records per second arrived in {place}, but \
-                            {consumed:.digits$} per second were {verb}."
+                "{during}{arriving:.digits$} records per second arrived in {place}, but \
+                 {consumed:.digits$} per second were {verb}."
             )
         };
         let Position { client, consumer, .. } = *read.position;
@@ -440,6 +480,7 @@ impl Lagging<'_> {
             .fact("lag", most)
             .fact("arrivingPerMinute", (arriving * 60.0).round() as i64)
             .fact("consumedPerMinute", (consumed * 60.0).round() as i64)
+            .known("measuredMs", measured.map(Duration::as_millis))
             .fact("partitions", partitions().map(|partition| partition.index).collect::<Vec<_>>());
         finding.series = Some(("lag in records", series));
         // A consumer that was too slow from its first position on has not changed. One that stands still has.

@@ -218,3 +218,28 @@ fn processing_is_not_blamed_while_commits_wait_for_the_coordinator() {
     };
     assert_eq!([1000, 300].map(has_slow_commits), [true, false]);
 }
+
+#[test]
+fn a_rate_names_the_time_in_which_it_was_measured() {
+    let detail = |later: i64| {
+        let talk = group(2, 40, |index, second| Some(10 * second.min(4 + index * later)));
+        talk.findings().remove(0).detail
+    };
+    assert!(detail(20).starts_with("For 12.00 s, 20 records per second"), "{}", detail(20));
+    assert!(!detail(0).starts_with("For 1"), "{}", detail(0));
+}
+
+#[test]
+fn a_consumer_is_not_blamed_for_records_above_the_high_watermark() {
+    let has_lag = |is_replicated: bool| {
+        let talk = checked().repeat(20, 997, |talk, second| {
+            let written = 10 + 10 * i64::from(second);
+            talk.fetch(5, 0, if is_replicated { written } else { 5 }, &[]);
+            let id = talk.send_records(50200, &[int("Acks", 1), (RECORDS, records(10, 1, |_| {}))]);
+            talk.confirm(50200, id, &[int("Responses.PartitionResponses.BaseOffset", written)]);
+            talk.commit(5);
+        });
+        talk.details().iter().any(|(id, _)| *id == "growing-lag")
+    };
+    assert_eq!([true, false].map(has_lag), [true, false]);
+}

@@ -1,10 +1,11 @@
 """Sentences about consumers that fall behind."""
 
+import contextlib
 import itertools
 
 from claims.commits import position
 from claims.groups import busy_time
-from claims.table import PRECISION, Claim, advises, never, require, says
+from claims.table import PRECISION, Claim, Refuted, advises, never, require, says
 from plan import Kind
 from truth import CLIENT_FAULTS, Span
 
@@ -28,12 +29,25 @@ def lag_of(claim: Claim, time: float) -> int:
 
 @says(
     "growing-lag",
-    r"{rate:arrivingPerMinute} records per second arrived in (?:topic )?{list}, but {rate:consumedPerMinute} per "
-    r"second were (committed|fetched)",
+    r"(?:For {time:measuredMs}, )?{rate:arrivingPerMinute} records per second arrived in (?:topic )?{list}, but "
+    r"{rate:consumedPerMinute} per second were (committed|fetched)",
 )
 def lag_grows(claim: Claim, place: str, verb: str) -> None:
+    """Both rates must hold in one part of the finding's period that is as long as the sentence says."""
+    first, last = claim.span.first, claim.span.last
+    length = claim.seconds("measuredMs") if "measuredMs" in claim.facts else last - first
+    require(length <= last - first + PRECISION, "the finding's period is shorter")
+    for step in range(int((last - first - length) / PRECISION)):
+        start = first + step * PRECISION
+        with contextlib.suppress(Refuted):
+            require_rates(claim, place, verb, Span(start, start + length))
+            return
+    require_rates(claim, place, verb, Span(last - length, last))
+
+
+def require_rates(claim: Claim, place: str, verb: str, during: Span) -> None:
     arriving, consumed = claim.facts["arrivingPerMinute"] / 60, claim.facts["consumedPerMinute"] / 60
-    first, last = claim.span.first, claim.span.last + PRECISION
+    first, last = during.first, during.last + PRECISION
     partitions, slack = claim.partitions(place), FEW_RECORDS / (last - first)
     true = sum(claim.ledger.log_end(each, last) - claim.ledger.log_end(each, first) for each in partitions)
     require(is_near(arriving, true / (last - first), slack), f"{true / (last - first):.1f} arrived per second")
