@@ -245,7 +245,8 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let mut groups: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for wait in state.waits.iter().map(|(_, wait)| wait).chain(state.unassigned.iter().map(|(_, wait)| wait))
     {
-        let silent = find_silent_member(wait, &members, cluster);
+        let silent = find_silent_member(wait, &members, cluster)
+            .filter(|member| !may_have_moved(member, wait.coordinator, report));
         if silent.is_some() || wait.is_slow_join() {
             groups.entry(wait.group).or_default().push((wait, silent));
         }
@@ -253,8 +254,20 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     groups.values().for_each(|waits| report_waits(waits, report));
     members.retain(|(group, member)| member.protocol == Protocol::Classic && !groups.contains_key(group));
     for expiry in find_expiries(state, &members, cluster) {
-        report_expiry(&expiry, report);
+        if !may_have_moved(expiry.member, expiry.generation.coordinator, report) {
+            report_expiry(&expiry, report);
+        }
     }
+}
+
+/// Whether a member fell silent while its coordinator was cut off from ZooKeeper. Such a broker is replaced without
+/// being told, so the member can have moved to the new coordinator.
+fn may_have_moved(member: &Presence, coordinator: Endpoint, report: &Report<'_>) -> bool {
+    let Some(last_seen) = member.seen.time else { return false };
+    report
+        .zookeeper_outages
+        .iter()
+        .any(|outage| outage.host == coordinator.address && outage.period.contains(last_seen))
 }
 
 /// The member whose session a wait lasts for. `members` are in the order of their groups and their last messages.
@@ -470,5 +483,23 @@ mod tests {
         assert_eq!(found(11_000, false, false), []);
         assert!(after(11_000, false)[0].1.contains("went silent without leaving"));
         assert_eq!([after(11_000, true), after(4000, false), after(60_000, false)], [[], [], []]);
+    }
+
+    #[test]
+    fn a_member_is_not_blamed_for_leaving_a_coordinator_without_zookeeper() {
+        let is_blamed = |cut_off_host: u8| {
+            let fail = |talk: &mut Talk, port| {
+                let usual = (talk.client_host, talk.broker);
+                (talk.client_host, talk.broker) = (cut_off_host, (8, 2181));
+                talk.refused(port);
+                (talk.client_host, talk.broker) = usual;
+            };
+            let mut talk = checked().repeat(4, 1000, |talk, round| fail(talk, 40000 + round));
+            talk.join("member-1", 1);
+            talk.wait(1000);
+            talk.exchange(50001, ("JoinGroup", 5), 9000, &[text("GroupId", "billing")], &[]);
+            talk.details().iter().any(|(id, _)| *id == "slow-rebalance")
+        };
+        assert_eq!([2, 7].map(is_blamed), [false, true]);
     }
 }
