@@ -108,6 +108,8 @@ struct LinkQueue {
     /// The number of long round trips, and the least of them.
     round_trips: u64,
     least: Option<Duration>,
+    /// The least before the longest. Later ones show that the delay ended, and not that it grew.
+    grown_from: Option<Duration>,
     /// The longest round trip, and the shortest on the same route.
     longest: Duration,
     unloaded: Duration,
@@ -179,6 +181,7 @@ impl LinkQueue {
         self.least = Some(self.least.unwrap_or(trip).min(trip));
         if trip > self.longest {
             self.longest = trip;
+            self.grown_from = self.least;
             self.unloaded = unloaded;
         }
     }
@@ -187,7 +190,7 @@ impl LinkQueue {
 fn is_saturated(Episode { evidence, facts: queue, .. }: &Episode<LinkQueue>) -> bool {
     let is_steady = queue.bulk_acks >= BULK_ACKS && queue.busy.share_of(evidence.duration()) >= BUSY;
     let delay = queue.longest - queue.unloaded;
-    let has_grown = queue.least.is_some_and(|least| delay >= (least - queue.unloaded).scaled(GROWTH));
+    let has_grown = queue.grown_from.is_some_and(|least| delay >= (least - queue.unloaded).scaled(GROWTH));
     is_steady && has_grown && queue.round_trips >= ROUND_TRIPS && delay >= SlowAck::MIN_LAST_WAIT
 }
 
@@ -275,5 +278,11 @@ mod tests {
         });
         let (_, detail) = talk.details().into_iter().find(|(id, _)| *id == "link-saturated").unwrap();
         assert!(detail.contains("the uplink or the downlink") && !detail.contains("Mbit/s"), "{detail}");
+    }
+
+    #[test]
+    fn a_constant_delay_that_ends_has_not_grown() {
+        assert_eq!(upload(200, false, |step| step.min(30).min(200 - step)), None);
+        assert!(upload(200, false, |step| (step / 4).min(200 - step)).is_some());
     }
 }
