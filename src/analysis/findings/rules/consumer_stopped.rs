@@ -127,12 +127,15 @@ fn add(client: ClientKey, life: &Life, read: &TopicRead, novelty: Option<&Novelt
     let last = (read.last.partition, read.last.next_offset, read.last.response);
     let (partition, offset, response) = novelty.map_or(last, |one| (one.partition, one.offset, one.response));
     let left = cluster.lag_at(partition, offset).map_or(0, |lag| lag.records);
-    let detail = format!("Stopped consuming {} at offset {offset}.", cluster.partition_name(partition));
     let change = novelty.map(|one| one.change).or(first_codec(client, read, life, cluster));
+    // Many clients fetch again only when the application has worked through the last response.
+    let may_be_busy = novelty.is_none() && life.end() == ClientEnd::Connected;
+    let activity = if may_be_busy { "fetching" } else { "consuming" };
+    let detail = format!("Stopped {activity} {} at offset {offset}.", cluster.partition_name(partition));
 
     let finding = report
         .add(&KIND, client, &Evidence::of(response), detail)
-        .in_brief(format!("Consumer stopped at offset {offset}"))
+        .in_brief(format!("Consumer stopped {activity} at offset {offset}"))
         .rate(Info, novelty.is_none() || life.committed.requests == 0)
         .lasts_until(end)
         .involves([Key::Partition(partition)])
@@ -150,6 +153,9 @@ fn add(client: ClientKey, life: &Life, read: &TopicRead, novelty: Option<&Novelt
     finding.and(format!("The consumer {}.", life.end().name()));
     if left > 0 {
         finding.and(format!("The partition had at least {} from that offset on.", counted(left, "record")));
+    }
+    if may_be_busy {
+        finding.and("The capture does not show whether it was still processing earlier records.");
     }
     if let Some(novelty) = novelty
         && life.committed.requests > 0
@@ -241,5 +247,15 @@ mod tests {
             talk.details().iter().any(|(_, detail)| detail.contains("snappy"))
         };
         assert!(blames_codec(true) && !blames_codec(false));
+    }
+
+    #[test]
+    fn a_connected_consumer_may_still_be_processing() {
+        let may_be_busy = |talk: Talk| {
+            let (_, detail) = talk.details().into_iter().find(|(id, _)| *id == "consumer-stopped").unwrap();
+            detail.contains("still processing")
+        };
+        assert!(may_be_busy(after(Some(b"{}"), 0, |talk| talk.list_offset(-1, 30))));
+        assert!(!may_be_busy(after(None, 0, |_| {})));
     }
 }

@@ -166,8 +166,8 @@ never("growing-lag consumer-stuck", r"Offset \d+ (?:has|holds) the first .*", NO
 never("consumer-stopped consumer-stuck growing-lag", r"A poison pill", NO_POISON)
 
 
-@says("consumer-stopped", r"Stopped consuming {partition:partition} at offset {n:offset}")
-def stops_fetching(claim: Claim) -> None:
+@says("consumer-stopped", r"Stopped (consuming|fetching) {partition:partition} at offset {n:offset}")
+def stops_fetching(claim: Claim, activity: str) -> None:
     end = claim.truth.capture.last
     last = Span(end - 4, end)
     runs = [
@@ -177,8 +177,9 @@ def stops_fetching(claim: Claim) -> None:
     ]
     require(runs, "it kept fetching")
     runs = [run for run in runs if not busy_time(run, last)]
-    require(runs, "it had not stopped, but was processing the records that it had")
-    claim.credit(claim.truth.events(CLIENT_FAULTS, Span(claim.span.first, end), runs=runs))
+    require(runs or activity == "fetching", "it had not stopped, but was processing the records that it had")
+    if runs:
+        claim.credit(claim.truth.events(CLIENT_FAULTS, Span(claim.span.first, end), runs=runs))
 
 
 @says("consumer-stopped", r"The consumer (stayed connected|left its group|closed its connections.*)")
