@@ -85,7 +85,11 @@ class Stream:
         key = (packet.sequence, bool(packet.payload))
         is_known = key in self.seen
         self.seen.add(key)
-        return is_known or bool(packet.payload) and self.expected is not None and 0 < self._known_bytes(packet) < 2**31
+        if is_known or not packet.payload or self.expected is None:
+            return is_known
+        # No link reorders packets. So one that comes after later bytes was lost before the capture point.
+        fills_hole = any(0 < (each.sequence - packet.sequence) % 2**32 < 2**31 for each in self.early)
+        return fills_hole or 0 < self._known_bytes(packet) < 2**31
 
     def add(self, packet: Packet) -> Iterator[Frame]:
         if packet.flags & SYN and self.expected is None:

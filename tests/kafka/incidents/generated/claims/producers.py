@@ -105,6 +105,9 @@ def reorders(claim: Claim) -> None:
     earlier, later = claim.facts["offsets"]
     is_not_idempotent(claim)
     order = [each.name for each in writes(claim)]
+    # The first attempt can be in a request that never arrived whole. A producer numbers its records as it sends them.
+    if claim.truth.fragments("Produce", client=claim.client):
+        order.sort(key=lambda name: [int(number) for number in name.split(".")])
     names = [claim.ledger.names_at(claim.index("examplePartition"), offset) for offset in (later, earlier)]
     first, second = ([order.index(name) for name in each if name in order] for each in names)
     require(first and second and min(first) < max(second), "they were sent in the order of their offsets")

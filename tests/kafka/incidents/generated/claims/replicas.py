@@ -290,7 +290,13 @@ def runs_outside(claim: Claim) -> None:
 )
 @says("replica-behind", r"The broker is down, stalled or cut off from the cluster")
 def is_absent(claim: Claim) -> None:
-    claim.blame(claim.truth.events(BROKER_FAULTS, claim.around, claim.facts["follower"]), "it was running")
+    follower = claim.facts["follower"]
+    faults = claim.truth.events(BROKER_FAULTS, claim.around, follower)
+    # A broker needs a moment to reconnect to ZooKeeper after a pause, and its session can expire meanwhile.
+    pauses = claim.truth.events([Kind.PAUSE_BROKER], claim.span.widened(3, 0), follower)
+    if pauses and not faults:
+        is_outside(claim, lagging(claim, "partitions"))
+    claim.blame(faults or pauses, "it was running")
 
 
 @says("replica-behind", r"The broker at {broker:follower} kept responding, although Metadata did not list it")
