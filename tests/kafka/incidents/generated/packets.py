@@ -108,12 +108,12 @@ class Stream:
             self.early.remove(ready)
             new = ready.payload[self._known_bytes(ready) :]
             self.expected = (self.expected + len(new)) % 2**32
-            if not self.pending:
-                self.pending_since = packet.time
+            # Behind a lossy link, the first bytes of a frame can be the last to arrive.
+            self.pending_since = min(self.pending_since, ready.time) if self.pending else ready.time
             self.pending += new
-        while len(self.pending) >= (size := 4 + int.from_bytes(self.pending[:4])):
-            yield Frame(self.pending_since, packet.time, self.pending[4:size])
-            self.pending, self.pending_since = self.pending[size:], packet.time
+            while len(self.pending) >= (size := 4 + int.from_bytes(self.pending[:4])):
+                yield Frame(self.pending_since, packet.time, self.pending[4:size])
+                self.pending, self.pending_since = self.pending[size:], ready.time
 
     def fragment(self) -> Fragment | None:
         """The request that is left over at the end."""

@@ -495,6 +495,22 @@ class Counts(unittest.TestCase):
         self.assertEqual([reason(0), reason(1), reason(2)], ["it lacks [1]", None, "not true of [2]"])
 
 
+class LostSegments(unittest.TestCase):
+    def arrive(self, *sequences: int) -> tuple[list[bool], list[tuple[float, float]]]:
+        """The halves of a frame of 100 bytes arrive a second apart."""
+        frame = (96).to_bytes(4) + bytes(96)
+        stream, repeated, times = Stream(expected=0), [], []
+        for time, start in enumerate(sequences):
+            packet = Packet(time, 101, 0, True, True, "", 50000, 1, start, 0, frame[start : start + 50], b"")
+            repeated.append(stream.is_retransmission(packet))
+            times += [(each.first, each.last) for each in stream.add(packet)]
+        return repeated, times
+
+    def test_a_segment_that_fills_a_hole_was_sent_before(self) -> None:
+        self.assertEqual(self.arrive(0, 50), ([False, False], [(0, 1)]))
+        self.assertEqual(self.arrive(50, 0), ([False, True], [(0, 1)]))
+
+
 class Fragments(unittest.TestCase):
     def recorded(self, arrived: int, sent: int, time: float = 10) -> Recording:
         """A Produce request of 100 bytes, and then a FIN."""
