@@ -243,3 +243,21 @@ fn a_consumer_is_not_blamed_for_records_above_the_high_watermark() {
     };
     assert_eq!([true, false].map(has_lag), [true, false]);
 }
+
+#[test]
+fn a_commit_also_waits_behind_a_slow_heartbeat() {
+    let has_slow_commits = |latency: i64| {
+        let talk = checked().repeat(8, 2000 - latency, |talk, round| {
+            talk.list_offset(-1, 30 * i64::from(round));
+            let offset = int("Topics.Partitions.CommittedOffset", round.into());
+            let request = [text("Topics.Name", "orders"), text("GroupId", "billing"), offset];
+            let heartbeat = talk.request(50000, "Heartbeat", 3, &request[1..2]);
+            let commit = talk.request(50000, "OffsetCommit", 7, &request);
+            talk.wait(latency);
+            talk.response(50000, "Heartbeat", 3, &[], heartbeat);
+            talk.response(50000, "OffsetCommit", 7, &request[..1], commit);
+        });
+        talk.details().iter().any(|(_, detail)| detail.contains("Slow commits"))
+    };
+    assert_eq!([1000, 300].map(has_slow_commits), [true, false]);
+}

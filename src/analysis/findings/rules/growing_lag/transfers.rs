@@ -39,7 +39,10 @@ impl Transfers {
     }
 
     pub fn add(&mut self, exchange: &Exchange, turn: &Turn) {
-        if let (Details::Commit(_), Some(times)) = (&exchange.details, turn.times)
+        // The consumer also waits while its commit is queued behind a heartbeat.
+        if let (Details::Commit(_), Some(sent), Some(own_turn)) =
+            (&exchange.details, exchange.request.time, turn.times)
+            && let times = Period::new(sent, own_turn.end)
             && times.duration() >= SLOW_COMMIT
             && let Some(waits) = self.commit_waits.at(exchange.client)
         {
