@@ -103,13 +103,16 @@ struct LinkQueue {
     bulk_acks: u64,
     /// The bulk acknowledgments that came in a [burst](BURST).
     burst_acks: u64,
+    /// The time of the last bulk acknowledgment outside of a burst, and the bytes until then. When the link recovers,
+    /// the queue empties in a burst, which would overstate the rate.
+    steady: Option<(Time, u64)>,
     /// The time in which data was waiting.
     busy: Duration,
     /// The number of long round trips, and the least of them.
     round_trips: u64,
     least: Option<Duration>,
-    /// The least before the longest. Later ones show that the delay ended, and not that it grew.
-    grown_from: Option<Duration>,
+    /// Whether one was much longer than an earlier one. They also differ when a constant delay ends.
+    has_grown: bool,
     /// The longest round trip, and the shortest on the same route.
     longest: Duration,
     unloaded: Duration,
@@ -163,7 +166,11 @@ impl LinkQueue {
         if slow.is_partial && slow.bytes >= BULK_BYTES {
             let at_average_rate = self.busy.scaled(f64::from(slow.bytes) / self.bytes as f64);
             self.bulk_acks += 1;
-            self.burst_acks += u64::from(since_previous.scaled(BURST) < at_average_rate);
+            if since_previous.scaled(BURST) < at_average_rate {
+                self.burst_acks += 1;
+            } else {
+                self.steady = Some((slow.time, self.bytes));
+            }
         }
     }
 
@@ -178,10 +185,11 @@ impl LinkQueue {
             return;
         }
         self.round_trips += 1;
+        self.has_grown |=
+            self.least.is_some_and(|least| trip - unloaded >= (least - unloaded).scaled(GROWTH));
         self.least = Some(self.least.unwrap_or(trip).min(trip));
         if trip > self.longest {
             self.longest = trip;
-            self.grown_from = self.least;
             self.unloaded = unloaded;
         }
     }
@@ -190,8 +198,7 @@ impl LinkQueue {
 fn is_saturated(Episode { evidence, facts: queue, .. }: &Episode<LinkQueue>) -> bool {
     let is_steady = queue.bulk_acks >= BULK_ACKS && queue.busy.share_of(evidence.duration()) >= BUSY;
     let delay = queue.longest - queue.unloaded;
-    let has_grown = queue.grown_from.is_some_and(|least| delay >= (least - queue.unloaded).scaled(GROWTH));
-    is_steady && has_grown && queue.round_trips >= ROUND_TRIPS && delay >= SlowAck::MIN_LAST_WAIT
+    is_steady && queue.has_grown && queue.round_trips >= ROUND_TRIPS && delay >= SlowAck::MIN_LAST_WAIT
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
@@ -204,12 +211,16 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for (HostLink { host, is_upload }, Episode { evidence, facts: queue, .. }) in state.queues.iter() {
         let Some(keys) = parties.get(&host) else { continue };
         let duration = evidence.duration();
-        let rate = duration.per_second(queue.bytes as f64);
+        let (measured, bytes) = match queue.steady.zip(evidence.first()) {
+            Some(((end, bytes), start)) => (end - start, bytes),
+            None => (duration, queue.bytes),
+        };
+        let rate = measured.per_second(bytes as f64);
         let megabits = rate * 8.0 / 1e6;
         let (direction, sender) = if is_upload { ("from", Side::Client) } else { ("to", Side::Broker) };
         let detail = if queue.fills_link() {
             format!(
-                "TCP acknowledged about {megabits:.2} Mbit/s {direction} this host for {duration}, while more \
+                "TCP acknowledged about {megabits:.2} Mbit/s {direction} this host for {measured}, while more \
                  data was in flight."
             )
         } else {
@@ -284,5 +295,11 @@ mod tests {
     fn a_constant_delay_that_ends_has_not_grown() {
         assert_eq!(upload(200, false, |step| step.min(30).min(200 - step)), None);
         assert!(upload(200, false, |step| (step / 4).min(200 - step)).is_some());
+    }
+
+    #[test]
+    fn the_rate_leaves_out_the_burst_in_which_the_queue_empties() {
+        let detail = upload(200, false, |step| if step < 199 { step / 4 } else { 1 }).unwrap();
+        assert!(detail.contains("about 0.15 Mbit/s from this host"), "{detail}");
     }
 }
