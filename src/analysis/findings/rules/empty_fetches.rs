@@ -104,7 +104,8 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         } else if max_wait_ms >= LONG_WAIT_MS {
             finding
                 .and("The responses arrived before that wait was over.")
-                .lacks_cause("Look for a proxy that answers in place of the broker.");
+                .lacks_cause("Check the broker log for a leader change or a pause at that time. Otherwise, look for a proxy \
+                 that answers in place of the broker.");
         }
     }
 }
