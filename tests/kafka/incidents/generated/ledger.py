@@ -166,6 +166,10 @@ class Ledger:
         written = [each for each in self.writes if each.partition == partition and each.is_acknowledged_in_capture]
         return [each for each in written if self._is_lost(each, is_certain)]
 
+    def lost_records(self, partition: int, is_certain: bool) -> int:
+        """The retry of an idempotent producer is acknowledged with the offset that the record already has."""
+        return len({(each.call.connection.broker, each.offset, each.name) for each in self.lost(partition, is_certain)})
+
     def lost_in_capture(self, partition: int) -> Bounds:
         """A capture must show a loss if it has a record of a later leader, and may show any."""
         certain = self.lost(partition, is_certain=True)
@@ -177,7 +181,8 @@ class Ledger:
             if each.partition == partition and each.is_acknowledged_in_capture
         }
         is_shown = any(replaced[each.offset or 0] != each.name for each in certain)
-        return Bounds(len(certain) if is_shown else 0, len(self.lost(partition, is_certain=False)))
+        low = self.lost_records(partition, is_certain=True) if is_shown else 0
+        return Bounds(low, self.lost_records(partition, is_certain=False))
 
     def _is_wanted(self, call: Call, part: Part, offset: int) -> bool:
         if call.exchange.api == APIS["ShareFetch"]:

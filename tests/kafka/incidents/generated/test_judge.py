@@ -72,6 +72,12 @@ def finding(
     } | times
 
 
+def wrote(broker: int, time: float, *names: str, offset: int = 0) -> Connection:
+    parts = [Part(1, 0, offset, batches=[Batch(0, 0, list(names))])]
+    exchange = Exchange(APIS["Produce"], time, time, time, time, parts=parts)
+    return Connection(101, 50000, broker, exchanges=[exchange])
+
+
 def judged(seed: int, *findings: dict[str, Any]) -> Judgment:
     return judge(load(seed), {"findings": list(findings)}, {})
 
@@ -477,12 +483,24 @@ class Counts(unittest.TestCase):
 
         self.assertEqual([rebalances("JoinGroup").low, rebalances("SyncGroup").low], [1, 0])
 
-    def test_the_records_of_a_deposed_leader_are_lost_and_not_written(self) -> None:
-        def wrote(broker: int, time: float, *names: str) -> Connection:
-            parts = [Part(1, 0, 0, batches=[Batch(0, 0, list(names))])]
-            exchange = Exchange(APIS["Produce"], time, time, time, time, parts=parts)
-            return Connection(101, 50000, broker, exchanges=[exchange])
+    def test_a_record_that_is_acknowledged_twice_is_lost_once(self) -> None:
+        def lost(retry_offset: int) -> Bounds:
+            connections = [wrote(2, 12, "1.0"), wrote(2, 12.5, "1.0", offset=retry_offset), wrote(1, 13, "1.1")]
+            return read_ledgers(replace(load(CUT_OFF), connections=connections))[0].lost_in_capture(1)
 
+        self.assertEqual([lost(0), lost(1)], [Bounds(1, 1), Bounds(2, 2)])
+
+    def test_a_response_to_a_closed_socket_need_not_count_as_written(self) -> None:
+        def is_required(closed: float) -> bool:
+            truth = replace(load(CUT_OFF), connections=[replace(wrote(1, 13, "1.0"), closed=closed)])
+            row = {"topic": truth.topic, "partition": 1, "group": "billing", "lostRecords": 0}
+            ranges: dict[str, Any] = {"delivered": {"ranges": []}, "written": {"ranges": []}}
+            verdicts = Readers(read_ledgers(truth)[0], {"ledger": [row | ranges]}).account("billing", 1)
+            return next(each.reason for each in verdicts if each.source == "ledger.written") is not None
+
+        self.assertEqual([is_required(12.9), is_required(13.1)], [False, True])
+
+    def test_the_records_of_a_deposed_leader_are_lost_and_not_written(self) -> None:
         # Broker 1 is elected at 11.6 s.
         truth = replace(load(CUT_OFF), connections=[wrote(2, 12, "1.0", "1.1", "1.2"), wrote(1, 13, "1.3", "1.4")])
 

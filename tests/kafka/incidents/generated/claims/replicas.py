@@ -63,8 +63,9 @@ remark("log-truncated", r"The capture does not show why the log was truncated")
 def loses(claim: Claim, at_least: str | None, acks: str) -> None:
     partitions = set(claim.partitions(" ".join(claim.sentences)))
     possible = [each for partition in partitions for each in claim.ledger.lost(partition, is_certain=False)]
-    certain = [each for partition in partitions for each in claim.ledger.lost(partition, is_certain=True)]
-    true = Bounds(0 if at_least or claim.mentions("approximate") else len(certain), len(possible))
+    low = sum(claim.ledger.lost_records(partition, is_certain=True) for partition in partitions)
+    high = sum(claim.ledger.lost_records(partition, is_certain=False) for partition in partitions)
+    true = Bounds(0 if at_least or claim.mentions("approximate") else low, high)
     require(claim.facts["lostRecords"] in true, f"{true} were lost")
     losers = {each.call.connection.client_id for each in possible}
     require(set(claim.facts["producers"]) <= losers, f"they were those of {sorted(map(str, losers))}")

@@ -52,7 +52,7 @@ class Readers(Tables):
         # A deposed leader can acknowledge records after the election, beyond the end that any log had then.
         lost = ledger.lost(partition, is_certain=True)
         kept = [each for each in writes if each not in lost]
-        written = {each.offset or 0 for each in kept if each.is_acknowledged_in_capture}
+        written = {each.offset or 0 for each in kept if each.is_acknowledged_in_capture and not each.call.is_abandoned}
         if rows[0]["lostRecords"] == ledger.lost_in_capture(partition).high:
             # A row that knows of all losses must not list them as written.
             writes = kept

@@ -118,11 +118,11 @@ class Traffic(Tables):
             sent = [each for each in self.ledger.writes if each.call.connection.client_id == client]
             sent = [each for each in sent if each.call.has_request]
             # The retry of an idempotent producer is acknowledged with the offset that the record already has.
-            accepted = [each for each in sent if each.is_acknowledged_in_capture]
+            accepted = [each for each in sent if each.is_acknowledged_in_capture and not each.call.is_abandoned]
             acknowledged = len({(each.partition, each.offset, each.name) for each in accepted})
             if (producer := self.truth.producer(client)) and not producer.is_idempotent:
                 acknowledged = len(accepted)
-            unanswered = sum(not each.call.has_response for each in sent)
+            unanswered = sum(not each.call.has_response or each.call.is_abandoned for each in sent)
             for row in self.rows("flows"):
                 if row["producer"] == client:
                     true = Bounds(acknowledged, acknowledged + unanswered)
