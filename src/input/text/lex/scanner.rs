@@ -218,12 +218,14 @@ impl<'a> Scanner<'a> {
         let after = self.tokens.after(token.piece.end()).text;
         let after =
             (0..=after.len().min(ids::CONTEXT)).rev().find_map(|end| after.get(..end)).unwrap_or_default();
-        if !ids::is_id(self.tokens.before(token.piece.at, ids::CONTEXT), word, after) {
+        let before = self.tokens.before(token.piece.at, ids::CONTEXT);
+        if !ids::is_id(before, word, after) {
             return false;
         }
         let is_operand =
             self.between == Between::Operator || self.is_appending || self.tokens.next_is(Kind::Plus);
-        let may_continue = self.scan.literals.iter().rev().take(RECENT).any(Literal::is_part_of_message);
+        let may_continue = self.scan.literals.iter().rev().take(RECENT).any(Literal::is_part_of_message)
+            && !ids::ends_with_tracing_key(before);
         !(self.scope.is_typed || self.scope.is_encoded || is_operand || may_continue)
     }
 

@@ -291,6 +291,7 @@ fn file_names_and_ids_in_a_log_are_skipped() {
         r"C:\kafka\a-0\00000000000000000000.log.deleted",
         "'00000000000000001234-0000000002.checkpoint'",
         r"'C:\kafka\a-0\00000000000000000000.log'",
+        "00000005000000001234.log",
         "snapshot 00000000000000001234-0000000002",
         "traceId=00000000000000000000000000000000",
         "{\"trace_id\":\"4bf92f3577b34da6a3ce929d0e0e4736\"}",
@@ -320,6 +321,11 @@ fn bytes_with_the_length_of_an_id_are_read() {
         ("the task has failed for 0000002c001200000000000100026162", 16),
         ("the task has failed for 474554202f204854", 8),
         ("the task has sent 0000000a0012000000000001ffff.Retrying", 14),
+        ("the task has sent 0000000a0012000000000001ffff.retrying", 14),
+        ("a response with a bad correlation id: 0000002c000000680000000000020000", 16),
+        ("the task has failed for 02076f72646572730209736869706d65", 16),
+        ("count: 02\ntopic_id: 4bf92f3577b34da6a3ce929d0e0e4736\nname: 076f726465727300", 25),
+        ("data=0000000e001200000000\ntrace_id=4bf92f3577b34da6a3ce929d0e0e4736 data=0001000461626364", 18),
         ("count: 00000001\nthe first topic id: 4bf92f3577b34da6a3ce929d0e0e4736", 20),
     ] {
         assert_eq!(bytes(text).len(), length, "{text}");
