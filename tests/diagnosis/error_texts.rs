@@ -32,6 +32,12 @@ const UNRELATED: &[&str] = &[
     "ERROR [nioEventLoopGroup-1] Frame size (700000123) larger than max length",
     "WARN kafka: dropped (disconnected=false, correlationId=6) due to a version mismatch",
     "INFO kafka: response size 1234 for the range 1 to 5",
+    "kafka.streams: the store is not ready; rebalance in progress",
+    "KafkaException: the token endpoint returned {\"error\":\"invalid_request\"}",
+    "Failed to fetch metadata v2 from https://api.example.com",
+    "ERROR consumer: GET https://api.example.com: connection reset",
+    "ERROR kafka consumer: redis.exceptions.ConnectionError: Connection refused",
+    "ERROR smtp: SSL handshake failed",
     "psql: SASL authentication failed",
     "ERROR the image has an invalid checksum",
     "DEBUG called from\n\tat org.apache.kafka.common.errors.NotCoordinatorException.describe(Errors.java:9092)",
@@ -110,6 +116,19 @@ fn a_message_is_explained_once_among_other_lines() {
 fn unrelated_lines_are_not_explained() {
     for line in UNRELATED {
         assert_eq!(titles(line), [""; 0], "{line}");
+    }
+}
+
+#[test]
+fn errors_that_resemble_unrelated_lines_are_explained() {
+    for (line, title) in [
+        ("Broker: Group rebalance in progress", "REBALANCE_IN_PROGRESS"),
+        ("kafka server: a rebalance of this group is in progress", "REBALANCE_IN_PROGRESS"),
+        ("kafka: {\"error\":\"INVALID_REQUEST\"}", "INVALID_REQUEST"),
+        ("ERROR [http-nio-8080-exec-1] kafka: connection reset", "The connection was closed"),
+        ("[Producer clientId=redis-source] SSL handshake failed", "The TLS handshake failed"),
+    ] {
+        assert!(explained(line).starts_with(title), "{line}");
     }
 }
 
@@ -278,6 +297,8 @@ fn the_last_line_records_the_bytes() {
         ("kafka-1.invalid:9094/1: NOT_COORDINATOR", "kdissect proxy -w kafka.pcapng kafka-1.invalid:9094"),
         ("ssl://[::1]:9093/1: NOT_COORDINATOR", "kdissect proxy --tls -w kafka.pcapng '[::1]:9093'"),
         ("kafka-1.invalid:9094/1: invalid response size 352518912", "tcp port 9094"),
+        ("NOT_COORDINATOR sasl.password = opensesame:9094", "tcp port 9092"),
+        ("NOT_COORDINATOR user.info=me:19094 broker=b.invalid:9094", "kafka.pcapng b.invalid:9094"),
         ("$(reboot):9094 --listen:9094 NOT_COORDINATOR", "tcp port 9092"),
     ] {
         let text = explained(text).replace('"', "'");

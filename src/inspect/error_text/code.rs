@@ -62,7 +62,11 @@ fn by_name(entry: &LogEntry<'_>, mut name: Range<usize>) -> Option<&'static Erro
     }
     while name.len() >= 2 {
         if let Some(error) = ErrorCode::by_bare_name(&entry.joined(name.clone())) {
-            return (!is_of_other_package(entry, first)).then_some(error);
+            // Web services answer with strings such as "invalid_request", which Kafka's clients quote.
+            let is_of_web_service = error.has_common_name
+                && !entry.is_capitalized(first)
+                && entry.gap(first).ends_with(['"', '\'']);
+            return (!is_of_web_service && !is_of_other_package(entry, first)).then_some(error);
         }
         if !matches!(entry.word(name.start), "rd" | "kafka" | "resp" | "err" | "js") {
             break;

@@ -179,8 +179,34 @@ impl<'t> LogEntry<'t> {
 
     /// Whether it has a word of Kafka's. Other software has checksums, timeouts and invalid requests too.
     pub fn is_about_kafka(&self) -> bool {
-        /// Connectors and serializers also talk to these.
-        const OTHER_PEERS: [&str; 6] = ["sql", "jdbc", "rest", "schemaregistry", "zookeeper", "keeper"];
+        *self.is_about_kafka.get_or_init(|| self.has_kafka_word() && !self.names_other_peer())
+    }
+
+    /// Whether it names another kind of server, and has no word of Kafka's.
+    pub fn is_about_other_peer(&self) -> bool {
+        self.names_other_peer() && !self.has_kafka_word()
+    }
+
+    fn names_other_peer(&self) -> bool {
+        /// Applications, connectors and serializers also talk to these.
+        const PEERS: [&str; 10] = [
+            "sql",
+            "jdbc",
+            "rest",
+            "schemaregistry",
+            "zookeeper",
+            "keeper",
+            "redis",
+            "smtp",
+            "grpc",
+            "oauth",
+        ];
+        // "http" alone is also in the names of threads.
+        let is_url = |at| matches!((self.word(at), self.gap(at + 1)), ("http" | "https", "://"));
+        self.has_any(&PEERS) || self.prose().any(is_url)
+    }
+
+    fn has_kafka_word(&self) -> bool {
         const STEMS: [&str; 23] = [
             "kafka",
             "rdkafka",
@@ -206,10 +232,7 @@ impl<'t> LogEntry<'t> {
             "bootstrap",
             "thrd",
         ];
-        *self.is_about_kafka.get_or_init(|| {
-            (0..self.words.len()).any(|at| STEMS.iter().any(|stem| self.word(at).starts_with(stem)))
-                && !self.has_any(&OTHER_PEERS)
-        })
+        (0..self.words.len()).any(|at| STEMS.iter().any(|stem| self.word(at).starts_with(stem)))
     }
 
     fn has_complaint(&self) -> bool {

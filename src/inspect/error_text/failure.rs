@@ -87,6 +87,9 @@ impl ClassicFailure {
             let row = FAILURES.iter().position(|failure| failure.stage == Stage::Librdkafka)?;
             found.push(FailurePattern { row, is_common: false });
         }
+        if found.is_empty() || entry.is_about_other_peer() {
+            return None;
+        }
         found.sort_unstable();
         found.dedup();
         found.retain(|pattern| !pattern.is_common || entry.is_about_kafka());

@@ -166,7 +166,7 @@ fn clues(entry: &LogEntry<'_>, vocabulary: &Vocabulary<'_>) -> Vec<Clue> {
     let is_parser = stage == Some(Stage::Parser);
     let is_about_format =
         is_parser || stage == Some(Stage::Version) || clues.iter().any(Clue::is_about_format);
-    if is_about_format || (clues.is_empty() && entry.complains) {
+    if is_about_format || (clues.is_empty() && entry.complains && !entry.is_about_other_peer()) {
         clues.extend(Mention::find(entry, vocabulary, is_parser).map(Clue::Mention));
     }
     clues

@@ -49,6 +49,9 @@ impl BrokerAddress {
             if !is_of_broker || after.ends_with('@') || host.len() > MAX_HOST {
                 return None;
             }
+            if after.is_empty() && ends_with_credential_name(&text.as_bytes()[..found.get(2)?.start()]) {
+                return None;
+            }
             Some(BrokerAddress {
                 host: host.into_owned(),
                 port,
@@ -56,6 +59,16 @@ impl BrokerAddress {
             })
         })
     }
+}
+
+/// Whether the last name in a text announces a credential, which may look like an address.
+fn ends_with_credential_name(text: &[u8]) -> bool {
+    const LONGEST: usize = 64;
+    const STEMS: [&str; 8] = ["pass", "pwd", "secret", "token", "key", "user", "auth", "credential"];
+    let end = String::from_utf8_lossy(&text[text.len().saturating_sub(LONGEST)..]).to_lowercase();
+    let name = end.split_whitespace().rfind(|word| word.contains(char::is_alphabetic)).unwrap_or_default();
+    let name = name.rsplit(',').next().unwrap_or_default();
+    STEMS.iter().any(|stem| name.contains(stem))
 }
 
 impl NextStep {
