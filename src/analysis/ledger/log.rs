@@ -86,18 +86,19 @@ impl Ledger {
     /// Forgets the offsets that have just lost their records. What is written or delivered there is new.
     pub(super) fn truncate_logs(&mut self, cluster: &Cluster) {
         for (partition, change) in cluster.changes() {
-            let Change::Truncated(offsets) = change else { continue };
+            let Change::Truncated(cut) = change else { continue };
             let Some(log) = self.logs.get_mut(partition) else { continue };
             log.was_truncated = true;
-            log.written.remove(offsets.clone());
+            cut.without(&cut.rewritten).ranges().iter().for_each(|gone| log.written.remove(gone.clone()));
             log.writes = Marks::default();
-            if log.end.is_some_and(|end| offsets.contains(&end)) {
-                log.end = Some(offsets.start);
-                log.first_end = log.first_end.min(offsets.start);
+            if log.end.is_some_and(|end| cut.offsets.contains(&end)) {
+                log.end = Some(cut.log_end());
+                log.first_end = log.first_end.min(cut.offsets.start);
             }
+            let undelivered = cut.without(&cut.redelivered);
             for key in &log.accounts {
                 let account = self.accounts.at_mut(key.index());
-                account.forget(offsets.clone());
+                undelivered.ranges().iter().for_each(|gone| account.forget(gone.clone()));
                 account.is_truncated = true;
                 account.refused_by = None;
             }

@@ -8,6 +8,8 @@ use crate::analysis::{Statistics, Table, TableKind};
 use crate::protocol::encode::record_values::Records;
 use crate::protocol::layout::value::{Struct, Value};
 
+type Talk = Conversation<Statistics<'static>>;
+
 const PARTITIONS: usize = 2;
 const PRODUCER: i64 = 7;
 /// Each group with its two members. The second reads only what is committed.
@@ -351,11 +353,10 @@ fn the_ledger_equals_the_books_of_a_simulation() {
     assert!(tried.iter().all(|count| *count > 20), "{tried:?}");
 }
 
-#[test]
-fn a_deposed_leader_does_not_extend_the_log() {
+/// Each step has the leader in Metadata, the broker that acknowledges, and the offsets.
+fn two_leaders(steps: &[(i64, u8, std::ops::Range<usize>)], after_step: impl Fn(&mut Talk, usize)) -> Talk {
     let mut talk = counted(TableKind::Ledger);
-    // The leader, the broker that acknowledges, and the offsets. Broker 1 misses the election of broker 2.
-    for (leader, broker, offsets) in [(1, 1, 0..10), (2, 2, 6..7), (2, 1, 10..14), (2, 2, 7..9)] {
+    for (step, (leader, broker, offsets)) in steps.iter().cloned().enumerate() {
         let metadata = [
             int("Brokers.0.NodeId", 1),
             ("Brokers.0.Host", Value::from("10.0.0.2")),
@@ -379,11 +380,49 @@ fn a_deposed_leader_does_not_extend_the_log() {
         ];
         talk.broker = (1 + broker, 9092);
         talk.exchange(50000 + u16::from(broker), ("Produce", 9), 1, &request, &response);
+        after_step(&mut talk, step);
     }
+    talk
+}
+
+#[test]
+fn a_deposed_leader_does_not_extend_the_log() {
+    // Broker 1 misses the election of broker 2. After a gap, only the next write of broker 2 shows that.
+    for late in [10..14, 11..14] {
+        let steps = [(1, 1, 0..10), (2, 2, 6..7), (2, 1, late), (2, 2, 7..9)];
+        let Table::Ledger(rows) = two_leaders(&steps, |_, _| {}).table() else { panic!("another table") };
+        let [row] = &rows[..] else { panic!("{rows:?}") };
+        assert_eq!(row.counts.log_end, Some(9));
+        assert_eq!(set(&row.counts.written), (0..9).collect());
+    }
+}
+
+#[test]
+fn a_loss_that_shows_late_keeps_the_records_of_the_successor() {
+    let talk = two_leaders(&[(1, 1, 0..6), (2, 2, 6..8), (2, 1, 6..14)], |talk, step| {
+        if step == 1 {
+            let request = [
+                int("ReplicaId", -1),
+                ("Topics.Topic", Value::from("orders")),
+                int("Topics.Partitions.FetchOffset", 6),
+            ];
+            let batch = records(2, 1, |batch| {
+                batch.base_offset = 6;
+                batch.partition_leader_epoch = 2;
+            });
+            let response = [
+                ("Responses.Topic", Value::from("orders")),
+                int("Responses.Partitions.HighWatermark", 8),
+                ("Responses.Partitions.Records", batch),
+            ];
+            talk.exchange(50009, ("Fetch", 11), 1, &request, &response);
+        }
+    });
     let Table::Ledger(rows) = talk.table() else { panic!("another table") };
     let [row] = &rows[..] else { panic!("{rows:?}") };
-    assert_eq!(row.counts.log_end, Some(9));
-    assert_eq!(set(&row.counts.written), (0..9).collect());
+    assert_eq!(row.counts.log_end, Some(8));
+    assert_eq!(set(&row.counts.written), (0..8).collect());
+    assert_eq!(set(&row.counts.delivered), (6..8).collect());
 }
 
 #[test]

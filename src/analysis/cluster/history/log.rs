@@ -8,7 +8,7 @@ use std::ops::Range;
 
 use super::leaders::Leaders;
 use super::retries::{Novelty, Sequences};
-use super::truncation::{Server, Sign, Truncation, note_client};
+use super::truncation::{Cut, Server, Sign, Truncation, note_client};
 use crate::analysis::cluster::ClientKey;
 use crate::analysis::events::{Details, Exchange, Fetched, Produced, Stamp, batches};
 use crate::analysis::intervals::OffsetRanges;
@@ -53,7 +53,8 @@ pub(super) struct Log {
     charged: usize,
     pub was_missing: bool,
     pub truncations: Vec<Truncation>,
-    pub cuts: Vec<Range<i64>>,
+    /// The cuts that have not been passed on yet.
+    pub cuts: Vec<Cut>,
 }
 
 /// What one broker acknowledged as the leader.
@@ -662,30 +663,59 @@ impl Log {
             self.high_watermark = Some(Watermark { offset, ..known });
         }
         lost.was_committed |= lost.had_acks_all || lost.delivered.count() > 0;
-        is_known |= self.extends_last_truncation(&lost);
-        self.add_truncation(lost, is_known, account);
+        let old = lost.old.endpoint;
+        let Some(offsets) = self.add_truncation(lost, is_known, account) else { return };
+        let first_lost = self.stints.get(contradicted.stints.trailing_zeros() as usize);
+        let cut = self.cut(offsets, |server, message| {
+            server.endpoint != old
+                && (is_deposed || server.endpoint == witness.exchange.broker)
+                && first_lost.is_some_and(|stint| stint.first_number < message)
+        });
+        self.cuts.push(cut);
+    }
+
+    /// A loss can show long after the successor has begun. `is_successor` gets a broker and the number of its
+    /// message.
+    fn cut(&self, offsets: Range<i64>, is_successor: impl Fn(Server, u64) -> bool) -> Cut {
+        let mut rewritten = OffsetRanges::EMPTY;
+        for stint in self.stints.iter().filter(|stint| is_successor(stint.server, stint.first_number)) {
+            stint.acknowledged.within(offsets.clone()).for_each(|range| rewritten.insert(range));
+        }
+        let mut redelivered = OffsetRanges::EMPTY;
+        for span in self.epochs.iter().filter(|span| is_successor(span.server, span.grown.number)) {
+            span.delivered.within(offsets.clone()).for_each(|range| redelivered.insert(range));
+        }
+        Cut { offsets, rewritten, redelivered }
     }
 
     /// Whether the successor in the last truncation writes on where it had stopped, over more records of the same
     /// old leader. It has taken nothing from that one in between, so their logs have diverged only once.
     fn extends_last_truncation(&self, lost: &Truncation) -> bool {
         let Some(known) = self.truncations.last() else { return false };
+        // A capture that begins midstream can show the node id of a broker only in between.
+        let brokers = |one: &Truncation| (one.old.endpoint, one.new.endpoint);
         let writes_on = |stint: &Stint| {
-            stint.server == lost.new
+            stint.server.endpoint == lost.new.endpoint
                 && stint.cut.is_none()
                 && stint.first_number <= known.shown.number
                 && stint.last.end == lost.offset
         };
         lost.sign == Sign::Acknowledgment
-            && lost.old != lost.new
-            && (known.old, known.new) == (lost.old, lost.new)
+            && lost.old.endpoint != lost.new.endpoint
+            && brokers(known) == brokers(lost)
             && self.stints.iter().any(writes_on)
     }
 
-    fn add_truncation(&mut self, lost: Truncation, is_known: bool, account: &mut Account) {
+    /// Returns the offsets that are newly cut.
+    fn add_truncation(
+        &mut self,
+        lost: Truncation,
+        is_known: bool,
+        account: &mut Account,
+    ) -> Option<Range<i64>> {
         // A follower drops what the old leader had not committed. Nobody was promised those records.
         if lost.acknowledged.count() == 0 && !lost.was_committed {
-            return;
+            return None;
         }
         if lost.has_uncounted {
             account.budget().report_limit(
@@ -693,19 +723,18 @@ impl Log {
                 "kdissect check shows its offsets",
             );
         }
+        let is_extension = self.extends_last_truncation(&lost);
+        let mut offsets = lost.offset..i64::MAX;
         match self.truncations.last_mut() {
             Some(known) if is_known => {
-                if lost.offset < known.offset && account.take(2 * size_of::<Range<i64>>()) {
-                    self.cuts.push(lost.offset..known.offset);
-                }
+                offsets.end = known.offset;
                 known.merge(lost);
             }
-            _ if account.take(TRUNCATION_MEMORY) => {
-                self.cuts.push(lost.offset..i64::MAX);
-                self.truncations.push(lost);
-            }
-            _ => {}
+            Some(known) if is_extension => known.merge(lost),
+            _ if account.take(TRUNCATION_MEMORY) => self.truncations.push(lost),
+            _ => return None,
         }
+        if offsets.is_empty() { None } else { Some(offsets) }
     }
 }
 

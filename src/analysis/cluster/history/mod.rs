@@ -23,7 +23,7 @@ pub use elections::{LeaderChange, Verdict};
 pub use followers::{Behind, Fetcher, FetcherKey, Follower};
 pub use leaders::LeaderPeriod;
 pub use reassignments::Reassignment;
-pub use truncation::{Sign, Truncation};
+pub use truncation::{Cut, Sign, Truncation};
 
 use super::{Cluster, PartitionKey, TopicKey};
 use crate::analysis::events::{
@@ -68,7 +68,7 @@ pub enum Change {
     /// A reassignment has begun, or a message has said that it is over.
     Reassignment,
     /// These offsets have other records from now on, if any.
-    Truncated(Range<i64>),
+    Truncated(Cut),
 }
 
 impl PartitionHistory {
@@ -197,11 +197,10 @@ impl HistoryEditor<'_> {
     /// Lets the log learn something, and passes on what it has lost by that.
     fn add_to_log(&mut self, add: impl FnOnce(&mut Log, &Leaders, &mut Account)) {
         let Some((Traffic { log, .. }, leaders)) = self.history.traffic(self.account) else { return };
-        let known = log.cuts.len();
         add(log, leaders, self.account);
         log.settle(self.account);
-        for cut in &log.cuts[known..] {
-            self.changes.push((self.partition, Change::Truncated(cut.clone())));
+        for cut in std::mem::take(&mut log.cuts) {
+            self.changes.push((self.partition, Change::Truncated(cut)));
         }
     }
 

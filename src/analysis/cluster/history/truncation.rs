@@ -13,6 +13,8 @@
 //! offsets at two brokers count as a truncation only after an error, an election or the loss of an in-sync
 //! replica.
 
+use std::ops::Range;
+
 use crate::analysis::cluster::ClientKey;
 use crate::analysis::events::Stamp;
 use crate::analysis::intervals::OffsetRanges;
@@ -48,6 +50,28 @@ pub struct Truncation {
     pub before: Stamp,
     pub shown: Stamp,
     pub sign: Sign,
+}
+
+/// Offsets that have just turned out to have lost their records.
+#[derive(Clone, Debug)]
+pub struct Cut {
+    pub offsets: Range<i64>,
+    /// The offsets at which the successor had already acknowledged or delivered its own records, which stay.
+    pub rewritten: OffsetRanges,
+    pub redelivered: OffsetRanges,
+}
+
+impl Cut {
+    pub fn without(&self, kept: &OffsetRanges) -> OffsetRanges {
+        let mut gone = OffsetRanges::of(self.offsets.clone());
+        gone.subtract(kept);
+        gone
+    }
+
+    /// The end of the log after the cut, as far as it is known.
+    pub fn log_end(&self) -> i64 {
+        self.rewritten.end().max(self.redelivered.end()).unwrap_or(self.offsets.start)
+    }
 }
 
 /// A broker in its role for a partition.

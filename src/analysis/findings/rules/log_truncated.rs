@@ -486,6 +486,22 @@ mod tests {
     }
 
     #[test]
+    fn a_node_id_that_shows_late_does_not_split_a_truncation() {
+        let detail = |new_offset: i64| {
+            let mut talk = checked();
+            write(&mut talk, 50001, 1, 0..10);
+            talk.replicas((2, 1), &[1, 2], &[2], &[]);
+            for (host, offsets) in [(3, 6..7), (2, 11..14), (3, new_offset..13)] {
+                talk.broker = (host, 9092);
+                write(&mut talk, 49999 + u16::from(host), 1, offsets);
+            }
+            loss(talk).unwrap()
+        };
+        assert!(detail(7).contains("from offset 14 to 6. Producer order-service lost 7 "));
+        assert!(!detail(12).contains("from offset 14 to 6"));
+    }
+
+    #[test]
     fn a_log_that_goes_on_was_not_deleted() {
         let mut talk = checked();
         write(&mut talk, 50001, 1, 0..10);
