@@ -119,6 +119,12 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                 "Check who owns these partitions with `kafka-consumer-groups.sh --describe`. Another \
                  application with the same group.id would take a share of the partitions."
             });
+        } else if found.reader.group().is_none() {
+            // It can be a member of a group whose coordinator was not captured.
+            finding.advise(
+                "Check whether another consumer reads these partitions. If none does and the application \
+                 assigns partitions manually, add them, starting from the earliest offset.",
+            );
         }
     }
 }
@@ -141,5 +147,20 @@ mod tests {
             "70 records produced to partition 1 of topic orders. Fetched only partition 0. Other consumers may",
         );
         assert_eq!([talk(0, 7).found(), talk(1, 3).found()], [[], []]);
+    }
+
+    #[test]
+    fn a_consumer_without_a_known_group_may_have_subscribed() {
+        let presumes_assignment = |commits: bool| {
+            let talk = checked().repeat(7, 1000, |talk, _| {
+                talk.produce_to(50001, 1, records(10, 1, |_| {}));
+                talk.fetch(10, 0, 10, &[]);
+                if commits {
+                    talk.commit(10);
+                }
+            });
+            talk.action("records-unread").contains("instead of assigning")
+        };
+        assert_eq!([true, false].map(presumes_assignment), [true, false]);
     }
 }

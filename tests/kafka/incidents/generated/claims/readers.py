@@ -304,7 +304,8 @@ def leaves_unread(claim: Claim) -> None:
 def reads_only(claim: Claim) -> None:
     others = [each for each in claim.truth.partitions if each not in claim.indexes()]
     deliveries = claim.ledger.deliveries(claim.group_id, others)
-    require(not any(each.call.has_response for each in deliveries), "the group got records of other partitions")
+    own = [each for each in deliveries if claim.client in (None, each.call.connection.client_id)]
+    require(not any(each.call.has_response for each in own), "it got records of other partitions")
 
 
 remark("records-unread", r"Other consumers may be running outside the capture")
