@@ -40,6 +40,8 @@ struct Waits {
     since: Option<Stamp>,
     records: u64,
     last_commit: Option<Time>,
+    /// The connection of that commit. The member also uses it for partitions that it fetches from other brokers.
+    committed_on: Option<u64>,
     /// The times from such a response to the next commit.
     count: u64,
     longest: Duration,
@@ -58,13 +60,14 @@ impl Observer for State {
                 waits.records += delivery.records;
             }),
             LedgerEntry::Committed(key, _) => {
-                let Some(waits) = self.0.get_mut(*key) else { return };
+                let Some(waits) = self.0.at(*key) else { return };
                 if let Some(since) = waits.since.take() {
                     waits.count += 1;
                     waits.longest = waits.longest.max(elapsed(since.time, now.time).unwrap_or_default());
                 }
                 waits.records = 0;
                 waits.last_commit = now.time;
+                waits.committed_on = Some(exchange.connection);
             }
             LedgerEntry::Moved(key, _) => {
                 let Some(waits) = self.0.get_mut(*key) else { return };
@@ -81,8 +84,10 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     // A member that commits some of its partitions is at work.
     let mut last_commits = foldhash::HashMap::default();
     for (key, waits) in state.0.iter() {
-        let time = last_commits.entry(ledger.account(key).connection).or_insert(None);
-        *time = waits.last_commit.max(*time);
+        for connection in waits.committed_on.into_iter().chain([ledger.account(key).connection]) {
+            let time = last_commits.entry(connection).or_insert(None);
+            *time = waits.last_commit.max(*time);
+        }
     }
     let mut stopped = Vec::new();
     let seen_until = coordinators_seen_until(cluster);
@@ -97,7 +102,11 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         };
         for (account, waits) in all() {
             let (Some(since), until) = (waits.since, ledger.last_fetch(account)) else { continue };
-            let Some(silence) = elapsed(since.time.max(last_commits[&account.connection]), until) else {
+            let last_commit = waits
+                .committed_on
+                .and_then(|connection| last_commits[&connection])
+                .max(last_commits[&account.connection]);
+            let Some(silence) = elapsed(since.time.max(last_commit), until) else {
                 continue;
             };
             if silence >= SILENCE.max(usual.max(waits.longest) * LONGER)
@@ -185,5 +194,16 @@ mod tests {
         };
         assert_eq!(found(60), [("commits-stopped", 1)]);
         assert_eq!(found(30), []);
+    }
+
+    #[test]
+    fn a_commit_counts_even_if_its_partition_is_fetched_elsewhere() {
+        let is_found = |port: u16| {
+            let mut talk = talk(|second| second <= 30);
+            let partition = [text("Topics.Name", "orders"), int("Topics.Partitions.PartitionIndex", 1)];
+            talk.group(port, ("OffsetCommit", 7), &partition, &partition);
+            talk.found().iter().any(|(id, _)| *id == "commits-stopped")
+        };
+        assert_eq!([50000, 50001].map(is_found), [false, true]);
     }
 }
