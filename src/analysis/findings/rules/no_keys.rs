@@ -10,9 +10,9 @@ pub(super) static KIND: Kind = Kind {
     title: "Records without keys arrive out of order",
     when: when! {
         any_of: [
-            "A producer sends at least 100 records, all keyless, to several partitions. A consumer receives them \
-             out of order three times: newer records from one partition arrive before older records from \
-             another.",
+            "A topic's only producer sends at least 100 records, all keyless, to several partitions. A consumer \
+             receives them out of order three times: newer records from one partition arrive before older \
+             records from another.",
         ],
         severity: "Always info.",
     },
@@ -32,10 +32,15 @@ pub(super) fn report(report: &mut Report<'_>) {
     let Report { cluster, profiles, .. } = *report;
     let disordered = profiles.read().filter(|(_, _, read)| read.inversions >= INVERSIONS);
     let readers: BTreeMap<_, _> = disordered.map(|(client, topic, _)| (topic, client)).collect();
+    // Records of different producers have no order, and keys would not give them one.
+    let mut producers: BTreeMap<_, usize> = BTreeMap::new();
+    for (_, topic, _) in profiles.written() {
+        *producers.entry(topic).or_default() += 1;
+    }
     for (client, topic, written) in profiles.written() {
         let is_spread =
             written.keyless >= RECORDS && written.keyless == written.sampled && written.partitions.len() > 1;
-        if !is_spread {
+        if !is_spread || producers[&topic] > 1 {
             continue;
         }
         let Some(reader) = readers.get(&topic) else { continue };
@@ -61,7 +66,7 @@ mod tests {
 
     #[test]
     fn only_disorder_that_a_consumer_sees_counts() {
-        let is_found = |delay: i64| {
+        let is_found = |(delay, has_rival): (i64, bool)| {
             let step = |talk: &mut Talk, number| {
                 let (index, offset) = (i64::from(number) % 2, i64::from(number) / 2 * 10);
                 let batch = records(10, 1, |batch| {
@@ -79,8 +84,13 @@ mod tests {
                     ],
                 );
             };
-            checked().repeat(12, 1, step).found().contains(&("no-keys", 12))
+            let mut talk = checked().repeat(12, 1, step);
+            if has_rival {
+                talk.client_id = "other";
+                talk.produce(50002, 1, 0);
+            }
+            talk.found().contains(&("no-keys", 12))
         };
-        assert_eq!([0, 5].map(is_found), [false, true]);
+        assert_eq!([(0, false), (5, false), (5, true)].map(is_found), [false, true, false]);
     }
 }
