@@ -1,5 +1,7 @@
 //! Data never arrives.
 
+use std::net::IpAddr;
+
 use super::prelude::*;
 use crate::analysis::findings::tools::episode_log::EpisodeLog;
 use crate::analysis::intervals::Periods;
@@ -51,6 +53,8 @@ pub(super) struct State {
     passed: Rows<Route, Periods, 256>,
     /// The times at which a route lost packets, and retransmissions got through.
     lossy: Rows<Route, Option<Period>, 0>,
+    /// The longest time that an ACK has taken, by the hosts of the sender and the receiver.
+    slowest_acks: Rows<[IpAddr; 2], Duration, 0>,
     found: EpisodeLog<(Route, &'static str), Lost>,
 }
 
@@ -71,6 +75,7 @@ impl Observer for State {
             last: Rows::new(budget),
             passed: Rows::new(budget),
             lossy: Rows::new(budget),
+            slowest_acks: Rows::new(budget),
             found: EpisodeLog::new(budget),
         }
     }
@@ -89,6 +94,12 @@ impl Observer for State {
             }
             _ => {}
         }
+    }
+
+    fn slow_ack(&mut self, slow: &SlowAck, _: &Cluster) {
+        self.slowest_acks.update([slow.sender.address, slow.receiver.address], |longest| {
+            *longest = slow.waited.max(*longest)
+        });
     }
 
     fn closed(&mut self, closed: &Closed<'_>, cluster: &Cluster) {
@@ -114,6 +125,12 @@ impl Observer for State {
                 continue;
             }
             let last = flow.retransmissions.times.map(|times| times.end);
+            // On a slow path, the ACK can still have been on its way.
+            let slowest = self.slowest_acks.get(super::packet_loss::hosts(route(closed), side.word()));
+            let waited = elapsed(flow.last_data, closed.time().or(cluster.last_packet()).max(last));
+            if slowest.zip(waited).is_some_and(|(slowest, waited)| waited < *slowest) {
+                continue;
+            }
             let view = View::from(number);
             let acknowledgments = if side == Side::Client { view.responses() } else { view.requests() };
             if !cluster.coverage().has_all_messages(acknowledgments, last, closed.time().max(last)) {
@@ -285,5 +302,21 @@ mod tests {
             talk.found().iter().any(|(id, _)| *id == "black-hole")
         };
         assert_eq!([0, 100].map(is_found), [true, false]);
+    }
+
+    #[test]
+    fn an_ack_is_not_lost_while_others_took_longer() {
+        let is_found = |delay: i64| {
+            let mut talk = checked();
+            talk.produce(50001, 1, 0);
+            talk.produce(50001, delay, 0);
+            talk.send_records(50000, &[]);
+            let talk = talk.repeat(4, 0, |talk, _| {
+                talk.wait(500);
+                talk.send_again(50000, true, 20);
+            });
+            talk.found().iter().any(|(id, _)| *id == "black-hole")
+        };
+        assert_eq!([1000, 5000].map(is_found), [true, false]);
     }
 }
