@@ -355,3 +355,15 @@ fn verbose_output_of_tcpdump_gets_the_command_that_records() {
     let ran = kdissect(["-"]).run_with(text.repeat(3).as_bytes());
     assert!(ran.errors.contains("-w kafka.pcap") && !ran.errors.contains("checksum"), "{}", ran.errors);
 }
+
+#[test]
+fn wording_alone_does_not_prove_that_a_message_is_about_kafka() {
+    let assumptions = |text: &str| {
+        let explanations = ErrorText::read(catalogue(), text).explanations;
+        assert!(!explanations.is_empty(), "{text}");
+        explanations.iter().flat_map(|each| &each.about).filter(|line| line.contains("This assumes")).count()
+    };
+    for text in ["invalid correlation id", "Error reading field 'host'", "failed Heartbeat v2"] {
+        assert_eq!([assumptions(text), assumptions(&format!("kafka: {text}"))], [1, 0], "{text}");
+    }
+}

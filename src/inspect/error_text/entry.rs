@@ -182,6 +182,11 @@ impl<'t> LogEntry<'t> {
         *self.is_about_kafka.get_or_init(|| self.has_kafka_word() && !self.names_other_peer())
     }
 
+    /// Whether it names Kafka or one of its clients, which leaves no doubt about its source.
+    pub fn names_kafka(&self) -> bool {
+        ["kafka", "sarama", "[thrd:"].iter().any(|name| self.lower_case.contains(name))
+    }
+
     /// Whether it names another kind of server, and has no word of Kafka's.
     pub fn is_about_other_peer(&self) -> bool {
         self.names_other_peer() && !self.has_kafka_word()

@@ -92,6 +92,20 @@ struct CountedClue {
     clue: Clue,
     line: usize,
     count: usize,
+    /// Whether only its wording suggests Kafka. One clue of an entry is enough to say so.
+    assumes_kafka: bool,
+}
+
+impl CountedClue {
+    fn explain(&self, definitions: &Definitions) -> ClueExplanation {
+        let mut explanation = self.clue.explain(definitions);
+        if self.assumes_kafka {
+            explanation
+                .about
+                .push("This assumes that the message comes from a Kafka client or broker.".to_owned());
+        }
+        ClueExplanation { line: self.line, count: self.count, ..explanation }
+    }
 }
 
 impl ErrorText {
@@ -109,7 +123,7 @@ impl ErrorText {
             if address.is_none() && clues.iter().any(Clue::is_of_kafka) {
                 address = BrokerAddress::find(text);
             }
-            for mut clue in clues {
+            for (position, mut clue) in clues.into_iter().enumerate() {
                 if clue.is_excess_size(&found) {
                     clue = Clue::MoreSizes;
                 }
@@ -119,7 +133,9 @@ impl ErrorText {
                         known.is_guess &= new.is_guess;
                     }
                 } else if found.len() < MAX_CLUES {
-                    found.push(CountedClue { clue, line, count: 1 });
+                    let is_wording = matches!(clue, Clue::Failure(_) | Clue::Mention(_));
+                    let assumes_kafka = position == 0 && is_wording && !entry.names_kafka();
+                    found.push(CountedClue { clue, line, count: 1, assumes_kafka });
                 } else {
                     omitted += 1;
                 }
@@ -130,11 +146,7 @@ impl ErrorText {
         } else {
             NextStep::for_any_protocol()
         };
-        let explain = |each: &CountedClue| ClueExplanation {
-            line: each.line,
-            count: each.count,
-            ..each.clue.explain(definitions)
-        };
+        let explain = |each: &CountedClue| each.explain(definitions);
         ErrorText {
             explanations: found.iter().filter(|each| !each.clue.is_implied(&found)).map(explain).collect(),
             omitted,
