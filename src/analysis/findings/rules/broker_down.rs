@@ -542,4 +542,19 @@ mod tests {
         assert_eq!(causes(1), [("broker-down", Error)]);
         assert_eq!(causes(3), [("no-leader", Error), ("broker-down", Info)]);
     }
+
+    #[test]
+    fn a_broker_that_sends_records_to_a_follower_still_leads() {
+        let is_cause = |replica: i64| {
+            let talk = checked().repeat(6, 300, |talk, _| talk.produce(50000, 1, 6));
+            let mut talk = talk.repeat(3, 1000, |talk, _| {
+                let response = [("Responses.Partitions.Records", records(1, 1, |_| {}))];
+                talk.exchange(50200, ("Fetch", 11), 1, &[int("ReplicaId", replica)], &response);
+            });
+            talk = talk.repeat(2, 500, |talk, number| talk.refused(50001 + number));
+            talk.produce(50100, 1, 0);
+            talk.findings().iter().find(|found| found.kind.id == "wrong-broker").unwrap().cause.is_some()
+        };
+        assert_eq!([-1, 3].map(is_cause), [true, false]);
+    }
 }

@@ -150,8 +150,14 @@ impl Availability {
                 .any(|error| matches!(error.code, NOT_LEADER_OR_FOLLOWER | NOT_COORDINATOR));
         let is_fenced = exchange.errors.iter().any(|error| error.code == FENCED_LEADER_EPOCH);
         let resigns = lacks_role || is_fenced;
-        let leads =
-            matches!(exchange.details, Details::Produce(_) | Details::Membership(_)) && exchange.succeeded();
+        let leads = match &exchange.details {
+            Details::Produce(_) | Details::Membership(_) => exchange.succeeded(),
+            // A capture at another broker shows only that broker's replication.
+            Details::Fetch(fetch) => {
+                fetch.replica.is_some() && fetch.partitions.iter().any(|row| !row.place.is_empty())
+            }
+            _ => false,
+        };
         if (resigns || leads)
             && let Some(uptime) = self.endpoints.get_mut(exchange.broker)
         {
