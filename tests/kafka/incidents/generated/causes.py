@@ -42,6 +42,10 @@ def reaches(event: Staged, claim: Claim) -> bool:
         # While a broker is paused, nothing about another one changes what happens there.
         onset = Span(claim.span.first - FETCH_WAIT, claim.span.first + FETCH_WAIT)
         pauses = truth.events([Kind.PAUSE_BROKER], onset, claim.place) if claim.place else []
+        if claim.id == "slow-responses":
+            # A request that was overdue before the pause began has waited for something else.
+            latest_start = claim.span.last - claim.seconds("longestMs")
+            pauses = [each for each in pauses if each.began <= latest_start + LEAD]
         return not pauses or event in pauses or event.broker == claim.place
     if claim.broker:
         api = [claim.facts["api"]] if "api" in claim.facts else []

@@ -13,9 +13,10 @@ from typing import Any
 import audit
 import recording
 import seeds
+from causes import suspects
 from claims.advice import DOWN, OTHER, UP, Change, changes
 from claims.patterns import Pattern
-from claims.table import ACTIONS, FIGURES, STATEMENTS
+from claims.table import ACTIONS, FIGURES, STATEMENTS, Claim
 from counts.leaders import LEADER_NOT_AVAILABLE, Leaders
 from counts.readers import Readers
 from counts.traffic import Traffic
@@ -101,6 +102,14 @@ class Causes(unittest.TestCase):
     def test_only_the_killed_broker_is_down(self) -> None:
         self.assertEqual(reasons(judged(UNCLEAN, down(1))), [None])
         self.assertEqual(reasons(judged(UNCLEAN, down(2))), ["only 0 attempts failed, not 1"])
+
+    def test_a_pause_explains_only_the_waits_that_began_in_it(self) -> None:
+        def has_other_suspect(wait_ms: int) -> bool:
+            slow = finding(UNCLEAN, "slow-responses", {"broker": "127.0.0.53:9092"}, "", 14, 14, longestMs=wait_ms)
+            events = suspects(Claim(read_ledgers(load(UNCLEAN)), slow, [slow]))
+            return any(each.broker == 1 for each in events)
+
+        self.assertEqual([has_other_suspect(7000), has_other_suspect(13_000)], [False, True])
 
     def test_a_crash_is_not_a_shutdown(self) -> None:
         crash = "The broker crashed, was killed or lost its network."
