@@ -100,7 +100,10 @@ impl Leaders {
         if seen.leader_epoch.is_some() && seen.leader_epoch < self.highest_epoch {
             return false;
         }
-        if self.hides_leader(seen) || self.may_predate_epoch(seen, stamp) {
+        if self.hides_leader(seen)
+            || self.may_predate_epoch(seen, stamp)
+            || !is_listed && self.mixes_terms(seen)
+        {
             return false;
         }
         let may_be_new_epoch = seen.leader_epoch > self.highest_epoch.max(Some(0));
@@ -167,6 +170,14 @@ impl Leaders {
         let Some(current) = self.periods.last().map(|period| &period.replicas) else { return false };
         let is_same_epoch = seen.leader_epoch.is_some() && seen.leader_epoch == current.leader_epoch;
         is_same_epoch && seen.leader.is_none() && current.leader.is_some()
+    }
+
+    /// Whether a message has another leader for the current epoch. A broker that is just stepping down can name its
+    /// successor together with its own epoch. Some mocks never raise the epoch above 0.
+    fn mixes_terms(&self, seen: &Replicas) -> bool {
+        let Some(current) = self.periods.last().map(|period| &period.replicas) else { return false };
+        let is_same_epoch = seen.leader_epoch > Some(0) && seen.leader_epoch == current.leader_epoch;
+        is_same_epoch && current.leader.is_some() && seen.leader != current.leader
     }
 
     /// Whether a message without an epoch can come from a broker that has not yet learned of the latest one.
@@ -299,5 +310,11 @@ mod tests {
         assert_eq!(periods(&stale), [(1, Some(0), 3), (1, Some(1), 2)]);
         assert_eq!(periods(&[(1, 1, None, 3), (2, 1, Some(1), 0)]), [(1, None, 3), (1, Some(1), 0)]);
         assert_eq!(periods(&[(1, 1, None, 3), (2, 1, Some(1), 3)]), [(1, Some(1), 3)]);
+    }
+
+    #[test]
+    fn an_epoch_has_one_leader() {
+        let count = |epoch| periods(&[(1, 3, Some(2), 3), (10, 2, Some(epoch), 0)]).len();
+        assert_eq!([2, 3].map(count), [1, 2]);
     }
 }
