@@ -289,7 +289,12 @@ impl Cluster {
 
     /// Whether a node is listed again after a time, having been left out.
     pub fn has_returned_since(&self, node: NodeKey, time: Time) -> bool {
-        self.brokers.nodes.get(&node).is_some_and(|listing| listing.returned >= Some(time))
+        self.returned_at(node) >= Some(time)
+    }
+
+    /// The last time at which a node was listed again, having been left out.
+    pub fn returned_at(&self, node: NodeKey) -> Option<Time> {
+        self.brokers.nodes.get(&node)?.returned
     }
 
     /// Whether a message or a later one lists the brokers of a cluster.

@@ -675,4 +675,35 @@ mod tests {
         assert_eq!(first(2000, 100), "replica-behind");
         assert_eq!([first(100, 100), first(2000, 4000)], ["acks-zero"; 2]);
     }
+
+    #[test]
+    fn the_time_of_a_restart_is_not_lag() {
+        let is_warned = |listed_meanwhile: i64| {
+            let mut talk = checked();
+            talk.replicas((1, 1), &[1, 3], &[1], &[]);
+            talk.wait(1000);
+            talk.replicas((1, 1), &[1, 3], &[1], &[int("Brokers.2.NodeId", listed_meanwhile)]);
+            talk.wait(11_000);
+            talk.replicas((1, 1), &[1, 3], &[1], &[]);
+            talk.causes().contains(&("replica-behind", Warning))
+        };
+        assert_eq!([3, 4].map(is_warned), [true, false]);
+    }
+
+    #[test]
+    fn a_restart_can_lie_between_two_metadata_responses() {
+        const NOT_LEADER_OR_FOLLOWER: i64 = 6;
+        let is_warned = |error: i64| {
+            let mut talk = checked();
+            talk.replicas((1, 1), &[1, 3], &[1], &[]);
+            talk.broker = (4, 9092);
+            talk.produce(50001, 1, error);
+            talk.wait(11_000);
+            talk.ping(50002);
+            talk.broker = (2, 9092);
+            talk.replicas((1, 1), &[1, 3], &[1], &[]);
+            talk.causes().contains(&("replica-behind", Warning))
+        };
+        assert_eq!([0, NOT_LEADER_OR_FOLLOWER].map(is_warned), [true, false]);
+    }
 }

@@ -166,9 +166,25 @@ impl ListedReplica<'_> {
         Some((Cause::Flapping, self.lagging(drops, true)))
     }
 
+    /// The time at which its broker was listed again, or responded again after giving up its roles. Metadata can be
+    /// too rare to show a restart.
+    fn last_restart(&self, during: Period, report: &Report<'_>) -> Option<Time> {
+        let uptimes = report.cluster.endpoints_of(self.node).filter_map(|at| report.availability.at(at));
+        let responses = uptimes.filter_map(|uptime| {
+            let pause = uptime.answers.longest_pause(during);
+            uptime.answers.next(pause.end).filter(|_| uptime.stops_at(pause.start))
+        });
+        responses.chain(report.cluster.returned_at(self.node)).max()
+    }
+
     /// It is outside of the ISR in the last listings.
     fn find_out_of_sync(&self, report: &Report<'_>) -> Option<(Cause, Lagging)> {
-        let evidence = last_run(&self.listings, |period| self.is_out(period))?;
+        let mut evidence = last_run(&self.listings, |period| self.is_out(period))?;
+        if let Some(times) = &mut evidence.times
+            && let Some(restart) = self.last_restart(*times, report)
+        {
+            times.start = restart.max(times.start).min(times.end);
+        }
         let is_being_added = self.is_being_added();
         let is_lasting = evidence.duration() >= OUT_OF_SYNC;
         // A broker that stops leaves the ISRs first.
