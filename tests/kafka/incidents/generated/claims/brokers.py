@@ -484,3 +484,19 @@ def is_throttled(claim: Claim) -> None:
     waits = [call.exchange.throttle_ms for call in claim.truth.calls(client=claim.client) if call.has_response]
     require(claim.facts["throttleMs"] == max(waits, default=0), f"the longest wait was {max(waits, default=0)} ms")
     claim.blame(claim.truth.events([Kind.QUOTA], claim.around, runs=claim.runs), "the client had no quota")
+
+
+@says("no-brokers", r"Metadata from {broker:broker} listed no brokers")
+def lists_no_brokers(claim: Claim) -> None:
+    """With ZooKeeper, a broker that starts answers before the controller has sent it the metadata."""
+    broker = node(claim.facts["broker"])
+    require(claim.truth.calls("Metadata", broker=broker, during=claim.around), "it answered no Metadata request")
+    restarts = claim.truth.events(BROKER_STOPS, claim.span.widened(STALE, 0), broker)
+    require(restarts and claim.truth.plan.has_zookeeper, "it was not starting")
+    claim.behind += restarts
+
+
+@says("no-brokers", r"A later Metadata response did list brokers")
+def lists_brokers_later(claim: Claim) -> None:
+    calls = claim.truth.calls("Metadata", client=claim.client)
+    require(any(call.has_response and call.until > claim.span.last for call in calls), "there was no later one")
