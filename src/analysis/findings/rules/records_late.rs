@@ -94,6 +94,8 @@ enum Stage {
 #[derive(Default)]
 struct Waiting {
     longest: Duration,
+    /// Whether only a timestamp shows that time, which then includes the way to the broker.
+    is_age: bool,
     min_bytes: i32,
     max_wait_ms: i32,
 }
@@ -129,6 +131,11 @@ impl Observer for State {
                                 .add(exchange.request, if stage == Stage::Held { &HELD } else { &OFTEN });
                             *facts = Waiting {
                                 longest: facts.longest.max(waited),
+                                is_age: if waited > facts.longest {
+                                    delivery.waited.is_none()
+                                } else {
+                                    facts.is_age
+                                },
                                 min_bytes: fetch.min_bytes,
                                 max_wait_ms: fetch.max_wait_ms,
                             };
@@ -283,7 +290,7 @@ fn report_late_delivery(state: &State, report: &mut Report<'_>) {
         else {
             continue;
         };
-        let Waiting { longest, min_bytes, max_wait_ms } = *facts;
+        let Waiting { longest, is_age, min_bytes, max_wait_ms } = *facts;
         let place = found.place(cluster);
         let client = cluster.client_name(account.client);
         let detail = match stage {
@@ -299,6 +306,10 @@ fn report_late_delivery(state: &State, report: &mut Report<'_>) {
                      records{backlog}."
                 )
             }
+            Stage::Consumer if is_age => format!(
+                "Records in {place} were up to {longest} old when client {client} received them, according \
+                 to their timestamps."
+            ),
             _ => {
                 format!(
                     "Records in {place} waited on the broker for up to {longest} before client {client} \
@@ -457,5 +468,27 @@ mod tests {
             talk.findings().iter().any(|found| found.action.contains("Reduce linger.ms"))
         };
         assert_eq!([5, 1490].map(lingers), [true, false]);
+    }
+
+    #[test]
+    fn a_timestamp_does_not_show_where_records_waited() {
+        let talk = |has_producer: bool| {
+            checked().repeat(6, 0, |talk, round| {
+                let offset = i64::from(round);
+                if has_producer {
+                    let id = talk.send_records(50001, &[]);
+                    talk.confirm(50001, id, &[int("Responses.PartitionResponses.BaseOffset", offset)]);
+                }
+                talk.wait(3000);
+                let batch = records(1, 1, |batch| {
+                    batch.base_offset = offset;
+                    batch.base_timestamp = crate::analysis::testing::START / 1_000_000 + 3000 * offset;
+                    batch.max_timestamp = batch.base_timestamp;
+                });
+                talk.fetch(offset, 1, offset + 1, &[("Responses.Partitions.Records", batch)]);
+            })
+        };
+        talk(true).assert_cause("records-late", Info, "waited on the broker");
+        talk(false).assert_cause("records-late", Info, "according to their timestamps");
     }
 }

@@ -141,6 +141,25 @@ def wait_at_broker(claim: Claim, place: str) -> None:
     require(longest >= claim.seconds("delayMs") - PRECISION, f"the longest wait was {longest:.2f} s")
 
 
+@says(
+    "records-late",
+    r"Records in (?:topic )?{name} were up to {time:delayMs} old when client {name:clientId} received them, "
+    r"according to their timestamps",
+)
+def arrive_old(claim: Claim, place: str) -> None:
+    journals = [entry for run in claim.truth.recording.runs for entry in run.journal]
+    made = {entry.record: entry.time for entry in journals if entry.did == "sent"}
+    deliveries = claim.ledger.deliveries(claim.group_id, claim.partitions(place))
+    own = [each for each in deliveries if each.call.connection.client_id == claim.facts["clientId"]]
+    # The backlog has no entry, and an output record can have the timestamp of its input.
+    oldest = max(
+        each.call.until - made.get(source, claim.truth.capture.first - 10)
+        for each in own
+        for source in each.record.name.rpartition("<")[2].split("+")
+    )
+    require(oldest >= claim.seconds("delayMs") - PRECISION, f"the oldest was {oldest:.2f} s old")
+
+
 never("records-late", r"The prefetch queue is full, .*", "no queue gets full")
 
 
