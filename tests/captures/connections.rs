@@ -214,3 +214,23 @@ fn a_segment_that_comes_after_the_wait_for_it_is_reported() {
         assert_eq!(settings.budget.incomplete().len(), usize::from(is_incomplete), "{}", found.text());
     }
 }
+
+#[test]
+fn a_response_after_a_reset_is_decoded_or_noted() {
+    let read = |wire: Wire, others: i32, late: &[u8]| {
+        let ends = wire.ends;
+        Wire { ends, ..busy(wire.reset(Client), others) }.broker(late).read()
+    };
+    let [request, response] = heartbeat(7);
+    let note = format!("ignored {} bytes after the end of the connection", response.len());
+    for others in 0..60 {
+        let found = read(Wire::open().client(&request), others, &response);
+        assert_ne!(found.requests.contains(&Some(1)), found.text().contains(&note), "{others}");
+    }
+
+    let mut answered = Wire::open().client(&request).broker(&response);
+    answered.ends[1].1 -= response.len() as u32;
+    assert!(!read(answered, 60, &response).text().contains("ignored"), "a retransmission");
+    let web = Wire::joined(8080).syn(Client).syn(Broker).client(b"GET / HTTP/1.1\r\n\r\n");
+    assert!(!read(web, 60, b"HTTP/1.1 200 OK\r\n\r\n").text().contains("ignored"));
+}

@@ -125,6 +125,20 @@ impl Receiver for StreamHandler<'_, '_> {
         self.enqueue_event(connection, Event::Close(reason));
     }
 
+    fn after_close(&mut self, connection: ConnectionId, _: Flow, segment: &Segment<'_>, length: u64) {
+        let (from, to) = (segment.source, segment.destination);
+        if self.state.brokers.contains(&from) || self.state.brokers.contains(&to) {
+            let note = TcpNote::AfterEnd { length };
+            self.report(CaptureNote::Tcp {
+                connection: connection.0,
+                from,
+                to,
+                note,
+                packet: segment.packet_ref(),
+            });
+        }
+    }
+
     fn note(&mut self, connection: ConnectionId, flow: Flow, note: TcpNote, packet: PacketRef) {
         self.enqueue_event(connection, Event::TcpNote(flow, note, packet));
     }

@@ -181,7 +181,7 @@ impl TcpConnection {
         if self.state == State::Closed {
             let length = self.streams[flow.index()].undelivered(segment);
             if length > 0 {
-                cx.receiver.note(id, flow, TcpNote::AfterEnd { length }, packet);
+                cx.receiver.after_close(id, flow, segment, length);
             }
             return false;
         }

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::capture::{Endpoint, InFile, Period, Time};
+use crate::capture::{Endpoint, InFile, Period, Segment, Time};
 use crate::input::made_up::TlsMark;
 
 /// The number of a connection, from 1 in order of appearance.
@@ -222,6 +222,12 @@ pub trait Receiver {
     /// The connection is about to be closed, and the last data of a direction was neither acknowledged nor repeated.
     fn unacknowledged(&mut self, connection: ConnectionId, flow: Flow, sent: Time) {
         _ = (connection, flow, sent);
+    }
+
+    /// A segment of a closed connection has `length` new bytes, which are ignored. It has the endpoints, which the
+    /// receiver may have forgotten by now.
+    fn after_close(&mut self, connection: ConnectionId, flow: Flow, segment: &Segment<'_>, length: u64) {
+        self.note(connection, flow, TcpNote::AfterEnd { length }, segment.packet_ref());
     }
 
     /// All data up to FIN has been delivered.
