@@ -21,7 +21,7 @@ impl Teller<'_> {
             let text = match change {
                 Change::Replicas if is_followed => replicas(history),
                 Change::Reassignment if is_followed => reassignment(history),
-                Change::Truncated(_) if is_followed || is_own => truncation(history),
+                Change::Truncated(_) if is_followed || is_own => truncation(history, exchange),
                 _ => None,
             };
             if let Some(text) = text {
@@ -73,13 +73,18 @@ fn reassignment(history: &PartitionHistory) -> Option<String> {
     Some(format!("was being reassigned {}", parts.join(" and ")))
 }
 
-fn truncation(history: &PartitionHistory) -> Option<String> {
+fn truncation(history: &PartitionHistory, exchange: &Exchange) -> Option<String> {
     let truncation = history.truncations().last()?;
     let lost = match truncation.acknowledged.count() {
         0 => String::new(),
         count => format!(", and lost {}", counted(count, "acknowledged record")),
     };
-    Some(format!("was truncated from offset {} to {}{lost}", truncation.end, truncation.offset))
+    let extent = format!("from offset {} to {}{lost}", truncation.end, truncation.offset);
+    if truncation.shown.number == exchange.last().number {
+        Some(format!("was truncated {extent}"))
+    } else {
+        Some(format!("lost more in the same truncation: in total, it was truncated {extent}"))
+    }
 }
 
 /// The rest of the sentence about the end of a connection.

@@ -203,3 +203,36 @@ fn records_of_a_topic_id_without_a_name_are_noted() {
     assert!(notes("orders")[0].contains("CQkJCQkJCQkJCQkJCQkJCQ: 4 records are left out"));
     assert!(notes("CQkJCQkJCQkJCQkJCQkJCQ").is_empty());
 }
+
+#[test]
+fn a_truncation_that_grows_is_not_told_as_a_second_one() {
+    let truncations = |last_offset: i64| {
+        let steps = told(Selection::default(), |talk| {
+            for (host, offsets, error) in [
+                (2, 0..10, 0),
+                (2, 10..11, 6),
+                (3, 6..7, 0),
+                (2, 11..14, 0),
+                (2, 14..15, 6),
+                (3, last_offset..13, 0),
+            ] {
+                talk.broker = (host, 9092);
+                let request = [
+                    ("Acks", Value::Int(1)),
+                    ("TopicData.Name", Value::from("orders")),
+                    ("TopicData.PartitionData.Records", records(offsets.clone().count(), 3, |_| {})),
+                ];
+                let response = [
+                    ("Responses.Name", Value::from("orders")),
+                    ("Responses.PartitionResponses.BaseOffset", Value::Int(offsets.start)),
+                    ("Responses.PartitionResponses.ErrorCode", Value::Int(error)),
+                ];
+                talk.exchange(50000 + u16::from(host), ("Produce", 9), 1, &request, &response);
+            }
+        });
+        let steps = steps.iter().filter(|step| step.contains("was truncated"));
+        steps.map(|step| step.contains("the same truncation")).collect::<Vec<_>>()
+    };
+    assert_eq!(truncations(7), [false, true]);
+    assert_eq!(truncations(12), [false, false]);
+}
