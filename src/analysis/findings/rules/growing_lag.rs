@@ -6,6 +6,7 @@ mod progress;
 mod tests;
 mod transfers;
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use progress::{IDLE, Progress, TREND, Trend};
@@ -370,18 +371,38 @@ impl Lagging<'_> {
         self.0.iter().map(|(_, trend)| value(trend)).sum()
     }
 
-    /// The time in which all partitions fell behind, if it is long enough to measure a rate.
+    /// The time in which all partitions fell behind.
     fn common_period(&self) -> Option<Period> {
         let periods = self.0.iter().filter_map(|(_, trend)| trend.evidence.times);
-        periods.reduce(Period::intersection).filter(|common| common.duration() >= TREND / 2)
+        periods.reduce(Period::intersection)
+    }
+
+    /// Splits it into partitions that share enough time to measure a rate, and the others. The longest trends go first.
+    fn split_by_time(&self) -> (Self, Self) {
+        let mut longest_first = self.0.clone();
+        longest_first.index_sort_by_key(|(_, trend)| Reverse(trend.evidence.duration()));
+        let mut common: Option<Period> = None;
+        let (mut concurrent, mut others) = (Vec::new(), Vec::new());
+        for (read, trend) in longest_first {
+            let shared = common.into_iter().chain(trend.evidence.times).reduce(Period::intersection);
+            if concurrent.is_empty() || shared.is_some_and(|period| period.duration() >= TREND / 2) {
+                common = shared;
+                concurrent.push((read, trend));
+            } else {
+                others.push((read, trend));
+            }
+        }
+        (Lagging(concurrent), Lagging(others))
+    }
+
+    fn partition_names(&self, cluster: &Cluster) -> String {
+        let partitions: BTreeSet<_> = self.0.iter().map(|(read, _)| read.partition).collect();
+        listed(partitions.into_iter().map(|partition| cluster.partition_name(partition)))
     }
 
     /// The records per second. A consumer serves its partitions in turn, so only rates of the same time add up.
     fn consumed(&self) -> f64 {
-        match self.common_period() {
-            Some(common) => self.sum(|trend| trend.consumed_in(common)),
-            None => self.sum(|trend| trend.consumed),
-        }
+        self.common_period().map_or(0.0, |common| self.sum(|trend| trend.consumed_in(common)))
     }
 
     fn series(&self) -> Vec<(Time, i64)> {
@@ -390,7 +411,11 @@ impl Lagging<'_> {
         let mut times = BTreeSet::from_iter((0..=20).map(|step| start + (end - start) / 20 * step));
         // The lag peaks just before commits resume.
         times.extend(self.0.iter().filter_map(|(_, trend)| Some(trend.stall?.period.end)).min());
-        times.into_iter().map(|time| (time, self.sum(|trend| trend.lag_at(time)).round() as i64)).collect()
+        let recovered = self.0.iter().map(|(_, trend)| trend).filter(|trend| trend.has_recovered);
+        let highest = recovered.max_by(|a, b| a.behind.total_cmp(&b.behind));
+        times.extend(highest.and_then(|trend| trend.lags.times()).map(|period| period.end));
+        let lag = |time| self.sum(|trend| if trend.is_over_at(time) { 0.0 } else { trend.lag_at(time) });
+        times.into_iter().map(|time| (time, lag(time).round() as i64)).collect()
     }
 
     /// Whether its members work off more of a backlog in other partitions, and these only wait for their turn.
@@ -429,17 +454,16 @@ impl Lagging<'_> {
         let partitions = || self.0.iter().map(|(read, _)| read.partition);
         let topic = cluster.topic_name(read.partition.topic);
         let partition_count = cluster.topic(read.partition.topic).and_then(|topic| topic.partition_count);
-        let is_whole_topic =
-            self.0.len() == all.len() && partition_count.is_none_or(|count| count as usize == all.len());
-        let place = if is_whole_topic {
-            format!("topic {topic}")
-        } else {
-            listed(partitions().map(|partition| cluster.partition_name(partition)))
-        };
-        let arriving = self.sum(|trend| trend.arriving);
-        let consumed = self.consumed();
+        let (concurrent, others) = self.split_by_time();
+        let is_whole_topic = concurrent.0.len() == all.len()
+            && partition_count.is_none_or(|count| count as usize == all.len());
+        let place =
+            if is_whole_topic { format!("topic {topic}") } else { concurrent.partition_names(cluster) };
+        let arriving = concurrent.sum(|trend| trend.arriving);
+        let consumed = concurrent.consumed();
         let digits = usize::from(arriving < 5.0);
-        let measured = self.common_period().map(Period::duration).filter(|time| *time < evidence.duration());
+        let measured =
+            concurrent.common_period().map(Period::duration).filter(|time| *time < evidence.duration());
         let during = measured.map(|time| format!("For {time}, ")).unwrap_or_default();
         let symptom = |verb| {
             format!(
@@ -468,6 +492,10 @@ impl Lagging<'_> {
                 (report.add(&KIND, client, &evidence, symptom("fetched")), "unfetched backlog")
             }
         };
+        if !others.0.is_empty() {
+            finding
+                .and(format!("At other times, the {measure} grew in {}.", others.partition_names(cluster)));
+        }
         finding
             .and(format!("The {measure} reached about {most} records during this period."))
             .in_brief(capitalized(format!("{measure} grew to about {most} records")))

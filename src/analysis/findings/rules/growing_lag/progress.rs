@@ -81,6 +81,11 @@ impl Trend {
         }
     }
 
+    /// Whether its peak may have been worked off by then, and so must not be added to a later one.
+    pub fn is_over_at(&self, time: Time) -> bool {
+        self.has_recovered && elapsed(self.evidence.last(), time).is_some_and(|age| age > TREND)
+    }
+
     /// The time of the first position at which the lag had made a quarter of its growth.
     pub fn noticeable_at(&self) -> Option<Time> {
         let Period { start, end } = self.lags.times()?;

@@ -261,3 +261,19 @@ fn a_commit_also_waits_behind_a_slow_heartbeat() {
     };
     assert_eq!([1000, 300].map(has_slow_commits), [true, false]);
 }
+
+#[test]
+fn rates_of_different_times_are_not_added() {
+    let detail = |later: i64| {
+        let talk = group(2, 120, |index, second| {
+            let stall = if index == 0 { 4..34 } else { later..later + 20 };
+            Some(10 * if stall.contains(&second) { stall.start } else { second })
+        });
+        talk.findings().remove(0).detail
+    };
+    let (apart, together) = (detail(60), detail(10));
+    assert!(apart.contains("10 records per second arrived in orders-0, but 0"), "{apart}");
+    assert!(apart.contains("At other times, the lag grew in orders-1."), "{apart}");
+    assert!(apart.contains("about 300 records"), "{apart}");
+    assert!(together.contains("20 records per second") && !together.contains("other times"), "{together}");
+}

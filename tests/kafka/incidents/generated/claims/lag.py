@@ -61,6 +61,17 @@ def require_rates(claim: Claim, place: str, verb: str, during: Span) -> None:
     require(is_near(consumed, true / (last - first), slack), f"{true / (last - first):.1f} were {verb} per second")
 
 
+@says("growing-lag", r"At other times, the (lag|unfetched backlog) grew in {list}")
+def lag_grows_elsewhere(claim: Claim, measure: str, place: str) -> None:
+    verb = "committed" if measure == "lag" else "fetched"
+    times = [claim.span.first + step for step in range(int(claim.span.last - claim.span.first) + 1)]
+    for partition in claim.partitions(place):
+        offsets = [(time, position(claim, partition, verb, time)) for time in times]
+        lags = [claim.ledger.log_end(partition, time) - offset for time, offset in offsets if offset is not None]
+        has_grown = any(later > earlier for earlier, later in itertools.combinations(lags, 2))
+        require(has_grown, f"it never grew in partition {partition}")
+
+
 @says("growing-lag", r"The (?:lag|unfetched backlog) reached about {n:lag} records during this period")
 def lag_reaches(claim: Claim) -> None:
     lag = claim.facts["lag"]
