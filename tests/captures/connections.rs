@@ -228,9 +228,16 @@ fn a_response_after_a_reset_is_decoded_or_noted() {
         assert_ne!(found.requests.contains(&Some(1)), found.text().contains(&note), "{others}");
     }
 
+    let mut overtaken = Wire::open().client(&request).broker(&response).lost().broker(&heartbeat(8)[1]);
+    overtaken.ends[1].1 -= 2 * response.len() as u32;
+    assert!(read(overtaken, 60, &response).text().contains(&note));
+
     let mut answered = Wire::open().client(&request).broker(&response);
     answered.ends[1].1 -= response.len() as u32;
     assert!(!read(answered, 60, &response).text().contains("ignored"), "a retransmission");
+    let wire = Wire::open().client(&request).reset(Client);
+    let late = Wire { ends: wire.ends, ..busy(wire, 60) }.broker(b"idle timeout");
+    assert!(!late.change(|segment, _| segment.rst = true).read().text().contains("ignored"));
     let web = Wire::joined(8080).syn(Client).syn(Broker).client(b"GET / HTTP/1.1\r\n\r\n");
     assert!(!read(web, 60, b"HTTP/1.1 200 OK\r\n\r\n").text().contains("ignored"));
 }

@@ -180,7 +180,7 @@ impl TcpConnection {
         let mut cx = shared.context(id, flow.other(), self.segments, packet);
         if self.state == State::Closed {
             let length = self.streams[flow.index()].undelivered(segment);
-            if length > 0 {
+            if length > 0 && has_data(segment) {
                 cx.receiver.after_close(id, flow, segment, length);
             }
             return false;

@@ -60,10 +60,10 @@ impl Gaps {
         &self.skipped
     }
 
-    /// Frees what only an open stream needs.
+    /// Frees what only an open stream needs. The data of a skipped gap can still arrive.
     pub fn forget(&mut self) {
         self.evidence = None;
-        self.skipped = Vec::new();
+        self.skipped.shrink_to_fit();
     }
 
     fn add_skipped(&mut self, gap: Range<i64>) {

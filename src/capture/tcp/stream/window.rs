@@ -37,8 +37,10 @@ impl Stream {
         if self.is_unknown() {
             return u64::from(segment.length);
         }
-        let end = self.position(segment.sequence) + i64::from(segment.length);
-        (end - self.next).clamp(0, i64::from(segment.length)) as u64
+        let start = self.position(segment.sequence);
+        let end = start + i64::from(segment.length);
+        let lacking = self.gaps.skipped().iter().cloned().chain(std::iter::once(self.next..end));
+        lacking.map(|range| (end.min(range.end) - start.max(range.start)).max(0) as u64).sum()
     }
 
     /// Whether a SYN with this sequence number can belong to the stream.
