@@ -45,6 +45,8 @@ const BEHIND: f64 = 20.0;
 const STALLED: f64 = 50.0;
 /// A consumer that fetches rarely, and commits every few seconds, is behind by the records of at most this many seconds.
 const WAITING_SECONDS: f64 = 15.0;
+/// The number of partitions at whose peaks the total lag is computed, which keeps the time linear.
+const PEAKS: usize = 20;
 /// Healthy followers copy a write in less time.
 const STUCK: Duration = Duration::from_secs(2);
 
@@ -366,7 +368,13 @@ fn members(all: &[Read<'_>]) -> BTreeMap<u64, Member> {
 /// The partitions of a topic in which the lag of a reader grew, with the same outcome.
 struct Lagging<'s>(Vec<(Read<'s>, Trend)>);
 
-impl Lagging<'_> {
+impl<'s> Lagging<'s> {
+    fn worst_first(&self) -> Vec<&(Read<'s>, Trend)> {
+        let mut sorted = Vec::from_iter(&self.0);
+        sorted.index_sort_by_key(|(_, trend)| Reverse(trend.behind.round() as i64));
+        sorted
+    }
+
     fn sum(&self, value: impl Fn(&Trend) -> f64) -> f64 {
         self.0.iter().map(|(_, trend)| value(trend)).sum()
     }
@@ -377,13 +385,11 @@ impl Lagging<'_> {
         periods.reduce(Period::intersection)
     }
 
-    /// Splits it into partitions that share enough time to measure a rate, and the others. The longest trends go first.
+    /// Splits it into partitions that share enough time to measure a rate, and the others. The worst is among the former.
     fn split_by_time(&self) -> (Self, Self) {
-        let mut longest_first = self.0.clone();
-        longest_first.index_sort_by_key(|(_, trend)| Reverse(trend.evidence.duration()));
         let mut common: Option<Period> = None;
         let (mut concurrent, mut others) = (Vec::new(), Vec::new());
-        for (read, trend) in longest_first {
+        for (read, trend) in self.worst_first().into_iter().cloned() {
             let shared = common.into_iter().chain(trend.evidence.times).reduce(Period::intersection);
             if concurrent.is_empty() || shared.is_some_and(|period| period.duration() >= TREND / 2) {
                 common = shared;
@@ -411,9 +417,9 @@ impl Lagging<'_> {
         let mut times = BTreeSet::from_iter((0..=20).map(|step| start + (end - start) / 20 * step));
         // The lag peaks just before commits resume.
         times.extend(self.0.iter().filter_map(|(_, trend)| Some(trend.stall?.period.end)).min());
-        let recovered = self.0.iter().map(|(_, trend)| trend).filter(|trend| trend.has_recovered);
-        let highest = recovered.max_by(|a, b| a.behind.total_cmp(&b.behind));
-        times.extend(highest.and_then(|trend| trend.lags.times()).map(|period| period.end));
+        // A lag that recovers peaks at the end of its trend.
+        let recovered = self.worst_first().into_iter().filter(|(_, trend)| trend.has_recovered);
+        times.extend(recovered.filter_map(|(_, trend)| Some(trend.lags.times()?.end)).take(PEAKS));
         let lag = |time| self.sum(|trend| if trend.is_over_at(time) { 0.0 } else { trend.lag_at(time) });
         times.into_iter().map(|time| (time, lag(time).round() as i64)).collect()
     }
@@ -442,7 +448,10 @@ impl Lagging<'_> {
         report: &mut Report<'_>,
     ) {
         let cluster = report.cluster;
-        let Some((read, longest)) = self.0.iter().max_by_key(|(_, trend)| trend.evidence.count) else {
+        let (concurrent, others) = self.split_by_time();
+        let Some((read, longest)) =
+            concurrent.0.iter().max_by_key(|(read, trend)| (trend.evidence.count, read.partition))
+        else {
             return;
         };
         let mut evidence = longest.evidence.clone();
@@ -454,7 +463,6 @@ impl Lagging<'_> {
         let partitions = || self.0.iter().map(|(read, _)| read.partition);
         let topic = cluster.topic_name(read.partition.topic);
         let partition_count = cluster.topic(read.partition.topic).and_then(|topic| topic.partition_count);
-        let (concurrent, others) = self.split_by_time();
         let is_whole_topic = concurrent.0.len() == all.len()
             && partition_count.is_none_or(|count| count as usize == all.len());
         let place =

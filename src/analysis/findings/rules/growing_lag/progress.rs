@@ -83,7 +83,8 @@ impl Trend {
 
     /// Whether its peak may have been worked off by then, and so must not be added to a later one.
     pub fn is_over_at(&self, time: Time) -> bool {
-        self.has_recovered && elapsed(self.evidence.last(), time).is_some_and(|age| age > TREND)
+        let periods = [self.evidence.times, self.lags.times(), self.stall.map(|stall| stall.period)];
+        self.has_recovered && periods.iter().flatten().all(|period| period.end < time)
     }
 
     /// The time of the first position at which the lag had made a quarter of its growth.

@@ -275,5 +275,6 @@ fn rates_of_different_times_are_not_added() {
     assert!(apart.contains("10 records per second arrived in orders-0, but 0"), "{apart}");
     assert!(apart.contains("At other times, the lag grew in orders-1."), "{apart}");
     assert!(apart.contains("about 300 records"), "{apart}");
+    assert!(detail(36).contains("about 300 records"), "{}", detail(36));
     assert!(together.contains("20 records per second") && !together.contains("other times"), "{together}");
 }
