@@ -138,7 +138,7 @@ impl NextStep {
 /// The name in an error of the resolver of Go or Node.js.
 fn unresolved_name(entry: &LogEntry) -> Option<String> {
     static NAME: LazyLock<Regex> = LazyLock::new(|| {
-        let pattern = r"(?i-u)(?:tcp: lookup|getaddrinfo (?:enotfound|eai_again)) ([a-z0-9][a-z0-9_.-]{0,252})(?:[^a-z0-9_.@-]|$)";
+        let pattern = r"(?i-u)(?:tcp: lookup|getaddrinfo (?:enotfound|eai_again)) ([a-z0-9][a-z0-9_.-]{0,252})(?:[^a-z0-9_.-]|$)";
         Regex::new(pattern).expect("the pattern is valid; a test uses it")
     });
     let found = NAME.captures(entry.text().as_bytes())?.get(1)?;
