@@ -209,8 +209,8 @@ impl<'d> Reader<'d> {
         let stop = self.stop.take();
 
         let mut reading = Reading::new(self, CaptureInput::names(&inputs), is_live, sink);
-        if let Some(unnamed_ids) = &mut reading.selection.unnamed_ids {
-            unnamed_ids.was_searched = was_searched;
+        if let Some(missed_topics) = &mut reading.selection.missed_topics {
+            missed_topics.is_searched = was_searched;
         }
         if is_live {
             reading.streams(inputs, stop.as_deref(), sink);

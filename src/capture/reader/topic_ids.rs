@@ -81,53 +81,77 @@ impl SessionSink for Discard {
     }
 }
 
-/// Detects that a filter may have missed a topic in messages that have only its id.
-pub(super) struct UnnamedIds {
+/// Detects that a filter may have missed messages, because it has the name of a topic and they have only the id, or the
+/// other way round.
+pub(super) struct MissedTopics {
     /// The topics of `--topic`.
     wanted: Vec<String>,
     /// The filter without them.
     others: Filter,
+    /// Whether the filter has the name of a topic.
+    has_names: bool,
     /// The ids without a name in the messages that could match if they had one.
     unnamed: BTreeSet<TopicId>,
+    /// The ids in the filter that have no name yet.
+    wanted_ids: Vec<TopicId>,
+    /// The topics of the messages that could match if they had one of those ids.
+    earlier_names: BTreeSet<String>,
     /// A note for each id whose name came too late.
     late: Vec<String>,
-    /// Whether the inputs were searched for names, so that none can come too late.
-    pub was_searched: bool,
+    /// Whether the inputs are searched for names, so that none can come too late.
+    pub is_searched: bool,
 }
 
-impl UnnamedIds {
-    /// Returns `None` if the filter has no name of a topic.
-    pub fn of(filter: &Filter) -> Option<UnnamedIds> {
-        let has_name = filter.topics.iter().any(|topic| parse_topic_id(topic).is_none())
+impl MissedTopics {
+    /// Returns `None` if the filter has neither the name nor the id of a topic.
+    pub fn of(filter: &Filter) -> Option<MissedTopics> {
+        let has_names = filter.topics.iter().any(|topic| parse_topic_id(topic).is_none())
             || filter.query.as_ref().is_some_and(Query::compares_topic_names);
-        has_name.then(|| UnnamedIds {
+        let of_options = filter.topics.iter().filter_map(|topic| parse_topic_id(topic));
+        let ids: BTreeSet<_> = of_options.chain(filter.query.iter().flat_map(Query::topic_ids)).collect();
+        if !has_names && ids.is_empty() {
+            return None;
+        }
+        Some(MissedTopics {
             wanted: filter.topics.clone(),
             others: Filter { topics: Vec::new(), ..filter.clone() },
+            has_names,
             unnamed: BTreeSet::new(),
+            wanted_ids: Vec::from_iter(ids),
+            earlier_names: BTreeSet::new(),
             late: Vec::new(),
-            was_searched: false,
+            is_searched: false,
         })
     }
 
     /// Sees each message, whether it matches or not.
     pub fn see(&mut self, message: &Message<'_>, row: &Row<'_>) {
         if message.tree.names_topics() {
-            self.resolve(row.context);
+            self.resolve_unnamed(row.context);
         }
+        self.resolve_wanted(row.context.names);
         let query = self.others.query.as_ref();
-        for topic in message.summary.topics.iter() {
-            let is_asked_for =
-                || self.wanted.contains(topic) || query.is_some_and(|query| query.mentions(topic));
-            if let Some(id) = parse_topic_id(topic)
+        let may_match = |despite: fn(&Query, &Row<'_>) -> bool| {
+            self.others.options_want(row) && query.is_none_or(|query| despite(query, &row.on_trial()))
+        };
+        for topic in message.summary.topics.iter().filter(|topic| !self.wanted.contains(topic)) {
+            if !self.wanted_ids.is_empty()
+                && self.earlier_names.len() < MAX_UNNAMED
+                && !self.earlier_names.contains(topic)
+                && may_match(Query::may_match_by_topic_id)
+            {
+                self.earlier_names.insert(topic.clone());
+            }
+            if self.has_names
+                && let Some(id) = parse_topic_id(topic)
                 && !self.unnamed.contains(&id)
                 && row.context.names.name(&id).is_none()
-                && !is_asked_for()
-                && self.others.options_want(row)
-                && query.is_none_or(|query| query.may_match_by_topic(&row.on_trial()))
+                && !query.is_some_and(|query| query.mentions(topic))
+                && may_match(Query::may_match_by_topic)
             {
                 if self.unnamed.len() < MAX_UNNAMED {
                     self.unnamed.insert(id);
-                } else if !self.was_searched {
+                } else if !self.is_searched {
                     row.context.budget.report_limit(
                         "--topic may have missed messages, since too many topic ids have no name",
                         "read a capture from a file",
@@ -155,7 +179,7 @@ impl UnnamedIds {
         notes
     }
 
-    fn resolve(&mut self, context: Context<'_>) {
+    fn resolve_unnamed(&mut self, context: Context<'_>) {
         self.unnamed.retain(|id| {
             let Some(name) = context.names.name(id) else { return true };
             let remedy = if self.wanted.iter().any(|wanted| wanted == name) {
@@ -173,40 +197,12 @@ impl UnnamedIds {
             false
         });
     }
-}
 
-/// Detects that a filter by topic id has missed messages that have only the name, because it was not known yet.
-pub(super) struct WantedIds {
-    /// The ids in the filter that have no name yet.
-    unnamed: Vec<TopicId>,
-    /// The topics of `--topic`, and the filter without them.
-    wanted: Vec<String>,
-    others: Filter,
-    /// The topics of the messages so far that could match.
-    earlier_names: BTreeSet<String>,
-    pub notes: Vec<String>,
-}
-
-impl WantedIds {
-    /// Returns `None` if the filter has no id of a topic.
-    pub fn of(filter: &Filter) -> Option<WantedIds> {
-        let of_options = filter.topics.iter().filter_map(|topic| parse_topic_id(topic));
-        let unnamed: BTreeSet<_> = of_options.chain(filter.query.iter().flat_map(Query::topic_ids)).collect();
-        (!unnamed.is_empty()).then(|| WantedIds {
-            unnamed: Vec::from_iter(unnamed),
-            wanted: filter.topics.clone(),
-            others: Filter { topics: Vec::new(), ..filter.clone() },
-            earlier_names: BTreeSet::new(),
-            notes: Vec::new(),
-        })
-    }
-
-    /// Sees each message, whether it matches or not.
-    pub fn see(&mut self, message: &Message<'_>, row: &Row<'_>) {
-        self.unnamed.retain(|id| {
-            let Some(name) = row.context.names.name(id) else { return true };
+    fn resolve_wanted(&mut self, names: &TopicNames) {
+        self.wanted_ids.retain(|id| {
+            let Some(name) = names.name(id) else { return true };
             if self.earlier_names.contains(name) || self.earlier_names.len() == MAX_UNNAMED {
-                self.notes.push(format!(
+                self.late.push(format!(
                     "earlier messages have only the name of topic {}, and were read before it was known as {}; filter \
                      by the name, or read the capture from a file, which is searched for names first",
                     escape::quoted(name),
@@ -215,20 +211,6 @@ impl WantedIds {
             }
             false
         });
-        if self.unnamed.is_empty() {
-            return;
-        }
-        let query = self.others.query.as_ref();
-        for topic in message.summary.topics.iter() {
-            if self.earlier_names.len() < MAX_UNNAMED
-                && !self.earlier_names.contains(topic)
-                && !self.wanted.contains(topic)
-                && self.others.options_want(row)
-                && query.is_none_or(|query| query.may_match_by_topic_id(&row.on_trial()))
-            {
-                self.earlier_names.insert(topic.clone());
-            }
-        }
     }
 }
 

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use super::exchanges::{Event, Exchanges, RequestId};
 use super::note_scope::NoteScope;
-use super::topic_ids::{ShownIds, UnnamedIds, WantedIds};
+use super::topic_ids::{MissedTopics, ShownIds};
 use super::{Note, Outcome, SessionSink, Sieve, Sink};
 use crate::capture::query::{Basis, Column, Unanswered};
 use crate::capture::tcp::Opening;
@@ -28,10 +28,8 @@ pub(super) struct Selection<'c> {
     context: Basis<'c>,
     /// `None` if it has no conditions.
     sieve: Option<Sieve>,
-    /// `None` if the filter has no name of a topic.
-    pub unnamed_ids: Option<UnnamedIds>,
-    /// `None` if the filter has no id of a topic.
-    wanted_ids: Option<WantedIds>,
+    /// `None` if the filter is not about topics.
+    pub missed_topics: Option<MissedTopics>,
     /// `None` unless the sink has a column of topics.
     shown_ids: Option<ShownIds>,
     /// `None` unless the question is about both halves of an exchange.
@@ -84,8 +82,7 @@ impl<'c> Selection<'c> {
         let columns = [&filter.columns(), columns].concat();
         Selection {
             sieve: (filter != Filter::default()).then(|| Sieve::new(filter.clone())),
-            unnamed_ids: UnnamedIds::of(&filter),
-            wanted_ids: WantedIds::of(&filter),
+            missed_topics: MissedTopics::of(&filter),
             shown_ids,
             exchanges: Exchanges::of(&columns, &context.budget),
             legs: None,
@@ -136,8 +133,7 @@ impl<'c> Selection<'c> {
             let catalogue = self.context.catalogue;
             filter_notes.extend(sieve.iter().flat_map(|sieve| sieve.unmatched_values(catalogue, messages)));
         }
-        filter_notes.extend(self.unnamed_ids.iter().flat_map(UnnamedIds::notes));
-        filter_notes.extend(self.wanted_ids.iter().flat_map(|ids| ids.notes.iter().cloned()));
+        filter_notes.extend(self.missed_topics.iter().flat_map(MissedTopics::notes));
         filter_notes.extend(self.shown_ids.as_ref().and_then(ShownIds::note));
         filter_notes.extend(self.scope.as_ref().and_then(|scope| scope.summary()));
         Outcome {
@@ -169,11 +165,8 @@ impl<'c> Selection<'c> {
         let has_room = !self.has_enough() && self.error.is_none();
         let Some(sieve) = &mut self.sieve else { return has_room };
         let row = self.filter.row(message, self.context.with(names));
-        if let Some(unnamed_ids) = &mut self.unnamed_ids {
-            unnamed_ids.see(message, &row);
-        }
-        if let Some(wanted_ids) = &mut self.wanted_ids {
-            wanted_ids.see(message, &row);
+        if let Some(missed_topics) = &mut self.missed_topics {
+            missed_topics.see(message, &row);
         }
         let is_wanted = has_room && sieve.wants(&row);
         if let Some(scope) = &mut self.scope {
