@@ -7,6 +7,7 @@ use std::sync::{Arc, OnceLock};
 
 use super::{CaptureNote, ClosedConnection, Endpoint, Message, Time};
 use crate::capture::query::{Column, Context, Moment, Query, Row};
+use crate::inspect::topic_names::{TopicId, parse_topic_id};
 use crate::protocol::schema::Direction;
 
 /// Conditions for messages. Empty fields match any message. A field with several values matches each of them.
@@ -83,6 +84,15 @@ impl Filter {
         !self.topics.is_empty() || self.columns().iter().any(Column::names_topics)
     }
 
+    /// The ids with which it compares the names of topics, without duplicates.
+    pub(crate) fn topic_ids(&self) -> Vec<TopicId> {
+        let of_options = self.topics.iter().filter_map(|topic| parse_topic_id(topic));
+        let mut ids = Vec::from_iter(of_options.chain(self.query.iter().flat_map(Query::topic_ids)));
+        ids.sort_unstable();
+        ids.dedup();
+        ids
+    }
+
     /// Whether a request can match or not, depending on what becomes of it.
     pub fn needs_responses(&self) -> bool {
         self.columns().iter().any(Column::waits_for_response)
@@ -154,6 +164,12 @@ impl Filter {
     pub(crate) fn for_unanswered(&self) -> Option<Filter> {
         let filter = Filter { direction: None, errors: false, slower_than: None, ..self.clone() };
         (filter != *self).then_some(filter)
+    }
+
+    /// The conditions that have the same result for a request and its response.
+    pub(crate) fn for_exchanges(&self) -> Filter {
+        let Filter { apis, client_ids, connections, hosts, origin, .. } = self.clone();
+        Filter { apis, client_ids, connections, hosts, origin, ..Filter::default() }
     }
 
     /// Whether the connection of a note matches.

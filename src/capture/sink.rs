@@ -70,6 +70,11 @@ pub trait SessionSink: Sink {
         false
     }
 
+    /// Which names of topic ids it needs before the messages that have them. Files are then searched for these.
+    fn needs_names(&self) -> Option<NeededNames> {
+        None
+    }
+
     /// Whether the bytes of records are needed. Otherwise they can be zeros.
     fn needs_records(&self) -> bool {
         true
@@ -97,6 +102,37 @@ pub trait SessionSink: Sink {
     fn is_done(&self) -> bool {
         false
     }
+}
+
+/// What a sink needs the names of topic ids for.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct NeededNames {
+    /// How far ahead they are worth looking for.
+    pub reach: Reach,
+    /// Whether it also needs them for the messages that it [skips](SessionSink::skip).
+    pub is_for_skipped: bool,
+    /// Whether it prints rows with topics, so that a name which comes too late gets a note.
+    pub is_for_rows: bool,
+}
+
+impl NeededNames {
+    /// For the trees of the selected messages, or a list that can be browsed.
+    pub const OF_MESSAGES: NeededNames =
+        NeededNames { reach: Reach::Near, is_for_skipped: false, is_for_rows: false };
+
+    /// For the rows of a list or a table.
+    pub fn of_rows(reach: Reach) -> NeededNames {
+        NeededNames { reach, is_for_skipped: false, is_for_rows: true }
+    }
+}
+
+/// How far a file is searched for the name of a topic id.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Reach {
+    /// Only so far that output which is printed as it goes starts within seconds.
+    Near,
+    /// Up to its end.
+    Whole,
 }
 
 /// Something to say about the input that does not belong to one message: lost packets, TLS without its secrets, a

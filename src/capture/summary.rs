@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Identity;
 use super::names::Names;
-use crate::inspect::topic_names::TopicNames;
+use crate::inspect::topic_names::{TopicId, TopicNames, topic_id_text};
 use crate::inspect::walk::{Found, Places, Walk};
 
 use crate::inspect::error_meaning::Meaning;
@@ -21,6 +21,8 @@ pub struct Summary {
     pub topics: Names,
     /// Whether there are more topics than fit in the budget.
     pub more_topics: bool,
+    /// The ids among the topics. A name can look like an id.
+    pub unnamed_ids: Vec<TopicId>,
     /// The groups in order, without duplicates.
     pub groups: Names,
     /// Whether there are more groups than fit in the budget.
@@ -64,6 +66,7 @@ impl Summary {
             Summary {
                 topics,
                 more_topics: false,
+                unnamed_ids: _,
                 groups,
                 more_groups: false,
                 records: 0,
@@ -94,8 +97,19 @@ impl Summary {
 
     /// Clears the summary but keeps its allocations.
     pub(super) fn clear(&mut self) {
-        let Summary { topics, more_topics, groups, more_groups, records, sets, record_bytes, error } = self;
+        let Summary {
+            topics,
+            more_topics,
+            unnamed_ids,
+            groups,
+            more_groups,
+            records,
+            sets,
+            record_bytes,
+            error,
+        } = self;
         topics.clear();
+        unnamed_ids.clear();
         groups.clear();
         (*more_topics, *more_groups) = (false, false);
         (*records, *sets, *record_bytes) = (0, 0, 0);
@@ -107,7 +121,7 @@ impl Summary {
         let names = self.topics.iter().chain(self.groups.iter());
         let names: usize = names.map(|name| name.capacity() + size_of::<String>() + 16).sum();
         let error = self.error.as_ref().map_or(0, |error| error.path.capacity() + 64);
-        size_of::<Summary>() + names + error
+        size_of::<Summary>() + names + size_of_val(&self.unnamed_ids[..]) + error
     }
 
     /// Summarizes a message, or its first section.
@@ -129,9 +143,7 @@ impl Summary {
         for found in Walk::new(tree, data, Marks::SUMMARIZED) {
             match found.mark {
                 Marks::TOPIC => add(&mut self.topics, &mut self.more_topics, &found.text(), names),
-                Marks::TOPIC_ID if !found.is_zero() => {
-                    add(&mut self.topics, &mut self.more_topics, &names.name_or_id(found.bytes), names);
-                }
+                Marks::TOPIC_ID if !found.is_zero() => self.add_topic_id(found.bytes, names),
                 Marks::GROUP => add(&mut self.groups, &mut self.more_groups, &found.text(), names),
                 Marks::BATCH => self.batch(tree, found.index, data),
                 Marks::ERROR_CODE if self.error.is_none() => {
@@ -140,6 +152,30 @@ impl Summary {
                 _ => {}
             }
         }
+    }
+
+    fn add_topic_id(&mut self, id: &[u8], names: &TopicNames) {
+        if let Some(name) = names.name(id) {
+            return add(&mut self.topics, &mut self.more_topics, name, names);
+        }
+        let before = self.topics.len();
+        add(&mut self.topics, &mut self.more_topics, &topic_id_text(id), names);
+        if self.topics.len() > before
+            && let Ok(id) = id.try_into()
+        {
+            self.unnamed_ids.push(id);
+        }
+    }
+
+    /// The summary with the names that have become known since it was made.
+    pub(super) fn renamed(&self, names: &TopicNames) -> Summary {
+        let mut renamed = self.clone();
+        renamed.topics.clear();
+        for topic in self.topics.iter() {
+            add(&mut renamed.topics, &mut renamed.more_topics, names.resolve(topic), names);
+        }
+        renamed.unnamed_ids.retain(|id| names.name(id).is_none());
+        renamed
     }
 
     fn batch(&mut self, tree: &Tree, index: usize, data: Data<'_>) {

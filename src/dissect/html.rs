@@ -7,7 +7,7 @@ use super::error::{Error, Result};
 use super::html_findings;
 use crate::capture::file::is_capture;
 use crate::capture::reader::{Note, Reader, Sink};
-use crate::capture::{self, TopicNames};
+use crate::capture::{self, NeededNames, SessionSink, TopicNames};
 use crate::input::conversation::Wanted;
 use crate::input::frames::Frames;
 use crate::input::log::content::is_segment;
@@ -167,5 +167,15 @@ impl Sink for Messages<'_> {
 
     fn note(&mut self, note: &Note) -> io::Result<()> {
         self.printer.note(self.out, &note.to_string())
+    }
+
+    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
+        Some(self)
+    }
+}
+
+impl SessionSink for Messages<'_> {
+    fn needs_names(&self) -> Option<NeededNames> {
+        Some(NeededNames::OF_MESSAGES)
     }
 }

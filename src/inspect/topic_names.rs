@@ -3,6 +3,8 @@
 
 use std::borrow::Cow;
 use std::collections::HashMap;
+use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -26,6 +28,11 @@ pub(crate) fn parse_topic_id(text: &str) -> Option<TopicId> {
     URL_SAFE_NO_PAD.decode(text).ok()?.try_into().ok()
 }
 
+/// An id as Kafka writes it.
+pub(crate) fn topic_id_text(id: &[u8]) -> String {
+    URL_SAFE_NO_PAD.encode(id)
+}
+
 /// Known topic names.
 #[derive(Clone, Debug)]
 pub struct TopicNames {
@@ -39,6 +46,28 @@ pub struct TopicNames {
     forgotten: u64,
     /// Where it is reported if these names or those of a summary do not fit.
     budget: Option<Budget>,
+    /// The names that later messages have, if the input is searched for them, and the edition that was taken last.
+    later: Option<Arc<LaterNames>>,
+    edition: usize,
+}
+
+/// The names that a search ahead of the reader has found. All copies of the reader's [`TopicNames`] share it, and take its
+/// news with their next message.
+#[derive(Default, Debug)]
+pub struct LaterNames {
+    names: Mutex<Vec<(TopicId, String)>>,
+    /// The number of times that they were replaced. It spares each message the lock.
+    edition: AtomicUsize,
+}
+
+impl LaterNames {
+    /// Replaces the names with all that the search has by now.
+    pub(crate) fn publish(&self, found: &TopicNames) {
+        let all = found.older.by_id.iter().chain(&found.names.by_id);
+        let mut names = self.names.lock().unwrap_or_else(PoisonError::into_inner);
+        *names = all.map(|(id, name)| (*id, name.to_string())).collect();
+        self.edition.fetch_add(1, Relaxed);
+    }
 }
 
 #[derive(Clone, Default, Debug)]
@@ -66,6 +95,8 @@ impl TopicNames {
             max_memory,
             forgotten: 0,
             budget: None,
+            later: None,
+            edition: 0,
         }
     }
 
@@ -73,6 +104,28 @@ impl TopicNames {
     #[doc(hidden)]
     pub fn within(budget: &Budget) -> TopicNames {
         TopicNames { budget: Some(budget.clone()), ..TopicNames::with_memory(budget.limit(Share::Names) / 2) }
+    }
+
+    /// Also gets the names that a search finds.
+    pub(crate) fn with_later(self, later: Option<Arc<LaterNames>>) -> TopicNames {
+        TopicNames { later, ..self }
+    }
+
+    /// Whether the search has found names since they were last [taken](TopicNames::catch_up).
+    #[inline]
+    pub(crate) fn is_behind(&self) -> bool {
+        self.later.as_ref().is_some_and(|later| later.edition.load(Relaxed) != self.edition)
+    }
+
+    /// Takes the names that the search has found.
+    #[cold]
+    pub(crate) fn catch_up(&mut self) {
+        let Some(later) = self.later.clone() else { return };
+        let names = later.names.lock().unwrap_or_else(PoisonError::into_inner);
+        self.edition = later.edition.load(Relaxed);
+        for (id, name) in names.iter() {
+            self.insert(*id, name);
+        }
     }
 
     /// The memory for the topics or the groups of one message, in bytes.
@@ -97,9 +150,7 @@ impl TopicNames {
     /// The name of a topic, or its id if the name is unknown.
     #[doc(hidden)]
     pub fn name_or_id(&self, id: &[u8]) -> Cow<'_, str> {
-        // As Kafka formats it.
-        let text = || Cow::Owned(URL_SAFE_NO_PAD.encode(id));
-        self.name(id).map_or_else(text, Cow::Borrowed)
+        self.name(id).map_or_else(|| Cow::Owned(topic_id_text(id)), Cow::Borrowed)
     }
 
     /// The number of known names.
@@ -119,6 +170,11 @@ impl TopicNames {
         self.forgotten
     }
 
+    /// A number that changes whenever a name is added.
+    pub(crate) fn learned(&self) -> u64 {
+        self.len() as u64 + self.forgotten
+    }
+
     /// Adds the names of a message that has both ids and names.
     #[doc(hidden)]
     pub fn learn(&mut self, tree: &Tree, data: Data<'_>) {
@@ -129,6 +185,9 @@ impl TopicNames {
     #[doc(hidden)]
     #[inline]
     pub fn learn_from_message(&mut self, tree: &Tree, data: Data<'_>) -> bool {
+        if self.is_behind() {
+            self.catch_up();
+        }
         // The first name of an id stays, so it must not come from a client whose fields are out of place.
         let has_names = tree.names_topics() && (tree.read_as != ReadAs::Request || tree.is_sound());
         if has_names {
@@ -178,12 +237,6 @@ impl TopicNames {
     pub(crate) fn is_among(&self, topic: &str, wanted: &[String]) -> bool {
         let topic = self.resolve(topic);
         wanted.iter().any(|wanted| self.resolve(wanted) == topic)
-    }
-
-    /// All ids with their names.
-    pub(crate) fn all(&self) -> Vec<(TopicId, String)> {
-        let all = self.older.by_id.iter().chain(&self.names.by_id);
-        all.map(|(id, name)| (*id, name.to_string())).collect()
     }
 
     pub(crate) fn insert(&mut self, id: [u8; 16], name: &str) {

@@ -8,7 +8,8 @@ use crate::analysis::events::Event;
 use crate::analysis::ledger::Ledger;
 use crate::capture::tcp::Opening;
 use crate::capture::{
-    CaptureNote, ClosedConnection, Gap, Message, Note, Segment, SessionSink, Sink, TopicNames,
+    CaptureNote, ClosedConnection, Gap, Message, NeededNames, Note, Reach, Segment, SessionSink, Sink,
+    TopicNames,
 };
 use crate::protocol::layout::Catalogue;
 use crate::support::budget::Budget;
@@ -53,6 +54,11 @@ pub(in crate::analysis) trait EventReceiver {
     /// Whether the exchanges of a relay are to count once. Events can then wait for up to 30 s of the capture.
     fn needs_legs(&self) -> bool {
         false
+    }
+
+    /// How far a file is searched for the names of topic ids.
+    fn reach(&self) -> Reach {
+        Reach::Whole
     }
 
     /// Whether events are to have what only TCP segments show, such as round trips and retransmissions.
@@ -136,6 +142,10 @@ impl<R: EventReceiver> SessionSink for EventSink<'_, R> {
 
     fn skip_closed(&mut self, connection: &ClosedConnection) {
         self.events.skip_closed(connection, &mut self.receiver);
+    }
+
+    fn needs_names(&self) -> Option<NeededNames> {
+        Some(NeededNames { reach: self.receiver.reach(), is_for_skipped: true, is_for_rows: false })
     }
 
     fn needs_segments(&self) -> bool {

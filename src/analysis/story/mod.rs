@@ -31,8 +31,8 @@ use super::pipeline::{EventReceiver, EventSink, Patience};
 use crate::capture::query::Basis;
 use crate::capture::tcp::Opening;
 use crate::capture::{
-    CaptureNote, ClosedConnection, Duration, Endpoint, Filter, Message, Note, Period, SessionSink, Side,
-    Sink, Time, TopicNames, elapsed,
+    CaptureNote, ClosedConnection, Duration, Endpoint, Filter, Message, Note, Period, Reach, SessionSink,
+    Side, Sink, Time, TopicNames, elapsed,
 };
 use crate::protocol::api_keys::{FETCH, JOIN_GROUP, SASL_AUTHENTICATE};
 use crate::protocol::layout::Catalogue;
@@ -195,6 +195,10 @@ impl<A: Audience> Telling<'_, A> {
 }
 
 impl<A: Audience> EventReceiver for Telling<'_, A> {
+    fn reach(&self) -> Reach {
+        Reach::Near
+    }
+
     fn event(&mut self, event: &events::Event<'_>, cluster: &Cluster, ledger: &Ledger) {
         self.start = cluster.start();
         self.teller.event(event, cluster, ledger);

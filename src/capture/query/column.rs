@@ -152,6 +152,11 @@ impl Column {
             || self.property().is_some_and(|property| property.needs == Need::Response)
     }
 
+    /// Whether it begins with `request.` or `response.`.
+    pub(crate) fn is_of_a_half(&self) -> bool {
+        self.0.half.is_some()
+    }
+
     /// Whether it is read from the messages of one direction, also for their other halves.
     pub fn is_taken_from(&self, direction: Direction) -> bool {
         self.0.half == Some(direction)

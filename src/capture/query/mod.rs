@@ -196,6 +196,14 @@ impl Query {
         self.may_match_despite(row, |check| check.topic_ids().next().is_some())
     }
 
+    /// Whether a message can match once its topic ids have names. Records are not read to find that out: their schemas can
+    /// depend on the name.
+    pub(crate) fn may_match_with_names(&self, row: &Row<'_>) -> bool {
+        self.may_match_despite(row, |check| {
+            check.column.names_topics() || check.column.level() >= Level::Batch
+        })
+    }
+
     fn may_match_despite(&self, row: &Row<'_>, is_undecided: fn(&Check) -> bool) -> bool {
         self.condition.can_be(true, row, &|check, result| {
             is_undecided(check) || self.is_for_rows && check.can_differ_in_rows(result)

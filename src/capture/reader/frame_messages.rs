@@ -6,6 +6,7 @@ use std::io::{self, Read};
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 
+use super::name_search::NameSource;
 use super::selected::Selection;
 use super::{NODES, Note, Outcome, Reader, SessionSink, Sink};
 use crate::capture::query::Basis;
@@ -219,21 +220,24 @@ impl FrameMessages {
 impl<'d> Reader<'d> {
     /// Reads inputs with frames as one conversation. If the sink fails, the outcome is that of the part before.
     pub fn read_frames(
-        self,
+        mut self,
         inputs: Vec<FrameInput>,
         stated: Stated,
         sink: &mut (dyn Sink + Send),
     ) -> (Outcome, io::Result<()>) {
+        let search = self.needed_names(sink).map(|needed| {
+            let source = self.frames_in_memory(&inputs, stated.clone());
+            self.name_search(source, needed)
+        });
         let mut reader = self.frame_reader();
-        reader.frames = Frames::of(stated.clone()).within(&self.settings.budget).with_parts();
+        reader.frames = Frames::of(stated).within(&self.settings.budget).with_parts();
+        reader.messages.names = self.settings.topic_names();
         let catalogue = self.catalogue;
-        if self.needs_all_names() {
-            let starts = inputs.iter().map(|input| (&input.begun[..], &input.line_ends[..]));
-            reader.messages.look_up_names(catalogue, Frames::of(stated).with_parts(), starts);
-        }
         let Reader { settings, filter, columns, first, .. } = self;
         let budget = settings.budget;
         let mut selection = Selection::new(filter, &columns, first, Basis::new(catalogue, &budget));
+        selection.prepare_for(sink);
+        selection.search_names(search);
         let (mut selected, mut messages, mut failed_inputs) = (selection.before(sink), 0, 0);
         for input in inputs {
             if selected.is_done() {
@@ -269,6 +273,20 @@ impl<'d> Reader<'d> {
         }
         let result = selected.finish();
         (Outcome { failed_inputs, ..selection.outcome(messages) }, result)
+    }
+
+    /// The parts of inputs that have been read, for a search for the names of topic ids.
+    fn frames_in_memory(&self, inputs: &[FrameInput], stated: Stated) -> NameSource<'d> {
+        let starts =
+            Vec::from_iter(inputs.iter().map(|input| (input.begun.clone(), input.line_ends.clone())));
+        let catalogue = self.catalogue;
+        let budget = self.settings.budget.clone();
+        NameSource::Frames(Box::new(move || {
+            let mut messages = FrameMessages::new(&budget);
+            let starts = starts.iter().map(|(bytes, line_ends)| (&bytes[..], &line_ends[..]));
+            messages.look_up_names(catalogue, Frames::of(stated.clone()).with_parts(), starts);
+            messages.names
+        }))
     }
 
     /// Begins a conversation whose inputs the caller passes one by one. The filter is not applied.

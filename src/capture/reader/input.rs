@@ -89,14 +89,15 @@ impl CaptureInput {
         Some(survey)
     }
 
-    /// The same capture, unless it can be read only once.
-    pub(super) fn again(&self) -> Option<CaptureInput> {
-        let Source::Repeatable(open) = &self.source else { return None };
-        Some(CaptureInput {
-            name: self.name.clone(),
-            size: self.size,
-            source: Source::Repeatable(Arc::clone(open)),
-        })
+    /// The packets of captures for another reading, unless one can be read only once.
+    pub(super) fn merge_again<'r>(inputs: &[CaptureInput]) -> Option<Merge<Box<dyn Read + Send + 'r>>> {
+        let mut sources = Vec::new();
+        for input in inputs {
+            let Source::Repeatable(open) = &input.source else { return None };
+            let open = Arc::clone(open);
+            sources.push(MergeSource::Closed(Box::new(move || open().map(|file| file as _))));
+        }
+        Some(Merge::from_sources(sources))
     }
 }
 

@@ -2,8 +2,8 @@
 //!
 //! A [`Reader`] passes the messages and notes of captures to a [`Sink`]. Large files take up to three threads: one
 //! reads packets up to their TCP segments (`read_ahead`), one decodes messages, and one runs the sink (`relay`).
-//! Streams take one, so that their messages are not delayed. A capture is read once, except that a filter by topic
-//! first looks through files for the names of topic ids (`topic_ids`).
+//! Streams take one, so that their messages are not delayed. A capture is read once, except that files are
+//! searched ahead for the names of topic ids that are needed and not known yet (`name_search`).
 //!
 //! Frames outside of captures have no connections and no times; [`Frames`](crate::input::frames::Frames) identifies
 //! them one by one, and `frame_messages` passes them to the same filters and sinks.
@@ -17,6 +17,7 @@ mod frame_selection;
 mod input;
 mod items;
 mod live;
+mod name_search;
 mod note_scope;
 mod packets;
 mod read_ahead;
@@ -81,8 +82,6 @@ pub struct Reader<'d> {
     pub(crate) filter: Filter,
     /// The columns that the sink reads.
     columns: Vec<Column>,
-    /// The one of them that it sorts or groups by.
-    sort_column: Option<Column>,
     first: Option<u64>,
     keys: Option<KeyLog>,
     /// Key logs are read when the budget is known.
@@ -203,15 +202,19 @@ impl<'d> Reader<'d> {
         inputs: Vec<CaptureInput>,
         sink: &mut (dyn Sink + Send),
     ) -> (Outcome, io::Result<()>) {
-        let was_searched = self.look_up_topic_ids(&inputs);
+        let search = match (self.needed_names(sink), CaptureInput::merge_again(&inputs)) {
+            (Some(needed), Some(packets)) => {
+                let source = self.second_reading(Items::new(packets), CaptureInput::names(&inputs));
+                Some(self.name_search(source, needed))
+            }
+            _ => None,
+        };
         let is_live = inputs.iter().any(|input| input.size.is_none());
         let threads = self.file_threads(&inputs);
         let stop = self.stop.take();
 
         let mut reading = Reading::new(self, CaptureInput::names(&inputs), is_live, sink);
-        if let Some(missed_topics) = &mut reading.selection.missed_topics {
-            missed_topics.is_searched = was_searched;
-        }
+        reading.selection.search_names(search);
         if is_live {
             reading.streams(inputs, stop.as_deref(), sink);
         } else {
@@ -228,7 +231,14 @@ impl<'d> Reader<'d> {
     /// # Errors
     /// Returns the first error of the sink.
     pub fn read_bytes(self, name: &str, capture: &[u8], sink: &mut (dyn Sink + Send)) -> io::Result<Outcome> {
-        let mut reading = Reading::new(self, vec![name.to_owned()], false, sink);
+        // The search borrows the capture, which need not live as long as the definitions.
+        let mut reader: Reader<'_> = self;
+        let search = reader.needed_names(sink).map(|needed| {
+            let source = reader.second_reading(Items::of(Box::new(capture)), vec![name.to_owned()]);
+            reader.name_search(source, needed)
+        });
+        let mut reading = Reading::new(reader, vec![name.to_owned()], false, sink);
+        reading.selection.search_names(search);
         Items::of(Box::new(capture) as Box<dyn Read>).for_each(|item| reading.item(item, sink));
         reading.finish(sink)
     }
@@ -282,7 +292,6 @@ impl<'d> Reader<'d> {
             settings: Settings::default(),
             filter: Filter::default(),
             columns: Vec::new(),
-            sort_column: None,
             first: None,
             keys: None,
             key_logs: Vec::new(),
@@ -301,10 +310,9 @@ impl<'d> Reader<'d> {
         Reader { filter: filter.clone(), ..self }
     }
 
-    /// Provides what these columns need when the sink reads them. It sorts or groups by `key`, so a topic must have the
-    /// same value in that from the start.
-    pub fn columns(self, columns: &[Column], key: Option<&Column>) -> Self {
-        Reader { columns: columns.to_vec(), sort_column: key.cloned(), ..self }
+    /// Provides what these columns need when the sink reads them.
+    pub fn columns(self, columns: &[Column]) -> Self {
+        Reader { columns: columns.to_vec(), ..self }
     }
 
     /// Whether the sink uses only the first section of a message with its records. That section is then as large as

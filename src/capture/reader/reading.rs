@@ -58,6 +58,7 @@ impl<'d> Reading<'d> {
         let mut selection = Selection::new(filter, &columns, first, Basis::new(catalogue, &budget));
         selection.is_undivided = is_undivided;
         selection.files = files.into();
+        selection.prepare_for(sink);
         if sink.session_sink().is_some_and(|sink| sink.needs_legs()) {
             selection.pair_legs();
         }

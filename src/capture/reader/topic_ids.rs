@@ -1,20 +1,13 @@
-//! Filters by topic name for messages that have only the id of their topic, and the other way round.
+//! Notes on topic ids whose names come too late for a filter or for the rows of a list, or never.
 //!
-//! Fetch and Produce have only ids since v13. A capture that begins in the middle of a conversation names them later,
-//! in the next Metadata response. So files are read for the names first. Other inputs cannot be, and get a note if
-//! messages were missed. So do ids that are never named.
+//! Files are searched for names (`name_search`), but a pipe cannot be, and a list looks ahead only so far.
 
 use std::collections::BTreeSet;
-use std::io;
 
-use super::decoding::CaptureDecoder;
-use super::{CaptureInput, Reader, SessionSink, Sink};
-use crate::capture::query::{Column, Context, Query, Row};
-use crate::capture::{Filter, Message, Settings, TopicNames};
-use crate::inspect::topic_names::{TopicId, parse_topic_id};
-use crate::protocol::decode::Frame;
-use crate::protocol::tree::{Limits, Tree};
-use crate::support::budget::Budget;
+use super::name_search::NEAR_STEPS;
+use crate::capture::query::{Context, Query, Row};
+use crate::capture::{Filter, Message, TopicNames};
+use crate::inspect::topic_names::{TopicId, parse_topic_id, topic_id_text};
 use crate::support::escape;
 
 /// The maximum number of ids without a name that are watched. With more, a filter cannot tell whether it
@@ -22,64 +15,6 @@ use crate::support::escape;
 const MAX_UNNAMED: usize = 10_000;
 /// The number of ids that a note names.
 const EXAMPLES: usize = 3;
-
-impl Reader<'_> {
-    /// Whether the names of topic ids are needed from the first message on.
-    pub(super) fn needs_all_names(&self) -> bool {
-        self.filter.needs_topic_names() || self.sort_column.as_ref().is_some_and(Column::names_topics)
-    }
-
-    /// Finds the names of all topic ids, if they are needed and the inputs can be read twice.
-    /// Returns whether they were searched.
-    pub(super) fn look_up_topic_ids(&mut self, inputs: &[CaptureInput]) -> bool {
-        if !self.needs_all_names() {
-            return false;
-        }
-        let Some(files) = inputs.iter().map(CaptureInput::again).collect::<Option<Vec<_>>>() else {
-            return false;
-        };
-        let has_thread = self.uses_threads(&files);
-        let settings = Settings {
-            limits: Limits { records: false, rules: false, nodes: super::NODES, ..self.settings.limits },
-            // The main reading has the same notes and reaches the same limits, and reports them.
-            budget: Budget::new(self.settings.budget.bytes()),
-            ..self.settings.clone()
-        };
-        // Key logs can be pipes, so they are read once. The search works on a copy: with the secrets that it finds on
-        // its way, the main reading would decrypt more than without the filter, and number the messages differently.
-        self.keys = self.take_keys();
-        let keys = self.keys.as_ref().map(|keys| keys.copy_within(&settings.budget));
-        let mut decoder = CaptureDecoder::new(self.catalogue, settings, CaptureInput::names(&files));
-        if let Some(keys) = keys {
-            decoder.session.set_key_log(keys, &mut Discard);
-        }
-
-        decoder.files(files, has_thread, &mut Discard);
-        decoder.session.finish(&mut Discard);
-
-        self.settings.known_topics = decoder.session.topic_names().all();
-        true
-    }
-}
-
-/// A sink that needs nothing.
-struct Discard;
-
-impl Sink for Discard {
-    fn message(&mut self, _: &mut Message<'_>, _: &TopicNames) -> io::Result<()> {
-        Ok(())
-    }
-
-    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
-        Some(self)
-    }
-}
-
-impl SessionSink for Discard {
-    fn needs_summary(&mut self, _: Frame<'_>, _: &Tree) -> bool {
-        false
-    }
-}
 
 /// Detects that a filter may have missed messages, because it has the name of a topic and they have only the id, or the
 /// other way round.
@@ -107,9 +42,8 @@ impl MissedTopics {
     pub fn of(filter: &Filter) -> Option<MissedTopics> {
         let has_names = filter.topics.iter().any(|topic| parse_topic_id(topic).is_none())
             || filter.query.as_ref().is_some_and(Query::compares_topic_names);
-        let of_options = filter.topics.iter().filter_map(|topic| parse_topic_id(topic));
-        let ids: BTreeSet<_> = of_options.chain(filter.query.iter().flat_map(Query::topic_ids)).collect();
-        if !has_names && ids.is_empty() {
+        let wanted_ids = filter.topic_ids();
+        if !has_names && wanted_ids.is_empty() {
             return None;
         }
         Some(MissedTopics {
@@ -117,7 +51,7 @@ impl MissedTopics {
             others: Filter { topics: Vec::new(), ..filter.clone() },
             has_names,
             unnamed: BTreeSet::new(),
-            wanted_ids: Vec::from_iter(ids),
+            wanted_ids,
             earlier_names: BTreeSet::new(),
             late: Vec::new(),
             is_searched: false,
@@ -145,6 +79,7 @@ impl MissedTopics {
             if self.has_names
                 && let Some(id) = parse_topic_id(topic)
                 && !self.unnamed.contains(&id)
+                && message.summary.unnamed_ids.contains(&id)
                 && row.context.names.name(&id).is_none()
                 && !query.is_some_and(|query| query.mentions(topic))
                 && may_match(Query::may_match_by_topic)
@@ -164,7 +99,7 @@ impl MissedTopics {
     /// A note for each id under which a topic was missed, and one for the ids that still have no name.
     pub fn notes(&self) -> Vec<String> {
         let mut notes = self.late.clone();
-        let mut ids = Vec::from_iter(self.unnamed.iter().take(EXAMPLES).map(text_of));
+        let mut ids = Vec::from_iter(self.unnamed.iter().take(EXAMPLES).map(|id| topic_id_text(id)));
         if let more @ 1.. = self.unnamed.len().saturating_sub(EXAMPLES) {
             let is_all = self.unnamed.len() < MAX_UNNAMED;
             ids.push(format!("and {}{more} more", if is_all { "" } else { "at least " }));
@@ -183,9 +118,9 @@ impl MissedTopics {
         self.unnamed.retain(|id| {
             let Some(name) = context.names.name(id) else { return true };
             let remedy = if self.wanted.iter().any(|wanted| wanted == name) {
-                format!("select them with --topic={}", text_of(id))
+                format!("select them with --topic={}", topic_id_text(id))
             } else if self.others.query.as_ref().is_some_and(|query| query.tells_apart(id, context)) {
-                format!("compare them with \"{}\"", text_of(id))
+                format!("compare them with \"{}\"", topic_id_text(id))
             } else {
                 return false;
             };
@@ -206,7 +141,7 @@ impl MissedTopics {
                     "earlier messages have only the name of topic {}, and were read before it was known as {}; filter \
                      by the name, or read the capture from a file, which is searched for names first",
                     escape::quoted(name),
-                    text_of(id),
+                    topic_id_text(id),
                 ));
             }
             false
@@ -214,10 +149,12 @@ impl MissedTopics {
     }
 }
 
-/// Detects that a column has shown a topic by its id, and later by its name.
+/// Detects that rows have shown a topic by its id, although a later message names it.
 #[derive(Default)]
 pub(super) struct ShownIds {
     unnamed: BTreeSet<TopicId>,
+    /// [`TopicNames::learned`] when these were last looked up.
+    learned: u64,
     /// The number of such topics, and the first.
     count: u64,
     example: Option<String>,
@@ -226,30 +163,27 @@ pub(super) struct ShownIds {
 impl ShownIds {
     /// Sees each message, and whether it is shown.
     pub fn see(&mut self, message: &Message<'_>, names: &TopicNames, is_shown: bool) {
-        if message.tree.names_topics() {
+        if names.learned() != self.learned {
+            self.learned = names.learned();
             self.unnamed.retain(|id| {
                 let Some(name) = names.name(id) else { return true };
                 self.count += 1;
-                self.example.get_or_insert_with(|| format!("{} is {}", text_of(id), escape::quoted(name)));
+                self.example
+                    .get_or_insert_with(|| format!("{} is {}", topic_id_text(id), escape::quoted(name)));
                 false
             });
         }
         if is_shown && self.unnamed.len() < MAX_UNNAMED {
-            let ids = message.summary.topics.iter().filter_map(|topic| parse_topic_id(topic));
-            self.unnamed.extend(ids.filter(|id| names.name(id).is_none()));
+            self.unnamed.extend(&message.summary.unnamed_ids);
         }
     }
 
     pub fn note(&self) -> Option<String> {
         Some(format!(
-            "some topics ({}) are shown by their id until a message names it: {}; a filter or --sort by topic searches a \
-             file for all names first",
+            "some topics ({}) are shown by their id until a message names it: {}; a capture file is searched for names \
+             {NEAR_STEPS} MiB ahead, and to its end for --sort, a filter by topic, or export -o",
             self.count,
             self.example.as_ref()?
         ))
     }
-}
-
-fn text_of(id: &TopicId) -> String {
-    TopicNames::default().name_or_id(id).into_owned()
 }

@@ -48,6 +48,7 @@ impl<'c> MessageDecoder<'c> {
     pub fn new(catalogue: &'c Catalogue, settings: &Settings) -> MessageDecoder<'c> {
         let mut decoder = Decoder::new(catalogue);
         decoder.limits = settings.limits;
+        decoder.is_for_names = settings.is_for_names;
         MessageDecoder {
             decoder,
             tree: Tree::new(),

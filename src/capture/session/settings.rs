@@ -1,6 +1,9 @@
 //! The settings of a session.
 
+use std::sync::Arc;
+
 use crate::capture::TopicNames;
+use crate::inspect::topic_names::LaterNames;
 use crate::protocol::tree::Limits;
 use crate::support::budget::Budget;
 
@@ -13,8 +16,10 @@ pub struct Settings {
     pub ports: Vec<u16>,
     /// The requests whose summaries are kept until their responses arrive.
     pub kept_summaries: KeptSummaries,
-    /// The names of topic ids that are known before the first message.
-    pub known_topics: Vec<([u8; 16], String)>,
+    /// The names of topic ids that a search ahead of the session finds.
+    pub later_names: Option<Arc<LaterNames>>,
+    /// Whether only the messages that can name topic ids are decoded beyond their headers.
+    pub is_for_names: bool,
     /// The memory budget. If the connections exceed their share, data of those idle for longest is dropped, which is
     /// reported to the budget.
     pub budget: Budget,
@@ -41,7 +46,8 @@ impl Default for Settings {
             limits: Limits::default(),
             ports: Vec::new(),
             kept_summaries: KeptSummaries::None,
-            known_topics: Vec::new(),
+            later_names: None,
+            is_for_names: false,
             budget: Budget::default(),
             short_cuts: true,
         }
@@ -51,10 +57,6 @@ impl Default for Settings {
 impl Settings {
     /// The topic names with which a session begins.
     pub fn topic_names(&self) -> TopicNames {
-        let mut names = TopicNames::within(&self.budget);
-        for (id, name) in &self.known_topics {
-            names.insert(*id, name);
-        }
-        names
+        TopicNames::within(&self.budget).with_later(self.later_names.clone())
     }
 }

@@ -10,6 +10,7 @@ use super::filter::invalid_name;
 use crate::cli::exit::Error;
 use crate::cli::inputs::capture_reader::say_notes;
 use kdissect::capture::query::{Column, Names, Order};
+use kdissect::capture::{NeededNames, Reach};
 use kdissect::render::capture::list;
 use kdissect::render::lists::ListFormat;
 use kdissect::render::printer::Form;
@@ -77,6 +78,14 @@ impl Layout {
     /// All columns that are read.
     pub fn columns(&self) -> Vec<Column> {
         self.chosen.iter().chain(&self.order.by).cloned().collect()
+    }
+
+    /// What the lines need the names of topic ids for, if they have any topics.
+    pub fn needed_names(&self) -> Option<NeededNames> {
+        if self.is_exact && !self.columns().iter().any(Column::names_topics) {
+            return None;
+        }
+        Some(NeededNames::of_rows(if self.order.holds_rows() { Reach::Whole } else { Reach::Near }))
     }
 
     /// Says which columns had no values, after a list that is not empty.

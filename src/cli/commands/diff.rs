@@ -15,7 +15,7 @@ use crate::cli::inputs::dumps::{Dumps, NamedDump, read_dumps};
 use crate::cli::inputs::key_log::key_log;
 use crate::cli::inputs::sources::{captures, make_segment};
 use crate::cli::terminal::streams::{Output, say, write_error, written};
-use kdissect::capture::{self, Identity, TopicNames};
+use kdissect::capture::{self, Identity, NeededNames, SessionSink, TopicNames};
 use kdissect::input::conversation::Reason;
 use kdissect::input::frames::{Frames, NO_SIZE, Stated};
 use kdissect::input::same_api::of_same_api;
@@ -309,6 +309,16 @@ impl Sink for Picker<'_> {
     fn note(&mut self, note: &Note) -> io::Result<()> {
         self.account.note(note);
         Ok(())
+    }
+
+    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
+        Some(self)
+    }
+}
+
+impl SessionSink for Picker<'_> {
+    fn needs_names(&self) -> Option<NeededNames> {
+        Some(NeededNames::OF_MESSAGES)
     }
 }
 

@@ -15,6 +15,7 @@ use crate::cli::output::output_files;
 use crate::cli::terminal::streams::{Output, print, say, written};
 use crate::cli::{budget, signals};
 use kdissect::capture::query::Names;
+use kdissect::capture::{NeededNames, Reach};
 use kdissect::render::export::{
     DataSet, FileFormat, RowSelection, Shape, Table, TextFormat, TextRows, Written,
 };
@@ -143,7 +144,7 @@ pub fn run(args: &ExportArgs, account: &RunAccount) -> Result<Outcome, Error> {
     let filtered = Vec::from_iter(filtered.iter().map(|table| table.names()));
     let names = Names::new(catalogue).in_tables(&filtered).in_segments(are_segments);
     let filter = args.capture.messages.filter(&args.capture.filter, names)?;
-    let input = RowSource::open(&args.capture, (catalogue, &filter), account)?;
+    let mut input = RowSource::open(&args.capture, (catalogue, &filter), account)?;
     if matches!(input, RowSource::Segments(_)) {
         if tables.iter().any(|table| *table != Table::Records) {
             return Err(Error("--tables: log segments only have records".to_owned()));
@@ -154,6 +155,7 @@ pub fn run(args: &ExportArgs, account: &RunAccount) -> Result<Outcome, Error> {
     match (output_files::named(&args.output), format) {
         (Some(folder), _) => {
             let tables = if tables.is_empty() { Table::ALL.to_vec() } else { tables };
+            input.name_topics(needed_names(&tables, Reach::Whole));
             let host = match &args.host_name {
                 Some(name) => name.clone(),
                 None => gethostname::gethostname().to_string_lossy().into_owned(),
@@ -189,6 +191,7 @@ pub fn run(args: &ExportArgs, account: &RunAccount) -> Result<Outcome, Error> {
                 [table] => table,
                 _ => return Err(Error("several tables need a directory; use -o DIR".to_owned())),
             };
+            input.name_topics(needed_names(&[table], Reach::Near));
             let out = io::BufWriter::new(Output::plain());
             let mut rows = match TextRows::new(out, format, table, shape) {
                 Ok(rows) => rows,
@@ -208,6 +211,11 @@ pub fn run(args: &ExportArgs, account: &RunAccount) -> Result<Outcome, Error> {
             Err(Error("Parquet files need a directory; use -o DIR, or --format csv or ndjson".to_owned()))
         }
     }
+}
+
+/// What tables need the names of topic ids for. That of messages has no topics.
+fn needed_names(tables: &[Table], reach: Reach) -> Option<NeededNames> {
+    (tables != [Table::Messages]).then(|| NeededNames::of_rows(reach))
 }
 
 /// The number of rows and files of each table, one per line.

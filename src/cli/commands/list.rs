@@ -16,7 +16,7 @@ use crate::cli::output::output_files;
 use crate::cli::terminal::streams::{Output, say, written};
 use kdissect::capture::SessionSink;
 use kdissect::capture::query::{Basis, Names};
-use kdissect::capture::{Filter, Message, TopicNames};
+use kdissect::capture::{Filter, Message, NeededNames, TopicNames};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::render::capture::about::write_row;
 use kdissect::render::capture::clock::{Clock, TimeForm};
@@ -132,7 +132,6 @@ pub fn show(
     source.product = Product::Messages;
     source.records = hints.is_some();
     source.columns = layout.columns();
-    source.key.clone_from(&layout.order.by);
     if !layout.order.holds_rows() {
         source.first = source.first.into_iter().chain(layout.order.top).min();
     }
@@ -157,7 +156,8 @@ pub fn show(
         list.heading(&mut out.text);
         LineForm::Usual(Box::new(list))
     };
-    let mut lines = Lines { out, account, basis: Basis::new(catalogue, budget::get()), filter, form, hints };
+    let basis = Basis::new(catalogue, budget::get());
+    let mut lines = Lines { out, account, basis, filter, form, needed_names: layout.needed_names(), hints };
     let (outcome, result) = source.read((catalogue, filter), false, &mut lines);
     let result = result.and_then(|()| lines.out.finish()).map(|()| layout.explain());
     match report.file() {
@@ -183,6 +183,7 @@ struct Lines<'l> {
     basis: Basis<'l>,
     filter: &'l Filter,
     form: LineForm<'l>,
+    needed_names: Option<NeededNames>,
     /// The search for mistakes, if they are shown.
     hints: Option<Hints>,
 }
@@ -259,6 +260,10 @@ impl Sink for Lines<'_> {
 }
 
 impl SessionSink for Lines<'_> {
+    fn needs_names(&self) -> Option<NeededNames> {
+        self.needed_names
+    }
+
     fn needs_records(&self) -> bool {
         self.hints.is_some()
     }

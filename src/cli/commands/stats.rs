@@ -233,7 +233,6 @@ pub fn run(args: &StatsArgs, account: &RunAccount) -> Result<Outcome, Error> {
     let result = account.with_notes_after(|| {
         let mut source = Source::open(&args.capture, catalogue, account)?;
         source.columns.clone_from(&choice.columns);
-        source.key = choice.columns.iter().find(|column| column.names_topics()).cloned();
         match args.format.for_reports() {
             ReportForm::Html => {
                 let inputs = Inputs::Captures(Box::new(source));

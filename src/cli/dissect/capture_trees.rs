@@ -16,7 +16,7 @@ use crate::cli::terminal::streams::say;
 use kdissect::capture::SessionSink;
 use kdissect::capture::query::Context;
 use kdissect::capture::reader::workers::{Work, Workers};
-use kdissect::capture::{CaptureNote, Filter, Message, TopicNames};
+use kdissect::capture::{CaptureNote, Filter, Message, NeededNames, TopicNames};
 use kdissect::protocol::decode::{Frame, Heading};
 use kdissect::protocol::schema::Direction;
 use kdissect::protocol::tree::Tree;
@@ -357,6 +357,10 @@ impl<'scope, 'a: 'scope> Sink for Trees<'_, 'scope, '_, 'a> {
 }
 
 impl<'scope, 'a: 'scope> SessionSink for Trees<'_, 'scope, '_, 'a> {
+    fn needs_names(&self) -> Option<NeededNames> {
+        Some(NeededNames::OF_MESSAGES)
+    }
+
     fn see_note(&mut self, note: &CaptureNote) -> bool {
         // Notes about all connections would bury the outline of a few messages.
         let is_excerpt =

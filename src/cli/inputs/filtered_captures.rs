@@ -19,7 +19,7 @@ use kdissect::capture::query::Column;
 use kdissect::capture::reader::FrameInput;
 use kdissect::capture::reader::begins_with_messages;
 use kdissect::capture::tls::KeyLog;
-use kdissect::capture::{CaptureFile, Filter, KeptSummaries};
+use kdissect::capture::{CaptureFile, Filter, KeptSummaries, NeededNames};
 use kdissect::input::frames::Stated;
 use kdissect::protocol::decode::frame::{MIN_RESPONSE_SIZE, bad_size, other_format};
 use kdissect::protocol::layout::Catalogue;
@@ -139,8 +139,8 @@ pub struct Source {
     pub records: bool,
     /// The columns that the sink reads.
     pub columns: Vec<Column>,
-    /// The one of them that it sorts or groups by.
-    pub key: Option<Column>,
+    /// What the rows of a table need the names of topic ids for.
+    pub row_names: Option<NeededNames>,
     /// What the sink makes of the messages.
     pub product: Product,
     /// Whether the first signal ends the reading of a stream. Otherwise the writer of the stream must end it.
@@ -193,7 +193,7 @@ impl Source {
             rules: false,
             records: false,
             columns: Vec::new(),
-            key: None,
+            row_names: None,
             product: Product::Summary,
             stops_on_signal: true,
         })
@@ -226,11 +226,7 @@ impl Source {
         let has_packets = self.has_packets();
         let is_live = has_packets && !self.is_files();
         let mut reader = reader_with(catalogue, &self.ports, self.keys);
-        reader = reader
-            .filter(filter)
-            .columns(&self.columns, self.key.as_ref())
-            .first(self.first)
-            .rules(self.rules);
+        reader = reader.filter(filter).columns(&self.columns).first(self.first).rules(self.rules);
         if !self.records {
             reader = reader.without_records();
         }

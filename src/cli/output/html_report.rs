@@ -25,7 +25,7 @@ use kdissect::analysis::render::report::{Messages, Report, evidence};
 use kdissect::analysis::{TableChoice, Tables};
 use kdissect::capture::SessionSink;
 use kdissect::capture::query::Basis;
-use kdissect::capture::{CaptureNote, Filter, Identity, Message, TopicNames};
+use kdissect::capture::{CaptureNote, Filter, Identity, Message, NeededNames, Reach, TopicNames};
 use kdissect::protocol::decode::{Decoder, Heading, Interpretation};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::tree::{Limits, Tree};
@@ -271,6 +271,10 @@ impl Sink for Evidence<'_> {
 }
 
 impl SessionSink for Evidence<'_> {
+    fn needs_names(&self) -> Option<NeededNames> {
+        Some(NeededNames { reach: Reach::Whole, ..NeededNames::OF_MESSAGES })
+    }
+
     // The notes and errors were shown when the captures were read for the first time.
     fn see_note(&mut self, _: &CaptureNote) -> bool {
         false

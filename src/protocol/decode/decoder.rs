@@ -41,6 +41,8 @@ pub struct Decoder<'c> {
     recent: [[Option<(Identity, usize)>; RECENT]; 2],
     /// Whether the trees are shown to the user, so that secrets must be detected everywhere.
     pub(super) is_shown: bool,
+    /// Whether bodies that cannot name a topic id stay undecoded. Such trees must not be shown.
+    pub(crate) is_for_names: bool,
 }
 
 /// The number of recent lookups for each direction. Kafka's API keys are below it.
@@ -132,6 +134,7 @@ impl<'c> Decoder<'c> {
             places: HashMap::default(),
             recent: [[None; RECENT]; 2],
             is_shown: true,
+            is_for_names: false,
         }
     }
 
@@ -398,6 +401,7 @@ impl<'c> Decoder<'c> {
     ) -> bool {
         let direction = heading.direction;
         let (known, scope) = (heading.api_key.zip(heading.api_version), self.scope());
+        let is_for_names = self.is_for_names;
         let Some(layout) = known.and_then(|(key, version)| self.layout(direction, key, version)) else {
             let title = self.unknown_title(heading, tree);
             framed(frame, direction, title, &scope, tree, |fields| self.unknown(fields, frame, heading));
@@ -409,6 +413,10 @@ impl<'c> Decoder<'c> {
         framed(frame, direction, title, &scope, tree, |fields| {
             fields.cursor.is_sensitive = is_sensitive;
             known_header(fields, frame, heading, layout, ids.0)?;
+            if is_for_names && !layout.body.names_topics {
+                fields.cursor.raw_rest(builtin::UNDECODED);
+                return Ok(());
+            }
             known_body(fields, frame, heading, layout, ids.1, report)
         });
         is_sensitive

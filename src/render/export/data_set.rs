@@ -17,6 +17,7 @@ use super::parquet::ParquetFile;
 use super::rows::{Origin, RowReceiver};
 use super::table::{Cell, Table};
 use super::text::{Shape, TextFormat, TextRows};
+use crate::capture::TopicNames;
 use crate::protocol::codec::dates::nanoseconds;
 use crate::support::budget::{Budget, Share};
 use crate::support::output_file::{self, Access};
@@ -61,6 +62,8 @@ pub struct DataSet {
     pub is_live: bool,
     /// Whether the rows can be only some of those of their messages.
     pub has_selected_rows: bool,
+    /// The names of the topic ids in such rows. Earlier exports can have the ids instead.
+    topic_names: TopicNames,
     complete: Vec<NewFile>,
     open: Vec<OpenFile>,
     /// The files of this export, and whether they are in the data set.
@@ -122,6 +125,7 @@ impl DataSet {
             access: Access::Usual,
             is_live: false,
             has_selected_rows: false,
+            topic_names: TopicNames::within(budget),
             complete: Vec::new(),
             open: Vec::new(),
             names: HashMap::new(),
@@ -159,13 +163,12 @@ impl DataSet {
     fn publish(&mut self) -> io::Result<()> {
         // Two exports at once would not see each other's files. Not every system can lock a folder.
         let _lock = File::open(&self.folder).inspect(|folder| _ = folder.lock());
-        let (mut files, mut overlap) = (
-            std::mem::take(&mut self.complete),
-            Overlap { has_selected_rows: self.has_selected_rows, ..Overlap::default() },
-        );
+        let mut files = std::mem::take(&mut self.complete);
+        let mut overlap = Overlap { has_selected_rows: self.has_selected_rows, ..Overlap::default() };
         files.index_sort_by(|a, b| a.pending.target().cmp(b.pending.target()));
         for folder in files.chunk_by(|a, b| a.pending.target().parent() == b.pending.target().parent()) {
-            overlap.add(folder, self.format, |path| self.names.get(path) == Some(&true), self.memory)?;
+            let is_own = |path: &Path| self.names.get(path) == Some(&true);
+            overlap.add(folder, self.format, is_own, &self.topic_names, self.memory)?;
         }
         if let Some(path) = &overlap.partial {
             let reason = "has some rows of this export and others, so rows would be lost or doubled; export all \
@@ -263,6 +266,12 @@ impl RowReceiver for DataSet {
         if self.message != (origin.segment, origin.number) {
             self.message = (origin.segment, origin.number);
             self.rows = [0; Table::ALL.len()];
+        }
+        if self.has_selected_rows
+            && let Some(id) = origin.row.place.and_then(|at| at.place.topic_id)
+            && let Some(name) = origin.row.context.names.name(&id)
+        {
+            self.topic_names.insert(id, name);
         }
         let has_schemas = self.shape.has_schemas;
         let file = self.file(origin, table)?;

@@ -9,6 +9,7 @@ use std::{fs, io};
 
 use super::data_set::about;
 use super::{FileFormat, Table, stored};
+use crate::capture::TopicNames;
 use crate::support::output_file::PendingFile;
 
 /// The columns that identify a message, the place of a record, and its content, in the order of the files.
@@ -60,13 +61,14 @@ struct Count {
 }
 
 impl Overlap {
-    /// Adds the new files of one folder. Files for which `is_own` is true are not compared. If `memory` does not
-    /// suffice for all rows, the files are read several times.
+    /// Adds the new files of one folder. Files for which `is_own` is true are not compared. `names` has the topic ids of
+    /// the new rows. If `memory` does not suffice for all rows, the files are read several times.
     pub fn add(
         &mut self,
         new: &[NewFile],
         format: FileFormat,
         is_own: impl Fn(&Path) -> bool,
+        names: &TopicNames,
         memory: usize,
     ) -> io::Result<()> {
         let mut old = neighbors(new, format)?;
@@ -93,7 +95,7 @@ impl Overlap {
         for pass in 0..passes {
             let keys = |path: &Path, receive: &mut dyn FnMut(u64)| {
                 let mut row = |cells: &[Vec<u8>]| {
-                    Some(key(cells, has_selected_rows))
+                    Some(key(cells, has_selected_rows, names))
                         .filter(|key| key % passes == pass)
                         .map_or((), &mut *receive)
                 };
@@ -152,7 +154,7 @@ fn neighbors(new: &[NewFile], format: FileFormat) -> io::Result<Vec<PathBuf>> {
 }
 
 /// Stands for a row, whatever part of a capture it was exported with.
-fn key(cells: &[Vec<u8>], has_selected_rows: bool) -> u64 {
+fn key(cells: &[Vec<u8>], has_selected_rows: bool, names: &TopicNames) -> u64 {
     let mut hasher = DefaultHasher::new();
     let (time, client, broker, direction, record) =
         (&cells[0], &cells[1..3], &cells[3..5], &cells[5], &cells[MESSAGE..]);
@@ -164,8 +166,8 @@ fn key(cells: &[Vec<u8>], has_selected_rows: bool) -> u64 {
         b"request" => (time, client, broker, &cells[6], record.get(1..)).hash(&mut hasher),
         _ => (time, broker, client, &cells[6], record.get(1..)).hash(&mut hasher),
     }
-    if has_selected_rows {
-        record.first().hash(&mut hasher);
+    if has_selected_rows && let Some(topic) = record.first() {
+        names.resolve(&String::from_utf8_lossy(topic)).hash(&mut hasher);
     }
     hasher.finish()
 }

@@ -1,6 +1,7 @@
 //! Applies the filter, and turns the notes of a session into text.
 
 mod legs;
+mod naming;
 mod waiting;
 
 use std::collections::BTreeSet;
@@ -8,6 +9,7 @@ use std::io;
 use std::sync::Arc;
 
 use super::exchanges::{Event, Exchanges, RequestId};
+use super::name_search::NameSearch;
 use super::note_scope::NoteScope;
 use super::topic_ids::{MissedTopics, ShownIds};
 use super::{Note, Outcome, SessionSink, Sieve, Sink};
@@ -29,8 +31,10 @@ pub(super) struct Selection<'c> {
     /// `None` if it has no conditions.
     sieve: Option<Sieve>,
     /// `None` if the filter is not about topics.
-    pub missed_topics: Option<MissedTopics>,
-    /// `None` unless the sink has a column of topics.
+    missed_topics: Option<MissedTopics>,
+    /// `None` unless names of topic ids are needed, and the input has more of them to find.
+    name_search: Option<NameSearch<'c>>,
+    /// `None` unless the sink prints rows with topics.
     shown_ids: Option<ShownIds>,
     /// `None` unless the question is about both halves of an exchange.
     exchanges: Option<Exchanges>,
@@ -78,12 +82,12 @@ struct NoteCount {
 impl<'c> Selection<'c> {
     /// `columns` are those that the sink reads.
     pub fn new(filter: Filter, columns: &[Column], first: Option<u64>, context: Basis<'c>) -> Selection<'c> {
-        let shown_ids = columns.iter().any(Column::names_topics).then(ShownIds::default);
         let columns = [&filter.columns(), columns].concat();
         Selection {
             sieve: (filter != Filter::default()).then(|| Sieve::new(filter.clone())),
             missed_topics: MissedTopics::of(&filter),
-            shown_ids,
+            name_search: None,
+            shown_ids: None,
             exchanges: Exchanges::of(&columns, &context.budget),
             legs: None,
             uses_records: columns.iter().any(Column::needs_records),
@@ -106,6 +110,14 @@ impl<'c> Selection<'c> {
             given_advice: Vec::new(),
             counts: Vec::new(),
             omitted: 0,
+        }
+    }
+
+    /// Adapts to what the sink needs.
+    pub fn prepare_for(&mut self, sink: &mut (dyn Sink + Send)) {
+        let Some(sink) = sink.session_sink() else { return };
+        if sink.needs_names().is_some_and(|needed| needed.is_for_rows) {
+            self.shown_ids = Some(ShownIds::default());
         }
     }
 
@@ -437,7 +449,7 @@ impl Sink for Selected<'_, '_> {
     }
 
     fn message(&mut self, message: &mut Message<'_>, names: &TopicNames) -> io::Result<()> {
-        self.enter_with_leg(message, names);
+        self.enter_with_names(message, names);
         Ok(())
     }
 }

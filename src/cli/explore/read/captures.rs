@@ -10,7 +10,7 @@ use crate::cli::exit::Error;
 use crate::cli::inputs::capture_reader::read;
 use crate::cli::inputs::sources::CaptureInput;
 use kdissect::capture::query::Unanswered;
-use kdissect::capture::{CaptureFile, CaptureNote, Message, SessionSink, TopicNames};
+use kdissect::capture::{CaptureFile, CaptureNote, Message, NeededNames, SessionSink, TopicNames};
 use kdissect::{Note, Sink};
 
 impl Reader<'_> {
@@ -55,6 +55,10 @@ impl Sink for Recorder<'_> {
 }
 
 impl SessionSink for Recorder<'_> {
+    fn needs_names(&self) -> Option<NeededNames> {
+        Some(NeededNames::OF_MESSAGES)
+    }
+
     fn see_note(&mut self, note: &CaptureNote) -> bool {
         if let (CaptureNote::Unanswered { request, .. }, Some(reason)) = (note, Unanswered::in_note(note)) {
             self.shared.lock().unanswered.insert(self.before + request.number as usize - 1, reason);

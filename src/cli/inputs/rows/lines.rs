@@ -95,8 +95,8 @@ impl RecordListArgs {
         };
         if let RowSource::Captures(source) = &mut source {
             source.columns = layout.columns();
-            source.key.clone_from(&layout.order.by);
         }
+        source.name_topics(layout.needed_names());
         let selection =
             RowSelection { filter: filter.clone(), is_strict: true, skips_aborted: self.skip_aborted };
         let (outcome, result) = source.read(

@@ -19,7 +19,7 @@ use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::terminal::streams::say;
 use kdissect::capture::query::Query;
-use kdissect::capture::{ClosedConnection, Filter, Message, SessionSink, TopicNames};
+use kdissect::capture::{ClosedConnection, Filter, Message, NeededNames, SessionSink, TopicNames};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::render::export::{RowCounts, RowReceiver, RowSelection, Rows, Table};
 use kdissect::{Note, Sink};
@@ -66,6 +66,13 @@ impl RowSource {
         Segments::new(logs, args, filter).map(RowSource::Segments)
     }
 
+    /// Says what the rows need the names of topic ids for.
+    pub fn name_topics(&mut self, needed: Option<NeededNames>) {
+        if let RowSource::Captures(source) = self {
+            source.row_names = needed;
+        }
+    }
+
     /// Passes on the rows of some tables, and explains an empty or wider result. Errors of the output are in the
     /// inner result.
     ///
@@ -82,12 +89,13 @@ impl RowSource {
     ) -> Result<(Outcome, io::Result<RowCounts>), Error> {
         let rows = Rows::new(catalogue, tables, show_secrets, args.selection());
         let rows = rows.with_selection(selection.clone()).with_budget(budget::get()).with_responses();
-        let mut exported = Exported { rows, out, account, error: None };
+        let mut exported = Exported { rows, out, account, needed_names: None, error: None };
         let query = selection.filter.query.as_ref();
         let is_log = matches!(self, RowSource::Segments(_));
         let (mut outcome, result) = match self {
             RowSource::Captures(mut source) => {
                 source.product = if tables == [Table::Messages] { Product::Messages } else { Product::Rows };
+                exported.needed_names = source.row_names;
                 let mut filter = selection.filter.clone();
                 if selection.is_strict {
                     filter.query = filter.query.map(Query::for_rows);
@@ -175,6 +183,7 @@ struct Exported<'e, 'c> {
     rows: Rows<'c>,
     out: &'e mut (dyn RowReceiver + Send),
     account: &'e RunAccount,
+    needed_names: Option<NeededNames>,
     /// The first error of the output in a method that cannot return it.
     error: Option<io::Error>,
 }
@@ -221,6 +230,10 @@ impl SessionSink for Exported<'_, '_> {
     fn skip(&mut self, message: &Message<'_>, names: &TopicNames) {
         let result = self.rows.see(message, names, self.out);
         self.keep(result);
+    }
+
+    fn needs_names(&self) -> Option<NeededNames> {
+        self.needed_names
     }
 
     fn needs_order(&self) -> bool {
