@@ -75,6 +75,11 @@ pub trait SessionSink: Sink {
         None
     }
 
+    /// Whether it reads `request.…` and `response.…` for single partitions or records.
+    fn needs_rows(&self) -> bool {
+        false
+    }
+
     /// Whether the bytes of records are needed. Otherwise they can be zeros.
     fn needs_records(&self) -> bool {
         true

@@ -10,8 +10,9 @@ impl Query {
     pub(crate) fn divides(&self, row: &Row<'_>) -> bool {
         self.condition.checks().into_iter().any(|check| {
             // A message with an error nearly always has a code of 0 too.
-            let is_of_rows =
-                check.depends_on_row() && check.column.level() < Level::Record && !check.column.is("error");
+            let is_of_rows = check.depends_on_row()
+                && check.column.level() < Level::Record
+                && !check.column.is_property_named("error");
             is_of_rows && has_result(check, false, row) && has_result(check, true, row)
         })
     }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use super::decoded::any_in_content;
 use super::observed::Observed;
+use super::other_half::KeptColumn;
 use super::path::FieldPath;
 use super::row::Row;
 use super::syntax::Part;
@@ -12,6 +13,7 @@ use super::text;
 use super::types::{Type, Unit};
 use super::values::{Accept, Datum, Value, Values};
 use super::vocabulary::{Getter, Level, Need, Property};
+use crate::inspect::walk::Place;
 use crate::protocol::layout::Marks;
 use crate::protocol::schema::Direction;
 
@@ -85,7 +87,12 @@ impl Column {
 
     /// Whether it is this property of the message itself.
     pub fn is(&self, name: &str) -> bool {
-        self.0.half.is_none() && self.property().is_some_and(|property| property.name() == name)
+        self.0.half.is_none() && self.is_property_named(name)
+    }
+
+    /// Whether it is this property, of any half of an exchange.
+    pub(super) fn is_property_named(&self, name: &str) -> bool {
+        self.property().is_some_and(|property| property.name() == name)
     }
 
     pub(super) fn is_text(&self) -> bool {
@@ -100,15 +107,27 @@ impl Column {
         &self.0.observed
     }
 
-    /// The smallest rows that can differ in it. A half of an exchange is always taken as a whole.
+    /// The smallest rows that have a value of their own. A half of an exchange is no part of a row, but see
+    /// [`Column::differs_by_partition`].
     pub(crate) fn level(&self) -> Level {
         if self.0.half.is_some() { Level::Message } else { self.0.source.level() }
+    }
+
+    /// Whether the partitions of a message can have different values for it.
+    pub(crate) fn differs_by_partition(&self) -> bool {
+        self.0.source.level() > Level::Message && !(self.0.half.is_some() && self.is_property_named("text"))
+    }
+
+    /// Whether it is read from batches or their records, in any half of an exchange.
+    pub fn is_in_batches(&self) -> bool {
+        self.0.source.level() >= Level::Batch
     }
 
     /// Whether a row has other values for it than its whole message.
     pub(super) fn differs_in(&self, row: &Row<'_>) -> bool {
         match &self.0.source {
-            _ if self.level() == Level::Message => false,
+            _ if !self.differs_by_partition() => false,
+            _ if self.0.half.is_some() => row.place.is_some(),
             Source::Property(..) if self.is_text() => row.record.is_some(),
             Source::Property(property, _) if property.marks.intersects(Marks::PARTITION) => {
                 row.place.is_some_and(|at| at.place.partition.is_some())
@@ -137,8 +156,7 @@ impl Column {
 
     /// Whether it needs the bytes of batches.
     pub(crate) fn needs_records(&self) -> bool {
-        self.0.source.level() >= Level::Batch
-            || self.property().is_some_and(|found| found.level() == Level::Partition)
+        self.is_in_batches() || self.property().is_some_and(|found| found.level() == Level::Partition)
     }
 
     /// Whether its values can depend on the names of topic ids.
@@ -199,11 +217,55 @@ impl Column {
         };
         match (self.0.half, row.message) {
             (None, _) => self.read_own(row, accept),
-            (Some(half), Some(message)) if message.direction == half => self.read_own(&row.whole(), accept),
+            (Some(half), Some(message)) if message.direction == half => {
+                let part = if self.differs_by_partition() { row.partition() } else { row.whole() };
+                self.read_own(&part, accept)
+            }
             (Some(_), message) => {
                 let kept = message.and_then(|message| message.other_half?.values(self));
-                kept.is_some_and(|values| values.iter().any(accept))
+                kept.is_some_and(|kept| self.read_kept(kept, row, accept))
             }
+        }
+    }
+
+    /// Passes the values of the other half of an exchange that apply to a row.
+    fn read_kept(&self, kept: &KeptColumn, row: &Row<'_>, accept: Accept<'_>) -> bool {
+        let (Some(by_place), Some(at)) = (&kept.by_place, row.place) else {
+            return kept.all.iter().any(accept);
+        };
+        let mut has_value = false;
+        let is_accepted = by_place.any_for(&at.place, &mut |value| {
+            has_value = true;
+            accept(value)
+        });
+        let absent = Value { datum: Datum::Absent, value_type: self.0.value_type };
+        is_accepted || !has_value && self.is_property() && accept(absent)
+    }
+
+    /// Passes each value of a whole message with what it is about.
+    pub(super) fn read_with_places(&self, message: &Row<'_>, add: &mut dyn FnMut(&Place<'_>, Value<'_>)) {
+        let marks = match &self.0.source {
+            Source::Field(path) if path.in_records.is_none() => {
+                return path.read_with_places(message, self.0.shows_secrets, add);
+            }
+            Source::Field(_) => Marks::RECORDS,
+            Source::Property(property, _) => property.marks_of_rows(),
+        };
+        let mut visit = |row: &Row<'_>| {
+            let Some(at) = row.place else { return false };
+            self.read_own(row, &mut |value| {
+                if value.datum != Datum::Absent {
+                    add(&at.place, value);
+                }
+                false
+            })
+        };
+        if marks == Marks::RECORDS {
+            message.any_records_field(true, &mut visit);
+        } else if self.is_property_named("error") {
+            message.any_error_code(&mut visit);
+        } else {
+            message.any_place(marks, &mut visit);
         }
     }
 

@@ -133,7 +133,7 @@ impl Check {
 
     /// Whether its result can differ between the rows of a message. `all(…)` is always about the whole message.
     pub fn depends_on_row(&self) -> bool {
-        !self.all && self.column.level() > Level::Message
+        !self.all && self.column.differs_by_partition()
     }
 
     /// Whether its result can differ between the records of a batch.

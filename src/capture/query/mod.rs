@@ -22,6 +22,7 @@ mod observed;
 mod order;
 mod other_half;
 mod path;
+mod placed_values;
 #[cfg(test)]
 mod record_tests;
 mod resolve;
@@ -199,9 +200,7 @@ impl Query {
     /// Whether a message can match once its topic ids have names. Records are not read to find that out: their schemas can
     /// depend on the name.
     pub(crate) fn may_match_with_names(&self, row: &Row<'_>) -> bool {
-        self.may_match_despite(row, |check| {
-            check.column.names_topics() || check.column.level() >= Level::Batch
-        })
+        self.may_match_despite(row, |check| check.column.names_topics() || check.column.is_in_batches())
     }
 
     fn may_match_despite(&self, row: &Row<'_>, is_undecided: fn(&Check) -> bool) -> bool {

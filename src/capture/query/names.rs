@@ -158,16 +158,23 @@ impl<'c> Scope<'c> {
         }
     }
 
+    /// The columns of the table that a name can stand for. A half of an exchange has only the figures of a partition, such
+    /// as its offset. Its `error` includes the codes of the topic and of the top level.
+    fn table_columns(self) -> impl Iterator<Item = &'c (&'static str, &'static str)> {
+        let is_figure = |property: &str| {
+            property.starts_with("partition.")
+                && !["topic", "index", "error"].iter().any(|word| property.contains(word))
+        };
+        self.names.columns().filter(move |(_, property)| self.half.is_none() || is_figure(property))
+    }
+
     /// Resolves a path, which must not be empty.
     pub fn column(self, parts: &[Part], wanted: Wanted<'_>) -> Result<Column, QueryError> {
         let first = &parts[0];
         if let (Some(half), None, None, 2..) = (direction_named(first), first.index, self.half, parts.len()) {
-            // The columns of a table are those of its own rows.
-            let names = self.names.in_tables(&[]);
-            return Scope { names, direction: Some(half), half: Some(half), ..self }
-                .column(&parts[1..], wanted);
+            return Scope { direction: Some(half), half: Some(half), ..self }.column(&parts[1..], wanted);
         }
-        let of_table = self.names.columns().find(|(name, _)| first.is(name) && first.index.is_none());
+        let of_table = self.table_columns().find(|(name, _)| first.is(name) && first.index.is_none());
         if let Some(property) = of_table.and_then(|(_, name)| Property::named(name))
             && (parts.len() == 1 || property.takes_path())
         {
@@ -247,7 +254,7 @@ impl<'c> Scope<'c> {
         let last = &parts[count - 1];
         let rest = &parts[count..];
         let place = parts[0].place.start..last.place.end;
-        let is_in_table = self.names.columns().any(|(_, name)| *name == property.name());
+        let is_in_table = self.table_columns().any(|(_, name)| *name == property.name());
         let is_printed = wanted.purpose == Purpose::Print;
         let value_type = match (property.getter, rest) {
             (Getter::Field(name), _) => return self.field(&[Part::new(name, None, place)], wanted),

@@ -1,6 +1,7 @@
 //! What a message knows about the other message of its exchange.
 
 use super::column::Column;
+use super::placed_values::PlacedValues;
 use super::row::Row;
 use super::values::Values;
 use crate::capture::CaptureNote;
@@ -9,8 +10,18 @@ use crate::capture::tcp::CloseReason;
 /// The values that a question needs of a response's request, or of a request's response. The message itself is not kept.
 #[derive(Clone, Default, Debug)]
 pub struct OtherHalf {
-    values: Vec<(Column, Values)>,
+    values: Vec<KeptColumn>,
     unanswered: Option<Unanswered>,
+}
+
+/// The values of one column.
+#[derive(Clone, Debug)]
+pub(super) struct KeptColumn {
+    column: Column,
+    /// Those of the whole message.
+    pub all: Values,
+    /// The same for rows. `None` if nothing asks about rows, or all rows have all values.
+    pub by_place: Option<PlacedValues>,
 }
 
 /// Why a response that is due is not in the input.
@@ -57,11 +68,20 @@ impl OtherHalf {
     /// Reads the columns from a message, for the other message of its exchange.
     pub fn of(row: &Row<'_>, columns: &[Column]) -> OtherHalf {
         let read = |column: &Column| {
-            let mut values = Values::default();
-            column.collect(row, &mut values);
-            (column.clone(), values)
+            let mut all = Values::default();
+            column.collect(row, &mut all);
+            KeptColumn { column: column.clone(), all, by_place: None }
         };
         OtherHalf { values: columns.iter().map(read).collect(), unanswered: None }
+    }
+
+    /// Also keeps which partition each value belongs to, for the partitions and records of the other message.
+    #[must_use]
+    pub fn for_rows(mut self, row: &Row<'_>) -> OtherHalf {
+        for kept in self.values.iter_mut().filter(|kept| kept.column.differs_by_partition()) {
+            kept.by_place = Some(PlacedValues::collect(|add| kept.column.read_with_places(row, add)));
+        }
+        self
     }
 
     /// The other half of a request that has none.
@@ -74,12 +94,14 @@ impl OtherHalf {
         self.unanswered
     }
 
-    pub(super) fn values(&self, column: &Column) -> Option<&Values> {
-        self.values.iter().find(|(known, _)| known == column).map(|(_, values)| values)
+    pub(super) fn values(&self, column: &Column) -> Option<&KeptColumn> {
+        self.values.iter().find(|kept| kept.column == *column)
     }
 
     /// The memory that it takes, in bytes.
     pub(crate) fn memory(&self) -> usize {
-        size_of::<OtherHalf>() + self.values.iter().map(|(_, values)| values.memory()).sum::<usize>()
+        let of_column =
+            |kept: &KeptColumn| kept.all.memory() + kept.by_place.as_ref().map_or(0, PlacedValues::memory);
+        size_of::<OtherHalf>() + self.values.iter().map(of_column).sum::<usize>()
     }
 }

@@ -1,14 +1,13 @@
 //! Expressions for the rows of a message: its records, partitions and error codes.
 //!
 //! For a row, `topic` and `partition` are its own, and a path leads only through the array elements and the batch that
-//! contain it. What is the same for all rows is evaluated once.
+//! contain it. In the other half of its exchange, it has the values of the same partition. What is the same for all rows is evaluated once.
 
 use std::cell::RefCell;
 
 use super::Query;
 use super::condition::Check;
 use super::row::Row;
-use super::vocabulary::Level;
 
 /// An expression for the rows of one message.
 pub(crate) struct RowQuery<'q> {
@@ -33,7 +32,7 @@ impl Query {
     /// Whether its result can differ between the records of a partition.
     pub(crate) fn compares_records(&self) -> bool {
         let checks = self.condition.checks();
-        checks.into_iter().any(|check| check.depends_on_row() && check.column.level() >= Level::Batch)
+        checks.into_iter().any(|check| check.depends_on_row() && check.column.is_in_batches())
     }
 
     /// Starts on the rows of a message.

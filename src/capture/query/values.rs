@@ -116,10 +116,13 @@ impl Values {
 
     /// All values, and the reasons for those that are missing.
     pub(crate) fn iter(&self) -> impl Iterator<Item = Value<'_>> {
-        self.copies.iter().map(|Copied { value, bytes }| Value {
-            datum: value.datum.with_bytes(&self.bytes[bytes.clone()]),
-            value_type: value.value_type,
-        })
+        (0..self.copies.len()).map(|index| self.get(index))
+    }
+
+    /// The value that was pushed after this number of others.
+    pub(super) fn get(&self, index: usize) -> Value<'_> {
+        let Copied { value, bytes } = &self.copies[index];
+        Value { datum: value.datum.with_bytes(&self.bytes[bytes.clone()]), value_type: value.value_type }
     }
 
     /// The values that are [present](Datum::is_present).

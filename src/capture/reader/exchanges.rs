@@ -69,6 +69,8 @@ pub(super) struct Exchanges {
     /// The columns that are read from requests for their responses, and the other way round.
     of_requests: Vec<Column>,
     of_responses: Vec<Column>,
+    /// Whether the partitions and records of a message ask for their own values in the other half.
+    pub is_for_rows: bool,
     /// Whether requests wait.
     pub waits: bool,
     /// The values of the requests that have no response yet.
@@ -97,6 +99,7 @@ impl Exchanges {
         (waits || !of_requests.is_empty()).then(|| Exchanges {
             of_requests,
             of_responses: taken_from(Direction::Response),
+            is_for_rows: false,
             waits,
             asked: BTreeMap::new(),
             queue: BTreeMap::new(),
@@ -113,12 +116,17 @@ impl Exchanges {
         self.budget.limit(Share::Buffers)
     }
 
+    fn read(&self, row: &Row<'_>, columns: &[Column]) -> OtherHalf {
+        let values = OtherHalf::of(row, columns);
+        if self.is_for_rows { values.for_rows(row) } else { values }
+    }
+
     /// Keeps the values of a request for its response.
     pub fn ask(&mut self, request: RequestId, row: &Row<'_>) {
         if self.of_requests.is_empty() {
             return;
         }
-        let values = OtherHalf::of(row, &self.of_requests);
+        let values = self.read(row, &self.of_requests);
         if self.queue.is_empty() && self.memory + values.memory() > self.limit() {
             return self.budget.report("some responses lack the values of their requests");
         }
@@ -136,7 +144,7 @@ impl Exchanges {
     /// Ends the wait of a request, if it waits, with the values of its response.
     pub fn answer(&mut self, request: RequestId, response: &Row<'_>) {
         if self.holds(request) {
-            self.settle(request, Some(OtherHalf::of(response, &self.of_responses)));
+            self.settle(request, Some(self.read(response, &self.of_responses)));
         }
     }
 

@@ -25,6 +25,16 @@ pub(crate) struct Place<'t> {
     pub structure: usize,
 }
 
+impl Place<'_> {
+    /// The topic as both halves of an exchange have it. The name of an id can become known between them.
+    pub fn topic_key(&self) -> Option<&[u8]> {
+        match &self.topic_id {
+            Some(id) => Some(id),
+            None => self.topic.as_deref().map(str::as_bytes),
+        }
+    }
+}
+
 /// Follows a [`Walk`]. It must be asked in the order of the nodes, and then looks at each of them at most twice.
 pub(crate) struct Places<'t> {
     tree: &'t Tree,

@@ -15,7 +15,7 @@ pub(super) struct Outcomes {
     others: Outcome,
 }
 
-/// A partition as a request and its response name it. The name of an id can become known between them.
+/// A partition as a request and its response name it.
 #[derive(PartialEq, Eq, Hash)]
 struct PartitionKey {
     topic: Vec<u8>,
@@ -24,11 +24,7 @@ struct PartitionKey {
 
 impl PartitionKey {
     fn of(place: &Place<'_>) -> PartitionKey {
-        let topic = match place.topic_id {
-            Some(id) => id.to_vec(),
-            None => place.topic.as_deref().unwrap_or_default().into(),
-        };
-        PartitionKey { topic, index: place.partition }
+        PartitionKey { topic: place.topic_key().unwrap_or_default().to_vec(), index: place.partition }
     }
 }
 

@@ -19,7 +19,7 @@ use super::syntax::Part;
 use super::types::Type;
 use super::values::{Accept, Datum, Value};
 use super::vocabulary::Level;
-use crate::inspect::walk;
+use crate::inspect::walk::{self, Found as FoundNode, Place, Places};
 use crate::protocol::layout::compiled::Entity;
 use crate::protocol::layout::{Field, Flags, Kind, Marks, builtin, other_names};
 use crate::protocol::tree::{Data, Tree};
@@ -82,6 +82,34 @@ impl FieldPath {
                 read(Search { is_whole: self.is_whole, section: tree.section(), ..Search::new(tree, data) })
             }),
         }
+    }
+
+    /// Passes each value of a whole message with what it is about. The path must end outside of batches.
+    pub fn read_with_places(
+        &self,
+        message: &Row<'_>,
+        shows_secrets: bool,
+        add: &mut dyn FnMut(&Place<'_>, Value<'_>),
+    ) {
+        message.any_section(false, &mut |tree, data| {
+            let search =
+                Search { is_whole: self.is_whole, section: tree.section(), ..Search::new(tree, data) };
+            let mut places = Places::new(tree, data, message.context.names);
+            search.top(&self.parts, &mut |reached| {
+                if !search.section.contains(&reached.node) {
+                    return false;
+                }
+                let node = &tree.nodes[reached.node];
+                // An array of partitions has the marks of its elements.
+                let mark = if node.kind() == Kind::Int { tree.marks(node) } else { None };
+                let place =
+                    places.of(&FoundNode { mark: mark.unwrap_or_default(), index: reached.node, bytes: &[] });
+                accept_value(message, tree, data, reached, shows_secrets, &mut |value| {
+                    add(&place, value);
+                    false
+                })
+            })
+        });
     }
 
     /// Whether the batches of a row are those that the path names. A log segment has only one kind.

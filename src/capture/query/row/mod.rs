@@ -120,6 +120,11 @@ impl<'r> Row<'r> {
         Row { place, batch: None, record: None, ..self }
     }
 
+    /// The partition that it belongs to, or else itself.
+    pub(crate) fn partition(self) -> Row<'r> {
+        Row { batch: None, record: None, ..self }
+    }
+
     /// Calls `see` for the tree of the message until it returns `true`. If only some of the elements are in memory, or
     /// the `records` are needed and were not decoded, the message is decoded again in sections.
     pub(crate) fn any_section(&self, records: bool, see: &mut dyn FnMut(&Tree, Data<'_>) -> bool) -> bool {
@@ -169,10 +174,21 @@ impl<'r> Row<'r> {
         marks: Marks,
         visit: &mut dyn FnMut(RowPlace<'_>) -> bool,
     ) -> bool {
+        self.any_found_in(tree, bytes, direction, Walk::new(tree, tree.data(bytes), marks), visit)
+    }
+
+    fn any_found_in<'t>(
+        &self,
+        tree: &'t Tree,
+        bytes: &'t [u8],
+        direction: Direction,
+        walk: Walk<'t>,
+        visit: &mut dyn FnMut(RowPlace<'_>) -> bool,
+    ) -> bool {
         let data = tree.data(bytes);
         let is_cut = self.message.is_some_and(|message| message.missing + message.not_kept > 0);
         let mut places = Places::new(tree, data, self.context.names);
-        for found in Walk::new(tree, data, marks) {
+        for found in walk {
             let place = places.of(&found);
             let whole = RowPlace::of_all(tree, data, direction);
             if visit(whole.narrowed(&found, place, places.levels(), is_cut.then_some(bytes.len()))) {
@@ -193,8 +209,17 @@ impl<'r> Row<'r> {
         })
     }
 
+    /// Visits all error codes of the message, also those of 0.
+    pub(super) fn any_error_code(&self, visit: Visit<'_>) -> bool {
+        let Some(Message { frame, direction, .. }) = self.message else { return false };
+        self.any_section(false, &mut |tree, data| {
+            let codes = Walk::new(tree, data, Marks::ERROR_CODE).with_zeros();
+            self.any_found_in(tree, frame.bytes, *direction, codes, &mut |place| visit(&self.at(&place)))
+        })
+    }
+
     /// Visits its own place, or else each field with batches. `records` is whether these are needed.
-    fn any_records_field(&self, records: bool, visit: Visit<'_>) -> bool {
+    pub(super) fn any_records_field(&self, records: bool, visit: Visit<'_>) -> bool {
         if self.place.is_some() {
             return visit(self);
         }

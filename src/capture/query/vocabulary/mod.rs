@@ -173,6 +173,16 @@ impl Property {
         }
     }
 
+    /// The marks of the places of a message that its values belong to, unless they belong to the whole message.
+    pub(super) fn marks_of_rows(&self) -> Marks {
+        match self.getter {
+            Getter::Partition(_) => Marks::PARTITION | Marks::LISTED_PARTITION,
+            Getter::Error(_) => Marks::ERROR_CODE,
+            Getter::Several(..) => self.marks,
+            _ => Marks::RECORDS,
+        }
+    }
+
     /// Its value for a row of its own level or a lower one. A property with several values has none.
     #[inline]
     pub fn single<'r>(&self, row: &Row<'r>, shows_secrets: bool) -> Datum<'r> {

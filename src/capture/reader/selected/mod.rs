@@ -119,6 +119,9 @@ impl<'c> Selection<'c> {
         if sink.needs_names().is_some_and(|needed| needed.is_for_rows) {
             self.shown_ids = Some(ShownIds::default());
         }
+        if let Some(exchanges) = &mut self.exchanges {
+            exchanges.is_for_rows = sink.needs_rows();
+        }
     }
 
     /// Finds relays, so that the messages on their second legs say so.

@@ -236,6 +236,10 @@ impl SessionSink for Exported<'_, '_> {
         self.needed_names
     }
 
+    fn needs_rows(&self) -> bool {
+        true
+    }
+
     fn needs_order(&self) -> bool {
         false
     }
