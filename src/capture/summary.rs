@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::Identity;
 use super::names::Names;
 use crate::inspect::topic_names::{TopicId, TopicNames, topic_id_text};
-use crate::inspect::walk::{Found, Places, Walk};
+use crate::inspect::walk::{Found, Place, Places, Walk};
 
 use crate::inspect::error_meaning::Meaning;
 use crate::protocol::codec::record_batch::{MAGIC_OFFSET, entry};
@@ -35,6 +35,8 @@ pub struct Summary {
     pub record_bytes: u64,
     /// The first error code other than 0.
     pub error: Option<FirstError>,
+    /// The time for which the broker throttles the client, in milliseconds.
+    pub throttle_ms: u64,
 }
 
 /// An error code other than 0.
@@ -46,6 +48,10 @@ pub struct FirstError {
     pub name: Option<String>,
     /// The path of the field in the message.
     pub path: String,
+    /// The topic, the partition and the group that the structures around it name.
+    pub topic: Option<String>,
+    pub partition: Option<i64>,
+    pub group: Option<String>,
 }
 
 impl Summary {
@@ -73,6 +79,7 @@ impl Summary {
                 sets: 0,
                 record_bytes: 0,
                 error: None,
+                throttle_ms: 0,
             } if topics.is_empty() => match &**groups {
                 [group] => Some(group),
                 _ => None,
@@ -107,6 +114,7 @@ impl Summary {
             sets,
             record_bytes,
             error,
+            throttle_ms,
         } = self;
         topics.clear();
         unnamed_ids.clear();
@@ -114,13 +122,14 @@ impl Summary {
         (*more_topics, *more_groups) = (false, false);
         (*records, *sets, *record_bytes) = (0, 0, 0);
         *error = None;
+        *throttle_ms = 0;
     }
 
     /// The memory that it takes, in bytes.
     pub(super) fn memory(&self) -> usize {
         let names = self.topics.iter().chain(self.groups.iter());
         let names: usize = names.map(|name| name.capacity() + size_of::<String>() + 16).sum();
-        let error = self.error.as_ref().map_or(0, |error| error.path.capacity() + 64);
+        let error = self.error.as_ref().map_or(0, FirstError::memory);
         size_of::<Summary>() + names + size_of_val(&self.unnamed_ids[..]) + error
     }
 
@@ -130,11 +139,16 @@ impl Summary {
         self.add_section(tree, data, names);
     }
 
-    /// Removes an error code that is only a guess.
+    /// Removes an error code or a throttle time that is only a guess.
     #[inline]
     pub(super) fn drop_doubtful_error<T>(&mut self, identity: &Identity<T>) {
         if identity.has_doubtful_error() {
             self.error = None;
+        }
+        if let Identity::Unmatched(candidates) = identity
+            && candidates.iter().any(|other| other.api_key != candidates[0].api_key)
+        {
+            self.throttle_ms = 0;
         }
     }
 
@@ -146,6 +160,9 @@ impl Summary {
                 Marks::TOPIC_ID if !found.is_zero() => self.add_topic_id(found.bytes, names),
                 Marks::GROUP => add(&mut self.groups, &mut self.more_groups, &found.text(), names),
                 Marks::BATCH => self.batch(tree, found.index, data),
+                Marks::THROTTLE_TIME if tree.is_sound() => {
+                    self.throttle_ms = self.throttle_ms.max(tree.nodes[found.index].int(data).max(0) as u64);
+                }
                 Marks::ERROR_CODE if self.error.is_none() => {
                     self.error = Some(FirstError::of(&found, tree, data, names));
                 }
@@ -175,6 +192,9 @@ impl Summary {
             add(&mut renamed.topics, &mut renamed.more_topics, names.resolve(topic), names);
         }
         renamed.unnamed_ids.retain(|id| names.name(id).is_none());
+        if let Some(FirstError { topic: Some(topic), .. }) = &mut renamed.error {
+            *topic = names.resolve(topic).to_owned();
+        }
         renamed
     }
 
@@ -215,15 +235,29 @@ impl Summary {
 impl FirstError {
     #[cold]
     fn of(found: &Found<'_>, tree: &Tree, data: Data<'_>, names: &TopicNames) -> FirstError {
-        FirstError::at(tree, data, found.index, Places::new(tree, data, names).path(found).as_str())
+        let mut places = Places::new(tree, data, names);
+        let place = places.of(found);
+        FirstError::at(tree, data, found.index, places.path(found).as_str(), &place)
     }
 
-    /// The error code at a node with this path.
-    pub(crate) fn at(tree: &Tree, data: Data<'_>, index: usize, path: &str) -> FirstError {
+    /// The error code at a node with this path and place.
+    pub(crate) fn at(tree: &Tree, data: Data<'_>, index: usize, path: &str, place: &Place<'_>) -> FirstError {
         let node = &tree.nodes[index];
         let code = node.int(data);
-        let name = tree.field_of(node).meaning.and_then(|meaning| meaning.name(code)).map(str::to_owned);
-        FirstError { code, name, path: path.to_owned() }
+        FirstError {
+            code,
+            name: tree.field_of(node).meaning.and_then(|meaning| meaning.name(code)).map(str::to_owned),
+            path: path.to_owned(),
+            topic: place.topic.as_deref().filter(|topic| !topic.is_empty()).map(str::to_owned),
+            partition: place.partition,
+            group: place.group.as_deref().filter(|group| !group.is_empty()).map(str::to_owned),
+        }
+    }
+
+    /// The memory that its texts take, in bytes.
+    fn memory(&self) -> usize {
+        let texts = [&self.name, &self.topic, &self.group].into_iter().flatten().chain([&self.path]);
+        texts.map(|text| text.capacity() + 16).sum()
     }
 }
 

@@ -7,7 +7,7 @@ use super::column::Column;
 use super::is_null;
 use super::matcher::Matcher;
 use super::row::Row;
-use super::syntax::Comparison;
+use super::syntax::{Comparison, Operator};
 use super::types::Type;
 use super::values::{Datum, Value};
 use super::vocabulary::Level;
@@ -156,7 +156,31 @@ impl Check {
         self.comparison.values.iter().any(is_null)
     }
 
+    /// Whether it asks for an error other than some. Nearly every message with an error has a code of 0 too, which
+    /// differs from all of them.
+    pub fn excludes_errors(&self) -> bool {
+        !self.all && self.comparison.operator == Operator::NotEqual && self.column.is_property_named("error")
+    }
+
+    /// Whether a code other than 0 matches, or 0 does and there is no other code.
+    fn has_other_error(&self, row: &Row<'_>) -> bool {
+        let mut has_error = false;
+        let mut accepts_zero = false;
+        let accepts_error = self.column.read(row, &mut |value| {
+            if value.datum == Datum::Integer(0) {
+                accepts_zero = accepts_zero || self.accepts(value, row);
+                return false;
+            }
+            has_error |= value.datum.is_present();
+            self.accepts(value, row)
+        });
+        accepts_error || accepts_zero && !has_error
+    }
+
     pub fn is_true(&self, row: &Row<'_>) -> bool {
+        if self.excludes_errors() {
+            return self.has_other_error(row);
+        }
         if !self.all {
             return self.column.read(row, &mut |value| self.accepts(value, row));
         }

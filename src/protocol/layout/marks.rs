@@ -26,6 +26,7 @@ bitflags! {
         const BATCH = 1 << 8;
         /// A secret value, or folded elements. No field has this mark.
         const HIDDEN = 1 << 9;
+        const THROTTLE_TIME = 1 << 10;
     }
 }
 
@@ -33,8 +34,11 @@ impl Marks {
     /// A name whose kind another field determines.
     pub const RESOURCE: Marks = Marks::TOPIC.union(Marks::GROUP);
     /// What the summary of a message is made of.
-    pub const SUMMARIZED: Marks =
-        Marks::RESOURCE.union(Marks::TOPIC_ID).union(Marks::ERROR_CODE).union(Marks::BATCH);
+    pub const SUMMARIZED: Marks = Marks::RESOURCE
+        .union(Marks::TOPIC_ID)
+        .union(Marks::ERROR_CODE)
+        .union(Marks::BATCH)
+        .union(Marks::THROTTLE_TIME);
 }
 
 /// The marks of each field of a layout, by its index.
@@ -67,6 +71,7 @@ fn mark_step(layout: &Layout, step: &Step, array: Option<&Field>, marks: &mut [M
         (Op::Uuid, Some(Entity::TopicId), _) => Marks::TOPIC_ID,
         _ if !is_int => Marks::empty(),
         (_, _, Some(Role::Partition)) => Marks::PARTITION,
+        (_, _, Some(Role::ThrottleTime)) => Marks::THROTTLE_TIME,
         _ if array.is_some_and(|array| array.role == Some(Role::Partitions)) => Marks::LISTED_PARTITION,
         _ if field.meaning.is_some_and(Meaning::is_error_code) => Marks::ERROR_CODE,
         _ => Marks::empty(),

@@ -39,17 +39,19 @@ impl ShownError {
                 && wanted.is_none()
                 && filter.wants(row)
             {
-                wanted = Some(FirstError::at(at.tree, at.data, at.node, at.error_path().unwrap_or_default()));
+                let path = at.error_path().unwrap_or_default();
+                wanted = Some(FirstError::at(at.tree, at.data, at.node, path, &at.place));
             }
             false
         });
         Some(ShownError { error: wanted.unwrap_or_else(|| first.clone()), others: count.saturating_sub(1) })
     }
 
-    /// The error without the first name of its path, as in `…Partitions[0].ErrorCode`. `None` if no name is left.
+    /// The error without the first name of its path, as in `…Partitions[0].ErrorCode`. `None` if its text has no
+    /// path, or no name is left.
     pub fn shortened(&self) -> Option<ShownError> {
         const ELLIPSIS: &str = "\u{2026}";
-        if self.error.path == ELLIPSIS {
+        if self.error.path == ELLIPSIS || !error_text(&self.error).ends_with(&self.error.path) {
             return None;
         }
         let rest = self.error.path.split_once('.').map_or("", |(_, rest)| rest);
@@ -94,10 +96,17 @@ fn write_contents(list: &mut CommaList<'_>, summary: &Summary) {
     }
 }
 
+fn write_throttling(list: &mut CommaList<'_>, summary: &Summary) {
+    if summary.throttle_ms > 0 {
+        list.text(&format!("throttled for {} ms", summary.throttle_ms));
+    }
+}
+
 /// Writes the groups, topics, records and first error of a message, and whether it is malformed.
 pub(crate) fn write_summary(out: &mut Vec<u8>, summary: &Summary, is_malformed: bool) {
     let mut list = CommaList::new(out);
     write_contents(&mut list, summary);
+    write_throttling(&mut list, summary);
     if let Some(error) = &summary.error {
         list.text(&error_text(error));
     }
@@ -135,6 +144,7 @@ pub(super) fn details_with(
         list.text("no response expected");
     }
     let errors = list.end();
+    write_throttling(&mut list, summary);
     if let Some(reason) = message.other_half.and_then(OtherHalf::unanswered) {
         list.text(&format!("no response: {}", reason.text()));
     }

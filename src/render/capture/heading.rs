@@ -3,6 +3,7 @@
 use std::net::IpAddr;
 
 use super::clock::{Clock, write_duration};
+use super::details::plain;
 use crate::capture::{Endpoint, FirstError, Identity, Latency, Message, NumberedPacket};
 use crate::protocol::layout::Catalogue;
 use crate::protocol::schema::Direction;
@@ -171,11 +172,21 @@ pub fn client_name(message: &Message<'_>) -> String {
     id.map_or_else(|| message.ends()[0].address.to_string(), str::to_owned)
 }
 
-/// The name and path of an error.
+/// The name of an error and what it applies to, as in `INVALID_RECORD for payments-14`. An error in an element that names
+/// no topic or group has its path instead.
 pub(crate) fn error_text(error: &FirstError) -> String {
-    let code = || format!("error {}", error.code);
-    format!("{} at {}", error.name.clone().unwrap_or_else(code), error.path)
+    let name = error.name.clone().unwrap_or_else(|| format!("error {}", error.code));
+    match (&error.topic, error.partition, &error.group) {
+        (Some(topic), Some(partition), _) => format!("{name} for {}-{partition}", plain(topic)),
+        (Some(topic), None, _) => format!("{name} for {}", plain(topic)),
+        (None, _, Some(group)) => format!("{name} for group {}", plain(group)),
+        (None, _, None) if error.path == TOP_LEVEL_CODE => name,
+        (None, _, None) => format!("{name} at {}", error.path),
+    }
 }
+
+/// The path of the error code that applies to a whole message.
+const TOP_LEVEL_CODE: &str = "ErrorCode";
 
 /// The arrow for a direction: right for requests, left for responses.
 pub fn arrow(direction: Direction) -> &'static str {

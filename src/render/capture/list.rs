@@ -88,7 +88,7 @@ const DISPENSABLE: [Column; 5] =
     [Column::CorrelationId, Column::Size, Column::Connection, Column::Latency, Column::Time];
 /// The least width of the last column.
 const DETAILS: usize = 20;
-/// The width of the last column that has room for a topic and most errors with their paths.
+/// The width of the last column that has room for a topic and most errors with their places.
 const FULL_DETAILS: usize = 72;
 /// The width from which a terminal has room for the client, in addition to that of the other columns in their narrow
 /// form: 15 for the client, and 25 for the last column.
