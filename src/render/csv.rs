@@ -7,6 +7,16 @@ pub(super) fn guarded(text: &[u8]) -> Cow<'_, [u8]> {
     if is_formula(text) { [b"'", text].concat().into() } else { text.into() }
 }
 
+/// The same for a cell of TSV. It is written as it is, so a spreadsheet takes quotes at its start for its own.
+pub(super) fn guarded_without_quoting(text: &[u8]) -> Cow<'_, [u8]> {
+    if text.starts_with(b"\"")
+        && is_formula(&Vec::from_iter(text.iter().copied().filter(|byte| *byte != b'"')))
+    {
+        return [b"'", text].concat().into();
+    }
+    guarded(text)
+}
+
 /// Whether a spreadsheet could run a text as a formula. A number with a sign is none.
 fn is_formula(text: &[u8]) -> bool {
     matches!(text, [b'\t' | b'\r', ..])
@@ -37,6 +47,16 @@ pub(super) fn quote(line: &mut Vec<u8>, text: &[u8]) {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_formula_behind_a_quote_is_guarded_in_tsv() {
+        for text in ["\"=1+1\"", "\"@SUM(A1)", "\"\"=1", "\" -1+A1\"", "=1"] {
+            assert_eq!(*guarded_without_quoting(text.as_bytes()), *format!("'{text}").as_bytes());
+        }
+        for text in ["\"plain\"", "\"-5\"", "a\"=1", "\"", "{\"a\":\"=1\"}"] {
+            assert_eq!(*guarded_without_quoting(text.as_bytes()), *text.as_bytes());
+        }
+    }
 
     #[test]
     fn fields_of_csv_are_quoted_if_necessary() {

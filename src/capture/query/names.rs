@@ -188,7 +188,18 @@ impl<'c> Scope<'c> {
             }
         }
         if first.name == "kafka" && parts.len() > 1 {
-            return self.column(&parts[1..], wanted);
+            let column = self.column(&parts[1..], wanted)?;
+            if Property::find(&parts[1..], |property| property.names).is_none() {
+                let own = Path { parts: parts[1..].to_vec() }.text();
+                let meaning = column
+                    .property()
+                    .map_or_else(|| format!("the field {own}"), |found| found.name().to_owned());
+                self.note(format!(
+                    "kafka.{own} is read as {meaning}; Wireshark can use the name for other fields too, and select more \
+                     messages"
+                ));
+            }
+            return Ok(column);
         }
         if let Some(error) = unknown_member(parts) {
             return Err(error);

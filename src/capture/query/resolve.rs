@@ -93,12 +93,28 @@ impl Resolver<'_> {
             );
         }
         let comparison = comparison_for(column.value_type())?;
+        self.check_unquoted(column.value_type(), &comparison)?;
         self.note_times(&name, column.value_type(), &comparison);
         // One of the ends, or of the packets, nearly always differs.
         let has_differing_values = column.property().is_some_and(|property| property.has_differing_values);
         let all = all || has_differing_values && comparison.operator == Operator::NotEqual;
         let matchers = matchers_for(column.value_type())?;
         Ok(Check::new(column, all, comparison, matchers))
+    }
+
+    /// Rejects a string without quotes that is also a name. In tshark, it would compare two fields.
+    fn check_unquoted(self, value_type: Type, comparison: &Comparison) -> Result<(), QueryError> {
+        for value in &comparison.values {
+            if let Some(word) = value_type.unquoted_text(comparison.operator, value)
+                && self.scope.names.column(word, &mut Vec::new()).is_ok()
+            {
+                let message = format!(
+                    "{word} is a name, and two names cannot be compared; put a string in quotes: \"{word}\""
+                );
+                return Err(QueryError::new(message, value.place.clone()));
+            }
+        }
+        Ok(())
     }
 
     /// Notes times without a zone, and timestamps that seem to be in seconds.

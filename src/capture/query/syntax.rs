@@ -143,7 +143,7 @@ pub(super) enum Literal {
     Bytes(Vec<u8>),
     /// A number, possibly with a unit, or a date.
     Number(String),
-    /// A name.
+    /// A name, or a string without quotes.
     Word(String),
     /// A string after `~`. It is compiled only once.
     Regex(Regex),
@@ -351,8 +351,11 @@ fn number(input: &str) -> Parsed<'_, Literal> {
     map(digits, |text: &str| Literal::Number(text.to_owned())).parse(input)
 }
 
+/// A name, or a string without quotes. The names of topics and clients have dots and hyphens.
 fn word(input: &str) -> Parsed<'_, Literal> {
-    map(take_while1(is_word), |text: &str| Literal::Word(text.to_owned())).parse(input)
+    let letters =
+        recognize((take_while1(is_word), take_while(|c: char| is_word(c) || matches!(c, '.' | '-'))));
+    map(letters, |text: &str| Literal::Word(text.to_owned())).parse(input)
 }
 
 /// The parsers that need places. A place is the length of the expression minus that of the remaining text.

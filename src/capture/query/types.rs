@@ -203,6 +203,22 @@ impl Type {
         Ok(if is_not_in { vec![Matcher::All(matchers)] } else { matchers })
     }
 
+    /// The string that a value without quotes stands for, as in tshark.
+    pub(super) fn unquoted_text(self, operator: Operator, value: &Value) -> Option<&str> {
+        let is_keyword = |word: &str| ["true", "false", "null"].contains(&&*bare(word));
+        match (self, &value.literal) {
+            _ if operator.takes_regex() => None,
+            (Type::String | Type::Bytes | Type::Topic | Type::TopicId, Literal::Word(word))
+                if !is_keyword(word) =>
+            {
+                Some(word)
+            }
+            // The name of a topic can begin with a digit. A number alone more likely means a partition.
+            (Type::Topic, Literal::Number(word)) if word.parse::<i64>().is_err() => Some(word),
+            _ => None,
+        }
+    }
+
     fn mismatch(self, name: &str, value: &Value) -> QueryError {
         let message = match self {
             Type::Container => format!("{name} has fields; name one of them, or compare it with null"),
@@ -224,6 +240,10 @@ impl Type {
     ) -> Result<Matcher, QueryError> {
         let mismatch = || self.mismatch(name, value);
         let is_equal = operator == Operator::Equal;
+        if let Some(word) = self.unquoted_text(operator, value) {
+            let quoted = Value { literal: Literal::Text(word.to_owned()), place: value.place.clone() };
+            return self.matcher(catalogue, name, operator, &quoted);
+        }
         match (self, &value.literal) {
             (Type::Integer(unit, _), Literal::Number(text)) => {
                 unit.number(text).map(|number| Matcher::Number(operator, number)).ok_or_else(mismatch)

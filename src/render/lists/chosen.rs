@@ -141,6 +141,9 @@ impl Chosen {
             (true, false) => {}
             (true, true) if is_text => out.extend_from_slice(b"\"\""),
             _ if is_text => out.extend_from_slice(cell),
+            (_, true) if writer.format == ListFormat::Tsv => {
+                out.extend_from_slice(&csv::guarded_without_quoting(cell));
+            }
             (_, true) => writer.field(out, &csv::guarded(cell)),
             (_, false) => writer.field(out, cell),
         }
