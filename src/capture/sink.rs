@@ -96,6 +96,11 @@ pub trait SessionSink: Sink {
         true
     }
 
+    /// Whether it needs the rest of the input once no further message can match the filter.
+    fn needs_rest(&self) -> bool {
+        true
+    }
+
     /// Whether it holds back output until it has seen further messages. A reader then goes on beyond the last message
     /// that is wanted.
     fn is_waiting(&self) -> bool {

@@ -264,7 +264,7 @@ impl Reader<'_> {
     fn file_threads(&self, files: &[CaptureInput]) -> FileThreads {
         if !self.uses_threads(files) {
             FileThreads::One
-        } else if self.first.is_some() || self.settings.limits.records {
+        } else if self.first.is_some() || !self.filter.numbers.is_empty() || self.settings.limits.records {
             // The relay would read beyond the last message that is wanted, and decoded records cost more to copy than
             // its thread saves.
             FileThreads::ReadAhead

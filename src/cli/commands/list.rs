@@ -268,6 +268,10 @@ impl SessionSink for Lines<'_> {
         self.hints.is_some()
     }
 
+    fn needs_rest(&self) -> bool {
+        false
+    }
+
     fn needs_order(&self) -> bool {
         false
     }

@@ -368,6 +368,10 @@ impl<'scope, 'a: 'scope> SessionSink for Trees<'_, 'scope, '_, 'a> {
         !is_excerpt || note.is_error() || matches!(note, CaptureNote::Unanswered { .. })
     }
 
+    fn needs_rest(&self) -> bool {
+        false
+    }
+
     fn needs_order(&self) -> bool {
         false
     }

@@ -49,6 +49,10 @@ pub(super) struct Selection<'c> {
     scope: Option<NoteScope>,
     /// The number of messages after which reading ends.
     first: Option<u64>,
+    /// The highest number that the filter selects, if reading can end after that message.
+    last_wanted: Option<u64>,
+    /// Whether that message, or a later one, has come.
+    has_last_wanted: bool,
     /// Whether the sink uses only the first section of each message.
     pub is_undivided: bool,
     /// The files, if there are several.
@@ -97,6 +101,8 @@ impl<'c> Selection<'c> {
             filter,
             context,
             first,
+            last_wanted: None,
+            has_last_wanted: false,
             is_undivided: false,
             files: Arc::default(),
             matched: 0,
@@ -122,6 +128,9 @@ impl<'c> Selection<'c> {
         if let Some(exchanges) = &mut self.exchanges {
             exchanges.is_for_rows = sink.needs_rows();
         }
+        if !sink.needs_rest() {
+            self.last_wanted = self.filter.numbers.iter().map(|range| *range.end()).max();
+        }
     }
 
     /// Finds relays, so that the messages on their second legs say so.
@@ -137,6 +146,14 @@ impl<'c> Selection<'c> {
     /// Whether as many messages have matched as are wanted.
     pub fn has_enough(&self) -> bool {
         self.first == Some(self.matched)
+    }
+
+    /// Whether all messages that the filter can select have been passed on, and none can still get a note that it has no
+    /// response.
+    fn has_all_wanted(&self) -> bool {
+        self.has_last_wanted
+            && self.of_interest.is_empty()
+            && self.exchanges.as_ref().is_none_or(Exchanges::is_empty)
     }
 
     /// The result after this number of messages, without what depends on the kind of input.
@@ -355,6 +372,7 @@ impl Selected<'_, '_> {
 
     fn select_in_files(&mut self, message: &mut Message<'_>, names: &TopicNames) {
         let is_wanted = self.state.wants(message, names);
+        self.state.has_last_wanted |= self.state.last_wanted.is_some_and(|last| message.number >= last);
         if let Some(shown_ids) = &mut self.state.shown_ids {
             shown_ids.see(message, names, is_wanted);
         }
@@ -497,6 +515,7 @@ impl SessionSink for Selected<'_, '_> {
     }
 
     fn is_done(&self) -> bool {
-        self.state.has_enough() && !self.state.is_sink_waiting || self.state.error.is_some()
+        let is_answered = self.state.has_enough() || self.state.has_all_wanted();
+        is_answered && !self.state.is_sink_waiting || self.state.error.is_some()
     }
 }

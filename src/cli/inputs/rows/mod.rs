@@ -240,6 +240,10 @@ impl SessionSink for Exported<'_, '_> {
         true
     }
 
+    fn needs_rest(&self) -> bool {
+        false
+    }
+
     fn needs_order(&self) -> bool {
         false
     }
