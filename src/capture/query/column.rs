@@ -63,6 +63,11 @@ impl Column {
         if in_record && self.0.half.is_none() { self.0.has_several_in_record } else { self.0.has_several }
     }
 
+    /// Whether one partition can have several values.
+    pub(crate) fn has_several_in_partition(&self) -> bool {
+        self.0.has_several_in_record || self.is_in_batches()
+    }
+
     /// Whether its values are sizes, durations or counts.
     pub fn is_quantity(&self) -> bool {
         match &self.0.source {

@@ -23,6 +23,8 @@ pub(super) enum Fact {
     WasSecret,
     /// The user has not asked for the column.
     IsUsual,
+    /// A message had a list of values that does not line up with that of another column.
+    WasMisaligned,
 }
 
 /// The facts about a column, which threads share.
@@ -75,6 +77,24 @@ impl Column {
     pub fn usual(self) -> Column {
         self.observed().add(Fact::IsUsual);
         self
+    }
+
+    /// Notes it if the columns of a message's line have lists of different lengths, so that nobody can tell which values
+    /// belong together. `counts` has the number of values of each.
+    pub(crate) fn compare_lists(columns: &[Column], counts: &[usize]) {
+        let mut first = None;
+        for (column, &count) in columns.iter().zip(counts) {
+            // All partitions belong to the only topic.
+            let is_list = count > usize::from(column.names_topics()) && column.differs_by_partition();
+            if is_list && !column.observed().has(Fact::IsUsual) && *first.get_or_insert(count) != count {
+                column.observed().add(Fact::WasMisaligned);
+            }
+        }
+    }
+
+    /// Whether that has happened to this column.
+    pub fn was_misaligned(&self) -> bool {
+        self.observed().has(Fact::WasMisaligned)
     }
 
     /// A note on values that are missing from what was printed, sorted or counted.

@@ -47,7 +47,7 @@ pub(crate) use items::{Item, Items, Other};
 pub use packets::PacketItem;
 pub(crate) use reading::Reading;
 #[doc(hidden)]
-pub use sieve::{Sieve, Surplus};
+pub use sieve::{Sieve, Surplus, WHOLE_MESSAGES};
 
 use self::reading::FileThreads;
 use crate::capture::query::Column;
@@ -127,7 +127,7 @@ pub struct Outcome {
     pub filter_notes: Vec<String>,
     /// The result of [`Sieve::looseness`].
     #[doc(hidden)]
-    pub looseness: Option<String>,
+    pub looseness: Option<&'static str>,
     /// The result of [`Sieve::surplus`].
     #[doc(hidden)]
     pub surplus: Surplus,

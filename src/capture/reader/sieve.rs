@@ -18,6 +18,11 @@ const MAX_NAME: usize = 249;
 const SEPARATE: &str = "a request and its response are separate messages; to combine their fields, write request.NAME \
                         and response.NAME, as in response.error";
 
+/// The note for a result in which whole messages can mislead.
+pub const WHOLE_MESSAGES: &str = "some messages name several topics or partitions, and are taken as a whole: each \
+                                  condition can be true for a different one, and values can be those of other topics or \
+                                  partitions; list --partitions has a row for each";
+
 /// What the matching messages have besides the topics and partitions that a filter asks for.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
 pub struct Surplus {
@@ -38,8 +43,8 @@ pub struct Sieve {
     has_loose_conditions: bool,
     /// The same for the partitions of one topic.
     has_loose_partitions: bool,
-    /// The number of matching messages for which that can matter.
-    mixed: u64,
+    /// Whether that can matter for a matching message.
+    is_mixed: bool,
     surplus: Surplus,
     /// The direction of the first matching message.
     direction: Option<Direction>,
@@ -100,7 +105,7 @@ impl Sieve {
             rejected: Rejected::default(),
             has_loose_conditions,
             has_loose_partitions,
-            mixed: 0,
+            is_mixed: false,
             surplus: Surplus::default(),
             direction: None,
             vacuous,
@@ -165,14 +170,8 @@ impl Sieve {
     }
 
     /// A note on messages that may match although none of their partitions does.
-    pub fn looseness(&self) -> Option<String> {
-        (self.mixed > 0).then(|| {
-            format!(
-                "some matching messages ({}) name several topics or partitions, and each condition can be true \
-                 for a different one; list --records and export --matching-rows apply all conditions to the same row",
-                self.mixed
-            )
-        })
+    pub fn looseness(&self) -> Option<&'static str> {
+        self.is_mixed.then_some(WHOLE_MESSAGES)
     }
 
     fn add_match(&mut self, message: &Message<'_>, row: &Row<'_>) {
@@ -186,9 +185,8 @@ impl Sieve {
         self.surplus.has_rows |= is_divided;
         self.surplus.has_topics |=
             !wanted.is_empty() && topics.iter().any(|topic| !row.context.names.is_among(topic, wanted));
-        self.mixed += u64::from(
-            self.has_loose_conditions && topics.len() > 1 || self.has_loose_partitions && is_divided,
-        );
+        self.is_mixed |=
+            self.has_loose_conditions && topics.len() > 1 || self.has_loose_partitions && is_divided;
         let has_one_direction = *self.direction.get_or_insert(message.direction) == message.direction;
         self.vacuous.retain(|stage| {
             has_one_direction

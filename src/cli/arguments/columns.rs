@@ -12,12 +12,14 @@ use crate::cli::inputs::capture_reader::say_notes;
 use kdissect::capture::query::{Column, Names, Order};
 use kdissect::capture::{NeededNames, Reach};
 use kdissect::render::capture::list;
-use kdissect::render::lists::ListFormat;
+use kdissect::render::lists::{ListFormat, RowKind};
 use kdissect::render::printer::Form;
 
 /// The columns of CSV and TSV without `--fields`.
 const OF_MESSAGES: &str = "number,time,connection,client_id,direction,api,version,correlation_id,size,latency,group,\
                            topic,records,error";
+/// A list of partitions has these as text too.
+const OF_PARTITIONS: &str = "number,time,direction,api,topic,partition,offset,records,error";
 const OF_RECORDS: &str =
     "number,timestamp,topic,partition,offset,key,value,headers,control_type,is_aborted,is_refused";
 
@@ -55,7 +57,7 @@ pub struct ColumnArgs {
 pub enum FormatArg {
     /// Text for the terminal
     Text,
-    /// One object per message or record
+    /// One object per message, partition or record
     Json,
     /// Comma-separated values with a header row
     Csv,
@@ -65,6 +67,7 @@ pub enum FormatArg {
 
 /// What the lines of a list have.
 pub struct Layout {
+    pub rows: RowKind,
     pub format: ListFormat,
     /// Whether they have only the chosen columns. Otherwise these are added to the usual ones.
     pub is_exact: bool,
@@ -112,11 +115,11 @@ impl ColumnArgs {
         matches!(self.format, FormatArg::Csv | FormatArg::Tsv)
     }
 
-    /// Looks up the names, for a list of messages or of records.
+    /// Looks up the names, for a list with this kind of rows.
     ///
     /// # Errors
     /// If one is unknown.
-    pub fn layout(&self, names: Names<'_>, is_of_records: bool) -> Result<Layout, Error> {
+    pub fn layout(&self, names: Names<'_>, rows: RowKind) -> Result<Layout, Error> {
         let column = |option: &str, name: &str| {
             let mut notes = Vec::new();
             let column =
@@ -128,8 +131,16 @@ impl ColumnArgs {
         for name in &self.fields {
             chosen.push(column("--fields", name)?);
         }
-        if self.fields.is_empty() && self.is_separated() {
-            for name in if is_of_records { OF_RECORDS } else { OF_MESSAGES }.split(',') {
+        let usual = match rows {
+            RowKind::Partitions if self.format != FormatArg::Json => Some(OF_PARTITIONS),
+            RowKind::Messages if self.is_separated() => Some(OF_MESSAGES),
+            RowKind::Records if self.is_separated() => Some(OF_RECORDS),
+            _ => None,
+        };
+        if self.fields.is_empty()
+            && let Some(usual) = usual
+        {
+            for name in usual.split(',') {
                 chosen
                     .push(names.column(name, &mut Vec::new()).map_err(|error| Error(error.message))?.usual());
             }
@@ -140,7 +151,7 @@ impl ColumnArgs {
             match shorthand(name) {
                 // The usual JSON has these anyway.
                 Some(_) if !is_exact && self.format == FormatArg::Json => {}
-                Some((own, _)) if !is_exact && !is_of_records => optional.extend(own),
+                Some((own, _)) if !is_exact && rows == RowKind::Messages => optional.extend(own),
                 Some((_, others)) => {
                     for name in others {
                         chosen.push(column("--columns", name)?);
@@ -160,6 +171,7 @@ impl ColumnArgs {
             FormatArg::Tsv => ListFormat::Tsv,
         };
         Ok(Layout {
+            rows,
             format,
             is_exact,
             chosen,

@@ -52,6 +52,7 @@ const COMMAND_OPTIONS: [(&str, &[&str]); 11] = [
             "fields",
             "sort",
             "format",
+            "partitions",
             "records",
         ],
     ),

@@ -151,7 +151,7 @@ pub fn run(args: &ExportArgs, account: &RunAccount) -> Result<Outcome, Error> {
         }
         tables = vec![Table::Records];
     }
-    let selection = RowSelection { filter, is_strict: args.matching_rows, skips_aborted: false };
+    let selection = RowSelection { filter, is_strict: args.matching_rows, ..RowSelection::default() };
     match (output_files::named(&args.output), format) {
         (Some(folder), _) => {
             let tables = if tables.is_empty() { Table::ALL.to_vec() } else { tables };

@@ -22,7 +22,7 @@ use kdissect::render::capture::about::write_row;
 use kdissect::render::capture::clock::{Clock, TimeForm};
 use kdissect::render::capture::list::List;
 use kdissect::render::export::Table;
-use kdissect::render::lists::{Chosen, ListFormat, ListOutput};
+use kdissect::render::lists::{Chosen, ListFormat, ListOutput, RowKind};
 use kdissect::render::message::repair::{Diagnosis, Hints};
 use kdissect::support::escape;
 use kdissect::{Note, Sink};
@@ -41,6 +41,7 @@ Examples:
   kdissect list --topic orders --topic payments --responses capture.pcap
   kdissect list --where 'api == Produce && topics.partitions.errorCode != 0' capture.pcap
   kdissect list --where unanswered capture.pcap
+  kdissect list --partitions --api Produce --errors capture.pcap
   kdissect list --api Produce --requests --fields time,client_id,topic,acks --format csv capture.pcap
   kdissect list -f '%t %p %o %k %s' /var/lib/kafka/orders-0
   tcpdump -i any -U -w - port 9092 | kdissect list -
@@ -89,11 +90,15 @@ impl LineArgs {
     pub fn question(&self, capture: &CaptureArgs, account: &RunAccount) -> Result<Question, Error> {
         let catalogue = settings::catalogue_with_records(&capture.schemas, &capture.values, account)?;
         let are_segments = RowSource::are_segments(capture);
-        let is_of_records = are_segments || self.records.is_wanted();
-        let tables = if is_of_records { vec![Table::Records.names()] } else { Vec::new() };
+        let rows = if are_segments { RowKind::Records } else { self.records.rows() };
+        let tables = match rows {
+            RowKind::Messages => Vec::new(),
+            RowKind::Partitions => vec![Table::Partitions.names_in_list()],
+            RowKind::Records => vec![Table::Records.names_in_list()],
+        };
         let names = Names::new(catalogue).in_tables(&tables).in_segments(are_segments);
         let filter = capture.messages.filter(&capture.filter, names)?;
-        let layout = self.columns.layout(names.with_secrets(self.records.show_secrets), is_of_records)?;
+        let layout = self.columns.layout(names.with_secrets(self.records.show_secrets), rows)?;
         if layout.order.holds_rows() && capture.filter.time_form() == TimeForm::Delta {
             return Err(Error("--time delta needs the order of the input; use --time relative".to_owned()));
         }
@@ -112,7 +117,7 @@ pub fn run(args: &ListArgs, account: &RunAccount) -> Result<Outcome, Error> {
     show(source, &args.capture, &question, &args.lines, &args.report, None, account)
 }
 
-/// Lists the messages or records of inputs that are open. With `hints`, a malformed message is followed by its cause.
+/// Lists the messages, partitions or records of inputs that are open. With `hints`, a malformed message is followed by its cause.
 ///
 /// # Errors
 /// If the output cannot be written.
@@ -126,7 +131,7 @@ pub fn show(
     account: &RunAccount,
 ) -> Result<Outcome, Error> {
     let mut source = match source {
-        RowSource::Captures(source) if !args.records.is_wanted() => source,
+        RowSource::Captures(source) if layout.rows == RowKind::Messages => source,
         source => return args.records.run(source, capture, (catalogue, filter), report, layout, account),
     };
     source.product = Product::Messages;

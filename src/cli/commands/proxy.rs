@@ -28,6 +28,7 @@ use gate::GateArgs;
 use kdissect::CaptureInput;
 use kdissect::network::proxy::{Proxy, Settings};
 use kdissect::network::{Address, TlsSettings};
+use kdissect::render::lists::RowKind;
 use kdissect::render::message::repair::Hints;
 use kdissect::support::escape;
 
@@ -140,7 +141,9 @@ pub fn run(args: &ProxyArgs, account: &RunAccount) -> Result<Outcome, Error> {
     // Malformed requests are Kafka's too.
     capture.filter.port.extend(brokers.iter().map(|broker| broker.port));
     let question = args.lines.question(&capture, account)?;
-    if args.tree.view.is_some() && (args.lines.records.is_wanted() || args.lines.columns.is_for_lines()) {
+    if args.tree.view.is_some()
+        && (args.lines.records.rows() != RowKind::Messages || args.lines.columns.is_for_lines())
+    {
         return Err(Error(
             "--view shows whole messages, so it cannot be used with options for lines".to_owned(),
         ));

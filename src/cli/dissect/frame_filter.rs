@@ -121,7 +121,8 @@ impl FrameFilter {
         if outcome.is_filtered_out {
             say("no message matches");
         }
-        say_notes(outcome.filter_notes.into_iter().chain(outcome.looseness));
+        say_notes(outcome.filter_notes);
+        say_notes(outcome.looseness);
     }
 }
 

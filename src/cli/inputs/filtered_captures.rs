@@ -17,7 +17,7 @@ use crate::cli::terminal::streams::say;
 use kdissect::Sink;
 use kdissect::capture::query::Column;
 use kdissect::capture::reader::FrameInput;
-use kdissect::capture::reader::begins_with_messages;
+use kdissect::capture::reader::{WHOLE_MESSAGES, begins_with_messages};
 use kdissect::capture::tls::KeyLog;
 use kdissect::capture::{CaptureFile, Filter, KeptSummaries, NeededNames};
 use kdissect::input::frames::Stated;
@@ -246,15 +246,16 @@ impl Source {
         if signals::has_stopped() {
             say(format!("interrupted after {} messages; this is the result so far", read.messages));
         }
-        let is_wider = match self.product {
-            Product::Messages | Product::Rows => false,
-            Product::Summary => read.surplus.has_rows,
-            Product::Findings => read.surplus.has_rows || read.surplus.has_topics,
+        let is_loose = read.looseness.is_some();
+        let can_mislead = match self.product {
+            Product::Messages => is_loose || self.columns.iter().any(Column::was_misaligned),
+            Product::Rows => false,
+            Product::Summary => is_loose || read.surplus.has_rows,
+            Product::Findings => is_loose || read.surplus.has_rows || read.surplus.has_topics,
         };
-        if is_wider && result.is_ok() {
-            say("note: filters select whole messages, so the result can include other topics or partitions");
+        if can_mislead && result.is_ok() {
+            say_notes([WHOLE_MESSAGES]);
         }
-        say_notes(read.looseness.filter(|_| self.product != Product::Rows && result.is_ok()));
         (if read.is_malformed { Outcome::Malformed } else { Outcome::Fine }, result)
     }
 }

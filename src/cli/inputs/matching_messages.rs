@@ -11,6 +11,7 @@ use crate::cli::arguments::filter::FilterArgs;
 use crate::cli::budget;
 use crate::cli::exit::Error;
 use kdissect::capture::SessionSink;
+use kdissect::capture::reader::WHOLE_MESSAGES;
 use kdissect::capture::tcp::Opening;
 use kdissect::capture::{Filter, Message, SelectedConnections, Selection, TopicNames};
 use kdissect::protocol::layout::Catalogue;
@@ -67,10 +68,9 @@ impl Found {
             let text = if read.is_filtered_out { "" } else { "no message matches" };
             return Err(Error(text.to_owned()).into());
         }
-        if read.surplus.has_topics || read.surplus.has_rows {
-            say_notes(["messages are copied whole, so the result can include other topics or partitions"]);
+        if read.surplus.has_topics || read.surplus.has_rows || read.looseness.is_some() {
+            say_notes([WHOLE_MESSAGES]);
         }
-        say_notes(read.looseness);
         search.packets.sort_unstable();
         Ok(Found {
             connections: search.connections.finish(),

@@ -90,7 +90,8 @@ pub fn numbers(
         // The filter explains why.
         return Ok(None);
     }
-    say_notes(outcome.filter_notes.into_iter().chain(outcome.looseness));
+    say_notes(outcome.filter_notes);
+    say_notes(outcome.looseness);
     let is_complete = search.has_enough();
     let mut numbers = ranges([search.selected, search.found].concat());
     if !is_complete {

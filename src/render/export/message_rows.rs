@@ -16,6 +16,7 @@ use crate::protocol::decode::records::DecodedRecord;
 use crate::protocol::decode::{Decoder, Interpretation};
 use crate::protocol::layout::{Catalogue, Marks};
 use crate::protocol::tree::{Limits, Tree};
+use crate::support::budget::Budget;
 
 /// The maximum number of tree nodes in memory for the records of a message, 16 bytes each. Larger messages are
 /// decoded section by section.
@@ -43,19 +44,32 @@ impl<'c> Sections<'c> {
         if !records && message.tree.is_only_section() {
             return visit(message.tree);
         }
-        let Sections { decoder, tree } = self;
-        decoder.limits = Limits { nodes: NODES, decompressed, records, ..*message.tree.limits() };
-        decoder.interpreted(
-            message.frame,
-            &Interpretation::of(message.frame, message.heading, message.tree),
-            tree,
-        );
+        self.decode(message, Limits { nodes: NODES, decompressed, records, ..*message.tree.limits() });
         loop {
-            visit(tree)?;
-            if !decoder.next_section(message.frame, tree) {
+            visit(&self.tree)?;
+            if !self.decoder.next_section(message.frame, &mut self.tree) {
                 return Ok(());
             }
         }
+    }
+
+    /// A message with its records in one tree, so that no partition is split between sections. What does not fit is
+    /// reported.
+    fn undivided(&mut self, message: &Message<'_>, decompressed: usize, budget: &Budget) -> &Tree {
+        let nodes = Limits::default().nodes;
+        self.decode(
+            message,
+            Limits { nodes, decompressed, records: true, ..*message.tree.limits() }.undivided(budget),
+        );
+        self.tree.report_limits(budget);
+        self.tree.report_sections(budget);
+        &self.tree
+    }
+
+    fn decode(&mut self, message: &Message<'_>, limits: Limits) {
+        self.decoder.limits = limits;
+        let interpretation = Interpretation::of(message.frame, message.heading, message.tree);
+        self.decoder.interpreted(message.frame, &interpretation, &mut self.tree);
     }
 
     /// The last section that was decoded.
@@ -98,13 +112,20 @@ impl MessageRows<'_> {
             Marks::PARTITION | Marks::LISTED_PARTITION
         };
         let whole = self.origin.row;
-        sections.each(message, false, self.max_decompressed, |tree| {
+        let max_decompressed = self.max_decompressed;
+        let needs_records = self.selection.has_records_in_partitions && message.summary.record_bytes > 0;
+        let mut add_rows = |tree: &Tree| {
             each_place(whole, tree, marks, &mut |place| {
                 let row = whole.at(&place);
                 let start = tree.nodes[place.place.structure].start();
                 self.add(table, &row, by_records.get(&start).copied().unwrap_or_else(|| filter.wants(&row)))
             })
-        })
+        };
+        if needs_records {
+            add_rows(sections.undivided(message, max_decompressed, whole.context.budget))
+        } else {
+            sections.each(message, false, max_decompressed, add_rows)
+        }
     }
 
     /// Whether any record of a partition matches, by the offset of its structure in the frame. It is empty unless the

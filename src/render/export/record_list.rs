@@ -1,4 +1,4 @@
-//! The list of records, in any of its forms.
+//! The list of records in any of its forms, and that of partitions.
 
 use std::io::{self, Write};
 
@@ -17,7 +17,7 @@ use crate::support::budget::Budget;
 pub enum RecordForm {
     /// What a format says. The default format also has the added columns.
     Lines(Box<RecordLines>, Chosen),
-    /// The columns of the table of records as JSON, and the added ones.
+    /// The columns of the table as JSON, and the added ones.
     Json {
         /// As for [`Table::columns`].
         has_schemas: bool,
@@ -28,7 +28,7 @@ pub enum RecordForm {
     Fields(Chosen),
 }
 
-/// Writes a line for each record.
+/// Writes a line for each record or partition.
 pub struct RecordList<W> {
     form: RecordForm,
     out: ListOutput<W>,

@@ -13,6 +13,8 @@ pub struct RowSelection {
     pub is_strict: bool,
     /// Whether aborted records are left out.
     pub skips_aborted: bool,
+    /// Whether the receiver reads the records of a partition from its row.
+    pub has_records_in_partitions: bool,
 }
 
 impl RowSelection {

@@ -261,6 +261,17 @@ impl Table {
         }
     }
 
+    /// The same for a list of its rows. A list of partitions has one column for their offsets, and its `error` agrees with
+    /// `--errors`.
+    pub fn names_in_list(self) -> TableNames {
+        let mut names = self.names();
+        if self == Table::Partitions {
+            names.columns.retain(|(name, _)| *name != "error");
+            names.columns.extend([("offset", "partition.position"), ("error", "partition.effective_error")]);
+        }
+        names
+    }
+
     /// All columns in order. `has_schemas` is whether there are schemas for keys and values, which add columns to
     /// the records.
     pub fn columns(self, has_schemas: bool) -> impl Iterator<Item = &'static Column> {

@@ -33,11 +33,23 @@ pub enum ListFormat {
     Tsv,
 }
 
+/// What the lines of a list stand for.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum RowKind {
+    /// Whole messages.
+    Messages,
+    /// The partitions of messages.
+    Partitions,
+    /// The records of messages or of log segments.
+    Records,
+}
+
 /// Writes the values of columns.
 pub struct Chosen {
     columns: Vec<Column>,
-    /// Whether the rows are records.
-    is_of_records: bool,
+    rows: RowKind,
+    /// The number of values of each column in the current row.
+    counts: Vec<usize>,
     writer: ValueWriter,
     values: Values,
     cell: Vec<u8>,
@@ -55,13 +67,21 @@ impl Chosen {
     /// For rows that are messages. On a terminal, CSV is escaped like text.
     pub fn new(columns: Vec<Column>, format: ListFormat, time: TimeForm, is_terminal: bool) -> Chosen {
         let writer = ValueWriter::new(format, time, is_terminal);
-        Chosen { columns, is_of_records: false, writer, values: Values::default(), cell: Vec::new() }
+        let counts = vec![0; columns.len()];
+        Chosen {
+            columns,
+            rows: RowKind::Messages,
+            counts,
+            writer,
+            values: Values::default(),
+            cell: Vec::new(),
+        }
     }
 
-    /// The same for rows that are records.
+    /// The same for another kind of rows.
     #[must_use]
-    pub fn of_records(self) -> Chosen {
-        Chosen { is_of_records: true, ..self }
+    pub fn of(self, rows: RowKind) -> Chosen {
+        Chosen { rows, ..self }
     }
 
     /// The columns.
@@ -147,6 +167,15 @@ impl Chosen {
             (_, true) => writer.field(out, &csv::guarded(cell)),
             (_, false) => writer.field(out, cell),
         }
+        self.count_values(place, count);
+    }
+
+    /// Keeps the number of values in a cell, and compares those of a message after its last cell.
+    fn count_values(&mut self, place: usize, count: usize) {
+        self.counts[place] = count;
+        if self.rows == RowKind::Messages && place + 1 == self.columns.len() {
+            Column::compare_lists(&self.columns, &self.counts);
+        }
     }
 
     /// Adds the columns to the usual members of an object, if there are any.
@@ -161,11 +190,17 @@ impl Chosen {
     /// Writes an object with the names as its keys. A column that can have several values always has an array.
     fn object(&mut self, json: &mut JsonText<&mut Vec<u8>>, row: &Row<'_>) -> io::Result<()> {
         json.open(b'{')?;
-        for column in &self.columns {
+        for place in 0..self.columns.len() {
+            let column = &self.columns[place];
             json.key(column.name())?;
             column.collect(row, &mut self.values);
             let count = self.values.present().count();
-            let is_array = count > 1 || column.has_several(self.is_of_records);
+            let is_array = count > 1
+                || match self.rows {
+                    RowKind::Messages => column.has_several(false),
+                    RowKind::Partitions => column.has_several_in_partition(),
+                    RowKind::Records => column.has_several(true),
+                };
             if is_array {
                 json.open(b'[')?;
             } else if count == 0 {
@@ -177,6 +212,7 @@ impl Chosen {
             if is_array {
                 json.close(b']')?;
             }
+            self.count_values(place, count);
         }
         json.close(b'}')
     }

@@ -1,4 +1,4 @@
-//! What the lists of messages and of records share: columns that the user chooses, sorting, and alignment.
+//! What the lists of messages, partitions and records share: columns that the user chooses, sorting, and alignment.
 //!
 //! ```text
 //! row --> line --> (sorter) --> (aligned table) --> output
@@ -10,5 +10,5 @@ mod output;
 
 pub(crate) use aligned::{Aligned, Heading, SEPARATOR};
 pub(crate) use chosen::value_as_json;
-pub use chosen::{Chosen, ListFormat};
+pub use chosen::{Chosen, ListFormat, RowKind};
 pub use output::ListOutput;

@@ -122,6 +122,11 @@ pub(super) fn partition_error<'r>(at: &'r RowPlace<'r>) -> Option<Datum<'r>> {
     Datum::integer(at.partition().error?)
 }
 
+pub(super) fn effective_error<'r>(at: &'r RowPlace<'r>) -> Option<Datum<'r>> {
+    // The codes of inner structures come last.
+    at.error_codes().reduce(|outer, inner| if inner == 0 { outer } else { inner }).map(Datum::Integer)
+}
+
 pub(super) fn own_error<'r>(at: &'r RowPlace<'r>) -> Option<Datum<'r>> {
     Datum::integer(at.error_code()?)
 }

@@ -2,9 +2,9 @@
 
 use super::Getter::{self, Batch, Content, Error, InInput, Json, Partition, Record, Several};
 use super::getters::{
-    both_ends, broker, captured, client, destination, error_codes, first_error, flag, is_unanswered, key,
-    latency, own_error, own_partition, own_topic, packets, partition_error, partition_numbers, port,
-    produce_error, sent, source, topics, version,
+    both_ends, broker, captured, client, destination, effective_error, error_codes, first_error, flag,
+    is_unanswered, key, latency, own_error, own_partition, own_topic, packets, partition_error,
+    partition_numbers, port, produce_error, sent, source, topics, version,
 };
 use super::{Level, Need, Property};
 use crate::capture::Message;
@@ -285,6 +285,13 @@ fn partitions() -> Vec<Property> {
             "the same as a number",
             Partition(partition_error),
         ),
+        Property::new(
+            &["partition.effective_error"],
+            symbol("error"),
+            "its error, or else that of its topic or of the whole message",
+            Partition(effective_error),
+        )
+        .none_if_zero(),
         number(&["partition.offset"], "offset to fetch, committed offset, or first appended offset", |at| {
             Datum::integer(at.partition().offset?)
         }),
@@ -304,6 +311,11 @@ fn partitions() -> Vec<Property> {
             Datum::integer(at.partition().first_offset?)
         })
         .or(&["first_record_offset"]),
+        number(
+            &["partition.position"],
+            "`partition.offset`, or else `partition.first_record_offset`",
+            |at| Datum::integer(at.partition().offset.or(at.partition().first_offset)?),
+        ),
         number(&["partition.batches"], "number of its batches", |at| {
             Datum::integer(at.partition().batches?.count)
         })

@@ -24,7 +24,7 @@ use kdissect::network::proxy::Proxy;
 use kdissect::support::{escape, output_file};
 
 /// The options for showing messages. The terminal belongs to the command instead.
-const FOR_TRAFFIC: [&str; 5] = ["view", "columns", "records", "record_format", "skip_aborted"];
+const FOR_TRAFFIC: [&str; 6] = ["view", "columns", "partitions", "records", "record_format", "skip_aborted"];
 
 /// Options for checking the traffic of a command.
 #[derive(clap::Args, Debug)]

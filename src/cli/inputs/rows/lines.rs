@@ -1,4 +1,4 @@
-//! `kdissect list` with a line for each record.
+//! `kdissect list` with a line for each partition or record.
 
 use super::RowSource;
 use super::internal::InternalTopics;
@@ -11,18 +11,23 @@ use crate::cli::output::html_report::ReportArgs;
 use crate::cli::output::output_files;
 use crate::cli::terminal::streams::{Output, say, written};
 use kdissect::capture::Filter;
-use kdissect::capture::query::Query;
+use kdissect::capture::query::{Column, Query};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::render::export::{
     RecordForm, RecordFormat, RecordLines, RecordList, RowCounts, RowReceiver, RowSelection, Table,
 };
-use kdissect::render::lists::{Chosen, ListFormat};
+use kdissect::render::lists::{Chosen, ListFormat, RowKind};
 use kdissect::support::escape;
 
-/// Options for lists of records.
+/// Options for lists of partitions and of records.
 #[derive(clap::Args, Debug)]
-#[command(next_help_heading = "Records")]
+#[command(next_help_heading = "Partitions and records")]
 pub struct RecordListArgs {
+    /// List each partition of each message, with its offset, number of records and error. Filters then apply to the
+    /// partition
+    #[arg(long, conflicts_with_all = ["records", "record_format", "skip_aborted"])]
+    partitions: bool,
+
     /// List records instead of messages: message number, timestamp, partition, offset, key, value and headers. Log
     /// segments and their directories are always listed this way
     #[arg(long)]
@@ -44,12 +49,18 @@ pub struct RecordListArgs {
 }
 
 impl RecordListArgs {
-    /// Whether the options ask for records instead of messages.
-    pub fn is_wanted(&self) -> bool {
-        self.records || self.skip_aborted || self.record_format.is_some()
+    /// The rows that the options ask for.
+    pub fn rows(&self) -> RowKind {
+        if self.partitions {
+            RowKind::Partitions
+        } else if self.records || self.skip_aborted || self.record_format.is_some() {
+            RowKind::Records
+        } else {
+            RowKind::Messages
+        }
     }
 
-    /// Lists records, to the file of `report` or to standard output.
+    /// Lists partitions or records, to the file of `report` or to standard output.
     ///
     /// # Errors
     /// If an input cannot be read, or the output cannot be written.
@@ -62,6 +73,16 @@ impl RecordListArgs {
         layout: &Layout,
         account: &RunAccount,
     ) -> Result<Outcome, Error> {
+        if self.partitions && matches!(source, RowSource::Segments(_)) {
+            return Err(Error(
+                "--partitions lists the partitions of messages, and log segments have no messages".to_owned(),
+            ));
+        }
+        let (rows, table) = if self.partitions {
+            (RowKind::Partitions, Table::Partitions)
+        } else {
+            (RowKind::Records, Table::Records)
+        };
         if self.record_format.is_some() && layout.format != ListFormat::Text {
             let format = format!("{:?}", layout.format).to_lowercase();
             return Err(Error(format!("--record-format cannot be used with --format {format}")));
@@ -77,7 +98,7 @@ impl RecordListArgs {
         };
         let is_terminal = out.is_terminal();
         let times = args.filter.time_form();
-        let chosen = Chosen::new(layout.chosen.clone(), layout.format, times, is_terminal).of_records();
+        let chosen = Chosen::new(layout.chosen.clone(), layout.format, times, is_terminal).of(rows);
         let form = match layout.format {
             _ if layout.is_exact => RecordForm::Fields(chosen),
             ListFormat::Json => RecordForm::Json { has_schemas: args.values.has_schemas(), added: chosen },
@@ -97,16 +118,14 @@ impl RecordListArgs {
             source.columns = layout.columns();
         }
         source.name_topics(layout.needed_names());
-        let selection =
-            RowSelection { filter: filter.clone(), is_strict: true, skips_aborted: self.skip_aborted };
-        let (outcome, result) = source.read(
-            args,
-            (catalogue, &selection),
-            &[Table::Records],
-            self.show_secrets,
-            &mut *lines,
-            account,
-        )?;
+        let selection = RowSelection {
+            filter: filter.clone(),
+            is_strict: true,
+            skips_aborted: self.skip_aborted,
+            has_records_in_partitions: layout.columns().iter().any(Column::is_in_batches),
+        };
+        let (outcome, result) =
+            source.read(args, (catalogue, &selection), &[table], self.show_secrets, &mut *lines, account)?;
         drop(lines);
         let result = result.and_then(|counts| list.finish().map(|()| counts)).map(|counts| {
             self.note_transactions(counts, layout);

@@ -1,4 +1,4 @@
-//! Rows of tables from captures or log segments, for `kdissect export` and lists of records.
+//! Rows of tables from captures or log segments, for `kdissect export` and lists of partitions or records.
 
 mod internal;
 mod lines;
