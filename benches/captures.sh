@@ -8,6 +8,8 @@
 # ONLY ("list,tcpdump") selects commands, and BEFORE is an earlier program to measure in the same rounds.
 # INSTRUCTIONS=1 counts instructions with Valgrind instead of measuring time. SIZE=10M is enough for that.
 # SIZE (100M), SEED (1) and MAKE ("--mixed", "--small", "--mss 1448", "--topic-ids") configure the generated capture.
+# MAKE=--busy is production traffic in versions that tshark 4.0 reads. "--busy --topic-ids" has topic ids that are
+# named late, and "--busy --topic-ids --names-first" names them at its start.
 # KDISSECT is the program to measure, which is built by default. Programs that are not installed are skipped.
 # Requires Python.
 set -euo pipefail

@@ -17,8 +17,12 @@
 //!
 //! With `--mixed`, the traffic is that of the recordings in `samples/captures`, on the ports 19092 and 19094.
 //!
+//! With `--busy`, the traffic is that of `busy.rs`: dozens of partitions in a message, from the middle of its connections.
+//! With `--topic-ids`, it names them after three quarters of the file, or at its start with `--names-first`.
+//!
 //! With `--production`, the size is a number of rounds of the traffic in `production.rs`, of about 380 MB each.
 
+mod busy;
 mod mixed;
 pub(crate) mod production;
 mod small;
@@ -48,12 +52,16 @@ fn main() -> Result<(), Box<dyn Error>> {
     let mut words = Vec::new();
     let (mut seed, mut mss, mut topic_ids, mut small, mut count) = (1, None, false, false, None);
     let (mut mixed, mut is_production) = (false, false);
+    let mut is_busy = false;
+    let mut naming = busy::Naming::Late;
     let mut arguments = std::env::args().skip(1);
     while let Some(word) = arguments.next() {
         match word.as_str() {
             "--seed" => seed = arguments.next().ok_or("--seed needs a number")?.parse()?,
             "--mss" => mss = Some(arguments.next().ok_or("--mss needs a number")?.parse()?),
             "--topic-ids" => topic_ids = true,
+            "--busy" => is_busy = true,
+            "--names-first" => naming = busy::Naming::First,
             "--mixed" => mixed = true,
             "--production" => is_production = true,
             "--small" => small = true,
@@ -64,7 +72,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     let [size, file] = words.as_slice() else {
         return Err(
             "usage: make_capture SIZE[K|M|G] FILE [--seed N] [--mss 1448|65483] [--topic-ids] [--small] \
-            [--connections N] [--mixed] [--production]"
+            [--connections N] [--mixed] [--busy] [--names-first] [--production]"
                 .into(),
         );
     };
@@ -78,6 +86,10 @@ fn main() -> Result<(), Box<dyn Error>> {
     let mut capture = Capture::new(BufWriter::with_capacity(1 << 20, File::create(file)?))?;
     if mixed {
         mixed::write(size, &mut capture, &mut rng)?;
+        return Ok(capture.out.flush()?);
+    }
+    if is_busy {
+        busy::write(size, topic_ids, naming, &mut capture, &mut rng)?;
         return Ok(capture.out.flush()?);
     }
     let pools = CODECS.map(|codec| (0..POOL).map(|_| batch(codec, &mut rng)).collect());
@@ -373,16 +385,20 @@ impl Connection {
         // Whether to create topics and to include authorized operations. In v9, there is also a flag for
         // those of the cluster.
         request.raw(if self.topic_ids { &[0, 0] } else { &[0, 0, 0] }).tags();
+        (request.done(), self.metadata_response("broker-1.example", &TOPICS.map(str::to_owned), 4))
+    }
+
+    fn metadata_response(&self, host: &str, topics: &[String], partitions: i32) -> Vec<u8> {
         let mut response = self.response(true);
-        response.i32(0).count(1).i32(1).text("broker-1.example").i32(PORT.into()).null_text().tags();
-        response.text("made-up-cluster").i32(1).count(TOPICS.len());
-        for (number, topic) in TOPICS.into_iter().enumerate() {
+        response.i32(0).count(1).i32(1).text(host).i32(PORT.into()).null_text().tags();
+        response.text("made-up-cluster").i32(1).count(topics.len());
+        for (number, topic) in topics.iter().enumerate() {
             response.i16(0).text(topic);
             if self.topic_ids {
                 response.raw(&topic_id(number));
             }
-            response.raw(&[0]).count(4);
-            for partition in 0..4 {
+            response.raw(&[0]).count(partitions as usize);
+            for partition in 0..partitions {
                 response.i16(0).i32(partition).i32(1).i32(5);
                 response.count(1).i32(1).count(1).i32(1).count(0).tags();
             }
@@ -392,7 +408,7 @@ impl Connection {
             response.i32(i32::MIN);
         }
         response.tags();
-        (request.done(), response.done())
+        response.done()
     }
 
     fn topic(&self, number: usize, frame: &mut Frame) {
