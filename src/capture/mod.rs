@@ -81,7 +81,7 @@ pub(crate) use note::{CaptureNoteKind, ConnectionEnd, ConnectionNote, TlsNote};
 pub use packet_numbers::{CaptureFile, InFile, NumberedPacket};
 pub(crate) use points::{Crossing, PointsNote};
 pub(crate) use preamble::Preamble;
-pub use relays::FirstLeg;
+pub use relays::{FirstLeg, LegUse};
 pub(crate) use row_filter::RowFilter;
 pub use rules::ConversationRule;
 pub(crate) use rules::Violation;

@@ -3,7 +3,7 @@
 use std::{fmt, io};
 
 use super::tcp::Opening;
-use super::{CaptureNote, ClosedConnection, Gap, Message, Segment, TopicNames};
+use super::{CaptureNote, ClosedConnection, Gap, LegUse, Message, Segment, TopicNames};
 use crate::protocol::decode::Frame;
 use crate::protocol::tree::Tree;
 
@@ -64,10 +64,9 @@ pub trait SessionSink: Sink {
         false
     }
 
-    /// Whether messages are to say if they repeat others on the second leg of a relay. Everything then waits while that
-    /// is in doubt, and segments that have waited lack their data.
-    fn needs_legs(&self) -> bool {
-        false
+    /// What it does with the two legs of a relay. With `None`, relays are not looked for.
+    fn leg_use(&self) -> Option<LegUse> {
+        None
     }
 
     /// Which names of topic ids it needs before the messages that have them. Files are then searched for these.

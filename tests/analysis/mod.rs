@@ -1,5 +1,6 @@
 //! Statistics, stories and the model of the cluster.
 
+mod fleets;
 mod ground_truth;
 mod histories;
 mod late_names;

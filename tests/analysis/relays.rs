@@ -7,7 +7,7 @@ use std::net::SocketAddr;
 use serde_json::Value;
 
 use crate::common::capture_files::Captured;
-use crate::common::conversation::file_of;
+use crate::common::conversation::{file_of, produce, produced};
 use crate::common::packets::{Layer, TcpSegment, wrap};
 use crate::common::program::{Run, kdissect};
 
@@ -19,6 +19,8 @@ const FIRST: Ends = ["10.0.3.1:50000", "10.0.2.1:19092"];
 const CHAINED: Ends = ["10.0.2.1:40000", "10.0.1.1:9092"];
 const UNCHAINED: Ends = ["10.0.2.9:40000", "10.0.1.1:9092"];
 const SIDECAR: Ends = ["127.0.0.6:40000", "10.0.2.1:19092"];
+/// A connection like that of a replica, or of a transparent proxy.
+const SAME_ENDPOINT: Ends = ["10.0.2.9:40000", "10.0.2.1:19092"];
 
 #[derive(Default)]
 struct Script {
@@ -68,6 +70,15 @@ impl Script {
         self.response(first, id, 0);
     }
 
+    fn nested_write(&mut self, [first, second]: [Ends; 2], id: i32) {
+        for ends in [first, second] {
+            self.packet(ends, true, TcpSegment::v4(&produce(id, -1, &["paid"])));
+        }
+        for ends in [second, first] {
+            self.packet(ends, false, TcpSegment::v4(&produced(id, &[0])));
+        }
+    }
+
     /// Sends a FIN from the server.
     fn close(&mut self, ends: Ends) {
         self.packet(ends, false, TcpSegment { fin: true, ..TcpSegment::v4(b"") });
@@ -111,6 +122,11 @@ impl Script {
         rows
     }
 
+    /// The number of requests of all clients at an address.
+    fn requests_from(&self, address: &str) -> u64 {
+        self.requests(&[]).iter().filter(|row| row.0 == address).map(|row| row.1).sum()
+    }
+
     /// Whether the requests of all connections but `FIRST` are left out.
     fn is_paired(&self) -> bool {
         let rows = self.requests(&[]);
@@ -133,6 +149,60 @@ fn the_less_the_addresses_say_the_more_exchanges_it_takes() {
     for (second, enough) in [(CHAINED, 1), (UNCHAINED, 2), (SIDECAR, 8)] {
         assert!(relayed(second, enough).is_paired(), "{second:?}");
         assert!(enough == 1 || !relayed(second, enough - 1).is_paired(), "{second:?}");
+    }
+}
+
+#[test]
+fn between_connections_to_one_endpoint_only_writes_are_proof() {
+    assert!(!relayed(SAME_ENDPOINT, 30).is_paired());
+    let mut script = relayed(SAME_ENDPOINT, 3);
+    (4..=5).for_each(|id| script.nested_write([FIRST, SAME_ENDPOINT], id));
+    assert_eq!(["10.0.2.9", "10.0.3.1"].map(|address| script.requests_from(address)), [0, 5]);
+    assert!(!script.output(&["stats"]).contains("undecided"));
+}
+
+#[test]
+fn a_relay_that_is_proven_late_has_undecided_connections() {
+    let other = ["10.0.3.2:50000", FIRST[1]];
+    let mut script = Script::connected(&[other, FIRST, SAME_ENDPOINT]);
+    (0..600).for_each(|id| script.exchange(other, id as u8));
+    script.nested([FIRST, SAME_ENDPOINT], 1);
+    (2..=4).for_each(|id| script.nested_write([FIRST, SAME_ENDPOINT], id));
+    // This one is only a reader, but its route is proven.
+    let later = [["10.0.3.1:50001", FIRST[1]], ["10.0.2.9:40001", FIRST[1]]];
+    later.into_iter().for_each(|ends| script.connect(ends));
+    (1..=3).for_each(|id| script.nested(later, id));
+    assert_eq!(["10.0.2.9", "10.0.3.1"].map(|address| script.requests_from(address)), [2, 7]);
+    let output = script.output(&["stats"]);
+    assert!(
+        output.contains("forwards 2 connections") && output.contains("on 1 undecided connection,"),
+        "{output}"
+    );
+}
+
+#[test]
+fn rows_keep_both_legs_and_a_note_says_so() {
+    for (second, is_relayed) in [(CHAINED, true), (UNCHAINED, true), (UNCHAINED, false)] {
+        let mut script = Script::connected(&[FIRST, second]);
+        for id in 1..=3 {
+            if is_relayed {
+                script.nested_write([FIRST, second], id);
+                continue;
+            }
+            for ends in [FIRST, second] {
+                script.packet(ends, true, TcpSegment::v4(&produce(id, -1, &["paid"])));
+                script.packet(ends, false, TcpSegment::v4(&produced(id, &[0])));
+            }
+        }
+        for command in [
+            &["list", "--records"][..],
+            &["list", "--partitions", "--requests"],
+            &["export", "--format", "csv", "--tables", "records"],
+        ] {
+            let ran = kdissect([command, &["-"]].concat()).run_with(&file_of(&script.packets));
+            assert_eq!(ran.errors.contains("a relay at 10.0.2.1 forwards"), is_relayed, "{}", ran.errors);
+            assert_eq!(ran.ok().matches("orders").count(), 6, "{command:?}");
+        }
     }
 }
 

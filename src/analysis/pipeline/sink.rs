@@ -8,8 +8,8 @@ use crate::analysis::events::Event;
 use crate::analysis::ledger::Ledger;
 use crate::capture::tcp::Opening;
 use crate::capture::{
-    CaptureNote, ClosedConnection, Gap, Message, NeededNames, Note, Reach, Segment, SessionSink, Sink,
-    TopicNames,
+    CaptureNote, ClosedConnection, Gap, LegUse, Message, NeededNames, Note, Reach, Segment, SessionSink,
+    Sink, TopicNames,
 };
 use crate::protocol::layout::Catalogue;
 use crate::support::budget::Budget;
@@ -152,8 +152,8 @@ impl<R: EventReceiver> SessionSink for EventSink<'_, R> {
         self.receiver.needs_segments()
     }
 
-    fn needs_legs(&self) -> bool {
-        self.receiver.needs_legs()
+    fn leg_use(&self) -> Option<LegUse> {
+        self.receiver.needs_legs().then_some(LegUse::CountOnce)
     }
 
     fn see_segment(&mut self, segment: &Segment<'_>) {

@@ -59,9 +59,6 @@ impl<'d> Reading<'d> {
         selection.is_undivided = is_undivided;
         selection.files = files.into();
         selection.prepare_for(sink);
-        if sink.session_sink().is_some_and(|sink| sink.needs_legs()) {
-            selection.pair_legs();
-        }
         if let Some(mut keys) = keys {
             keys.is_growing = is_live;
             decoder.session.set_key_log(keys, &mut selection.before(sink));

@@ -1,22 +1,22 @@
 //! The evidence that one connection is the second leg of another one.
 
-use std::net::IpAddr;
-
 use super::FirstLeg;
-use super::recent::Fingerprint;
-use crate::capture::{Endpoint, Message};
+use super::recent::{Fingerprint, RecentMessages, as_first_leg};
+use super::routes::{RelayRoute, RouteKind};
+use crate::capture::Message;
 use crate::protocol::api_keys::{
     API_VERSIONS, DESCRIBE_CLUSTER, FIND_COORDINATOR, GET_TELEMETRY_SUBSCRIPTIONS, METADATA, PRODUCE,
     SASL_AUTHENTICATE, SASL_HANDSHAKE,
 };
-use crate::support::budget::HeapSize;
 
 /// The number of exchanges that need not fit, such as one that was under way when the capture began.
 pub const EXCEPTIONS: i32 = 1;
 /// The number of nested exchanges that leaves no doubt. Replicas that run in step get one half of the time at most.
 const PROOF: u32 = 8;
+/// The size of a fleet beyond which no more exchanges are asked for. A proof then takes 28.
+const LARGE_FLEET: u32 = 1024;
 /// The number that is enough if it is all that a connection has, or if the route is known to be a relay's.
-const FEW: u32 = 2;
+pub const FEW: u32 = 2;
 /// The APIs with which a client begins.
 const BOOTSTRAP: [i16; 7] = [
     API_VERSIONS,
@@ -30,32 +30,6 @@ const BOOTSTRAP: [i16; 7] = [
 /// The number of unanswered requests that are followed.
 const MAX_OPEN: usize = 16;
 
-/// The way of connections through a relay.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub struct RelayRoute {
-    /// The endpoint at which the relay listens.
-    pub front: Endpoint,
-    /// The address from which it connects.
-    pub source: IpAddr,
-    pub backend: Endpoint,
-}
-
-impl HeapSize for RelayRoute {}
-
-impl RelayRoute {
-    /// Whether another route is of the same relay and backend. The port for the bootstrap has only short connections,
-    /// which prove nothing by themselves.
-    pub fn is_beside(&self, other: &RelayRoute) -> bool {
-        (self.front.address, self.source, self.backend) == (other.front.address, other.source, other.backend)
-            && self.is_like_replicas() == other.is_like_replicas()
-    }
-
-    /// Whether both legs lead to one endpoint. They do at some sidecars, but far more often for two replicas.
-    pub fn is_like_replicas(&self) -> bool {
-        self.front == self.backend
-    }
-}
-
 /// A possible first leg, compared with the connection that would be its second leg.
 pub struct Comparison {
     pub first: FirstLeg,
@@ -64,8 +38,10 @@ pub struct Comparison {
     pub fitting: u32,
     /// Those of them that lie inside an equal exchange of the first leg, with both responses.
     nested: u32,
-    /// Those of the nested ones that are not part of a bootstrap, in which all replicas send and get the same.
-    working: u32,
+    /// Those of the nested ones that replicas do not explain: no part of a bootstrap, and no third connection has them.
+    distinctive: u32,
+    /// The number of clients that have sent the request of the latest nested one, to the relay or to the backend.
+    fleet: u32,
     /// Whether records were acknowledged on both legs at the same offsets, which two producers never are.
     has_same_write: bool,
     /// The exchanges that do not fit, less the gaps that can explain them.
@@ -77,22 +53,25 @@ pub struct Comparison {
 struct OpenExchange {
     first_request: u64,
     second_request: u64,
+    request: Fingerprint,
     second_response: Option<Fingerprint>,
+    /// The number of equal requests that the backend had received when it sent that.
+    backend_copies: u32,
 }
 
 impl Comparison {
     /// The most memory that it takes, in bytes.
     pub const MEMORY: usize = size_of::<Comparison>() + MAX_OPEN * size_of::<OpenExchange>();
 
-    /// Begins a comparison with a connection between `ends`, which has had `exceptions` exchanges before.
-    pub fn new(first: FirstLeg, ends: [Endpoint; 2], exceptions: i32) -> Comparison {
-        let [source, backend] = ends;
+    /// Begins a comparison with a connection that has had `exceptions` exchanges before.
+    pub fn new(first: FirstLeg, route: RelayRoute, exceptions: i32) -> Comparison {
         Comparison {
             first,
-            route: RelayRoute { front: first.relay, source: source.address, backend },
+            route,
             fitting: 0,
             nested: 0,
-            working: 0,
+            distinctive: 0,
+            fleet: 1,
             has_same_write: false,
             exceptions,
             open: Vec::new(),
@@ -100,30 +79,52 @@ impl Comparison {
     }
 
     /// Adds a request of the second leg, with the number of its twin on the first leg if it has one.
-    pub fn add_request(&mut self, second_request: u64, twin: Option<u64>, expects_response: bool) {
+    pub fn add_request(&mut self, request: &Message<'_>, fingerprint: Fingerprint, twin: Option<u64>) {
         let Some(first_request) = twin else {
             self.exceptions += 1;
             return;
         };
         self.fitting += 1;
-        if expects_response && self.open.len() < MAX_OPEN {
-            self.open.push(OpenExchange { first_request, second_request, second_response: None });
+        if request.expects_response() && self.open.len() < MAX_OPEN {
+            self.open.push(OpenExchange {
+                first_request,
+                second_request: request.number,
+                request: fingerprint,
+                second_response: None,
+                backend_copies: 0,
+            });
         }
     }
 
-    pub fn add_second_response(&mut self, request: u64, response: Fingerprint) {
+    /// Adds a response of the second leg, with its fingerprint and the number of its request.
+    pub fn add_second_response(
+        &mut self,
+        request: u64,
+        response: &Message<'_>,
+        fingerprint: Fingerprint,
+        requests: &RecentMessages,
+    ) {
         if let Some(open) = self.open.iter_mut().find(|open| open.second_request == request) {
-            open.second_response = Some(response);
+            open.second_response = Some(fingerprint);
+            open.backend_copies = requests.copies(as_first_leg(response), open.request);
         }
     }
 
     /// Adds a response of the first leg, with the API of its request.
-    pub fn add_first_response(&mut self, request: u64, api: i16, response: &Message<'_>) {
+    pub fn add_first_response(
+        &mut self,
+        request: u64,
+        api: i16,
+        response: &Message<'_>,
+        requests: &RecentMessages,
+    ) {
         let Some(index) = self.open.iter().position(|open| open.first_request == request) else { return };
-        match self.open.remove(index).second_response {
+        let open = self.open.remove(index);
+        match open.second_response {
             Some(inner) if inner.matches(Fingerprint::of(response)) => {
                 self.nested += 1;
-                self.working += u32::from(!BOOTSTRAP.contains(&api));
+                self.fleet = requests.copies(self.first, open.request).max(open.backend_copies).max(1);
+                self.distinctive += u32::from(self.fleet == 1 && !is_bootstrap(api));
                 self.has_same_write |= api == PRODUCE && response.summary.error.is_none();
             }
             // Some relays replace the addresses of brokers by their own.
@@ -146,33 +147,55 @@ impl Comparison {
     }
 
     /// Whether no more evidence is needed.
-    pub fn is_proven(&self, is_route_known: bool) -> bool {
-        self.nested >= if is_route_known || self.has_same_write { FEW } else { PROOF }
+    pub fn is_proven(&self, is_route_proven: bool) -> bool {
+        if is_route_proven || self.has_same_write {
+            return self.nested >= FEW;
+        }
+        // Twice as many clients make four times as many pairs, any of which can nest by chance.
+        let needed = PROOF + 2 * self.fleet.min(LARGE_FLEET).ilog2();
+        !self.route.is_like_replicas() && self.nested >= needed
     }
 
     /// Whether the evidence is enough for a connection that has no more to show.
-    pub fn is_likely(&self, is_route_known: bool) -> bool {
-        if self.route.is_like_replicas() {
-            return is_route_known;
-        }
-        is_route_known
-            || self.working >= FEW
-            || self.addresses_chain() && (self.exceptions <= 0 || self.nested >= FEW)
+    pub fn is_likely(&self, is_route_proven: bool) -> bool {
+        is_route_proven || self.is_witness() || self.route.kind == RouteKind::Chained && self.exceptions <= 0
     }
 
-    /// Whether it is halfway to a proof.
+    /// Whether it makes its route likely. It stays a witness for as long as it is possible.
+    pub fn is_witness(&self) -> bool {
+        match self.route.kind {
+            RouteKind::Chained => self.nested >= FEW,
+            RouteKind::Unchained => self.distinctive >= FEW,
+            RouteKind::Sidecar | RouteKind::LikeReplicas => false,
+        }
+    }
+
+    /// Whether the legs have something in common that replicas do not explain.
+    pub fn is_distinctive(&self) -> bool {
+        self.distinctive > 0 || self.has_same_write
+    }
+
+    /// Whether a pair says something about the other connections of its route.
+    pub fn proves_route(&self) -> bool {
+        self.nested >= FEW
+    }
+
+    /// Whether the client of the second leg is probably a relay.
     pub fn is_promising(&self) -> bool {
-        self.nested >= PROOF / 2
+        match self.route.kind {
+            RouteKind::Chained => true,
+            RouteKind::Unchained | RouteKind::Sidecar => self.distinctive > 0 || self.nested >= PROOF / 2,
+            RouteKind::LikeReplicas => self.has_same_write,
+        }
     }
 
     /// A key by which the best comparison is the greatest.
     pub fn strength(&self) -> (u32, u32) {
         (self.nested, self.fitting)
     }
+}
 
-    /// Whether the second leg begins where the first one ends. On one host, that holds for any two connections.
-    fn addresses_chain(&self) -> bool {
-        let relay = self.route.front.address;
-        self.route.source == relay && self.first.client.address != relay
-    }
+/// Whether a client begins with an API. All replicas then send and get the same.
+pub fn is_bootstrap(api: i16) -> bool {
+    BOOTSTRAP.contains(&api)
 }

@@ -14,12 +14,16 @@
 //! | Module | The question that it answers |
 //! |---|---|
 //! | `recent` | Which earlier messages are equal to this one? |
+//! | `routes` | What do the addresses of two legs say, and what have other connections shown about them? |
 //! | `comparison` | How well do the exchanges of a connection fit into those of another one? |
+//! | `suspect` | Which first legs can a connection have, and is one of them sure enough? |
 //! | `pairing` | Which leg is each connection? |
 
 mod comparison;
 mod pairing;
 mod recent;
+mod routes;
+mod suspect;
 
 pub(super) use pairing::Pairing;
 
@@ -34,6 +38,16 @@ pub struct FirstLeg {
     pub client: Endpoint,
     /// The endpoint at which the relay listens.
     pub relay: Endpoint,
+}
+
+/// What a sink does with the two legs of a relay. In both cases, a note at the end names the relay.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum LegUse {
+    /// It counts each exchange once, so messages say if they are on a second leg. Everything waits while that is in
+    /// doubt, and segments that have waited lack their data.
+    CountOnce,
+    /// It keeps both. Messages are passed on at once, and unchanged.
+    KeepBoth,
 }
 
 /// What a connection is.

@@ -1,54 +1,60 @@
 //! Decides which leg each connection is, from its messages in the order of the capture.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, VecDeque};
 use std::net::IpAddr;
 
-use super::comparison::{Comparison, EXCEPTIONS, RelayRoute};
-use super::recent::{Fingerprint, RecentMessages, as_first_leg};
-use super::{FirstLeg, Leg};
+use super::comparison::{Comparison, EXCEPTIONS, is_bootstrap};
+use super::recent::{Fingerprint, RecentMessage, RecentMessages, as_first_leg};
+use super::routes::{Caller, NO_ROOM, RelayRoute, Routes};
+use super::suspect::{MAX_COMPARISONS, Standard, Suspect};
+use super::{FirstLeg, Leg, LegUse};
 use crate::capture::{Duration, Gap, GapKind, Identity, Message, Time, elapsed};
+use crate::protocol::api_keys::PRODUCE;
 use crate::protocol::schema::Direction;
 use crate::support::budget::{Budget, Table};
 
 /// The time for which a connection stays in doubt, if it has too few exchanges for a proof.
 const PATIENCE: Duration = Duration::from_secs(30);
-/// The time within which a relay passes on a message of an exchange that began before the capture.
+/// The time within which a relay passes on a message, once it is connected to its backend.
 const FORWARDING: Duration = Duration::from_millis(100);
 /// The number of messages within which a relay that is in a capture from its start has shown itself.
-const START: u64 = 4096;
-/// The number of fitting exchanges after which a proof is not to be expected, as in a capture without responses.
-const ENOUGH: u32 = 32;
-/// The number of first legs that a connection is compared with.
-const MAX_COMPARISONS: usize = 8;
+const START: u64 = 1024;
 /// The number of consecutive requests without a twin that ends a pair.
 const ESTRANGED: u8 = EXCEPTIONS as u8 + 1;
-
-const NO_ROOM: &str = "relayed exchanges may have been counted twice";
 
 /// Pairs the legs of relays.
 pub struct Pairing {
     connections: Table<u64, PairedConnection>,
     requests: RecentMessages,
-    /// The responses whose requests the capture lacks on one leg or both.
+    /// The responses of suspects whose requests the capture lacks on one leg or both.
     responses: RecentMessages,
     /// Each possible first leg with the connections that are compared with it.
     compared: BTreeSet<(u64, u64)>,
-    /// The routes of the pairs so far, with their numbers of connections.
-    routes: Table<RelayRoute, u64>,
-    /// The client addresses that are probably those of relays.
-    sources: Table<IpAddr, ()>,
+    routes: Routes,
+    /// The connections that were to be forgotten while they were in doubt.
+    lingering: VecDeque<u64>,
     /// The times of the first and of the latest message.
     start: Option<Time>,
     now: Option<Time>,
+    /// The number of the latest message.
+    messages: u64,
 }
 
 #[derive(Default)]
 struct PairedConnection {
     state: State,
-    /// The number of exchanges that it has begun. After the first few, no further first legs are considered.
+    /// The numbers of exchanges and of Produce requests that it has begun. After the first few, only a proven route
+    /// is a reason to consider further first legs.
     exchanges: u8,
+    writes: u8,
     has_gap: bool,
     is_closed: bool,
+    /// Whether another connection has been compared with it.
+    may_be_first_leg: bool,
+    /// Whether some of its messages have counted as original.
+    has_counted: bool,
+    /// Whether those may be repeated.
+    is_undecided: bool,
 }
 
 #[derive(Default)]
@@ -59,17 +65,31 @@ enum State {
     Second(Box<SecondLeg>),
 }
 
-struct Suspect {
-    comparisons: Vec<Comparison>,
-    /// Whether its messages wait for the decision. Otherwise they count as original, until there is new evidence.
-    is_in_doubt: bool,
-    deadline: Option<Time>,
-}
-
 struct SecondLeg {
     first: FirstLeg,
     /// The number of its latest requests that had no twin.
     lone_requests: u8,
+}
+
+/// The reasons to look for new first legs of a request's connection.
+#[derive(Clone, Copy)]
+struct Occasion {
+    /// The number of exchanges that the connection has begun before.
+    earlier: i32,
+    /// Whether the request is one of its first Produce requests.
+    is_early_write: bool,
+    /// Whether other connections have proven that its client is a relay.
+    is_from_relay: bool,
+}
+
+impl Occasion {
+    fn is_early(self) -> bool {
+        self.earlier <= EXCEPTIONS
+    }
+
+    fn has_reason(self) -> bool {
+        self.is_early() || self.is_early_write || self.is_from_relay
+    }
 }
 
 impl Pairing {
@@ -79,10 +99,11 @@ impl Pairing {
             requests: RecentMessages::new(budget),
             responses: RecentMessages::new(budget),
             compared: BTreeSet::new(),
-            routes: budget.table(NO_ROOM),
-            sources: budget.table(NO_ROOM),
+            routes: Routes::new(budget),
+            lingering: VecDeque::new(),
             start: None,
             now: None,
+            messages: 0,
         }
     }
 
@@ -90,13 +111,22 @@ impl Pairing {
     pub fn add_message(&mut self, message: &Message<'_>) -> Leg {
         self.now = self.now.max(message.last.time);
         self.start = self.start.or(self.now);
+        self.messages = message.number;
+        let Some(row) = self.connections.index_or_insert_with(&message.connection, || {
+            self.routes.add_connection(Caller::of(as_first_leg(message)));
+            (message.connection, PairedConnection::default())
+        }) else {
+            return Leg::Original;
+        };
         match (message.identity, message.direction) {
             (Identity::Token, _) => {}
-            (Identity::Response(request), _) => self.add_response(message, request.number, request.api_key),
-            (_, Direction::Response) => self.add_unmatched_response(message),
-            (_, Direction::Request) => self.add_request(message),
+            (Identity::Response(request), _) => {
+                self.add_response(row, message, request.number, request.api_key)
+            }
+            (_, Direction::Response) => self.add_unmatched_response(row, message),
+            (_, Direction::Request) => self.add_request(row, message),
         }
-        self.leg(message.connection)
+        self.leg_at(row)
     }
 
     pub fn add_gap(&mut self, gap: &Gap) {
@@ -105,12 +135,16 @@ impl Pairing {
             return;
         }
         for second in self.compared_with(gap.connection) {
-            self.comparison(gap.connection, second).into_iter().for_each(Comparison::add_gap);
+            if let Some(comparison) =
+                self.suspect(second).and_then(|second| second.comparison(gap.connection))
+            {
+                comparison.add_gap();
+            }
         }
         let Some(connection) = self.connections.get_mut(&gap.connection) else { return };
         connection.has_gap = true;
         match &mut connection.state {
-            State::Suspect(suspect) => suspect.comparisons.iter_mut().for_each(Comparison::add_gap),
+            State::Suspect(suspect) => suspect.add_gap(),
             // Lost packets may be the reason why it was not paired.
             State::Original => connection.exchanges = 0,
             State::Second(_) => {}
@@ -124,251 +158,349 @@ impl Pairing {
         }
     }
 
-    /// Drops a connection about which nothing more will be asked.
+    /// Drops a connection about which nothing more will be asked. One in doubt stays until it is decided, since its first
+    /// leg can still rule it out.
     pub fn forget(&mut self, number: u64) {
-        self.set_state(number, State::Original);
-        self.connections.remove(&number);
+        self.lingering.push_back(number);
+        while let Some(&first) = self.lingering.front()
+            && self.leg(first) != Leg::InDoubt
+        {
+            self.lingering.pop_front();
+            self.set_state(first, State::Original);
+            self.connections.remove(&first);
+        }
     }
 
     /// What a connection is. A doubt that has lasted long enough is decided.
     pub fn leg(&mut self, number: u64) -> Leg {
-        match self.connections.get(&number).map(|connection| &connection.state) {
-            Some(State::Second(second)) => Leg::Second(second.first),
-            Some(State::Suspect(suspect)) if suspect.is_in_doubt => {
-                if self.now > suspect.deadline {
-                    self.decide(number)
-                } else {
-                    Leg::InDoubt
-                }
-            }
-            _ => Leg::Original,
-        }
+        self.connections.index(&number).map_or(Leg::Original, |row| self.leg_at(row))
     }
 
     /// Ends the doubt about a connection with the evidence so far.
     pub fn decide(&mut self, number: u64) -> Leg {
-        if self.pair_if(number, Comparison::is_likely) {
-            return self.leg(number);
+        if !self.pair_if(number, Standard::Likelihood) {
+            self.leave_undecided(number);
+            match self.suspect(number) {
+                Some(suspect) if suspect.is_cleared() => self.set_state(number, State::Original),
+                Some(suspect) => suspect.is_in_doubt = false,
+                None => {}
+            }
         }
-        match self.suspect(number) {
-            Some(suspect) if suspect.comparisons.is_empty() => self.set_state(number, State::Original),
-            Some(suspect) => suspect.is_in_doubt = false,
-            None => {}
-        }
-        Leg::Original
+        self.leg(number)
     }
 
-    /// Names the relays, if there are any.
-    pub fn note(&self) -> Option<String> {
-        /// The number of addresses that are named.
-        const NAMED: usize = 3;
-        let (example, _) = self.routes.iter().next()?;
-        let addresses: BTreeSet<_> = self.routes.iter().map(|(route, _)| route.front.address).collect();
-        let named: Vec<_> = addresses.iter().take(NAMED).map(ToString::to_string).collect();
-        let subject = match addresses.len() {
-            1 => format!("a relay at {} forwards", named[0]),
-            count @ ..=NAMED => format!("{count} relays at {} forward", named.join(", ")),
-            count => format!("{count} relays at {} and elsewhere forward", named.join(", ")),
-        };
-        let connections = match self.routes.iter().map(|(_, count)| count).sum::<u64>() {
-            1 => "1 connection,".to_owned(),
-            count => format!("{count} connections, such as"),
-        };
-        Some(format!(
-            "{subject} {connections} from {} to {}; each exchange is counted once, for the real client",
-            example.front, example.backend
-        ))
+    /// Decides the remaining doubts. Returns the note that names the relays, if there are any.
+    pub fn finish(&mut self, purpose: LegUse) -> Option<String> {
+        for number in Vec::from_iter(self.connections.iter().map(|(number, _)| *number)) {
+            if self.leg(number) == Leg::InDoubt {
+                self.decide(number);
+            }
+        }
+        match purpose {
+            LegUse::CountOnce => self.routes.note_on_counts(),
+            LegUse::KeepBoth => self.routes.note_on_rows(),
+        }
     }
 
-    fn add_request(&mut self, request: &Message<'_>) {
+    #[inline]
+    fn leg_at(&mut self, row: usize) -> Leg {
+        let (&number, connection) = self.connections.at(row);
+        match &connection.state {
+            State::Second(second) => Leg::Second(second.first),
+            State::Suspect(suspect) if suspect.is_in_doubt => {
+                if self.now <= suspect.deadline && self.is_worth_waiting_for(suspect) {
+                    Leg::InDoubt
+                } else {
+                    self.decide(number)
+                }
+            }
+            State::Original | State::Suspect(_) => {
+                self.connections.at_mut(row).has_counted = true;
+                Leg::Original
+            }
+        }
+    }
+
+    fn add_request(&mut self, row: usize, request: &Message<'_>) {
         let fingerprint = Fingerprint::of(request);
-        if let Some(connection) = self.connections.get_or_default(&request.connection) {
-            let earlier = i32::from(connection.exchanges);
-            connection.exchanges = connection.exchanges.saturating_add(1);
-            match connection.state {
-                State::Original if earlier > EXCEPTIONS => {}
-                State::Original | State::Suspect(_) => self.compare_request(request, fingerprint, earlier),
-                State::Second(_) => self.verify_pair(request.connection, fingerprint),
-            }
-            // The capture may have begun between the two legs of this request. Then only its response has a twin.
-            let is_at_start = elapsed(self.start, self.now).is_some_and(|age| age <= FORWARDING);
-            if earlier == 0 && is_at_start && request.expects_response() {
-                self.await_twin(request.connection, PATIENCE);
-            }
+        let caller = Caller::of(as_first_leg(request));
+        let is_write = request.heading.api_key == Some(PRODUCE);
+        let connection = self.connections.at_mut(row);
+        let occasion = Occasion {
+            earlier: connection.exchanges.into(),
+            is_early_write: is_write && i32::from(connection.writes) <= EXCEPTIONS,
+            is_from_relay: self.routes.is_relay(caller),
+        };
+        connection.exchanges = connection.exchanges.saturating_add(1);
+        connection.writes = connection.writes.saturating_add(is_write.into());
+        match connection.state {
+            State::Original if !occasion.has_reason() => {}
+            State::Original | State::Suspect(_) => self.compare_request(request, fingerprint, occasion),
+            State::Second(_) => self.verify_pair(row, fingerprint),
+        }
+        let is_at_start = || elapsed(self.start, self.now).is_some_and(|age| age <= FORWARDING);
+        if occasion.earlier == 0
+            && is_at_start()
+            && request.expects_response()
+            && let Some(suspect) = self.await_twin(request.connection, caller, PATIENCE)
+        {
+            suspect.may_lack_twin = true;
         }
         self.requests.add(request, fingerprint);
     }
 
-    /// Adds a request to the comparisons of its connection, which has begun `earlier` exchanges before.
-    fn compare_request(&mut self, request: &Message<'_>, fingerprint: Fingerprint, earlier: i32) {
+    /// Adds a request to the comparisons of its connection, which can begin with it.
+    fn compare_request(&mut self, request: &Message<'_>, fingerprint: Fingerprint, occasion: Occasion) {
         let number = request.connection;
-        let is_open = |number| self.connections.get(&number).is_some_and(|other| !other.is_closed);
-        let twins: Vec<(FirstLeg, u64)> = (self.requests.twins(number, fingerprint))
-            .filter(|twin| is_open(twin.leg.connection))
-            .map(|twin| (twin.leg, twin.number))
-            .collect();
-        if earlier <= EXCEPTIONS {
-            for (first, _) in &twins {
-                self.begin_comparison(number, Comparison::new(*first, request.ends(), earlier));
-            }
+        if occasion.has_reason() {
+            self.find_first_legs(request, fingerprint, occasion);
         }
         let deadline = self.after(PATIENCE);
-        let may_be_relay = self.may_be_relay(request);
-        let Some(suspect) = self.suspect(number) else { return };
-        for comparison in &mut suspect.comparisons {
-            let twin = twins.iter().find(|(first, _)| *first == comparison.first).map(|(_, twin)| *twin);
-            comparison.add_request(request.number, twin, request.expects_response());
-        }
-        let is_worth_waiting =
-            may_be_relay || suspect.comparisons.iter().any(|one| !one.route.is_like_replicas());
-        if !suspect.is_in_doubt && is_worth_waiting {
+        let Some(suspect) = suspect_in(&mut self.connections, number) else { return };
+        suspect.add_request(request, fingerprint, &self.requests);
+        // Whether it is worth the wait is asked with its leg.
+        if !suspect.is_in_doubt {
             suspect.is_in_doubt = true;
             suspect.deadline = deadline;
         }
         self.weigh(number);
     }
 
-    fn add_response(&mut self, response: &Message<'_>, request: u64, api: i16) {
-        self.requests.answer(request);
-        let number = response.connection;
-        let deadline = self.after(FORWARDING);
-        if let Some(suspect) = self.suspect(number) {
-            let fingerprint = Fingerprint::of(response);
-            for comparison in &mut suspect.comparisons {
-                comparison.add_second_response(request, fingerprint);
+    /// Begins the comparisons with the connections that have a twin of a request, unless addresses or times rule them out.
+    fn find_first_legs(&mut self, request: &Message<'_>, fingerprint: Fingerprint, occasion: Occasion) {
+        let own = as_first_leg(request);
+        let caller = Caller::of(own);
+        let may_be_relay = self.may_be_relay(caller.source);
+        // A relay may have to connect to its backend first.
+        let may_be_slow = may_be_relay || request.heading.api_key.is_some_and(is_bootstrap);
+        let exceptions = occasion.earlier.min(EXCEPTIONS);
+        for twin in self.requests.twins(own, fingerprint, may_be_relay || occasion.is_early_write) {
+            let route = RelayRoute::new(twin.leg, caller);
+            if self.connections.get(&twin.leg.connection).is_none_or(|first| first.is_closed) {
+                continue;
             }
-            if suspect.comparisons.is_empty() {
-                suspect.deadline = deadline;
-                self.responses.add(response, fingerprint);
+            if occasion.is_from_relay && self.routes.is_proven(&route) {
+                self.consider(own.connection, twin.leg, route, exceptions);
+            } else if !route.is_like_replicas() {
+                let is_prompt = elapsed(twin.time, request.last.time) <= Some(FORWARDING);
+                if occasion.is_early() && (is_prompt || may_be_slow || caller.source == route.front.address) {
+                    self.consider(own.connection, twin.leg, route, exceptions);
+                }
+            } else if occasion.is_early_write {
+                self.consider(own.connection, twin.leg, route, 0);
+            } else if occasion.is_early() && may_be_relay {
+                self.join_crowd(own.connection, twin.leg, caller, exceptions);
             }
         }
+    }
+
+    fn add_response(&mut self, row: usize, response: &Message<'_>, request: u64, api: i16) {
+        self.requests.close(request);
+        let (&number, connection) = self.connections.at(row);
+        let may_be_first_leg = connection.may_be_first_leg;
+        if matches!(connection.state, State::Suspect(_)) {
+            self.add_second_response(response, request);
+        }
+        if !may_be_first_leg {
+            return;
+        }
         for second in self.compared_with(number) {
-            if let Some(comparison) = self.comparison(number, second) {
-                comparison.add_first_response(request, api, response);
-                if comparison.is_promising() {
-                    let source = comparison.route.source;
-                    self.sources.insert(source, ());
-                }
+            let suspect = suspect_in(&mut self.connections, second);
+            let Some(comparison) = suspect.and_then(|suspect| suspect.comparison(number)) else { continue };
+            let was_witness = comparison.is_witness();
+            comparison.add_first_response(request, api, response, &self.requests);
+            if comparison.is_witness() && !was_witness {
+                self.routes.add_witness(comparison.route);
+            }
+            if comparison.is_promising() {
+                self.routes.add_source(comparison.route.caller.source);
             }
             self.weigh(second);
+        }
+    }
+
+    fn add_second_response(&mut self, response: &Message<'_>, request: u64) {
+        let deadline = self.after(FORWARDING);
+        let Some(suspect) = suspect_in(&mut self.connections, response.connection) else { return };
+        let fingerprint = Fingerprint::of(response);
+        for comparison in &mut suspect.comparisons {
+            comparison.add_second_response(request, response, fingerprint, &self.requests);
+        }
+        if std::mem::take(&mut suspect.may_lack_twin) {
+            if suspect.is_cleared() {
+                suspect.deadline = deadline;
+            }
+            self.responses.add(response, fingerprint);
         }
     }
 
     /// Such a response comes first on the second leg, so its connection is in doubt before there is any twin.
-    fn add_unmatched_response(&mut self, response: &Message<'_>) {
-        let fingerprint = Fingerprint::of(response);
-        let first = as_first_leg(response);
-        let twins: Vec<FirstLeg> = (self.responses.twins(first.connection, fingerprint))
-            .filter(|twin| elapsed(twin.time, response.last.time) <= Some(FORWARDING))
-            .map(|twin| twin.leg)
-            .collect();
-        for FirstLeg { connection: second, client, relay: broker } in twins {
+    fn add_unmatched_response(&mut self, row: usize, response: &Message<'_>) {
+        let own = as_first_leg(response);
+        let caller = Caller::of(own);
+        self.responses.forget_before(self.now.map(|now| now - FORWARDING));
+        if !self.responses.is_empty() {
+            let twins = self.responses.twins(own, Fingerprint::of(response), true);
+            self.find_second_legs(own, &twins);
+        }
+        let may_be_relay = self.may_be_relay(caller.source);
+        let connection = self.connections.at_mut(row);
+        if may_be_relay && connection.exchanges == 0 && matches!(connection.state, State::Original) {
+            connection.exchanges = 1;
+            self.await_twin(own.connection, caller, FORWARDING);
+        }
+        if self.suspect(own.connection).is_some() {
+            self.responses.add(response, Fingerprint::of(response));
+        }
+    }
+
+    /// Compares the suspects that have a twin of a response with the connection of that response.
+    fn find_second_legs(&mut self, first: FirstLeg, twins: &[RecentMessage]) {
+        let route_to = |twin: &RecentMessage| RelayRoute::new(first, Caller::of(twin.leg));
+        let plausible = Vec::from_iter(twins.iter().filter(|twin| !route_to(twin).is_like_replicas()));
+        let is_crowded = plausible.len() > MAX_COMPARISONS;
+        if is_crowded {
+            // The search finds only some of them. Each response takes one away, so that the others have their turn.
+            self.responses.close(plausible[0].number);
+        }
+        for twin in twins {
+            let second = twin.leg.connection;
+            let route = route_to(twin);
             if self.suspect(second).is_none() {
                 continue;
             }
-            self.begin_comparison(second, Comparison::new(first, [client, broker], 0));
-            if let Some(comparison) = self.comparison(first.connection, second) {
-                comparison.fitting += 1;
+            if is_crowded || route.is_like_replicas() {
+                self.join_crowd(second, first, route.caller, 0);
+            }
+            if !route.is_like_replicas() {
+                self.consider(second, first, route, 0);
+            }
+            if let Some(suspect) = self.suspect(second) {
+                suspect.add_twin_response(first);
             }
             self.weigh(second);
-        }
-        self.responses.add(response, fingerprint);
-        let may_be_relay = self.may_be_relay(response);
-        let Some(connection) = self.connections.get_or_default(&first.connection) else { return };
-        if may_be_relay && connection.exchanges == 0 && matches!(connection.state, State::Original) {
-            connection.exchanges = 1;
-            self.await_twin(first.connection, FORWARDING);
         }
     }
 
     /// Puts a connection in doubt until its response can have shown up on a first leg.
-    fn await_twin(&mut self, number: u64, wait: Duration) {
+    fn await_twin(&mut self, number: u64, caller: Caller, wait: Duration) -> Option<&mut Suspect> {
         let deadline = self.after(wait);
-        if let Some(PairedConnection { state: state @ State::Original, .. }) =
-            self.connections.get_mut(&number)
-        {
-            *state =
-                State::Suspect(Box::new(Suspect { comparisons: Vec::new(), is_in_doubt: true, deadline }));
-        }
+        let suspect = self.make_suspect(number, caller)?;
+        suspect.is_in_doubt = true;
+        suspect.deadline = deadline;
+        Some(suspect)
     }
 
-    /// Begins a comparison, unless there is one with that first leg, or there are enough others.
-    fn begin_comparison(&mut self, second: u64, comparison: Comparison) {
-        let pair = (comparison.first.connection, second);
-        let count = self.suspect(second).map_or(0, |suspect| suspect.comparisons.len());
-        if count == MAX_COMPARISONS || self.compared.contains(&pair) {
+    /// Begins a comparison with a first leg, unless there is one. If there are enough others, joins its crowd instead.
+    fn consider(&mut self, second: u64, first: FirstLeg, route: RelayRoute, exceptions: i32) {
+        if self.compared.contains(&(first.connection, second)) {
             return;
+        }
+        let count = self.suspect(second).map_or(0, |suspect| suspect.comparisons.len());
+        if count == MAX_COMPARISONS {
+            return self.join_crowd(second, first, route.caller, exceptions);
         }
         if !self.connections.account().take(Comparison::MEMORY) {
             return;
         }
-        self.compared.insert(pair);
-        let deadline = self.after(PATIENCE);
-        match self.suspect(second) {
-            Some(suspect) => {
-                if count == 0 {
-                    suspect.deadline = deadline;
-                }
-                suspect.comparisons.push(comparison);
-            }
-            None => {
-                let suspect = Suspect { comparisons: vec![comparison], is_in_doubt: false, deadline };
-                self.set_state(second, State::Suspect(Box::new(suspect)));
-            }
+        let Some(suspect) = self.suspect_with_twin(second, route.caller) else {
+            return self.connections.account().release(Comparison::MEMORY);
+        };
+        let comparison = Comparison::new(first, route, exceptions);
+        let is_promising = comparison.is_promising();
+        suspect.comparisons.push(comparison);
+        self.compared.insert((first.connection, second));
+        self.routes.begin_comparison(route);
+        if is_promising {
+            self.routes.add_source(route.caller.source);
+        }
+        if let Some(first) = self.connections.get_mut(&first.connection) {
+            first.may_be_first_leg = true;
         }
     }
 
-    /// Whether the client of a message is suspect enough to wait for weak evidence. Among many replicas, some connection
-    /// always has such evidence, and waiting means copying every message; `MAKE=--mixed benches/captures.sh` shows it.
-    fn may_be_relay(&self, message: &Message<'_>) -> bool {
-        message.number <= START || self.sources.get(&message.ends()[0].address).is_some()
+    fn join_crowd(&mut self, second: u64, first: FirstLeg, caller: Caller, exceptions: i32) {
+        if let Some(suspect) = self.suspect_with_twin(second, caller) {
+            suspect.join_crowd(first, exceptions);
+        }
+    }
+
+    /// Makes a connection a suspect that has the time to show more than one twin.
+    fn suspect_with_twin(&mut self, number: u64, caller: Caller) -> Option<&mut Suspect> {
+        let deadline = self.after(PATIENCE);
+        let suspect = self.make_suspect(number, caller)?;
+        if suspect.is_cleared() {
+            suspect.deadline = deadline;
+        }
+        Some(suspect)
+    }
+
+    /// Makes a connection a suspect, unless it is one. Returns `None` if it is a second leg, or there is no room.
+    fn make_suspect(&mut self, number: u64, caller: Caller) -> Option<&mut Suspect> {
+        let is_original = matches!(self.connections.get(&number)?.state, State::Original);
+        if is_original && self.connections.account().take(Suspect::MEMORY) {
+            self.set_state(number, State::Suspect(Box::new(Suspect::new(caller))));
+        }
+        self.suspect(number)
+    }
+
+    /// Whether a client is suspect enough to wait for weak evidence. Among many replicas, some connection always has such
+    /// evidence, and waiting means copying every message; `MAKE=--mixed benches/captures.sh` shows it.
+    fn may_be_relay(&self, source: IpAddr) -> bool {
+        self.messages <= START || self.routes.is_source(source)
+    }
+
+    fn is_worth_waiting_for(&self, suspect: &Suspect) -> bool {
+        self.may_be_relay(suspect.caller.source) || suspect.is_worth_waiting_for(&self.routes)
     }
 
     /// Ends the comparisons that have failed, and decides the connection if they allow it.
     fn weigh(&mut self, number: u64) {
         let Some(suspect) = self.suspect(number) else { return };
-        let failed: Vec<Comparison> = suspect.comparisons.extract_if(.., |one| !one.is_possible()).collect();
-        let is_cleared = suspect.comparisons.is_empty();
-        let has_enough = suspect.comparisons.iter().any(|comparison| comparison.fitting >= ENOUGH);
+        let failed = suspect.drop_failed();
+        let is_cleared = suspect.is_cleared();
+        let has_shown_enough = suspect.has_shown_enough();
         self.end_comparisons(number, &failed);
-        let is_paired =
-            self.pair_if(number, if has_enough { Comparison::is_likely } else { Comparison::is_proven });
-        if !is_paired && (is_cleared || has_enough) {
+        let standard = if has_shown_enough { Standard::Likelihood } else { Standard::Proof };
+        if !self.pair_if(number, standard) && (is_cleared || has_shown_enough) {
+            self.leave_undecided(number);
             self.set_state(number, State::Original);
         }
     }
 
-    /// Pairs a connection with the best first leg that meets a condition. Returns whether there is one.
-    fn pair_if(&mut self, number: u64, condition: fn(&Comparison, bool) -> bool) -> bool {
-        let Some(State::Suspect(suspect)) = self.connections.get(&number).map(|known| &known.state) else {
-            return false;
-        };
-        let is_known = |route: &RelayRoute| {
-            self.sources.get(&route.source).is_some()
-                && (self.routes.get(route).is_some()
-                    || self.routes.iter().any(|(known, _)| known.is_beside(route)))
-        };
-        let fitting = suspect.comparisons.iter().filter(|one| condition(one, is_known(&one.route)));
-        // Of equally good ones, the first has the latest twin.
-        let Some(&Comparison { first, route, .. }) = fitting.rev().max_by_key(|one| one.strength()) else {
-            return false;
-        };
-        self.sources.insert(route.source, ());
-        if let Some(count) = self.routes.get_or_default(&route) {
-            *count += 1;
+    /// Pairs a connection with the best first leg that meets a standard. Returns whether there is one.
+    fn pair_if(&mut self, number: u64, standard: Standard) -> bool {
+        let Some(connection) = self.connections.get_mut(&number) else { return false };
+        let State::Suspect(suspect) = &connection.state else { return false };
+        let Some(pair) = suspect.best_pair(standard, &self.routes) else { return false };
+        self.routes.add_pair(&pair, !connection.has_counted);
+        if connection.has_counted && !std::mem::replace(&mut connection.is_undecided, true) {
+            self.routes.add_undecided(pair.route.caller);
         }
-        self.set_state(number, State::Second(Box::new(SecondLeg { first, lone_requests: 0 })));
+        self.set_state(number, State::Second(Box::new(SecondLeg { first: pair.first, lone_requests: 0 })));
         true
     }
 
-    /// Checks a request of a second leg, so that a wrong pair cannot hide a connection for good.
-    fn verify_pair(&mut self, number: u64, fingerprint: Fingerprint) {
-        let Leg::Second(first) = self.leg(number) else { return };
-        let twins = || self.requests.twins(number, fingerprint).map(|twin| twin.leg);
-        // Replicas behind one relay can be mixed up while they send the same.
-        let twin = twins().find(|leg| *leg == first).or_else(|| twins().find(|leg| leg.relay == first.relay));
-        let may_be_missing = self.connections.get(&first.connection).is_some_and(|first| first.has_gap);
+    /// Notes that the messages of a suspect count, for the case that its route is proven later.
+    fn leave_undecided(&mut self, number: u64) {
         let Some(connection) = self.connections.get_mut(&number) else { return };
+        if let State::Suspect(suspect) = &connection.state
+            && suspect.has_plausible_route()
+            && !std::mem::replace(&mut connection.is_undecided, true)
+        {
+            self.routes.add_undecided(suspect.caller);
+        }
+    }
+
+    /// Checks a request of a second leg, so that a wrong pair cannot hide a connection for good.
+    fn verify_pair(&mut self, row: usize, fingerprint: Fingerprint) {
+        let (&number, connection) = self.connections.at(row);
+        let State::Second(second) = &connection.state else { return };
+        let first = second.first;
+        // Replicas behind one relay can be mixed up while they send the same.
+        let twin = self.requests.leg_with_twin(number, first, fingerprint);
+        let may_be_missing = self.connections.get(&first.connection).is_some_and(|first| first.has_gap);
+        let connection = self.connections.at_mut(row);
         let State::Second(second) = &mut connection.state else { return };
         match twin {
             Some(first) => **second = SecondLeg { first, lone_requests: 0 },
@@ -378,12 +510,14 @@ impl Pairing {
         if second.lone_requests == ESTRANGED {
             connection.state = State::Original;
             connection.exchanges = 0;
+            self.routes.add_unpaired(first.relay);
         }
     }
 
     fn set_state(&mut self, number: u64, state: State) {
         let Some(connection) = self.connections.get_mut(&number) else { return };
         if let State::Suspect(suspect) = std::mem::replace(&mut connection.state, state) {
+            self.connections.account().release(Suspect::MEMORY);
             self.end_comparisons(number, &suspect.comparisons);
         }
     }
@@ -391,19 +525,13 @@ impl Pairing {
     fn end_comparisons(&mut self, second: u64, comparisons: &[Comparison]) {
         for comparison in comparisons {
             self.compared.remove(&(comparison.first.connection, second));
+            self.routes.end_comparison(comparison.route, comparison.is_witness());
             self.connections.account().release(Comparison::MEMORY);
         }
     }
 
     fn suspect(&mut self, number: u64) -> Option<&mut Suspect> {
-        match &mut self.connections.get_mut(&number)?.state {
-            State::Suspect(suspect) => Some(suspect),
-            State::Original | State::Second(_) => None,
-        }
-    }
-
-    fn comparison(&mut self, first: u64, second: u64) -> Option<&mut Comparison> {
-        self.suspect(second)?.comparisons.iter_mut().find(|comparison| comparison.first.connection == first)
+        suspect_in(&mut self.connections, number)
     }
 
     fn compared_with(&self, first: u64) -> Vec<u64> {
@@ -412,5 +540,12 @@ impl Pairing {
 
     fn after(&self, wait: Duration) -> Option<Time> {
         self.now.map(|now| now + wait)
+    }
+}
+
+fn suspect_in(connections: &mut Table<u64, PairedConnection>, number: u64) -> Option<&mut Suspect> {
+    match &mut connections.get_mut(&number)?.state {
+        State::Suspect(suspect) => Some(suspect),
+        State::Original | State::Second(_) => None,
     }
 }

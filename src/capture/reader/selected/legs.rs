@@ -1,19 +1,24 @@
-//! The way into the selection for a sink that counts relayed exchanges once.
+//! The way into the selection for a sink that needs to know about relays.
 //!
-//! While a connection may be the second leg of a relay, its messages wait here. All that follows them waits too, so the
-//! sink sees the same order as without a relay.
+//! If it counts relayed exchanges once, the messages of a connection wait here while that may be a second leg. All that
+//! follows them waits too, so the sink sees the same order as without a relay. If it keeps both legs, nothing waits.
 
 use std::collections::VecDeque;
 
 use super::Selected;
-use crate::capture::reader::exchanges::{Event, OVERHEAD};
+use crate::capture::reader::exchanges::OVERHEAD;
 use crate::capture::relays::{Leg, Pairing};
-use crate::capture::{CaptureNote, HeldMessage, Message, Note, PointsNote, Segment, SessionSink, TopicNames};
+use crate::capture::tcp::Opening;
+use crate::capture::{
+    CaptureNote, ClosedConnection, Gap, HeldMessage, LegUse, Message, Note, PointsNote, Segment, SessionSink,
+    TopicNames,
+};
 use crate::support::budget::{Budget, Share};
 
 /// The legs of the connections, and what waits for them.
 pub(super) struct Legs {
     pub pairing: Pairing,
+    purpose: LegUse,
     queue: VecDeque<Waiting>,
     /// The names of topic ids, for the messages that have waited.
     names: Option<TopicNames>,
@@ -24,37 +29,43 @@ pub(super) struct Legs {
 
 struct Waiting {
     arrival: Arrival,
-    /// What the connection of a message was when it arrived.
-    leg: Leg,
     memory: usize,
 }
 
 /// What waits in the queue.
 pub(super) enum Arrival {
-    Event(Event),
+    /// A message, with what its connection was when it arrived.
+    Message(Box<HeldMessage>, Leg),
     Segment(Segment<'static>),
     Text(Box<Note>),
+    Note(Box<CaptureNote>),
+    Opened(u64, Box<Opening>),
+    Gap(Box<Gap>),
+    Closed(Box<ClosedConnection>),
 }
 
 impl Legs {
-    pub fn new(budget: &Budget) -> Legs {
+    pub fn new(purpose: LegUse, budget: &Budget) -> Legs {
+        let pairing = match purpose {
+            LegUse::CountOnce => Pairing::new(budget),
+            // The rows are complete even if pairing runs out of memory, so that must not be reported.
+            LegUse::KeepBoth => Pairing::new(&Budget::new(budget.bytes() / 4)),
+        };
         // The analysis has a queue of its own behind this one.
         let limit = budget.limit(Share::Buffers) / 2;
-        Legs { pairing: Pairing::new(budget), queue: VecDeque::new(), names: None, memory: 0, limit }
+        Legs { pairing, purpose, queue: VecDeque::new(), names: None, memory: 0, limit }
     }
 
-    fn push(&mut self, arrival: Arrival, leg: Leg, heap: usize) {
+    fn push(&mut self, arrival: Arrival, heap: usize) {
         // The queue can be half empty.
         let memory = 2 * size_of::<Waiting>() + heap;
         self.memory += memory;
-        self.queue.push_back(Waiting { arrival, leg, memory });
+        self.queue.push_back(Waiting { arrival, memory });
     }
 
     /// Takes what comes first, unless it is a message in doubt that can still wait.
-    fn pop(&mut self, is_at_end: bool) -> Option<Waiting> {
-        if let Waiting { arrival: Arrival::Event(Event::Message(held)), leg: leg @ Leg::InDoubt, .. } =
-            self.queue.front_mut()?
-        {
+    fn pop(&mut self, is_at_end: bool) -> Option<Arrival> {
+        if let Arrival::Message(held, leg @ Leg::InDoubt) = &mut self.queue.front_mut()?.arrival {
             let connection = held.facts.connection;
             *leg = match self.pairing.leg(connection) {
                 Leg::InDoubt if is_at_end || self.memory > self.limit => self.pairing.decide(connection),
@@ -64,7 +75,7 @@ impl Legs {
         }
         let first = self.queue.pop_front()?;
         self.memory -= first.memory;
-        Some(first)
+        Some(first.arrival)
     }
 }
 
@@ -72,14 +83,17 @@ impl Selected<'_, '_> {
     /// Passes on a message with its leg, now or later.
     pub(super) fn enter_with_leg(&mut self, message: &mut Message<'_>, names: &TopicNames) {
         let Some(legs) = &mut self.state.legs else { return self.enter(message, names) };
+        let leg = legs.pairing.add_message(message);
+        if legs.purpose == LegUse::KeepBoth {
+            return self.enter(message, names);
+        }
         let known = legs.names.get_or_insert_with(|| names.clone());
         known.follow(names, message.tree, message.tree.data(message.frame.bytes));
-        let leg = legs.pairing.add_message(message);
         if legs.queue.is_empty() && leg != Leg::InDoubt {
             return self.enter_as(leg, message, names);
         }
         let heap = OVERHEAD + HeldMessage::memory_for(message);
-        legs.push(Arrival::Event(Event::Message(Box::new(HeldMessage::of(message)))), leg, heap);
+        legs.push(Arrival::Message(Box::new(HeldMessage::of(message)), leg), heap);
         self.release_legs(false);
     }
 
@@ -89,7 +103,7 @@ impl Selected<'_, '_> {
         let Some(legs) = self.state.legs.as_mut().filter(|legs| !legs.queue.is_empty()) else { return false };
         let arrival = arrival();
         let heap = if matches!(arrival, Arrival::Segment(_)) { 0 } else { OVERHEAD };
-        legs.push(arrival, Leg::Original, heap);
+        legs.push(arrival, heap);
         if legs.memory > legs.limit {
             self.release_legs(false);
         }
@@ -99,7 +113,8 @@ impl Selected<'_, '_> {
     /// Decides the remaining doubts, and names the relays.
     pub(super) fn finish_legs(&mut self) {
         self.release_legs(true);
-        if let Some(text) = self.state.legs.as_ref().and_then(|legs| legs.pairing.note()) {
+        let Some(legs) = &mut self.state.legs else { return };
+        if let Some(text) = legs.pairing.finish(legs.purpose) {
             self.enter_note(&CaptureNote::Points(Box::new(PointsNote::Relays(text))));
         }
     }
@@ -107,10 +122,10 @@ impl Selected<'_, '_> {
     fn release_legs(&mut self, is_at_end: bool) {
         while !self.is_done()
             && let Some(legs) = &mut self.state.legs
-            && let Some(Waiting { arrival, leg, .. }) = legs.pop(is_at_end)
+            && let Some(arrival) = legs.pop(is_at_end)
         {
             match arrival {
-                Arrival::Event(Event::Message(mut held)) => {
+                Arrival::Message(mut held, leg) => {
                     let Some(names) = legs.names.take() else { return };
                     self.enter_as(leg, &mut held.message(), &names);
                     if let Some(legs) = &mut self.state.legs {
@@ -119,10 +134,10 @@ impl Selected<'_, '_> {
                 }
                 Arrival::Segment(segment) => self.pass_segment(&segment),
                 Arrival::Text(note) => self.tell(&note),
-                Arrival::Event(Event::Note(note)) => self.enter_note(&note),
-                Arrival::Event(Event::Opened(number, opening)) => self.enter_opened(number, &opening),
-                Arrival::Event(Event::Gap(gap)) => self.enter_gap(&gap),
-                Arrival::Event(Event::Closed(connection)) => self.enter_closed(&connection),
+                Arrival::Note(note) => self.enter_note(&note),
+                Arrival::Opened(number, opening) => self.enter_opened(number, &opening),
+                Arrival::Gap(gap) => self.enter_gap(&gap),
+                Arrival::Closed(connection) => self.enter_closed(&connection),
             }
         }
     }

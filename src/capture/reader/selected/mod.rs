@@ -38,7 +38,7 @@ pub(super) struct Selection<'c> {
     shown_ids: Option<ShownIds>,
     /// `None` unless the question is about both halves of an exchange.
     exchanges: Option<Exchanges>,
-    /// `None` unless the sink counts relayed exchanges once.
+    /// `None` unless the sink needs to know about relays.
     legs: Option<Box<Legs>>,
     /// Whether the filter or the columns of the sink look at the bytes of records.
     uses_records: bool,
@@ -131,11 +131,7 @@ impl<'c> Selection<'c> {
         if !sink.needs_rest() {
             self.last_wanted = self.filter.numbers.iter().map(|range| *range.end()).max();
         }
-    }
-
-    /// Finds relays, so that the messages on their second legs say so.
-    pub fn pair_legs(&mut self) {
-        self.legs = Some(Box::new(Legs::new(&self.context.budget)));
+        self.legs = sink.leg_use().map(|purpose| Box::new(Legs::new(purpose, &self.context.budget)));
     }
 
     /// Whether the filter has rejected all messages.
@@ -477,14 +473,14 @@ impl Sink for Selected<'_, '_> {
 
 impl SessionSink for Selected<'_, '_> {
     fn see_note(&mut self, note: &CaptureNote) -> bool {
-        if !self.waits_for_legs(|| Arrival::Event(Event::Note(Box::new(note.clone())))) {
+        if !self.waits_for_legs(|| Arrival::Note(Box::new(note.clone()))) {
             self.enter_note(note);
         }
         true
     }
 
     fn connection(&mut self, number: u64, opening: &Opening) {
-        if !self.waits_for_legs(|| Arrival::Event(Event::Opened(number, Box::new(*opening)))) {
+        if !self.waits_for_legs(|| Arrival::Opened(number, Box::new(*opening))) {
             self.enter_opened(number, opening);
         }
     }
@@ -493,7 +489,7 @@ impl SessionSink for Selected<'_, '_> {
         if let Some(legs) = &mut self.state.legs {
             legs.pairing.add_gap(gap);
         }
-        if !self.waits_for_legs(|| Arrival::Event(Event::Gap(Box::new(*gap)))) {
+        if !self.waits_for_legs(|| Arrival::Gap(Box::new(*gap))) {
             self.enter_gap(gap);
         }
     }
@@ -502,7 +498,7 @@ impl SessionSink for Selected<'_, '_> {
         if let Some(legs) = &mut self.state.legs {
             legs.pairing.close(connection.number);
         }
-        if !self.waits_for_legs(|| Arrival::Event(Event::Closed(Box::new(connection.clone())))) {
+        if !self.waits_for_legs(|| Arrival::Closed(Box::new(connection.clone()))) {
             self.enter_closed(connection);
         }
     }

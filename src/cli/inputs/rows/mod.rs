@@ -19,7 +19,7 @@ use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::terminal::streams::say;
 use kdissect::capture::query::Query;
-use kdissect::capture::{ClosedConnection, Filter, Message, NeededNames, SessionSink, TopicNames};
+use kdissect::capture::{ClosedConnection, Filter, LegUse, Message, NeededNames, SessionSink, TopicNames};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::render::export::{RowCounts, RowReceiver, RowSelection, Rows, Table};
 use kdissect::{Note, Sink};
@@ -246,6 +246,10 @@ impl SessionSink for Exported<'_, '_> {
 
     fn needs_order(&self) -> bool {
         false
+    }
+
+    fn leg_use(&self) -> Option<LegUse> {
+        Some(LegUse::KeepBoth)
     }
 
     fn see_closed(&mut self, connection: &ClosedConnection) {

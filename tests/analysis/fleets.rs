@@ -1,0 +1,251 @@
+//! A fleet is not a relay: overlapping copies of a client that only reads count once each, with or without a relay.
+
+use std::net::{Ipv4Addr, SocketAddr};
+
+use fastrand::Rng;
+use serde_json::json;
+
+use crate::common::capture_files::Captured;
+use crate::common::conversation::{file_of, frame};
+use crate::common::packets::{Layer, TcpSegment, wrap};
+use crate::common::program::{Run, kdissect};
+use crate::common::sweep::{Sweep, sweep_tests};
+
+const BROKER: ([u8; 4], u16) = ([10, 0, 1, 1], 9092);
+const OTHER_LISTENER: ([u8; 4], u16) = ([10, 0, 1, 1], 9093);
+const RELAY: ([u8; 4], u16) = ([10, 0, 2, 1], 9092);
+/// The time for which the broker holds a Fetch request. All times are in microseconds.
+const POLL: i64 = 500_000;
+
+/// The way of the clients to the broker.
+#[derive(Clone, Copy, PartialEq, Debug)]
+enum Way {
+    Direct,
+    /// Every other client uses another port.
+    TwoListeners,
+    /// Through a relay that connects from the address at which it listens.
+    Relay,
+    /// Through one that connects from another address.
+    RelayWithTwoAddresses,
+    Sidecar,
+}
+
+#[derive(Clone, Copy, PartialEq, Debug)]
+enum Timing {
+    /// Each client has its own rhythm.
+    Staggered,
+    /// The broker answers all clients at once, in random order.
+    InStep,
+    /// The client that asks last is always answered first, so that all exchanges nest.
+    Nested,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Fleet {
+    clients: u32,
+    polls: i32,
+    way: Way,
+    timing: Timing,
+    /// Whether the capture begins while all clients wait for their first Fetch response.
+    is_midstream: bool,
+}
+
+/// The packets of one connection.
+struct Leg {
+    ends: [SocketAddr; 2],
+    sequences: [u32; 2],
+    packets: Vec<Captured>,
+}
+
+impl Leg {
+    fn new(client: SocketAddr, server: ([u8; 4], u16), random: &mut Rng) -> Leg {
+        Leg {
+            ends: [client, server.into()],
+            sequences: [random.u32(..), random.u32(..)],
+            packets: Vec::new(),
+        }
+    }
+
+    /// Adds a packet of the client (0) or of the server (1).
+    fn send(&mut self, sender: usize, time: i64, bytes: &[u8]) {
+        let segment = TcpSegment {
+            source: self.ends[sender],
+            destination: self.ends[1 - sender],
+            sequence: self.sequences[sender],
+            acknowledgment: Some(self.sequences[1 - sender]),
+            ..TcpSegment::v4(bytes)
+        };
+        self.sequences[sender] = self.sequences[sender].wrapping_add(bytes.len() as u32);
+        self.packets
+            .push(Captured::whole((1_700_000_000_000_000 + time) * 1000, wrap(&segment, &[Layer::Ip])));
+    }
+}
+
+/// A Metadata exchange, and then Fetch exchanges without a session and without records.
+fn exchanges(polls: i32) -> Vec<[Vec<u8>; 2]> {
+    let exchange =
+        |api, id, asked, answered| [frame("request", api, id, asked), frame("response", api, id, answered)];
+    let poll = |id| {
+        let asked =
+            json!({"maxWaitMs": 500, "topics": [{"topic": "orders", "partitions": [{"partition": 0}]}]});
+        exchange(
+            "Fetch",
+            id,
+            asked,
+            json!({"responses": [{"topic": "orders", "partitions": [{"partitionIndex": 0}]}]}),
+        )
+    };
+    [exchange("Metadata", 0, json!({"topics": []}), json!({}))]
+        .into_iter()
+        .chain((1..=polls).map(poll))
+        .collect()
+}
+
+impl Fleet {
+    fn new(clients: u32, polls: i32, way: Way) -> Fleet {
+        Fleet { clients, polls, way, timing: Timing::InStep, is_midstream: false }
+    }
+
+    fn packets(self, random: &mut Rng) -> Vec<Captured> {
+        let exchanges = exchanges(self.polls);
+        let mut packets = Vec::new();
+        for client in 0..self.clients {
+            let (mut first, mut second) = self.legs(client, random);
+            let phase = if self.timing == Timing::Staggered { random.i64(0..POLL / 2) } else { 0 };
+            for (round, [request, response]) in exchanges.iter().enumerate() {
+                let [before, after] = match self.timing {
+                    Timing::Nested => [i64::from(client); 2],
+                    Timing::Staggered | Timing::InStep => [random.i64(0..20_000), random.i64(0..20_000)],
+                };
+                let asked = phase + round as i64 * POLL + before;
+                let answered = phase + (round as i64 + 1) * POLL - 1 - after;
+                first.send(0, asked, request);
+                first.send(1, answered, response);
+                if let Some(second) = &mut second {
+                    second.send(0, asked + random.i64(1..5000), request);
+                    second.send(1, answered - random.i64(1..5000), response);
+                }
+            }
+            let skipped = if self.is_midstream { 3 } else { 0 };
+            for leg in [Some(first), second].into_iter().flatten() {
+                packets.extend(leg.packets.into_iter().skip(skipped));
+            }
+        }
+        packets.sort_by_key(|packet| packet.time);
+        packets
+    }
+
+    fn legs(self, client: u32, random: &mut Rng) -> (Leg, Option<Leg>) {
+        let (front, source) = match self.way {
+            Way::TwoListeners if client % 2 == 1 => (OTHER_LISTENER, None),
+            Way::Direct | Way::TwoListeners => (BROKER, None),
+            Way::Relay => (RELAY, Some(RELAY.0)),
+            Way::RelayWithTwoAddresses => (RELAY, Some([10, 0, 2, 9])),
+            Way::Sidecar => (BROKER, Some([127, 0, 0, 6])),
+        };
+        let first = Leg::new((Ipv4Addr::from(0x0a40_0001 + client), 50_000).into(), front, random);
+        (first, source.map(|source| Leg::new((source, 30_000 + client as u16).into(), BROKER, random)))
+    }
+
+    /// The number of requests that its clients send during the capture.
+    fn requests(self) -> u64 {
+        let each = if self.is_midstream { self.polls - 1 } else { self.polls + 1 };
+        u64::from(self.clients) * each as u64
+    }
+}
+
+/// The number of requests that `stats` counts, and its notes.
+fn counted(packets: &[Captured], options: &[&str]) -> (u64, String) {
+    let ran = kdissect([&["stats", "--by", "api", "--format", "json", "-"], options].concat())
+        .run_with(&file_of(packets));
+    let requests =
+        ran.json()["apis"].as_array().unwrap().iter().map(|row| row["requests"].as_u64().unwrap()).sum();
+    (requests, crate::common::folded(&ran.errors))
+}
+
+/// All fleets with some sizes and ways.
+fn fleets(sizes: &[u32], polls: i32, ways: &[Way], timings: &[Timing]) -> Vec<Fleet> {
+    let mut fleets = Vec::new();
+    for &clients in sizes {
+        for &way in ways {
+            for &timing in timings {
+                fleets.extend([false, true].map(|is_midstream| Fleet {
+                    clients,
+                    polls,
+                    way,
+                    timing,
+                    is_midstream,
+                }));
+            }
+        }
+    }
+    fleets
+}
+
+fn assert_counted_once(fleet: Fleet, random: &mut Rng) {
+    let (requests, notes) = counted(&fleet.packets(random), &[]);
+    assert_eq!(requests, fleet.requests(), "{fleet:?}: {notes}");
+    if matches!(fleet.way, Way::Direct | Way::TwoListeners) {
+        assert!(!notes.contains("relay"), "{fleet:?}: {notes}");
+    } else {
+        assert!(notes.contains(&format!("forwards {} connections", fleet.clients)), "{fleet:?}: {notes}");
+        assert!(!notes.contains("undecided"), "{fleet:?}: {notes}");
+    }
+}
+
+const BY_CHANCE: [Timing; 2] = [Timing::Staggered, Timing::InStep];
+const ALL_TIMINGS: [Timing; 3] = [Timing::Staggered, Timing::InStep, Timing::Nested];
+
+sweep_tests!(each_copy_counts_once, one_in = 24);
+fn each_copy_counts_once(sweep: &Sweep) {
+    let sizes = [20, 2, 9, 40];
+    let mut all =
+        fleets(&sizes, 12, &[Way::Direct, Way::Relay], &[Timing::Nested, Timing::InStep, Timing::Staggered]);
+    all.extend(fleets(
+        &sizes,
+        24,
+        &[Way::TwoListeners, Way::RelayWithTwoAddresses, Way::Sidecar],
+        &BY_CHANCE,
+    ));
+    let mut random = sweep.generator();
+    for fleet in sweep.of(all) {
+        assert_counted_once(fleet, &mut random);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn each_of_thousands_of_copies_counts_once() {
+    let mut all = fleets(&[300, 2000], 12, &[Way::Direct], &ALL_TIMINGS);
+    all.extend(fleets(&[300, 2000], 12, &[Way::TwoListeners, Way::Relay], &BY_CHANCE));
+    let mut random = Rng::with_seed(crate::common::seed());
+    for fleet in all {
+        assert_counted_once(fleet, &mut random);
+    }
+}
+
+#[test]
+fn the_note_has_the_number_of_connections_that_were_undecided() {
+    // The messages cannot wait until the route is proven.
+    let fleet = Fleet::new(12, 24, Way::RelayWithTwoAddresses);
+    let packets = fleet.packets(&mut Rng::with_seed(1));
+    let (requests, notes) = counted(&packets, &["--max-memory", "16M"]);
+    assert!(requests > fleet.requests() && requests < 2 * fleet.requests(), "{requests}: {notes}");
+    assert!(notes.contains("forwards 12 connections"), "{notes}");
+    assert!(notes.contains("except on 12 undecided connections"), "{notes}");
+}
+
+#[test]
+fn a_copy_on_the_host_of_the_relay_still_counts() {
+    let mut random = Rng::with_seed(1);
+    let fleet = Fleet::new(12, 12, Way::Relay);
+    let mut packets = fleet.packets(&mut random);
+    let mut local = Leg::new((RELAY.0, 60_000).into(), BROKER, &mut random);
+    for (round, [request, response]) in exchanges(fleet.polls).iter().enumerate() {
+        local.send(0, round as i64 * POLL + 50_000, request);
+        local.send(1, round as i64 * POLL + 60_000, response);
+    }
+    packets.extend(local.packets);
+    packets.sort_by_key(|packet| packet.time);
+    assert_eq!(counted(&packets, &[]).0, Fleet { clients: 13, ..fleet }.requests());
+}
