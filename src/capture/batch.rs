@@ -21,10 +21,14 @@ use crate::protocol::schema::Direction;
 use crate::protocol::tree::{Diagnostic, Limits, ReadAs, Tree};
 use omitted::Restored;
 
-/// The maximum number of bytes of a frame and the maximum number of nodes of a message in a batch. Copying more costs
-/// more than it saves, so larger messages are passed on without a batch.
-const MAX_COPIED: usize = 16 << 10;
-const MAX_NODES: usize = 2 << 10;
+/// The number of bytes that are copied of any frame, and for each of its nodes. The work of an output grows with the
+/// nodes, so more bytes cost more to copy than its thread saves. Such messages are passed on without a batch, while the
+/// other thread waits; `MAKE=--busy benches/captures.sh` has many that are large but worth their copy.
+const ALWAYS_COPIED: usize = 16 << 10;
+const COPIED_PER_NODE: usize = 256;
+/// The maximum numbers of bytes and of nodes of a message in a batch, which bound its memory.
+const MAX_COPIED: usize = 512 << 10;
+const MAX_NODES: usize = 32 << 10;
 /// The maximum length of a frame with the records that are not copied.
 const MAX_FRAME: usize = 1 << 20;
 /// A batch is full if its messages take this number of bytes, or if it has this number of events.
@@ -265,20 +269,21 @@ impl Recorder {
         Recorder { omits_records, ..Recorder::default() }
     }
 
-    /// Whether a message can be recorded. Large ones cannot.
+    /// Whether a message can be recorded. Those with many bytes for their nodes cannot.
     #[inline]
     pub fn can_record(&self, frame: Frame<'_>, tree: &Tree) -> bool {
-        let is_short = frame.bytes.len() <= MAX_COPIED || self.omits_enough(frame, tree);
+        let limit = tree.nodes.len().saturating_mul(COPIED_PER_NODE).clamp(ALWAYS_COPIED, MAX_COPIED);
+        let is_short = frame.bytes.len() <= limit || self.omits_enough(frame, tree, limit);
         is_short && tree.nodes.len() <= MAX_NODES && tree.is_complete()
     }
 
-    /// Whether a large frame is short without its records.
+    /// Whether a large frame has at most `limit` bytes without its records.
     #[inline(never)]
-    fn omits_enough(&self, frame: Frame<'_>, tree: &Tree) -> bool {
+    fn omits_enough(&self, frame: Frame<'_>, tree: &Tree, limit: usize) -> bool {
         self.omits_records
             && frame.bytes.len() <= MAX_FRAME
             && tree.nodes.len() <= MAX_NODES
-            && omitted::length(frame.bytes, tree) <= MAX_COPIED
+            && omitted::length(frame.bytes, tree) <= limit
     }
 }
 

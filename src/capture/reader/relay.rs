@@ -17,8 +17,9 @@ use crate::capture::{CaptureNote, ClosedConnection, Gap, Message, Segment, Sessi
 use crate::protocol::decode::Frame;
 use crate::protocol::tree::Tree;
 
-/// The maximum number of batches that wait for the output.
-const WAITING: usize = 4;
+/// The maximum number of batches that wait for the output. A batch can be a single message, and some messages take far
+/// longer to analyze than to decode.
+const WAITING: usize = 8;
 
 /// Calls `read` with an output that passes everything on to `output`, in the same order. `names` is as for
 /// [`Replay::new`].
