@@ -191,7 +191,8 @@ impl<K: Hash + Eq + HeapSize, V> Table<K, V> {
 
     /// The index of the row of a key.
     pub fn index<Q: Hash + Equivalent<K> + ?Sized>(&self, key: &Q) -> Option<usize> {
-        self.indexes.0.find(self.hasher.hash_one(key), |&index| key.equivalent(&self.rows[index].0)).copied()
+        let is_it = |&index: &u32| key.equivalent(&self.rows[index as usize].0);
+        self.indexes.0.find(self.hasher.hash_one(key), is_it).map(|&index| index as usize)
     }
 
     /// The memory of a row, with its part of the spare capacity of rows and indexes.
@@ -200,7 +201,9 @@ impl<K: Hash + Eq + HeapSize, V> Table<K, V> {
     }
 
     fn push(&mut self, row: (K, V)) -> Option<&mut V> {
-        if !self.account.take(self.cost(&row.0)) {
+        // No budget has room for a row that has no index.
+        let cost = if self.rows.len() < u32::MAX as usize { self.cost(&row.0) } else { usize::MAX };
+        if !self.account.take(cost) {
             return None;
         }
         let Table { rows, indexes, hasher, .. } = self;
@@ -227,25 +230,25 @@ impl<K: Hash + Eq + HeapSize, V> Table<K, V> {
 /// The indexes of the rows, by the hashes of their keys.
 ///
 /// There are over a hundred types of tables. This type is not generic, so that the code that changes a hash table is
-/// compiled once for all of them.
+/// compiled once for all of them. A lookup mostly waits for memory, so the indexes are small.
 #[derive(Default, Debug)]
-struct Indexes(HashTable<usize>);
+struct Indexes(HashTable<u32>);
 
 impl Indexes {
     /// Adds the index of a row. `hash_of` returns the hash of any row, which is needed when the table grows.
     fn insert(&mut self, index: usize, hash_of: &dyn Fn(usize) -> u64) {
-        self.0.insert_unique(hash_of(index), index, |&index| hash_of(index));
+        self.0.insert_unique(hash_of(index), index as u32, |&index| hash_of(index as usize));
     }
 
     fn remove(&mut self, hash: u64, index: usize) {
-        if let Ok(entry) = self.0.find_entry(hash, |&known| known == index) {
+        if let Ok(entry) = self.0.find_entry(hash, |&known| known as usize == index) {
             entry.remove();
         }
     }
 
     fn replace(&mut self, hash: u64, old: usize, new: usize) {
-        if let Some(known) = self.0.find_mut(hash, |&known| known == old) {
-            *known = new;
+        if let Some(known) = self.0.find_mut(hash, |&known| known as usize == old) {
+            *known = new as u32;
         }
     }
 }
