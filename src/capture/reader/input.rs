@@ -24,7 +24,16 @@ pub struct CaptureInput {
 
 enum Source {
     Once(Bytes),
-    Repeatable(Arc<dyn Fn() -> io::Result<Bytes> + Send + Sync>),
+    Repeatable(Arc<dyn Fn(Pass) -> io::Result<Bytes> + Send + Sync>),
+}
+
+/// What a capture is opened for.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Pass {
+    /// To read its messages.
+    Main,
+    /// To look for something beforehand, in some or all of it.
+    Extra,
 }
 
 /// A capture in memory that several cursors can read.
@@ -53,7 +62,7 @@ impl CaptureInput {
     /// A capture in memory. `name` is its name in notes.
     pub fn from_bytes(name: &str, bytes: Vec<u8>) -> CaptureInput {
         let (size, bytes) = (Some(bytes.len() as u64), Arc::new(bytes));
-        let open = move || Ok(Box::new(Cursor::new(Shared(Arc::clone(&bytes)))) as Bytes);
+        let open = move |_| Ok(Box::new(Cursor::new(Shared(Arc::clone(&bytes)))) as Bytes);
         CaptureInput { name: name.to_owned(), size, source: Source::Repeatable(Arc::new(open)) }
     }
 
@@ -82,7 +91,7 @@ impl CaptureInput {
         let mut survey = Survey::new(CaptureInput::names(inputs));
         for (index, open) in files {
             // The main reading reports a file that cannot be opened.
-            if let Ok(bytes) = open() {
+            if let Ok(bytes) = open(Pass::Extra) {
                 survey.read(index, bytes);
             }
         }
@@ -95,7 +104,7 @@ impl CaptureInput {
         for input in inputs {
             let Source::Repeatable(open) = &input.source else { return None };
             let open = Arc::clone(open);
-            sources.push(MergeSource::Closed(Box::new(move || open().map(|file| file as _))));
+            sources.push(MergeSource::Closed(Box::new(move || open(Pass::Extra).map(|file| file as _))));
         }
         Some(Merge::from_sources(sources))
     }
@@ -106,15 +115,17 @@ impl CaptureInput {
     /// A regular file of this size.
     pub fn file(path: &Path, size: u64) -> CaptureInput {
         let (name, path) = (escape::file_name(path), path.to_owned());
-        let open = move || File::open(&path).map(|file| Box::new(file) as Bytes);
+        let open = move |_| File::open(&path).map(|file| Box::new(file) as Bytes);
         CaptureInput { name, size: Some(size), source: Source::Repeatable(Arc::new(open)) }
     }
 
     /// Reads the bytes through an adapter.
-    pub fn wrap(self, adapter: fn(Bytes) -> Bytes) -> CaptureInput {
+    pub fn wrap(self, adapter: fn(Bytes, Pass) -> Bytes) -> CaptureInput {
         let source = match self.source {
-            Source::Once(bytes) => Source::Once(adapter(bytes)),
-            Source::Repeatable(open) => Source::Repeatable(Arc::new(move || open().map(adapter))),
+            Source::Once(bytes) => Source::Once(adapter(bytes, Pass::Main)),
+            Source::Repeatable(open) => {
+                Source::Repeatable(Arc::new(move |pass| open(pass).map(|bytes| adapter(bytes, pass))))
+            }
         };
         CaptureInput { source, ..self }
     }
@@ -126,7 +137,9 @@ impl CaptureInput {
     ) -> Merge<Box<dyn Read + 'r>> {
         let source = |input: CaptureInput| match input.source {
             Source::Once(bytes) => MergeSource::Open(stream(bytes)),
-            Source::Repeatable(open) => MergeSource::Closed(Box::new(move || open().map(|file| file as _))),
+            Source::Repeatable(open) => {
+                MergeSource::Closed(Box::new(move || open(Pass::Main).map(|file| file as _)))
+            }
         };
         Merge::from_sources(inputs.into_iter().map(source).collect())
     }

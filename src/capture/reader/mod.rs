@@ -42,6 +42,8 @@ pub use frame_probe::begins_with_messages;
 #[doc(hidden)]
 pub use frame_selection::FrameSelection;
 pub use input::CaptureInput;
+#[doc(hidden)]
+pub use input::Pass;
 pub(crate) use items::{Item, Items, Other};
 #[doc(hidden)]
 pub use packets::PacketItem;

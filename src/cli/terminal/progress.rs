@@ -8,6 +8,7 @@ use std::time::Duration;
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressState, ProgressStyle};
 
 use kdissect::CaptureInput;
+use kdissect::capture::reader::Pass;
 
 /// The bar appears after this time.
 const PATIENCE: Duration = Duration::from_secs(1);
@@ -32,7 +33,10 @@ impl Progress {
         // A bar would mix with output on the same terminal.
         if let Some(whole) = sizes.filter(|_| io::stderr().is_terminal() && !io::stdout().is_terminal()) {
             *current() = Some(bar(whole));
-            *inputs = inputs.drain(..).map(|input| input.wrap(|bytes| Box::new(Counted(bytes)))).collect();
+            *inputs = inputs
+                .drain(..)
+                .map(|input| input.wrap(|bytes, pass| Box::new(Counted { bytes, pass })))
+                .collect();
         }
         Progress
     }
@@ -70,18 +74,21 @@ fn bar(whole: u64) -> ProgressBar {
 }
 
 /// Counts the bytes read. For compressed files these are the compressed bytes.
-struct Counted(Box<dyn Read + Send>);
+struct Counted {
+    bytes: Box<dyn Read + Send>,
+    pass: Pass,
+}
 
 impl Read for Counted {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        let len = self.0.read(buffer)?;
+        let len = self.bytes.read(buffer)?;
         if let Some(bar) = &*current() {
             if bar.is_hidden() && bar.elapsed() > PATIENCE {
                 bar.set_draw_target(ProgressDrawTarget::stderr_with_hz(DRAWN));
             }
-            // A filter by topic name reads captures twice.
-            if let Some(whole) = bar.length().filter(|whole| bar.position() > whole + whole / 50) {
-                bar.inc_length(whole);
+            // It is not known beforehand how much an extra pass reads.
+            if self.pass == Pass::Extra {
+                bar.inc_length(len as u64);
             }
             bar.inc(len as u64);
         }
