@@ -61,15 +61,9 @@ fn a_line_shows_the_error_that_was_asked_for() {
     let frames = [produce(1, 1, &["a", "b", "c"]), produced(1, &[6, 0, 10])].concat();
     let line =
         |expression| run(&["list", "--where", expression], &frames).ok().lines().last().unwrap().to_owned();
-    assert!(line("error").ends_with(
-        "NOT_LEADER_OR_FOLLOWER at Responses[0].PartitionResponses[0].ErrorCode and 1 more error"
-    ));
+    assert!(line("error").ends_with("NOT_LEADER_OR_FOLLOWER for orders-0 and 1 more error"));
     for expression in ["error == MESSAGE_TOO_LARGE", "response && partition == 2"] {
-        assert!(
-            line(expression).ends_with(
-                "MESSAGE_TOO_LARGE at Responses[0].PartitionResponses[2].ErrorCode and 1 more error"
-            )
-        );
+        assert!(line(expression).ends_with("MESSAGE_TOO_LARGE for orders-2 and 1 more error"));
     }
     assert_eq!(listed("error is null", &frames), [1]);
     assert_eq!(listed("kafka.response_key == 0", &frames), [2]);

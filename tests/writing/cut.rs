@@ -22,8 +22,11 @@ fn messages(arguments: &[&str]) -> Vec<String> {
         words.remove(0);
         for word in &mut words {
             let name = word.trim_end_matches(',');
-            if ["orders", "countries"].contains(&name) || name.len() == 22 {
+            let is_topic = |name: &str| ["orders", "countries"].contains(&name) || name.len() == 22;
+            if is_topic(name) {
                 *word = "TOPIC";
+            } else if name.strip_suffix("-0").is_some_and(is_topic) {
+                *word = "TOPIC-0";
             }
         }
         words.join(" ")

@@ -12,7 +12,6 @@ use crate::render::theme::{Canvas, Role, Theme};
 const TOPICS: usize = 3;
 
 /// The error that the line of a message shows.
-#[derive(Clone)]
 pub(super) struct ShownError {
     error: FirstError,
     /// The number of its other error codes.
@@ -45,19 +44,6 @@ impl ShownError {
             false
         });
         Some(ShownError { error: wanted.unwrap_or_else(|| first.clone()), others: count.saturating_sub(1) })
-    }
-
-    /// The error without the first name of its path, as in `…Partitions[0].ErrorCode`. `None` if its text has no
-    /// path, or no name is left.
-    pub fn shortened(&self) -> Option<ShownError> {
-        const ELLIPSIS: &str = "\u{2026}";
-        if self.error.path == ELLIPSIS || !error_text(&self.error).ends_with(&self.error.path) {
-            return None;
-        }
-        let rest = self.error.path.split_once('.').map_or("", |(_, rest)| rest);
-        let mut shortened = self.clone();
-        shortened.error.path = format!("{ELLIPSIS}{rest}");
-        Some(shortened)
     }
 
     fn text(&self) -> String {

@@ -364,7 +364,7 @@ impl List<'_> {
                 }
             }
             match theme.width() {
-                Some(width) => fit_details(out, begin, width, message, error, catalogue, theme),
+                Some(width) => fit_details(out, begin, width, message, error.as_ref(), catalogue, theme),
                 None => _ = details_with(out, message, error.as_ref(), catalogue, theme),
             }
             trim(out);
@@ -402,39 +402,29 @@ impl List<'_> {
     }
 }
 
-/// Writes the last column of the row at `begin` for a terminal. The path of an error is shortened until the row fits.
-/// If that is not enough, the details are shortened, and errors get a second line.
+/// Writes the last column of the row at `begin` for a terminal. If it does not fit, it is shortened, and errors get a second
+/// line.
 fn fit_details(
     out: &mut Text,
     begin: usize,
     width: usize,
     message: &Message<'_>,
-    error: Option<ShownError>,
+    error: Option<&ShownError>,
     catalogue: &Catalogue,
     theme: &Theme,
 ) {
     let room = width.saturating_sub(columns(&out[begin..]));
-    let shorter_errors =
-        std::iter::successors(error.as_ref().and_then(ShownError::shortened), ShownError::shortened);
-    let mut contents = String::new();
-    let mut second_lines = Vec::new();
-    for error in std::iter::once(error).chain(shorter_errors.map(Some)) {
-        let mut details = Text::new();
-        let errors = details_with(&mut details, message, error.as_ref(), catalogue, theme);
-        if columns(&details) <= room {
-            return out.copy(&details, 0..details.len());
-        }
-        contents = String::from_utf8_lossy(&details[..errors]).into_owned();
-        second_lines.push(String::from_utf8_lossy(&details[errors..]).trim_start_matches(", ").to_owned());
+    let mut details = Text::new();
+    let errors = details_with(&mut details, message, error, catalogue, theme);
+    if columns(&details) <= room {
+        return out.copy(&details, 0..details.len());
     }
     if room > 0 {
-        out.extend(beginning(&contents, room).bytes());
+        out.extend(beginning(&String::from_utf8_lossy(&details[..errors]), room).bytes());
     }
-    let room = width.saturating_sub(INDENT.len());
-    let fitting = second_lines.iter().find(|line| columns(line.as_bytes()) <= room);
-    if let Some(line) = fitting.or(second_lines.last())
-        && !line.is_empty()
-    {
+    let line = String::from_utf8_lossy(&details[errors..]);
+    let line = line.trim_start_matches(", ");
+    if !line.is_empty() {
         trim(out);
         out.push(b'\n');
         out.extend(INDENT.bytes());

@@ -129,14 +129,16 @@ fn a_row_of_errors_keeps_its_latency_and_its_error() {
         assert!(rows.len() == 13 && rows.iter().all(|row| row.contains(" ms")), "{list}");
         assert_eq!(list.matches("2026-12-01").count(), 1, "{list}");
         for row in in_pipe.lines().skip(1) {
-            let error = row.split_once(" at ").unwrap().0.rsplit(' ').next().unwrap();
-            assert!(list.contains(&format!("{error} at ")), "{error}: {list}");
+            let is_error = |word: &&str| word.contains('_') && !word.contains(char::is_lowercase);
+            let name = row.split(' ').find(is_error).unwrap();
+            let error = &row[row.find(name).unwrap()..];
+            assert!(list.contains(error), "{error}: {list}");
         }
     }
     let wide = shown(160, &arguments);
     assert_eq!(wide.lines().count(), 2 + 13, "{wide}");
-    assert!(wide.contains("OFFSET_OUT_OF_RANGE at …Partitions[0].ErrorCode"), "{wide}");
-    assert!(wide.contains("TOPIC_ALREADY_EXISTS at Topics[0].ErrorCode"), "{wide}");
+    assert!(wide.contains("OFFSET_OUT_OF_RANGE for orders-0"), "{wide}");
+    assert!(wide.contains("TOPIC_ALREADY_EXISTS for orders"), "{wide}");
     assert!(!shown(160, &[&arguments[..], &["--time", "relative"]].concat()).contains("2026"));
 }
 
