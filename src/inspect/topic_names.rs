@@ -111,6 +111,14 @@ impl TopicNames {
         TopicNames { later, ..self }
     }
 
+    /// Gets the names that the search of another list finds, from the next message on.
+    #[doc(hidden)]
+    pub fn share_search(&mut self, other: &TopicNames) {
+        if self.later.is_none() {
+            self.later.clone_from(&other.later);
+        }
+    }
+
     /// Whether the search has found names since they were last [taken](TopicNames::catch_up).
     #[inline]
     pub(crate) fn is_behind(&self) -> bool {

@@ -152,6 +152,8 @@ impl MissedTopics {
 /// Detects that rows have shown a topic by its id, although a later message names it.
 #[derive(Default)]
 pub(super) struct ShownIds {
+    /// The ids that the user has asked for, and so knows.
+    in_filter: Vec<TopicId>,
     unnamed: BTreeSet<TopicId>,
     /// [`TopicNames::learned`] when these were last looked up.
     learned: u64,
@@ -161,6 +163,10 @@ pub(super) struct ShownIds {
 }
 
 impl ShownIds {
+    pub fn new(filter: &Filter) -> ShownIds {
+        ShownIds { in_filter: filter.topic_ids(), ..ShownIds::default() }
+    }
+
     /// Sees each message, and whether it is shown.
     pub fn see(&mut self, message: &Message<'_>, names: &TopicNames, is_shown: bool) {
         if names.learned() != self.learned {
@@ -174,7 +180,7 @@ impl ShownIds {
             });
         }
         if is_shown && self.unnamed.len() < MAX_UNNAMED {
-            self.unnamed.extend(&message.summary.unnamed_ids);
+            self.unnamed.extend(message.summary.unnamed_ids.iter().filter(|id| !self.in_filter.contains(id)));
         }
     }
 

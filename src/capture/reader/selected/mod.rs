@@ -123,7 +123,7 @@ impl<'c> Selection<'c> {
     pub fn prepare_for(&mut self, sink: &mut (dyn Sink + Send)) {
         let Some(sink) = sink.session_sink() else { return };
         if sink.needs_names().is_some_and(|needed| needed.is_for_rows) {
-            self.shown_ids = Some(ShownIds::default());
+            self.shown_ids = Some(ShownIds::new(&self.filter));
         }
         if let Some(exchanges) = &mut self.exchanges {
             exchanges.is_for_rows = sink.needs_rows();

@@ -39,7 +39,8 @@ struct Recorder<'r> {
 }
 
 impl Sink for Recorder<'_> {
-    fn message(&mut self, message: &mut Message<'_>, _: &TopicNames) -> io::Result<()> {
+    fn message(&mut self, message: &mut Message<'_>, names: &TopicNames) -> io::Result<()> {
+        self.shared.lock().names.share_search(names);
         let request = message.response_to.map(|number| self.before + number as usize - 1);
         add(self.shared, message, IndexedMessage::of_message(message), request)
     }
