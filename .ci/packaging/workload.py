@@ -41,6 +41,7 @@ def other_commands(captures: list[Path]) -> list[Command]:
         ["--view", "tree", "--color", "always"],
         ["--view", "page", "--first", "200"],
         ["--format", "html", "-o", "messages.html"],
+        ["list", "--partitions"],
         ["list", "--records"],
         ["list", "--grep", "order"],
         ["list", "--where", "latency > 10ms || record.value_size > 100", "--format", "json"],

@@ -111,6 +111,7 @@ pub fn outputs() -> Vec<Output> {
                 _ => all.extend(output.with_each("--tables")),
             }
             all.extend(output.accepts("--record-format").then(|| output.with(&["--records"])));
+            all.extend(output.accepts("--partitions").then(|| output.with(&["--partitions"])));
         }
         all.extend(
             plain.accepts("--record-format").then(|| plain.with(&["--record-format", "%t %c %k %s %h"])),

@@ -396,14 +396,10 @@ fn all_commands_agree_on_a_capture_and_on_frames(sweep: &Sweep) {
             assert_eq!(counted, expected.len() as u64, "stats of {file:?}: {expression}");
         }
     }
-    // A column does not pay for that search, unless it decides the order.
-    let topics =
-        |options: &[&str]| kdissect(["list", "--fields", "topic"]).args(options).arg(&files[0]).run();
-    assert!(topics(&[]).errors.contains("are shown by their id until a message names it"));
-    let sorted = topics(&["--sort", "topic"]);
+    let topics = kdissect(["list", "--fields", "topic"]).arg(&files[0]).run();
     assert!(
-        !sorted.errors.contains("by their id") && sorted.text().lines().all(|line| line.len() < 22),
-        "{sorted:?}"
+        !topics.errors.contains("by their id") && topics.text().lines().all(|line| line.len() < 22),
+        "{topics:?}"
     );
     // A pipe cannot be searched for names first, and says so.
     let capture = traffic.capture.file();

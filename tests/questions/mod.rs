@@ -5,6 +5,9 @@ mod every_value;
 mod exchanges;
 mod notes;
 mod order;
+mod production;
+mod rows;
+mod topic_names;
 
 use serde_json::Value;
 
