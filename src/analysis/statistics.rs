@@ -67,6 +67,10 @@ impl EventReceiver for Collected<'_> {
         true
     }
 
+    fn accepts_late_requests(&self) -> bool {
+        true
+    }
+
     fn needs_segments(&self) -> bool {
         self.tables.needs_segments()
     }

@@ -100,6 +100,12 @@ pub trait SessionSink: Sink {
         true
     }
 
+    /// Whether a request that waits long for its response may come later than the messages that follow it, though
+    /// before that response. Otherwise the wait is given up when those messages fill the memory.
+    fn accepts_late_requests(&self) -> bool {
+        false
+    }
+
     /// Whether it holds back output until it has seen further messages. A reader then goes on beyond the last message
     /// that is wanted.
     fn is_waiting(&self) -> bool {

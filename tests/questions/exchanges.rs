@@ -151,3 +151,51 @@ fn a_wait_beyond_the_budget_is_reported() {
         (599, &Value::Null, &json!(false))
     );
 }
+
+#[test]
+fn statistics_count_stuck_requests_however_much_follows_them() {
+    let mut talk = Conversation::default();
+    (1..=3).for_each(|port| talk.connect(40_000 + port));
+    talk.send(40_001, &produce(0, 1, &["stuck"]));
+    // The second request does not wait for a filter on acks=1, and overtakes the first.
+    talk.send(40_003, &produce(0, 1, &["slow", "slow"]));
+    talk.send(40_003, &produce(1, -1, &["behind"]));
+    let large = "x".repeat(50_000);
+    for id in 1..40 {
+        talk.send(40_002, &produce(id, 1, &[&large]));
+        talk.answer(40_002, &produced(id, &[0]));
+    }
+    talk.answer(40_003, &produced(0, &[6, 6]));
+    talk.answer(40_003, &produced(1, &[0]));
+    let capture = talk.file();
+    for (options, counts) in [
+        (["--where", "unanswered"], [1, 1, 0]),
+        (["--where", "request && !unanswered"], [41, 40, 2]),
+        (["--where", "acks == 1 && response.error"], [1, 0, 2]),
+        (["--by", "topic,unanswered"], [42, 41, 2]),
+    ] {
+        let stats = |memory| {
+            let ran = run(
+                &[&["stats", "--format", "json", "--max-memory", memory], &options[..]].concat(),
+                &capture,
+            );
+            assert_eq!(ran.status, 0, "{options:?}: {}", ran.errors);
+            ran.json()
+        };
+        let tables = stats("32M");
+        let found =
+            ["produceRequests", "producedRecords", "refusedRecords"].map(|key| &tables["topics"][0][key]);
+        assert_eq!(found, counts.map(Value::from).each_ref(), "{options:?}");
+        assert_eq!(tables, stats("1G"), "{options:?}");
+    }
+}
+
+#[test]
+fn statistics_report_more_stuck_requests_than_fit_the_budget() {
+    let mut talk = Conversation::default();
+    talk.connect(40_001);
+    let large = "x".repeat(50_000);
+    (1..40).for_each(|id| talk.send(40_001, &produce(id, 1, &[&large])));
+    let ran = run(&["stats", "--max-memory", "32M", "--where", "unanswered"], &talk.file());
+    assert!(ran.status == 1 && ran.errors.contains("could not wait for their responses"), "{}", ran.errors);
+}

@@ -22,6 +22,15 @@ const MIN_ROOM: usize = 1 << 20;
 /// The requests of a connection that wait for their responses, in order.
 pub(super) struct Pending(VecDeque<Labeled<'static>>);
 
+impl Pending {
+    fn insert(&mut self, labeled: Labeled<'static>) {
+        // A request that has waited for a filter on its response can come after later ones.
+        let number = labeled.exchange.request.number;
+        let place = self.0.partition_point(|earlier| earlier.exchange.request.number < number);
+        self.0.insert(place, labeled);
+    }
+}
+
 impl Events<'_> {
     /// Reads a request, and keeps it until its outcome is known.
     pub(super) fn request(
@@ -74,7 +83,7 @@ impl Events<'_> {
                 self.pending_memory += labeled.memory;
                 let new =
                     || self.spare.take().unwrap_or_else(|| Box::new(Pending(VecDeque::with_capacity(1))));
-                connection.pending.get_or_insert_with(new).0.push_back(labeled);
+                connection.pending.get_or_insert_with(new).insert(labeled);
             }
             _ => {
                 self.has_forgotten = true;

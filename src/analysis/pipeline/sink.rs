@@ -61,6 +61,11 @@ pub(in crate::analysis) trait EventReceiver {
         Reach::Whole
     }
 
+    /// See [`SessionSink::accepts_late_requests`].
+    fn accepts_late_requests(&self) -> bool {
+        false
+    }
+
     /// Whether events are to have what only TCP segments show, such as round trips and retransmissions.
     fn needs_segments(&self) -> bool {
         false
@@ -154,6 +159,10 @@ impl<R: EventReceiver> SessionSink for EventSink<'_, R> {
 
     fn leg_use(&self) -> Option<LegUse> {
         self.receiver.needs_legs().then_some(LegUse::CountOnce)
+    }
+
+    fn accepts_late_requests(&self) -> bool {
+        self.receiver.accepts_late_requests()
     }
 
     fn see_segment(&mut self, segment: &Segment<'_>) {

@@ -1,7 +1,7 @@
 //! Gives each half of an exchange what a question needs of the other one.
 //!
 //! A response gets the values that were kept of its request. A request that needs its response waits in a queue,
-//! together with what must not overtake it.
+//! together with what must not overtake it. If the sink allows it, a request that holds up too much steps aside.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
@@ -14,6 +14,8 @@ use crate::support::budget::{Budget, Share};
 
 /// An estimate of the memory for the small allocations of an event, in bytes.
 pub(super) const OVERHEAD: usize = 512;
+/// A request steps aside when the queue takes this part of the memory. The rest is for the requests that have done so.
+const QUEUE_DIVISOR: usize = 8;
 
 /// A request. Those of a connection follow each other.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -78,6 +80,9 @@ pub(super) struct Exchanges {
     /// The events that wait, by the order of their arrival.
     queue: BTreeMap<u64, Queued>,
     arrived: u64,
+    /// The requests that have stepped aside, and their memory. Each returns to its place when its wait ends.
+    aside: BTreeMap<u64, Queued>,
+    aside_memory: usize,
     /// The places of the messages in the queue.
     places: BTreeMap<RequestId, u64>,
     /// The connection and the place of each event in the queue that has a connection.
@@ -104,6 +109,8 @@ impl Exchanges {
             asked: BTreeMap::new(),
             queue: BTreeMap::new(),
             arrived: 0,
+            aside: BTreeMap::new(),
+            aside_memory: 0,
             places: BTreeMap::new(),
             by_connection: BTreeSet::new(),
             names: None,
@@ -163,6 +170,12 @@ impl Exchanges {
     }
 
     fn settle(&mut self, request: RequestId, response: Option<OtherHalf>) {
+        if let Some((place, queued)) =
+            self.places.get(&request).and_then(|place| self.aside.remove_entry(place))
+        {
+            self.aside_memory -= queued.memory;
+            self.queue.insert(place, queued);
+        }
         let queued = self.places.get(&request).and_then(|place| self.queue.get_mut(place));
         let Some(Queued { event: Event::Message(held), is_waiting: is_waiting @ true, memory, .. }) = queued
         else {
@@ -218,6 +231,23 @@ impl Exchanges {
     /// Takes a request out of the queue, ahead of its turn.
     pub fn take(&mut self, request: RequestId) -> Option<Event> {
         self.remove(*self.places.get(&request)?)
+    }
+
+    /// Lets the requests at the head of a long queue step aside, so that the events behind them can go on.
+    pub fn make_way(&mut self) {
+        while self.memory - self.aside_memory > self.limit() / QUEUE_DIVISOR
+            && let Some(first) = self.queue.first_entry()
+            && first.get().is_waiting
+        {
+            let (place, queued) = first.remove_entry();
+            self.aside_memory += queued.memory;
+            self.aside.insert(place, queued);
+        }
+        if self.aside_memory > self.limit() - self.limit() / QUEUE_DIVISOR
+            && let Some((_, Queued { event: Event::Message(oldest), .. })) = self.aside.first_key_value()
+        {
+            self.settle(RequestId::of_held(oldest), None);
+        }
     }
 
     /// Takes the first event, if it need not wait any longer or the queue is too large.

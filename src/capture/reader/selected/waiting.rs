@@ -103,7 +103,12 @@ impl Selected<'_, '_> {
 
     /// Passes on the first events of the queue, as far as they need not wait any longer.
     fn release(&mut self) {
-        while let Some(event) = self.state.exchanges.as_mut().and_then(|exchanges| exchanges.pop()) {
+        let accepts_late_requests = self.sink.session_sink().is_some_and(|sink| sink.accepts_late_requests());
+        while let Some(exchanges) = &mut self.state.exchanges {
+            if accepts_late_requests {
+                exchanges.make_way();
+            }
+            let Some(event) = exchanges.pop() else { return };
             self.pass(event);
         }
     }
