@@ -7,6 +7,9 @@ use super::table::Row;
 use crate::support::budget::{Account, Budget, HeapSize, Share, Table};
 use crate::support::sort::IndexSort;
 
+/// Rows with errors can take one of this many rows of a table, regardless of their rank.
+const ROWS_PER_FAILING_ROW: usize = 4;
+
 /// The counts of a row.
 pub(super) trait Counts: Default {
     /// Adds those of another row.
@@ -16,6 +19,11 @@ pub(super) trait Counts: Default {
     /// only made once the rows are in order need none.
     fn rank(&self) -> [u64; 2] {
         [0; 2]
+    }
+
+    /// The number of errors, for which a row is shown although others rank higher.
+    fn errors(&self) -> u64 {
+        0
     }
 }
 
@@ -60,8 +68,8 @@ impl<K: Clone + Hash + Eq + HeapSize, C: Counts> Rows<K, C> {
         }
     }
 
-    /// Takes the first `top` rows, and one for the others if there are any. `complete` finishes a row and
-    /// returns its name, or `None` if it belongs to the others.
+    /// Takes `top` rows in the order of their ranks, and one for the others if there are any. Rows with errors can
+    /// displace the last ones. `complete` finishes a row and returns its name, or `None` if it belongs to the others.
     pub fn take<N: Ord>(
         &mut self,
         top: usize,
@@ -77,12 +85,20 @@ impl<K: Clone + Hash + Eq + HeapSize, C: Counts> Rows<K, C> {
             }
         }
         order.index_sort_by(|a, b| (Reverse(a.1.rank()), &a.0).cmp(&(Reverse(b.1.rank()), &b.0)));
-        for (_, counts) in order.drain(top.min(order.len())..) {
-            others.get_or_insert_default().merge(counts);
+        let failing = failing_places(&Vec::from_iter(order.iter().map(|(_, counts)| counts.errors())), top);
+        let mut room = top - failing.len();
+        let mut shown = Vec::new();
+        for (place, (name, counts)) in order.into_iter().enumerate() {
+            let is_failing = failing.binary_search(&place).is_ok();
+            if is_failing || room > 0 {
+                room -= usize::from(!is_failing);
+                shown.push(Row { key: Some(name), counts: std::mem::take(counts) });
+            } else {
+                others.get_or_insert_default().merge(counts);
+            }
         }
-        let rows =
-            order.into_iter().map(|(name, counts)| Row { key: Some(name), counts: std::mem::take(counts) });
-        rows.chain(others.map(|counts| Row { key: None, counts })).collect()
+        shown.extend(others.map(|counts| Row { key: None, counts }));
+        shown
     }
 
     /// Adds the rows beyond the first `top` to the others. Their counts must be final.
@@ -97,6 +113,17 @@ impl<K: Clone + Hash + Eq + HeapSize, C: Counts> Rows<K, C> {
             }
         }
     }
+}
+
+/// The places of the rows that are shown for their errors, in ascending order. `errors` has those of all rows by rank.
+fn failing_places(errors: &[u64], top: usize) -> Vec<usize> {
+    // The first row always is the one with the highest rank.
+    let by_rank = (top - top.div_ceil(ROWS_PER_FAILING_ROW)).max(1).min(top);
+    let mut places = Vec::from_iter((by_rank..errors.len()).filter(|place| errors[*place] > 0));
+    places.index_sort_by_key(|place| Reverse(errors[*place]));
+    places.truncate(top - by_rank);
+    places.sort_unstable();
+    places
 }
 
 /// The first rows of a table whose counts are complete when they are added, and the sum of the others.
@@ -154,6 +181,47 @@ mod tests {
         let found = taken(counted(&budget, 0..100), 100);
         assert_eq!(found.last(), Some(&(None, 101 - found.len() as u64)));
         assert_eq!(budget.incomplete().len(), 1);
+    }
+
+    #[derive(Default)]
+    struct Requests {
+        all: u64,
+        failed: u64,
+    }
+
+    impl Counts for Requests {
+        fn merge(&mut self, other: &Requests) {
+            self.all += other.all;
+            self.failed += other.failed;
+        }
+
+        fn rank(&self) -> [u64; 2] {
+            [self.all; 2]
+        }
+
+        fn errors(&self) -> u64 {
+            self.failed
+        }
+    }
+
+    #[test]
+    fn rows_with_errors_displace_up_to_a_quarter_of_the_rows() {
+        // The keys 0 to 19 are in the order of their ranks.
+        let shown = |top: usize, failures: &[(u32, u64)]| {
+            let mut rows = Rows::<u32, Requests>::new(&Budget::default());
+            (0..20).for_each(|key| rows.counts(&key).all = u64::from(20 - key));
+            failures.iter().for_each(|(key, failed)| rows.counts(key).failed = *failed);
+            let rows = rows.take(top, |key, _| Some(*key));
+            assert_eq!(rows.iter().map(|row| row.counts.all).sum::<u64>(), 210);
+            Vec::from_iter(rows.into_iter().filter_map(|row| row.key))
+        };
+        assert_eq!(shown(4, &[]), [0, 1, 2, 3]);
+        assert_eq!(shown(4, &[(1, 9), (3, 1)]), [0, 1, 2, 3]);
+        assert_eq!(shown(4, &[(1, 9), (19, 1)]), [0, 1, 2, 19]);
+        assert_eq!(shown(8, &[(7, 1)]), [0, 1, 2, 3, 4, 5, 6, 7]);
+        assert_eq!(shown(8, &[(9, 1), (12, 2), (15, 3)]), [0, 1, 2, 3, 4, 5, 12, 15]);
+        assert_eq!([0, 1, 2].map(|top| shown(top, &[(9, 1)])), [vec![], vec![0], vec![0, 9]]);
+        assert_eq!(shown(usize::MAX, &[(9, 1)]), Vec::from_iter(0..20));
     }
 
     #[test]

@@ -44,7 +44,7 @@ pub enum TableKind {
     Follower,
 }
 
-/// A table. Its rows are sorted by the number of requests or messages.
+/// A table. Its rows are sorted by their traffic. If there are too many, some of those with errors are kept.
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum Table {

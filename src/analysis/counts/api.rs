@@ -55,6 +55,10 @@ impl Counts for ApiCounts {
     fn rank(&self) -> [u64; 2] {
         [self.requests, self.responses]
     }
+
+    fn errors(&self) -> u64 {
+        self.errors
+    }
 }
 
 pub(super) struct Apis {

@@ -47,6 +47,10 @@ impl Counts for BrokerCounts {
     fn rank(&self) -> [u64; 2] {
         [self.requests, self.bytes]
     }
+
+    fn errors(&self) -> u64 {
+        self.errors
+    }
 }
 
 pub(super) struct BrokerRows {

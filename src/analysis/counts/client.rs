@@ -40,6 +40,10 @@ impl Counts for ClientCounts {
     fn rank(&self) -> [u64; 2] {
         [self.requests, self.connections]
     }
+
+    fn errors(&self) -> u64 {
+        self.errors
+    }
 }
 
 pub(super) struct Clients {

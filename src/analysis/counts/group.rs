@@ -67,6 +67,10 @@ impl Counts for GroupCounts {
     fn rank(&self) -> [u64; 2] {
         [self.messages, self.errors]
     }
+
+    fn errors(&self) -> u64 {
+        self.errors
+    }
 }
 
 pub(super) struct Groups {

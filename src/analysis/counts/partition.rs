@@ -90,6 +90,10 @@ impl Counts for PartitionRow {
         let Traffic { produced, fetched, .. } = &self.traffic;
         [produced.bytes + fetched.bytes, produced.requests + fetched.requests]
     }
+
+    fn errors(&self) -> u64 {
+        self.traffic.errors
+    }
 }
 
 impl TrafficRow for PartitionRow {

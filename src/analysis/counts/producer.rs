@@ -43,6 +43,10 @@ impl Counts for ProducerCounts {
     fn rank(&self) -> [u64; 2] {
         [self.bytes, self.records]
     }
+
+    fn errors(&self) -> u64 {
+        self.errors
+    }
 }
 
 /// Counts the record batches of each producer id. Producers that are not idempotent have none.

@@ -1,11 +1,14 @@
 //! The table of topics.
 
+use std::cmp::Reverse;
+
 use super::RecordCounts;
 use super::traffic::{Traffic, TrafficRow};
 use crate::analysis::cluster::{Cluster, PartitionKey, TopicKey};
 use crate::analysis::events::{Fetch, Fetched, Produce, Produced};
 use crate::analysis::rows::{Counts, Rows};
 use crate::analysis::{Row, Table};
+use crate::support::sort::IndexSort;
 
 /// The counts of a topic.
 #[derive(Default, Debug)]
@@ -51,7 +54,11 @@ impl Counts for TopicRow {
 
     fn rank(&self) -> [u64; 2] {
         let Traffic { produced, fetched, .. } = &self.traffic;
-        [produced.requests + fetched.requests, produced.transferred + fetched.transferred]
+        [produced.bytes + fetched.bytes, produced.requests + fetched.requests]
+    }
+
+    fn errors(&self) -> u64 {
+        self.traffic.errors
     }
 }
 
@@ -83,10 +90,12 @@ impl TrafficRow for TopicRow {
     }
 
     fn table(rows: &mut Rows<TopicKey, Self>, top: usize, cluster: &Cluster) -> Table {
-        let rows = rows.take(top, |key, row| {
+        let mut rows = rows.take(top, |key, row| {
             row.traffic.label(*key, cluster);
             (*key != TopicKey::OTHERS).then(|| cluster.topic_name(*key).to_owned())
         });
+        // The rank also keeps topics that are only fetched from, but no column shows it.
+        rows.index_sort_by_key(|row| (row.key.is_none(), Reverse(row.counts.traffic.produced.bytes)));
         Table::Topics(
             rows.into_iter().map(|row| Row { key: row.key, counts: row.counts.into_counts() }).collect(),
         )

@@ -53,6 +53,10 @@ impl Counts for TransactionCounts {
     fn rank(&self) -> [u64; 2] {
         [self.committed + self.aborted + self.open, self.records]
     }
+
+    fn errors(&self) -> u64 {
+        self.errors
+    }
 }
 
 /// Counts the transactions of each transactional id.

@@ -44,6 +44,10 @@ impl Counts for ValueCounts {
     fn rank(&self) -> [u64; 2] {
         [self.requests, self.responses]
     }
+
+    fn errors(&self) -> u64 {
+        self.errors
+    }
 }
 
 /// One half of an exchange.

@@ -70,6 +70,8 @@ pub struct StatsArgs {
     pub interval: Option<i64>,
 
     /// Maximum number of rows in each table; one more row sums up the rest
+    ///
+    /// Without --sort and --reverse, up to a quarter of them go to rows with errors that would be left out.
     #[arg(long, value_name = "N", default_value_t = MAX_ROWS)]
     pub top: usize,
 
