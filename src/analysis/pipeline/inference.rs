@@ -4,21 +4,24 @@
 //! the same batch at the same place under both, and a consumer that commits under a name what it fetched under an id.
 //! Clues are collected before exchanges have keys, so the topics here are labels.
 
+mod agreement;
+mod offsets;
+#[cfg(test)]
+mod tests;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::Hash;
-use std::ops::RangeInclusive;
 
 use super::step::Labeled;
-use crate::analysis::cluster::{ClientKey, ClusterKey, Clusters, PartitionKey, Placement, TopicKey};
+use crate::analysis::cluster::{ClusterKey, Clusters, Placement, TopicKey};
 use crate::analysis::events::labels::{Labels, Tie};
-use crate::analysis::events::{Details, Fetch, Fetched, Status, batches};
-use crate::support::budget::{Budget, HeapSize, Table};
+use crate::analysis::events::{Details, Status, batches};
+use crate::support::budget::{Account, Budget, HeapSize, Share, Table};
+use offsets::OffsetClues;
 
 /// The number of batches of a topic that are kept. If none of them appears under both the id and the name,
 /// this clue is missed.
 const BATCHES: u8 = 16;
-/// The number of pairs of a consumer's topics beyond which comparing takes long, and offsets agree by chance.
-const MAX_PAIRS: usize = 10_000;
 
 pub(super) struct Clues {
     /// The first batches of each topic, and their number.
@@ -26,9 +29,7 @@ pub(super) struct Clues {
     kept: Table<Mention, u8>,
     /// The topics under which these batches were seen.
     sightings: Table<(Fingerprint, Mention), ()>,
-    /// The offsets that clients fetched by id and committed by name.
-    fetched: Table<Consumption, Span>,
-    committed: Table<Consumption, Span>,
+    offsets: OffsetClues,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -45,26 +46,8 @@ struct Mention {
     topic: TopicKey,
 }
 
-/// A partition that a client reads.
-#[derive(Clone, Copy, PartialEq, Eq, Hash)]
-struct Consumption {
-    client: ClientKey,
-    placement: Placement,
-    partition: PartitionKey,
-}
-
-struct Span {
-    offsets: RangeInclusive<i64>,
-    /// Whether a request has stated one of them.
-    is_requested: bool,
-}
-
 impl HeapSize for Fingerprint {}
 impl HeapSize for Mention {}
-impl HeapSize for Consumption {}
-
-/// The offsets of a client by topic and partition.
-type Offsets = BTreeMap<TopicKey, BTreeMap<i32, RangeInclusive<i64>>>;
 
 /// A tie that a clue suggests.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -79,15 +62,14 @@ impl Clues {
             batches: table(budget),
             kept: table(budget),
             sightings: table(budget),
-            fetched: table(budget),
-            committed: table(budget),
+            offsets: OffsetClues::new(budget),
         }
     }
 
     /// Adds an exchange with its outcome.
     pub fn add(&mut self, labeled: &Labeled<'_>, labels: &Labels) {
         let placement = labeled.placement;
-        let consumption = |partition| Consumption { client: labeled.exchange.client, placement, partition };
+        let client = labeled.exchange.client;
         match &labeled.exchange.details {
             Details::Produce(produce) => {
                 for row in produce.partitions.iter().filter(|row| row.status == Status::Succeeded) {
@@ -109,8 +91,8 @@ impl Clues {
                     if !records.is_empty() && self.wants_batches(mention, labels) {
                         self.add_fetched_batches(mention, row.partition.index, records);
                     }
-                    if labels.lacks_name(row.partition.topic) {
-                        self.add_fetched_offsets(consumption(row.partition), fetch, row, records);
+                    if fetch.replica.is_none() && labels.lacks_stated_name(row.partition.topic) {
+                        self.offsets.add_fetched(client, fetch, row, records);
                     }
                 }
             }
@@ -119,7 +101,8 @@ impl Clues {
                     if let Some(offset) = row.offset
                         && labels.is_name(row.partition.topic)
                     {
-                        include(&mut self.committed, consumption(row.partition), offset, true);
+                        let name = Mention { placement, topic: row.partition.topic };
+                        self.offsets.add_commit(client, name, row.partition.index, offset);
                     }
                 }
             }
@@ -170,23 +153,6 @@ impl Clues {
         }
     }
 
-    fn add_fetched_offsets(&mut self, key: Consumption, fetch: &Fetch, row: &Fetched, records: &[u8]) {
-        if let Some(offset) = row.offset {
-            include(&mut self.fetched, key, offset, true);
-        }
-        if let Some((last, _)) = batches(records).take(row.received.count as usize).last() {
-            include(&mut self.fetched, key, last.end_offset, false);
-        }
-        // A session names no offsets while nothing arrives, but then its consumer has all that it may get.
-        let end = if fetch.is_read_committed { row.last_stable_offset } else { row.high_watermark };
-        if let Some(end) = end
-            && records.is_empty()
-            && self.fetched.get(&key).is_none_or(|span| !span.is_requested)
-        {
-            include(&mut self.fetched, key, end, false);
-        }
-    }
-
     fn candidates_by_batches(&self, untied: &Untied<'_>) -> BTreeSet<Candidate> {
         let mut topics: BTreeMap<(ClusterKey, Fingerprint), BTreeSet<TopicKey>> = BTreeMap::new();
         for ((batch, mention), ()) in self.sightings.iter() {
@@ -207,11 +173,10 @@ impl Clues {
     }
 
     fn candidates_by_offsets(&self, untied: &Untied<'_>) -> BTreeSet<Candidate> {
-        let committed = untied.offsets_by_client(&self.committed);
         let mut candidates = BTreeSet::new();
-        for ((client, cluster), fetched) in untied.offsets_by_client(&self.fetched) {
-            if let Some(committed) = committed.get(&(client, cluster)) {
-                for tie in ties_by_offsets(&fetched, committed) {
+        for ((_, cluster), consumer) in self.offsets.consumers(untied) {
+            for tie in consumer.ties() {
+                if untied.labels.lacks_name(tie.id) && !untied.names_with_id.contains(&(cluster, tie.name)) {
                     candidates.insert(Candidate { cluster, tie });
                 }
             }
@@ -225,17 +190,23 @@ struct Untied<'u> {
     labels: &'u Labels,
     clusters: &'u Clusters,
     names_with_id: BTreeSet<(ClusterKey, TopicKey)>,
+    /// Those of them whose id a message has stated.
+    stated_names: BTreeSet<(ClusterKey, TopicKey)>,
 }
 
 impl<'u> Untied<'u> {
     fn new(labels: &'u Labels, clusters: &'u Clusters) -> Untied<'u> {
         let mut names_with_id = BTreeSet::new();
+        let mut stated_names = BTreeSet::new();
         for (_, id) in labels.topics.iter() {
             if let Some(name) = id.name {
                 names_with_id.insert((clusters.presumed(id.placement), name));
+                if !id.is_inferred {
+                    stated_names.insert((clusters.presumed(id.placement), name));
+                }
             }
         }
-        Untied { labels, clusters, names_with_id }
+        Untied { labels, clusters, names_with_id, stated_names }
     }
 
     /// The cluster of a topic, if the topic is untied.
@@ -245,33 +216,25 @@ impl<'u> Untied<'u> {
         (lacks_id || self.labels.lacks_name(topic)).then_some(cluster)
     }
 
-    fn offsets_by_client(
-        &self,
-        spans: &Table<Consumption, Span>,
-    ) -> BTreeMap<(ClientKey, ClusterKey), Offsets> {
-        let mut clients: BTreeMap<_, Offsets> = BTreeMap::new();
-        for (Consumption { client, placement, partition }, Span { offsets, .. }) in spans.iter() {
-            let Some(cluster) = self.cluster_of(partition.topic, *placement) else { continue };
-            let partitions =
-                clients.entry((*client, cluster)).or_default().entry(partition.topic).or_default();
-            let all = partitions.entry(partition.index).or_insert_with(|| offsets.clone());
-            *all = *all.start().min(offsets.start())..=*all.end().max(offsets.end());
-        }
-        clients
+    /// The cluster of an id, unless a message has stated its name. An id with an inferred name still is a rival.
+    fn cluster_of_id(&self, id: TopicKey) -> Option<ClusterKey> {
+        let (_, label) = self.labels.topic(id)?;
+        self.labels.lacks_stated_name(id).then(|| self.clusters.presumed(label.placement))
     }
+
+    /// The cluster of a name, unless a message has stated its id.
+    fn cluster_of_name(&self, name: Mention) -> Option<ClusterKey> {
+        let cluster = self.clusters.presumed(name.placement);
+        (!self.stated_names.contains(&(cluster, name.topic))).then_some(cluster)
+    }
+}
+
+fn account(budget: &Budget) -> Account {
+    budget.account(Share::Tables, "some clues to the names of topic ids were left out")
 }
 
 fn table<K: Hash + Eq + HeapSize, V>(budget: &Budget) -> Table<K, V> {
-    budget.table("some clues to the names of topic ids were left out")
-}
-
-fn include(spans: &mut Table<Consumption, Span>, key: Consumption, offset: i64, is_requested: bool) {
-    if let Some(span) =
-        spans.get_or_insert_with(&key, || (key, Span { offsets: offset..=offset, is_requested }))
-    {
-        span.offsets = offset.min(*span.offsets.start())..=offset.max(*span.offsets.end());
-        span.is_requested |= is_requested;
-    }
+    Table::new(account(budget))
 }
 
 /// The ties of the ids that have one candidate, of which they are the only one in turn.
@@ -284,30 +247,4 @@ fn unrivaled(candidates: &BTreeSet<Candidate>) -> Vec<Tie> {
     }
     let is_alone = |one: &&Candidate| of_id[&one.tie.id] == 1 && of_name[&(one.cluster, one.tie.name)] == 1;
     candidates.iter().filter(is_alone).map(|one| one.tie).collect()
-}
-
-/// The topics of a consumer whose commits lie among the offsets that it fetched. If it has only one, they may also lie
-/// before them, as those of a slow consumer do.
-fn ties_by_offsets(fetched: &Offsets, committed: &Offsets) -> Vec<Tie> {
-    let pairs = fetched.len().saturating_mul(committed.len());
-    let mut ties = Vec::new();
-    if pairs > MAX_PAIRS {
-        return ties;
-    }
-    for (id, fetched) in fetched {
-        for (name, committed) in committed {
-            let mut common = committed
-                .iter()
-                .filter_map(|(index, commits)| Some((fetched.get(index)?, commits)))
-                .peekable();
-            if common.peek().is_some()
-                && common.all(|(got, commits)| {
-                    commits.start() <= got.end() && (pairs == 1 || commits.end() >= got.start())
-                })
-            {
-                ties.push(Tie { id: *id, name: *name });
-            }
-        }
-    }
-    ties
 }
