@@ -34,8 +34,7 @@ impl TableChoice {
 
     /// The headings that the tables can have, without duplicates.
     pub fn headings(&self, catalogue: &Catalogue) -> Vec<&'static str> {
-        let of_values =
-            self.columns.iter().map(|_| Table::Values(ValueTable { name: String::new(), rows: blank() }));
+        let of_values = self.columns.iter().map(|column| Table::Values(ValueTable::new(column, blank())));
         let mut headings = Vec::new();
         for table in self.kinds.iter().map(|kind| blank_table(*kind)).chain(of_values) {
             for title in Described::of(&table, catalogue).rows.flat_map(|row| row.sortable_titles()) {

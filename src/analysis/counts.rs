@@ -81,7 +81,7 @@ impl Tables {
         let top = choice.collected();
         let counter = |kind: &TableKind| -> Box<dyn Counter> {
             match kind {
-                TableKind::Api => Box::new(api::Apis::new(budget)),
+                TableKind::Api => Box::new(api::Apis::new(filter, budget)),
                 TableKind::Client => Box::new(client::Clients::new(budget)),
                 TableKind::Profile => Box::new(profile::ProfileRows::new(budget)),
                 TableKind::Broker => Box::new(broker::BrokerRows::new(budget)),
@@ -107,7 +107,11 @@ impl Tables {
         Tables {
             choice: choice.clone(),
             counters: kinds.iter().chain(&implied).map(counter).collect(),
-            values: choice.columns.iter().map(|column| ValueCounter::new(column.clone(), budget)).collect(),
+            values: choice
+                .columns
+                .iter()
+                .map(|column| ValueCounter::new(column.clone(), &filter.topics, budget))
+                .collect(),
         }
     }
 

@@ -226,7 +226,7 @@ mod tests {
 
     #[test]
     fn a_list_has_the_percentiles_of_a_histogram() {
-        let mut random = fastrand::Rng::with_seed(1);
+        let mut random = fastrand::Rng::with_seed(crate::support::testing::seed());
         for count in (1..40).chain([MAX_LISTED, MAX_LISTED + 1, 3 * MAX_LISTED]) {
             let mut parts = [Latencies::default(), Latencies::default()];
             let mut counted = Latencies::default();

@@ -17,8 +17,8 @@ pub(super) trait Counts: Default {
 
     /// The numbers by which rows are sorted, such as those of requests and of all messages. Counts that are
     /// only made once the rows are in order need none.
-    fn rank(&self) -> [u64; 2] {
-        [0; 2]
+    fn rank(&self) -> impl Ord {
+        0
     }
 
     /// The number of errors, for which a row is shown although others rank higher.
@@ -32,8 +32,8 @@ impl Counts for u64 {
         *self += other;
     }
 
-    fn rank(&self) -> [u64; 2] {
-        [*self; 2]
+    fn rank(&self) -> impl Ord {
+        *self
     }
 }
 
@@ -154,7 +154,7 @@ impl<K: Ord, C: Counts> Top<K, C> {
     }
 
     fn truncate(&mut self) {
-        self.rows.index_sort_by_key(|(_, counts)| Reverse(counts.rank()));
+        self.rows.index_sort_by(|a, b| b.1.rank().cmp(&a.1.rank()));
         for (_, counts) in self.rows.drain(self.top.min(self.rows.len())..) {
             self.others.get_or_insert_default().merge(&counts);
         }
@@ -195,8 +195,8 @@ mod tests {
             self.failed += other.failed;
         }
 
-        fn rank(&self) -> [u64; 2] {
-            [self.all; 2]
+        fn rank(&self) -> impl Ord {
+            self.all
         }
 
         fn errors(&self) -> u64 {

@@ -96,11 +96,17 @@ impl<'d> Statistics<'d> {
         } else {
             Patience::Clusters
         };
-        let filter = Filter { from: None, ..filter.clone() };
-        let basis = Basis::new(catalogue, budget);
-        let collected =
-            Collected { tables, timeline: None, omissions, filter, basis, on_note: Box::new(|_| {}) };
-        Statistics { sink: EventSink::new(catalogue, patience, budget, collected), top: *top }
+        let collected = Collected {
+            tables,
+            timeline: None,
+            omissions,
+            filter: Filter { from: None, ..filter.clone() },
+            basis: Basis::new(catalogue, budget),
+            on_note: Box::new(|_| {}),
+        };
+        let mut sink = EventSink::new(catalogue, patience, budget, collected);
+        sink.events.count_errors_of(&filter.topics);
+        Statistics { sink, top: *top }
     }
 
     /// Passes the notes about the capture to a function. Otherwise they are dropped.

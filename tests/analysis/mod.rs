@@ -9,3 +9,4 @@ mod stats;
 mod stats_groups;
 mod stats_producers;
 mod stats_records;
+mod stats_values;

@@ -8,6 +8,7 @@ use crate::analysis::events::{Event, Sent, error_name};
 use crate::analysis::ledger::Ledger;
 use crate::analysis::rows::{Counts, Rows, account};
 use crate::analysis::{Api, ResponseLatencies, Table};
+use crate::capture::Filter;
 use crate::protocol::schema::Direction;
 use crate::support::budget::{self, Account, Budget};
 use crate::support::sort::IndexSort;
@@ -52,7 +53,7 @@ impl Counts for ApiCounts {
         self.latencies.merge(&other.latencies);
     }
 
-    fn rank(&self) -> [u64; 2] {
+    fn rank(&self) -> impl Ord {
         [self.requests, self.responses]
     }
 
@@ -66,14 +67,17 @@ pub(super) struct Apis {
     /// The number of messages with each error code, and the last of them.
     codes: budget::Table<(Api, i16), (u64, u64)>,
     histograms: Account,
+    /// The topics of the filter.
+    topics: Vec<String>,
 }
 
 impl Apis {
-    pub fn new(budget: &Budget) -> Apis {
+    pub fn new(filter: &Filter, budget: &Budget) -> Apis {
         Apis {
             rows: Rows::new(budget),
             codes: budget::Table::new(account(budget)),
             histograms: account(budget),
+            topics: filter.topics.clone(),
         }
     }
 
@@ -101,11 +105,13 @@ impl Counter for Apis {
         }
     }
 
-    fn event(&mut self, event: &Event<'_>, _: &Cluster) {
+    fn event(&mut self, event: &Event<'_>, cluster: &Cluster) {
         let Event::Completed(exchange, _) = event else { return };
         let api = Api::Known { key: exchange.api, version: exchange.version };
         for error in exchange.errors.iter().filter(|_| exchange.last().is_selected) {
-            self.add_code(api, error.code, exchange.last().number);
+            if error.topic.is_none_or(|topic| cluster.is_topic_selected(&self.topics, topic)) {
+                self.add_code(api, error.code, exchange.last().number);
+            }
         }
     }
 

@@ -44,7 +44,7 @@ impl Counts for BrokerCounts {
         self.latencies.merge(&other.latencies);
     }
 
-    fn rank(&self) -> [u64; 2] {
+    fn rank(&self) -> impl Ord {
         [self.requests, self.bytes]
     }
 

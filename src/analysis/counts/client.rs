@@ -37,7 +37,7 @@ impl Counts for ClientCounts {
         self.errors += other.errors;
     }
 
-    fn rank(&self) -> [u64; 2] {
+    fn rank(&self) -> impl Ord {
         [self.requests, self.connections]
     }
 

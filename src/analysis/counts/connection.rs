@@ -77,7 +77,7 @@ impl Counts for ConnectionCounts {
         }
     }
 
-    fn rank(&self) -> [u64; 2] {
+    fn rank(&self) -> impl Ord {
         [self.messages, self.bytes]
     }
 }

@@ -64,7 +64,7 @@ impl Counts for GroupCounts {
         self.commits += other.commits;
     }
 
-    fn rank(&self) -> [u64; 2] {
+    fn rank(&self) -> impl Ord {
         [self.messages, self.errors]
     }
 

@@ -90,7 +90,7 @@ impl Counts for LeaderCounts {
         self.lost.add_count(&other.lost);
     }
 
-    fn rank(&self) -> [u64; 2] {
+    fn rank(&self) -> impl Ord {
         [self.changes, self.lost.count()]
     }
 }
@@ -101,7 +101,7 @@ impl Counts for FollowerCounts {
         self.bytes += other.bytes;
     }
 
-    fn rank(&self) -> [u64; 2] {
+    fn rank(&self) -> impl Ord {
         [self.lag.unwrap_or(0), self.records]
     }
 }

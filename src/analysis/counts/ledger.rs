@@ -114,7 +114,7 @@ impl Counts for LedgerCounts {
     }
 
     /// Imbalances come first.
-    fn rank(&self) -> [u64; 2] {
+    fn rank(&self) -> impl Ord {
         let unsettled =
             [self.skipped.count(), self.deleted.count(), self.left.unwrap_or(self.unread.count())];
         [unsettled.into_iter().fold(self.tally.repeated, u64::saturating_add), self.tally.delivered]
@@ -130,7 +130,7 @@ impl Counts for FlowCounts {
         self.age_when_delivered.merge(&other.age_when_delivered);
     }
 
-    fn rank(&self) -> [u64; 2] {
+    fn rank(&self) -> impl Ord {
         [self.written.or(self.delivered), self.delivered].map(Option::unwrap_or_default)
     }
 }

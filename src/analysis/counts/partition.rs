@@ -86,7 +86,7 @@ impl Counts for PartitionRow {
         self.high_watermark = self.high_watermark.or(other.high_watermark);
     }
 
-    fn rank(&self) -> [u64; 2] {
+    fn rank(&self) -> impl Ord {
         let Traffic { produced, fetched, .. } = &self.traffic;
         [produced.bytes + fetched.bytes, produced.requests + fetched.requests]
     }

@@ -40,7 +40,7 @@ impl Counts for ProducerCounts {
         self.errors += other.errors;
     }
 
-    fn rank(&self) -> [u64; 2] {
+    fn rank(&self) -> impl Ord {
         [self.bytes, self.records]
     }
 
@@ -75,7 +75,7 @@ impl Counter for Producers {
         let Event::Completed(exchange, _) = event else { return };
         let Some(producer) = exchange.details.producer().filter(|_| exchange.is_selected()) else { return };
         if let Details::Produce(produce) = &exchange.details {
-            self.counts(producer, exchange).errors += u64::from(!exchange.errors.is_empty());
+            self.counts(producer, exchange).errors += u64::from(exchange.has_counted_error());
             for row in produce.partitions.iter().filter(|row| exchange.may_have_written(row)) {
                 let Some(producer) = row.batch.and_then(|batch| batch.producer) else { continue };
                 let counts = self.counts(producer, exchange);

@@ -52,7 +52,7 @@ impl Counts for TopicRow {
         self.traffic.merge(&other.traffic);
     }
 
-    fn rank(&self) -> [u64; 2] {
+    fn rank(&self) -> impl Ord {
         let Traffic { produced, fetched, .. } = &self.traffic;
         [produced.bytes + fetched.bytes, produced.requests + fetched.requests]
     }

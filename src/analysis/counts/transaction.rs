@@ -50,7 +50,7 @@ impl Counts for TransactionCounts {
         self.errors += other.errors;
     }
 
-    fn rank(&self) -> [u64; 2] {
+    fn rank(&self) -> impl Ord {
         [self.committed + self.aborted + self.open, self.records]
     }
 
@@ -94,7 +94,7 @@ impl Counter for Transactions {
             counts.longest = counts.longest.max(times.map(|(begin, end)| (end - begin).as_nanos()));
         }
         let Some(counts) = key.map(|key| self.0.counts(&key)) else { return };
-        counts.errors += u64::from(!exchange.errors.is_empty());
+        counts.errors += u64::from(exchange.has_counted_error());
         counts.starts += u64::from(exchange.api == INIT_PRODUCER_ID && exchange.succeeded());
         if let Some(producer) = exchange.details.producer()
             && (exchange.succeeded() || counts.producer.is_none())

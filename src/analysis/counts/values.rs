@@ -1,20 +1,35 @@
 //! The counts of each value of a name or a path, such as `acks`. An exchange counts under the values of both halves.
+//!
+//! Each message is read into a `half`. When an exchange is complete, each of its values gets its `shares`.
+
+mod half;
+mod shares;
 
 use crate::analysis::rows::{Counts, Rows, account};
 use crate::analysis::{Latencies, Row as TableRow};
-use crate::capture::query::{Column, Datum, Row, Type};
-use crate::capture::{Message, TopicNames};
+use crate::capture::TopicNames;
+use crate::capture::query::vocabulary::Level;
+use crate::capture::query::{Column, Row, Type};
 use crate::protocol::schema::Direction;
-use crate::render::lists::value_as_json;
 use crate::support::budget::{self, Account, Budget};
+use half::{Half, HalfReader, named};
 
 /// The table of a name or a path.
 #[derive(Debug)]
 pub struct ValueTable {
     /// The name as it was written.
     pub name: String,
-    /// The keys are values as JSON text. That of exchanges without a value is `null`.
+    /// Whether the values belong to parts of messages, such as partitions, batches or records.
+    pub is_of_parts: bool,
+    /// The keys are values as JSON text. That of what has no value is `null`.
     pub rows: Vec<TableRow<String, ValueCounts>>,
+}
+
+impl ValueTable {
+    pub(in crate::analysis) fn new(column: &Column, rows: Vec<TableRow<String, ValueCounts>>) -> ValueTable {
+        let is_of_parts = column.portion_level() != Level::Message;
+        ValueTable { name: column.name().to_owned(), is_of_parts, rows }
+    }
 }
 
 /// The counts of a value.
@@ -24,9 +39,13 @@ pub struct ValueCounts {
     pub requests: u64,
     /// The number of responses.
     pub responses: u64,
-    /// The size of all messages, in bytes.
+    /// The size of these whole messages, in bytes.
     pub bytes: u64,
-    /// The number of malformed messages and of messages with an error code.
+    /// The number of records in the partitions, batches or records with the value.
+    pub records: u64,
+    /// The size of their batches, or of single records without compression, in bytes.
+    pub record_bytes: u64,
+    /// The number of malformed messages and of messages with an error code for what has the value.
     pub errors: u64,
     /// The latencies of responses.
     pub latencies: Latencies,
@@ -37,12 +56,14 @@ impl Counts for ValueCounts {
         self.requests += other.requests;
         self.responses += other.responses;
         self.bytes += other.bytes;
+        self.records += other.records;
+        self.record_bytes += other.record_bytes;
         self.errors += other.errors;
         self.latencies.merge(&other.latencies);
     }
 
-    fn rank(&self) -> [u64; 2] {
-        [self.requests, self.responses]
+    fn rank(&self) -> impl Ord {
+        [self.records, self.record_bytes, self.requests, self.responses]
     }
 
     fn errors(&self) -> u64 {
@@ -50,41 +71,28 @@ impl Counts for ValueCounts {
     }
 }
 
-/// One half of an exchange.
-#[derive(Default)]
-struct Half {
-    values: Vec<String>,
-    /// `None` if the filter leaves it out.
-    counted: Option<Counted>,
-}
-
-#[derive(Clone, Copy)]
-struct Counted {
-    direction: Direction,
-    bytes: u64,
-    has_error: bool,
-    latency: Option<i64>,
-}
-
-/// The key of the exchanges without a value.
-const NO_VALUE: &str = "null";
-/// An estimate of the memory for the values of a request, in bytes.
-const VALUES: usize = 256;
-
 pub(super) struct ValueCounter {
     column: Column,
-    rows: Rows<String, ValueCounts>,
+    /// The topics of the filter.
+    topics: Vec<String>,
+    rows: Rows<Box<str>, ValueCounts>,
     /// The requests whose responses can still come, by their numbers.
     requests: budget::Table<u64, Half>,
     /// The names of topic ids, if the values are topics. They can become known after an id was counted.
     names: Option<TopicNames>,
-    histograms: Account,
+    latencies: Account,
 }
 
 impl ValueCounter {
-    pub fn new(column: Column, budget: &Budget) -> ValueCounter {
-        let requests = budget::Table::new(account(budget)).with_value_heap(VALUES);
-        ValueCounter { column, rows: Rows::new(budget), requests, names: None, histograms: account(budget) }
+    pub fn new(column: Column, topics: &[String], budget: &Budget) -> ValueCounter {
+        ValueCounter {
+            column,
+            topics: topics.to_vec(),
+            rows: Rows::new(budget),
+            requests: budget::Table::new(account(budget)),
+            names: None,
+            latencies: account(budget),
+        }
     }
 
     /// Receives every message. One that is not selected still gives its values to its other half.
@@ -94,51 +102,48 @@ impl ValueCounter {
             let known = self.names.get_or_insert_with(|| row.context.names.clone());
             known.follow(row.context.names, message.tree, message.tree.data(message.frame.bytes));
         }
-        let own = Half { values: self.values(row), counted: is_selected.then(|| Counted::of(message)) };
+        let request = message.response_to.and_then(|number| self.take_request(number)).unwrap_or_default();
+        if !is_selected && request.counted.is_none() && !message.expects_response() {
+            return;
+        }
+        let own = HalfReader { column: &self.column, row, topics: &self.topics }.read(message, is_selected);
         if message.expects_response()
+            && self.requests.account().take(own.memory())
             && let Some(waiting) = self.requests.get_or_default(&message.number)
         {
             *waiting = own;
             return;
         }
-        let request = message.response_to.and_then(|number| self.requests.remove(&number));
-        self.add(request.unwrap_or_default(), own);
+        self.add([request, own]);
     }
 
-    fn values(&self, row: &Row<'_>) -> Vec<String> {
-        let mut values = Vec::new();
-        self.column.read(row, &mut |value| {
-            if value.datum.is_present() && value.datum != Datum::Null {
-                let text = value_as_json(value, &self.column, row.context.catalogue);
-                // The records of a message often have the same value.
-                if values.last() != Some(&text) {
-                    values.push(text);
-                }
-            }
-            false
-        });
-        values
+    fn take_request(&mut self, number: u64) -> Option<Half> {
+        let request = self.requests.remove(&number)?;
+        self.requests.account().release(request.memory());
+        Some(request)
     }
 
-    fn add(&mut self, request: Half, response: Half) {
-        let mut values = [request.values, response.values].concat();
-        values.iter_mut().for_each(|value| *value = named(value, self.names.as_ref()));
-        values.sort_unstable();
-        values.dedup();
-        if values.is_empty() {
-            values.push(NO_VALUE.to_owned());
+    fn add(&mut self, mut halves: [Half; 2]) {
+        if halves.iter().all(|half| half.counted.is_none()) {
+            return;
         }
-        for counted in [request.counted, response.counted].into_iter().flatten() {
-            for value in &values {
-                let counts = self.rows.counts(value);
+        if let Some(names) = &self.names {
+            halves.iter_mut().for_each(|half| half.name_topics(names));
+        }
+        for (value, share) in shares::shares(&halves, self.column.portion_level()) {
+            let counts = self.rows.counts(&value.into());
+            counts.records += share.records;
+            counts.record_bytes += share.bytes;
+            for (half, has_error) in halves.iter().zip(share.has_error) {
+                let Some(counted) = half.counted else { continue };
                 match counted.direction {
                     Direction::Request => counts.requests += 1,
                     Direction::Response => counts.responses += 1,
                 }
                 counts.bytes += counted.bytes;
-                counts.errors += u64::from(counted.has_error);
+                counts.errors += u64::from(has_error);
                 if let Some(latency) = counted.latency {
-                    counts.latencies.add_within(latency, &mut self.histograms);
+                    counts.latencies.add_within(latency, &mut self.latencies);
                 }
             }
         }
@@ -146,32 +151,11 @@ impl ValueCounter {
 
     pub fn finish(mut self, top: usize) -> ValueTable {
         for (_, request) in self.requests.take() {
-            self.add(request, Half::default());
+            self.add([request, Half::default()]);
         }
-        self.rows.rename(|value| named(value, self.names.as_ref()));
-        ValueTable {
-            name: self.column.name().to_owned(),
-            rows: self.rows.take(top, |value, _| Some(value.clone())),
+        if let Some(names) = &self.names {
+            self.rows.rename(|value| named(value, names).into());
         }
-    }
-}
-
-impl Counted {
-    fn of(message: &Message<'_>) -> Counted {
-        Counted {
-            direction: message.direction,
-            bytes: message.size,
-            has_error: message.summary.error.is_some() || message.is_malformed(),
-            latency: message.latency.map(|latency| latency.last),
-        }
-    }
-}
-
-/// A value as JSON text, with the name of a topic in the place of its id.
-fn named(value: &str, names: Option<&TopicNames>) -> String {
-    let id = value.trim_matches('"');
-    match names.map(|names| names.resolve(id)) {
-        Some(name) if name != id => serde_json::Value::from(name).to_string(),
-        _ => value.to_owned(),
+        ValueTable::new(&self.column, self.rows.take(top, |value, _| Some(value.to_string())))
     }
 }

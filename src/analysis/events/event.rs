@@ -50,7 +50,7 @@ pub struct Stamp {
     pub is_selected: bool,
     /// Whether it was captured completely and is well-formed. If not, facts can be missing.
     pub is_whole: bool,
-    /// Whether it is malformed or has an error code, as for `--errors`.
+    /// Whether it is malformed or has an error code. Those of topics that `--topic` leaves out do not count.
     pub has_error: bool,
     /// Whether it has secrets other than those of an authentication.
     pub has_secrets: bool,
@@ -69,7 +69,7 @@ pub struct Sent {
     /// The time of its first byte.
     pub began: Option<Time>,
     pub latency: Option<Latency>,
-    /// Its first error code.
+    /// Its first error code, of those that count for [`Stamp::has_error`].
     pub error: Option<i16>,
     pub is_encrypted: bool,
     /// Whether it is from a log that does not say if it was encrypted afterwards.
@@ -276,6 +276,11 @@ impl Exchange {
     /// Whether a partition of a Produce request was not refused, as far as a complete capture would show.
     pub fn may_have_written(&self, row: &super::Produced) -> bool {
         row.status == Status::Succeeded || row.status == Status::Unknown && !self.lacks_outcome()
+    }
+
+    /// Whether the response has an error code that counts for [`Stamp::has_error`].
+    pub fn has_counted_error(&self) -> bool {
+        !self.errors.is_empty() && self.last().has_error
     }
 
     /// The status by the first error code.

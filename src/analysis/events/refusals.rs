@@ -7,6 +7,31 @@ use crate::capture::{Message, TopicNames};
 use crate::inspect::walk::{Places, Walk};
 use crate::protocol::layout::{Catalogue, Marks};
 
+/// The first error code of a message that is not about another topic than the `wanted` ones, if there are any.
+#[inline]
+pub(in crate::analysis) fn first_code(
+    catalogue: &Catalogue,
+    message: &Message<'_>,
+    names: &TopicNames,
+    wanted: &[String],
+) -> Option<i16> {
+    let first = message.summary.error.as_ref()?;
+    if wanted.is_empty() {
+        return Some(first.code as i16);
+    }
+    let mut code = None;
+    sections(catalogue, message, |tree| {
+        if code.is_none() {
+            let data = tree.data(message.frame.bytes);
+            let mut places = Places::new(tree, data, names);
+            let error = Walk::new(tree, data, Marks::ERROR_CODE)
+                .find(|error| places.of(error).is_among(wanted, names));
+            code = error.map(|error| places.int(&error) as i16);
+        }
+    });
+    code
+}
+
 #[cold]
 pub(in crate::analysis) fn refusals(
     catalogue: &Catalogue,

@@ -95,7 +95,9 @@ impl<'c, L: Listener> Check<'c, L> {
         let judge = Box::new(Judge::new(filter.selects_messages(), budget));
         let conformance = Conformance::new(catalogue, budget, wording);
         let checked = Checked { judge, listener, conformance, capture_points: Vec::new() };
-        let sink = EventSink::new(catalogue, Patience::All, budget, checked);
+        let mut sink = EventSink::new(catalogue, Patience::All, budget, checked);
+        // This is for the tables of a report. Rules read the errors of exchanges.
+        sink.events.count_errors_of(&filter.topics);
         Check { catalogue, budget: budget.clone(), sink, ignored: Vec::new() }
     }
 

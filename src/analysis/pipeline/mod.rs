@@ -19,7 +19,7 @@ pub(super) use sink::{EventReceiver, EventSink};
 use super::cluster::{ClientKey, Cluster, Placement};
 use super::events::flows::Flows;
 use super::events::scan::{self, Scanner};
-use super::events::{Greeting, Legs, Outcome, Sent, Stamp};
+use super::events::{Greeting, Legs, Outcome, Sent, Stamp, refusals};
 use super::ledger::Ledger;
 use super::terms::ClientRef;
 use super::{Api, TlsParameters};
@@ -53,6 +53,8 @@ pub struct Events<'c> {
     /// The connections that are legs of a relay.
     legs: Table<u64, Legs>,
     flows: Flows,
+    /// The topics of the filter. The errors of others do not count for a message.
+    topics: Vec<String>,
     budget: Budget,
     pending: Account,
     pending_memory: usize,
@@ -95,6 +97,7 @@ impl<'c> Events<'c> {
             shared: Table::new(account()),
             legs: Table::new(account()),
             flows: Flows::new(budget),
+            topics: Vec::new(),
             budget: budget.clone(),
             pending: budget.account(Share::Tables, FORGOTTEN),
             pending_memory: 0,
@@ -122,6 +125,11 @@ impl<'c> Events<'c> {
         self.backlog.limit = bytes;
     }
 
+    /// Lets only errors of these topics, and errors without a topic, count for a message. An empty list has all topics.
+    pub fn count_errors_of(&mut self, topics: &[String]) {
+        self.topics = topics.to_vec();
+    }
+
     /// Adds a message. Those that a filter has not selected are needed too: they explain the others. Returns its
     /// client.
     fn message(
@@ -135,7 +143,7 @@ impl<'c> Events<'c> {
         if self.backlog.labels.has_unnamed_ids() && message.tree.names_topics() {
             self.learn_names(message, names, emit);
         }
-        let (sent, placement) = self.sent(message, counting, emit);
+        let (sent, placement) = self.sent(message, names, counting, emit);
         let new = |key, version| Labeled {
             is_repeated: counting.is_repeated,
             ..Labeled::new(&sent, key, version, placement)
@@ -293,7 +301,13 @@ impl<'c> Events<'c> {
     }
 
     /// Passes on that a message was sent. Returns that event, and the placement of the message.
-    fn sent(&mut self, message: &Message<'_>, counting: Counting, emit: Observer<'_>) -> (Sent, Placement) {
+    fn sent(
+        &mut self,
+        message: &Message<'_>,
+        names: &TopicNames,
+        counting: Counting,
+        emit: Observer<'_>,
+    ) -> (Sent, Placement) {
         let Counting { is_selected, is_repeated } = counting;
         let (number, api, ends) = (message.connection, Api::of(message), message.ends());
         let cluster = &mut self.backlog.cluster;
@@ -319,13 +333,14 @@ impl<'c> Events<'c> {
             && message.not_kept == 0
             && message.interrupted_by.is_none()
             && !message.is_unfinished;
+        let error = refusals::first_code(self.scanner.catalogue, message, names, &self.topics);
         let stamp = Stamp {
             number: message.number,
             time: message.last.time,
             size: u32::try_from(message.size).unwrap_or(u32::MAX),
             is_selected,
             is_whole: is_complete && scan::is_reliable(message),
-            has_error: message.summary.error.is_some() || is_complete && message.is_malformed(),
+            has_error: error.is_some() || is_complete && message.is_malformed(),
             // In truncated messages, everything that can be secret is hidden.
             has_secrets: !is_sasl
                 && is_complete
@@ -348,12 +363,7 @@ impl<'c> Events<'c> {
             stamp,
             began: message.first.time,
             latency: message.latency,
-            error: message
-                .summary
-                .error
-                .as_ref()
-                .filter(|_| scan::is_reliable(message))
-                .map(|error| error.code as i16),
+            error: if scan::is_reliable(message) { error } else { None },
             is_encrypted: message.is_encrypted,
             may_be_encrypted: message.may_be_encrypted,
             is_unnamed: sender.is_unnamed(message),

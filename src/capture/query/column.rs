@@ -27,6 +27,8 @@ pub(super) struct Definition {
     pub source: Source,
     /// The message of the exchange that it is read from, if it begins with `request.` or `response.`.
     pub half: Option<Direction>,
+    /// The only messages that it has values for; see [`Column::in_own_half`].
+    pub only: Option<Direction>,
     /// The type of its values. That of a path can differ between APIs.
     pub value_type: Type,
     /// Whether a message can have several values, and whether one of its records can.
@@ -38,6 +40,7 @@ pub(super) struct Definition {
     pub observed: Observed,
 }
 
+#[derive(Clone)]
 pub(super) enum Source {
     /// A row of the vocabulary, and the rest of a path that goes on into a key, a value or the headers.
     Property(&'static Property, Vec<Part>),
@@ -52,6 +55,26 @@ impl Column {
     /// The name as it was written.
     pub fn name(&self) -> &str {
         &self.0.name
+    }
+
+    /// The column for a sink that joins the halves of exchanges itself. With `request.` or `response.`, only the
+    /// messages of that direction then have values, and none has to wait for its other half.
+    #[must_use]
+    pub fn in_own_half(&self) -> Column {
+        let own = &*self.0;
+        Column::new(Definition {
+            name: own.name.clone(),
+            source: own.source.clone(),
+            half: None,
+            only: own.half,
+            observed: Observed::default(),
+            ..*own
+        })
+    }
+
+    /// Whether a row is in the other half than that of a column from [`Column::in_own_half`].
+    pub(super) fn excludes(&self, row: &Row<'_>) -> bool {
+        self.0.only.zip(row.message).is_some_and(|(only, message)| only != message.direction)
     }
 
     pub(crate) fn value_type(&self) -> Type {
@@ -221,6 +244,7 @@ impl Column {
             accept(value)
         };
         match (self.0.half, row.message) {
+            (None, _) if self.excludes(row) => false,
             (None, _) => self.read_own(row, accept),
             (Some(half), Some(message)) if message.direction == half => {
                 let part = if self.differs_by_partition() { row.partition() } else { row.whole() };

@@ -23,6 +23,7 @@ mod order;
 mod other_half;
 mod path;
 mod placed_values;
+mod portions;
 #[cfg(test)]
 mod record_tests;
 mod resolve;
@@ -47,6 +48,8 @@ pub use moment::{Moment, TypedTime};
 pub use names::{Names, TableNames};
 pub use order::{Order, Rank, Sorter};
 pub use other_half::{OtherHalf, Unanswered};
+pub(crate) use placed_values::shared_name;
+pub(crate) use portions::Portion;
 pub use row::{Basis, Context, Row};
 pub(crate) use rows::RowQuery;
 pub use shown::LoggedBatch;

@@ -342,6 +342,7 @@ impl<'c> Scope<'c> {
             name: wanted.name.to_owned(),
             source,
             half: self.half,
+            only: None,
             value_type: found.value_type,
             has_several: found.has_several,
             has_several_in_record: found.has_several_in_row,

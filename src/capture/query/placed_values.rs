@@ -30,9 +30,9 @@ impl PlacedValues {
         let mut places = Vec::<ValuePlace>::new();
         read(&mut |place, value| {
             let last = places.last();
-            let topic = shared(place.topic_key(), last.and_then(|last| last.topic.as_ref()));
+            let topic = shared_name(place.topic_key(), last.and_then(|last| last.topic.as_ref()));
             let group = place.group.as_deref().map(str::as_bytes);
-            let group = shared(group, last.and_then(|last| last.group.as_ref()));
+            let group = shared_name(group, last.and_then(|last| last.group.as_ref()));
             places.push(ValuePlace { topic, partition: place.partition, index: places.len(), group });
             values.push(value);
         });
@@ -79,7 +79,7 @@ fn of_partition(of_topic: &[ValuePlace], partition: Option<i64>) -> &[ValuePlace
 }
 
 /// A copy of a name, which is shared with the value before if that has the same.
-fn shared(name: Option<&[u8]>, before: Option<&Arc<[u8]>>) -> Option<Arc<[u8]>> {
+pub(crate) fn shared_name(name: Option<&[u8]>, before: Option<&Arc<[u8]>>) -> Option<Arc<[u8]>> {
     match (name?, before) {
         (name, Some(before)) if *name == **before => Some(Arc::clone(before)),
         (name, _) => Some(name.into()),

@@ -53,7 +53,8 @@ pub struct StatsArgs {
     /// Tables to show, separated by commas [default: api,client,topic,group; none with --interval]
     ///
     /// Any other name or path as in --where, such as acks, compression or error, gives a table with a row for each of
-    /// its values. An exchange counts under the values of both its request and its response.
+    /// its values. An exchange counts under the values of both its request and its response. A name of partitions,
+    /// batches or records gets only their records, record bytes and errors.
     #[arg(long, value_parser = AnyWord(table_names), value_delimiter = ',', value_name = "TABLES")]
     pub by: Vec<String>,
 
@@ -168,7 +169,7 @@ impl StatsArgs {
                         }
                     })?;
                     say_notes(notes.iter().map(|note| format!("--by: {note}")));
-                    choice.columns.push(column);
+                    choice.columns.push(column.in_own_half());
                 }
             }
         }

@@ -33,6 +33,11 @@ impl Place<'_> {
             None => self.topic.as_deref().map(str::as_bytes),
         }
     }
+
+    /// Whether a filter by topics selects it. What has no topic concerns all of them, and an empty filter selects all.
+    pub fn is_among(&self, wanted: &[String], names: &TopicNames) -> bool {
+        wanted.is_empty() || self.topic.as_deref().is_none_or(|topic| names.is_among(topic, wanted))
+    }
 }
 
 /// Follows a [`Walk`]. It must be asked in the order of the nodes, and then looks at each of them at most twice.

@@ -77,7 +77,8 @@ impl<'t> Described<'t> {
                 Self::new("Failed connections", "failedConnections", rows, traffic::failed_connection)
             }
             Statistics::Values(table) => {
-                Self::new(&format!("By {}", escape::line(&table.name)), VALUES, &table.rows, traffic::value)
+                let describe = if table.is_of_parts { traffic::value_of_parts } else { traffic::value };
+                Self::new(&format!("By {}", escape::line(&table.name)), VALUES, &table.rows, describe)
             }
         }
     }

@@ -146,6 +146,12 @@ impl Columns {
         self.single_json(key, datum.json);
     }
 
+    /// Adds a heading that only `--sort` knows.
+    pub(super) fn sort_key(&mut self, title: &'static str, number: u64) {
+        self.unshown.push((self.cells.len(), number as f64));
+        self.text(title, Cell::right(String::new()));
+    }
+
     fn keep_unshown(&mut self, next: &Datum) {
         if let (Some(number), "") = (next.json.as_f64(), next.cell.text()) {
             self.unshown.push((self.cells.len(), number));

@@ -88,8 +88,32 @@ pub(super) fn client(
     row.single_json("removedApiVersions", versions(&mut counts.versions.removed(), catalogue));
 }
 
-/// `value` is JSON text.
+/// A value of whole messages.
 pub(super) fn value(row: &mut Columns, value: Option<&String>, counts: &ValueCounts) {
+    value_name(row, value);
+    row.add("requests", "requests", count(counts.requests));
+    row.add("responses", "responses", count(counts.responses));
+    row.add("bytes", "bytes", count(counts.bytes));
+    row.latencies(&counts.latencies);
+    row.add("errors", "errors", nonzero(counts.errors));
+}
+
+/// A value of partitions, batches or records.
+pub(super) fn value_of_parts(row: &mut Columns, value: Option<&String>, counts: &ValueCounts) {
+    value_name(row, value);
+    row.add("records", "records", nonzero(counts.records));
+    row.add("record bytes", "recordBytes", nonzero(counts.record_bytes));
+    row.add("errors", "errors", nonzero(counts.errors));
+    row.add("requests", "requests", count(counts.requests));
+    row.add("responses", "responses", count(counts.responses));
+    // The size of the whole messages says little about one of their many values.
+    row.json("bytes", counts.bytes);
+    row.sort_key("bytes", counts.record_bytes);
+    row.latencies(&counts.latencies);
+}
+
+/// `value` is JSON text.
+fn value_name(row: &mut Columns, value: Option<&String>) {
     let value = value.map(|text| serde_json::from_str(text).unwrap_or(Value::Null));
     let shown = |value: &Value| match value {
         Value::Null => "-".to_owned(),
@@ -105,11 +129,6 @@ pub(super) fn value(row: &mut Columns, value: Option<&String>, counts: &ValueCou
     };
     row.name("value", value.as_ref().map(shown));
     row.single_json("value", value);
-    row.add("requests", "requests", count(counts.requests));
-    row.add("responses", "responses", count(counts.responses));
-    row.add("bytes", "bytes", count(counts.bytes));
-    row.latencies(&counts.latencies);
-    row.add("errors", "errors", nonzero(counts.errors));
 }
 
 pub(super) fn broker(row: &mut Columns, broker: Option<&SocketAddr>, counts: &BrokerCounts) {

@@ -25,6 +25,7 @@ use crate::protocol::layout::{Field, Flags, Kind, Marks, builtin, other_names};
 use crate::protocol::tree::{Data, Tree};
 
 /// A path that some definition has.
+#[derive(Clone)]
 pub(super) struct FieldPath {
     /// The names up to the field, or up to the field with record batches.
     pub parts: Vec<Part>,

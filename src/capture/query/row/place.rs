@@ -133,9 +133,7 @@ impl<'p> RowPlace<'p> {
                 }
                 Kind::Records => {
                     let content = tree.content(child, data).unwrap_or_default();
-                    let is_truncated = self.cut_at.is_some_and(|end| node.stop() as usize >= end);
-                    let mut all = Batches::of(content, if is_truncated { usize::MAX } else { content.len() });
-                    all.bytes = all.bytes.min(content.len() as u64);
+                    let all = self.batches_in(child);
                     if all.count > 0 && self.direction == Direction::Response {
                         partition.first_offset = batches(content).next().map(|(batch, _)| batch.base_offset);
                     }
@@ -146,6 +144,18 @@ impl<'p> RowPlace<'p> {
             }
         }
         partition
+    }
+
+    /// The sum of the batches in a field with batches, or of a single one.
+    pub fn batches_in(&self, index: usize) -> Batches {
+        let node = &self.tree.nodes[index];
+        let content = match node.kind() {
+            Kind::Batch => node.bytes(self.data),
+            _ => self.tree.content(index, self.data).unwrap_or_default(),
+        };
+        let is_truncated = self.cut_at.is_some_and(|end| node.stop() as usize >= end);
+        let all = Batches::of(content, if is_truncated { usize::MAX } else { content.len() });
+        Batches { bytes: all.bytes.min(content.len() as u64), ..all }
     }
 
     /// The node of its own error code, or else of the first one other than 0 in its structure.
