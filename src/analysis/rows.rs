@@ -117,8 +117,8 @@ impl<K: Clone + Hash + Eq + HeapSize, C: Counts> Rows<K, C> {
 
 /// The places of the rows that are shown for their errors, in ascending order. `errors` has those of all rows by rank.
 fn failing_places(errors: &[u64], top: usize) -> Vec<usize> {
-    // The first row always is the one with the highest rank.
-    let by_rank = (top - top.div_ceil(ROWS_PER_FAILING_ROW)).max(1).min(top);
+    // The quotient is rounded so that a table of three has such a row, and smaller ones have none.
+    let by_rank = top - top.saturating_add(1) / ROWS_PER_FAILING_ROW;
     let mut places = Vec::from_iter((by_rank..errors.len()).filter(|place| errors[*place] > 0));
     places.index_sort_by_key(|place| Reverse(errors[*place]));
     places.truncate(top - by_rank);
@@ -205,7 +205,7 @@ mod tests {
     }
 
     #[test]
-    fn rows_with_errors_displace_up_to_a_quarter_of_the_rows() {
+    fn rows_with_errors_displace_a_quarter_of_the_rows() {
         // The keys 0 to 19 are in the order of their ranks.
         let shown = |top: usize, failures: &[(u32, u64)]| {
             let mut rows = Rows::<u32, Requests>::new(&Budget::default());
@@ -220,7 +220,7 @@ mod tests {
         assert_eq!(shown(4, &[(1, 9), (19, 1)]), [0, 1, 2, 19]);
         assert_eq!(shown(8, &[(7, 1)]), [0, 1, 2, 3, 4, 5, 6, 7]);
         assert_eq!(shown(8, &[(9, 1), (12, 2), (15, 3)]), [0, 1, 2, 3, 4, 5, 12, 15]);
-        assert_eq!([0, 1, 2].map(|top| shown(top, &[(9, 1)])), [vec![], vec![0], vec![0, 9]]);
+        assert_eq!([0, 2, 3].map(|top| shown(top, &[(9, 1)])), [vec![], vec![0, 1], vec![0, 1, 9]]);
         assert_eq!(shown(usize::MAX, &[(9, 1)]), Vec::from_iter(0..20));
     }
 

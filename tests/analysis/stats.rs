@@ -427,10 +427,12 @@ fn intervals_have_the_counts_of_their_messages() {
 
 #[test]
 fn a_small_budget_is_reported_and_keeps_the_sums() {
-    let run = |memory| {
-        kdissect(["stats", "--format", "json", "--max-memory", memory]).arg(capture("java_errors")).run()
-    };
-    let (small, large) = (run("1M"), run("64M"));
+    let run =
+        |memory, path: &Path| kdissect(["stats", "--format", "json", "--max-memory", memory]).arg(path).run();
+    // Rows with few latencies take little memory.
+    assert_eq!(run("1M", &capture("java_errors")).status, 0);
+    let busy = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/analysis/late_names.pcap.zst");
+    let (small, large) = (run("1M", &busy), run("64M", &busy));
     assert_eq!((small.status, &small.json()["incomplete"][0]["option"]), (1, &json!("--max-memory")));
     assert_eq!((large.status, large.json().get("incomplete")), (0, None));
     let requests =

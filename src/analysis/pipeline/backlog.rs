@@ -2,7 +2,8 @@
 //!
 //! A capture that begins midstream can use a broker or a topic id long before it shows the broker's cluster or the
 //! topic's name. Keys cannot be taken back, so they are only given when a step leaves the backlog. To the state and the
-//! rules, it is then as if these identities had been known from the start.
+//! rules, it is then as if these identities had been known from the start. The reader searches a file for names, so
+//! steps wait for a name only in a pipe, or if it has to be inferred.
 //!
 //! When the backlog is full or the capture ends, the doubts that remain are decided by the clues so far. If a later
 //! message shows more, the [`Cluster`] notes what was mixed up, and that is not judged.

@@ -72,7 +72,7 @@ pub struct StatsArgs {
 
     /// Maximum number of rows in each table; one more row sums up the rest
     ///
-    /// Without --sort and --reverse, up to a quarter of them go to rows with errors that would be left out.
+    /// Without --sort and --reverse, about a quarter of them can go to rows with errors that would be left out.
     #[arg(long, value_name = "N", default_value_t = MAX_ROWS)]
     pub top: usize,
 
