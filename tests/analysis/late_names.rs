@@ -25,7 +25,9 @@ fn all_records_of_a_topic_are_under_its_name() {
 fn named_at_the_end() -> Vec<u8> {
     const ID: &str = "AQEBAQEBAQEBAQEBAQEBAQ";
     let frame = |direction: &str, api: &str, id: i32, body: Value| {
-        let message = json!({"direction": direction, "apiName": api, "apiVersion": 13, "correlationId": id, "body": body});
+        let message = json!({
+            "direction": direction, "apiName": api, "apiVersion": 13, "correlationId": id, "body": body,
+        });
         Dissector::default().encode(&message.to_string()).unwrap()
     };
     let mut talk = Conversation::default();

@@ -153,7 +153,8 @@ fn a_value_outside_of_partitions_has_the_errors_of_its_own_topic() {
     talk.connect(40_000);
     let asked = json!({"topics": [{"name": "orders"}, {"name": "missing"}]});
     talk.send(40_000, &frame("request", "Metadata", 1, asked));
-    let topics = json!([{"name": "missing", "errorCode": 3}, {"name": "orders", "partitions": [{"partitionIndex": 0}]}]);
+    let orders = json!({"name": "orders", "partitions": [{"partitionIndex": 0}]});
+    let topics = json!([{"name": "missing", "errorCode": 3}, orders]);
     let brokers = json!([{"nodeId": 1, "host": "kafka", "port": 9092}]);
     talk.answer(40_000, &frame("response", "Metadata", 1, json!({"brokers": brokers, "topics": topics})));
     let errors = |options: &[&str]| {
@@ -210,7 +211,10 @@ fn the_only_failing_topic_is_shown_unless_another_order_is_asked_for() {
         let records = json!([{"records": [{"timestamp": 1_700_000_000_000_i64, "value": "v".repeat(size)}]}]);
         json!({"name": format!("t{size}"), "partitionData": [{"index": 0, "records": records}]})
     };
-    let outcome = |size: usize| json!({"name": format!("t{size}"), "partitionResponses": [{"index": 0, "errorCode": 87 * i16::from(size == 2)}]});
+    let outcome = |size: usize| {
+        let code = if size == 2 { 87 } else { 0 };
+        json!({"name": format!("t{size}"), "partitionResponses": [{"index": 0, "errorCode": code}]})
+    };
     let body = json!({"acks": 1, "timeoutMs": 1, "topicData": Vec::from_iter((1..=9).map(topic))});
     talk.send(40_000, &frame("request", "Produce", 1, body));
     talk.answer(
