@@ -4,8 +4,9 @@
 //! text  --unwrap-->  lines  --columns, dump, lex-->  runs of bytes
 //! ```
 //!
-//! [`read`] takes off what was put around the text, reads the columns of a log and the rows that have offsets, and
-//! lexes the rest. Whatever could be a byte, in or between the runs that are read, is used or gets a note.
+//! [`read`] takes off the comments of source code and what was put around the text, reads the columns of a log and
+//! the rows that have offsets, and lexes the rest. Whatever could be a byte, in or between the runs that are read, is
+//! used or gets a note.
 //!
 //! # Interpretation
 //!

@@ -20,6 +20,7 @@ mod records_json;
 mod sample_and_encode;
 mod schemas;
 mod serializers;
+mod source_code;
 mod spellings;
 mod test_runners;
 mod text_limits;

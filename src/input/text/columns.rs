@@ -77,8 +77,14 @@ pub(super) fn read(
     if table.rows.len() < fewest_rows || (origin == Origin::Unknown && !table.strangers.is_empty()) {
         return Ok(None);
     }
+    if is_expression(text, &table.rows) {
+        return Ok(None);
+    }
     let mut messages = streams::across_columns(&table.rows);
     let are_whole = messages.iter().all(|message| message.is_whole);
+    if !are_whole && table.mark_messages() {
+        messages = streams::across_columns(&table.rows);
+    }
     if table.rows.iter().any(Row::may_have_offset) {
         match dump::offsets(text, limits) {
             Offsets::None => {}
@@ -97,4 +103,12 @@ pub(super) fn read(
     let Some(first) = all.first_mut() else { return notes.next().map_or(Ok(None), Err) };
     first.notes.extend(notes);
     Ok(Some(all))
+}
+
+/// Whether the lines of rows stand between round brackets, as strings do that Python or C joins without an operator.
+fn is_expression(text: &str, rows: &[Row<'_>]) -> bool {
+    let (Some(first), Some(last)) = (rows.first(), rows.last()) else { return false };
+    let before = text[..first.cell.piece.at].rsplit_once('\n').map_or("", |(lines, _)| lines);
+    let after = text[last.cell.piece.end()..].trim_start_matches(['"', '\'']);
+    before.trim_end().ends_with('(') && after.trim_start().starts_with(')')
 }

@@ -35,6 +35,7 @@
 
 pub(super) mod base64;
 mod caret;
+mod comments;
 mod escapes;
 pub(super) mod hex;
 mod ids;
@@ -50,6 +51,7 @@ mod tokens;
 mod trivia;
 mod widths;
 
+pub(super) use self::comments::without_comments_of_code;
 pub(super) use self::escapes::unescape;
 pub(super) use self::ids::is_uuid;
 use self::literal::Link;

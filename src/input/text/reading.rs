@@ -23,11 +23,12 @@ pub(super) fn read(text: &str, limits: TextLimits) -> Result<Decoded, TextError>
     if let Some(found) = listing::read(text, limits).map_err(placed)? {
         return Ok(decoded(text, found));
     }
+    let bare = &*lex::without_comments_of_code(text, limits);
     // Hex and lists of numbers, which can be long, need not be searched for the words of logs and tests.
-    if !text.bytes().any(|byte| matches!(byte.to_ascii_lowercase(), b'g'..=b'w')) {
-        return Ok(decoded(text, find(text, Origin::of(text), limits).map_err(placed)?));
+    if !bare.bytes().any(|byte| matches!(byte.to_ascii_lowercase(), b'g'..=b'w')) {
+        return Ok(decoded(text, find(bare, Origin::of(bare), limits).map_err(placed)?));
     }
-    if let Some(log) = logs::read(text, limits) {
+    if let Some(log) = logs::read(bare, limits) {
         if let Some((directions, cut)) = &log.excerpt {
             let mut found = Found::of_directions(text, directions);
             if let Some(last) = found.last_mut() {
@@ -41,7 +42,7 @@ pub(super) fn read(text: &str, limits: TextLimits) -> Result<Decoded, TextError>
         }
         return of_log(text, &log);
     }
-    Ok(decoded(text, unwrapped(text, limits).map_err(placed)?))
+    Ok(decoded(text, unwrapped(bare, limits).map_err(placed)?))
 }
 
 /// Finds the bytes in a text without its wrapping, and gives them their positions in the text as it is.
@@ -58,7 +59,7 @@ fn unwrapped(text: &str, limits: TextLimits) -> Result<Vec<Found>, PlacedError> 
         return pasted(text, text, limits);
     }
     let original = |error: PlacedError| PlacedError { at: joined.original(error.at), ..error };
-    let mut all = match pasted(&joined.text, text, limits) {
+    let mut all = match pasted(&lex::without_comments_of_code(&joined.text, limits), text, limits) {
         Ok(all) => all,
         // The bytes may be in what looks like wrapping, such as a field of JSON.
         Err(error) if error.kind == TextErrorKind::NoBytes || without_bytes(text).is_some() => {

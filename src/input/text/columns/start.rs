@@ -43,7 +43,7 @@ pub fn is_within_bytes(position: &Position<'_>, notation: Notation) -> bool {
         Notation::List => !position.prefix.trim_end().ends_with(['[', '{', '(', '<']),
         Notation::Groups => {
             let width = word(position.rest.text).len();
-            let words = position.prefix.rsplit([' ', ',']).filter(|word| !word.is_empty());
+            let words = position.prefix.rsplit([' ', '\t', ',']).filter(|word| !word.is_empty());
             for (index, before) in words.enumerate() {
                 let value = without_label(before);
                 if value.len() != width || !hex::is_group(value.trim_start_matches("0x")) {

@@ -23,7 +23,7 @@ pub struct Run {
     /// Whether the syntax says that it is bytes.
     pub is_marked: bool,
     /// Whether it has rows of hex.
-    has_rows: bool,
+    pub has_rows: bool,
 }
 
 /// How likely a run is to be the bytes that the user means.
