@@ -190,6 +190,58 @@ fn foreign(count: usize) -> Vec<u8> {
     capture([open].into_iter().chain((0..count).map(|_| connection.packet(End::Client, line))))
 }
 
+/// Creates a Metadata response v1 with partitions. They are full of numbers that look like the first correlation ids.
+fn metadata_response(id: usize, partitions: usize) -> Vec<u8> {
+    let int32 = |value: usize| (value as u32).to_be_bytes().to_vec();
+    let partition = |index: usize| {
+        let replicas = array(3, |replica| int32((index + replica) % 4));
+        [vec![0, 0], int32(index), int32(index % 4), replicas.clone(), replicas].concat()
+    };
+    let broker = |node| [int32(node), string("kafka"), int32(9092), vec![0xff; 2]].concat();
+    let topic = |_| [vec![0, 0], string("orders"), vec![0], array(partitions, partition)].concat();
+    frame(&[int32(id), array(4, broker), int32(1), array(1, topic)].concat())
+}
+
+/// Creates requests with correlation ids, and then their large responses in small packets. `size` gives their size
+/// fields.
+fn large_responses(ids: &[usize], partitions: usize, size: fn(u32) -> u32) -> Vec<u8> {
+    let mut connection = Connection::new(0);
+    let mut packets = vec![connection.open()];
+    for id in ids {
+        packets.push(connection.packet(End::Client, &request(3, 1, *id as i32, false, &[0xff; 4])));
+    }
+    for id in ids {
+        let mut response = metadata_response(*id, partitions / ids.len());
+        let stated = size(response.len() as u32 - 4);
+        response[..4].copy_from_slice(&stated.to_be_bytes());
+        packets.extend(response.chunks(500).map(|chunk| connection.packet(End::Broker, chunk)));
+    }
+    capture(packets)
+}
+
+pub fn large_messages() -> Vec<Case> {
+    use std::convert::identity;
+    vec![
+        case!("large responses with id 0", ["list"], "a.pcap", |n| large_responses(&[0], n, identity)),
+        case!("large responses with id 1", ["list"], "a.pcap", |n| large_responses(&[1], n, identity)),
+        case!("large responses with id 2", ["list"], "a.pcap", |n| large_responses(&[2], n, identity)),
+        case!("large responses with id 3", ["list"], "a.pcap", |n| large_responses(&[3], n, identity)),
+        case!("large responses in flight", ["list"], "a.pcap", |n| large_responses(
+            &[0, 1, 2, 3],
+            n,
+            identity
+        )),
+        case!("large responses whose size includes itself", ["list"], "a.pcap", |n| {
+            large_responses(&[0, 1, 2, 3], n, |size| size + 4)
+        }),
+        case!("large responses whose size is unset", ["list"], "a.pcap", |n| large_responses(
+            &[70_000, 70_001],
+            n,
+            |_| 0
+        )),
+    ]
+}
+
 pub fn packets() -> Vec<Case> {
     vec![
         case!("gaps", [], "a.pcap", gaps),

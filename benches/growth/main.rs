@@ -31,6 +31,7 @@ fn main() {
         encode::cases(),
         logs::cases(),
         captures::exchanges(),
+        captures::large_messages(),
         captures::packets(),
     ];
     measure::check(&cases.into_iter().flatten().collect::<Vec<_>>(), &sizes::kinds());

@@ -14,6 +14,7 @@ mod foreign_captures;
 mod joined_midway;
 mod large_messages;
 mod packet_numbers;
+mod packet_sizes;
 mod recorded_captures;
 mod search_steps;
 mod tls_captures;

@@ -74,6 +74,25 @@ pub fn real_messages(corpus: bool) -> RequestsAndResponses {
     messages.get_or_init(|| collect(corpus)).clone()
 }
 
+/// Returns short responses from the sample captures, each after a request of its API and version. Their correlation ids
+/// differ. SASL is left out, since it changes the meaning of the following frames.
+pub fn real_exchanges() -> Vec<[Vec<u8>; 2]> {
+    const SASL: [i16; 2] = [17, 36];
+    let (requests, responses) = real_messages(false);
+    let requests = HashMap::<_, _>::from_iter(requests.iter().map(|request| (&request[4..8], request)));
+    let mut exchanges = Vec::new();
+    for Response { bytes, api_key, version, .. } in responses {
+        let api = [api_key.to_be_bytes(), version.to_be_bytes()].concat();
+        if let Some(request) = requests.get(&api[..])
+            && request.len() + bytes.len() < 4000
+            && !SASL.contains(&api_key)
+        {
+            exchanges.push([request.to_vec(), bytes]);
+        }
+    }
+    exchanges
+}
+
 fn collect(corpus: bool) -> RequestsAndResponses {
     let mut folders: Vec<PathBuf> = corpus.then(|| super::shared("corpus/captures")).into_iter().collect();
     folders.push(super::samples().join("captures"));

@@ -1,5 +1,6 @@
 //! The buffer for a frame that arrives in several parts.
 
+use super::framer::Examinations;
 use crate::capture::packet_runs::PacketRuns;
 use crate::capture::tcp::PacketRef;
 
@@ -35,6 +36,7 @@ pub(super) struct FrameBuffer {
     is_full: bool,
     /// The packets between the first and the last one.
     pub between: PacketRuns,
+    pub examinations: Examinations,
 }
 
 impl FrameBuffer {
@@ -106,6 +108,7 @@ impl FrameBuffer {
         self.not_kept = 0;
         self.packet = None;
         self.between.clear();
+        self.examinations = Examinations::default();
         self.is_full = false;
     }
 

@@ -2,6 +2,7 @@
 
 mod doubt;
 
+pub(super) use self::doubt::Examinations;
 pub(crate) use self::doubt::MAX_MISCOUNT;
 use self::doubt::Trust;
 use super::frame_buffer::FrameBuffer;
@@ -316,8 +317,8 @@ impl Framer {
         packet: PacketRef,
         receiver: &mut R,
     ) -> &'b [u8] {
-        if self.is_in_doubt(bytes, receiver)
-            && let Some(rest) = self.resolve(bytes, packet, WindowEnd::Packet, receiver)
+        if let Some(sign) = self.sign_in(bytes, receiver)
+            && let Some(rest) = self.resolve(sign, bytes, packet, WindowEnd::Packet, receiver)
         {
             return rest;
         }

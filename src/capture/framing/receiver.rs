@@ -178,6 +178,17 @@ pub trait FrameReceiver {
         false
     }
 
+    /// Whether another message can follow the current one before the other side sends again.
+    fn expects_several(&self) -> bool {
+        true
+    }
+
+    /// Whether a frame is a valid message of the stated size or, if it is incomplete, the start of one.
+    fn agrees_with_size(&self, frame: &[u8]) -> bool {
+        _ = frame;
+        false
+    }
+
     /// Decides where the message ends that a window begins with. The framer follows this decision.
     fn split(&mut self, window: Window<'_>) -> Outcome {
         _ = window;

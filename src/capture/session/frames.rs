@@ -12,6 +12,7 @@ use crate::capture::tcp::{ConnectionId, Flow};
 use crate::capture::{GapKind, Period};
 use crate::input::conversation::response_id;
 use crate::input::conversation::split::{Outcome, Window};
+use crate::inspect::matching::Grade;
 use crate::protocol::codec::frame::{self, request_header};
 use crate::protocol::decode::Frame;
 
@@ -66,6 +67,15 @@ impl FrameReceiver for FrameHandler<'_, '_> {
 
     fn distrusts_sizes(&self) -> bool {
         self.conn.splitter.distrusts(self.conn.side(self.flow).sends())
+    }
+
+    fn expects_several(&self) -> bool {
+        self.conn.side(self.flow) == Side::Client || self.conn.exchange.waiting() > 1
+    }
+
+    fn agrees_with_size(&self, frame: &[u8]) -> bool {
+        self.fit(Frame { bytes: frame, sized: true })
+            .is_some_and(|fit| matches!(fit.grade, Grade::Cut | Grade::Sound))
     }
 
     fn split(&mut self, window: Window<'_>) -> Outcome {

@@ -7,7 +7,9 @@ use crate::capture::framing::MAX_MISCOUNT;
 use crate::capture::{PendingRequest, RequestInfo};
 use crate::input::conversation::split::{Body, Context, Outcome, Split, Window, WindowEnd};
 use crate::input::conversation::{Framing, response_id};
+use crate::inspect::matching::judge::answer_fit;
 use crate::inspect::matching::repair::Repairer;
+use crate::inspect::matching::{Fit, request};
 use crate::inspect::partitions::asked_values;
 use crate::protocol::decode::{Frame, Heading};
 
@@ -45,6 +47,14 @@ impl FrameHandler<'_, '_> {
         split.placement.lacks_size = !split.has_size();
         self.conn.splitter.learn(side.sends(), split.framing);
         Outcome::Message(split)
+    }
+
+    /// How well a frame matches the layout that its header calls for, if that is known.
+    pub(super) fn fit(&self, frame: Frame<'_>) -> Option<Fit> {
+        match self.conn.side(self.flow) {
+            Side::Client => request(self.state.catalogue, frame).map(|found| found.fit),
+            Side::Broker => answer_fit(self.state.catalogue, frame, self.request_of(frame)?.api()),
+        }
     }
 
     /// Whether the sender has written all that it meant to. Otherwise the message lacks bytes, which a capture reports as

@@ -1,5 +1,6 @@
 //! Tests of framing, and their helpers.
 
+mod doubts;
 mod rules;
 mod streams;
 mod together;
