@@ -1,9 +1,10 @@
-//! Files that can hold Kafka's bytes, in formats that kdissect does not read: archives, compressed files, and the
-//! captures of other tools. Read as frames, they would look like the mistake of a sender.
+//! Files that can hold Kafka's bytes, in formats that kdissect does not read: archives, compressed files, the
+//! captures of other tools, and pointers to files that were not downloaded. Read as frames, they would look like the mistake of a sender.
 
 use std::fmt;
+use std::path::Path;
 
-/// A file that another program has to unpack or convert first.
+/// A file that another program has to unpack, convert or download first.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct PackedFile {
     /// The format, with its article.
@@ -15,15 +16,27 @@ pub struct PackedFile {
 enum Remedy {
     /// The command keeps the file, and overwrites nothing in the current directory.
     Unpack(&'static str),
-    /// Wireshark reads the format.
-    Convert,
+    /// The command writes a pcapng file.
+    Convert(&'static str),
+    Download(&'static str),
 }
+
+/// The maximum length of a Git LFS pointer, according to its specification.
+pub const MAX_POINTER_LEN: u64 = 1024;
+
+const WINDOWS_TRACE: PackedFile = PackedFile {
+    name: "a Windows event trace (.etl)",
+    remedy: Remedy::Convert(
+        "pktmon etl2pcap FILE --out converted.pcapng (for a trace of netsh: etl2pcapng FILE converted.pcapng)",
+    ),
+};
 
 impl PackedFile {
     /// Identifies a file by its first 512 bytes or more. Captures with gzip, zstd or lz4 have to be ruled out before.
     pub fn of(head: &[u8]) -> Option<PackedFile> {
+        const EDITCAP: &str = "editcap -F pcapng FILE converted.pcapng";
         let packed = |name, command| Some(PackedFile { name, remedy: Remedy::Unpack(command) });
-        let capture = |name| Some(PackedFile { name, remedy: Remedy::Convert });
+        let capture = |name| Some(PackedFile { name, remedy: Remedy::Convert(EDITCAP) });
         // Each signature has a control character, or is too long to begin a text or a frame by chance.
         match head {
             _ if is_tar(head) => packed("a tar archive", "mkdir unpacked && tar -xf FILE -C unpacked"),
@@ -53,8 +66,31 @@ impl PackedFile {
                 capture("a capture of Sniffer or NetXray")
             }
             _ if head.starts_with(b"\x7fver") => capture("a capture of OmniPeek"),
-            _ => None,
+            _ if is_windows_trace(head) => Some(WINDOWS_TRACE),
+            _ => PackedFile::pointer(head),
         }
+    }
+
+    /// Identifies a file as [`PackedFile::of`] does, and also by its extension if its first bytes fit that.
+    pub fn named(path: &Path, head: &[u8]) -> Option<PackedFile> {
+        if path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("etl"))
+            && has_buffer_size(head)
+        {
+            return Some(WINDOWS_TRACE);
+        }
+        PackedFile::of(head)
+    }
+
+    /// Identifies a file that stands in for another, whatever the format of that is.
+    pub fn pointer(head: &[u8]) -> Option<PackedFile> {
+        const SIGNATURE: &[u8] = b"version https://git-lfs.github.com/spec/";
+        if !head.starts_with(SIGNATURE) {
+            return None;
+        }
+        Some(PackedFile {
+            name: "a Git LFS pointer, not the file itself",
+            remedy: Remedy::Download("git lfs pull"),
+        })
     }
 }
 
@@ -63,7 +99,8 @@ impl fmt::Display for PackedFile {
         write!(f, "this is {}; ", self.name)?;
         match self.remedy {
             Remedy::Unpack(command) => write!(f, "unpack it first: {command}"),
-            Remedy::Convert => f.write_str("convert it first: editcap -F pcapng FILE converted.pcapng"),
+            Remedy::Convert(command) => write!(f, "convert it first: {command}"),
+            Remedy::Download(command) => write!(f, "download it first: {command}"),
         }
     }
 }
@@ -78,4 +115,17 @@ fn is_tar(head: &[u8]) -> bool {
     let computed = sum(header) - sum(&header[CHECKSUM]) + sum(b"        ");
     let digits = str::from_utf8(&header[CHECKSUM]).unwrap_or_default().trim_matches([' ', '\0']);
     u32::from_str_radix(digits, 8) == Ok(computed)
+}
+
+/// Whether bytes begin with a buffer of Event Tracing for Windows, which has no signature. The first event describes the
+/// trace: it has a system header for 32 or 64 bits, and the hook id 0.
+fn is_windows_trace(head: &[u8]) -> bool {
+    const FIRST_EVENT: usize = 72;
+    has_buffer_size(head) && matches!(head.get(FIRST_EVENT..), Some([1 | 2, 0, 1 | 2, 0xc0, _, _, 0, 0, ..]))
+}
+
+/// Whether bytes begin with the size of such a buffer: whole KiB, and at most 16 MiB.
+fn has_buffer_size(head: &[u8]) -> bool {
+    let size = head.first_chunk().map_or(0, |size| u32::from_le_bytes(*size));
+    (1..=16 << 20).contains(&size) && size.is_multiple_of(1 << 10)
 }

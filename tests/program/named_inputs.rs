@@ -25,6 +25,17 @@ fn tar(name: &str, content: &[u8]) -> Vec<u8> {
     [header, content.to_vec(), vec![0; 1024]].concat()
 }
 
+const POINTER: &str = "version https://git-lfs.github.com/spec/v1\n\
+    oid sha256:00000019004000000000004900097468652d61646d696e000000004d00e3b0c4\nsize 70212\n";
+
+/// The first buffer of a trace, of 64 KiB, with the header of its first event.
+fn windows_trace() -> Vec<u8> {
+    let mut buffer = vec![0; 512];
+    buffer[..8].copy_from_slice(&[0, 0, 1, 0, 0x10, 2, 0, 0]);
+    buffer[72..80].copy_from_slice(&[2, 0, 2, 0xc0, 0x72, 1, 0, 0]);
+    buffer
+}
+
 #[test]
 fn packed_files_are_named_with_a_command() {
     let frames = fs::read(samples().join("conversation.bin")).unwrap();
@@ -40,6 +51,8 @@ fn packed_files_are_named_with_a_command() {
         (compress(&frames, Compression::Zstd), "zstd data", "zstd -d FILE"),
         (with(b"GMBU\x03\x02"), "a capture of Microsoft Network Monitor", "editcap"),
         (with(b"snoop\0\0\0\0\0\0\x02"), "a capture of snoop", "editcap"),
+        (windows_trace(), "a Windows event trace", "pktmon etl2pcap FILE"),
+        (POINTER.into(), "a Git LFS pointer", "git lfs pull"),
     ];
     let commands: [&[&str]; 6] = [&[], &["--api", "Fetch"], &["check"], &["list"], &["stats"], &["scrub"]];
     for (bytes, name, remedy) in files {
@@ -58,6 +71,35 @@ fn frames_are_not_taken_for_packed_files() {
     // The user can insist.
     let (_, all) = run(&["--input", "frames"], &compress(b"hello", Compression::Gzip));
     assert!(all.contains("1f 8b 08") && !all.contains("unpack"), "{all}");
+}
+
+#[test]
+fn a_pointer_is_named_whatever_it_stands_for() {
+    let folder = tempfile::tempdir().unwrap();
+    let segment = folder.path().join("00000000000000000000.log");
+    fs::write(&segment, POINTER).unwrap();
+    let mut runs = vec![run(&["--no-size"], POINTER.as_bytes()).0];
+    for command in [&[][..], &["check"], &["list"], &["export", "--format", "ndjson", "--tables", "records"]]
+    {
+        runs.extend([&segment, folder.path()].map(|path| kdissect(command).arg(path).run()));
+    }
+    for (index, ran) in runs.iter().enumerate() {
+        assert!(ran.status == 2 && ran.errors.contains("a Git LFS pointer"), "{index}: {}", ran.errors);
+    }
+}
+
+#[test]
+fn the_extension_of_a_windows_trace_counts_only_if_the_bytes_fit() {
+    let folder = tempfile::tempdir().unwrap();
+    let is_named = |name: &str, bytes: &[u8]| {
+        let path = folder.path().join(name);
+        fs::write(&path, bytes).unwrap();
+        kdissect(["list"]).arg(path).run().errors.contains("Windows event trace")
+    };
+    let start = &windows_trace()[..72];
+    assert!(is_named("NetTrace.ETL", start));
+    assert!(!is_named("frame.bin", start));
+    assert!(!is_named("orders.etl", &produce(1, 1, &["a"])));
 }
 
 #[test]

@@ -19,7 +19,7 @@ use kdissect::capture::file::recognize;
 use kdissect::capture::reader::FrameInput;
 use kdissect::input::log::content::{HEAD, has_redpanda_segment, is_segment};
 use kdissect::input::log::{Listing, LogFile, LogFileKind};
-use kdissect::input::packed_files::PackedFile;
+use kdissect::input::packed_files::{MAX_POINTER_LEN, PackedFile};
 use kdissect::input::text::{self, Content, Decoded, Dump};
 use kdissect::input::titles::{Extent, Title, titles};
 use kdissect::inspect::matching::ranking::as_segment;
@@ -171,7 +171,7 @@ fn capture(path: &Path, is_needed: bool, account: &RunAccount) -> Result<Recogni
     if !is_capture {
         let mut text = Vec::new();
         bytes.by_ref().take(TEXT_HEAD).read_to_end(&mut text).map_err(unreadable)?;
-        refuse_packed(path, &text)?;
+        refuse(path, PackedFile::named(path, &text))?;
         if shows_packets(&text) {
             read_whole(path, &mut bytes, &mut text)?;
             if let Some(input) = packets_of_text(&name, &text, is_needed, account) {
@@ -352,6 +352,7 @@ fn detect(
     };
     let specified = specified(args);
     if let (Some(file), Specified::Nothing | Specified::Log(_)) = (LogFile::named(path), &specified) {
+        refuse_pointer(path)?;
         let kind = if let Specified::Log(kind) = specified { kind } else { file.kind };
         return log(
             kind,
@@ -371,9 +372,7 @@ fn detect(
     }
     let mut bytes = Vec::new();
     open.by_ref().take(HEAD as u64).read_to_end(&mut bytes).map_err(unreadable)?;
-    if is_detected {
-        refuse_packed(path, &bytes)?;
-    }
+    refuse(path, if is_detected { PackedFile::named(path, &bytes) } else { PackedFile::pointer(&bytes) })?;
     let kind = match specified {
         Specified::Nothing if is_segment(&bytes) => Some(LogFileKind::Segment),
         Specified::Log(kind) if !text::is_text(&bytes) => Some(kind),
@@ -474,12 +473,21 @@ pub(super) fn log_files_in(folder: &Path) -> io::Result<Vec<PathBuf>> {
     Ok(files)
 }
 
-/// Refuses a file that another program has to unpack or convert first.
-fn refuse_packed(path: &Path, head: &[u8]) -> Result<(), Error> {
-    match PackedFile::of(head) {
+/// Refuses a file that another program has to unpack, convert or download first.
+fn refuse(path: &Path, packed: Option<PackedFile>) -> Result<(), Error> {
+    match packed {
         Some(packed) => Err(Error(format!("{}: {packed}", name(path)))),
         None => Ok(()),
     }
+}
+
+/// Refuses a file that has the name of a log file, but only stands in for one.
+pub(super) fn refuse_pointer(path: &Path) -> Result<(), Error> {
+    if !fs::metadata(path).is_ok_and(|found| found.is_file() && found.len() <= MAX_POINTER_LEN) {
+        return Ok(());
+    }
+    // An error is reported when the file is read.
+    refuse(path, PackedFile::pointer(&fs::read(path).unwrap_or_default()))
 }
 
 /// Detects the type of an input that is in memory.

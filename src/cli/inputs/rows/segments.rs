@@ -6,7 +6,7 @@ use std::path::Path;
 
 use crate::cli::arguments::filter::CaptureArgs;
 use crate::cli::exit::{Error, Outcome};
-use crate::cli::inputs::sources::{LogBytes, LogInput, log_files_in};
+use crate::cli::inputs::sources::{LogBytes, LogInput, log_files_in, refuse_pointer};
 use crate::cli::terminal::streams::say;
 use kdissect::capture::Filter;
 use kdissect::capture::file::is_capture;
@@ -34,6 +34,7 @@ impl Segments {
             for path in paths {
                 match log_file(&path) {
                     Some(file) if has_records(&file) => {
+                        refuse_pointer(&path)?;
                         let name = escape::file_name(&path);
                         found.push(LogInput { name, file, size: None, bytes: LogBytes::File(path) });
                     }
