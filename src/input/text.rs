@@ -74,6 +74,11 @@ impl TextError {
         self.kind == TextErrorKind::NoBytes
     }
 
+    /// Whether the text is too large to be read.
+    pub fn is_limit(&self) -> bool {
+        self.kind == TextErrorKind::Limit
+    }
+
     /// Shortens the error for a text whose error messages are explained below it. That explanation has its own
     /// command for recording, and the first words of a log may be a secret.
     #[must_use]
@@ -81,7 +86,7 @@ impl TextError {
         let message = match self.kind {
             TextErrorKind::NoBytes => reading::NO_BYTES.to_owned(),
             TextErrorKind::LogWithoutBytes(log) => log.message("as shown below"),
-            TextErrorKind::Other => return self,
+            TextErrorKind::Limit | TextErrorKind::Other => return self,
         };
         TextError { message, ..self }
     }

@@ -13,6 +13,10 @@ pub fn read(text: &[u8]) -> ErrorText {
 
 /// Looks for error messages in a text that could not be read as bytes. Returns the error to report.
 pub fn explain_later(name: &str, text: &[u8], error: TextError, account: &RunAccount) -> TextError {
+    // Searching so much text would delay the error by many seconds.
+    if error.is_limit() {
+        return error;
+    }
     let read = read(text);
     // The other errors about logs already say how to record the bytes.
     let lacks_next_step = read.has_complaint && error.is_without_bytes();

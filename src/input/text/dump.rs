@@ -106,7 +106,26 @@ pub(super) fn offsets(text: &str, limits: TextLimits) -> Offsets {
 
 /// Whether nearly all of a text is the rows of dumps.
 pub(super) fn fills(text: &str, limits: TextLimits) -> bool {
-    matches!(table::read(text, limits), Ok(Some(table)) if table.covered >= text.len() / 8 * 7)
+    has_rows_throughout(text)
+        && matches!(table::read(text, limits), Ok(Some(table)) if table.covered >= text.len() / 8 * 7)
+}
+
+/// Whether there are rows in many of a few excerpts. Trying each line of a long prose as a row would take many seconds.
+fn has_rows_throughout(text: &str) -> bool {
+    const EXCERPTS: usize = 16;
+    const LINES: usize = 16;
+    let has_row = |index: &usize| {
+        let start = text.len() / EXCERPTS * index;
+        let Some(line_end) = text.as_bytes()[start..].iter().position(|byte| *byte == b'\n') else {
+            return false;
+        };
+        let lines = Piece::whole(text).skip(start + line_end + 1).lines();
+        lines.take(LINES).any(|line| {
+            let below = text[line.end()..].find('\n').map_or(text.len(), |end| line.end() + end + 1);
+            format::first_row(line, Piece::whole(text).skip(below)).is_some()
+        })
+    };
+    (0..EXCERPTS).filter(has_row).count() >= EXCERPTS / 4
 }
 
 /// Whether a line is a row that shows its bytes as characters, among which quotes and backslashes mean nothing.

@@ -3,7 +3,7 @@
 //! The bytes of a text need no limit of their own, since they are fewer than its characters. But each line,
 //! field and value takes some hundred bytes, however short it is.
 
-use super::place::PlacedError;
+use super::place::{PlacedError, TextErrorKind};
 use crate::support::budget::Budget;
 
 /// The end of each error for a limit.
@@ -95,10 +95,10 @@ impl Room {
 }
 
 fn exceeded(at: usize, what: &str) -> PlacedError {
-    PlacedError::new(at, format!("{what}{ADVICE}"))
+    PlacedError { at, message: format!("{what}{ADVICE}"), kind: TextErrorKind::Limit }
 }
 
 /// Whether an error is that a limit was reached, so that no other reading of the text should be tried.
 pub(super) fn is_limit(error: &PlacedError) -> bool {
-    error.message.ends_with(ADVICE)
+    error.kind == TextErrorKind::Limit
 }

@@ -17,6 +17,8 @@ pub(super) enum TextErrorKind {
     /// Nothing in the text resembles bytes.
     NoBytes,
     LogWithoutBytes(&'static KnownLog),
+    /// The text exceeds the memory budget.
+    Limit,
     Other,
 }
 
