@@ -34,6 +34,7 @@ mod reading;
 mod tests;
 #[cfg(test)]
 mod tool_tests;
+mod unsized_lines;
 mod unwrap;
 mod wholeness;
 
@@ -134,6 +135,16 @@ pub fn read_within(input: &[u8], budget: &Budget) -> Result<Option<Decoded>, Tex
 /// The same as for [`read`].
 pub fn read_bytes(input: &[u8], budget: &Budget) -> Result<Option<Decoded>, TextError> {
     read_with(input, budget, reading::read_bytes)
+}
+
+/// Reads a text as [`read_bytes`] does, if its messages have no size fields. A line that is a valid message is a dump of
+/// its own.
+///
+/// # Errors
+///
+/// The same as for [`read`].
+pub fn read_unsized(input: &[u8], budget: &Budget) -> Result<Option<Decoded>, TextError> {
+    read_with(input, budget, reading::read_unsized)
 }
 
 fn read_with(

@@ -25,4 +25,5 @@ mod spellings;
 mod test_runners;
 mod text_limits;
 mod traces;
+mod unsized_lines;
 mod wrapped_logs;

@@ -5,7 +5,7 @@ use std::path::Path;
 use super::error_messages::explain_later;
 use super::sources::{CaptureInput, Input, Source, by_content};
 use crate::cli::account::RunAccount;
-use crate::cli::arguments::options::InputArgs;
+use crate::cli::arguments::options::{InputArg, InputArgs};
 use crate::cli::budget;
 use crate::cli::terminal::streams::say;
 use kdissect::input::text::{self, Content, Decoded, Dump, TextError, join};
@@ -20,15 +20,39 @@ fn remember_reading(name: &str, dump: &Dump, account: &RunAccount) {
     }
 }
 
-/// Parses a text input. `None` for binary data. If the user `wants_bytes`, a few lines of a log are no capture.
+/// What the user says that a text has.
+#[derive(Clone, Copy)]
+pub enum TextContent {
+    Anything,
+    /// Frames, so a few lines of a log are no capture.
+    Frames,
+    /// Frames without their size fields.
+    UnsizedFrames,
+}
+
+impl TextContent {
+    pub fn of(args: &InputArgs) -> TextContent {
+        match args.input {
+            _ if args.no_size => TextContent::UnsizedFrames,
+            InputArg::Frames => TextContent::Frames,
+            _ => TextContent::Anything,
+        }
+    }
+}
+
+/// Parses a text input. `None` for binary data.
 pub fn read_text(
     name: &str,
     bytes: &[u8],
-    wants_bytes: bool,
+    content: TextContent,
     account: &RunAccount,
 ) -> Option<Result<Decoded, TextError>> {
-    let budget = budget::get();
-    match if wants_bytes { text::read_bytes(bytes, budget) } else { text::read_within(bytes, budget) } {
+    let read = match content {
+        TextContent::Anything => text::read_within,
+        TextContent::Frames => text::read_bytes,
+        TextContent::UnsizedFrames => text::read_unsized,
+    };
+    match read(bytes, budget::get()) {
         // Text of another protocol, such as `HTTP/1.1 400 Bad Request`, is decoded as a frame: the diagnostic
         // then names the protocol.
         Err(_) if bad_size(bytes, MIN_RESPONSE_SIZE).flatten().is_some() => None,

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
 use super::error_messages::explain_later;
-use super::pasted_text::{TEXT_HEAD, packets_of_text, read_text, shows_packets, text_sources};
+use super::pasted_text::{TEXT_HEAD, TextContent, packets_of_text, read_text, shows_packets, text_sources};
 use super::rows::log_file;
 use crate::cli::account::RunAccount;
 use crate::cli::arguments::options::{InputArg, InputArgs};
@@ -233,7 +233,7 @@ impl Input {
     /// The bytes that the content of a file is, or stands for as text.
     #[cfg(feature = "network")]
     pub fn of_file(name: String, content: Vec<u8>, account: &RunAccount) -> Input {
-        match read_text(&name, &content, false, account) {
+        match read_text(&name, &content, TextContent::Anything, account) {
             Some(decoded) => Input::of_text(name, decoded, account),
             None => Input::new(name, Ok(content)),
         }
@@ -392,7 +392,7 @@ fn detect(
         bytes.truncate(len);
         return Ok(vec![Source::Frames(Input::new(name(path), Ok(bytes)))]);
     }
-    Ok(match read_text(&name(path), &bytes, args.no_size || args.input == InputArg::Frames, account) {
+    Ok(match read_text(&name(path), &bytes, TextContent::of(args), account) {
         Some(decoded) if matches!(specified, Specified::Nothing) || args.reads_titles => {
             with_titles(text_sources(name(path), decoded, path, args, account), titles(&bytes))
         }

@@ -72,7 +72,7 @@ pub(super) fn read(
     if hex::plain(text).is_some_and(|bytes| is_whole(&bytes)) {
         return Ok(None);
     }
-    let table = column::find(text, origin, limits);
+    let mut table = column::find(text, origin, limits);
     let fewest_rows = if origin == Origin::Log { 1 } else { 2 };
     if table.rows.len() < fewest_rows || (origin == Origin::Unknown && !table.strangers.is_empty()) {
         return Ok(None);

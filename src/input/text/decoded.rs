@@ -80,7 +80,7 @@ impl Dump {
     }
 
     /// Appends the dump that continues it.
-    fn append(&mut self, next: Dump) {
+    pub(super) fn append(&mut self, next: Dump) {
         let start = self.bytes.len();
         self.line_ends.push(start);
         self.line_ends.extend(next.line_ends.iter().map(|end| start + end));

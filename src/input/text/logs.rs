@@ -14,7 +14,7 @@ mod strace;
 mod traffic;
 mod without_bytes;
 
-pub(super) use self::exchange::is_sound;
+pub(super) use self::exchange::{CATALOGUE, is_sound};
 pub use self::strace::NO_SOCKETS;
 pub(super) use self::traffic::Traffic;
 pub(super) use self::without_bytes::{KnownLog, is_like_log, without_bytes};

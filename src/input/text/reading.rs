@@ -11,7 +11,7 @@ use super::packets::{Packet, capture, link_type, split};
 use super::place::{Piece, PlacedError, Places, TextErrorKind};
 use super::unwrap::unwrap;
 use super::wholeness::{frames, is_whole};
-use super::{TextError, directions, lex};
+use super::{TextError, directions, lex, unsized_lines};
 
 /// The error for a text without bytes.
 pub(super) const NO_BYTES: &str = "no bytes found: expected hex (such as 0000000e0041), a dump, a string with \
@@ -109,6 +109,16 @@ pub(super) fn read_bytes(text: &str, limits: TextLimits) -> Result<Decoded, Text
         return Ok(decoded(text, found));
     }
     read(text, limits)
+}
+
+/// Reads a text whose messages have no size fields.
+pub(super) fn read_unsized(text: &str, limits: TextLimits) -> Result<Decoded, TextError> {
+    let mut decoded = read_bytes(text, limits)?;
+    if let Content::Dumps(dumps) = decoded.content {
+        let divided = unsized_lines::divide(text, dumps, limits);
+        decoded.content = Content::Dumps(divided.map_err(|error| TextError::new(text.as_bytes(), error))?);
+    }
+    Ok(decoded)
 }
 
 /// Converts the sockets in a log to a capture.

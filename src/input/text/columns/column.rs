@@ -13,6 +13,7 @@ use super::{Origin, streams};
 use crate::input::text::lex::{hex, is_binary_data, with_error_left_out};
 use crate::input::text::limits::TextLimits;
 use crate::input::text::place::{Piece, PlacedError};
+use crate::input::text::unsized_lines;
 use crate::input::text::unwrap::is_unix_time;
 use crate::input::text::wholeness::{frames, has_request_header};
 
@@ -46,6 +47,8 @@ pub struct Row<'a> {
     pub prefix: &'a str,
     pub label: &'a str,
     pub cell: Cell<'a>,
+    /// Whether it is known to be a valid message without a size field, which is never joined to other rows.
+    pub is_message: bool,
 }
 
 /// A word in a column that is not in the notation of the column.
@@ -60,6 +63,23 @@ impl<'a> Table<'a> {
     /// The row in the line with an index.
     pub fn row_in(&self, line: usize) -> Option<&Row<'a>> {
         Some(&self.rows[self.rows.binary_search_by_key(&line, |row| row.line).ok()?])
+    }
+
+    /// Marks the rows that are valid messages without a size field. Returns whether there are any.
+    pub fn mark_messages(&mut self) -> bool {
+        let are_messages = self.valid_rows();
+        for (row, is_message) in self.rows.iter_mut().zip(&are_messages) {
+            row.is_message = *is_message;
+        }
+        are_messages.contains(&true)
+    }
+
+    fn has_only_messages(&self) -> bool {
+        !self.rows.is_empty() && !self.valid_rows().contains(&false)
+    }
+
+    fn valid_rows(&self) -> Vec<bool> {
+        unsized_lines::are_messages(&Vec::from_iter(self.rows.iter().map(|row| &row.cell.bytes[..])))
     }
 }
 
@@ -173,6 +193,11 @@ impl<'a> Proposal<'a> {
         let mut best = self.read(lines, likely, false);
         let mut messages = streams::in_column(&best.rows);
         let mut others = Vec::from_iter(likely.rivals().iter().map(|rival| (*rival, false)));
+        // Without size fields, a rival could only have more complete frames by chance.
+        if !others.is_empty() && !messages.iter().all(|message| message.is_whole) && best.has_only_messages()
+        {
+            others.clear();
+        }
         // The size and the rest of a message may have different labels, and so may its pieces.
         if !best.strangers.is_empty() && self.origin == Origin::Log {
             others.push((likely, true));
@@ -206,8 +231,15 @@ impl<'a> Proposal<'a> {
         let mut title = "";
         for (index, line) in lines.iter().enumerate() {
             let Some(line) = *line else { continue };
-            let row =
-                |prefix, label, cell| Row { line: index, column: self.column, notation, prefix, label, cell };
+            let row = |prefix, label, cell| Row {
+                line: index,
+                column: self.column,
+                notation,
+                prefix,
+                label,
+                cell,
+                is_message: false,
+            };
             let is_bare = is_only_hex(line.text);
             if !is_bare {
                 title = line.text;

@@ -134,7 +134,10 @@ fn of_stream(rows: &[&Row<'_>]) -> Vec<Message> {
             messages.last().is_some_and(|last| !last.is_whole) && continues(rows[index - 1], row, width);
         // Within a faulty message, a field and its length can look like a frame.
         let is_within = is_open && Some(rows[index - 1].cell.bytes.len()) == width;
-        if !is_within && let Some(ends) = stream.ends_of_frames(index) {
+        if !is_within
+            && !row.is_message
+            && let Some(ends) = stream.ends_of_frames(index)
+        {
             index = stream.push_frames(index, &ends, &mut messages);
             continue;
         }
@@ -255,6 +258,8 @@ fn continues(previous: &Row<'_>, row: &Row<'_>, width: Option<usize>) -> bool {
     let is_full = Some(previous.cell.bytes.len()) == width;
     have_same_words(previous, row)
         && !previous.cell.is_cut
+        && !previous.is_message
+        && !row.is_message
         && !has_request_header(&row.cell.bytes)
         && (is_full || (row.line == previous.line + 1 && !row.cell.bytes.starts_with(&[0, 0])))
 }

@@ -10,7 +10,7 @@ use crate::protocol::layout::Catalogue;
 use crate::protocol::tree::Tree;
 
 /// The built-in definitions. They only serve as evidence: messages are decoded later, with those of the user.
-pub(super) static CATALOGUE: LazyLock<Catalogue> = LazyLock::new(Catalogue::embedded);
+pub(in crate::input::text) static CATALOGUE: LazyLock<Catalogue> = LazyLock::new(Catalogue::embedded);
 
 /// The header of a request.
 #[derive(Clone, PartialEq, Debug)]
