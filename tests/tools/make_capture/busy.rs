@@ -15,7 +15,18 @@ const TOPICS: usize = 100;
 const PARTITIONS: usize = 24;
 const PRODUCERS: usize = 100;
 const TOPICS_OF_PRODUCER: usize = 5;
-const GROUPS: usize = 10;
+const GROUPS: [&str; 10] = [
+    "audit",
+    "billing",
+    "fraud",
+    "inventory",
+    "loyalty",
+    "mailer",
+    "pricing",
+    "search",
+    "shipping",
+    "warehouse",
+];
 const MEMBERS: usize = 8;
 const TOPICS_OF_GROUP: usize = 20;
 const FLEET: usize = 100;
@@ -69,7 +80,7 @@ struct Consumer {
 struct Member {
     coordinator: Connection,
     session: i32,
-    group: String,
+    group: &'static str,
 }
 
 /// Writes about `size` bytes.
@@ -92,12 +103,12 @@ pub fn write(
         sequences: [[0; PARTITIONS]; TOPICS_OF_PRODUCER],
     }));
     let mut consumers = Vec::new();
-    for number in 0..GROUPS * MEMBERS {
-        let client_id = format!("billing-service-{number}");
+    for number in 0..GROUPS.len() * MEMBERS {
+        let group = GROUPS[number / MEMBERS];
+        let client_id = format!("{group}-{number}");
         let fetcher = connect(client_id.clone(), rng);
         let coordinator = Connection { address: fetcher.address, ..connect(client_id, rng) };
-        let member =
-            Member { coordinator, session: rng.i32(1..), group: format!("group-{}", number / MEMBERS) };
+        let member = Member { coordinator, session: rng.i32(1..), group };
         consumers.push(Consumer { fetcher, member: Some(member), assignment: assignment(number) });
     }
     for _ in 0..FLEET {
@@ -152,7 +163,7 @@ fn send_all(mut connections: Vec<&mut Connection>, capture: &mut Capture, rng: &
 
 /// The partitions of a member. Each topic is read by two groups.
 fn assignment(member: usize) -> Vec<TopicPartitions> {
-    let first = member / MEMBERS * TOPICS / GROUPS;
+    let first = member / MEMBERS * TOPICS / GROUPS.len();
     let partitions = Vec::from_iter((member % MEMBERS..PARTITIONS).step_by(MEMBERS));
     (first..first + TOPICS_OF_GROUP)
         .map(|topic| TopicPartitions { topic: topic % TOPICS, partitions: partitions.clone() })
@@ -250,7 +261,7 @@ impl Consumer {
 impl Member {
     fn request(&mut self, key: i16, version: i16) -> Frame {
         let mut request = self.coordinator.request(key, version, true);
-        request.text(&self.group).i32(3).text(&self.coordinator.member_id()).null_text();
+        request.text(self.group).i32(3).text(&self.coordinator.member_id()).null_text();
         request
     }
 
