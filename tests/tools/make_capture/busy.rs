@@ -9,7 +9,7 @@ use std::io;
 use fastrand::Rng;
 use kdissect::protocol::encode::record_values::Record;
 
-use super::{CLIENT, CODECS, Capture, Connection, Frame, POOL, SERVER, encode_batch, order, stamp, topic_id};
+use super::{CLIENT, CODECS, Capture, Connection, Frame, SERVER, encode_batch, order, stamp, topic_id};
 
 const TOPICS: usize = 100;
 const PARTITIONS: usize = 24;
@@ -116,7 +116,6 @@ pub fn write(
         let assignment = vec![TopicPartitions { topic: IDLE_TOPIC, partitions: vec![0] }];
         consumers.push(Consumer { fetcher, member: None, assignment });
     }
-    let pools = CODECS.map(|codec| Vec::from_iter((0..POOL).map(|_| encode_batch(codec, records(rng)))));
     let mut logs = vec![vec![Log { end: 1_000_000, news: Vec::new() }; PARTITIONS]; TOPICS + 1];
 
     let mut naming_at = Some(match naming {
@@ -134,7 +133,7 @@ pub fn write(
         }
         for (number, producer) in producers.iter_mut().enumerate() {
             if rng.usize(..8) == 0 {
-                producer.produce(number, &pools[number % pools.len()], &mut logs, capture.now, rng);
+                producer.produce(number, &mut logs, capture.now, rng);
             }
         }
         send_all(producers.iter_mut().map(|producer| &mut producer.connection).collect(), capture, rng)?;
@@ -196,7 +195,7 @@ impl Frame {
 
 impl Producer {
     /// Queues an exchange that writes to about half of the partitions of its topics.
-    fn produce(&mut self, number: usize, pool: &[Vec<u8>], logs: &mut Logs, now: u64, rng: &mut Rng) {
+    fn produce(&mut self, number: usize, logs: &mut Logs, now: u64, rng: &mut Rng) {
         let connection = &mut self.connection;
         let has_ids = connection.topic_ids;
         let mut request = connection.request(0, if has_ids { 13 } else { 8 }, has_ids);
@@ -212,7 +211,7 @@ impl Producer {
             response.busy_topic(topic).count(partitions.len());
             for partition in partitions {
                 let log = &mut logs[topic][partition];
-                let mut batch = rng.choice(pool).expect("a pool is not empty").clone();
+                let mut batch = encode_batch(CODECS[number % CODECS.len()], records(rng));
                 let records = stamp(&mut batch, 0, -1, now, number, sequences[partition]);
                 request.i32(partition as i32).count(batch.len()).raw(&batch).tags();
                 response.i32(partition as i32).i16(0).i64(log.end).i64(-1).i64(0).count(0).null_text().tags();
