@@ -8,8 +8,10 @@ use kdissect::support::budget::Budget;
 use crate::common::messages::real_exchanges;
 use crate::common::sweep::{Sweep, sweep_tests};
 
-/// Ways to write a line, given its number and whether it is a request.
-const FORMS: [fn(usize, bool, &[u8]) -> String; 7] = [
+/// A way to write a line, given its number and whether it is a request.
+type LineForm = fn(usize, bool, &[u8]) -> String;
+
+const FORMS: [LineForm; 7] = [
     |_, _, bytes| hex::digits(bytes),
     |_, _, bytes| hex::pairs(bytes),
     |number, _, bytes| format!("{}  # message {number}", hex::digits(bytes)),
