@@ -6,6 +6,7 @@ use super::{Filter, Message};
 /// A filter for the rows of one message.
 pub(crate) struct RowFilter<'f> {
     topics: &'f [String],
+    groups: &'f [String],
     needs_error: bool,
     query: Option<RowQuery<'f>>,
 }
@@ -15,6 +16,7 @@ impl<'f> RowFilter<'f> {
     pub fn new(filter: &'f Filter, query: Option<&'f Query>, message: &Message<'_>) -> RowFilter<'f> {
         RowFilter {
             topics: &filter.topics,
+            groups: &filter.groups,
             needs_error: filter.errors && !message.is_malformed(),
             query: query.map(Query::for_one_message),
         }
@@ -25,7 +27,10 @@ impl<'f> RowFilter<'f> {
         let place = row.place.map(|at| &at.place);
         // An error without a topic applies to all topics of the message.
         let topic = place.and_then(|place| place.topic.as_deref());
+        let group = place.and_then(|place| place.group.as_deref());
         (self.topics.is_empty() || topic.is_none_or(|own| row.context.names.is_among(own, self.topics)))
+            && (self.groups.is_empty()
+                || group.is_none_or(|own| self.groups.iter().any(|wanted| wanted == own)))
             && (!self.needs_error || place.is_none_or(|place| place.has_error))
             && self.query.as_ref().is_none_or(|query| query.is_true(row))
     }

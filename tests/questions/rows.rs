@@ -154,6 +154,9 @@ fn a_row_inherits_from_the_top_level_and_from_its_own_group() {
         "1,0,FETCH_SESSION_ID_NOT_FOUND\n1,1,FETCH_SESSION_ID_NOT_FOUND\n3,0,\n3,1,OFFSET_OUT_OF_RANGE\n\
          5,0,NOT_COORDINATOR\n5,0,\n"
     );
+    for filter in ["--group=a", "--where=group==a", "--where=api==OffsetFetch&&!(group==b)"] {
+        assert_eq!(rows(&format!("{filter} --fields number,group")), "5,a\n6,a\n");
+    }
     for filter in ["--errors", "--where=error"] {
         assert_eq!(
             rows(&format!("{filter} --fields number,error")),

@@ -165,3 +165,22 @@ fn a_file_is_read_only_as_far_as_a_question_needs() {
     assert_eq!(ask(messages(7..=10)), ("stock pay.roll-2".to_owned(), 2));
     assert_eq!(ask(Filter { apis: vec![12], ..Filter::default() }), (String::new(), 3));
 }
+
+#[test]
+fn the_schema_of_a_topic_applies_before_its_id_is_named() {
+    let file = in_file(&named_last().talk.file());
+    let folder = tempfile::tempdir().unwrap();
+    let schema = folder.path().join("stock.avsc");
+    let fields = json!([{"name": "onShelf", "type": "int"}]);
+    std::fs::write(&schema, json!({"type": "record", "name": "Stock", "fields": fields}).to_string())
+        .unwrap();
+    let decoded = |topic: &str| {
+        let option = format!("--value-schema={topic}={}", schema.display());
+        kdissect(["--message", "1", "--view", "tree", &option])
+            .arg(file.path())
+            .run()
+            .ok()
+            .contains("onShelf")
+    };
+    assert_eq!(["stock", "other"].map(decoded), [true, false]);
+}

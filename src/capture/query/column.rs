@@ -154,6 +154,8 @@ impl Column {
     /// Whether a row has other values for it than its whole message.
     pub(super) fn differs_in(&self, row: &Row<'_>) -> bool {
         match &self.0.source {
+            // A few requests, such as OffsetFetch, have the partitions of several groups.
+            _ if self.is("group") => row.place.is_some_and(|at| at.place.group.is_some()),
             _ if !self.differs_by_partition() => false,
             _ if self.0.half.is_some() => row.place.is_some(),
             Source::Property(..) if self.is_text() => row.record.is_some(),

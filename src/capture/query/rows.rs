@@ -62,7 +62,8 @@ impl Check {
     /// Whether it can have a result for some row, although it has the other one for the whole message. Mostly, what is
     /// false for a message is false for each row.
     pub(super) fn can_differ_in_rows(&self, result: bool) -> bool {
-        self.depends_on_row() && (!result || self.has_null() || self.excludes_errors())
-            || self.column.is_only_in_rows()
+        let has_values_of_rows = self.depends_on_row() || !self.all && self.column.is("group");
+        let can_become_true = self.has_null() || self.excludes_errors();
+        has_values_of_rows && (!result || can_become_true) || self.column.is_only_in_rows()
     }
 }

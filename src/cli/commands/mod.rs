@@ -50,7 +50,7 @@ pub enum Command {
     Encode(encode::EncodeArgs),
     /// Compare two messages field by field
     Diff(diff::DiffArgs),
-    /// List messages or records, one per line
+    /// List messages, partitions or records, one per line
     List(list::ListArgs),
     /// Count requests, errors and latencies by API, client or topic
     Stats(stats::StatsArgs),

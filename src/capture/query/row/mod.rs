@@ -209,9 +209,12 @@ impl<'r> Row<'r> {
         })
     }
 
-    /// Visits all error codes of the message, also those of 0.
+    /// Visits all error codes of the message, also those of 0, unless they are only a guess.
     pub(super) fn any_error_code(&self, visit: Visit<'_>) -> bool {
-        let Some(Message { frame, direction, .. }) = self.message else { return false };
+        let Some(Message { frame, direction, identity, .. }) = self.message else { return false };
+        if identity.has_doubtful_error() {
+            return false;
+        }
         self.any_section(false, &mut |tree, data| {
             let codes = Walk::new(tree, data, Marks::ERROR_CODE).with_zeros();
             self.any_found_in(tree, frame.bytes, *direction, codes, &mut |place| visit(&self.at(&place)))

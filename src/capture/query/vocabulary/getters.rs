@@ -52,6 +52,13 @@ pub(super) fn topics(row: &Row<'_>, accept: &mut dyn FnMut(Datum<'_>) -> bool) -
     }
 }
 
+pub(super) fn groups(row: &Row<'_>, accept: &mut dyn FnMut(Datum<'_>) -> bool) -> bool {
+    match row.place.and_then(|at| at.place.group.as_deref()) {
+        Some(own) => accept(Datum::text(own)),
+        None => row.any_group(&mut |group| accept(Datum::text(group))),
+    }
+}
+
 pub(super) fn partition_numbers(row: &Row<'_>, accept: &mut dyn FnMut(Datum<'_>) -> bool) -> bool {
     match row.place.and_then(own_partition) {
         Some(own) => accept(own),

@@ -3,7 +3,7 @@
 use super::Getter::{self, Batch, Content, Error, InInput, Json, Partition, Record, Several};
 use super::getters::{
     both_ends, broker, captured, client, destination, effective_error, error_codes, first_error, flag,
-    is_unanswered, key, latency, own_error, own_partition, own_topic, packets, partition_error,
+    groups, is_unanswered, key, latency, own_error, own_partition, own_topic, packets, partition_error,
     partition_numbers, port, produce_error, sent, source, topics, version,
 };
 use super::{Level, Need, Property};
@@ -108,7 +108,7 @@ fn subjects() -> Vec<Property> {
             &["group", "kafka.consumer_group"],
             Type::String,
             "groups that the message or its request names",
-            Several(Level::Message, |row, accept| row.any_group(&mut |group| accept(Datum::text(group)))),
+            Several(Level::Message, groups),
         )
         .or(&["group_id"])
         .needs(Need::Request)
