@@ -413,8 +413,10 @@ impl<'c> Decoder<'c> {
         framed(frame, direction, title, &scope, tree, |fields| {
             fields.cursor.is_sensitive = is_sensitive;
             known_header(fields, frame, heading, layout, ids.0)?;
-            if is_for_names && !layout.body.names_topics {
-                fields.cursor.raw_rest(builtin::UNDECODED);
+            if is_for_names && !layout.body.names_topics && !is_sensitive {
+                // Nobody sees these bytes, so they are not searched for secrets as other raw bytes are.
+                let left = fields.cursor.left();
+                fields.cursor.leaf(NodeType::new(Kind::Raw, Flags::empty(), builtin::UNDECODED), left);
                 return Ok(());
             }
             known_body(fields, frame, heading, layout, ids.1, report)
