@@ -14,14 +14,15 @@ use crate::common::program::{Ran, Run, kdissect};
 use crate::common::{commands, files, files_below, samples};
 
 /// The listing of the newest release, which has only what the earlier ones lack.
-const LISTING: &str = "tests/compatibility/7af69edb/interface.txt";
+const LISTING: &str = "tests/compatibility/c0124166/interface.txt";
 const EARLIER: &str = concat!(
     include_str!("interface.txt"),
     include_str!("4b15caf/interface.txt"),
     include_str!("b49c3fcb/interface.txt"),
     include_str!("0be84552/interface.txt"),
     include_str!("694cc3b7/interface.txt"),
-    include_str!("401eedb6/interface.txt")
+    include_str!("401eedb6/interface.txt"),
+    include_str!("7af69edb/interface.txt")
 );
 
 /// Runs this program or a released one, with arguments that are separated by white space.

@@ -14,8 +14,8 @@ fn stored(name: &str) -> PathBuf {
 }
 
 /// The files of this name that each release wrote.
-fn of_each_release(name: &str) -> [PathBuf; 7] {
-    ["stored", "4b15caf", "b49c3fcb", "0be84552", "694cc3b7", "401eedb6", "7af69edb"]
+fn of_each_release(name: &str) -> [PathBuf; 8] {
+    ["stored", "4b15caf", "b49c3fcb", "0be84552", "694cc3b7", "401eedb6", "7af69edb", "c0124166"]
         .map(|release| stored("..").join(release).join(name))
 }
 
@@ -40,6 +40,19 @@ fn definitions_are_used() {
 #[test]
 fn a_data_set_takes_its_capture_again_and_another_one() {
     of_each_release("data_set").iter().for_each(|data_set| extend(data_set));
+}
+
+#[test]
+fn rows_with_topic_ids_are_replaced_by_those_with_names() {
+    let folder = tempfile::tempdir().unwrap();
+    copy_directory(&stored("../c0124166/rows_with_ids"), folder.path());
+    let files = files_below(folder.path());
+    let mut export =
+        kdissect(["export", "--host-name", "sample", "--matching-rows", "--where", "partition == 2", "-o"]);
+    let report =
+        export.arg(folder.path()).arg(samples().join("walkthroughs/many_partitions.pcap.zst")).run().ok();
+    assert!(report.contains("partitions 71 rows") && report.contains("records    38 rows"), "{report}");
+    assert_eq!(files_below(folder.path()), files);
 }
 
 fn extend(data_set: &Path) {
