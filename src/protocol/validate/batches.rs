@@ -135,11 +135,15 @@ impl Batches<'_> {
         if let (Some(batch), Some(magic @ (0 | 1))) = (batch, content.get(MAGIC_OFFSET)) {
             return self.report(batch, builtin::MAGIC, "magic", format_args!("magic {magic}"));
         }
-        let count =
-            nom::combinator::iterator(content, entry).take_while(|entry| entry.len() > MAGIC_OFFSET).count();
-        if count > 1 || self.tree.count(records, self.frame) == Some(0) {
-            let violation = Violation::of("one-batch", format_args!("{count} batches"));
-            self.notes.push(self.tree.about(records, DiagnosticKind::Violation(violation)));
+        // The note goes with the start of the field, so its later sections need not count again.
+        if self.tree.section().contains(&records) {
+            let count = nom::combinator::iterator(content, entry)
+                .take_while(|entry| entry.len() > MAGIC_OFFSET)
+                .count();
+            if count > 1 || self.tree.count(records, self.frame) == Some(0) {
+                let violation = Violation::of("one-batch", format_args!("{count} batches"));
+                self.notes.push(self.tree.about(records, DiagnosticKind::Violation(violation)));
+            }
         }
         let Some(batch) = batch else { return };
         let bytes = self.tree.nodes[batch].bytes(self.frame);
