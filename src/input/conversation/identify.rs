@@ -6,12 +6,14 @@ use super::pair::Pairing;
 use super::split::{Role, sizes_agree};
 use super::tokens::Authentication;
 use super::{Pending, Wanted, response_id};
+use crate::inspect::matching::evidence::End;
 use crate::inspect::matching::guess::decode_response;
+use crate::inspect::matching::judge::answer_fit;
 use crate::inspect::matching::ranking::{
     Choices, Clues, Effort, Flaw, Ranking, Reading, Scope, SizeField, Subject, rank,
 };
 use crate::inspect::matching::repair::is_near_id;
-use crate::inspect::matching::{Candidate, Grade, names_client, request};
+use crate::inspect::matching::{Candidate, Fit, Grade, names_client, request};
 use crate::protocol::api_keys::PRODUCE;
 use crate::protocol::decode::frame::{MIN_RESPONSE_SIZE, bad_size};
 use crate::protocol::decode::{Decoder, Frame, Heading, payload};
@@ -135,7 +137,15 @@ impl Identifier<'_> {
         frame: Frame<'_>,
         tree: &mut Tree,
     ) -> Option<(Heading, Identity)> {
-        let decoded = answer(self.pairing.expected(decoder.catalogue(), frame)?, decoder, frame, tree);
+        let catalogue = decoder.catalogue();
+        let request = self.pairing.expected(catalogue, frame)?;
+        // The key and version of a request can equal a pending correlation id. Decoding it as a malformed response would
+        // search it for secrets, which takes far longer than finding that it does not fit.
+        let is_misfit = |fit: Fit| matches!(fit.end, End::Error | End::Short(_));
+        if names_client(frame) && answer_fit(catalogue, frame, request.api()).is_some_and(is_misfit) {
+            return None;
+        }
+        let decoded = answer(request, decoder, frame, tree);
         tree.is_sound().then_some(decoded)
     }
 
