@@ -24,6 +24,8 @@ enum Way {
     Direct,
     /// Every other client uses another port.
     TwoListeners,
+    /// Those clients also share one host, as the connections of a relay do.
+    TwoListenersOneHost,
     /// Through a relay that connects from the address at which it listens.
     Relay,
     /// Through one that connects from another address.
@@ -138,8 +140,12 @@ impl Fleet {
 
     fn legs(self, client: u32, random: &mut Rng) -> (Leg, Option<Leg>) {
         let (front, source) = match self.way {
+            Way::TwoListenersOneHost if client % 2 == 1 => {
+                let host = ([10, 0, 3, 1], 30_000 + client as u16);
+                return (Leg::new(host.into(), OTHER_LISTENER, random), None);
+            }
             Way::TwoListeners if client % 2 == 1 => (OTHER_LISTENER, None),
-            Way::Direct | Way::TwoListeners => (BROKER, None),
+            Way::Direct | Way::TwoListeners | Way::TwoListenersOneHost => (BROKER, None),
             Way::Relay => (RELAY, Some(RELAY.0)),
             Way::RelayWithTwoAddresses => (RELAY, Some([10, 0, 2, 9])),
             Way::Sidecar => (BROKER, Some([127, 0, 0, 6])),
@@ -185,7 +191,7 @@ fn fleets(sizes: &[u32], polls: i32, ways: &[Way], timings: &[Timing]) -> Vec<Fl
 
 fn assert_exact(fleet: Fleet, requests: u64, notes: &str) {
     assert_eq!(requests, fleet.requests(), "{fleet:?}: {notes}");
-    if matches!(fleet.way, Way::Direct | Way::TwoListeners) {
+    if matches!(fleet.way, Way::Direct | Way::TwoListeners | Way::TwoListenersOneHost) {
         assert!(!notes.contains("relay"), "{fleet:?}: {notes}");
     } else {
         assert!(notes.contains(&format!("forwards {} connections", fleet.clients)), "{fleet:?}: {notes}");
@@ -204,7 +210,7 @@ fn each_copy_counts_once(sweep: &Sweep) {
     all.extend(fleets(
         &sizes,
         24,
-        &[Way::TwoListeners, Way::RelayWithTwoAddresses, Way::Sidecar],
+        &[Way::TwoListeners, Way::TwoListenersOneHost, Way::RelayWithTwoAddresses, Way::Sidecar],
         &BY_CHANCE,
     ));
     let mut random = sweep.generator();
@@ -218,7 +224,12 @@ fn each_copy_counts_once(sweep: &Sweep) {
 #[ignore = "slow"]
 fn each_of_thousands_of_copies_counts_once() {
     let mut all = fleets(&[300, 2000], 12, &[Way::Direct], &ALL_TIMINGS);
-    all.extend(fleets(&[300, 2000], 12, &[Way::TwoListeners, Way::Relay], &BY_CHANCE));
+    all.extend(fleets(
+        &[300, 2000],
+        12,
+        &[Way::TwoListeners, Way::TwoListenersOneHost, Way::Relay],
+        &BY_CHANCE,
+    ));
     let mut random = Rng::with_seed(crate::common::seed());
     let mut missed = Vec::new();
     for fleet in all {
@@ -232,6 +243,16 @@ fn each_of_thousands_of_copies_counts_once() {
     }
     assert!(missed.len() <= 4, "only the largest fleets may be missed: {missed:#?}");
     misses::assert_known_for_default_seed("relayed_fleets", &missed);
+}
+
+#[test]
+fn the_connections_of_a_route_prove_it_together() {
+    // Alone, a connection in a fleet of 20 would need 16 exchanges.
+    for way in [Way::RelayWithTwoAddresses, Way::Sidecar, Way::TwoListenersOneHost] {
+        let fleet = Fleet { timing: Timing::Staggered, ..Fleet::new(20, 10, way) };
+        let (requests, notes) = counted(&fleet.packets(&mut Rng::with_seed(1)), &[]);
+        assert_exact(fleet, requests, &notes);
+    }
 }
 
 #[test]

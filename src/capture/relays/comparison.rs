@@ -146,14 +146,20 @@ impl Comparison {
         self.fitting > 0 && self.exceptions <= EXCEPTIONS
     }
 
-    /// Whether no more evidence is needed.
-    pub fn is_proven(&self, is_route_proven: bool) -> bool {
+    /// Whether it would be a proof outside a fleet.
+    pub fn is_strong(&self) -> bool {
+        !self.route.is_like_replicas() && self.nested >= PROOF
+    }
+
+    /// Whether no more evidence is needed, given the number of strong comparisons of other connections on its route.
+    pub fn is_proven(&self, is_route_proven: bool, strong_others: u32) -> bool {
         if is_route_proven || self.has_same_write {
             return self.nested >= FEW;
         }
-        // Twice as many clients make four times as many pairs, any of which can nest by chance.
+        // Twice as many clients make four times as many pairs, any of which can nest by chance. But chance does
+        // not favor one route, so the connections of a route prove it together.
         let needed = PROOF + 2 * self.fleet.min(LARGE_FLEET).ilog2();
-        !self.route.is_like_replicas() && self.nested >= needed
+        self.is_strong() && self.nested + PROOF * strong_others >= needed
     }
 
     /// Whether the evidence is enough for a connection that has no more to show.

@@ -307,10 +307,13 @@ impl Pairing {
         for second in self.compared_with(number) {
             let suspect = suspect_in(&mut self.connections, second);
             let Some(comparison) = suspect.and_then(|suspect| suspect.comparison(number)) else { continue };
-            let was_witness = comparison.is_witness();
+            let (was_witness, was_strong) = (comparison.is_witness(), comparison.is_strong());
             comparison.add_first_response(request, api, response, &self.requests);
             if comparison.is_witness() && !was_witness {
                 self.routes.add_witness(comparison.route);
+            }
+            if comparison.is_strong() && !was_strong {
+                self.routes.add_strong(comparison.route);
             }
             if comparison.is_promising() {
                 self.routes.add_source(comparison.route.caller.source);
@@ -525,7 +528,7 @@ impl Pairing {
     fn end_comparisons(&mut self, second: u64, comparisons: &[Comparison]) {
         for comparison in comparisons {
             self.compared.remove(&(comparison.first.connection, second));
-            self.routes.end_comparison(comparison.route, comparison.is_witness());
+            self.routes.end_comparison(comparison);
             self.connections.account().release(Comparison::MEMORY);
         }
     }

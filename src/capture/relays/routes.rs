@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::net::IpAddr;
 
 use super::FirstLeg;
+use super::comparison::Comparison;
 use crate::capture::Endpoint;
 use crate::support::budget::{Budget, HeapSize, Table};
 
@@ -93,6 +94,8 @@ struct Support {
     comparisons: u32,
     /// Those of them that are likely to end in a pair.
     witnesses: u32,
+    /// Those that would be a proof outside a fleet.
+    strong: u32,
 }
 
 /// The connections of a [`Caller`].
@@ -180,13 +183,26 @@ impl Routes {
         }
     }
 
-    pub fn end_comparison(&mut self, route: RelayRoute, was_witness: bool) {
-        let Some(support) = self.compared.get_mut(&route) else { return };
-        support.comparisons -= 1;
-        support.witnesses = support.witnesses.saturating_sub(was_witness.into());
-        if support.comparisons == 0 {
-            self.compared.remove(&route);
+    /// Notes that a comparison would now be a proof outside a fleet.
+    pub fn add_strong(&mut self, route: RelayRoute) {
+        if let Some(support) = self.compared.get_mut(&route) {
+            support.strong += 1;
         }
+    }
+
+    pub fn end_comparison(&mut self, comparison: &Comparison) {
+        let Some(support) = self.compared.get_mut(&comparison.route) else { return };
+        support.comparisons -= 1;
+        support.witnesses = support.witnesses.saturating_sub(comparison.is_witness().into());
+        support.strong = support.strong.saturating_sub(comparison.is_strong().into());
+        if support.comparisons == 0 {
+            self.compared.remove(&comparison.route);
+        }
+    }
+
+    /// The number of comparisons on a route that would be a proof outside a fleet.
+    pub fn strong_on(&self, route: &RelayRoute) -> u32 {
+        self.compared.get(route).map_or(0, |support| support.strong)
     }
 
     pub fn is_source(&self, address: IpAddr) -> bool {

@@ -136,6 +136,15 @@ impl Suspect {
                 .any(|crowd| !crowd.route.is_like_replicas() && routes.is_possible(&crowd.route))
     }
 
+    /// The number of strong comparisons that other connections have on the route of a strong one.
+    fn strong_others(&self, comparison: &Comparison, routes: &Routes) -> u32 {
+        if !comparison.is_strong() {
+            return 0;
+        }
+        let own = self.comparisons.iter().filter(|own| own.route == comparison.route && own.is_strong());
+        routes.strong_on(&comparison.route).saturating_sub(own.count() as u32)
+    }
+
     /// The best first leg that meets a standard.
     pub fn best_pair(&self, standard: Standard, routes: &Routes) -> Option<Pair> {
         // A replica on the relay's host fits as well as a second leg, but there is only one for each first leg.
@@ -143,7 +152,8 @@ impl Suspect {
             comparison.is_distinctive() || routes.has_unpaired(comparison.route.front)
         };
         let fitting = self.comparisons.iter().filter(has_first_leg).filter(|comparison| match standard {
-            Standard::Proof => comparison.is_proven(routes.is_proven(&comparison.route)),
+            Standard::Proof => comparison
+                .is_proven(routes.is_proven(&comparison.route), self.strong_others(comparison, routes)),
             Standard::Likelihood => comparison.is_likely(routes.is_proven(&comparison.route)),
         });
         // Of equally good ones, the first has the nearest number.
