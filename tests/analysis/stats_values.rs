@@ -171,6 +171,28 @@ fn a_value_outside_of_partitions_has_the_errors_of_its_own_topic() {
 }
 
 #[test]
+fn the_error_of_a_group_is_not_charged_to_other_groups() {
+    let mut talk = Conversation::default();
+    talk.connect(40_000);
+    let group = |name, code, offset| {
+        let partitions = json!([{"partitionIndex": 0, "committedOffset": offset}]);
+        json!({"groupId": name, "errorCode": code, "topics": [{"name": "orders", "partitions": partitions}]})
+    };
+    let asked = json!({"groups": [{"groupId": "a"}, {"groupId": "b"}]});
+    talk.send(40_000, &frame("request", "OffsetFetch", 1, asked));
+    talk.answer(
+        40_000,
+        &frame("response", "OffsetFetch", 1, json!({"groups": [group("a", 16, 5), group("b", 0, 7)]})),
+    );
+    let name = "topics.partitions.committedOffset";
+    let tables = stats(&["--format", "json", "--by", name], &talk.file()).json();
+    let rows = tables["values"][name].as_array().unwrap();
+    let errors =
+        BTreeMap::from_iter(rows.iter().map(|row| (row["value"].to_string(), row["errors"].clone())));
+    assert_eq!(json!(errors), json!({"5": 1, "7": 0}));
+}
+
+#[test]
 fn text_has_the_size_of_whole_messages_only_for_their_own_names() {
     let (capture, _) = generated(&mut fastrand::Rng::with_seed(common::seed()));
     let titles = |name| {

@@ -32,9 +32,11 @@ pub(super) struct Part {
     pub bytes: u64,
 }
 
-/// A partition, a topic, or by default the whole message. Both halves of an exchange spell it alike.
+/// A partition, a topic, a group, or by default the whole message. Both halves of an exchange spell it alike.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Default)]
 pub(super) struct Location {
+    /// Only in a message with several groups. A single one is often missing from the response.
+    group: Option<Arc<[u8]>>,
     topic: Option<Arc<[u8]>>,
     partition: Option<i64>,
 }
@@ -64,7 +66,7 @@ impl HalfReader<'_> {
         }
         let shares_values = self.column.portion_level() <= Level::Partition;
         self.column.portions(self.row, &mut |portion| {
-            let location = Location::of(portion.place, half.parts.last().map(|last| &last.location));
+            let location = Location::of(portion.place, message, half.parts.last().map(|last| &last.location));
             let mut values = self.texts(portion.values);
             if shares_values && location == Location::default() {
                 half.values.append(&mut values);
@@ -107,7 +109,7 @@ impl HalfReader<'_> {
                 if let Some(at) = row.place
                     && at.place.is_among(self.topics, row.context.names)
                 {
-                    errors.insert(Location::of(&at.place, None));
+                    errors.insert(Location::of(&at.place, message, None));
                 }
                 false
             });
@@ -145,14 +147,23 @@ pub(super) fn named(value: &str, names: &TopicNames) -> String {
 }
 
 impl Location {
-    /// Shares the name of the topic with `previous`, if it is the same.
-    fn of(place: &Place<'_>, previous: Option<&Location>) -> Location {
-        let previous = previous.and_then(|previous| previous.topic.as_ref());
-        Location { topic: shared_name(place.topic_key(), previous), partition: place.partition }
+    /// Shares its names with `previous`, if they are the same.
+    fn of(place: &Place<'_>, message: &Message<'_>, previous: Option<&Location>) -> Location {
+        let group = place.group.as_deref().filter(|_| message.summary.groups.len() > 1);
+        Location {
+            group: shared_name(
+                group.map(str::as_bytes),
+                previous.and_then(|previous| previous.group.as_ref()),
+            ),
+            topic: shared_name(place.topic_key(), previous.and_then(|previous| previous.topic.as_ref())),
+            partition: place.partition,
+        }
     }
 
-    /// The location of its whole topic.
-    pub fn whole_topic(&self) -> Location {
-        Location { topic: self.topic.clone(), partition: None }
+    /// Itself, its whole topic, its whole group and its whole message.
+    pub fn and_around(&self) -> [Location; 4] {
+        let topic = Location { partition: None, ..self.clone() };
+        let group = Location { group: self.group.clone(), ..Location::default() };
+        [self.clone(), topic, group, Location::default()]
     }
 }

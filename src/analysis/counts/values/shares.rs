@@ -1,7 +1,8 @@
 //! Divides the records and errors of an exchange among its values.
 //!
-//! The halves are joined by topic and partition. A partition has the values that either half has for it, for its topic
-//! or for the whole message. A batch or a record has only its own values, and the errors of its partition.
+//! The halves are joined by topic and partition. A partition has the values that either half has for it, for its topic,
+//! for its group or for the whole message. A batch or a record has only its own values, and the errors of its
+//! partition.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -57,12 +58,9 @@ pub(super) fn shares(halves: &[Half; 2], level: Level) -> BTreeMap<&str, ValueSh
     shares
 }
 
-/// Whether one of some errors is about a location, its topic or its whole message.
+/// Whether one of some errors is about a location or what is around it.
 fn applies(errors: &BTreeSet<Location>, location: &Location) -> bool {
-    !errors.is_empty()
-        && (errors.contains(location)
-            || errors.contains(&location.whole_topic())
-            || errors.contains(&Location::default()))
+    !errors.is_empty() && location.and_around().iter().any(|around| errors.contains(around))
 }
 
 /// The values of an exchange by what they belong to.
@@ -90,17 +88,14 @@ impl<'h> ExchangeValues<'h> {
         if self.level != Level::Partition {
             return part.values.iter().map(String::as_str).collect();
         }
-        let around =
-            [&part.location, &part.location.whole_topic()].map(|location| self.of_locations.get(location));
+        let around = part.location.and_around().map(|location| self.of_locations.get(&location));
         around.into_iter().flatten().flatten().chain(&self.of_message).copied().collect()
     }
 
     /// Whether an error applies to any part.
     fn covers(&self, error: &Location) -> bool {
-        // The partitions of a topic directly follow the topic, and everything follows the whole message.
+        // The locations inside another one directly follow it.
         let next = self.of_locations.range::<&Location, _>(error..).next();
-        next.is_some_and(|(next, _)| {
-            *next == error || next.whole_topic() == *error || *error == Location::default()
-        })
+        next.is_some_and(|(next, _)| next.and_around().contains(error))
     }
 }
