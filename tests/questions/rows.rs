@@ -138,8 +138,9 @@ fn a_row_inherits_from_the_top_level_and_from_its_own_group() {
     let failed = json!({"topic": "orders", "partitions": [{"partitionIndex": 1, "errorCode": 1}]});
     traffic.exchange("Fetch", 11, fetch, json!({"responses": [failed]}));
     let asked = |group| json!({"groupId": group, "topics": [{"name": "orders", "partitionIndexes": [0]}]});
-    let answered = |group, code| {
-        let topics = json!([{"name": "orders", "partitions": [{"partitionIndex": 0}]}]);
+    let answered = |group, code: i64| {
+        let partition = json!({"partitionIndex": 0, "committedOffset": 100 + code});
+        let topics = json!([{"name": "orders", "partitions": [partition]}]);
         json!({"groupId": group, "errorCode": code, "topics": topics})
     };
     let groups = json!({"groups": [answered("b", 0), answered("a", 16)]});
@@ -154,9 +155,20 @@ fn a_row_inherits_from_the_top_level_and_from_its_own_group() {
         "1,0,FETCH_SESSION_ID_NOT_FOUND\n1,1,FETCH_SESSION_ID_NOT_FOUND\n3,0,\n3,1,OFFSET_OUT_OF_RANGE\n\
          5,0,NOT_COORDINATOR\n5,0,\n"
     );
-    for filter in ["--group=a", "--where=group==a", "--where=api==OffsetFetch&&!(group==b)"] {
+    for filter in [
+        "--group=a",
+        "--where=group==a",
+        "--where=request.group==a",
+        "--where=response.group==a",
+        "--where=api==OffsetFetch&&!(group==b)",
+    ] {
         assert_eq!(rows(&format!("{filter} --fields number,group")), "5,a\n6,a\n");
     }
+    assert_eq!(
+        rows("--responses --api OffsetFetch --fields group,topics.partitions.committedOffset"),
+        "b,100\na,116\n"
+    );
+    assert_eq!(rows("--where=error.topic==orders --fields number,error.partition"), "4,1\n");
     for filter in ["--errors", "--where=error"] {
         assert_eq!(
             rows(&format!("{filter} --fields number,error")),

@@ -154,8 +154,7 @@ impl Column {
     /// Whether a row has other values for it than its whole message.
     pub(super) fn differs_in(&self, row: &Row<'_>) -> bool {
         match &self.0.source {
-            // A few requests, such as OffsetFetch, have the partitions of several groups.
-            _ if self.is("group") => row.place.is_some_and(|at| at.place.group.is_some()),
+            _ if self.own_group(row).is_some() => true,
             _ if !self.differs_by_partition() => false,
             _ if self.0.half.is_some() => row.place.is_some(),
             Source::Property(..) if self.is_text() => row.record.is_some(),
@@ -165,6 +164,11 @@ impl Column {
             Source::Property(..) => row.place.is_some(),
             Source::Field(path) => path.leads_towards(row),
         }
+    }
+
+    /// For the column of groups, that of a row. A few messages, such as OffsetFetch, have the partitions of several.
+    fn own_group<'r>(&self, row: &Row<'r>) -> Option<&'r str> {
+        row.place?.place.group.as_deref().filter(|_| self.is_property_named("group"))
     }
 
     /// Whether only the rows of a table have its values, and not their message.
@@ -249,7 +253,8 @@ impl Column {
             (None, _) if self.excludes(row) => false,
             (None, _) => self.read_own(row, accept),
             (Some(half), Some(message)) if message.direction == half => {
-                let part = if self.differs_by_partition() { row.partition() } else { row.whole() };
+                let differs = self.differs_by_partition() || self.own_group(row).is_some();
+                let part = if differs { row.partition() } else { row.whole() };
                 self.read_own(&part, accept)
             }
             (Some(_), message) => {
@@ -261,6 +266,9 @@ impl Column {
 
     /// Passes the values of the other half of an exchange that apply to a row.
     fn read_kept(&self, kept: &KeptColumn, row: &Row<'_>, accept: Accept<'_>) -> bool {
+        if let Some(group) = self.own_group(row) {
+            return kept.all.iter().filter(|value| value.datum == Datum::text(group)).any(accept);
+        }
         let (Some(by_place), Some(at)) = (&kept.by_place, row.place) else {
             return kept.all.iter().any(accept);
         };

@@ -165,6 +165,10 @@ impl<'t> Search<'t> {
 
     /// Follows a path from each array of topics, at any depth.
     fn topics_below(&self, parent: usize, first: &Part, rest: &[Part], receive: Receive<'_, 't>) -> bool {
+        let is_array = self.tree.nodes[parent].kind() == Kind::Array;
+        if let Some(level) = self.levels.iter().find(|level| is_array && level.container == parent) {
+            return self.topics_below(level.child, first, rest, receive);
+        }
         self.members(parent).any(|member| {
             let node = &self.tree.nodes[member];
             if has_other_name(self.field(member), first) {

@@ -348,8 +348,12 @@ fn errors() -> Vec<Property> {
             Error(|at| at.error_path().map(Datum::text)),
         )
         .or(&["path"]),
-        Property::new(&["error.topic"], Type::Topic, "topic that it applies to", Error(own_topic)),
-        Property::new(&["error.partition"], NUMBER, "partition that it applies to", Error(own_partition)),
+        Property::new(&["error.topic"], Type::Topic, "topic that it applies to", {
+            Error(|at| at.error_code().and(own_topic(at)))
+        }),
+        Property::new(&["error.partition"], NUMBER, "partition that it applies to", {
+            Error(|at| at.error_code().and(own_partition(at)))
+        }),
     ]
 }
 
