@@ -81,6 +81,7 @@ enum Store {
     #[default]
     Empty,
     One(u64),
+    /// In ascending order, so that the order of their arrival leaves no trace, as in a histogram.
     Listed(Vec<u64>),
     Counted(Box<Counted>),
 }
@@ -114,8 +115,10 @@ impl Latencies {
     fn add(&mut self, latency: u64) {
         match &mut self.0 {
             Store::Empty => self.0 = Store::One(latency),
-            Store::One(first) => self.0 = Store::Listed(vec![*first, latency]),
-            Store::Listed(all) if all.len() < MAX_LISTED => all.push(latency),
+            Store::One(first) => self.0 = Store::Listed(vec![latency.min(*first), latency.max(*first)]),
+            Store::Listed(all) if all.len() < MAX_LISTED => {
+                all.insert(all.partition_point(|other| *other <= latency), latency);
+            }
             Store::Listed(_) | Store::Counted(_) => self.change_histogram(|counted| counted.add(latency)),
         }
     }
@@ -170,18 +173,17 @@ impl Latencies {
         if let Store::Counted(counted) = &self.0 {
             return Some(counted.histogram.value_at_percentile(percentage).min(max));
         }
-        let mut all = self.listed().to_vec();
+        let all = self.listed();
         let rank = ((percentage / 100.0 * all.len() as f64).ceil() as usize).clamp(1, all.len());
-        let (_, latency, _) = all.select_nth_unstable(rank - 1);
         // It is rounded as in a histogram, so that rows with few and with many latencies can be compared.
-        Some(EMPTY.highest_equivalent(*latency).min(max))
+        Some(EMPTY.highest_equivalent(all[rank - 1]).min(max))
     }
 
     /// The longest latency, in nanoseconds; `None` without responses.
     pub fn max(&self) -> Option<u64> {
         match &self.0 {
             Store::Counted(counted) => Some(counted.max),
-            _ => self.listed().iter().copied().max(),
+            _ => self.listed().last().copied(),
         }
     }
 }
