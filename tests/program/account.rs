@@ -178,8 +178,9 @@ fn every_output_names_a_missed_exchange_and_succeeds() {
         "kdissect: note: the capture missed packets of connection 1, so messages can be missing or truncated";
     // `decrypt` copies packets, and finds no TLS here.
     for output in commands::outputs().iter().filter(|output| output.command != "decrypt") {
-        let ran = kdissect(output.for_capture(path.to_str().unwrap(), "1,3")).run();
-        // `diff` has stopped reading before the gap, and has found different correlation ids.
+        // Reading ends with the last message that is asked for, so these are behind the gap.
+        let ran = kdissect(output.for_capture(path.to_str().unwrap(), "7,9")).run();
+        // `diff` has found different correlation ids.
         if output.command != "diff" {
             assert_eq!(
                 (account(&ran), ran.status),

@@ -112,7 +112,7 @@ fn requests_and_responses_of_a_capture() {
     assert!(all > 100);
     let screen = explorer.press("f--errors --topic orders<enter>", WIDE);
     assert!(screen.contains(&format!("message 1 of 4, filtered from {all}")), "{screen}");
-    assert!(screen.contains("orders, TOPIC_ALREADY_EXISTS at Topics[0].ErrorCode"), "{screen}");
+    assert!(screen.contains("orders, TOPIC_ALREADY_EXISTS for orders"), "{screen}");
     // The request has no error, so the filter is removed.
     let screen = explorer.press("r", WIDE);
     assert!(screen.contains(&format!("message 11 of {all}")) && screen.contains("was removed"), "{screen}");
@@ -126,7 +126,7 @@ fn requests_and_responses_of_a_capture() {
     assert!(screen.contains("no message matches the filter"), "{screen}");
     let screen = explorer.press("f<clear>--where 'topics.partitions.errorCode == 1'<enter>", WIDE);
     assert!(screen.contains(&format!("message 1 of 1, filtered from {all}")), "{screen}");
-    assert!(screen.contains("OFFSET_OUT_OF_RANGE at Responses[0].Partitions[0].ErrorCode"), "{screen}");
+    assert!(screen.contains("OFFSET_OUT_OF_RANGE for orders-0"), "{screen}");
     let screen = explorer.press("f<clear>--where 'topics.partiton == 1'<enter>", WIDE);
     assert!(screen.contains("column 8: unknown field partiton"), "{screen}");
     let screen = explorer.press("f<clear>--topic nobody<enter>", WIDE);
