@@ -74,14 +74,19 @@ impl Guess<'_> {
         let name = self.line.words[place].text.as_str();
         let bare = name.trim_start_matches('-');
         let places = place..=place;
-        let is_typo = nearest(bare, self.line.command.get_arguments().filter_map(Arg::get_long)).is_some();
+        let is_near = |is_candidate: fn(&&Arg) -> bool| {
+            nearest(bare, self.line.command.get_arguments().filter(is_candidate).filter_map(Arg::get_long))
+                .is_some()
+        };
+        let is_typo = is_near(|_| true);
         let owners = self
             .commands()
             .filter(|(_, command)| option(command, name).is_some_and(|found| !found.is_hide_set()));
         let owners = Vec::from_iter(owners.map(|(command, _)| (command, self.words())));
         let mut advice =
             self.as_interface(place).or_else(|| self.as_count(place)).or_else(|| self.synonym(place));
-        if !is_typo && owners.is_empty() {
+        // A value speaks against a flag: `--partition 3` does not mean `--partitions`.
+        if !is_near(|option| option.get_action().takes_values()) && owners.is_empty() {
             advice = advice.or_else(|| self.as_condition(bare, place));
         }
         advice = advice.or_else(|| self.own_value(bare, places.clone()));
