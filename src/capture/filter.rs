@@ -84,6 +84,11 @@ impl Filter {
         !self.topics.is_empty() || self.columns().iter().any(Column::names_topics)
     }
 
+    /// Whether it searches all values for a text. That finds the names of topic ids too.
+    pub fn searches_text(&self) -> bool {
+        self.columns().iter().any(|column| column.is("text"))
+    }
+
     /// The ids with which it compares the names of topics, without duplicates.
     pub(crate) fn topic_ids(&self) -> Vec<TopicId> {
         let of_options = self.topics.iter().filter_map(|topic| parse_topic_id(topic));

@@ -63,9 +63,8 @@ impl<'c> Reader<'c> {
         if self.filter.needs_topic_names() {
             return Some(NeededNames { reach: Reach::Whole, ..of_sink.unwrap_or(NeededNames::OF_MESSAGES) });
         }
-        // A search for text finds the names too, and the user's schemas for records can be those of a topic.
-        let searches_text = self.filter.columns().iter().any(|column| column.is("text"));
-        if searches_text || self.catalogue.record_schemas().is_some() {
+        // The user's schemas for records can be those of a topic.
+        if self.filter.searches_text() || self.catalogue.record_schemas().is_some() {
             return of_sink.or(Some(NeededNames::OF_MESSAGES));
         }
         of_sink

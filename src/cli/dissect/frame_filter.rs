@@ -47,7 +47,7 @@ impl FrameFilter {
         // The versions in `--api` are part of the expression.
         filter.query = filter.query.or(query.cloned());
         Ok(Some(FrameFilter {
-            needs_names: filter.needs_topic_names(),
+            needs_names: filter.needs_topic_names() || filter.searches_text(),
             needs_responses: filter.needs_responses(),
             is_complete: false,
             selection: FrameSelection::new(filter, first, Basis::new(catalogue, budget::get())),
