@@ -46,6 +46,11 @@ impl ShownError {
         Some(ShownError { error: wanted.unwrap_or_else(|| first.clone()), others: count.saturating_sub(1) })
     }
 
+    /// The topic that its text names.
+    pub fn topic(&self) -> Option<&str> {
+        self.error.topic.as_deref()
+    }
+
     fn text(&self) -> String {
         match (error_text(&self.error), self.others) {
             (text, 0) => text,

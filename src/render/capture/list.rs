@@ -419,11 +419,16 @@ fn fit_details(
     if columns(&details) <= room {
         return out.copy(&details, 0..details.len());
     }
-    if room > 0 {
-        out.extend(beginning(&String::from_utf8_lossy(&details[..errors]), room).bytes());
-    }
+    let contents = String::from_utf8_lossy(&details[..errors]);
     let line = String::from_utf8_lossy(&details[errors..]);
     let line = line.trim_start_matches(", ");
+    // The error says all if it names the only topic.
+    if error.and_then(ShownError::topic) == Some(&contents) && columns(line.as_bytes()) <= room {
+        return theme.paint(out, role_of_error(message), line);
+    }
+    if room > 0 {
+        out.extend(beginning(&contents, room).bytes());
+    }
     if !line.is_empty() {
         trim(out);
         out.push(b'\n');

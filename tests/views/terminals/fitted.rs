@@ -227,9 +227,11 @@ fn a_row_of_a_list_is_one_line_and_its_error_another() {
     assert_eq!(narrow.lines().nth(1), Some("      2026-12-01 (UTC)"));
     let mut lines = narrow.lines().filter(|line| !line.ends_with("(UTC)"));
     for row in piped.lines() {
-        assert_eq!(lines.next().unwrap()[..6], row[..6], "{narrow}");
-        if let Some((before, _)) = row.split_once(" at ") {
-            assert!(lines.next().unwrap().contains(before.rsplit(' ').next().unwrap()), "{narrow}");
+        let first = lines.next().unwrap();
+        assert_eq!(first[..6], row[..6], "{narrow}");
+        let is_error = |word: &&str| word.contains('_') && !word.contains(char::is_lowercase);
+        if let Some(error) = row.split(' ').find(is_error).filter(|error| !first.ends_with(error)) {
+            assert!(lines.next().unwrap().contains(error), "{narrow}");
         }
     }
     assert_eq!(lines.next(), None);

@@ -16,8 +16,8 @@ const LIST_COLUMNS = [
 const arrowOf = ({ response }) => ({ true: "\u2190 ", false: "\u2192 " })[response] ?? "";
 /** The name of the error comes first, so that it is never the part that is cut off. */
 const aboutOf = ({ about, errorName }) => {
-  const at = errorName ? about.lastIndexOf(`${errorName} at `) : -1;
-  return at > 0 ? `${errorName}: ${about.slice(0, at)}${about.slice(at + errorName.length + 1)}` : about;
+  const at = errorName ? about.lastIndexOf(`, ${errorName}`) : -1;
+  return at > 0 ? `${about.slice(at + ", ".length)}; ${about.slice(0, at)}` : about;
 };
 /** The columns that the style sheet hides in a narrow window. The heading of an opened message has them too. */
 const MINOR = new Set(["connection", "broker", "id"]);
