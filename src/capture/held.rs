@@ -1,7 +1,6 @@
 //! Messages that have to wait for later ones.
 
-use super::query::OtherHalf;
-use super::{DetachedMessage, FirstLeg, Identity, Message, RequestInfo};
+use super::{DetachedMessage, FirstLeg, Identity, Message, OtherHalf, RequestInfo};
 use crate::protocol::decode::Frame;
 use crate::protocol::tree::Tree;
 

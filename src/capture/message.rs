@@ -5,9 +5,10 @@ use std::sync::{Arc, OnceLock};
 
 use serde::{Deserialize, Serialize};
 
-use super::query::OtherHalf;
 use super::tcp::PacketRef;
-use super::{CaptureFile, Endpoint, FirstLeg, Identity, NumberedPacket, PendingRequest, Side, Summary, Time};
+use super::{
+    CaptureFile, Endpoint, FirstLeg, Identity, NumberedPacket, OtherHalf, PendingRequest, Side, Summary, Time,
+};
 use crate::inspect::matching::repair::{Asked, Suspect, is_flawed};
 use crate::inspect::partitions::asked_values;
 use crate::protocol::decode::{Frame, Heading};

@@ -6,6 +6,7 @@
 //! - `error_meaning`: is its error code a failure?
 //! - [`error_text`]: without its bytes, what does an error message say about it?
 //! - `walk`, `topic_names`, `partitions`: which topics, partitions, groups and errors does it name?
+//! - `values`: what does a field or a property hold?
 //! - [`scrub`]: what is left without names and contents?
 
 pub mod diff;
@@ -16,4 +17,5 @@ pub mod matching;
 pub(crate) mod partitions;
 pub mod scrub;
 pub(crate) mod topic_names;
+pub(crate) mod values;
 pub(crate) mod walk;

@@ -5,14 +5,13 @@ use std::sync::Arc;
 
 use super::decoded::any_in_content;
 use super::observed::Observed;
-use super::other_half::KeptColumn;
 use super::path::FieldPath;
 use super::row::Row;
 use super::syntax::Part;
 use super::text;
-use super::types::{Type, Unit};
-use super::values::{Accept, Datum, Value, Values};
 use super::vocabulary::{Getter, Level, Need, Property};
+use crate::capture::KeptColumn;
+use crate::inspect::values::{Accept, Datum, Type, Unit, Value, Values};
 use crate::inspect::walk::Place;
 use crate::protocol::layout::Marks;
 use crate::protocol::schema::Direction;
@@ -50,6 +49,11 @@ pub(super) enum Source {
 impl Column {
     pub(super) fn new(definition: Definition) -> Column {
         Column(Arc::new(definition))
+    }
+
+    /// A number that its clones share, and that no other column has as long as one of them exists.
+    pub(super) fn key(&self) -> usize {
+        Arc::as_ptr(&self.0).addr()
     }
 
     /// The name as it was written.
@@ -258,7 +262,7 @@ impl Column {
                 self.read_own(&part, accept)
             }
             (Some(_), message) => {
-                let kept = message.and_then(|message| message.other_half?.values(self));
+                let kept = message.and_then(|message| message.other_half?.values(self.key()));
                 kept.is_some_and(|kept| self.read_kept(kept, row, accept))
             }
         }

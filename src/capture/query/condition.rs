@@ -8,9 +8,8 @@ use super::is_null;
 use super::matcher::Matcher;
 use super::row::Row;
 use super::syntax::{Comparison, Operator};
-use super::types::Type;
-use super::values::{Datum, Value};
 use super::vocabulary::Level;
+use crate::inspect::values::{Datum, Type, Value};
 
 /// An expression. The syntax limits the depth of the recursions over it.
 #[derive(Clone)]

@@ -3,12 +3,11 @@
 
 use serde_json::Value as Json;
 
-use super::matcher::Number;
 use super::path::any_in_definition;
 use super::row::Row;
 use super::syntax::Part;
 use super::types::bare;
-use super::values::Datum;
+use crate::inspect::values::{Datum, Number};
 use crate::protocol::codec::scalar::Scalar;
 use crate::protocol::decode::payload::schema_registry::is_prefixed;
 use crate::protocol::decode::payload::value::{Value, Values};

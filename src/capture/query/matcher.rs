@@ -9,16 +9,9 @@ use jiff::tz::Offset;
 use regex::bytes::Regex;
 
 use super::syntax::Operator;
-use super::values::Datum;
 use crate::capture::TopicNames;
 use crate::inspect::topic_names::parse_topic_id;
-
-/// A number of an expression.
-#[derive(Clone, Copy, PartialEq, Debug)]
-pub(crate) enum Number {
-    Integer(i64),
-    Float(f64),
-}
+use crate::inspect::values::{Datum, Number};
 
 /// A comparison with a value of an expression.
 #[derive(Clone, Debug)]

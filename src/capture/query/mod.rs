@@ -22,7 +22,6 @@ mod observed;
 mod order;
 mod other_half;
 mod path;
-mod placed_values;
 mod portions;
 #[cfg(test)]
 mod record_tests;
@@ -35,29 +34,25 @@ mod syntax;
 mod tests;
 mod text;
 mod types;
-mod values;
 pub mod vocabulary;
 
 use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
+pub use crate::inspect::values::Values;
+pub(crate) use crate::inspect::values::{Datum, Type, Unit, Value, shared_name};
 pub use column::Column;
 pub use error::QueryError;
 pub use moment::{Moment, TypedTime};
 pub use names::{Names, TableNames};
 pub use order::{Order, Rank, Sorter};
-pub use other_half::{OtherHalf, Unanswered};
-pub(crate) use placed_values::shared_name;
 pub(crate) use portions::Portion;
 pub use row::{Basis, Context, Row};
 pub(crate) use rows::RowQuery;
 pub use shown::LoggedBatch;
 pub use text::{Search, TextMatch};
 pub(crate) use text::{any_in_node, has_offsets, position};
-pub(crate) use types::{Type, Unit};
-pub use values::Values;
-pub(crate) use values::{Datum, Value};
 
 use self::condition::{Check, Condition};
 use self::syntax::Literal;

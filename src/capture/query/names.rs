@@ -6,9 +6,9 @@ use std::sync::Arc;
 use super::column::{Column, Definition, Source};
 use super::path::{self, FieldPath, Found, InRecords};
 use super::syntax::{self, Part, Path};
-use super::types::Type;
 use super::vocabulary::{self, Getter, Level, Need, Property};
 use super::{Query, QueryError, resolve};
+use crate::inspect::values::Type;
 use crate::protocol::layout::{Catalogue, Layout};
 use crate::protocol::schema::{Api, Direction};
 

@@ -7,7 +7,7 @@ use super::column::Column;
 use super::condition::{Check, Condition};
 use super::row::Row;
 use super::syntax::Operator;
-use super::values::Datum;
+use crate::inspect::values::Datum;
 
 /// What happened to a column at least once.
 #[derive(Clone, Copy)]

@@ -4,10 +4,8 @@ use std::cmp::Ordering;
 use std::collections::BTreeMap;
 
 use super::column::Column;
-use super::matcher::Number;
 use super::row::Row;
-use super::types::Type;
-use super::values::{Datum, Value};
+use crate::inspect::values::{Datum, Number, Type, Value};
 use crate::protocol::layout::Catalogue;
 use crate::support::budget::{Budget, Share};
 

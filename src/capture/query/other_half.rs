@@ -1,107 +1,31 @@
-//! What a message knows about the other message of its exchange.
+//! Reads what a question needs of a message for the other message of its exchange.
 
 use super::column::Column;
-use super::placed_values::PlacedValues;
 use super::row::Row;
-use super::values::Values;
-use crate::capture::CaptureNote;
-use crate::capture::tcp::CloseReason;
+use crate::capture::{KeptColumn, OtherHalf};
+use crate::inspect::values::{PlacedValues, Values};
 
-/// The values that a question needs of a response's request, or of a request's response. The message itself is not kept.
-#[derive(Clone, Default, Debug)]
-pub struct OtherHalf {
-    values: Vec<KeptColumn>,
-    unanswered: Option<Unanswered>,
-}
-
-/// The values of one column.
-#[derive(Clone, Debug)]
-pub(super) struct KeptColumn {
-    column: Column,
-    /// Those of the whole message.
-    pub all: Values,
-    /// The same for rows. `None` if nothing asks about rows, or all rows have all values.
-    pub by_place: Option<PlacedValues>,
-}
-
-/// Why a response that is due is not in the input.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Unanswered {
-    /// The connection was closed first.
-    Closed,
-    /// The capture ends first.
-    CaptureEnded,
-    /// The frames end first.
-    InputEnded,
-    /// The capture lacks bytes that the broker sent after the request.
-    PacketsMissing,
-    /// The broker answers in order, and has answered a later request.
-    Skipped,
-}
-
-impl Unanswered {
-    /// Why the request in a note has no response. `None` if its connection was not followed to its end.
-    pub fn in_note(note: &CaptureNote) -> Option<Unanswered> {
-        let CaptureNote::Unanswered { reason, ended, may_be_missing, .. } = note else { return None };
-        Some(match (reason, ended) {
-            (CloseReason::Dropped, _) => return None,
-            _ if *may_be_missing => Unanswered::PacketsMissing,
-            (CloseReason::EndOfCapture, None) => Unanswered::CaptureEnded,
-            (CloseReason::Finished, None) => Unanswered::Skipped,
-            _ => Unanswered::Closed,
-        })
-    }
-
-    /// The reason in words.
-    pub fn text(self) -> &'static str {
-        match self {
-            Unanswered::Closed => "the connection closed",
-            Unanswered::CaptureEnded => "the capture ended",
-            Unanswered::InputEnded => "the input ended",
-            Unanswered::PacketsMissing => "packets are missing",
-            Unanswered::Skipped => "a later request was answered instead",
-        }
-    }
-}
-
-impl OtherHalf {
-    /// Reads the columns from a message, for the other message of its exchange.
-    pub fn of(row: &Row<'_>, columns: &[Column]) -> OtherHalf {
-        let read = |column: &Column| {
-            let mut all = Values::default();
-            column.collect(row, &mut all);
-            KeptColumn { column: column.clone(), all, by_place: None }
-        };
-        OtherHalf { values: columns.iter().map(read).collect(), unanswered: None }
+impl Row<'_> {
+    /// Copies the values of some columns.
+    pub fn as_other_half(&self, columns: &[Column]) -> OtherHalf {
+        OtherHalf::new(columns.iter().map(|column| self.keep(column)).collect())
     }
 
     /// Also keeps which partition each value belongs to, for the partitions and records of the other message.
-    #[must_use]
-    pub fn for_rows(mut self, row: &Row<'_>) -> OtherHalf {
-        for kept in self.values.iter_mut().filter(|kept| kept.column.differs_by_partition()) {
-            kept.by_place = Some(PlacedValues::collect(|add| kept.column.read_with_places(row, add)));
-        }
-        self
+    pub(crate) fn as_other_half_of_rows(&self, columns: &[Column]) -> OtherHalf {
+        let keep = |column: &Column| {
+            let mut kept = self.keep(column);
+            if column.differs_by_partition() {
+                kept.by_place = Some(PlacedValues::collect(|add| column.read_with_places(self, add)));
+            }
+            kept
+        };
+        OtherHalf::new(columns.iter().map(keep).collect())
     }
 
-    /// The other half of a request that has none.
-    pub fn missing(reason: Unanswered) -> OtherHalf {
-        OtherHalf { values: Vec::new(), unanswered: Some(reason) }
-    }
-
-    /// Why the response is not in the input, if it is not.
-    pub fn unanswered(&self) -> Option<Unanswered> {
-        self.unanswered
-    }
-
-    pub(super) fn values(&self, column: &Column) -> Option<&KeptColumn> {
-        self.values.iter().find(|kept| kept.column == *column)
-    }
-
-    /// The memory that it takes, in bytes.
-    pub(crate) fn memory(&self) -> usize {
-        let of_column =
-            |kept: &KeptColumn| kept.all.memory() + kept.by_place.as_ref().map_or(0, PlacedValues::memory);
-        size_of::<OtherHalf>() + self.values.iter().map(of_column).sum::<usize>()
+    fn keep(&self, column: &Column) -> KeptColumn {
+        let mut all = Values::default();
+        column.collect(self, &mut all);
+        KeptColumn { key: column.key(), all, by_place: None }
     }
 }

@@ -4,8 +4,8 @@
 
 use super::column::Column;
 use super::row::Row;
-use super::values::Values;
 use super::vocabulary::Level;
+use crate::inspect::values::Values;
 use crate::inspect::walk::Place;
 use crate::protocol::batches::Batches;
 use crate::protocol::layout::Marks;

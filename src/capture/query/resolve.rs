@@ -6,9 +6,10 @@ use super::condition::{Check, Condition};
 use super::moment::{Moment, TypedTime, epoch_unit};
 use super::names::{Purpose, Scope, Wanted, direction_named};
 use super::syntax::{Comparison, Expr, Literal, Operator, Path, Test, Value};
-use super::types::{Type, Unit, bare, regex};
+use super::types::{bare, regex};
 use super::vocabulary::{Level, Property};
 use super::{QueryError, is_null};
+use crate::inspect::values::{Type, Unit};
 use crate::support::sort::IndexSort;
 
 /// Resolves the names of an expression, and puts the conditions that are quickly evaluated first.

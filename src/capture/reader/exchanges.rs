@@ -6,9 +6,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
-use crate::capture::query::{Column, OtherHalf, Row, Unanswered};
+use crate::capture::query::{Column, Row};
 use crate::capture::tcp::Opening;
-use crate::capture::{CaptureNote, ClosedConnection, Gap, HeldMessage, Message, TopicNames};
+use crate::capture::{
+    CaptureNote, ClosedConnection, Gap, HeldMessage, Message, OtherHalf, TopicNames, Unanswered,
+};
 use crate::protocol::schema::Direction;
 use crate::support::budget::{Budget, Share};
 
@@ -124,8 +126,7 @@ impl Exchanges {
     }
 
     fn read(&self, row: &Row<'_>, columns: &[Column]) -> OtherHalf {
-        let values = OtherHalf::of(row, columns);
-        if self.is_for_rows { values.for_rows(row) } else { values }
+        if self.is_for_rows { row.as_other_half_of_rows(columns) } else { row.as_other_half(columns) }
     }
 
     /// Keeps the values of a request for its response.

@@ -3,9 +3,9 @@
 use super::entry::{EntryDecoder, IndexedMessage};
 use super::index::Index;
 use crate::cli::budget;
-use kdissect::capture::query::{Context, OtherHalf, Row, Unanswered};
+use kdissect::capture::query::{Context, Row};
 use kdissect::capture::reader::Sieve;
-use kdissect::capture::{Filter, Message};
+use kdissect::capture::{Filter, Message, OtherHalf, Unanswered};
 
 /// Whether it is known what has become of the message at `at`, if it is a request.
 pub fn can_be_judged(index: &mut Index, at: usize) -> bool {
@@ -27,7 +27,7 @@ pub fn wants(sieve: &mut Sieve, decoder: &mut EntryDecoder, index: &mut Index, a
     let other_half = match &other {
         Some(_) if of_other.is_empty() => Some(OtherHalf::default()),
         Some(other) => {
-            with_row(&filter, decoder, index, other, Some(&entry), None, |row| OtherHalf::of(row, &of_other))
+            with_row(&filter, decoder, index, other, Some(&entry), None, |row| row.as_other_half(&of_other))
         }
         // Only captures say why.
         None if entry.message.first.number == 0 => Some(OtherHalf::missing(Unanswered::InputEnded)),

@@ -1,8 +1,8 @@
 //! The last column in the list of messages: groups, topics, records and errors.
 
 use super::heading::{UNASKED, UNFINISHED, broken_off, error_text};
-use crate::capture::query::{OtherHalf, Row};
-use crate::capture::{Filter, FirstError, Identity, Message, RowFilter, Summary};
+use crate::capture::query::Row;
+use crate::capture::{Filter, FirstError, Identity, Message, OtherHalf, RowFilter, Summary};
 use crate::protocol::layout::{Catalogue, Marks};
 use crate::render::quoted::quoted;
 use crate::render::text::{CommaList, bytes_counted, count, decimal, string};

@@ -2,8 +2,8 @@
 
 use super::super::QueryError;
 use super::super::syntax::Part;
-use super::super::types::{Type, Unit};
 use super::{InRecords, has_other_name, is_index, is_list_of_partitions};
+use crate::inspect::values::{Type, Unit};
 use crate::protocol::decode::payload;
 use crate::protocol::layout::compiled::{Body, Entity, Op, Step, lower_first};
 use crate::protocol::layout::{Catalogue, Field, Layout, other_names};

@@ -16,9 +16,8 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 
 use super::row::Row;
 use super::syntax::Part;
-use super::types::Type;
-use super::values::{Accept, Datum, Value};
 use super::vocabulary::Level;
+use crate::inspect::values::{Accept, Datum, Type, Value};
 use crate::inspect::walk::{self, Found as FoundNode, Place, Places};
 use crate::protocol::layout::compiled::Entity;
 use crate::protocol::layout::{Field, Flags, Kind, Marks, builtin, other_names};

@@ -3,7 +3,7 @@
 use std::cell::OnceCell;
 use std::ops::Range;
 
-use super::super::values::Datum;
+use crate::inspect::values::Datum;
 use crate::inspect::walk::{Found, Level, Place, explanation, fields_with};
 use crate::protocol::batches::{Batches, batches};
 use crate::protocol::codec::transaction::TransactionalBatch;

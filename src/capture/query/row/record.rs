@@ -2,8 +2,8 @@
 
 use std::cell::OnceCell;
 
-use super::super::values::Datum;
 use super::RowPlace;
+use crate::inspect::values::Datum;
 use crate::protocol::codec::primitive::parsed;
 use crate::protocol::codec::record::control_key;
 use crate::protocol::decode::records::DecodedRecord;

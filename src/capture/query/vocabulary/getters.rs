@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 
 use crate::capture::Message;
 use crate::capture::query::row::{Record, Row, RowPlace};
-use crate::capture::query::values::Datum;
+use crate::inspect::values::Datum;
 use crate::inspect::walk::Walk;
 use crate::protocol::layout::Marks;
 use crate::protocol::schema::Direction::{self, Request};

@@ -10,9 +10,8 @@ use std::sync::LazyLock;
 
 use super::row::{Batch, Record, Row, RowPlace};
 use super::syntax::{Part, parse_path};
-use super::types::Type;
-use super::values::Datum;
 use crate::capture::Message;
+use crate::inspect::values::{Datum, Type};
 use crate::protocol::layout::Marks;
 use crate::protocol::schema::Direction;
 

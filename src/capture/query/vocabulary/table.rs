@@ -8,8 +8,8 @@ use super::getters::{
 };
 use super::{Level, Need, Property};
 use crate::capture::Message;
-use crate::capture::query::types::{MILLISECOND, Symbols, Type, Unit};
-use crate::capture::query::values::Datum;
+use crate::capture::query::types::MILLISECOND;
+use crate::inspect::values::{Datum, Symbols, Type, Unit};
 use crate::protocol::layout::{Marks, builtin};
 use crate::protocol::schema::Direction::{self, Request, Response};
 

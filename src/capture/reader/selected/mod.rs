@@ -13,10 +13,11 @@ use super::name_search::NameSearch;
 use super::note_scope::NoteScope;
 use super::topic_ids::{MissedTopics, ShownIds};
 use super::{Note, Outcome, SessionSink, Sieve, Sink};
-use crate::capture::query::{Basis, Column, Unanswered};
+use crate::capture::query::{Basis, Column};
 use crate::capture::tcp::Opening;
 use crate::capture::{
     CaptureFile, CaptureNote, CaptureNoteKind, ClosedConnection, Filter, Gap, Message, Segment, TopicNames,
+    Unanswered,
 };
 use legs::{Arrival, Legs};
 

@@ -9,8 +9,9 @@ use crate::cli::account::RunAccount;
 use crate::cli::exit::Error;
 use crate::cli::inputs::capture_reader::read;
 use crate::cli::inputs::sources::CaptureInput;
-use kdissect::capture::query::Unanswered;
-use kdissect::capture::{CaptureFile, CaptureNote, Message, NeededNames, SessionSink, TopicNames};
+use kdissect::capture::{
+    CaptureFile, CaptureNote, Message, NeededNames, SessionSink, TopicNames, Unanswered,
+};
 use kdissect::{Note, Sink};
 
 impl Reader<'_> {

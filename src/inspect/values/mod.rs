@@ -1,10 +1,20 @@
-//! The values that a column has.
+//! Values that have been read from a message, with their types, and copies of them that outlive the message.
+
+mod placed;
+mod types;
 
 use std::net::SocketAddr;
 use std::ops::Range;
 
-use super::matcher::Number;
-use super::types::Type;
+pub(crate) use placed::{PlacedValues, shared_name};
+pub(crate) use types::{Symbols, Type, Unit};
+
+/// A number of a message or of an expression.
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub(crate) enum Number {
+    Integer(i64),
+    Float(f64),
+}
 
 /// A value of a message, or the reason why there is none.
 #[derive(Clone, Copy, PartialEq, Debug)]
@@ -120,7 +130,7 @@ impl Values {
     }
 
     /// The value that was pushed after this number of others.
-    pub(super) fn get(&self, index: usize) -> Value<'_> {
+    fn get(&self, index: usize) -> Value<'_> {
         let Copied { value, bytes } = &self.copies[index];
         Value { datum: value.datum.with_bytes(&self.bytes[bytes.clone()]), value_type: value.value_type }
     }

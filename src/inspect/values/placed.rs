@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use super::values::{Accept, Value, Values};
+use super::{Accept, Value, Values};
 use crate::inspect::walk::Place;
 
 /// Copies of values, which can be looked up by topic and partition.
 #[derive(Clone, Default, Debug)]
-pub(super) struct PlacedValues {
+pub(crate) struct PlacedValues {
     values: Values,
     /// Sorted once all values are there.
     places: Vec<ValuePlace>,
