@@ -103,6 +103,8 @@ pub mod network;
 #[doc(hidden)]
 pub mod protocol;
 #[doc(hidden)]
+pub mod questions;
+#[doc(hidden)]
 pub mod render;
 #[doc(hidden)]
 pub mod support;
@@ -117,12 +119,13 @@ pub use dissect::{
 #[doc(inline)]
 pub use {
     capture::file::CaptureError,
-    capture::reader::{CaptureInput, Connection, Note, Outcome, Reader, Sink},
-    capture::{Message as MessageRef, TopicNames},
+    capture::reader::CaptureInput,
+    capture::{Message as MessageRef, Note, Sink, TopicNames},
     input::json_value::JsonError,
     protocol::encode::message::EncodeError,
     protocol::schema::{Direction, SchemaError},
     protocol::tree::Severity,
+    questions::reader::{Connection, Outcome, Reader},
     support::budget::Incomplete,
 };
 

@@ -6,9 +6,9 @@ use super::counts::{ValueTable, merge_error_codes};
 use super::render::columns::{Described, Figure};
 use super::rows::Counts;
 use super::{Row, Table, TableKind};
-use crate::capture::query::Column;
 use crate::protocol::layout::Catalogue;
 use crate::protocol::schema::spelling::bare;
+use crate::questions::query::Column;
 use crate::support::sort::IndexSort;
 
 /// The tables of `kdissect stats`.

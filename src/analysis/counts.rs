@@ -42,9 +42,9 @@ use super::cluster::Cluster;
 use super::events::{Event, Sent};
 use super::ledger::{Ledger, LedgerEntry, Recount};
 use super::{Table, TableChoice, TableKind};
-use crate::capture::Filter;
-use crate::capture::query::Row;
 use crate::protocol::layout::Catalogue;
+use crate::questions::Filter;
+use crate::questions::query::Row;
 use crate::support::budget::Budget;
 
 /// Collects one table.

@@ -9,10 +9,10 @@ use super::omissions::Omissions;
 use super::pipeline::{EventReceiver, EventSink, Patience};
 use super::timeline::{OverTime, Timeline};
 use super::{Table, TableChoice, TableKind, Tables};
-use crate::capture::query::Basis;
-use crate::capture::reader::{Note, SessionSink, Sink};
-use crate::capture::{CaptureNote, Filter, Message, TopicNames};
+use crate::capture::{CaptureNote, Message, Note, SessionSink, Sink, TopicNames};
 use crate::protocol::layout::Catalogue;
+use crate::questions::Filter;
+use crate::questions::query::Basis;
 use crate::support::budget::Budget;
 use crate::support::escape;
 

@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 use foldhash::{HashMap, HashMapExt};
 
 use super::{Statistics, Table, TableChoice, TableKind};
-use crate::capture::{Filter, KeptSummaries, Packet, Session, Settings, Sink, Time};
+use crate::capture::{KeptSummaries, Packet, Session, Settings, Sink, Time};
 use crate::protocol::decode::{Decoder, Frame};
 use crate::protocol::encode::frame::{HeaderValues, assemble};
 use crate::protocol::encode::record_values::{Batch, Record, Records, RecordsEntry};
@@ -16,6 +16,7 @@ use crate::protocol::layout::value::{Struct, Value};
 use crate::protocol::layout::{Catalogue, Layout};
 use crate::protocol::schema::Direction;
 use crate::protocol::tree::{Limits, Tree};
+use crate::questions::Filter;
 use crate::support::budget::Budget;
 
 /// The embedded definitions.

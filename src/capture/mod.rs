@@ -13,8 +13,7 @@
 //! - [`ConversationRule`]: what requests and responses must have in common.
 //! - [`Session`]: combines all of these, and pairs each [`Message`] with its request.
 //! - `relays`: pairs the connections on both sides of a load balancer or another relay.
-//! - [`query`]: the names by which users ask about messages, and the expressions of `--where`.
-//! - [`Reader`](reader::Reader): the one way from a capture to a [`Sink`].
+//! - [`reader`]: takes the packets of files and streams to a session, which passes its messages to a [`Sink`].
 
 pub mod batch;
 mod brokers;
@@ -25,7 +24,6 @@ mod dropped;
 mod endpoint_pair;
 mod exchange;
 pub mod file;
-mod filter;
 mod foreign_response;
 pub mod framing;
 mod gap;
@@ -43,11 +41,9 @@ mod packet_numbers;
 mod packet_runs;
 mod points;
 mod preamble;
-pub mod query;
 pub mod reader;
 mod recognition;
-mod relays;
-mod row_filter;
+pub(crate) mod relays;
 mod rules;
 mod segment;
 mod selection;
@@ -68,7 +64,6 @@ pub(crate) use endpoint_pair::EndpointPair;
 use exchange::Exchange;
 pub use exchange::{Identity, PendingRequest};
 pub use file::{Packet, PacketReader};
-pub use filter::{Filter, Host};
 pub(crate) use foreign_response::ForeignResponse;
 pub use gap::{ConnectionGap, Gap, GapKind};
 pub(crate) use handshake::FailedHandshake;
@@ -85,7 +80,6 @@ pub use packet_numbers::{CaptureFile, InFile, NumberedPacket};
 pub(crate) use points::{Crossing, PointsNote};
 pub(crate) use preamble::Preamble;
 pub use relays::{FirstLeg, LegUse};
-pub(crate) use row_filter::RowFilter;
 pub use rules::ConversationRule;
 pub(crate) use rules::Violation;
 pub use segment::{Endpoint, Segment};

@@ -141,7 +141,7 @@ impl Summary {
 
     /// Removes an error code or a throttle time that is only a guess.
     #[inline]
-    pub(super) fn drop_doubtful_error<T>(&mut self, identity: &Identity<T>) {
+    pub(crate) fn drop_doubtful_error<T>(&mut self, identity: &Identity<T>) {
         if identity.has_doubtful_error() {
             self.error = None;
         }
@@ -185,7 +185,7 @@ impl Summary {
     }
 
     /// The summary with the names that have become known since it was made.
-    pub(super) fn renamed(&self, names: &TopicNames) -> Summary {
+    pub(crate) fn renamed(&self, names: &TopicNames) -> Summary {
         let mut renamed = self.clone();
         renamed.topics.clear();
         for topic in self.topics.iter() {

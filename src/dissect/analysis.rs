@@ -5,7 +5,9 @@ use std::io;
 use crate::analysis::findings::{Check, Findings, Listener};
 use crate::analysis::render::findings::WORDING;
 use crate::analysis::{Statistics, TableChoice, TableKind};
-use crate::capture::reader::{CaptureInput, Note, Reader};
+use crate::capture::Note;
+use crate::capture::reader::CaptureInput;
+use crate::questions::reader::Reader;
 
 impl<'d> Reader<'d> {
     /// Reads captures and returns what `kdissect check` finds in them, causes first. `on_note` receives the notes

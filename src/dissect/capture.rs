@@ -10,8 +10,10 @@ use super::definitions::Definitions;
 use super::error::Result;
 use super::message::Message;
 use super::reader::Collector;
+use crate::capture::Note;
 use crate::capture::file::Merged;
-use crate::capture::reader::{Item, Items, Note, Other, Reader, Reading};
+use crate::capture::reader::{Item, Items, Other};
+use crate::questions::reader::{Reader, Reading};
 
 /// The messages of a packet capture (pcap or pcapng, optionally compressed) in chronological order. Responses
 /// are matched with their requests.

@@ -7,10 +7,10 @@ use std::path::Path;
 
 use super::{Definitions, Diagnostic, Expression, Message, Node, Result};
 use crate::capture::TopicNames;
-use crate::capture::query::{Context, LoggedBatch};
 use crate::input::log::{EntryFacts, LogFile, LogFileKind, PartKind, Segment};
 use crate::protocol::decode::{Decoder, Frame};
 use crate::protocol::tree::Tree;
+use crate::questions::query::{Context, LoggedBatch};
 use crate::render::log::text::HEADING;
 use crate::support::budget::Budget;
 

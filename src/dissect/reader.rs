@@ -6,9 +6,9 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use super::{CapturedMessage, Definitions, Message};
-use crate::capture::reader::{Note, Reader, Sink};
-use crate::capture::{self, TopicNames};
+use crate::capture::{self, Note, Sink, TopicNames};
 use crate::inspect::matching::repair::Circumstances;
+use crate::questions::reader::Reader;
 
 impl<'d> Reader<'d> {
     /// Creates a reader for all messages, with these definitions and their schemas for records.

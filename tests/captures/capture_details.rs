@@ -6,9 +6,9 @@ use crate::common;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use common::packets::{Layer, TcpSegment, wrap};
-use kdissect::capture::SessionSink;
 use kdissect::capture::{
-    CaptureNote, Filter, KeptSummaries, Message, Packet, Session, Settings, Sink, Summary, Time, TopicNames,
+    CaptureNote, KeptSummaries, Message, Packet, Session, SessionSink, Settings, Sink, Summary, Time,
+    TopicNames,
 };
 use kdissect::input::json_frame::frame_from_json;
 use kdissect::protocol::compression::Codec;
@@ -16,6 +16,7 @@ use kdissect::protocol::decode::Decoder;
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::schema::Direction;
 use kdissect::protocol::tree::Limits;
+use kdissect::questions::Filter;
 use kdissect::render::Theme;
 use kdissect::render::capture::clock::{Clock, TimeForm};
 use kdissect::render::capture::list::List;

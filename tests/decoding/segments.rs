@@ -9,7 +9,6 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
 use kdissect::capture::TopicNames;
-use kdissect::capture::query::Query;
 use kdissect::input::log::{LogFile, PartKind, Segment};
 use kdissect::protocol::compression::Codec;
 use kdissect::protocol::decode::{Decoder, Frame};
@@ -17,6 +16,7 @@ use kdissect::protocol::encode::record_values::{Batch, Record, Records, RecordsE
 use kdissect::protocol::encode::records::encode;
 use kdissect::protocol::schema::Direction;
 use kdissect::protocol::tree::Tree;
+use kdissect::questions::query::Query;
 use kdissect::render::log::LogPrinter;
 use kdissect::render::log::text::HEADING;
 use kdissect::render::message::diagnostics::malformed_texts;

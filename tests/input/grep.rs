@@ -3,7 +3,6 @@
 use std::fs;
 
 use fastrand::Rng;
-use kdissect::capture::query::{Query, Row, Search};
 use kdissect::capture::{DetachedMessage, Identity, Summary, TopicNames};
 use kdissect::protocol::compression::Codec;
 use kdissect::protocol::decode::records::DecodedRecord;
@@ -12,6 +11,7 @@ use kdissect::protocol::encode::record_values::{self, Batch, Header, Record};
 use kdissect::protocol::encode::records::encode;
 use kdissect::protocol::schema::Direction;
 use kdissect::protocol::tree::{Limits, Tree};
+use kdissect::questions::query::{Query, Row, Search};
 
 use crate::common::batches::{batch, produce_body};
 use crate::common::program::{Run, kdissect};

@@ -3,10 +3,12 @@
 use std::fs::File;
 use std::path::PathBuf;
 
-use kdissect::capture::SessionSink;
-use kdissect::capture::query::Query;
-use kdissect::capture::{Filter, KeptSummaries, Message, PacketReader, Session, Settings, Sink, TopicNames};
+use kdissect::capture::{
+    KeptSummaries, Message, PacketReader, Session, SessionSink, Settings, Sink, TopicNames,
+};
 use kdissect::protocol::tree::Limits;
+use kdissect::questions::Filter;
+use kdissect::questions::query::Query;
 use serde_json::Value as Json;
 
 use crate::common;

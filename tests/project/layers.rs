@@ -6,7 +6,17 @@ use std::path::{Path, PathBuf};
 
 /// The parts of the library in order, and its public API. They are described in `docs/architecture.md`.
 const PARTS: &[&str] = &[
-    "support", "protocol", "inspect", "input", "capture", "render", "analysis", "learn", "network", "dissect",
+    "support",
+    "protocol",
+    "inspect",
+    "input",
+    "capture",
+    "questions",
+    "render",
+    "analysis",
+    "learn",
+    "network",
+    "dissect",
 ];
 
 /// The modules of `protocol` in order.

@@ -5,10 +5,10 @@ use std::io;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use kdissect::capture::query::{Query, Row};
 use kdissect::protocol::encode::frame::{HeaderValues, assemble};
 use kdissect::protocol::encode::{realistic, sample};
 use kdissect::protocol::schema::{Api, Direction};
+use kdissect::questions::query::{Query, Row};
 use kdissect::{MessageRef, Reader, Sink, TopicNames};
 use serde_json::Value;
 

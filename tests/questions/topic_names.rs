@@ -4,7 +4,8 @@ use std::io;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 
 use fastrand::Rng;
-use kdissect::capture::{Filter, NeededNames, Reach, SessionSink};
+use kdissect::capture::{NeededNames, Reach, SessionSink};
+use kdissect::questions::Filter;
 use kdissect::{CaptureInput, MessageRef, Reader, Sink, TopicNames};
 use serde_json::json;
 

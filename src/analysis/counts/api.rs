@@ -8,8 +8,8 @@ use crate::analysis::events::{Event, Sent, error_name};
 use crate::analysis::ledger::Ledger;
 use crate::analysis::rows::{Counts, Rows, account};
 use crate::analysis::{Api, ResponseLatencies, Table};
-use crate::capture::Filter;
 use crate::protocol::schema::Direction;
+use crate::questions::Filter;
 use crate::support::budget::{self, Account, Budget};
 use crate::support::sort::IndexSort;
 

@@ -9,7 +9,8 @@ use crate::analysis::events::{Closed, Event, Sent};
 use crate::analysis::ledger::Ledger;
 use crate::analysis::rows::{Counts, Rows, account};
 use crate::analysis::{Table, TlsParameters};
-use crate::capture::{ConnectionEnd, Duration, Endpoint, Filter};
+use crate::capture::{ConnectionEnd, Duration, Endpoint};
+use crate::questions::Filter;
 use crate::support::budget::{self, Budget};
 
 /// The counts of a connection.

@@ -8,7 +8,7 @@ use crate::analysis::cluster::Cluster;
 use crate::analysis::events::Event;
 use crate::analysis::ledger::Ledger;
 use crate::analysis::rows::Rows;
-use crate::capture::Filter;
+use crate::questions::Filter;
 use crate::support::budget::{Budget, HeapSize};
 
 /// Connections from a host to a broker that failed in the same way.

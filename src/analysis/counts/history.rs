@@ -6,7 +6,8 @@ use crate::analysis::events::Election;
 use crate::analysis::ledger::Ledger;
 use crate::analysis::rows::{Counts, Top};
 use crate::analysis::{OffsetRanges, Row, Table};
-use crate::capture::{Duration, Filter, Time, elapsed};
+use crate::capture::{Duration, Time, elapsed};
+use crate::questions::Filter;
 
 /// A time in which the leader, the replicas and the ISR of a partition were the same.
 #[derive(Default, Debug)]

@@ -2,10 +2,10 @@
 
 use crate::analysis::testing::{CATALOGUE, Conversation, Set, counted, records};
 use crate::analysis::{GroupCounts, PartitionCounts, Statistics, Table, TableChoice, TableKind};
-use crate::capture::Filter;
 use crate::protocol::encode::record_values::{Batch, Record, Records};
 use crate::protocol::layout::value::Value::{self, Int};
 use crate::protocol::schema::Direction;
+use crate::questions::Filter;
 use crate::support::budget::Budget;
 
 type Talk = Conversation<Statistics<'static>>;

@@ -9,8 +9,8 @@ use crate::analysis::events::{Details, Event, Exchange, Fetch, Fetched, Outcome,
 use crate::analysis::ledger::{Ledger, Recount};
 use crate::analysis::rows::{Counts, Rows};
 use crate::analysis::users::UserSets;
-use crate::capture::Filter;
 use crate::protocol::api_keys::SHARE_ACKNOWLEDGE;
+use crate::questions::Filter;
 use crate::support::budget::{Budget, HeapSize};
 
 /// A row of the table of topics or of partitions.

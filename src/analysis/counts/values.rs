@@ -8,9 +8,9 @@ mod shares;
 use crate::analysis::rows::{Counts, Rows, account};
 use crate::analysis::{Latencies, Row as TableRow};
 use crate::capture::TopicNames;
-use crate::capture::query::vocabulary::Level;
-use crate::capture::query::{Column, Row, Type};
 use crate::protocol::schema::Direction;
+use crate::questions::query::vocabulary::Level;
+use crate::questions::query::{Column, Row, Type};
 use crate::support::budget::{self, Account, Budget};
 use half::{Half, HalfReader, named};
 

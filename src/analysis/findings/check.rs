@@ -23,9 +23,9 @@ use crate::analysis::events::{Details, Event, Exchange, Outcome};
 use crate::analysis::ledger::{Ledger, summary};
 use crate::analysis::pipeline::{EventReceiver, EventSink, Patience};
 use crate::analysis::profiles::{Profiles, Purpose};
-use crate::capture::reader::{Note, SessionSink, Sink};
-use crate::capture::{CaptureNote, Filter, Message, TopicNames};
+use crate::capture::{CaptureNote, Message, Note, SessionSink, Sink, TopicNames};
 use crate::protocol::layout::Catalogue;
+use crate::questions::Filter;
 use crate::support::budget::Budget;
 
 /// The number of notes about captures from several hosts that a report repeats. The busiest paths come first.

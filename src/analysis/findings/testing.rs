@@ -4,9 +4,9 @@ pub(super) use super::Severity::{Error, Info, Warning};
 use super::{Check, Finding, Severity, Wording};
 pub(super) use crate::analysis::testing::records;
 use crate::analysis::testing::{CATALOGUE, Conversation, Set};
-use crate::capture::Filter;
 pub(super) use crate::protocol::layout::value::Value;
 use crate::protocol::schema::Direction;
+use crate::questions::Filter;
 use crate::support::budget::Budget;
 
 pub(super) type Talk = Conversation<Check<'static>>;

@@ -28,15 +28,16 @@ use super::ledger::{Ledger, LedgerEntry, Move};
 use super::names::short;
 use super::omissions::Omissions;
 use super::pipeline::{EventReceiver, EventSink, Patience};
-use crate::capture::query::Basis;
 use crate::capture::tcp::Opening;
 use crate::capture::{
-    CaptureNote, ClosedConnection, Duration, Endpoint, Filter, Message, Note, Period, Reach, SessionSink,
-    Side, Sink, Time, TopicNames, elapsed,
+    CaptureNote, ClosedConnection, Duration, Endpoint, Message, Note, Period, Reach, SessionSink, Side, Sink,
+    Time, TopicNames, elapsed,
 };
 use crate::protocol::api_keys::{FETCH, JOIN_GROUP, SASL_AUTHENTICATE};
 use crate::protocol::layout::Catalogue;
 use crate::protocol::schema::Direction;
+use crate::questions::Filter;
+use crate::questions::query::Basis;
 use crate::support::budget::{Budget, HeapSize, Table};
 use answers::KnownTopic;
 pub use event::Event;

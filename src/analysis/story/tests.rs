@@ -2,8 +2,9 @@
 
 use super::{Audience, Event, Selection, Story};
 use crate::analysis::testing::{CATALOGUE, Conversation, records};
-use crate::capture::{Filter, Time};
+use crate::capture::Time;
 use crate::protocol::layout::value::Value;
+use crate::questions::Filter;
 
 /// The client and the text of each event.
 type Told = Vec<(String, String)>;

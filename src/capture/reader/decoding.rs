@@ -1,15 +1,15 @@
 //! Passes the items of captures to a session. This is the part of a reading that stays in the decoding thread.
 
+use super::CaptureInput;
 use super::items::{Item, Items, Other};
 use super::read_ahead::ReadAhead;
-use super::{CaptureInput, Note, SessionSink};
 use crate::capture::file::Merged;
-use crate::capture::{CaptureNote, PointsNote, Session, Settings};
+use crate::capture::{CaptureNote, Note, PointsNote, Session, SessionSink, Settings};
 use crate::protocol::layout::Catalogue;
 use crate::support::budget::Budget;
 
 /// A session, and what its inputs have had so far.
-pub(super) struct CaptureDecoder<'d> {
+pub(crate) struct CaptureDecoder<'d> {
     pub session: Session<'d>,
     /// The names of the inputs, for notes.
     pub input_names: Vec<String>,

@@ -72,7 +72,7 @@ impl CaptureInput {
     }
 
     /// The names of captures, for notes.
-    pub(super) fn names(inputs: &[CaptureInput]) -> Vec<String> {
+    pub(crate) fn names(inputs: &[CaptureInput]) -> Vec<String> {
         inputs.iter().map(|input| input.name.clone()).collect()
     }
 
@@ -99,7 +99,7 @@ impl CaptureInput {
     }
 
     /// The packets of captures for another reading, unless one can be read only once.
-    pub(super) fn merge_again<'r>(inputs: &[CaptureInput]) -> Option<Merge<Box<dyn Read + Send + 'r>>> {
+    pub(crate) fn merge_again<'r>(inputs: &[CaptureInput]) -> Option<Merge<Box<dyn Read + Send + 'r>>> {
         let mut sources = Vec::new();
         for input in inputs {
             let Source::Repeatable(open) = &input.source else { return None };
@@ -131,7 +131,7 @@ impl CaptureInput {
     }
 
     /// The packets of captures in the order of time. Streams are read through `stream`.
-    pub(super) fn merge<'r>(
+    pub(crate) fn merge<'r>(
         inputs: Vec<CaptureInput>,
         stream: &dyn Fn(Bytes) -> Box<dyn Read + 'r>,
     ) -> Merge<Box<dyn Read + 'r>> {

@@ -25,7 +25,7 @@ mod recent;
 mod routes;
 mod suspect;
 
-pub(super) use pairing::Pairing;
+pub(crate) use pairing::Pairing;
 
 use super::Endpoint;
 
@@ -52,7 +52,7 @@ pub enum LegUse {
 
 /// What a connection is.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Leg {
+pub(crate) enum Leg {
     /// Its messages are those of its own client.
     Original,
     /// It repeats the messages of another connection.

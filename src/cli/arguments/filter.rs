@@ -12,9 +12,9 @@ use super::similar_names::did_you_mean;
 use super::{api_versions, settings};
 use crate::cli::exit::Error;
 use crate::cli::terminal::streams::{say, say_lines};
-use kdissect::capture::query::{Moment, Names, Query, QueryError, Search, TypedTime};
-use kdissect::capture::{Filter, Host};
 use kdissect::protocol::schema::Direction;
+use kdissect::questions::query::{Moment, Names, Query, QueryError, Search, TypedTime};
+use kdissect::questions::{Filter, Host};
 use kdissect::render::capture::clock::TimeForm;
 use kdissect::support::escape;
 

@@ -13,13 +13,13 @@ use crate::cli::inputs::matching_messages::{Found, read_messages};
 use crate::cli::inputs::packet_files::{Failure, OutputFile, decrypt_item, read_packets, refuse_streams};
 use crate::cli::output::output_files;
 use crate::cli::terminal::streams::{Output, say};
-use kdissect::capture::SessionSink;
 use kdissect::capture::file::PacketWriter;
-use kdissect::capture::reader::PacketItem;
 use kdissect::capture::tcp::{ConnectionId, Flow, Opening, PacketRef};
 use kdissect::capture::tls::{PlainReceiver, SyntheticPackets, TlsStreams};
-use kdissect::capture::{ClosedConnection, Filter, Message, SelectedConnections, TopicNames};
+use kdissect::capture::{ClosedConnection, Message, SelectedConnections, SessionSink, TopicNames};
 use kdissect::protocol::layout::Catalogue;
+use kdissect::questions::Filter;
+use kdissect::questions::reader::PacketItem;
 use kdissect::{Note, Sink};
 
 const EXAMPLES: &str = "\

@@ -9,8 +9,8 @@ use crate::cli::inputs::key_log::key_log;
 use crate::cli::inputs::packet_files::{Failure, OutputFile, decrypt_item, read_packets, refuse_streams};
 use crate::cli::terminal::streams::{Output, say};
 use kdissect::capture::file::PacketWriter;
-use kdissect::capture::reader::PacketItem;
 use kdissect::capture::tls::{NoReceiver, SyntheticPackets, TlsCounts, TlsStreams};
+use kdissect::questions::reader::PacketItem;
 
 const EXAMPLES: &str = "\
 Anyone who has the output can read its traffic, including passwords.

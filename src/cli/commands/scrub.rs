@@ -14,16 +14,16 @@ use crate::cli::inputs::matching_messages::Found;
 use crate::cli::inputs::packet_files::{Failure, OutputFile, refuse_streams};
 use crate::cli::inputs::sources::captures;
 use crate::cli::terminal::streams::{Output, say};
-use kdissect::capture::SessionSink;
 use kdissect::capture::tcp::{ConnectionId, Opening, PacketRef};
 use kdissect::capture::tls::Replica;
 use kdissect::capture::{
-    CaptureNote, ClosedConnection, Endpoint, Filter, Identity, Message, Segment, SelectedConnections,
+    CaptureNote, ClosedConnection, Endpoint, Identity, Message, Segment, SelectedConnections, SessionSink,
     TopicNames,
 };
 use kdissect::inspect::scrub::{Losses, Scrubber};
 use kdissect::protocol::layout::{Catalogue, Node};
 use kdissect::protocol::tree::Limits;
+use kdissect::questions::Filter;
 use kdissect::support::budget::Share;
 use kdissect::support::output_file::{self, Access};
 use kdissect::support::{escape, text_file};

@@ -5,7 +5,7 @@ use crate::cli::exit::Error;
 use crate::cli::inputs::rows::has_records;
 use crate::cli::inputs::sources::Source;
 use crate::cli::terminal::streams::say;
-use kdissect::capture::query::Query;
+use kdissect::questions::query::Query;
 use kdissect::render::printer::Form;
 
 /// Checks `--topic`, which filters captures, and names the topic of log files and of parts of messages.

@@ -9,14 +9,14 @@ use crate::cli::exit::Error;
 use crate::cli::inputs::capture_reader::say_notes;
 use crate::cli::inputs::sources::Source;
 use crate::cli::terminal::streams::say;
-use kdissect::capture::Filter;
-use kdissect::capture::query::{Basis, Query};
-use kdissect::capture::reader::{FrameMessages, FrameSelection};
 use kdissect::input::frame_stream::FrameStream;
 use kdissect::input::frames::{Frames, Identified};
 use kdissect::protocol::decode::Decoder;
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::tree::Tree;
+use kdissect::questions::Filter;
+use kdissect::questions::query::{Basis, Query};
+use kdissect::questions::reader::{FrameMessages, FrameSelection};
 use kdissect::support::budget::Share;
 
 /// Selects frames by `--where`, `--message`, `--errors` and the like, as `kdissect list` does.

@@ -6,12 +6,12 @@ use super::repair::Examined;
 use super::{Diagnostics, Dissector, RunError};
 use crate::cli::budget;
 use crate::cli::exit::Error;
-use kdissect::capture::query::Context;
 use kdissect::input::frame_stream::{FrameStream, Streamed};
 use kdissect::input::frames::{Identified, LOST, NO_SIZE};
 use kdissect::inspect::matching::names::alternatives;
 use kdissect::inspect::matching::repair::Suspect;
 use kdissect::protocol::tree::Tree;
+use kdissect::questions::query::Context;
 use kdissect::render::printer::AboutFrame;
 
 impl Dissector<'_> {

@@ -2,12 +2,12 @@
 
 use crate::cli::budget;
 use kdissect::capture::TopicNames;
-use kdissect::capture::query::{Context, LoggedBatch, Query};
 use kdissect::input::log::LogFile;
 use kdissect::protocol::decode::Decoder;
 use kdissect::protocol::decode::records::Ending;
 use kdissect::protocol::schema::Topic;
 use kdissect::protocol::tree::Tree;
+use kdissect::questions::query::{Context, LoggedBatch, Query};
 
 /// The batches of a segment that match an expression.
 pub struct WantedBatches {

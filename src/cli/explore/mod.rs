@@ -37,9 +37,9 @@ use self::screen::Screen;
 use self::state::Explorer;
 use super::exit::{Error, Outcome};
 use crate::cli::inputs::capture_reader::NODES;
-use kdissect::capture::Filter;
 use kdissect::protocol::decode::Decoder;
 use kdissect::protocol::layout::Catalogue;
+use kdissect::questions::Filter;
 use kdissect::render::Theme;
 use kdissect::render::capture::clock::TimeForm;
 

@@ -76,7 +76,7 @@ pub struct Explorer {
     /// The text that was searched last, in lower case.
     pub(super) searched: String,
     /// The same text as `--grep` finds it in values.
-    pub(super) grep: Option<kdissect::capture::query::Search>,
+    pub(super) grep: Option<kdissect::questions::query::Search>,
     /// The search, until it ends.
     pub search: Option<Search>,
     /// The filter as it was entered.
@@ -195,7 +195,7 @@ impl Explorer {
             Purpose::Search if text.is_empty() => self.search(true),
             Purpose::Search => {
                 self.searched = text.to_lowercase();
-                self.grep = kdissect::capture::query::Search::of_text(&text);
+                self.grep = kdissect::questions::query::Search::of_text(&text);
                 self.search(true);
             }
             Purpose::Filter => match parse_filter(&text, self.catalogue) {

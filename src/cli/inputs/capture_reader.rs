@@ -11,11 +11,11 @@ use crate::cli::terminal::pager;
 use crate::cli::terminal::progress::Progress;
 use crate::cli::terminal::streams::{say, say_wrapped};
 use crate::cli::{budget, signals};
-use kdissect::capture::reader::FrameInput;
-pub use kdissect::capture::reader::NODES;
 use kdissect::capture::tls::KeyLog;
 use kdissect::input::frames::Stated;
 use kdissect::protocol::layout::Catalogue;
+use kdissect::questions::reader::FrameInput;
+pub use kdissect::questions::reader::NODES;
 use kdissect::{CaptureInput, Outcome, Reader, Sink};
 
 /// A reader with the ports and key logs of the options.

@@ -9,8 +9,8 @@ use crate::cli::account::RunAccount;
 use crate::cli::arguments::options::{InputArg, InputArgs};
 use crate::cli::exit::Error;
 use kdissect::capture::file::is_capture;
-use kdissect::capture::reader::FrameInput;
 use kdissect::input::titles::Title;
+use kdissect::questions::reader::FrameInput;
 
 /// The dumps of one file or argument. A binary file is one dump.
 pub struct Dumps {

@@ -15,14 +15,14 @@ use crate::cli::output::output_files;
 use crate::cli::signals;
 use crate::cli::terminal::streams::say;
 use kdissect::Sink;
-use kdissect::capture::query::Column;
-use kdissect::capture::reader::FrameInput;
-use kdissect::capture::reader::{WHOLE_MESSAGES, begins_with_messages};
 use kdissect::capture::tls::KeyLog;
-use kdissect::capture::{CaptureFile, Filter, KeptSummaries, NeededNames};
+use kdissect::capture::{CaptureFile, KeptSummaries, NeededNames};
 use kdissect::input::frames::Stated;
 use kdissect::protocol::decode::frame::{MIN_RESPONSE_SIZE, bad_size, other_format};
 use kdissect::protocol::layout::Catalogue;
+use kdissect::questions::Filter;
+use kdissect::questions::query::Column;
+use kdissect::questions::reader::{FrameInput, WHOLE_MESSAGES, begins_with_messages};
 
 /// The definitions and the filter that the arguments name.
 ///

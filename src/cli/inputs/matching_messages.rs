@@ -10,11 +10,11 @@ use crate::cli::account::RunAccount;
 use crate::cli::arguments::filter::FilterArgs;
 use crate::cli::budget;
 use crate::cli::exit::Error;
-use kdissect::capture::SessionSink;
-use kdissect::capture::reader::WHOLE_MESSAGES;
 use kdissect::capture::tcp::Opening;
-use kdissect::capture::{Filter, Message, SelectedConnections, Selection, TopicNames};
+use kdissect::capture::{Message, SelectedConnections, Selection, SessionSink, TopicNames};
 use kdissect::protocol::layout::Catalogue;
+use kdissect::questions::Filter;
+use kdissect::questions::reader::WHOLE_MESSAGES;
 use kdissect::support::budget::{Account, Share};
 use kdissect::{Note, Outcome, Sink};
 

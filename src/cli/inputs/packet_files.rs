@@ -9,8 +9,8 @@ use crate::cli::exit::{Error, Outcome};
 use crate::cli::output::output_files;
 use crate::cli::terminal::streams::{Output, say, written};
 use kdissect::Reader;
-use kdissect::capture::reader::PacketItem;
 use kdissect::capture::tls::{PlainReceiver, TlsStreams};
+use kdissect::questions::reader::PacketItem;
 use kdissect::support::escape;
 
 /// Where to write a capture.

@@ -16,7 +16,6 @@ use crate::cli::exit::Error;
 use crate::cli::terminal::streams::say;
 pub use kdissect::CaptureInput;
 use kdissect::capture::file::recognize;
-use kdissect::capture::reader::FrameInput;
 use kdissect::input::log::content::{HEAD, has_redpanda_segment, is_segment};
 use kdissect::input::log::{Listing, LogFile, LogFileKind};
 use kdissect::input::packed_files::{MAX_POINTER_LEN, PackedFile};
@@ -25,6 +24,7 @@ use kdissect::input::titles::{Extent, Title, titles};
 use kdissect::inspect::matching::ranking::as_segment;
 use kdissect::protocol::decode::{Frame, payload};
 use kdissect::protocol::layout::Catalogue;
+use kdissect::questions::reader::FrameInput;
 use kdissect::support::escape;
 
 /// The bytes of one input.

@@ -11,10 +11,10 @@ use serde::{Deserialize, Serialize};
 
 use super::edit::length_of;
 use super::{Decoded, Draft, Edit, catalogue};
-use crate::capture::query::{Context, Query, Row};
 use crate::capture::{DetachedMessage, Identity, Summary, TopicNames};
 use crate::learn::tour::BuiltinTour;
 use crate::protocol::layout::builtin;
+use crate::questions::query::{Context, Query, Row};
 use crate::support::budget::Budget;
 
 macro_rules! files {

@@ -2,12 +2,12 @@
 
 use std::io;
 
-use crate::capture::reader::{Note, Reader, Sink};
-use crate::capture::{self, TopicNames};
+use crate::capture::{self, Note, Sink, TopicNames};
 use crate::protocol::decode::{Frame, Heading};
 use crate::protocol::layout::Catalogue;
 use crate::protocol::schema::Direction;
 use crate::protocol::tree::Tree;
+use crate::questions::reader::Reader;
 
 /// A message of a conversation.
 pub struct Message {

@@ -1,9 +1,10 @@
 //! The last column in the list of messages: groups, topics, records and errors.
 
 use super::heading::{UNASKED, UNFINISHED, broken_off, error_text};
-use crate::capture::query::Row;
-use crate::capture::{Filter, FirstError, Identity, Message, OtherHalf, RowFilter, Summary};
+use crate::capture::{FirstError, Identity, Message, OtherHalf, Summary};
 use crate::protocol::layout::{Catalogue, Marks};
+use crate::questions::query::Row;
+use crate::questions::{Filter, RowFilter};
 use crate::render::quoted::quoted;
 use crate::render::text::{CommaList, bytes_counted, count, decimal, string};
 use crate::render::theme::{Canvas, Role, Theme};

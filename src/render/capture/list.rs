@@ -3,10 +3,11 @@
 use super::clock::{Clock, write_duration};
 use super::details::{ShownError, details_with, plain, role_of_error, write_name};
 use super::heading::{arrow, client_name, write_endpoint};
-use crate::capture::query::{Query, Row};
-use crate::capture::{CaptureFile, Filter, Identity, Message};
+use crate::capture::{CaptureFile, Identity, Message};
 use crate::protocol::layout::Catalogue;
 use crate::protocol::schema::Direction;
+use crate::questions::Filter;
+use crate::questions::query::{Query, Row};
 use crate::render::fit::columns;
 use crate::render::lists::Chosen;
 use crate::render::message::value_roles::excerpt;

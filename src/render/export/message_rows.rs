@@ -9,13 +9,14 @@ use super::record_json::RecordJson;
 use super::rows::{Origin, RowReceiver};
 use super::selection::{RowCounts, RowSelection};
 use super::table::{Cell, Table};
-use crate::capture::query::row::RowPlace;
-use crate::capture::query::{Context, Query, Row};
-use crate::capture::{Message, RowFilter};
+use crate::capture::Message;
 use crate::protocol::decode::records::DecodedRecord;
 use crate::protocol::decode::{Decoder, Interpretation};
 use crate::protocol::layout::{Catalogue, Marks};
 use crate::protocol::tree::{Limits, Tree};
+use crate::questions::RowFilter;
+use crate::questions::query::row::RowPlace;
+use crate::questions::query::{Context, Query, Row};
 use crate::support::budget::Budget;
 
 /// The maximum number of tree nodes in memory for the records of a message, 16 bytes each. Larger messages are

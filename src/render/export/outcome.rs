@@ -3,10 +3,10 @@
 use std::collections::HashMap;
 
 use crate::capture::TopicNames;
-use crate::capture::query::row::Outcome;
 use crate::inspect::walk::{Place, Places, Walk};
 use crate::protocol::layout::Marks;
 use crate::protocol::tree::{Data, Tree};
+use crate::questions::query::row::Outcome;
 
 /// The outcomes for all partitions of a message.
 pub(super) struct Outcomes {

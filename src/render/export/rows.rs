@@ -9,12 +9,12 @@ use super::outcome::Outcomes;
 use super::selection::{RowCounts, RowSelection};
 use super::table::{Cell, Table};
 use super::waiting::{Waiting, WaitingMessage};
-use crate::capture::query::row::Outcome;
-use crate::capture::query::{Context, Row};
 use crate::capture::{Message, Time, TopicNames};
 use crate::protocol::api_keys::PRODUCE;
 use crate::protocol::layout::Catalogue;
 use crate::protocol::schema::Direction;
+use crate::questions::query::row::Outcome;
+use crate::questions::query::{Context, Row};
 use crate::support::budget::{Budget, Share};
 
 /// What is incomplete if records exceed the budget.

@@ -7,11 +7,11 @@ use super::message_rows::{each_record, json_of_records};
 use super::rows::{NOT_DECODED, Origin, RowReceiver, Rows};
 use super::table::Table;
 use crate::capture::TopicNames;
-use crate::capture::query::{Context, LoggedBatch, Row};
 use crate::input::log::{LogFile, PartKind};
 use crate::protocol::decode::Decoder;
 use crate::protocol::layout::Node;
 use crate::protocol::tree::{Limits, Tree};
+use crate::questions::query::{Context, LoggedBatch, Row};
 use crate::render::message::diagnostics::malformed_texts;
 use crate::support::budget::Share;
 

@@ -1,8 +1,9 @@
 //! The rows of a selected message that match the filter themselves.
 
 use super::table::Table;
-use crate::capture::query::Query;
-use crate::capture::{Filter, Message, RowFilter};
+use crate::capture::Message;
+use crate::questions::query::Query;
+use crate::questions::{Filter, RowFilter};
 
 /// Options that select rows.
 #[derive(Clone, Default, Debug)]

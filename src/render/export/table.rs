@@ -1,6 +1,6 @@
 //! The tables and their columns.
 
-use crate::capture::query::TableNames;
+use crate::questions::query::TableNames;
 
 /// A table. The order is that of [`Table::ALL`].
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]

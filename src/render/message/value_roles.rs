@@ -1,8 +1,8 @@
 //! The roles within the value of a field, which give it its colors on a terminal.
 
 use super::value::split_encoding;
-use crate::capture::query::{Search, TextMatch};
 use crate::protocol::layout::Kind;
+use crate::questions::query::{Search, TextMatch};
 use crate::render::View;
 use crate::render::quoted::escaped_text;
 use crate::render::theme::{Role, Span};

@@ -9,10 +9,10 @@ mod truncation;
 
 use std::io;
 
-use kdissect::capture::reader::FrameInput;
 use kdissect::input::frames::Stated;
 use kdissect::input::text::{self, Content};
 use kdissect::protocol::schema::Direction;
+use kdissect::questions::reader::FrameInput;
 use kdissect::render::message::repair::Hints;
 use kdissect::{MessageRef, Note, Reader, Sink, TopicNames};
 

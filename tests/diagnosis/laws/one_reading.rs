@@ -6,8 +6,8 @@ use std::io::Cursor;
 
 use kdissect::analysis::findings::Check;
 use kdissect::analysis::render::findings::WORDING;
-use kdissect::capture::Filter;
 use kdissect::findings::{Finding, Findings};
+use kdissect::questions::Filter;
 use kdissect::statistics::TableKind;
 use kdissect::support::budget::Budget;
 use kdissect::{CaptureInput, Reader};

@@ -3,11 +3,11 @@
 
 use kdissect::capture::SessionSink;
 use kdissect::capture::file::is_capture;
-use kdissect::capture::query::{Context, Row};
 use kdissect::capture::{
     CaptureNote, Endpoint, Layers, Message, Packet, PacketReader, Segment, Session, Settings, Sink, Time,
     TopicNames,
 };
+use kdissect::questions::query::{Context, Row};
 use kdissect::render::Theme;
 use kdissect::render::capture::clock::{Clock, TimeForm};
 use kdissect::render::capture::list::List;

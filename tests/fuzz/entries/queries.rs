@@ -1,6 +1,6 @@
 //! Parses text as an expression for `--where`, as a column, and as `--fields`. The place of an error must be in it.
 
-use kdissect::capture::query::{Names, Query};
+use kdissect::questions::query::{Names, Query};
 use kdissect::render::message::outline::Selection;
 
 use super::CATALOGUE;

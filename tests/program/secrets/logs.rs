@@ -1,7 +1,6 @@
 //! Records with secrets, from the metadata log and from Connect's topic, in log files and in messages.
 
 use kdissect::capture::TopicNames;
-use kdissect::capture::query::Query;
 use kdissect::input::log::{LogFile, LogFileKind, Segment};
 use kdissect::protocol::decode::{Decoder, Frame};
 use kdissect::protocol::encode::message::encode;
@@ -10,6 +9,7 @@ use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::layout::compile::compile;
 use kdissect::protocol::schema::{Direction, Topic};
 use kdissect::protocol::tree::Tree;
+use kdissect::questions::query::Query;
 use kdissect::render::log::json::write_segment_part;
 use kdissect::render::log::text::{HEADING, LogWriter};
 use kdissect::render::message::diagnostics::malformed_texts;

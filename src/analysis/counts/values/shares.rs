@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::half::{Half, Location, Part};
-use crate::capture::query::vocabulary::Level;
+use crate::questions::query::vocabulary::Level;
 
 /// The key of what has no value.
 const NO_VALUE: &str = "null";

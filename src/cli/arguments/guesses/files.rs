@@ -12,9 +12,9 @@ use crate::cli::arguments::word_roles::CommandLine;
 use crate::cli::inputs::pasted_text::{TEXT_HEAD, shows_packets};
 use crate::cli::inputs::rows::{has_records, log_file};
 use kdissect::capture::file::recognize;
-use kdissect::capture::query::Query;
 use kdissect::input::log::files_in;
 use kdissect::protocol::layout::Catalogue;
+use kdissect::questions::query::Query;
 
 /// The formats that log files do not have.
 const ONLY_FOR_MESSAGES: [&str; 4] = ["svg", "markdown", "asciidoc", "raw"];

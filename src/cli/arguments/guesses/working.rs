@@ -11,8 +11,8 @@ use crate::cli::arguments::filter::numbers;
 use crate::cli::arguments::secrets::hide;
 use crate::cli::arguments::word_roles::{CommandLine, Role, Word, option};
 use crate::cli::commands::stats;
-use kdissect::capture::query::Query;
 use kdissect::protocol::layout::Catalogue;
+use kdissect::questions::query::Query;
 
 /// The options that stand in for a file.
 const INPUTS: [&str; 3] = ["--hex", "--base64", "--explain"];

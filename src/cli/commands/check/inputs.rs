@@ -14,8 +14,6 @@ use crate::cli::inputs::sources::{Input, LogBytes, LogInput, Source, sources};
 use crate::cli::terminal::streams::{say, written};
 use kdissect::analysis::findings::{Check, Conformance, Listener};
 use kdissect::analysis::render::findings::Origin;
-use kdissect::capture::Filter;
-use kdissect::capture::reader::FrameInput;
 use kdissect::input::conversation::Reason;
 use kdissect::input::frames::{Frames, LOST, NO_SIZE};
 use kdissect::protocol::codec::hex;
@@ -23,6 +21,8 @@ use kdissect::protocol::decode::Decoder;
 use kdissect::protocol::decode::frame::other_format;
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::tree::{Limits, Tree};
+use kdissect::questions::Filter;
+use kdissect::questions::reader::FrameInput;
 use kdissect::render::capture::clock::TimeForm;
 
 /// Inputs that are open.

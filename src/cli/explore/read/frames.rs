@@ -8,13 +8,13 @@ use super::super::index::InputFile;
 use super::{Reader, add, failed};
 use crate::cli::exit::Error;
 use crate::cli::inputs::sources::Input;
-use kdissect::capture::reader::FrameInput;
 use kdissect::input::conversation::Reason;
 use kdissect::input::frame_stream::FrameStream;
 use kdissect::input::frames::LOST;
 use kdissect::inspect::matching::repair::Circumstances;
 use kdissect::protocol::decode::Heading;
 use kdissect::protocol::schema::Direction;
+use kdissect::questions::reader::FrameInput;
 
 impl Reader<'_> {
     /// Adds the frames of an input that is in memory.

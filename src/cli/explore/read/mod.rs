@@ -17,11 +17,11 @@ use crate::cli::inputs::capture_reader::{NODES, reader_with};
 use crate::cli::inputs::key_log::key_log;
 use crate::cli::inputs::sources::{Source, sources};
 use kdissect::capture::Message;
-use kdissect::capture::reader::FrameReader;
 use kdissect::capture::tls::KeyLog;
 use kdissect::protocol::decode::Decoder;
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::tree::{Limits, Tree};
+use kdissect::questions::reader::FrameReader;
 
 /// The inputs to read.
 pub struct Inputs {

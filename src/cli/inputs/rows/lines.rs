@@ -10,9 +10,9 @@ use crate::cli::exit::{Error, Outcome};
 use crate::cli::output::html_report::ReportArgs;
 use crate::cli::output::output_files;
 use crate::cli::terminal::streams::{Output, say, written};
-use kdissect::capture::Filter;
-use kdissect::capture::query::{Column, Query};
 use kdissect::protocol::layout::Catalogue;
+use kdissect::questions::Filter;
+use kdissect::questions::query::{Column, Query};
 use kdissect::render::export::{
     RecordForm, RecordFormat, RecordLines, RecordList, RowCounts, RowReceiver, RowSelection, Table,
 };

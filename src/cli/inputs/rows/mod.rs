@@ -18,9 +18,10 @@ use crate::cli::arguments::message_parts::ExtentArgs;
 use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::terminal::streams::say;
-use kdissect::capture::query::Query;
-use kdissect::capture::{ClosedConnection, Filter, LegUse, Message, NeededNames, SessionSink, TopicNames};
+use kdissect::capture::{ClosedConnection, LegUse, Message, NeededNames, SessionSink, TopicNames};
 use kdissect::protocol::layout::Catalogue;
+use kdissect::questions::Filter;
+use kdissect::questions::query::Query;
 use kdissect::render::export::{RowCounts, RowReceiver, RowSelection, Rows, Table};
 use kdissect::{Note, Sink};
 

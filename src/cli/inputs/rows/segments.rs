@@ -8,10 +8,10 @@ use crate::cli::arguments::filter::CaptureArgs;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::inputs::sources::{LogBytes, LogInput, log_files_in, refuse_pointer};
 use crate::cli::terminal::streams::say;
-use kdissect::capture::Filter;
 use kdissect::capture::file::is_capture;
 use kdissect::input::log::content::{HEAD, is_segment};
 use kdissect::input::log::{LogFile, LogFileKind};
+use kdissect::questions::Filter;
 use kdissect::render::export::{RowReceiver, Rows};
 use kdissect::support::escape;
 

@@ -6,9 +6,9 @@
 use std::io::{self, Write};
 use std::iter::Peekable;
 
-use crate::capture::query::{any_in_node, has_offsets, position};
 use crate::protocol::decode::records::DecodedRecord;
 use crate::protocol::layout::Kind;
+use crate::questions::query::{any_in_node, has_offsets, position};
 use crate::render::View;
 use crate::render::message::tree::parts::Line;
 use crate::support::escape::write_json;

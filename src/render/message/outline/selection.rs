@@ -4,8 +4,8 @@ use std::str::FromStr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
-use crate::capture::query::vocabulary::marks_of;
 use crate::protocol::layout::{Field, Marks};
+use crate::questions::query::vocabulary::marks_of;
 use crate::support::escape;
 
 /// Names of fields, and conditions for the structures that have them.

@@ -3,9 +3,9 @@
 
 use std::ops::RangeInclusive;
 
-use crate::capture::query::Row;
-use crate::capture::{Filter, Host};
 use crate::protocol::layout::Catalogue;
+use crate::questions::query::Row;
+use crate::questions::{Filter, Host};
 use crate::support::escape;
 
 /// A value of an option.

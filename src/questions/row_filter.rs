@@ -1,7 +1,8 @@
 //! Filtering the rows of a selected message: its partitions, error codes and records.
 
+use super::Filter;
 use super::query::{Query, Row, RowQuery};
-use super::{Filter, Message};
+use crate::capture::Message;
 
 /// A filter for the rows of one message.
 pub(crate) struct RowFilter<'f> {

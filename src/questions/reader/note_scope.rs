@@ -2,7 +2,8 @@
 
 use std::collections::HashSet;
 
-use crate::capture::{CaptureNote, Filter, Message};
+use crate::capture::{CaptureNote, Message};
+use crate::questions::Filter;
 
 /// Decides which notes belong to the selected messages, and counts the others.
 pub(super) struct NoteScope {

@@ -4,12 +4,13 @@ use std::collections::BTreeSet;
 use std::io;
 
 use super::selected::Selection;
-use super::{FrameMessages, Outcome, Sink};
-use crate::capture::query::Basis;
-use crate::capture::{Filter, Message, TopicNames};
+use super::{FrameMessages, Outcome};
+use crate::capture::{Message, Sink, TopicNames};
 use crate::input::frames::Identified;
 use crate::protocol::layout::Catalogue;
 use crate::protocol::tree::Tree;
+use crate::questions::Filter;
+use crate::questions::query::Basis;
 
 /// Selects frames as a reader does. A request that [needs its response](Filter::needs_responses) is only selected once
 /// that has been added, or at the end.

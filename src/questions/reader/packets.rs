@@ -2,9 +2,10 @@
 
 use std::io;
 
-use super::{CaptureInput, Item, Items, Note, Other, Reader};
+use super::Reader;
 use crate::capture::file::Merged;
-use crate::capture::{Packet, Segment};
+use crate::capture::reader::{CaptureInput, Item, Items, Other};
+use crate::capture::{Note, Packet, Segment};
 
 /// What [`Reader::read_packets`] finds.
 pub enum PacketItem<'i> {

@@ -1,8 +1,8 @@
 //! The way through the selection for a question about both halves of an exchange.
 
 use super::Selected;
-use crate::capture::reader::exchanges::{Event, RequestId};
 use crate::capture::{CaptureNote, HeldMessage, Message, TopicNames, Unanswered};
+use crate::questions::reader::exchanges::{Event, RequestId};
 
 impl Selected<'_, '_> {
     /// Adds the other half to a message, and selects it now or later.

@@ -8,10 +8,10 @@ use super::getters::{
 };
 use super::{Level, Need, Property};
 use crate::capture::Message;
-use crate::capture::query::types::MILLISECOND;
 use crate::inspect::values::{Datum, Symbols, Type, Unit};
 use crate::protocol::layout::{Marks, builtin};
 use crate::protocol::schema::Direction::{self, Request, Response};
+use crate::questions::query::types::MILLISECOND;
 
 const NUMBER: Type = Type::Integer(Unit::Plain, None);
 const NANOSECONDS: Type = Type::Integer(Unit::Nanoseconds, None);

@@ -6,13 +6,13 @@
 use std::collections::VecDeque;
 
 use super::Selected;
-use crate::capture::reader::exchanges::OVERHEAD;
 use crate::capture::relays::{Leg, Pairing};
 use crate::capture::tcp::Opening;
 use crate::capture::{
     CaptureNote, ClosedConnection, Gap, HeldMessage, LegUse, Message, Note, PointsNote, Segment, SessionSink,
     TopicNames,
 };
+use crate::questions::reader::exchanges::OVERHEAD;
 use crate::support::budget::{Budget, Share};
 
 /// The legs of the connections, and what waits for them.

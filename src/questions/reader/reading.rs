@@ -8,14 +8,12 @@ use std::cell::{Cell, RefCell};
 use std::io;
 use std::sync::atomic::AtomicBool;
 
-use super::decoding::CaptureDecoder;
-use super::items::{Item, Items, Other};
-use super::live::{Live, Watcher};
 use super::relay::relayed;
 use super::selected::Selection;
-use super::{CaptureInput, Note, Outcome, Reader, SessionSink, Sink};
-use crate::capture::query::{Basis, Column};
-use crate::capture::{CaptureFile, KeptSummaries, PointsNote};
+use super::{Outcome, Reader};
+use crate::capture::reader::{CaptureDecoder, CaptureInput, Item, Items, Live, Other, Watcher};
+use crate::capture::{CaptureFile, KeptSummaries, Note, PointsNote, SessionSink, Sink};
+use crate::questions::query::{Basis, Column};
 
 /// The state of reading. The sink is passed to each step, so that its owner can use it in between.
 pub(crate) struct Reading<'d> {

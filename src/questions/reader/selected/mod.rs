@@ -12,13 +12,14 @@ use super::exchanges::{Event, Exchanges, RequestId};
 use super::name_search::NameSearch;
 use super::note_scope::NoteScope;
 use super::topic_ids::{MissedTopics, ShownIds};
-use super::{Note, Outcome, SessionSink, Sieve, Sink};
-use crate::capture::query::{Basis, Column};
+use super::{Outcome, Sieve};
 use crate::capture::tcp::Opening;
 use crate::capture::{
-    CaptureFile, CaptureNote, CaptureNoteKind, ClosedConnection, Filter, Gap, Message, Segment, TopicNames,
-    Unanswered,
+    CaptureFile, CaptureNote, CaptureNoteKind, ClosedConnection, Gap, Message, Note, Segment, SessionSink,
+    Sink, TopicNames, Unanswered,
 };
+use crate::questions::Filter;
+use crate::questions::query::{Basis, Column};
 use legs::{Arrival, Legs};
 
 /// The number of notes of one kind that are passed on as text. A capture may cause one for each packet. The others

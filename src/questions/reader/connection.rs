@@ -4,8 +4,9 @@ use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use super::{Item, Outcome, Reader, Reading, Sink};
-use crate::capture::{Endpoint, Segment, Time};
+use super::{Outcome, Reader, Reading};
+use crate::capture::reader::Item;
+use crate::capture::{Endpoint, Segment, Sink, Time};
 use crate::protocol::schema::Direction;
 
 /// The bytes are passed on as TCP segments of at most this size.

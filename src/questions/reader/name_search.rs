@@ -8,14 +8,14 @@ use std::collections::VecDeque;
 use std::io::{self, Read};
 use std::sync::Arc;
 
-use super::decoding::CaptureDecoder;
-use super::items::{Item, Items};
-use super::{Reader, SessionSink, Sink};
-use crate::capture::query::{Context, Row};
-use crate::capture::{Filter, Message, NeededNames, Reach, Settings, TopicNames};
+use super::Reader;
+use crate::capture::reader::{CaptureDecoder, Item, Items};
+use crate::capture::{Message, NeededNames, Reach, SessionSink, Settings, Sink, TopicNames};
 use crate::inspect::topic_names::{LaterNames, TopicId};
 use crate::protocol::decode::Frame;
 use crate::protocol::tree::{Limits, Tree};
+use crate::questions::Filter;
+use crate::questions::query::{Context, Row};
 use crate::support::budget::Budget;
 
 /// The bytes of packets that are searched at a time. Every copy of the reader's names has to take the result, which is too

@@ -6,12 +6,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
-use crate::capture::query::{Column, Row};
 use crate::capture::tcp::Opening;
 use crate::capture::{
     CaptureNote, ClosedConnection, Gap, HeldMessage, Message, OtherHalf, TopicNames, Unanswered,
 };
 use crate::protocol::schema::Direction;
+use crate::questions::query::{Column, Row};
 use crate::support::budget::{Budget, Share};
 
 /// An estimate of the memory for the small allocations of an event, in bytes.

@@ -1,14 +1,14 @@
-//! Filtering the messages of a capture.
+//! Filtering messages.
 
 use std::fmt;
 use std::net::{IpAddr, SocketAddr};
 use std::ops::RangeInclusive;
 use std::sync::{Arc, OnceLock};
 
-use super::{CaptureNote, ClosedConnection, Endpoint, Message, Time};
-use crate::capture::query::{Column, Context, Moment, Query, Row};
+use crate::capture::{CaptureNote, ClosedConnection, Endpoint, Message, Time};
 use crate::inspect::topic_names::{TopicId, parse_topic_id};
 use crate::protocol::schema::Direction;
+use crate::questions::query::{Column, Context, Moment, Query, Row};
 
 /// Conditions for messages. Empty fields match any message. A field with several values matches each of them.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]

@@ -1,14 +1,14 @@
 //! The first step through the selection: a message gets the names of its topic ids from further on in the input.
 
 use super::{Selected, Selection};
-use crate::capture::reader::name_search::NameSearch;
 use crate::capture::{Message, TopicNames};
 use crate::protocol::decode::{Decoder, Interpretation};
 use crate::protocol::layout::Catalogue;
+use crate::questions::reader::name_search::NameSearch;
 
 impl<'c> Selection<'c> {
     /// Looks ahead for names with a search, if there is one.
-    pub(in crate::capture::reader) fn search_names(&mut self, search: Option<NameSearch<'c>>) {
+    pub(in crate::questions::reader) fn search_names(&mut self, search: Option<NameSearch<'c>>) {
         if let Some(missed_topics) = &mut self.missed_topics {
             missed_topics.is_searched = search.is_some();
         }

@@ -9,11 +9,12 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::thread::{self, Scope};
 use std::{io, mem};
 
-use super::Note;
 use super::selected::Selected;
 use crate::capture::batch::{Batch, Recorder, Replay};
 use crate::capture::tcp::Opening;
-use crate::capture::{CaptureNote, ClosedConnection, Gap, Message, Segment, SessionSink, Sink, TopicNames};
+use crate::capture::{
+    CaptureNote, ClosedConnection, Gap, Message, Note, Segment, SessionSink, Sink, TopicNames,
+};
 use crate::protocol::decode::Frame;
 use crate::protocol::tree::Tree;
 

@@ -8,10 +8,11 @@ use std::sync::Arc;
 
 use super::name_search::NameSource;
 use super::selected::Selection;
-use super::{NODES, Note, Outcome, Reader, SessionSink, Sink};
-use crate::capture::query::Basis;
+use super::{NODES, Outcome, Reader};
 use crate::capture::tcp::PacketRef;
-use crate::capture::{Endpoint, Identity, Message, PendingRequest, RequestInfo, Summary, TopicNames};
+use crate::capture::{
+    Endpoint, Identity, Message, Note, PendingRequest, RequestInfo, SessionSink, Sink, Summary, TopicNames,
+};
 use crate::input::conversation::{Reason, Wanted};
 use crate::input::frame_stream::FrameStream;
 use crate::input::frames::{Frames, Identified, LOST, NO_SIZE, Stated};
@@ -21,6 +22,7 @@ use crate::protocol::decode::Decoder;
 use crate::protocol::layout::Catalogue;
 use crate::protocol::schema::Direction;
 use crate::protocol::tree::{Limits, Tree};
+use crate::questions::query::Basis;
 use crate::support::budget::{Budget, Share};
 
 /// An estimate of the memory for a request that waits for its response, in bytes.

@@ -1,0 +1,17 @@
+//! Questions about the messages of captures and frames, and about the records of log segments.
+//!
+//! ```text
+//! inputs --reader--> numbered messages --filter--> sink --query--> the values of columns
+//! ```
+//!
+//! - [`query`]: the names by which users ask about messages, and the expressions of `--where`.
+//! - [`Filter`]: an expression together with the options that select messages.
+//! - [`Reader`](reader::Reader): the one way from an input through a filter to a sink.
+
+mod filter;
+pub mod query;
+pub mod reader;
+mod row_filter;
+
+pub use filter::{Filter, Host};
+pub(crate) use row_filter::RowFilter;
