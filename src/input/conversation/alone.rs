@@ -3,9 +3,9 @@
 use super::identify::{Delimited, Identity};
 use super::split::{Body, Split, Window, WindowEnd};
 use super::{Conversation, Decoded, Extent, Framing, Reason, Wanted, conceal};
-use crate::inspect::matching::Part;
 use crate::inspect::matching::missing_start::MissingStart;
 use crate::inspect::matching::ranking::{EntryStart, Flaw, Ranking, Scope, SizeField, Subject};
+use crate::inspect::matching::{Candidate, Part};
 use crate::protocol::decode::conceal::forget_hidden;
 use crate::protocol::decode::frame::registry_schema_id;
 use crate::protocol::decode::{Decoder, Frame, Placement, Rival};
@@ -30,69 +30,88 @@ impl Conversation {
             Scope::Message(bare.bytes)
         };
         let ranking = self.rank_alone(decoder, stated, widest);
+        let frame = if lacks_size(ranking.as_ref()) { bare } else { stated };
         if let (Some(input), Some(ranking)) = (scope.bytes(), &ranking) {
-            let is_unexplained =
-                ranking.best().is_none_or(|best| best.flaw != Flaw::None && !best.fit.is_significant());
-            if self.is_fresh()
-                && self.wanted == Wanted::Any
-                && is_unexplained
-                && !stated.is_whole()
-                && registry_schema_id(input).is_some()
-            {
-                let identified = (decoder.unrecognized(bare, tree), Identity::Unknown(Vec::new()));
-                return self.conclude(decoder, input, Extent::of(bare), identified, tree);
+            if self.is_record_value(input, stated, ranking) {
+                return self.undecoded(decoder, input, input.len(), Vec::new(), tree);
             }
-            if !matches!(self.wanted, Wanted::Responses(_))
-                && let Some(found) =
-                    MissingStart::of(decoder.catalogue(), input).filter(|found| found.beats(ranking))
-            {
-                let frame = Frame::unsized_bytes(&input[..found.len]);
-                let identified = (decoder.unrecognized(frame, tree), Identity::Unknown(found.candidates));
-                return self.conclude(decoder, input, Extent::of(frame), identified, tree);
+            if let Some(found) = self.missing_start(decoder.catalogue(), input, ranking) {
+                return self.undecoded(decoder, input, found.len, found.candidates, tree);
             }
-            if let Some(decoded) = self.guessed_part(
-                decoder,
-                if lacks_size(Some(ranking)) { bare } else { stated },
-                ranking,
-                tree,
-            ) {
+            if let Some(decoded) = self.guessed_part(decoder, frame, ranking, tree) {
                 return decoded;
             }
         }
-        let mut decoded = match split {
-            Some(split) if split.has_size() && !lacks_size(ranking.as_ref()) => {
-                let is_ranked = split.len == stated.bytes.len()
-                    || split.len > stated.bytes.len() && split.body != Body::Complete;
-                let ranking = if is_ranked { ranking.clone() } else { None };
-                self.as_split(decoder, window.bytes, split, ranking, tree)
-            }
-            _ => {
-                let frame = if lacks_size(ranking.as_ref()) { bare } else { stated };
-                let mut message = Delimited { ranking: ranking.clone(), ..Delimited::as_stated(frame) };
-                // A number that nearly counts the bytes of a complete message is as likely its size as a correlation id.
-                let may_have_size = !frame.sized
-                    && split.is_some_and(|split| {
-                        split.body == Body::Complete
-                            && matches!(split.framing, Framing::Off(-4..=4) | Framing::Unset)
-                            && split.len == frame.bytes.len()
-                    });
-                let placement =
-                    Placement { rival: may_have_size.then_some(Rival::Boundary), ..Placement::ALONE };
-                let identified = self.identify(decoder, &mut message, placement, tree);
-                self.conclude(decoder, window.bytes, Extent::as_stated(frame), identified, tree)
-            }
-        };
+        let message = Delimited { ranking: ranking.clone(), ..Delimited::as_stated(frame) };
+        let mut decoded = self.as_message(decoder, window.bytes, message, split, tree);
         // The ranking does not know all rules, such as the version of a refusal.
         let is_valid = decoded.reason == Reason::Certain && decoded.extent.has_size && tree.is_sound();
         if matches!(scope, Scope::Anything(_)) && !is_valid {
             decoded.ranking = ranking.unwrap_or_default();
-            let is_guess = !matches!(decoded.reason, Reason::Certain | Reason::Paired);
-            if !decoded.ranking.parts().is_empty() || is_guess && !tree.is_sound() {
-                conceal::as_body(decoder, window.bytes, tree);
-                forget_hidden(decoded.extent.frame(window.bytes), &mut decoded.heading, tree);
-            }
+            conceal_possible_body(decoder, window.bytes, &mut decoded, tree);
         }
         decoded
+    }
+
+    /// Whether an input begins with the schema id of a record's value, and no message explains it.
+    fn is_record_value(&self, input: &[u8], stated: Frame<'_>, ranking: &Ranking) -> bool {
+        let is_unexplained =
+            ranking.best().is_none_or(|best| best.flaw != Flaw::None && !best.fit.is_significant());
+        self.is_fresh()
+            && self.wanted == Wanted::Any
+            && is_unexplained
+            && !stated.is_whole()
+            && registry_schema_id(input).is_some()
+    }
+
+    /// The message whose end an input begins with, if that is its best interpretation.
+    fn missing_start(&self, catalogue: &Catalogue, input: &[u8], ranking: &Ranking) -> Option<MissingStart> {
+        if matches!(self.wanted, Wanted::Responses(_)) {
+            return None;
+        }
+        MissingStart::of(catalogue, input).filter(|found| found.beats(ranking))
+    }
+
+    /// Leaves the first `len` bytes of an input as they are. They may be a part of one of the `candidates`.
+    fn undecoded(
+        &mut self,
+        decoder: &mut Decoder<'_>,
+        input: &[u8],
+        len: usize,
+        candidates: Vec<Candidate>,
+        tree: &mut Tree,
+    ) -> Decoded {
+        let frame = Frame::unsized_bytes(&input[..len]);
+        let identified = (decoder.unrecognized(frame, tree), Identity::Unknown(candidates));
+        self.conclude(decoder, input, Extent::of(frame), identified, tree)
+    }
+
+    /// Decodes a message. It ends where the splitter says if both agree that it has a size field, and otherwise where the
+    /// ranking says.
+    fn as_message(
+        &mut self,
+        decoder: &mut Decoder<'_>,
+        window: &[u8],
+        mut message: Delimited<'_>,
+        split: Option<Split>,
+        tree: &mut Tree,
+    ) -> Decoded {
+        let frame = message.frame;
+        if let Some(split) = split
+            && split.has_size()
+            && frame.sized
+        {
+            let is_ranked = split.len == frame.bytes.len()
+                || split.len > frame.bytes.len() && split.body != Body::Complete;
+            let ranking = if is_ranked { message.ranking } else { None };
+            return self.as_split(decoder, window, split, ranking, tree);
+        }
+        let mut placement = Placement::ALONE;
+        if !frame.sized && split.is_some_and(|split| may_be_size(split, frame)) {
+            placement.rival = Some(Rival::Boundary);
+        }
+        let identified = self.identify(decoder, &mut message, placement, tree);
+        self.conclude(decoder, window, Extent::as_stated(frame), identified, tree)
     }
 
     pub(super) fn rank_alone(
@@ -135,6 +154,23 @@ impl Conversation {
             unanswered: None,
             ranking: ranking.clone(),
         })
+    }
+}
+
+/// Whether a frame begins with a number that nearly counts the bytes of a complete message. That is as likely its size as
+/// a correlation id.
+fn may_be_size(split: Split, frame: Frame<'_>) -> bool {
+    split.body == Body::Complete
+        && matches!(split.framing, Framing::Off(-4..=4) | Framing::Unset)
+        && split.len == frame.bytes.len()
+}
+
+/// Hides what would be a secret if a doubtful message were a body without a header.
+fn conceal_possible_body(decoder: &mut Decoder<'_>, input: &[u8], decoded: &mut Decoded, tree: &mut Tree) {
+    let is_guess = !matches!(decoded.reason, Reason::Certain | Reason::Paired);
+    if !decoded.ranking.parts().is_empty() || is_guess && !tree.is_sound() {
+        conceal::as_body(decoder, input, tree);
+        forget_hidden(decoded.extent.frame(input), &mut decoded.heading, tree);
     }
 }
 
