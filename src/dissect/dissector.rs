@@ -4,6 +4,7 @@ use super::definitions::{Definitions, unknown_api};
 use super::error::{Error, Result};
 use super::message::Message;
 use crate::input::conversation::{Reason, Wanted};
+use crate::input::frame_stream::FrameStream;
 use crate::input::frames::{Frames, Identified};
 use crate::input::json_frame::frame_from_json;
 use crate::input::json_value::JsonError;
@@ -13,6 +14,7 @@ use crate::protocol::encode::frame::{HeaderValues, assemble};
 use crate::protocol::encode::sample;
 use crate::protocol::schema::Direction;
 use crate::protocol::tree::Tree;
+use crate::support::budget::Budget;
 
 /// Decodes a frame: the size field, the header and the body of a request or response.
 ///
@@ -88,7 +90,9 @@ impl Dissector {
     /// assert_eq!(dissector.messages(&frame.repeat(3)).count(), 3);
     /// ```
     pub fn messages<'d>(&'d mut self, bytes: &'d [u8]) -> Messages<'d> {
-        Messages { dissector: self, rest: bytes }
+        // The caller has all bytes in memory, so no frame is too large.
+        let stream = FrameStream::new(Vec::new(), bytes).with_budget(&Budget::new(usize::MAX));
+        Messages { dissector: self, stream, is_lost: false }
     }
 
     /// Encodes a message from its JSON, as returned by [`Message::to_json`].
@@ -139,15 +143,23 @@ impl Dissector {
 /// An iterator over the messages in a slice of bytes.
 pub struct Messages<'d> {
     dissector: &'d mut Dissector,
-    rest: &'d [u8],
+    stream: FrameStream<&'d [u8]>,
+    /// Whether the start of the next frame is unknown.
+    is_lost: bool,
 }
 
 impl Iterator for Messages<'_> {
     type Item = Result<Message>;
 
     fn next(&mut self) -> Option<Result<Message>> {
+        if std::mem::take(&mut self.is_lost) {
+            self.stream = FrameStream::new(Vec::new(), &[]);
+            return Some(Err(Error::NotAMessage));
+        }
         let (mut decoder, mut tree) = (self.dissector.definitions.decoder(), Tree::new());
-        let found = self.dissector.frames.split(&mut self.rest, &mut decoder, &mut tree)?;
+        // Reading from memory does not fail.
+        let (found, place) = self.dissector.frames.read(&mut self.stream, &mut decoder, &mut tree).ok()??;
+        self.is_lost = place.is_lost;
         Some(self.dissector.message(found, tree))
     }
 }

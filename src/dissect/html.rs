@@ -7,14 +7,15 @@ use super::error::{Error, Result};
 use super::html_findings;
 use crate::capture::file::is_capture;
 use crate::capture::{self, NeededNames, Note, SessionSink, Sink, TopicNames};
-use crate::input::conversation::Wanted;
-use crate::input::frames::Frames;
+use crate::input::frame_stream::FrameStream;
+use crate::input::frames::{LOST, Stated};
 use crate::input::log::content::is_segment;
 use crate::input::log::{LogFile, LogFileKind};
 use crate::input::text::{self, Content, join};
 use crate::inspect::matching::names::alternatives;
 use crate::protocol::decode::Frame;
 use crate::protocol::tree::Tree;
+use crate::questions::frames::{FrameReader, InputEnd, Next, NumberedFrame};
 use crate::questions::reader::Reader;
 use crate::render::capture::clock::{Clock, TimeForm};
 use crate::render::capture::html::entry;
@@ -85,15 +86,17 @@ impl Page<'_> {
         tree.report_sections(&self.printer.budget);
     }
 
-    fn frames(&mut self, mut rest: &[u8]) -> io::Result<()> {
-        let mut decoder = Definitions::embedded().decoder();
-        let (mut frames, mut tree) = (Frames::new(Wanted::Any), Tree::new());
+    fn frames(&mut self, bytes: &[u8]) -> io::Result<()> {
+        let limits = Definitions::embedded().decoder().limits;
+        let mut reader =
+            FrameReader::new(self.printer.catalogue, limits, Stated::FRAMES, &self.printer.budget);
         let mut hints = Hints::default();
-        while let Some(found) = frames.split(&mut rest, &mut decoder, &mut tree) {
+        let stream = FrameStream::in_memory(bytes).with_budget(&self.printer.budget);
+        let end = reader.read(stream, |NumberedFrame { found, tree, .. }| {
             let diagnosis =
-                hints.diagnose_frame(self.printer.catalogue, &found.suspect(&tree), found.lacks_size);
+                hints.diagnose_frame(self.printer.catalogue, &found.suspect(tree), found.lacks_size);
             let hint = diagnosis.as_ref().and_then(Diagnosis::words);
-            self.report_limits(&tree);
+            self.report_limits(tree);
             let others = found.reason.candidates().get(1..).unwrap_or_default();
             let alternatives = alternatives(self.printer.catalogue, others);
             let about = AboutFrame {
@@ -104,11 +107,16 @@ impl Page<'_> {
             };
             self.printer.frame(
                 &mut self.out,
-                self.printer.view(&tree, found.frame, &found.heading).with_diagnosis(diagnosis.as_ref()),
+                self.printer.view(tree, found.frame, &found.heading).with_diagnosis(diagnosis.as_ref()),
                 &about,
             )?;
+            io::Result::Ok(Next::Rest)
+        })?;
+        match end {
+            InputEnd::Done => Ok(()),
+            InputEnd::Lost => self.printer.note(&mut self.out, LOST),
+            InputEnd::Unreadable(error) => Err(error),
         }
-        Ok(())
     }
 
     fn segment(&mut self, bytes: &[u8]) -> io::Result<()> {

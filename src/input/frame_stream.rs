@@ -53,6 +53,13 @@ pub struct Streamed<'f> {
     pub is_lost: bool,
 }
 
+impl FrameStream<io::Empty> {
+    /// Creates a stream of a copy of some bytes.
+    pub fn in_memory(bytes: &[u8]) -> Self {
+        FrameStream { is_over: true, ..FrameStream::new(bytes.to_vec(), io::empty()) }
+    }
+}
+
 impl<R: Read> FrameStream<R> {
     /// Creates a stream for an input whose first bytes have already been read.
     pub fn new(begun: Vec<u8>, read: R) -> FrameStream<R> {

@@ -19,7 +19,6 @@
 
 use std::io::{self, Read};
 
-use crate::input::conversation::split::{Window, WindowEnd};
 use crate::input::conversation::{Conversation, Decoded, Pending, Reason, Wanted, begins_with_frame};
 use crate::input::frame_stream::{FrameStream, Streamed};
 use crate::input::titles::Extent;
@@ -49,15 +48,6 @@ pub struct Frames {
     part: Option<Part>,
     /// Whether the user says that each stream is one message without its size field.
     no_size: bool,
-    /// The rest of the last message that was [split](Frames::split) off.
-    left_out: Option<LeftOut>,
-}
-
-/// Bytes of a message that its size field leaves out.
-struct LeftOut {
-    len: usize,
-    /// The length of the input that begins with them. The next call can be for another one.
-    input_len: usize,
 }
 
 /// What the user says that all inputs are.
@@ -69,6 +59,13 @@ pub struct Stated {
     pub part: Option<Part>,
     /// Whether each is one message without its size field.
     pub no_size: bool,
+    /// Whether they are frames, so that none is guessed to be a part of a message.
+    pub are_frames: bool,
+}
+
+impl Stated {
+    /// Frames of any kind.
+    pub const FRAMES: Stated = Stated { wanted: Wanted::Any, part: None, no_size: false, are_frames: true };
 }
 
 /// A frame that has been decoded.
@@ -103,12 +100,13 @@ pub struct Identified<'f> {
 impl Frames {
     /// Starts without earlier requests.
     pub fn new(wanted: Wanted) -> Frames {
-        Frames::of(Stated { wanted, ..Stated::default() })
+        Frames::of(Stated { wanted, ..Stated::FRAMES })
     }
 
     /// Starts without earlier requests, for [streams](Frames::read) of which the user has said what they are.
-    pub fn of(Stated { wanted, part, no_size }: Stated) -> Frames {
-        Frames { conversation: Conversation::new(wanted), takes_parts: false, part, no_size, left_out: None }
+    pub fn of(Stated { wanted, part, no_size, are_frames }: Stated) -> Frames {
+        let frames = Frames { conversation: Conversation::new(wanted), takes_parts: false, part, no_size };
+        if are_frames { frames } else { frames.with_parts() }
     }
 
     /// Keeps the requests within a budget.
@@ -205,30 +203,6 @@ impl Frames {
         self.conversation.count_part();
         let (heading, alternatives) = part.decode(decoder, frame, tree);
         Identified { reason: Reason::Part, alternatives, ..Identified::certain(frame, heading) }
-    }
-
-    /// Decodes the first frame of `rest` into `tree`, and removes it. Returns `None` at the end.
-    pub fn split<'f>(
-        &mut self,
-        rest: &mut &'f [u8],
-        decoder: &mut Decoder<'_>,
-        tree: &mut Tree,
-    ) -> Option<Identified<'f>> {
-        let following = Some(*rest).filter(|input| !input.is_empty())?;
-        if let Some(left_out) = self.left_out.take().filter(|known| known.input_len == following.len()) {
-            let bytes = rest.split_off(..left_out.len)?;
-            return Some(self.rest(Frame::unsized_bytes(bytes), decoder, tree));
-        }
-        let is_whole = self.conversation.is_fresh() && following.len() <= MAX_LEN;
-        let scope = if is_whole { Scope::Message(following) } else { Scope::Frame };
-        // Only a buffer can be asked for more bytes.
-        let decoded =
-            self.conversation.next(decoder, Window::new(following, WindowEnd::Input), scope, tree).ok()?;
-        *rest = &following[decoded.extent.frame_len..];
-        if decoded.extent.left_out() > 0 {
-            self.left_out = Some(LeftOut { len: decoded.extent.left_out(), input_len: rest.len() });
-        }
-        Some(self.identified(following, decoded, decoder.catalogue(), tree))
     }
 
     /// Decodes an input that is one frame into `tree`. Its size field may turn out to be missing.

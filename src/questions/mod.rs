@@ -6,9 +6,11 @@
 //!
 //! - [`query`]: the names by which users ask about messages, and the expressions of `--where`.
 //! - [`Filter`]: an expression together with the options that select messages.
+//! - [`frames`]: numbers the messages of inputs that are not captures.
 //! - [`Reader`](reader::Reader): the one way from an input through a filter to a sink.
 
 mod filter;
+pub mod frames;
 pub mod query;
 pub mod reader;
 mod row_filter;

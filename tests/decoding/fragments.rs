@@ -62,8 +62,9 @@ fn each_frame(mut visit: impl FnMut(Frame<'_>, Message, &Tree)) {
     let folders = [common::samples(), common::samples().join("clients")];
     for path in folders.iter().flat_map(|folder| common::files(folder, "bin")) {
         let (bytes, mut frames) = (fs::read(path).unwrap(), Frames::new(Wanted::Any));
-        let (mut rest, mut decoder, mut tree) = (&bytes[..], Decoder::new(catalogue()), Tree::new());
-        while let Some(found) = frames.split(&mut rest, &mut decoder, &mut tree) {
+        let (mut rest, mut decoder, mut tree) =
+            (FrameStream::in_memory(&bytes), Decoder::new(catalogue()), Tree::new());
+        while let Some((found, _)) = frames.read(&mut rest, &mut decoder, &mut tree).unwrap() {
             let api = found.heading.api_key.zip(found.heading.api_version);
             // The parts of an Envelope are messages of their own.
             let api = api.filter(|(key, _)| *key != ENVELOPE);

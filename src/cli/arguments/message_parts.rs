@@ -82,7 +82,7 @@ impl PartArgs {
     pub fn stated(&self, input: &InputArgs, catalogue: &Catalogue) -> Result<Stated, Error> {
         let part = self.part(input, catalogue)?;
         let wanted = if part.is_some() { Wanted::Any } else { settings::wanted(input, catalogue)? };
-        Ok(Stated { wanted, part, no_size: input.no_size })
+        Ok(Stated { wanted, part, no_size: input.no_size, ..Stated::default() })
     }
 
     /// Whether inputs are parts of messages.

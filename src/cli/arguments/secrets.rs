@@ -7,12 +7,13 @@ use std::env;
 use std::path::Path;
 use std::sync::LazyLock;
 
-use kdissect::input::conversation::Wanted;
-use kdissect::input::frames::Frames;
+use kdissect::input::frames::Stated;
 use kdissect::input::text::{self, Content};
-use kdissect::protocol::decode::{Decoder, text_has_secret};
+use kdissect::protocol::decode::text_has_secret;
 use kdissect::protocol::layout::Catalogue;
-use kdissect::protocol::tree::Tree;
+use kdissect::protocol::tree::Limits;
+use kdissect::questions::frames::{FrameReader, Next, Preview};
+use kdissect::support::budget::Budget;
 use kdissect::support::escape;
 
 /// Shorter arguments are not looked at: they can be words of a message by chance.
@@ -66,14 +67,13 @@ fn has_secret(value: &str) -> bool {
         return text_has_secret(value);
     }
     let catalogue = Catalogue::embedded();
-    let (mut decoder, mut tree) = (Decoder::new(&catalogue), Tree::new());
-    let (mut frames, mut rest) = (Frames::new(Wanted::Any), &bytes[..]);
-    while let Some(found) = frames.split(&mut rest, &mut decoder, &mut tree) {
-        if decoder.may_have_secret(found.frame, &found.heading, &tree) {
-            return true;
-        }
-    }
-    false
+    let mut reader = FrameReader::new(&catalogue, Limits::default(), Stated::FRAMES, &Budget::default());
+    let mut is_secret = false;
+    reader.preview([Preview::in_memory(&bytes)], |frame| {
+        is_secret = frame.decoder.may_have_secret(frame.found.frame, &frame.found.heading, frame.tree);
+        if is_secret { Next::Stop } else { Next::Rest }
+    });
+    is_secret
 }
 
 /// Whether it is mostly hex, or base64 of binary data, and longer than a topic id. Such an argument is hidden

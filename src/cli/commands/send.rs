@@ -11,7 +11,7 @@ use nom::sequence::preceded;
 use crate::cli::account::RunAccount;
 use crate::cli::arguments::options::{ColorArgs, InputArgs, RecordSchemaArgs, SchemaArgs, format};
 use crate::cli::arguments::{filter, settings};
-use crate::cli::dissect::Given;
+use crate::cli::dissect::{Given, Sender};
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::inputs::sources::{self, Input, Source};
 use crate::cli::network::{TlsArgs, TreeArgs, properties, tls};
@@ -19,6 +19,7 @@ use crate::cli::terminal::streams::say;
 use crate::cli::{budget, dissect};
 use kdissect::capture::file::recognize;
 use kdissect::input::conversation::Wanted;
+use kdissect::input::frames::Stated;
 use kdissect::input::json_frame::frames_from_json_within;
 use kdissect::network::Address;
 use kdissect::network::client::properties::Properties;
@@ -380,7 +381,10 @@ fn exchange(
     main.input.no_size = !has_size;
     let response = Source::Frames(Input::new("response".to_owned(), Ok(bytes)));
     let wanted = Wanted::Responses(heading.api_key.zip(heading.api_version));
-    let given =
-        Given { wanted, asked: client::asked(catalogue, request), lacks_size: !has_size, ..Given::default() };
+    let given = Given {
+        stated: Stated { wanted, no_size: !has_size, ..Stated::default() },
+        sender: Sender { asked: client::asked(catalogue, request), omits_size: !has_size, is_disk: false },
+        ..Given::default()
+    };
     Ok(dissect::show(&main, catalogue, vec![response], given, account)?.max(outcome))
 }

@@ -1,10 +1,13 @@
 //! Options that do not apply to the inputs: an error if the run makes no sense, and a note if they are only ignored.
 
-use crate::cli::arguments::options::{InputArgs, OutputArgs, RecordsArg, ViewArg};
+use crate::cli::arguments::filter::FilterArgs;
+use crate::cli::arguments::options::{Args, InputArgs, OutputArgs, RecordsArg, ViewArg};
 use crate::cli::exit::Error;
 use crate::cli::inputs::rows::has_records;
 use crate::cli::inputs::sources::Source;
 use crate::cli::terminal::streams::say;
+use kdissect::protocol::layout::Catalogue;
+use kdissect::questions::Filter;
 use kdissect::questions::query::Query;
 use kdissect::render::printer::Form;
 
@@ -82,4 +85,31 @@ pub(super) fn check_format(args: &OutputArgs, inputs: &[Source]) -> Result<(), E
 
 fn has_logs(inputs: &[Source]) -> bool {
     inputs.iter().any(|input| matches!(input, Source::Log(_)))
+}
+
+/// The filter of the options, if any other than the expression is for frames.
+pub(super) fn frame_filter(
+    args: &Args,
+    inputs: &[Source],
+    catalogue: &'static Catalogue,
+) -> Result<Option<Filter>, Error> {
+    let has_captures = inputs.iter().any(|input| matches!(input, Source::Capture(_)));
+    // A single API describes the frames.
+    let (apis, versions) = if args.input.lists_apis() {
+        (&args.input.api[..], &args.input.api_version[..])
+    } else {
+        (&[][..], &[][..])
+    };
+    let with = (!args.output.with.is_empty()).then_some("--with");
+    let any = args.filter.for_captures().or(with).or(args.input.lists_apis().then_some("--api"));
+    let (Some(any), false) = (any, has_captures) else { return Ok(None) };
+    if inputs.iter().any(|input| matches!(input, Source::Log(_))) {
+        return Err(Error(format!(
+            "{any} selects messages, and log files have none; select records with --where"
+        )));
+    }
+    if let Some(option) = args.filter.for_packets().or(with) {
+        return Err(Error(format!("{option} is for packet captures, and the input has none")));
+    }
+    FilterArgs::filter(&args.filter, apis, versions, &[], None, catalogue).map(Some)
 }

@@ -2,7 +2,7 @@
 
 use std::io;
 
-use super::Dissector;
+use super::Presenter;
 use crate::cli::budget;
 use kdissect::protocol::tree::Tree;
 use kdissect::render::message::diagnostics::malformed_texts;
@@ -38,7 +38,7 @@ impl Diagnostics {
     }
 }
 
-impl Dissector<'_> {
+impl Presenter<'_> {
     /// Reports malformed fields on standard error. If a mistake `is_explained`, all but the first follow from it.
     pub(super) fn report(
         &mut self,

@@ -2,137 +2,133 @@
 
 use std::io::{self, Read};
 
+use super::log_files::unreadable;
 use super::repair::Examined;
-use super::{Diagnostics, Dissector, RunError};
+use super::{Diagnostics, Presenter, RunError};
 use crate::cli::budget;
-use crate::cli::exit::Error;
-use kdissect::input::frame_stream::{FrameStream, Streamed};
+use kdissect::input::frame_stream::FrameStream;
 use kdissect::input::frames::{Identified, LOST, NO_SIZE};
 use kdissect::inspect::matching::names::alternatives;
-use kdissect::inspect::matching::repair::Suspect;
-use kdissect::protocol::tree::Tree;
+use kdissect::inspect::matching::repair::{Asked, Suspect};
+use kdissect::questions::frames::{FrameReader, InputEnd, Next, NumberedFrame};
 use kdissect::questions::query::Context;
 use kdissect::render::printer::AboutFrame;
 
-impl Dissector<'_> {
-    /// Shows the frames of an input.
-    pub(super) fn frames(
-        &mut self,
-        name: &str,
-        mut frames: FrameStream<impl Read>,
-        several: bool,
+/// What is known about the sender of frames, apart from their bytes.
+#[derive(Default)]
+pub struct Sender {
+    /// What it was asked for, if the input is only its response.
+    pub asked: Option<Asked>,
+    /// Whether that response should have a size field, and has none.
+    pub omits_size: bool,
+    /// Whether the bytes are the batches of a broker's file, which has damage rather than mistakes.
+    pub is_disk: bool,
+}
+
+/// Shows the frames of one input.
+pub(super) struct FramePrinter<'p, 'a> {
+    pub presenter: &'p mut Presenter<'a>,
+    /// The name of the input.
+    pub name: &'p str,
+    pub sender: &'p Sender,
+    pub is_one_of_several: bool,
+    /// The number of the frame whose diagnosis has opened the output, if any.
+    pub opened_with: Option<u64>,
+}
+
+impl FramePrinter<'_, '_> {
+    /// Shows the frames that the reader selects.
+    pub(super) fn print(
+        mut self,
+        reader: &mut FrameReader<'_>,
+        stream: FrameStream<impl Read>,
     ) -> Result<(), RunError> {
-        let unreadable = |error| RunError::Input(Error(format!("{name}: {error}")));
-        let mut number = 0;
-        let mut was_shown = false;
-        while let Some((found, Streamed { offset, is_last, is_lost, .. })) =
-            self.conversation.read(&mut frames, &mut self.decoder, &mut self.tree).map_err(unreadable)?
-        {
-            number += u64::from(!found.is_rest);
-            let place = match (number, is_last) {
-                _ if found.is_rest => Some(format!("{name}: rest of frame {number} at offset {offset:#06x}")),
-                (1, true) if !several => None,
-                _ if self.args.input.no_size => Some(name.to_owned()),
-                _ => Some(format!("{name}: frame {number} at offset {offset:#06x}")),
-            };
-            if found.is_rest && !was_shown {
-                continue;
-            }
-            let has_rest = found.len > found.frame.bytes.len();
-            let label = if several { format!("frame {number} of {name}") } else { format!("frame {number}") };
-            let Shown { is_shown, repaired_len } = self.frame(name, &label, found, place)?;
-            was_shown = is_shown;
-            // The next frame follows the message, wherever its size field says that it ends.
-            let is_lost = is_lost && repaired_len.is_none();
-            if let Some(len) = repaired_len {
-                frames.end_frame_after(len);
-            }
-            if self
-                .filter
-                .as_ref()
-                .is_some_and(|filter| filter.has_enough() && !((is_lost || has_rest) && is_shown))
-            {
-                break;
-            }
-            if is_lost {
-                self.complain(name, LOST)?;
-                break;
-            }
-        }
-        Ok(())
-    }
-
-    /// Shows the frame that was decoded last. `place` identifies it if it is not the only one, and
-    /// later frames refer to it by its `label`.
-    fn frame(
-        &mut self,
-        name: &str,
-        label: &str,
-        mut found: Identified<'_>,
-        place: Option<String>,
-    ) -> io::Result<Shown> {
-        self.frames += u64::from(!found.is_rest);
-        found.asked = found.asked.or(self.asked.take());
-        found.lacks_size |= self.lacks_size;
-        // The steps need the tree together with the rest of the dissector.
-        let mut tree = std::mem::take(&mut self.tree);
-        let mut shown = Ok(Shown::default());
-        if self.is_selected(&found, &mut tree) {
-            let comments = self.comment(&found, &tree, label);
-            let about = self.about(&found, &comments, name, place.as_deref());
-            shown = self.show_frame(found, &mut tree, &comments, about, place.as_deref().unwrap_or(name));
-        }
-        self.tree = tree;
-        shown
-    }
-
-    /// Whether a frame passes the filters. The rest of a message goes with its beginning.
-    fn is_selected(&mut self, found: &Identified<'_>, tree: &mut Tree) -> bool {
-        match &mut self.filter {
-            _ if found.is_rest => true,
-            Some(filter) => filter.wants(&mut self.messages, self.frames, found, tree),
-            None => {
-                self.messages.learn(tree, found.frame.bytes);
-                true
-            }
+        let earlier = reader.count();
+        let end = reader.read(stream, |frame| {
+            if frame.is_selected { self.frame(frame.number - earlier, frame) } else { Ok(Next::Message) }
+        })?;
+        match end {
+            InputEnd::Done => Ok(()),
+            InputEnd::Lost => Ok(self.presenter.complain(self.name, LOST)?),
+            InputEnd::Unreadable(error) => Err(unreadable(self.name, &error)),
         }
     }
 
-    /// Searches the mistake in a frame, and chooses its hint.
-    fn comment(&mut self, found: &Identified<'_>, tree: &Tree, label: &str) -> Comments {
-        let suspect = Suspect { topic: self.decoder.topic, ..found.suspect(tree) };
+    /// Shows a frame, which has this `number` within its input.
+    fn frame(&mut self, number: u64, mut frame: NumberedFrame<'_, '_>) -> io::Result<Next> {
+        if frame.number == 1 && frame.found.asked.is_none() {
+            frame.found.asked.clone_from(&self.sender.asked);
+        }
+        frame.found.lacks_size |= self.sender.omits_size;
+        let name = self.name;
+        let place = self.place(number, &frame);
+        let label = if self.is_one_of_several {
+            format!("frame {number} of {name}")
+        } else {
+            format!("frame {number}")
+        };
+        let comments = self.comment(&frame, &label);
+        let about = self.about(&frame.found, &comments, place.as_deref());
+        let is_shown = self.show_frame(frame, &comments, about, place.as_deref().unwrap_or(name))?;
+        Ok(match &comments.examined.repaired {
+            Some(repaired) => Next::MessageAfter(repaired.replaces),
+            None if is_shown => Next::Rest,
+            None => Next::Message,
+        })
+    }
+
+    /// Says where a frame is, unless it is the only one.
+    fn place(&self, number: u64, frame: &NumberedFrame<'_, '_>) -> Option<String> {
+        let name = self.name;
+        let offset = frame.place.offset;
+        if frame.found.is_rest {
+            Some(format!("{name}: rest of frame {number} at offset {offset:#06x}"))
+        } else if number == 1 && frame.place.is_last && !self.is_one_of_several {
+            None
+        } else if self.presenter.args.input.no_size {
+            Some(name.to_owned())
+        } else {
+            Some(format!("{name}: frame {number} at offset {offset:#06x}"))
+        }
+    }
+
+    /// Searches the mistake in a frame, and chooses its hint. Later frames refer to it by its `label`.
+    fn comment(&mut self, frame: &NumberedFrame<'_, '_>, label: &str) -> Comments {
+        let found = &frame.found;
+        let suspect = Suspect {
+            topic: frame.decoder.topic,
+            is_stored: self.sender.is_disk,
+            ..found.suspect(frame.tree)
+        };
         // The rest of a message has no mistake of its own.
-        let mut examined =
-            if found.is_rest { Examined::default() } else { self.examine(&suspect, found.lacks_size) };
+        let mut examined = if found.is_rest {
+            Examined::default()
+        } else {
+            self.presenter.examine(&suspect, found.lacks_size)
+        };
         let mut short_hint = None;
         if let Some(diagnosis) = examined.diagnosis.as_deref_mut()
-            && self.printer.has_blocks()
+            && self.presenter.printer.has_blocks()
         {
-            self.repeats.link(&suspect, diagnosis, label);
+            self.presenter.repeats.link(&suspect, diagnosis, label);
             if diagnosis.is_explanation() {
                 short_hint.clone_from(&diagnosis.reference);
             }
-            if self.opened_with == Some(self.frames) {
+            if self.opened_with == Some(frame.number) {
                 diagnosis.reference = Some("see the diagnosis at the top".to_owned());
             }
         }
         let mut hint = examined.hint.clone();
-        if hint.is_none() && self.frames == 1 {
+        if hint.is_none() && frame.number == 1 {
             hint = found.advice().map(str::to_owned);
         }
         Comments { examined, hint, short_hint }
     }
 
     /// What the printer shows around a frame: its place, the doubts about it, and the other interpretations.
-    fn about(
-        &self,
-        found: &Identified<'_>,
-        comments: &Comments,
-        name: &str,
-        place: Option<&str>,
-    ) -> AboutFrame {
+    fn about(&self, found: &Identified<'_>, comments: &Comments, place: Option<&str>) -> AboutFrame {
         let mut notes: Vec<String> = place.iter().map(|place| format!("-- {place}")).collect();
-        notes.extend(found.notes(self.catalogue));
+        notes.extend(found.notes(self.presenter.printer.catalogue));
         let payloads = &found.alternatives;
         if !payloads.is_empty() {
             let others: Vec<&str> = payloads.iter().map(|other| &*other.name).collect();
@@ -142,73 +138,87 @@ impl Dissector<'_> {
             ));
         }
         let alternatives = match found.reason.candidates() {
-            [_, others @ ..] => alternatives(self.printer.catalogue, others),
+            [_, others @ ..] => alternatives(self.presenter.printer.catalogue, others),
             [] => payloads.clone(),
         };
-        let parts = found.about_parts(self.catalogue);
+        let parts = found.about_parts(self.presenter.printer.catalogue);
         let hints = comments.hint.iter().chain(&found.unmatched).chain(&parts).cloned().collect();
         let mut about = AboutFrame { notes, alternatives, hints, ..AboutFrame::default() };
         if comments.examined.diagnosis.is_some() {
-            name.clone_into(&mut about.source);
+            self.name.clone_into(&mut about.source);
         }
         about
     }
 
-    /// Writes a frame or its repair, and reports its flaws.
+    /// Writes a frame or its repair, and reports its flaws. Returns `false` if it lacks the place of `--at`.
     fn show_frame(
         &mut self,
-        found: Identified<'_>,
-        tree: &mut Tree,
+        mut read: NumberedFrame<'_, '_>,
         comments: &Comments,
         mut about: AboutFrame,
         place: &str,
-    ) -> io::Result<Shown> {
-        let Identified { mut frame, mut heading, is_rest, mut lacks_size, .. } = found;
+    ) -> io::Result<bool> {
+        let Identified { mut frame, is_rest, mut lacks_size, .. } = read.found;
+        let mut heading = read.found.heading.clone();
         let examined = &comments.examined;
         if let Some(repaired) = &examined.repaired {
-            let faulty = std::mem::take(tree);
-            heading = repaired.show(&mut self.decoder, &faulty, self.printer.show_secrets, tree);
+            let faulty = std::mem::take(read.tree);
+            heading = repaired.show(read.decoder, &faulty, self.presenter.printer.show_secrets, read.tree);
             frame = repaired.frame();
             lacks_size = false;
         }
-        let repaired_len = examined.repaired.as_ref().map(|repaired| repaired.replaces);
-        let names = self.messages.names().of_message(tree, tree.data(frame.bytes));
-        if let Some(query) = self.query.as_ref().filter(|_| self.at.is_none() && !tree.has_next_section()) {
-            let context =
-                Context { catalogue: self.catalogue, budget: budget::get(), names: self.messages.names() };
+        let (tree, all_names) = read.tree_with_names();
+        let names = all_names.of_message(tree, tree.data(frame.bytes));
+        if let Some(query) = &self.presenter.query
+            && self.presenter.at.is_none()
+            && !tree.has_next_section()
+        {
+            let context = Context {
+                catalogue: self.presenter.printer.catalogue,
+                budget: budget::get(),
+                names: all_names,
+            };
             query.keep_shown_records(context, tree, frame.bytes, heading.direction);
         }
+        let NumberedFrame { number, tree, decoder, .. } = read;
         let mut flaws = FrameFlaws { diagnostics: Diagnostics::default(), lacks_size, is_on_screen: false };
         if !is_rest {
             flaws.diagnostics.add(tree);
         }
-        let message = (frame, &heading, self.frames);
+        let message = (frame, &heading, number);
         if examined.is_withheld {
             // Faulty bytes must not pass for corrected ones.
-        } else if self.at.is_some() {
-            if !self.explain(message, Some(&names), tree, about)? {
-                return Ok(Shown { is_shown: false, repaired_len });
+        } else if self.presenter.at.is_some() {
+            if !self.presenter.explain(decoder, message, Some(&names), tree, about)? {
+                return Ok(false);
             }
         } else {
-            about.is_first = self.is_first();
+            about.is_first = self.presenter.is_first();
             let changes = examined.changes(tree);
-            let view = self.printer.view(tree, frame, &heading).with_names(&names).with_number(self.frames);
+            let view =
+                self.presenter.printer.view(tree, frame, &heading).with_names(&names).with_number(number);
             let view = view.with_marks(&changes).with_diagnosis(examined.diagnosis.as_deref());
-            if self.is_undivided {
+            if self.presenter.is_undivided() {
                 tree.report_sections(budget::get());
             }
-            flaws.is_on_screen = self.keep_cause(view, place);
+            flaws.is_on_screen = self.presenter.keep_cause(view, place);
             // The reader may leave the pager before the errors are reported.
             if lacks_size || flaws.diagnostics.count() > 0 {
-                self.set_malformed();
+                self.presenter.set_malformed();
             }
-            self.printer.frame(&mut self.out, view, &about)?;
-            if self.printer.is_text() || self.printer.has_sections() {
-                self.other_sections(message, Some(&names), tree, &mut flaws.diagnostics)?;
+            self.presenter.printer.frame(&mut self.presenter.out, view, &about)?;
+            if self.presenter.printer.is_text() || self.presenter.printer.has_sections() {
+                self.presenter.other_sections(
+                    decoder,
+                    message,
+                    Some(&names),
+                    tree,
+                    &mut flaws.diagnostics,
+                )?;
             }
         }
         self.report_frame(place, flaws, comments)?;
-        Ok(Shown { is_shown: true, repaired_len })
+        Ok(true)
     }
 
     /// Says on standard error what is wrong with a frame, unless the terminal shows that already.
@@ -216,22 +226,22 @@ impl Dissector<'_> {
         let Comments { examined, hint, short_hint } = comments;
         if !flaws.is_on_screen {
             // Whoever has found that the size is missing has said so.
-            if flaws.lacks_size && !self.lacks_size {
-                self.complain(place, NO_SIZE)?;
+            if flaws.lacks_size && !self.sender.omits_size {
+                self.presenter.complain(place, NO_SIZE)?;
             }
-            self.report(place, flaws.diagnostics, examined.is_explained())?;
+            self.presenter.report(place, flaws.diagnostics, examined.is_explained())?;
         } else if flaws.diagnostics.count() > 0 {
-            self.set_malformed();
+            self.presenter.set_malformed();
         }
         let is_hint_shown = flaws.is_on_screen && examined.hint.is_some();
         if let Some(hint) = hint
             && examined.repaired.is_none()
             && !is_hint_shown
         {
-            self.remark(place, &format!("hint: {}", short_hint.as_ref().unwrap_or(hint)))?;
+            self.presenter.remark(place, &format!("hint: {}", short_hint.as_ref().unwrap_or(hint)))?;
         }
         if let Some(remark) = &examined.remark {
-            self.remark(place, remark)?;
+            self.presenter.remark(place, remark)?;
         }
         Ok(())
     }
@@ -252,12 +262,4 @@ struct FrameFlaws {
     lacks_size: bool,
     /// Whether a terminal shows the whole diagnosis.
     is_on_screen: bool,
-}
-
-/// What has become of a frame.
-#[derive(Default)]
-struct Shown {
-    is_shown: bool,
-    /// The number of bytes of the input that its repair stands for.
-    repaired_len: Option<usize>,
 }

@@ -4,13 +4,14 @@ use std::fs::File;
 use std::io::{self, Read, Write};
 
 use super::at::At;
-use super::repair::MAX_FOR_HINT;
-use super::{Dissector, RunError};
+use super::batch_files::MAX_FOR_HINT;
+use super::{Presenter, RunError};
 use crate::cli::budget;
 use crate::cli::exit::Error;
 use crate::cli::inputs::sources::{LogBytes, LogInput};
-use kdissect::input::log::{LogFileKind, TextKind};
-use kdissect::protocol::decode::Frame;
+use kdissect::capture::TopicNames;
+use kdissect::input::log::{LogFileKind, TextKind, Transactions};
+use kdissect::protocol::decode::{Decoder, Frame};
 use kdissect::protocol::tree::Tree;
 use kdissect::render::View;
 use kdissect::render::log::text::HEADING;
@@ -21,11 +22,32 @@ use kdissect::render::printer::{AboutFrame, Form, Printer};
 /// The number of index entries that are read at once.
 const ENTRIES: usize = 1024;
 
-impl Dissector<'_> {
+/// What earlier log files say about later ones.
+pub(super) struct LogHistory {
+    /// Topic names by id, from the metadata log.
+    pub names: TopicNames,
+    /// The transactions that were open at the end of the last log segment.
+    pub transactions: Option<Transactions>,
+}
+
+/// Shows one log file.
+pub(super) struct LogFilePrinter<'p, 'a> {
+    pub presenter: &'p mut Presenter<'a>,
+    pub history: &'p mut LogHistory,
+    pub decoder: Decoder<'static>,
+    /// The number of errors in batches that are still to be reported. Those that follow from one mistake are not.
+    pub errors_left: usize,
+}
+
+impl<'p, 'a> LogFilePrinter<'p, 'a> {
+    pub(super) fn new(presenter: &'p mut Presenter<'a>, history: &'p mut LogHistory) -> Self {
+        LogFilePrinter { decoder: presenter.decoder(), presenter, history, errors_left: usize::MAX }
+    }
+
     /// Shows a log file in pieces, so that memory does not depend on its size.
-    pub(super) fn log(&mut self, input: &mut LogInput) -> Result<(), RunError> {
-        let option = match self.printer.form {
-            _ if self.at.is_some() => Some("--at"),
+    pub(super) fn print(mut self, input: &mut LogInput) -> Result<(), RunError> {
+        let option = match self.presenter.printer.form {
+            _ if self.presenter.at.is_some() => Some("--at"),
             Form::Nodes => Some("--format nodes"),
             Form::Page
             | Form::Tree
@@ -42,11 +64,11 @@ impl Dissector<'_> {
             return Err(RunError::Input(Error(format!("{name}: {option} is not available for text files"))));
         }
         let is_segment = matches!(input.file.kind, LogFileKind::Segment | LogFileKind::MetadataSnapshot);
-        if self.query.is_some() && !is_segment {
+        if self.presenter.query.is_some() && !is_segment {
             // It has no records.
             return Ok(());
         }
-        if !is_segment && self.printer.form.is_binary() && self.at.is_none() {
+        if !is_segment && self.presenter.printer.form.is_binary() && self.presenter.at.is_none() {
             let name = &input.name;
             return Err(RunError::Input(Error(format!(
                 "{name}: --repair only works on files of record batches"
@@ -65,7 +87,7 @@ impl Dissector<'_> {
                     &mut file
                 }
             };
-        if is_segment && self.args.output.repair.is_some() {
+        if is_segment && self.presenter.args.output.repair.is_some() {
             return self.repair_batches(input, read);
         }
         if !input.file.is_of_sender() {
@@ -77,9 +99,8 @@ impl Dissector<'_> {
         let (found, flaw) = if is_whole { self.examine_batches(input, &start) } else { Default::default() };
         self.errors_left = if found.is_explained() { 1 } else { usize::MAX };
         self.show_log(input, &mut start.chain(read), flaw.as_ref())?;
-        self.errors_left = usize::MAX;
         if let Some(hint) = found.hint {
-            self.remark(&input.name, &format!("hint: {hint}"))?;
+            self.presenter.remark(&input.name, &format!("hint: {hint}"))?;
         }
         Ok(())
     }
@@ -91,14 +112,14 @@ impl Dissector<'_> {
         read: &mut dyn Read,
         flaw: Option<&FileFlaw>,
     ) -> Result<(), RunError> {
-        let is_first = self.is_first();
-        self.printer.begin_input(&mut self.out, is_first)?;
+        let is_first = self.presenter.is_first();
+        self.presenter.printer.begin_input(&mut self.presenter.out, is_first)?;
         if let Some(flaw) = flaw {
-            self.out.write_all(&flaw.opening)?;
+            self.presenter.out.write_all(&flaw.opening)?;
         }
-        let mut writer = LogPrinter::new(self.printer, &input.name, &input.file).with_flaw(flaw);
-        if self.at.is_none() {
-            writer.begin(&mut self.out, input.size)?;
+        let mut writer = LogPrinter::new(self.presenter.printer, &input.name, &input.file).with_flaw(flaw);
+        if self.presenter.at.is_none() {
+            writer.begin(&mut self.presenter.out, input.size)?;
         }
         match input.file.kind {
             LogFileKind::Segment | LogFileKind::MetadataSnapshot => self.segment(input, read, &mut writer),
@@ -114,10 +135,10 @@ impl Dissector<'_> {
         writer: &mut LogPrinter<'_>,
     ) -> Result<(), RunError> {
         let LogInput { name, file, .. } = input;
-        let Some(mut index) = file.index(read, self.printer.catalogue) else {
+        let Some(mut index) = file.index(read, self.presenter.printer.catalogue) else {
             return Err(RunError::Input(Error(format!("{name}: no definition for this kind of file"))));
         };
-        let mut tree = std::mem::take(&mut self.tree);
+        let mut tree = Tree::new();
         let mut number = 0;
         loop {
             // Read no more than is shown, so that the rest is reported as one number.
@@ -125,19 +146,25 @@ impl Dissector<'_> {
             let part = index.next_part(most, &mut tree).map_err(|error| unreadable(name, &error))?;
             let Some(part) = part else { break };
             number += 1;
-            let view = self.printer.view(&tree, Frame::unsized_bytes(index.bytes()), &HEADING);
+            let view = self.presenter.printer.view(&tree, Frame::unsized_bytes(index.bytes()), &HEADING);
             let view = view.with_number(number);
-            match &mut self.at {
-                Some(at) => explain(at, name, self.printer, &mut self.out, &mut self.shown, view)?,
-                None => writer.part(&mut self.out, part, view)?,
+            match &mut self.presenter.at {
+                Some(at) => explain(
+                    at,
+                    name,
+                    self.presenter.printer,
+                    &mut self.presenter.out,
+                    &mut self.presenter.shown,
+                    view,
+                )?,
+                None => writer.part(&mut self.presenter.out, part, view)?,
             }
             self.report_malformed(name, &tree)?;
         }
-        self.end_of_tree(tree);
-        if self.at.is_some() {
+        if self.presenter.at.is_some() {
             return Ok(());
         }
-        Ok(writer.entries(&mut self.out, index.entries)?)
+        Ok(writer.entries(&mut self.presenter.out, index.entries)?)
     }
 
     fn lines(
@@ -149,9 +176,9 @@ impl Dissector<'_> {
     ) -> Result<(), RunError> {
         let name = &input.name;
         let lines = kind.read(read).map_err(|error| unreadable(name, &error))?;
-        writer.lines(&mut self.out, &lines)?;
+        writer.lines(&mut self.presenter.out, &lines)?;
         for (at, diagnostic) in lines.diagnostics() {
-            self.complain(name, &format!("at {at:#06x}: {diagnostic}"))?;
+            self.presenter.complain(name, &format!("at {at:#06x}: {diagnostic}"))?;
         }
         Ok(())
     }
@@ -160,17 +187,9 @@ impl Dissector<'_> {
         report_limits(tree);
         for diagnostic in malformed_texts(tree).into_iter().take(self.errors_left) {
             self.errors_left -= 1;
-            self.complain(name, &diagnostic)?;
+            self.presenter.complain(name, &diagnostic)?;
         }
         Ok(())
-    }
-
-    /// Keeps the memory of a tree for the next input.
-    pub(super) fn end_of_tree(&mut self, mut tree: Tree) {
-        self.decoder.topic = None;
-        self.decoder.use_schemas_of(None);
-        tree.origin = 0;
-        self.tree = tree;
     }
 }
 

@@ -1,17 +1,17 @@
 //! The default command: shows every frame of the inputs.
 //!
-//! `show` checks that the options apply to the inputs (`conflicts`), opens the output (`setup`), and passes the inputs
-//! to a `Dissector`. That has a file for each kind of input: `frames`, `capture_trees`, `log_files` and `segments`.
+//! `run` opens the inputs. `show` sets up the reader and its selection, and `print` passes each input to the file for its
+//! kind: `frames`, `capture_trees` or `log_files`. They all write through one `Presenter`.
 
 mod at;
+mod batch_files;
 mod capture_trees;
 mod conflicts;
 mod diagnostics;
-mod dissector;
-mod frame_filter;
 mod frames;
 mod log_files;
 mod opening;
+mod presenter;
 mod repair;
 mod segments;
 mod setup;
@@ -21,24 +21,28 @@ use std::io::{self, BufWriter, Write};
 
 use self::at::At;
 use self::diagnostics::Diagnostics;
-use self::dissector::Dissector;
-use self::frame_filter::FrameFilter;
+use self::frames::FramePrinter;
+pub use self::frames::Sender;
+use self::log_files::{LogFilePrinter, LogHistory};
+use self::presenter::Presenter;
 use crate::cli::account::RunAccount;
 use crate::cli::arguments::options::{Args, InputArg, InputArgs};
-use crate::cli::arguments::settings;
+use crate::cli::arguments::{settings, usage};
 use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
-use crate::cli::inputs::sources::{Source, sources};
+use crate::cli::inputs::capture_reader::say_notes;
+use crate::cli::inputs::frame_reader::{explain_selection, select};
+use crate::cli::inputs::sources::{Input, Source, sources};
+use crate::cli::output::output_files;
+use crate::cli::terminal::streams::say;
 use kdissect::capture::TopicNames;
 use kdissect::input::conversation::Wanted;
-use kdissect::input::frames::{Frames, Stated};
-use kdissect::inspect::matching::Part;
-use kdissect::inspect::matching::repair::Asked;
+use kdissect::input::frame_stream::FrameStream;
+use kdissect::input::frames::Stated;
 use kdissect::protocol::layout::Catalogue;
-use kdissect::protocol::tree::Tree;
 use kdissect::questions::Filter;
+use kdissect::questions::frames::FrameReader;
 use kdissect::questions::query::Names;
-use kdissect::questions::reader::FrameMessages;
 use kdissect::render::message::repair::{Hints, Repeats};
 use kdissect::support::escape;
 
@@ -59,22 +63,24 @@ pub fn run(args: &Args, account: &RunAccount) -> Result<Outcome, Error> {
         }
         false => settings::wanted(&args.input, catalogue)?,
     };
-    show(args, catalogue, inputs, Given { part, wanted, ..Given::default() }, account)
+    let stated = Stated {
+        wanted,
+        part,
+        no_size: args.input.no_size,
+        are_frames: args.input.input == InputArg::Frames,
+    };
+    show(args, catalogue, inputs, Given { stated, ..Given::default() }, account)
 }
 
 /// What is known about the inputs.
 #[derive(Default)]
 pub struct Given {
-    /// The part of a message that each is, unless they are frames.
-    pub part: Option<Part>,
-    /// The kind of the frames.
-    pub wanted: Wanted,
+    /// What the frames are.
+    pub stated: Stated,
+    /// Who has sent them.
+    pub sender: Sender,
     /// The filter for live traffic, which a signal ends. It replaces that of the options.
     pub live: Option<Filter>,
-    /// What the request has asked for, if the input is only its response.
-    pub asked: Option<Asked>,
-    /// Whether that response should have a size field, and has none.
-    pub lacks_size: bool,
 }
 
 /// Shows inputs that are open.
@@ -88,11 +94,12 @@ pub fn show(
     given: Given,
     account: &RunAccount,
 ) -> Result<Outcome, Error> {
-    let Given { part, wanted, live, asked, lacks_size } = given;
     let are_logs = inputs.iter().all(|input| matches!(input, Source::Log(_)));
     let query = args.filter.query(Names::new(catalogue).in_segments(are_logs))?;
-    let mut filter = FrameFilter::new(args, query.as_ref(), &inputs, catalogue)?;
-    conflicts::check_topics(&args.input, &inputs, part.is_some())?;
+    let filter = conflicts::frame_filter(args, &inputs, catalogue)?;
+    let first = if filter.is_some() { args.filter.first } else { None };
+    let filter = filter.unwrap_or_else(|| Filter { query: query.clone(), ..Filter::default() });
+    conflicts::check_topics(&args.input, &inputs, given.stated.part.is_some())?;
     if let Some(query) = &query {
         conflicts::check_query(query, &inputs)?;
     }
@@ -101,70 +108,96 @@ pub fn show(
 
     let (out, theme) = setup::open_output(args)?;
     let printer = setup::printer(&args.output, theme, query.as_ref(), catalogue);
-    let is_undivided = setup::is_undivided(&args.output, &printer);
-    let mut decoder = setup::decoder(&args.output, query.as_ref(), is_undivided, catalogue);
-    let conversation = || {
-        let frames = Frames::of(Stated { wanted, part: part.clone(), no_size: args.input.no_size });
-        if args.input.input == InputArg::Frames { frames } else { frames.with_parts() }
-    };
-    let mut messages = FrameMessages::new(budget::get());
-    if let Some(filter) = &mut filter {
-        filter.look_ahead(&mut inputs, &mut messages, &mut decoder, conversation)?;
-    }
-    let mut dissector = Dissector {
+    let mut presenter = Presenter {
         args,
         account,
-        catalogue,
-        query,
-        filter,
-        messages,
-        live,
-        asked,
-        lacks_size,
         printer: &printer,
-        is_undivided,
+        query,
         at: At::new(&args.output)?,
-        frames: 0,
-        decoder,
-        conversation: conversation().within(budget::get()),
-        tree: Tree::new(),
         // The text of a batch of messages is longer, so it is not copied into the buffer.
         out: BufWriter::with_capacity(1 << 14, out),
         shown: 0,
         hints: if args.output.repair.is_some() { Hints::for_all() } else { Hints::default() },
         repeats: Repeats::default(),
-        opened_with: None,
-        is_stored: false,
-        errors_left: usize::MAX,
-        transactions: None,
-        names: TopicNames::within(budget::get()),
         outcome: Outcome::Fine,
     };
-    let begun = printer.begin(&mut dissector.out, &title(args, &inputs));
-    let begun = begun.and_then(|()| dissector.open_with_problem(&inputs, conversation()));
-    let result = begun.map_err(RunError::Output).and_then(|()| dissector.all(inputs));
+    let mut reader = FrameReader::new(catalogue, presenter.limits(), given.stated.clone(), budget::get());
+    select(&mut reader, filter, first, &mut inputs)?;
+    let result = print(&mut presenter, &mut reader, inputs, given);
     // After an error of the input, what was written before it is still complete.
-    let finished = printer.finish(&mut dissector.out).and_then(|()| dissector.out.flush());
+    let finished = printer.finish(&mut presenter.out).and_then(|()| presenter.out.flush());
     match result.and_then(|()| finished.map_err(RunError::Output)) {
-        Ok(()) => dissector.at.map_or(Ok(()), |at| at.check()).map(|()| dissector.outcome),
+        Ok(()) => presenter.at.map_or(Ok(()), |at| at.check()).map(|()| presenter.outcome),
         // The reader has closed the output, but the part that was written may contain errors.
-        Err(RunError::Output(error)) => setup::output_failed(&args.output, error).map(|()| dissector.outcome),
+        Err(RunError::Output(error)) => setup::output_failed(&args.output, error).map(|()| presenter.outcome),
         Err(RunError::Input(error)) => Err(error),
     }
+}
+
+/// Prints the inputs in order, and the captures among them last.
+fn print(
+    presenter: &mut Presenter<'_>,
+    reader: &mut FrameReader<'_>,
+    inputs: Vec<Source>,
+    given: Given,
+) -> Result<(), RunError> {
+    presenter.printer.begin(&mut presenter.out, &title(presenter.args, &inputs))?;
+    let opened_with = presenter.open_with_problem(&inputs, reader)?;
+    let is_one_of_several = inputs.len() > 1;
+    let has_logs = inputs.iter().any(|input| matches!(input, Source::Log(_)));
+    let mut history = LogHistory { names: TopicNames::within(budget::get()), transactions: None };
+    let mut captures = Vec::new();
+    for input in inputs {
+        let name = &input.name().to_owned();
+        presenter.show_input(name, |presenter| {
+            let frames =
+                FramePrinter { presenter, name, sender: &given.sender, is_one_of_several, opened_with };
+            match input {
+                Source::Frames(Input { bytes: Err(error), .. }) => {
+                    presenter.complain(name, &error.to_string())?
+                }
+                Source::Frames(Input { bytes: Ok(bytes), .. }) if bytes.is_empty() => {
+                    presenter.complain(name, "empty input")?;
+                    usage::show_examples();
+                }
+                Source::Frames(Input { bytes: Ok(bytes), line_ends, .. }) => {
+                    frames.print(reader, FrameStream::new(bytes, io::empty()).with_line_ends(line_ends))?;
+                }
+                Source::Stream(input) => frames.print(reader, input.open(budget::get()).1)?,
+                Source::Log(mut input) => LogFilePrinter::new(presenter, &mut history).print(&mut input)?,
+                Source::Capture(input) => captures.push(input),
+            }
+            Ok(())
+        })?;
+    }
+    if has_logs || reader.count() > 0 {
+        output_files::replace_existing();
+        presenter.out.flush()?;
+    } else if captures.is_empty() {
+        output_files::keep_existing();
+    }
+    if let (Some(query), true) = (&presenter.query, has_logs) {
+        if !query.has_matched() && captures.is_empty() {
+            say("no record matches");
+            say_notes(query.absences());
+        }
+        say_notes(query.unsearched());
+    }
+    explain_selection(reader, has_logs || !captures.is_empty());
+    if !captures.is_empty() {
+        presenter.captures(captures, given.live)?;
+    }
+    presenter.out.flush()?;
+    presenter.note_missing_fields();
+    Ok(())
 }
 
 /// The names of the first inputs, and the number of the others.
 fn title(args: &Args, inputs: &[Source]) -> String {
     const MAX: usize = 3;
-    let name = |input: &Source| match input {
-        Source::Frames(input) => input.name.clone(),
-        Source::Stream(input) => input.name.clone(),
-        Source::Log(input) => input.name.clone(),
-        Source::Capture(input) => input.name.clone(),
-    };
     // A directory stands for all files in it.
     let mut names: Vec<String> = match args.files.is_empty() {
-        true => inputs.iter().map(name).collect(),
+        true => inputs.iter().map(|input| input.name().to_owned()).collect(),
         false => args.files.iter().map(|path| escape::file_name(path)).collect(),
     };
     let count = names.len();

@@ -2,12 +2,12 @@
 
 use std::io::{self, Write};
 
-use super::Dissector;
-use crate::cli::inputs::sources::{Input, SHORT, Source};
-use kdissect::input::frame_stream::FrameStream;
-use kdissect::input::frames::{Frames, Identified};
-use kdissect::protocol::decode::{Decoder, Frame};
+use super::Presenter;
+use crate::cli::inputs::sources::{SHORT, Source};
+use kdissect::input::frames::Identified;
+use kdissect::protocol::decode::Frame;
 use kdissect::protocol::tree::Tree;
+use kdissect::questions::frames::{FrameReader, Next, NumberedFrame};
 use kdissect::render::message::repair::Hints;
 
 /// What a first pass over the frames has found.
@@ -25,18 +25,22 @@ struct FirstProblem {
     block: Vec<u8>,
 }
 
-impl Dissector<'_> {
-    /// Writes the number of malformed frames and the first diagnosis. `conversation` reads the frames as the run will.
-    pub(super) fn open_with_problem(&mut self, sources: &[Source], conversation: Frames) -> io::Result<()> {
-        let shows_all = self.filter.is_none() && self.at.is_none();
-        if !shows_all || !self.printer.has_blocks() || self.args.output.repair.is_some() {
-            return Ok(());
+impl Presenter<'_> {
+    /// Writes the number of malformed frames and the first diagnosis. Returns the number of the frame with that diagnosis.
+    pub(super) fn open_with_problem(
+        &mut self,
+        inputs: &[Source],
+        reader: &FrameReader<'_>,
+    ) -> io::Result<Option<u64>> {
+        let shows_all = reader.outcome().is_none() && self.at.is_none();
+        if !shows_all || !self.printer.has_blocks() || self.args.output.repair.is_some() || !are_short(inputs)
+        {
+            return Ok(None);
         }
-        let Some(inputs) = short_inputs(sources) else { return Ok(()) };
         let Survey { frames: frames @ 2.., malformed, first: Some(first) } =
-            self.survey(&inputs, conversation)?
+            self.survey(inputs, reader.for_preview())?
         else {
-            return Ok(());
+            return Ok(None);
         };
         let summary = match malformed {
             1 => format!("-- 1 of {frames} frames is malformed: frame {}", first.number),
@@ -48,49 +52,37 @@ impl Dissector<'_> {
         // The reader may leave the pager before that frame.
         self.set_malformed();
         self.printer.note(&mut self.out, &summary)?;
-        if !first.block.is_empty() {
-            self.opened_with = Some(first.number);
-        }
-        self.out.write_all(&first.block)
+        self.out.write_all(&first.block)?;
+        Ok(if first.block.is_empty() { None } else { Some(first.number) })
     }
 
-    fn survey(&self, inputs: &[(&Input, &[u8])], mut conversation: Frames) -> io::Result<Survey> {
-        let mut decoder = Decoder::new(self.catalogue);
-        decoder.limits = self.decoder.limits;
-        let mut tree = Tree::new();
+    fn survey(&self, inputs: &[Source], mut reader: FrameReader<'_>) -> io::Result<Survey> {
         let mut survey = Survey::default();
-        for (input, bytes) in inputs {
-            let mut stream =
-                FrameStream::new(bytes.to_vec(), io::empty()).with_line_ends(input.line_ends.clone());
-            while let Some((found, _)) = conversation.read(&mut stream, &mut decoder, &mut tree)? {
-                if found.is_rest {
-                    continue;
+        for input in inputs {
+            let Some(preview) = input.preview() else { continue };
+            // The run reports how the input ends.
+            _ = reader.read(preview, |NumberedFrame { number, found, tree, .. }| {
+                if !tree.is_sound() || found.lacks_size {
+                    survey.malformed += 1;
+                    if survey.first.is_none() {
+                        let block =
+                            if number > 1 { self.block_of(input.name(), &found, tree)? } else { Vec::new() };
+                        survey.first = Some(FirstProblem { number, block });
+                    }
                 }
-                survey.frames += 1;
-                if tree.is_sound() && !found.lacks_size {
-                    continue;
-                }
-                survey.malformed += 1;
-                if survey.first.is_none() {
-                    let block = if survey.frames > 1 {
-                        self.block_of(&input.name, &found, &tree)?
-                    } else {
-                        Vec::new()
-                    };
-                    survey.first = Some(FirstProblem { number: survey.frames, block });
-                }
-            }
+                io::Result::Ok(Next::Message)
+            })?;
         }
-        Ok(survey)
+        Ok(Survey { frames: reader.count(), ..survey })
     }
 
     /// The diagnosis of a frame, after the notes that say what it rests on.
     fn block_of(&self, name: &str, found: &Identified<'_>, tree: &Tree) -> io::Result<Vec<u8>> {
         let diagnosis =
-            Hints::default().diagnose_frame(self.catalogue, &found.suspect(tree), found.lacks_size);
+            Hints::default().diagnose_frame(self.printer.catalogue, &found.suspect(tree), found.lacks_size);
         let view = self.printer.view(tree, found.frame, &found.heading).with_diagnosis(diagnosis.as_ref());
         let mut block = Vec::new();
-        for note in found.notes(self.catalogue) {
+        for note in found.notes(self.printer.catalogue) {
             self.printer.note(&mut block, &note)?;
         }
         self.printer.diagnosis(&mut block, view, name)?;
@@ -98,14 +90,14 @@ impl Dissector<'_> {
     }
 }
 
-/// The inputs with their bytes, if all are short and in memory, and may have more than one frame.
-fn short_inputs(sources: &[Source]) -> Option<Vec<(&Input, &[u8])>> {
+/// Whether all inputs are short and in memory, and may have more than one frame.
+fn are_short(sources: &[Source]) -> bool {
     let mut inputs = Vec::new();
     for source in sources {
-        let Source::Frames(input) = source else { return None };
-        inputs.push((input, input.bytes.as_deref().unwrap_or_default()));
+        let Source::Frames(input) = source else { return false };
+        inputs.push(input.bytes.as_deref().unwrap_or_default());
     }
-    let is_one_frame = matches!(inputs[..], [(_, bytes)] if Frame { bytes, sized: true }.is_whole());
-    let len: usize = inputs.iter().map(|(_, bytes)| bytes.len()).sum();
-    (len <= SHORT && !is_one_frame).then_some(inputs)
+    let is_one_frame = matches!(inputs[..], [bytes] if Frame { bytes, sized: true }.is_whole());
+    let len: usize = inputs.iter().map(|bytes| bytes.len()).sum();
+    len <= SHORT && !is_one_frame
 }

@@ -6,9 +6,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::thread;
 
-use super::log_files::{explain, report_limits, unreadable};
+use super::RunError;
+use super::log_files::{LogFilePrinter, explain, report_limits, unreadable};
 use super::wanted_batches::WantedBatches;
-use super::{Dissector, RunError};
 use crate::cli::budget;
 use crate::cli::inputs::sources::LogInput;
 use crate::cli::terminal::streams::say;
@@ -34,7 +34,7 @@ const MAX_TEXT: usize = 16 << 20;
 /// The initial estimate of the length of the text for each byte of a batch.
 const GROWTH: usize = 32;
 
-impl Dissector<'_> {
+impl LogFilePrinter<'_, '_> {
     pub(super) fn segment(
         &mut self,
         input: &LogInput,
@@ -43,10 +43,10 @@ impl Dissector<'_> {
     ) -> Result<(), RunError> {
         let LogInput { name, file, .. } = input;
         let mut segment = file.segment(read, &mut self.decoder);
-        segment.follow_transactions(file, &mut self.transactions, budget::get());
+        segment.follow_transactions(file, &mut self.history.transactions, budget::get());
         segment.find_aborted(file, budget::get());
-        let mut tree = std::mem::take(&mut self.tree);
-        let mut wanted = self.query.clone().map(|query| {
+        let mut tree = Tree::new();
+        let mut wanted = self.presenter.query.clone().map(|query| {
             let decoder = self.another_decoder(file, Limits::default());
             WantedBatches::new(query, decoder, file)
         });
@@ -57,9 +57,9 @@ impl Dissector<'_> {
         let mut number = 0;
         // The metadata log has the names of topics that later batches refer to, an HTML file has each name and
         // documentation once, and a terminal has each long doc once.
-        while self.at.is_some()
-            || self.printer.form.is_document()
-            || self.printer.shows_docs_once()
+        while self.presenter.at.is_some()
+            || self.presenter.printer.form.is_document()
+            || self.presenter.printer.shows_docs_once()
             || self.decoder.topic == Some(Topic::ClusterMetadata)
             || segment.is_nameless()
             || is_sequential
@@ -67,7 +67,7 @@ impl Dissector<'_> {
             let part = segment.next_part(&mut self.decoder, &mut tree);
             let Some(part) = part.map_err(|error| unreadable(name, &error))? else { break };
             if self.decoder.topic == Some(Topic::ClusterMetadata) {
-                self.names.learn(&tree, tree.data(segment.bytes()));
+                self.history.names.learn(&tree, tree.data(segment.bytes()));
             }
             number += u64::from(part.kind == PartKind::Tree);
             if let (PartKind::Tree, Some(wanted)) = (part.kind, &mut wanted) {
@@ -77,30 +77,36 @@ impl Dissector<'_> {
                     writer.filter_out(part);
                     continue;
                 }
-                if self.at.is_none() {
+                if self.presenter.at.is_none() {
                     wanted.keep_shown_records(segment.bytes(), segment.is_aborted, &mut tree);
                 }
             }
-            let view = self.printer.view(&tree, Frame::unsized_bytes(segment.bytes()), &HEADING);
-            let view = view.with_names(&self.names).with_number(number);
-            match &mut self.at {
-                Some(at) => explain(at, name, self.printer, &mut self.out, &mut self.shown, view)?,
-                None => writer.part(&mut self.out, part, view)?,
+            let view = self.presenter.printer.view(&tree, Frame::unsized_bytes(segment.bytes()), &HEADING);
+            let view = view.with_names(&self.history.names).with_number(number);
+            match &mut self.presenter.at {
+                Some(at) => explain(
+                    at,
+                    name,
+                    self.presenter.printer,
+                    &mut self.presenter.out,
+                    &mut self.presenter.shown,
+                    view,
+                )?,
+                None => writer.part(&mut self.presenter.out, part, view)?,
             }
             self.report_malformed(name, &tree)?;
         }
         self.independent_parts(input, &mut segment, wanted, writer, number)?;
-        segment.end_transactions(file, &mut self.transactions);
-        self.end_of_tree(tree);
-        if self.at.is_some() {
+        segment.end_transactions(file, &mut self.history.transactions);
+        if self.presenter.at.is_some() {
             return Ok(());
         }
-        Ok(writer.summary(&mut self.out, &segment.summary)?)
+        Ok(writer.summary(&mut self.presenter.out, &segment.summary)?)
     }
 
     /// Creates another decoder for the batches of the current file.
     fn another_decoder(&self, file: &LogFile, limits: Limits) -> Decoder<'static> {
-        let mut decoder = Decoder::new(self.catalogue);
+        let mut decoder = Decoder::new(self.presenter.printer.catalogue);
         (decoder.topic, decoder.limits) = (self.decoder.topic, limits);
         decoder.use_schemas_of(file.topic.as_deref());
         decoder
@@ -124,8 +130,8 @@ impl Dissector<'_> {
         };
         let shared = Shared {
             name,
-            printer: self.printer,
-            names: &self.names,
+            printer: self.presenter.printer,
+            names: &self.history.names,
             limited: self.another_decoder(file, lower),
             decoder: &self.decoder,
             wanted,
@@ -133,7 +139,7 @@ impl Dissector<'_> {
             trees: Mutex::default(),
             is_malformed: AtomicBool::new(false),
         };
-        let out = &mut self.out;
+        let out = &mut self.presenter.out;
         let result = thread::scope(|scope| {
             let mut workers = Workers::new(scope);
             let mut growth = GROWTH;
@@ -169,7 +175,7 @@ impl Dissector<'_> {
             writer.continue_at(*shared.progress());
         }
         if shared.is_malformed.into_inner() {
-            self.set_malformed();
+            self.presenter.set_malformed();
         }
         result
     }

@@ -1,4 +1,4 @@
-//! The output, the printer and the decoder that the options ask for.
+//! The output, the printer and the limits that the options ask for.
 
 use std::io;
 use std::path::Path;
@@ -9,8 +9,8 @@ use crate::cli::budget;
 use crate::cli::exit::Error;
 use crate::cli::output::output_files;
 use crate::cli::terminal::streams::{Output, written};
-use kdissect::protocol::decode::Decoder;
 use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::tree::Limits;
 use kdissect::questions::query::Query;
 use kdissect::render::Theme;
 use kdissect::render::printer::Printer;
@@ -62,25 +62,16 @@ pub(super) fn is_undivided(args: &OutputArgs, printer: &Printer<'_>) -> bool {
     printer.outline.is_some() || !printer.has_sections() && !args.format.is_plain_text() && args.at.is_none()
 }
 
-/// The decoder, with limits that leave in all that the output needs.
-pub(super) fn decoder<'a>(
-    args: &OutputArgs,
-    query: Option<&Query>,
-    is_undivided: bool,
-    catalogue: &'a Catalogue,
-) -> Decoder<'a> {
-    let mut decoder = Decoder::new(catalogue);
-    decoder.limits = settings::limits(args);
+/// The limits that leave in all that the output needs.
+pub(super) fn limits(args: &OutputArgs, query: Option<&Query>, is_undivided: bool) -> Limits {
+    let mut limits = settings::limits(args);
     // Secrets and mistakes in records are found by decoding them.
-    decoder.limits.records |= args.format.is_binary() || args.repair.is_some();
+    limits.records |= args.format.is_binary() || args.repair.is_some();
     if query.is_some_and(Query::selects_records) {
         // The first records may not be those that match.
-        decoder.limits.elements = usize::MAX;
+        limits.elements = usize::MAX;
     }
-    if is_undivided {
-        decoder.limits = decoder.limits.undivided(budget::get());
-    }
-    decoder
+    if is_undivided { limits.undivided(budget::get()) } else { limits }
 }
 
 fn file_error(path: &Path, error: &io::Error) -> Error {

@@ -14,7 +14,7 @@ use crate::cli::{budget, signals};
 use kdissect::capture::tls::KeyLog;
 use kdissect::input::frames::Stated;
 use kdissect::protocol::layout::Catalogue;
-use kdissect::questions::reader::FrameInput;
+use kdissect::questions::frames::FrameInput;
 pub use kdissect::questions::reader::NODES;
 use kdissect::{CaptureInput, Outcome, Reader, Sink};
 

@@ -1,12 +1,13 @@
 //! The second step: opens the inputs, and reads them for the commands.
 //!
-//! `sources` detects what each input contains. `capture_reader` reads messages, `packet_files` packets, and `rows`
-//! the rows of tables.
+//! `sources` detects what each input contains. `capture_reader` and `frame_reader` read messages, `packet_files`
+//! packets, and `rows` the rows of tables.
 
 pub mod capture_reader;
 pub mod dumps;
 pub mod error_messages;
 pub mod filtered_captures;
+pub mod frame_reader;
 pub mod key_log;
 pub mod matching_messages;
 pub mod packet_files;

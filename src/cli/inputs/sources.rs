@@ -24,7 +24,7 @@ use kdissect::input::titles::{Extent, Title, titles};
 use kdissect::inspect::matching::ranking::as_segment;
 use kdissect::protocol::decode::{Frame, payload};
 use kdissect::protocol::layout::Catalogue;
-use kdissect::questions::reader::FrameInput;
+use kdissect::questions::frames::{FrameInput, Preview};
 use kdissect::support::escape;
 
 /// The bytes of one input.
@@ -47,6 +47,29 @@ pub enum Source {
     Log(LogInput),
     /// A capture. It is read later, since it may be large or still growing.
     Capture(CaptureInput),
+}
+
+impl Source {
+    /// The name for messages.
+    pub fn name(&self) -> &str {
+        match self {
+            Source::Frames(input) => &input.name,
+            Source::Stream(input) => &input.name,
+            Source::Log(input) => &input.name,
+            Source::Capture(input) => &input.name,
+        }
+    }
+
+    /// Its frames as far as they are in memory, if it has any.
+    pub fn preview(&self) -> Option<Preview> {
+        match self {
+            Source::Frames(input) => {
+                Some(Preview::in_memory(input.bytes.as_ref().ok()?).with_line_ends(input.line_ends.clone()))
+            }
+            Source::Stream(input) => Some(input.preview()),
+            Source::Log(_) | Source::Capture(_) => None,
+        }
+    }
 }
 
 /// A log file.

@@ -5,10 +5,11 @@ use serde::Serialize;
 use super::draft::decoder;
 use super::{Draft, Exercise, MAX_FRAME, Reading, catalogue};
 use crate::capture::file::is_capture;
-use crate::input::conversation::Wanted;
-use crate::input::frames::Frames;
+use crate::input::frame_stream::FrameStream;
+use crate::input::frames::Stated;
 use crate::input::text::{self, Content, join};
-use crate::protocol::tree::Tree;
+use crate::questions::frames::{FrameReader, Next, NumberedFrame};
+use crate::support::budget::Budget;
 
 /// The maximum size of an input in bytes. A hex dump takes about five times as many as its frame.
 const MAX_INPUT: usize = 8 * MAX_FRAME;
@@ -51,20 +52,20 @@ pub fn frames(input: &[u8], name: &str) -> Result<Vec<Opened>, String> {
         Some(Content::Capture(_)) => return Err(CAPTURE.to_owned()),
         Some(Content::Dumps(dumps)) => join(dumps).into_iter().map(|dump| dump.bytes).collect(),
     };
-    let (mut frames, mut decoder, mut tree) = (Frames::new(Wanted::Any), decoder(), Tree::new());
+    let mut reader = FrameReader::new(catalogue(), decoder().limits, Stated::FRAMES, &Budget::default());
     let mut all = Vec::new();
     for stream in &streams {
-        let mut rest = stream.as_slice();
-        while let Some(found) = frames.split(&mut rest, &mut decoder, &mut tree) {
+        // A short input in memory is always read to its end.
+        _ = reader.read(FrameStream::in_memory(stream), |NumberedFrame { found, place, tree, .. }| {
             if all.len() == MAX_FRAMES {
                 return Err(format!("The input has more than {MAX_FRAMES} frames."));
             }
-            let mut opened = Opened::new(Draft::of(found.frame.bytes, &found.heading, &tree));
+            let mut opened = Opened::new(Draft::of(found.frame.bytes, &found.heading, tree));
             if !found.frame.sized {
                 opened.draft = opened.draft.with_size()?;
                 opened.notes.push("The input had no size field, so the playground has added one.".to_owned());
             }
-            if let Some(reading) = named(name).filter(|_| all.is_empty() && rest.is_empty()) {
+            if let Some(reading) = named(name).filter(|_| all.is_empty() && place.is_last) {
                 opened.draft = Draft::edited(opened.draft.marked(), reading)?;
             } else if !found.reason.candidates().is_empty() {
                 let note = "A response does not name its API and version, so they are a guess. \"Read as\" has the others.";
@@ -78,7 +79,8 @@ pub fn frames(input: &[u8], name: &str) -> Result<Vec<Opened>, String> {
                 None => format!("{} bytes", opened.draft.bytes.len()),
             };
             all.push(opened);
-        }
+Ok(Next::Rest)
+        })?;
     }
     if all.is_empty() { Err("The input has no bytes.".to_owned()) } else { Ok(all) }
 }

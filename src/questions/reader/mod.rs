@@ -5,20 +5,18 @@
 //! Streams take one, so that their messages are not delayed. A capture is read once, except that files are
 //! searched ahead for the names of topic ids that are needed and not known yet (`name_search`).
 //!
-//! Frames outside of captures have no connections and no times; [`Frames`](crate::input::frames::Frames) identifies
-//! them one by one, and `frame_messages` passes them to the same filters and sinks.
+//! Frames outside of captures come from a [`FrameReader`](super::frames::FrameReader), and `frames` passes them to the
+//! same filters and sinks.
 
 mod connection;
 mod exchanges;
-mod frame_messages;
-mod frame_probe;
-mod frame_selection;
+mod frames;
 mod name_search;
 mod note_scope;
 mod packets;
 mod reading;
 mod relay;
-mod selected;
+pub(super) mod selected;
 mod sieve;
 mod topic_ids;
 mod unmatched_values;
@@ -30,11 +28,6 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 pub use connection::Connection;
-#[doc(hidden)]
-pub use frame_messages::{FrameInput, FrameMessages, FrameReader};
-pub use frame_probe::begins_with_messages;
-#[doc(hidden)]
-pub use frame_selection::FrameSelection;
 #[doc(hidden)]
 pub use packets::PacketItem;
 pub(crate) use reading::Reading;

@@ -15,6 +15,7 @@ use crate::inspect::topic_names::{LaterNames, TopicId};
 use crate::protocol::decode::Frame;
 use crate::protocol::tree::{Limits, Tree};
 use crate::questions::Filter;
+use crate::questions::frames::{FrameReader, Preview};
 use crate::questions::query::{Context, Row};
 use crate::support::budget::Budget;
 
@@ -43,8 +44,8 @@ pub(super) struct NameSearch<'c> {
 /// What is searched.
 pub(super) enum NameSource<'c> {
     Captures(Box<SecondReading<'c>>),
-    /// Reads the frames that are in memory, all at once.
-    Frames(Box<dyn Fn() -> TopicNames + Send + 'c>),
+    /// The frames that are in memory. They are read all at once.
+    Frames(Box<FrameReader<'c>>, Vec<Preview>),
 }
 
 /// Captures, as far as they have been searched.
@@ -135,8 +136,8 @@ impl NameSearch<'_> {
     fn search(&mut self, mut unknown: Vec<TopicId>, packet: u64) -> bool {
         let reading = match &mut self.source {
             NameSource::Captures(reading) => reading,
-            NameSource::Frames(read) => {
-                self.found.publish(&read());
+            NameSource::Frames(reader, previews) => {
+                self.found.publish(&reader.topic_names_in(std::mem::take(previews)));
                 return false;
             }
         };

@@ -3,6 +3,7 @@
 
 use fastrand::Rng;
 use kdissect::input::conversation::Wanted;
+use kdissect::input::frame_stream::FrameStream;
 use kdissect::input::frames::Frames;
 use kdissect::protocol::decode::Decoder;
 use kdissect::protocol::schema::Direction::{Request, Response};
@@ -43,9 +44,9 @@ fn read(frames: &[Vec<u8>]) -> Vec<Paired> {
     let (mut decoder, mut tree) = (Decoder::new(catalogue()), Tree::new());
     let mut conversation = Frames::new(Wanted::Any);
     let file = frames.concat();
-    let mut rest = &file[..];
+    let mut rest = FrameStream::in_memory(&file);
     let mut all = Vec::new();
-    while let Some(found) = conversation.split(&mut rest, &mut decoder, &mut tree) {
+    while let Some((found, _)) = conversation.read(&mut rest, &mut decoder, &mut tree).unwrap() {
         all.push(Paired { response_to: found.response_to, is_valid: tree.is_sound() });
     }
     all

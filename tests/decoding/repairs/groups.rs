@@ -3,6 +3,7 @@
 
 use fastrand::Rng;
 use kdissect::input::conversation::Wanted;
+use kdissect::input::frame_stream::FrameStream;
 use kdissect::input::frames::Frames;
 use kdissect::inspect::matching::repair::{Message, Suspect};
 use kdissect::protocol::codec::hex::digits;
@@ -69,8 +70,9 @@ impl Faulty {
             return Hints::default().diagnose(catalogue, &suspect);
         }
         let mut frames = Frames::new(Wanted::Any);
-        frames.split(&mut &self.request[..], &mut decoder, &mut tree);
-        let found = frames.split(&mut &self.frame[..], &mut decoder, &mut tree)?;
+        frames.read(&mut FrameStream::in_memory(&self.request), &mut decoder, &mut tree).unwrap();
+        let mut response = FrameStream::in_memory(&self.frame);
+        let (found, _) = frames.read(&mut response, &mut decoder, &mut tree).unwrap()?;
         Hints::default().diagnose(catalogue, &found.suspect(&tree))
     }
 }

@@ -7,6 +7,7 @@ use crate::common::catalogue;
 use crate::common::sweep::{Sweep, sweep_tests};
 use crate::decoding::conversations::script::{self, Script, SizeBug, valid_frame};
 use kdissect::input::conversation::Wanted;
+use kdissect::input::frame_stream::FrameStream;
 use kdissect::input::frames::Frames;
 use kdissect::protocol::decode::{Decoder, Frame};
 use kdissect::protocol::layout::Catalogue;
@@ -50,9 +51,10 @@ impl Sink for Visible {
     }
 }
 
-fn visible(decoder: &mut Decoder<'_>, wanted: Wanted, mut input: &[u8]) -> Vec<u8> {
+fn visible(decoder: &mut Decoder<'_>, wanted: Wanted, input: &[u8]) -> Vec<u8> {
     let (mut frames, mut tree, mut out) = (Frames::new(wanted), Tree::new(), Visible::default());
-    while let Some(found) = frames.split(&mut input, decoder, &mut tree) {
+    let mut stream = FrameStream::in_memory(input);
+    while let Some((found, _)) = frames.read(&mut stream, decoder, &mut tree).unwrap() {
         out.add(found.frame, &tree);
     }
     out.0
@@ -259,12 +261,13 @@ fn a_slice_with_a_wrong_size_hides_what_a_stream_does() {
 }
 
 /// The block and the JSON of each flawed frame of an input.
-fn diagnoses(decoder: &mut Decoder<'_>, mut input: &[u8], show_secrets: bool) -> Vec<u8> {
+fn diagnoses(decoder: &mut Decoder<'_>, input: &[u8], show_secrets: bool) -> Vec<u8> {
     let catalogue = decoder.catalogue();
     let mut frames = Frames::new(Wanted::Any);
     let mut tree = Tree::new();
     let mut out = Vec::new();
-    while let Some(found) = frames.split(&mut input, decoder, &mut tree) {
+    let mut stream = FrameStream::in_memory(input);
+    while let Some((found, _)) = frames.read(&mut stream, decoder, &mut tree).unwrap() {
         let diagnosis = Hints::default().diagnose_frame(catalogue, &found.suspect(&tree), found.lacks_size);
         let view = View::new(&tree, found.frame, &found.heading, catalogue);
         let view = view.with_secrets(show_secrets).with_diagnosis(diagnosis.as_ref());
@@ -386,9 +389,10 @@ fn a_response_without_a_size_stays_hidden_if_its_body_begins_like_a_later_correl
     assert!(shown.starts_with(&script.sent[0].bytes));
 
     let file = script.file();
-    let (mut frames, mut tree, mut rest) = (Frames::new(Wanted::Any), Tree::new(), &file[..]);
+    let (mut frames, mut tree, mut rest) =
+        (Frames::new(Wanted::Any), Tree::new(), FrameStream::in_memory(&file));
     for sent in &script.sent {
-        let found = frames.split(&mut rest, &mut decoder, &mut tree).unwrap();
+        let (found, _) = frames.read(&mut rest, &mut decoder, &mut tree).unwrap().unwrap();
         assert_eq!(found.frame.bytes, sent.bytes, "{:?}", sent.message);
     }
 }

@@ -15,14 +15,13 @@ use crate::cli::terminal::streams::{say, written};
 use kdissect::analysis::findings::{Check, Conformance, Listener};
 use kdissect::analysis::render::findings::Origin;
 use kdissect::input::conversation::Reason;
-use kdissect::input::frames::{Frames, LOST, NO_SIZE};
+use kdissect::input::frames::{LOST, NO_SIZE};
 use kdissect::protocol::codec::hex;
-use kdissect::protocol::decode::Decoder;
 use kdissect::protocol::decode::frame::other_format;
 use kdissect::protocol::layout::Catalogue;
-use kdissect::protocol::tree::{Limits, Tree};
+use kdissect::protocol::tree::Limits;
 use kdissect::questions::Filter;
-use kdissect::questions::reader::FrameInput;
+use kdissect::questions::frames::{FrameInput, FrameReader, InputEnd, Next, NumberedFrame};
 use kdissect::render::capture::clock::TimeForm;
 
 /// Inputs that are open.
@@ -134,8 +133,9 @@ impl Inputs {
                 written(result).map(|()| (if has_bad_records { Outcome::Malformed } else { outcome }, origin))
             }
             Inputs::Others(sources, extent) => {
-                let frames = Frames::of(extent.stated(&args.messages, definitions.0)?);
-                let others = read_others(sources, frames, definitions.0, check.conformance(), account)?;
+                let stated = extent.stated(&args.messages, definitions.0)?;
+                let mut reader = FrameReader::new(definitions.0, limits(), stated, budget::get());
+                let others = read_others(sources, &mut reader, definitions.0, check.conformance(), account)?;
                 if others.has_pasted_secret {
                     origin.arguments.clear();
                 }
@@ -192,18 +192,13 @@ struct OthersRead {
 /// Checks frames and log files.
 fn read_others(
     sources: Vec<Source>,
-    frames: Frames,
+    reader: &mut FrameReader<'_>,
     catalogue: &Catalogue,
     found: &mut Conformance<'_>,
     account: &RunAccount,
 ) -> Result<OthersRead, Error> {
-    let (mut decoder, mut tree) = (Decoder::new(catalogue), Tree::new());
-    decoder.limits =
-        Limits { decompressed: budget::decompressed(), records: false, rules: true, ..Limits::default() };
     let mut logs = kdissect::input::log::Check::new(catalogue)
-        .within(Limits { records: true, ..decoder.limits }, budget::get());
-    // A response can be in another file than its request.
-    let mut frames = frames.within(budget::get()).with_parts();
+        .within(Limits { records: true, ..limits() }, budget::get());
     let mut others = OthersRead::default();
     for source in sources {
         let is_pasted = is_pasted(&source);
@@ -224,19 +219,15 @@ fn read_others(
             }
             Source::Capture(_) => continue,
         };
-        let (name, mut stream) = input.open(budget::get());
+        let (name, stream) = input.open(budget::get());
         let mut has_told_of_size = false;
-        while let Some((frame, place)) =
-            frames.read(&mut stream, &mut decoder, &mut tree).map_err(|error| failed(&name, error))?
-        {
+        let end = reader.read(stream, |NumberedFrame { found: frame, place, tree, decoder, .. }| {
             // Later in an input, such bytes can follow from the wrong size field of a sender.
             if place.offset == 0
                 && frame.reason == Reason::Nothing
                 && let Some(format) = other_format(frame.frame.bytes)
             {
-                others.has_foreign = true;
-                account.flaw(&format!("{name}: not checked: it looks like {format}, not like Kafka"));
-                break;
+                return Err(format);
             }
             if let Some(note) = frame.about_parts(catalogue) {
                 say(format!("{name}: note: {note}"));
@@ -248,18 +239,29 @@ fn read_others(
             if !tree.is_sound() {
                 account.say_reading(&name);
             }
-            found.frame(&name, &frame, &tree);
+            found.frame(&name, &frame, tree);
             others.has_pasted_secret |= is_pasted
                 && (place.is_lost
                     || tree.holds_secret(0)
-                    || decoder.may_have_secret(frame.frame, &frame.heading, &tree));
-            if place.is_lost {
-                say(format!("{name}: {LOST}"));
-                break;
+                    || decoder.may_have_secret(frame.frame, &frame.heading, tree));
+            // The rest of a message can have a secret too.
+            Ok(Next::Rest)
+        });
+        match end {
+            Ok(InputEnd::Done) => {}
+            Ok(InputEnd::Lost) => say(format!("{name}: {LOST}")),
+            Ok(InputEnd::Unreadable(error)) => return Err(failed(&name, error)),
+            Err(format) => {
+                others.has_foreign = true;
+                account.flaw(&format!("{name}: not checked: it looks like {format}, not like Kafka"));
             }
         }
     }
     Ok(others)
+}
+
+fn limits() -> Limits {
+    Limits { decompressed: budget::decompressed(), records: false, rules: true, ..Limits::default() }
 }
 
 fn failed(name: &str, error: impl std::fmt::Display) -> Error {

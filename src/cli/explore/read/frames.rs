@@ -14,7 +14,7 @@ use kdissect::input::frames::LOST;
 use kdissect::inspect::matching::repair::Circumstances;
 use kdissect::protocol::decode::Heading;
 use kdissect::protocol::schema::Direction;
-use kdissect::questions::reader::FrameInput;
+use kdissect::questions::frames::{FrameInput, InputEnd, Next};
 
 impl Reader<'_> {
     /// Adds the frames of an input that is in memory.
@@ -47,18 +47,24 @@ impl Reader<'_> {
         file: Option<usize>,
     ) -> Result<(), Error> {
         let Reader { shared, frame_indexes, .. } = self;
-        let read = self.frames.read(frames, |message, _, found, offset| {
+        let read = self.frames.read(frames, |mut frame| {
+            let circumstances = Circumstances::of(&frame.found.suspect(frame.tree), frame.found.lacks_size);
+            let identified = identified(&frame.found.heading, &frame.found.reason);
+            let offset = frame.place.offset;
+            let message = &frame.message().0;
             let mut entry = IndexedMessage::of_message(message);
             entry.message.connection = 0;
             entry.place = BytesPlace { file, at: offset, len: message.frame.bytes.len() };
-            entry.circumstances = Circumstances::of(&found.suspect(message.tree), found.lacks_size);
-            entry.identified = identified(message.heading, &found.reason);
+            entry.circumstances = circumstances;
+            entry.identified = identified;
             let request = message.response_to.map(|number| frame_indexes[number as usize - 1]);
             frame_indexes.push(shared.lock().len());
-            add(shared, message, entry, request).map(|()| true)
+            add(shared, message, entry, request).map(|()| Next::Message)
         });
-        if read.map_err(|error| failed(name, &error))? {
-            self.note(name, LOST);
+        match read {
+            Ok(InputEnd::Done) => {}
+            Ok(InputEnd::Lost) => self.note(name, LOST),
+            Ok(InputEnd::Unreadable(error)) | Err(error) => return Err(failed(name, &error)),
         }
         Ok(())
     }

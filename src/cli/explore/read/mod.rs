@@ -18,10 +18,11 @@ use crate::cli::inputs::key_log::key_log;
 use crate::cli::inputs::sources::{Source, sources};
 use kdissect::capture::Message;
 use kdissect::capture::tls::KeyLog;
+use kdissect::input::frames::Stated;
 use kdissect::protocol::decode::Decoder;
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::tree::{Limits, Tree};
-use kdissect::questions::reader::FrameReader;
+use kdissect::questions::frames::FrameReader;
 
 /// The inputs to read.
 pub struct Inputs {
@@ -60,7 +61,9 @@ pub fn read(inputs: &Inputs, catalogue: &'static Catalogue, shared: &Shared) -> 
         shared,
         decoder,
         tree: Tree::new(),
-        frames: reader_with(catalogue, &[], KeyLog::new(budget::get())).without_records().frame_reader(),
+        frames: reader_with(catalogue, &[], KeyLog::new(budget::get()))
+            .without_records()
+            .frame_reader(Stated::FRAMES),
         frame_indexes: Vec::new(),
     };
     let mut captures = Vec::new();

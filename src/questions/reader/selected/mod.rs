@@ -27,7 +27,7 @@ use legs::{Arrival, Legs};
 const MAX_NOTES_PER_KIND: u64 = 10;
 
 /// The filter, and what has passed it so far.
-pub(super) struct Selection<'c> {
+pub(in crate::questions) struct Selection<'c> {
     filter: Filter,
     context: Basis<'c>,
     /// `None` if it has no conditions.
@@ -252,7 +252,7 @@ fn describe(note: &CaptureNote) -> Note {
 }
 
 /// Passes what matches the filter to a sink.
-pub(super) struct Selected<'s, 'c> {
+pub(in crate::questions) struct Selected<'s, 'c> {
     state: &'s mut Selection<'c>,
     sink: &'s mut (dyn Sink + Send),
 }

@@ -1,21 +1,18 @@
-//! The filter for a caller that reads frames itself.
+//! The filter for commands that need each frame in its turn, and cannot wait for it as a sink does.
 
 use std::collections::BTreeSet;
 use std::io;
 
-use super::selected::Selection;
-use super::{FrameMessages, Outcome};
+use super::NumberedFrame;
 use crate::capture::{Message, Sink, TopicNames};
-use crate::input::frames::Identified;
-use crate::protocol::layout::Catalogue;
-use crate::protocol::tree::Tree;
 use crate::questions::Filter;
 use crate::questions::query::Basis;
+use crate::questions::reader::Outcome;
+use crate::questions::reader::selected::Selection;
 
 /// Selects frames as a reader does. A request that [needs its response](Filter::needs_responses) is only selected once
 /// that has been added, or at the end.
-pub struct FrameSelection<'c> {
-    catalogue: &'c Catalogue,
+pub(super) struct FrameSelection<'c> {
     selection: Selection<'c>,
     added: u64,
     selected: Numbers,
@@ -35,15 +32,14 @@ impl Sink for Numbers {
 impl<'c> FrameSelection<'c> {
     /// Starts before the first frame. `first` is the maximum number of frames to select.
     pub fn new(filter: Filter, first: Option<u64>, basis: Basis<'c>) -> FrameSelection<'c> {
-        let catalogue = basis.catalogue;
         let selection = Selection::new(filter, &[], first, basis);
-        FrameSelection { catalogue, selection, added: 0, selected: Numbers::default() }
+        FrameSelection { selection, added: 0, selected: Numbers::default() }
     }
 
-    /// Adds the next frame, which was decoded into `tree`.
-    pub fn add(&mut self, messages: &mut FrameMessages, found: &Identified<'_>, tree: &mut Tree) {
-        self.added += 1;
-        let (mut message, names) = messages.message(self.catalogue, found, tree);
+    /// Adds the next frame.
+    pub fn add(&mut self, frame: &mut NumberedFrame<'_, '_>) {
+        self.added = frame.number;
+        let (mut message, names) = frame.message();
         // The sink cannot fail.
         _ = self.selection.before(&mut self.selected).message(&mut message, names);
     }
@@ -53,9 +49,12 @@ impl<'c> FrameSelection<'c> {
         _ = self.selection.before(&mut self.selected).finish();
     }
 
-    /// Whether the frame with a number has been selected. It can be asked only once.
-    pub fn take(&mut self, number: u64) -> bool {
-        self.selected.0.remove(&number)
+    /// Whether the next frame is selected. It is added first, unless a look ahead has done that.
+    pub fn wants(&mut self, frame: &mut NumberedFrame<'_, '_>) -> bool {
+        if frame.number > self.added {
+            self.add(frame);
+        }
+        self.selected.0.remove(&frame.number)
     }
 
     /// Whether as many frames have been taken as are wanted.

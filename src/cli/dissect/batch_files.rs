@@ -1,0 +1,122 @@
+//! Hints and `--repair` for a file of record batches, which is examined as one message.
+
+use std::io::{self, Read};
+
+use super::RunError;
+use super::frames::{FramePrinter, Sender};
+use super::log_files::{LogFilePrinter, unreadable};
+use super::repair::Examined;
+use crate::cli::budget;
+use crate::cli::exit::Error;
+use crate::cli::inputs::sources::LogInput;
+use kdissect::input::frame_stream::FrameStream;
+use kdissect::input::frames::Stated;
+use kdissect::input::log::content::is_of_redpanda;
+use kdissect::inspect::matching::Part;
+use kdissect::inspect::matching::repair::{Batches, Suspect, is_flawed};
+use kdissect::protocol::decode::fragment::whole_entries;
+use kdissect::protocol::schema::Topic;
+use kdissect::questions::Filter;
+use kdissect::questions::frames::FrameReader;
+use kdissect::render::log::FileFlaw;
+
+/// The maximum size of a file of batches in which a mistake is searched.
+const MAX_BATCHES: usize = 16 << 20;
+/// The maximum size of a file of batches that gets a hint without `--repair`. Such a file is decoded twice.
+pub(super) const MAX_FOR_HINT: usize = 256 << 10;
+/// Fewer zeros after the last batch may be the end of a record that its length leaves out.
+const MIN_PREALLOCATED: usize = 64;
+
+impl LogFilePrinter<'_, '_> {
+    /// Shows the batches of a file as their sender meant them.
+    pub(super) fn repair_batches(&mut self, input: &LogInput, read: &mut dyn Read) -> Result<(), RunError> {
+        let LogInput { name, .. } = input;
+        let mut bytes = Vec::new();
+        read.take(MAX_BATCHES as u64 + 1)
+            .read_to_end(&mut bytes)
+            .map_err(|error| unreadable(name, &error))?;
+        if is_of_redpanda(&bytes) {
+            self.presenter.set_malformed();
+            self.presenter.remark(
+                name,
+                "this is the disk format of Redpanda, which kdissect neither reads nor repairs",
+            )?;
+            return Ok(());
+        }
+        if bytes.len() > MAX_BATCHES {
+            let reason = format!("{name}: --repair takes up to {} MiB of batches", MAX_BATCHES >> 20);
+            return Err(RunError::Input(Error(reason)));
+        }
+        // A broker can preallocate a segment.
+        let (whole, rest) = bytes.split_at(whole_entries(&bytes));
+        let zeros =
+            if rest.len() >= MIN_PREALLOCATED && rest.iter().all(|byte| *byte == 0) { rest.len() } else { 0 };
+        let batches = if zeros > 0 { whole } else { &bytes };
+        let is_sound = |suspect: &Suspect<'_>| !is_flawed(suspect.tree) && !suspect.tree.has_next_section();
+        if !self.presenter.gives_bytes()
+            && self.with_batches(input, batches, |_, suspect| is_sound(suspect)) == Some(true)
+        {
+            return self.show_log(input, &mut &bytes[..], None);
+        }
+        if zeros > 0 {
+            self.presenter.remark(name, &format!("the {zeros} zeros after the last batch are left out"))?;
+            bytes.truncate(bytes.len() - zeros);
+        }
+        let catalogue = self.presenter.printer.catalogue;
+        let stated = Stated { part: Part::records(catalogue, topic_of(input)), ..Stated::FRAMES };
+        let mut reader = FrameReader::new(catalogue, self.decoder.limits, stated, budget::get());
+        if self.presenter.query.is_some() {
+            reader.select(
+                Filter { query: self.presenter.query.clone(), ..Filter::default() },
+                None,
+                Vec::new,
+            );
+        }
+        // Only a broker names a file after its first offset.
+        let sender = &Sender { is_disk: input.file.offset.is_some(), ..Sender::default() };
+        let printer = FramePrinter {
+            presenter: self.presenter,
+            name,
+            sender,
+            is_one_of_several: false,
+            opened_with: None,
+        };
+        printer.print(&mut reader, FrameStream::new(bytes, io::empty()))
+    }
+
+    /// Searches the mistake in the batches of a file. Also returns what the views of the file show of it, if it is known.
+    pub(super) fn examine_batches(&mut self, input: &LogInput, bytes: &[u8]) -> (Examined, Option<FileFlaw>) {
+        let found = self.with_batches(input, bytes, |this, suspect| {
+            let examined = this.presenter.examine(suspect, false);
+            // Without a cause, the pieces of the file have their errors.
+            let Some(diagnosis) = examined.diagnosis.as_deref().filter(|found| found.is_explanation()) else {
+                return (examined, None);
+            };
+            let view = this.presenter.printer.view(suspect.tree, suspect.frame, suspect.heading);
+            let view = view.with_diagnosis(Some(diagnosis));
+            let mut flaw = FileFlaw::new(diagnosis, suspect.tree);
+            if this.presenter.at.is_none() {
+                // Writing to memory does not fail.
+                _ = this.presenter.printer.diagnosis(&mut flaw.opening, view, &input.name);
+                this.presenter.keep_cause(view, &input.name);
+            }
+            (examined, Some(flaw))
+        });
+        found.unwrap_or_default()
+    }
+
+    /// Decodes the batches of a file as one message, for `judge`.
+    fn with_batches<T>(
+        &mut self,
+        input: &LogInput,
+        bytes: &[u8],
+        judge: impl FnOnce(&mut Self, &Suspect<'_>) -> T,
+    ) -> Option<T> {
+        let batches = Batches::decode(&mut self.decoder, bytes, topic_of(input))?;
+        Some(judge(self, &batches.suspect()))
+    }
+}
+
+fn topic_of(input: &LogInput) -> Option<Topic> {
+    Topic::named(input.file.topic.as_ref()?.as_bytes())
+}

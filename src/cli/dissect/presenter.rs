@@ -1,0 +1,166 @@
+//! The output of a run, and the steps of printing that all kinds of input share.
+
+use std::io::{self, BufWriter, Write};
+
+use super::at::At;
+use super::diagnostics::{Diagnostics, MAX_MALFORMED};
+use super::{RunError, setup};
+use crate::cli::account::RunAccount;
+use crate::cli::arguments::options::Args;
+use crate::cli::arguments::similar_names::did_you_mean;
+use crate::cli::exit::Outcome;
+use crate::cli::terminal::streams::{Output, say, say_wrapped};
+use kdissect::capture::TopicNames;
+use kdissect::protocol::decode::{Decoder, Frame, Heading};
+use kdissect::protocol::tree::{Limits, Tree};
+use kdissect::questions::query::{Names, Query};
+use kdissect::render::View;
+use kdissect::render::message::repair::{Hints, Repeats};
+use kdissect::render::printer::{AboutFrame, Printer};
+use kdissect::support::escape;
+
+/// Prints messages and parts of log files as the options ask, and reports their flaws. It reads no input.
+pub(super) struct Presenter<'a> {
+    pub args: &'a Args,
+    pub account: &'a RunAccount,
+    pub printer: &'a Printer<'static>,
+    /// The expression. It selects the batches of log files, and the records to show.
+    pub query: Option<Query>,
+    /// The place to explain, if only one is shown.
+    pub at: Option<At>,
+    pub out: BufWriter<Output>,
+    /// The number of messages and files shown.
+    pub shown: usize,
+    pub hints: Hints,
+    pub repeats: Repeats,
+    pub outcome: Outcome,
+}
+
+impl Presenter<'_> {
+    /// Whether the format shows only the first section of a message.
+    pub(super) fn is_undivided(&self) -> bool {
+        setup::is_undivided(&self.args.output, self.printer)
+    }
+
+    /// The limits that leave in all that the output needs.
+    pub(super) fn limits(&self) -> Limits {
+        setup::limits(&self.args.output, self.query.as_ref(), self.is_undivided())
+    }
+
+    /// A decoder with these limits.
+    pub(super) fn decoder(&self) -> Decoder<'static> {
+        let mut decoder = Decoder::new(self.printer.catalogue);
+        decoder.limits = self.limits();
+        decoder
+    }
+
+    /// Says which names of `--fields` none of the shown messages has.
+    pub(super) fn note_missing_fields(&self) {
+        let (Some(fields), 1..) = (&self.args.output.fields, self.shown) else { return };
+        for name in fields.missing() {
+            let advice = match Names::new(self.printer.catalogue).column(name, &mut Vec::new()) {
+                Ok(column) if column.is_property() => "; kdissect list --fields prints it".to_owned(),
+                Ok(_) => String::new(),
+                Err(_) => {
+                    let last = name.rsplit('.').next().unwrap_or(name);
+                    did_you_mean(last, Names::new(self.printer.catalogue).of_all_fields())
+                }
+            };
+            say(format!("note: --fields: no shown message has a field {}{advice}", escape::line(name)));
+        }
+    }
+
+    /// Shows an input with `show`. If it is malformed and was text, says how that was read.
+    pub(super) fn show_input(
+        &mut self,
+        name: &str,
+        show: impl FnOnce(&mut Self) -> Result<(), RunError>,
+    ) -> Result<(), RunError> {
+        let before = std::mem::replace(&mut self.outcome, Outcome::Fine);
+        let result = show(self);
+        let is_malformed = self.outcome == Outcome::Malformed;
+        self.outcome = self.outcome.max(before);
+        if is_malformed && result.is_ok() {
+            self.out.flush()?;
+            self.account.say_reading(name);
+        }
+        result
+    }
+
+    /// Sets the outcome to malformed.
+    pub(super) fn set_malformed(&mut self) {
+        self.outcome = Outcome::Malformed;
+    }
+
+    /// Whether the next output is the first. Counts it.
+    pub(super) fn is_first(&mut self) -> bool {
+        self.shown += 1;
+        self.shown == 1
+    }
+
+    /// Explains the place that `--at` names in a message, which is given with its number. Returns whether the
+    /// message has it.
+    pub(super) fn explain(
+        &mut self,
+        decoder: &mut Decoder<'_>,
+        (frame, heading, number): (Frame<'_>, &Heading, u64),
+        names: Option<&TopicNames>,
+        tree: &mut Tree,
+        mut about: AboutFrame,
+    ) -> io::Result<bool> {
+        let Presenter { printer, at, out, shown, .. } = self;
+        let Some(at) = at else { return Ok(false) };
+        at.find(decoder, frame, tree, |tree, index| {
+            *shown += 1;
+            about.is_first = *shown == 1;
+            let view = View { names, ..printer.view(tree, frame, heading).with_number(number) };
+            printer.explanation(out, view, index, &about)
+        })
+    }
+
+    /// Writes the remaining sections of an object tree of which only the first is in memory, if the tree is
+    /// shown in full.
+    pub(super) fn other_sections(
+        &mut self,
+        decoder: &mut Decoder<'_>,
+        (frame, heading, number): (Frame<'_>, &Heading, u64),
+        names: Option<&TopicNames>,
+        tree: &mut Tree,
+        diagnostics: &mut Diagnostics,
+    ) -> io::Result<()> {
+        let printer = self.printer;
+        if !printer.has_sections() {
+            diagnostics.more += tree.malformed_elsewhere();
+            return Ok(());
+        }
+        while diagnostics.count() < MAX_MALFORMED {
+            if !decoder.next_section(frame, tree) {
+                return Ok(());
+            }
+            diagnostics.add(tree);
+            let view = View { names, ..printer.view(tree, frame, heading).with_number(number) };
+            printer.section(&mut self.out, view)?;
+        }
+        if tree.has_next_section() {
+            let note = "note: too many malformed fields; the rest of this message is not shown";
+            match printer.is_text() {
+                true => printer.note(&mut self.out, note)?,
+                false => say(note),
+            }
+        }
+        Ok(())
+    }
+
+    /// Reports a malformed input on standard error.
+    pub(super) fn complain(&mut self, place: &str, diagnostic: &str) -> io::Result<()> {
+        self.outcome = Outcome::Malformed;
+        self.remark(place, diagnostic)
+    }
+
+    /// Says something about an input on standard error. Flushes standard output first, to keep the order.
+    pub(super) fn remark(&mut self, place: &str, text: &str) -> io::Result<()> {
+        self.out.flush()?;
+        say_wrapped(format!("{place}: {text}"));
+        Ok(())
+    }
+}

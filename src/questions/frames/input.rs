@@ -1,0 +1,55 @@
+//! An input with frames, before it is read.
+
+use std::io::{self, Read};
+
+use crate::input::frame_stream::FrameStream;
+use crate::input::titles::Title;
+use crate::support::budget::Budget;
+
+/// A copy of the part of an input that is in memory. Reading it does not consume the input.
+pub type Preview = FrameStream<io::Empty>;
+
+/// An input with frames, of which only the start may have been read.
+pub struct FrameInput {
+    /// The name for messages.
+    pub name: String,
+    /// The bytes read so far.
+    pub begun: Vec<u8>,
+    /// The rest of the input.
+    pub rest: Box<dyn Read>,
+    /// The titles of its frames, if it is annotated text.
+    pub titles: Vec<Title>,
+    /// The offsets at which its lines end, if it is text.
+    pub line_ends: Vec<usize>,
+}
+
+impl FrameInput {
+    /// An input that is in memory.
+    pub fn new(name: String, bytes: Vec<u8>) -> FrameInput {
+        FrameInput {
+            name,
+            begun: bytes,
+            rest: Box::new(io::empty()),
+            titles: Vec::new(),
+            line_ends: Vec::new(),
+        }
+    }
+
+    /// The frames that have been read so far. The last one can be truncated.
+    pub fn preview(&self) -> Preview {
+        FrameStream::in_memory(&self.begun)
+            .with_titles(self.titles.clone())
+            .with_line_ends(self.line_ends.clone())
+    }
+
+    /// Returns its name and its frames.
+    pub fn open(self, budget: &Budget) -> (String, FrameStream<Box<dyn Read>>) {
+        (
+            self.name,
+            FrameStream::new(self.begun, self.rest)
+                .with_budget(budget)
+                .with_titles(self.titles)
+                .with_line_ends(self.line_ends),
+        )
+    }
+}
