@@ -7,8 +7,8 @@ use crate::cli::arguments::similar_names::did_you_mean;
 use crate::cli::exit::Error;
 use crate::cli::terminal::streams::say;
 use kdissect::inspect::explain::place::Place;
+use kdissect::inspect::paths::Named;
 use kdissect::protocol::decode::{Decoder, Frame};
-use kdissect::protocol::layout::Kind;
 use kdissect::protocol::tree::Tree;
 use kdissect::render::printer::Form;
 
@@ -62,17 +62,15 @@ impl At {
         self.longest = self.longest.max(frame.bytes.len());
         let mut is_here = false;
         loop {
-            let (found, is_exact) = self.nodes(tree);
-            for index in found {
+            let Named { nodes, is_single } = self.place.named(tree);
+            for index in nodes {
                 is_here = true;
                 show(tree, index)?;
             }
             if !is_here {
                 self.collect_paths(tree);
             }
-            // Only decompressed bytes and the end of a path can have several.
-            let is_complete = is_here && is_exact && !matches!(self.place, Place::Decompressed { .. });
-            if is_complete || !decoder.next_section(frame, tree) {
+            if is_here && is_single || !decoder.next_section(frame, tree) {
                 break;
             }
         }
@@ -82,39 +80,12 @@ impl At {
 
     /// Calls `show` with each node at the place in a part of a log file.
     pub fn find_in(&mut self, tree: &Tree, mut show: impl FnMut(usize) -> io::Result<()>) -> io::Result<()> {
-        let (found, _) = self.nodes(tree);
+        let found = self.place.find(tree);
         if found.is_empty() {
             self.collect_paths(tree);
         }
         self.is_found |= !found.is_empty();
         found.into_iter().try_for_each(&mut show)
-    }
-
-    /// Returns the nodes at the place, and whether it names them in full. Otherwise their paths end with it, or else
-    /// have its names in order: `ErrorCode`, `record.value`, `Topics.ErrorCode`.
-    fn nodes(&self, tree: &Tree) -> (Vec<usize>, bool) {
-        let exact = self.place.find(tree);
-        let (Place::Path(path), true) = (&self.place, exact.is_empty()) else { return (exact, true) };
-        let wanted: Vec<Step<'_>> = path.split('.').map(Step::parse).collect();
-        let (mut ending, mut containing) = (Vec::new(), Vec::new());
-        for (index, path) in tree.section().zip(Place::paths(tree)) {
-            let mut steps = path.rsplit('.').map(Step::parse);
-            let mut rest = wanted.iter().rev();
-            let is_last = rest.next().zip(steps.next()).is_some_and(|(wanted, step)| wanted.matches(&step));
-            if !is_last || tree.nodes[index].kind() == Kind::Diagnostic {
-                continue;
-            }
-            let mut next = steps.clone();
-            if rest.clone().all(|wanted| next.next().is_some_and(|step| wanted.matches(&step))) {
-                ending.push(index);
-            } else if rest.all(|wanted| steps.any(|step| wanted.matches(&step))) {
-                containing.push(index);
-            }
-        }
-        if ending.is_empty() && containing.is_empty() {
-            return (by_labels(tree, &wanted), false);
-        }
-        (if ending.is_empty() { containing } else { ending }, false)
     }
 
     /// Keeps the paths of a tree for a suggestion, unless the place has been found.
@@ -162,48 +133,7 @@ fn note_on_decimal(argument: &str) -> Option<String> {
     })
 }
 
-/// Finds nodes by the labels of the object tree, which also has the names of messages, headers and the types of
-/// elements: `MetadataRequest.Topics.MetadataRequestTopic[0].Name`.
-fn by_labels(tree: &Tree, wanted: &[Step<'_>]) -> Vec<usize> {
-    let mut found = Vec::new();
-    // The current node and its ancestors: where each ends, and its label.
-    let mut labels: Vec<(usize, String)> = Vec::new();
-    for (index, path) in tree.section().zip(Place::paths(tree)) {
-        labels.retain(|(end, _)| *end > index);
-        let element = path.rfind('[').filter(|_| path.ends_with(']')).map_or("", |start| &path[start..]);
-        labels.push((tree.end(index), format!("{}{element}", tree.field_of(&tree.nodes[index]).name)));
-        let mut steps = labels.iter().rev().map(|(_, label)| Step::parse(label));
-        let mut rest = wanted.iter().rev();
-        let is_last = rest.next().zip(steps.next()).is_some_and(|(wanted, step)| wanted.matches(&step));
-        let is_field = tree.nodes[index].kind() != Kind::Diagnostic;
-        if is_last && is_field && rest.all(|wanted| steps.any(|step| wanted.matches(&step))) {
-            found.push(index);
-        }
-    }
-    found
-}
-
 /// The last name of a path if that is all the user has given, or else the path.
 fn same_depth<'p>(given: &str, path: &'p str) -> &'p str {
     if given.contains('.') { path } else { path.rsplit('.').next().unwrap_or(path) }
-}
-
-/// A name in a path, in lowercase and without underscores, and its index.
-struct Step<'p> {
-    name: String,
-    index: Option<&'p str>,
-}
-
-impl Step<'_> {
-    fn parse(text: &str) -> Step<'_> {
-        let (name, index) = text.split_once('[').map_or((text, None), |(name, index)| (name, Some(index)));
-        let name = name.replace('_', "").to_ascii_lowercase();
-        // The records of old formats are messages.
-        Step { name: if name == "message" { "record".to_owned() } else { name }, index }
-    }
-
-    /// Whether a step of a node's path is this one. Without an index, it stands for all.
-    fn matches(&self, step: &Step<'_>) -> bool {
-        self.name == step.name && self.index.is_none_or(|index| index == step.index.unwrap_or("0]"))
-    }
 }

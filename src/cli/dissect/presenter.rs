@@ -11,6 +11,7 @@ use crate::cli::arguments::similar_names::did_you_mean;
 use crate::cli::exit::Outcome;
 use crate::cli::terminal::streams::{Output, say, say_wrapped};
 use kdissect::capture::TopicNames;
+use kdissect::inspect::paths::Path;
 use kdissect::protocol::decode::{Decoder, Frame, Heading};
 use kdissect::protocol::tree::{Limits, Tree};
 use kdissect::questions::query::{Names, Query};
@@ -61,10 +62,10 @@ impl Presenter<'_> {
             let advice = match Names::new(self.printer.catalogue).column(name, &mut Vec::new()) {
                 Ok(column) if column.is_property() => "; kdissect list --fields prints it".to_owned(),
                 Ok(_) => String::new(),
-                Err(_) => {
-                    let last = name.rsplit('.').next().unwrap_or(name);
-                    did_you_mean(last, Names::new(self.printer.catalogue).of_all_fields())
-                }
+                Err(_) => did_you_mean(
+                    Path::parse(name).last_name(),
+                    Names::new(self.printer.catalogue).of_all_fields(),
+                ),
             };
             say(format!("note: --fields: no shown message has a field {}{advice}", escape::line(name)));
         }

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use super::paths::Paths;
-use crate::protocol::layout::Kind;
+use crate::inspect::paths::{Named, Path};
 use crate::protocol::tree::Tree;
 use crate::support::escape;
 
@@ -48,10 +48,15 @@ impl Place {
     }
 
     /// Returns the indices of the nodes at this place in a section of a message: the innermost leaf, or the
-    /// node with this path. There can be several for decompressed bytes, one for each compressed part.
+    /// nodes with this path. There can be several for decompressed bytes, one for each compressed part.
     pub fn find(&self, tree: &Tree) -> Vec<usize> {
+        self.named(tree).nodes
+    }
+
+    /// Like [`Place::find`], and also says whether later sections can have more.
+    pub fn named(&self, tree: &Tree) -> Named {
         let section = tree.section();
-        let mut found = match self {
+        let mut found: Vec<usize> = match self {
             Place::Offset(offset) => {
                 let offset = offset.checked_sub(tree.origin).and_then(|offset| u32::try_from(offset).ok());
                 offset.and_then(|offset| leaf_at(tree, 0, offset)).into_iter().collect()
@@ -63,10 +68,10 @@ impl Place {
                 let leaf = |(node, start): (u32, u32)| leaf_at(tree, node as usize, start + *offset as u32);
                 buffers.map(|buffer| (buffer.node, buffer.start)).filter_map(leaf).collect()
             }
-            Place::Path(path) => node_at(tree, path).into_iter().collect::<Vec<_>>(),
+            Place::Path(path) => return Path::parse(path).find(tree),
         };
         found.retain(|index| section.contains(index));
-        found
+        Named { nodes: found, is_single: matches!(self, Place::Offset(_)) }
     }
 
     /// Returns the paths of the nodes in a section of a message.
@@ -115,26 +120,4 @@ fn leaf_at(tree: &Tree, mut index: usize, offset: u32) -> Option<usize> {
             None => return Some(index).filter(|index| covers(index) && tree.is_leaf(*index)),
         }
     }
-}
-
-/// Returns the node with a path. If there is none, the case of letters is ignored, and then indices of 0: the
-/// first of several fields with the same name has no index.
-fn node_at(tree: &Tree, path: &str) -> Option<usize> {
-    let plain = |path: &str| path.replace("[0]", "").to_ascii_lowercase();
-    let (wanted, mut similar, mut vague) = (plain(path), None, None);
-    let mut paths = Paths::new(tree);
-    for index in tree.section().filter(|index| tree.nodes[*index].kind() != Kind::Diagnostic) {
-        paths.go_to(index);
-        let found = paths.path();
-        if found == path {
-            return Some(index);
-        }
-        if similar.is_none() && found.eq_ignore_ascii_case(path) {
-            similar = Some(index);
-        }
-        if vague.is_none() && plain(&found) == wanted {
-            vague = Some(index);
-        }
-    }
-    similar.or(vague)
 }

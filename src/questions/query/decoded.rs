@@ -5,8 +5,8 @@ use serde_json::Value as Json;
 
 use super::path::any_in_definition;
 use super::row::Row;
-use super::syntax::Part;
 use super::types::bare;
+use crate::inspect::paths::Part;
 use crate::inspect::values::{Datum, Number};
 use crate::protocol::codec::scalar::Scalar;
 use crate::protocol::decode::payload::schema_registry::is_prefixed;

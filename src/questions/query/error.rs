@@ -3,7 +3,7 @@
 use std::fmt;
 use std::ops::Range;
 
-use super::syntax::Part;
+use crate::inspect::paths::Part;
 
 /// An error in an expression, with its place.
 #[derive(Clone, PartialEq, Eq, Debug)]

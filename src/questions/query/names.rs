@@ -5,9 +5,10 @@ use std::sync::Arc;
 
 use super::column::{Column, Definition, Source};
 use super::path::{self, FieldPath, Found, InRecords};
-use super::syntax::{self, Part, Path};
+use super::syntax;
 use super::vocabulary::{self, Getter, Level, Need, Property};
 use super::{Query, QueryError, resolve};
+use crate::inspect::paths::{Part, Path};
 use crate::inspect::values::Type;
 use crate::protocol::layout::{Catalogue, Layout};
 use crate::protocol::schema::{Api, Direction};

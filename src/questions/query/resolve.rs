@@ -5,10 +5,11 @@ use std::sync::Arc;
 use super::condition::{Check, Condition};
 use super::moment::{Moment, TypedTime, epoch_unit};
 use super::names::{Purpose, Scope, Wanted, direction_named};
-use super::syntax::{Comparison, Expr, Literal, Operator, Path, Test, Value};
+use super::syntax::{Comparison, Expr, Literal, Operator, Test, Value};
 use super::types::{bare, regex};
 use super::vocabulary::{Level, Property};
 use super::{QueryError, is_null};
+use crate::inspect::paths::Path;
 use crate::inspect::values::{Type, Unit};
 use crate::support::sort::IndexSort;
 

@@ -13,7 +13,7 @@ use nom::{IResult, Parser};
 use regex::bytes::Regex;
 
 use super::QueryError;
-use super::types::bare;
+use crate::inspect::paths::{Part, Path};
 
 /// The maximum length of an expression in bytes, and the maximum depth of parentheses and negations.
 const MAX_LENGTH: usize = 10_000;
@@ -61,48 +61,6 @@ pub(super) struct Comparison {
     pub operator: Operator,
     pub place: Range<usize>,
     pub values: Vec<Value>,
-}
-
-/// A path to a field, such as `topics[0].name`.
-#[derive(Clone, PartialEq, Debug)]
-pub(super) struct Path {
-    pub parts: Vec<Part>,
-}
-
-/// A name in a path.
-#[derive(Clone, PartialEq, Debug)]
-pub(super) struct Part {
-    /// The name as it is written.
-    pub name: String,
-    /// The name for comparisons, in which case, hyphens and underscores do not matter.
-    pub bare: String,
-    /// The index of an array element; `None` for any.
-    pub index: Option<usize>,
-    pub place: Range<usize>,
-}
-
-impl Part {
-    pub fn new(name: &str, index: Option<usize>, place: Range<usize>) -> Part {
-        Part { name: name.to_owned(), bare: bare(name), index, place }
-    }
-
-    /// Whether it is this name. This is asked for many fields of each message, so it allocates nothing.
-    pub fn is(&self, name: &str) -> bool {
-        let letters = name.bytes().filter(|letter| !matches!(letter, b'_' | b'-' | b' '));
-        letters.map(|letter| letter.to_ascii_lowercase()).eq(self.bare.bytes())
-    }
-}
-
-impl Path {
-    /// The path as it is written, without indices.
-    pub fn text(&self) -> String {
-        self.parts.iter().map(|part| &*part.name).collect::<Vec<_>>().join(".")
-    }
-
-    pub fn place(&self) -> Range<usize> {
-        let place = |part: Option<&Part>| part.map_or(0..0, |part| part.place.clone());
-        place(self.parts.first()).start..place(self.parts.last()).end
-    }
 }
 
 /// An operator.
@@ -478,17 +436,16 @@ impl Syntax {
         Ok((rest, Path { parts }))
     }
 
+    /// Finds where a name and its index end within an expression.
     fn part<'i>(&self, input: &'i str) -> Parsed<'i, Part> {
         // The parts of a SASL token and the headers of records have hyphens.
         let others = take_while(|c: char| is_word(c) || c == '-');
-        let (rest, name) =
-            recognize(pair(take_while1(|c: char| c.is_ascii_alphabetic() || c == '_'), others))
-                .parse(input)?;
+        let name = pair(take_while1(|c: char| c.is_ascii_alphabetic() || c == '_'), others);
         let number = map_opt(digit1, |digits: &str| digits.parse::<usize>().ok());
         let close = context("a closing bracket", char(']'));
         let index = preceded(char('['), cut(terminated(context("the index of an element", number), close)));
-        let (rest, index) = opt(index).parse(rest)?;
-        Ok((rest, Part::new(name, index, self.place(input, rest))))
+        let (rest, text) = recognize(pair(name, opt(index))).parse(input)?;
+        Ok((rest, Part::parse(text, self.place(input, rest))))
     }
 
     /// A name with other characters, such as a header of a record.

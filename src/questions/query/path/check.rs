@@ -1,8 +1,8 @@
 //! Looks up a path in the definitions, for its type and to tell a wrong name from a message that lacks the field.
 
 use super::super::QueryError;
-use super::super::syntax::Part;
-use super::{InRecords, has_other_name, is_index, is_list_of_partitions};
+use super::InRecords;
+use crate::inspect::paths::{Part, is_index, is_list_of_partitions};
 use crate::inspect::values::{Type, Unit};
 use crate::protocol::decode::payload;
 use crate::protocol::layout::compiled::{Body, Entity, Op, Step, lower_first};
@@ -83,7 +83,7 @@ impl<'l> Lookup<'l> {
         if let Some(step) = self.steps(body).find(|step| part.is(&self.field(step).name)) {
             return self.named(step, parts, false);
         }
-        let with_other_name = self.steps(body).filter(|step| has_other_name(self.field(step), part));
+        let with_other_name = self.steps(body).filter(|step| part.is_alias_of(self.field(step)));
         if let Some(step) = with_other_name.min_by_key(|step| step.op == Op::Uuid) {
             return self.named(step, parts, true);
         }
@@ -140,7 +140,7 @@ impl<'l> Lookup<'l> {
     /// Follows a path from each array of topics, at any depth. `None` if there is none.
     fn topics_below(self, body: &Body, parts: &[Part]) -> Option<Result<Found, QueryError>> {
         QueryError::first_success(self.steps(body).filter_map(|step| {
-            if has_other_name(self.field(step), &parts[0]) {
+            if parts[0].is_alias_of(self.field(step)) {
                 return Some(self.named(step, parts, true));
             }
             if let Some(inner) = self.structure(step) {

@@ -3,9 +3,9 @@
 use super::super::QueryError;
 use super::super::decoded::any_in_content;
 use super::super::row::Row;
-use super::super::syntax::Part;
 use super::super::vocabulary::{Level, Property};
-use super::{Search, accept_value};
+use super::accept_value;
+use crate::inspect::paths::{Part, Search};
 use crate::inspect::values::{Accept, Type, Value};
 use crate::protocol::decode::records::attributes::{OF_BATCH, OF_MESSAGE};
 use crate::protocol::layout::compiled::Op;
@@ -113,7 +113,7 @@ impl InRecords {
             let Some(place) = row.place else { return false };
             let tree = place.tree;
             let data = place.data;
-            let search = Search::new(tree, data);
+            let search = Search::new(tree);
             match &self.parts[..] {
                 [content, path @ ..] if is_content(content) && !path.is_empty() => {
                     search.below(node, std::slice::from_ref(content), &mut |reached| {

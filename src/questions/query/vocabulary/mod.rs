@@ -9,8 +9,9 @@ mod table;
 use std::sync::LazyLock;
 
 use super::row::{Batch, Record, Row, RowPlace};
-use super::syntax::{Part, parse_path};
+use super::syntax::parse_path;
 use crate::capture::Message;
+use crate::inspect::paths::Part;
 use crate::inspect::values::{Datum, Type};
 use crate::protocol::layout::Marks;
 use crate::protocol::schema::Direction;

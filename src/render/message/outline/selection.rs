@@ -4,6 +4,7 @@ use std::str::FromStr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
+use crate::inspect::paths::{Part, Path};
 use crate::protocol::layout::{Field, Marks};
 use crate::questions::query::vocabulary::marks_of;
 use crate::support::escape;
@@ -25,7 +26,7 @@ pub struct Selection {
 struct Name {
     /// The name or the path as it is written.
     whole: String,
-    last: String,
+    last: Part,
     /// The marks of the fields that it stands for in every API, as `topic` does.
     marks: Marks,
     /// Whether a message has had it. Clones share that.
@@ -35,12 +36,11 @@ struct Name {
 impl Name {
     fn new(whole: &str, last: &str, is_expected: bool) -> Name {
         let was_found = Arc::new(AtomicBool::new(!is_expected));
-        Name { whole: whole.to_owned(), last: last.to_owned(), marks: marks_of(whole), was_found }
+        Name { whole: whole.to_owned(), last: Part::new(last, None, 0..0), marks: marks_of(whole), was_found }
     }
 
-    /// Case and underscores do not matter, as in expressions.
     fn is(&self, name: &str) -> bool {
-        letters(&self.last).eq(letters(name))
+        self.last.is(name)
     }
 }
 
@@ -54,10 +54,7 @@ impl Selection {
     pub(super) fn rank(&self, field: &Field, marks: Marks) -> Option<usize> {
         let mut first = None;
         for (place, name) in self.names.iter().enumerate() {
-            if name.is(&field.name)
-                || name.marks.intersects(marks)
-                || field.other_names.iter().any(|other| name.is(other))
-            {
+            if name.is(&field.name) || name.marks.intersects(marks) || name.last.is_alias_of(field) {
                 name.was_found.store(true, Relaxed);
                 first = first.or(Some(place));
             }
@@ -78,10 +75,6 @@ impl Selection {
 
 const BODY: &str = "body";
 
-fn letters(name: &str) -> impl Iterator<Item = u8> {
-    name.bytes().filter(|letter| *letter != b'_').map(|letter| letter.to_ascii_lowercase())
-}
-
 impl FromStr for Selection {
     type Err = String;
 
@@ -91,8 +84,8 @@ impl FromStr for Selection {
             let invalid = |expected: &str| format!("expected {expected}, not {}", escape::quoted(item));
             let Some((name, value)) = item.split_once('=') else {
                 // A path stands for its last name.
-                let last = item.rsplit('.').next().unwrap_or(item);
-                let name = last.split('[').next().unwrap_or(last);
+                let path = Path::parse(item);
+                let name = path.last_name();
                 if name.is_empty() || !name.chars().all(|letter| letter.is_alphanumeric() || letter == '_') {
                     return Err(invalid("the name or path of a field, such as HighWatermark"));
                 }
