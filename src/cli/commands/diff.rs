@@ -1,5 +1,6 @@
 //! `kdissect diff`: compares two frames.
 
+use std::convert::Infallible;
 use std::io::{self, BufWriter, Write as _};
 use std::path::PathBuf;
 
@@ -17,13 +18,14 @@ use crate::cli::inputs::sources::{captures, make_segment};
 use crate::cli::terminal::streams::{Output, say, write_error, written};
 use kdissect::capture::{self, Identity, NeededNames, SessionSink, TopicNames};
 use kdissect::input::conversation::Reason;
-use kdissect::input::frames::{Frames, NO_SIZE, Stated};
+use kdissect::input::frames::{LOST, NO_SIZE, Stated};
 use kdissect::input::same_api::of_same_api;
 use kdissect::inspect::diff::{Comparison, NotComparable, Side, compare_labeled};
 use kdissect::protocol::decode::{Decoder, Frame, Heading, Interpretation};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::schema::Direction;
 use kdissect::protocol::tree::Tree;
+use kdissect::questions::frames::{FrameReader, InputEnd, Next};
 use kdissect::render::diff::text::{Side as Shown, label};
 use kdissect::render::message::diagnostics::malformed_texts;
 use kdissect::render::message::page::title;
@@ -144,7 +146,7 @@ pub fn run(args: &DiffArgs, account: &RunAccount) -> Result<Outcome, Error> {
     decoder.limits = decoder.limits.undivided(&Budget::new(budget::get().bytes() / 2));
     let [mut a, mut b] = match args.message {
         Some(numbers) => of_captures(args, numbers, &mut decoder, account)?,
-        None => of_frames(args, &mut decoder, account)?,
+        None => of_frames(args, &decoder, account)?,
     };
     let pair = of_same_api((&a.heading, &a.reason), (&b.heading, &b.reason));
     if let Some([a_is, b_is]) = pair.filter(|_| !args.part.is_some()) {
@@ -177,11 +179,7 @@ pub fn run(args: &DiffArgs, account: &RunAccount) -> Result<Outcome, Error> {
 }
 
 /// Reads the two messages from inputs with frames, bodies or payloads.
-fn of_frames(
-    args: &DiffArgs,
-    decoder: &mut Decoder<'_>,
-    account: &RunAccount,
-) -> Result<[Message; 2], Error> {
+fn of_frames(args: &DiffArgs, decoder: &Decoder<'_>, account: &RunAccount) -> Result<[Message; 2], Error> {
     let catalogue = decoder.catalogue();
     let given = args.files.len() + args.input.hex.len() + args.input.base64.len();
     let miscounted = || {
@@ -341,26 +339,30 @@ struct Message {
 
 /// Decodes a frame of an input and those before it, which may include the request of a response.
 fn message(
-    decoder: &mut Decoder<'_>,
+    decoder: &Decoder<'_>,
     input: &NamedDump,
     stated: Stated,
     number: usize,
 ) -> Result<Message, Error> {
-    let mut conversation = Frames::of(stated).within(budget::get()).with_parts();
-    let (name, mut stream) = input.clone().into_frames().open(budget::get());
-    let mut tree = Tree::new();
-    let mut frames = 0;
+    let catalogue = decoder.catalogue();
+    let mut reader = FrameReader::new(catalogue, decoder.limits, stated, budget::get());
+    let (name, stream) = input.clone().into_frames().open(budget::get());
     let mut message = None;
-    let unreadable = |error| Error(format!("{name}: {error}"));
-    while let Some((found, _)) = conversation.read(&mut stream, decoder, &mut tree).map_err(unreadable)? {
-        frames += 1;
-        if frames == number {
-            let note =
-                found.about_parts(decoder.catalogue()).or(found.lacks_size.then(|| NO_SIZE.to_owned()));
-            let decoded = Message::new(name.clone(), found.frame, std::mem::take(&mut tree), found.heading);
+    let Ok(end) = reader.read(stream, |frame| {
+        if frame.number == number as u64 {
+            let found = frame.found;
+            let note = found.about_parts(catalogue).or(found.lacks_size.then(|| NO_SIZE.to_owned()));
+            let decoded = Message::new(name.clone(), found.frame, std::mem::take(frame.tree), found.heading);
             message = Some(Message { reason: found.reason, note, ..decoded });
         }
+        Ok::<_, Infallible>(Next::Message)
+    });
+    match end {
+        InputEnd::Done => {}
+        InputEnd::Lost => say(format!("{name}: {LOST}")),
+        InputEnd::Unreadable(error) => return Err(Error(format!("{name}: {error}"))),
     }
+    let frames = reader.count() as usize;
     let Some(message) = message else {
         let holds = if frames == 1 { "1 frame".to_owned() } else { format!("{frames} frames") };
         return Err(Error(format!("{name}: no frame {number}: the input has {holds}")));

@@ -19,12 +19,14 @@ pub struct Dumps {
 }
 
 /// Bytes with the titles of their frames, if they come from annotated text.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub struct NamedDump {
     /// The name for messages.
     pub name: String,
     pub bytes: Vec<u8>,
     titles: Vec<Title>,
+    /// The offsets at which the lines of their text end. They help to find the frame after a wrong size field.
+    line_ends: Vec<usize>,
 }
 
 /// Reads each file, and then each `--hex` and `--base64` argument.
@@ -51,8 +53,13 @@ pub fn read_dumps(files: &[PathBuf], args: &InputArgs, account: &RunAccount) -> 
 impl Dumps {
     /// All dumps in a row, with the name of the file or argument.
     pub fn joined(self) -> NamedDump {
-        let mut whole = NamedDump { name: self.name, bytes: Vec::new(), titles: Vec::new() };
+        let mut whole = NamedDump { name: self.name, ..NamedDump::default() };
         for part in self.parts {
+            let start = whole.bytes.len();
+            if start > 0 {
+                whole.line_ends.push(start);
+            }
+            whole.line_ends.extend(part.line_ends.iter().map(|end| start + end));
             whole.bytes.extend(part.bytes);
             whole.titles.extend(part.titles);
         }
@@ -63,18 +70,22 @@ impl Dumps {
 impl NamedDump {
     /// Converts it to an input for a reader of frames.
     pub fn into_frames(self) -> FrameInput {
-        FrameInput { titles: self.titles, ..FrameInput::new(self.name, self.bytes) }
+        FrameInput {
+            titles: self.titles,
+            line_ends: self.line_ends,
+            ..FrameInput::new(self.name, self.bytes)
+        }
     }
 
     fn of(source: Source) -> Result<NamedDump, Error> {
         let dump = match source {
-            Source::Frames(Input { name, bytes, .. }) => {
+            Source::Frames(Input { name, bytes, line_ends }) => {
                 let bytes = bytes.map_err(|error| Error(format!("{name}: {error}")))?;
-                NamedDump { name, bytes, titles: Vec::new() }
+                NamedDump { name, bytes, titles: Vec::new(), line_ends }
             }
-            Source::Stream(FrameInput { name, begun: mut bytes, mut rest, titles, .. }) => {
+            Source::Stream(FrameInput { name, begun: mut bytes, mut rest, titles, line_ends }) => {
                 rest.read_to_end(&mut bytes).map_err(|error| Error(format!("{name}: {error}")))?;
-                NamedDump { name, bytes, titles }
+                NamedDump { name, bytes, titles, line_ends }
             }
             Source::Capture(input) => return Err(needs_numbers(&input.name)),
             Source::Log(input) => return Err(Error(format!("{}: is a log file", input.name))),
