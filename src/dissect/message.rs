@@ -8,6 +8,7 @@ use super::diagnostic::Diagnostic;
 use super::node::Node;
 use crate::capture::{Summary, TopicNames};
 use crate::inspect::matching::repair::{Circumstances, Suspect};
+use crate::inspect::paths::Path;
 use crate::protocol::decode::{Frame, Heading};
 use crate::protocol::schema::Direction;
 use crate::protocol::tree::{Severity, Tree};
@@ -93,9 +94,14 @@ impl Message {
         Node::new(self, 0)
     }
 
-    /// Returns the field at a path such as `Topics[0].Name`, or `None` if there is none.
+    /// Returns the first field at a path from the top of the message, or `None` if there is none.
+    ///
+    /// The path is that of [`Node::path`], such as `Topics[0].Name`, or that of an expression. There, letter case and
+    /// underscores do not matter, indexes can be left out, and `topics`, `partitions`, `name` and `index` work in every
+    /// API: `topics.partitions.error_code`.
     pub fn field(&self, path: &str) -> Option<Node<'_>> {
-        self.tree.find(path).map(|index| Node::new(self, index))
+        let index = self.tree.find(path).or_else(|| Path::parse(path).first_field(&self.tree))?;
+        Some(Node::new(self, index))
     }
 
     /// The errors and notes about the message, in the order of its bytes.

@@ -1,5 +1,6 @@
 //! `kdissect diff`: compares two frames.
 
+use std::collections::BTreeSet;
 use std::convert::Infallible;
 use std::io::{self, BufWriter, Write as _};
 use std::path::PathBuf;
@@ -9,6 +10,7 @@ use crate::cli::arguments::options::{
     ColorArgs, InputArg, InputArgs, PartArgs, RecordSchemaArgs, SchemaArgs, format,
 };
 use crate::cli::arguments::settings;
+use crate::cli::arguments::similar_names::did_you_mean;
 use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::inputs::capture_reader::{read, reader_with};
@@ -21,9 +23,11 @@ use kdissect::input::conversation::Reason;
 use kdissect::input::frames::{LOST, NO_SIZE, Stated};
 use kdissect::input::same_api::of_same_api;
 use kdissect::inspect::diff::{Comparison, NotComparable, Side, compare_labeled};
+use kdissect::inspect::paths::Path;
 use kdissect::protocol::decode::{Decoder, Frame, Heading, Interpretation};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::schema::Direction;
+use kdissect::protocol::schema::spelling::bare;
 use kdissect::protocol::tree::Tree;
 use kdissect::questions::frames::{FrameReader, InputEnd, Next};
 use kdissect::render::diff::text::{Side as Shown, label};
@@ -90,7 +94,7 @@ pub struct DiffArgs {
     #[arg(long, value_name = "FILE", requires = "message", help_heading = "Captures")]
     pub keylog: Vec<PathBuf>,
 
-    /// Ignore fields with these names or paths, including their content
+    /// Ignore fields with these names or paths, as in --where, including their content
     #[arg(long, value_name = "NAME", value_delimiter = ',', help_heading = "Output")]
     pub ignore: Vec<String>,
 
@@ -174,6 +178,7 @@ pub fn run(args: &DiffArgs, account: &RunAccount) -> Result<Outcome, Error> {
         );
     }
     written(write(args, catalogue, &a, &b, &comparison, &notes))?;
+    note_unmatched(&comparison, [&a.tree, &b.tree]);
     let sound = [&a, &b].iter().filter(|message| message.report()).count() == 2;
     Ok(if sound && comparison.is_equal() { Outcome::Fine } else { Outcome::Malformed })
 }
@@ -435,6 +440,18 @@ impl Message {
             say(format!("{}: {text}", self.name));
         }
         texts.is_empty()
+    }
+}
+
+/// Says which values of `--ignore` have had no effect.
+fn note_unmatched(comparison: &Comparison, trees: [&Tree; 2]) {
+    for text in &comparison.unmatched {
+        let last = Path::parse(text).last_name().to_owned();
+        let fields = trees.iter().flat_map(|tree| tree.nodes.iter().map(|node| &*tree.field_of(node).name));
+        let names = BTreeSet::from_iter(fields);
+        let is_known = names.iter().any(|name| bare(name) == bare(&last));
+        let advice = if is_known { String::new() } else { did_you_mean(&last, names.into_iter()) };
+        say(format!("note: --ignore: no compared field matches {}{advice}", escape::quoted(text)));
     }
 }
 

@@ -3,6 +3,7 @@
 use super::align::{Aligned, by_key, by_order};
 use super::content::{MapKeys, content, digest, map_keys, plain};
 use super::fields::{Field, elements, fields, wrong_length};
+use super::ignored::Ignored;
 use super::records::{record_digest, records, root};
 use super::shared::Shared;
 use super::{Change, Comparison, Difference, NotComparable, Note, Side};
@@ -39,7 +40,7 @@ pub fn compare_labeled(
     let mut comparer = Comparer {
         a: Half::new(a, b),
         b: Half::new(b, a),
-        ignored,
+        ignored: ignored.iter().map(|text| Ignored::new(text, [a.tree, b.tree])).collect(),
         is_malformed: !a.tree.is_sound() || !b.tree.is_sound(),
         label,
         path: FieldPath::new(),
@@ -47,7 +48,8 @@ pub fn compare_labeled(
         found: Comparison::default(),
     };
     comparer.structures(0, 0);
-    Ok(comparer.found)
+    let unmatched = comparer.ignored.iter().filter(|ignored| !ignored.has_matched);
+    Ok(Comparison { unmatched: unmatched.map(|ignored| ignored.text.to_owned()).collect(), ..comparer.found })
 }
 
 fn check_api(a: Side<'_>, b: Side<'_>) -> Result<(), NotComparable> {
@@ -119,7 +121,7 @@ impl<'s> Half<'s> {
 struct Comparer<'c> {
     a: Half<'c>,
     b: Half<'c>,
-    ignored: &'c [String],
+    ignored: Vec<Ignored<'c>>,
     /// Whether one of the messages is.
     is_malformed: bool,
     label: &'c dyn Fn(Change) -> Option<String>,
@@ -149,12 +151,7 @@ impl Comparer<'_> {
             let (here, labeled_here) = (self.path.len(), self.labeled_path.len());
             self.path.name(name);
             self.labeled_path.name(name);
-            let spellings = [name.as_str(), self.path.as_str(), self.labeled_path.as_str()];
-            if self.ignored.iter().any(|ignored| spellings.contains(&ignored.as_str())) {
-                self.found.ignored += 1;
-            } else {
-                self.field(change);
-            }
+            self.field(change);
             self.path.back_to(here);
             self.labeled_path.back_to(labeled_here);
         }
@@ -216,6 +213,14 @@ impl Comparer<'_> {
 
     /// Compares a field or element that both messages have, or adds a difference if only one has it.
     fn field(&mut self, change: Change) {
+        let mut is_ignored = false;
+        for ignored in &mut self.ignored {
+            is_ignored |= ignored.matches(change, [self.path.as_str(), self.labeled_path.as_str()]);
+        }
+        if is_ignored {
+            self.found.ignored += 1;
+            return;
+        }
         let (has_it, lacks_it, node) = match change {
             Change::Value(a, b) | Change::Order(a, b) => return self.values(a, b),
             Change::OnlyA(a) => (&self.a, &self.b, a),

@@ -11,6 +11,7 @@ mod align;
 mod compare;
 mod content;
 mod fields;
+mod ignored;
 mod records;
 mod shared;
 
@@ -46,6 +47,8 @@ pub struct Comparison {
     pub equal: usize,
     /// The number of fields that were skipped because they are ignored.
     pub ignored: usize,
+    /// The names and paths to ignore that match none of the compared fields.
+    pub unmatched: Vec<String>,
 }
 
 /// One difference.

@@ -86,7 +86,9 @@ impl FromStr for Selection {
                 // A path stands for its last name.
                 let path = Path::parse(item);
                 let name = path.last_name();
-                if name.is_empty() || !name.chars().all(|letter| letter.is_alphanumeric() || letter == '_') {
+                if name.is_empty()
+                    || !name.chars().all(|letter| letter.is_alphanumeric() || matches!(letter, '_' | '-'))
+                {
                     return Err(invalid("the name or path of a field, such as HighWatermark"));
                 }
                 // Errors are always shown.
