@@ -37,7 +37,6 @@ impl HeldMessage {
             input: &self.input,
             other_half: self.other_half.as_ref(),
             first_leg: self.first_leg.as_ref(),
-            was_malformed: None,
             ..self.facts.attach(&self.identity, frame, &mut self.tree)
         }
     }

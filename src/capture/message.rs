@@ -125,7 +125,8 @@ pub struct Message<'m> {
     /// The topics, groups, records and first error.
     #[doc(hidden)]
     pub summary: &'m Summary,
-    /// Whether it was malformed when it was [detached](super::DetachedMessage) from its tree, if it was detached.
+    /// Whether it is malformed, if another tree has shown that: one with its records, or the one that it was
+    /// [detached](super::DetachedMessage) from.
     #[doc(hidden)]
     pub was_malformed: Option<bool>,
     /// What a question needs of its request or its response. `None` if it needs nothing, or that is unknown.
@@ -198,16 +199,18 @@ impl Message<'_> {
     /// Whether the message is malformed. If parts of it were not sent, or had not arrived when the capture ended, only
     /// a fault before them counts. Always `false` if parts were not kept.
     pub fn is_malformed(&self) -> bool {
-        if let Some(was_malformed) = self.was_malformed {
-            return was_malformed;
-        }
+        self.was_malformed.unwrap_or_else(|| self.is_malformed_in(self.tree))
+    }
+
+    /// Whether a tree of the message shows it to be malformed. That can have records which its own tree leaves out.
+    pub(crate) fn is_malformed_in(&self, tree: &Tree) -> bool {
         if self.lacks_size() {
             return true;
         }
-        if self.not_kept > 0 || self.tree.is_sound() {
+        if self.not_kept > 0 || tree.is_sound() {
             return false;
         }
-        !self.lacks_end() || self.has_fault_before_cut()
+        !self.lacks_end() || self.has_fault_before_cut_in(tree)
     }
 
     /// Whether it was sent without its size field. Outside of captures, whoever copied the bytes may have left that out.
@@ -239,7 +242,11 @@ impl Message<'_> {
 
     /// Whether a message that is known by its header or its request goes wrong before its first missing byte.
     pub(crate) fn has_fault_before_cut(&self) -> bool {
-        let first = self.tree.diagnostics.iter().find(|found| found.severity() == Severity::Malformed);
+        self.has_fault_before_cut_in(self.tree)
+    }
+
+    fn has_fault_before_cut_in(&self, tree: &Tree) -> bool {
+        let first = tree.diagnostics.iter().find(|found| found.severity() == Severity::Malformed);
         matches!(self.identity, Identity::Request | Identity::Response(_))
             && first.is_some_and(|found| found.kind.is_independent_of_cut())
     }

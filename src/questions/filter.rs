@@ -79,6 +79,11 @@ impl Filter {
         self.columns().iter().any(Column::needs_fields)
     }
 
+    /// Whether it asks if messages are malformed. The answer then includes their [records](Row::has_malformed_records).
+    pub fn is_about_flaws(&self) -> bool {
+        self.errors || self.columns().iter().any(Column::is_about_flaws)
+    }
+
     /// Whether the filter needs the names of topic ids.
     pub fn needs_topic_names(&self) -> bool {
         !self.topics.is_empty() || self.columns().iter().any(Column::names_topics)
@@ -86,7 +91,7 @@ impl Filter {
 
     /// Whether it searches all values for a text. That finds the names of topic ids too.
     pub fn searches_text(&self) -> bool {
-        self.columns().iter().any(|column| column.is("text"))
+        self.columns().iter().any(Column::is_text)
     }
 
     /// The ids with which it compares the names of topics, without duplicates.

@@ -35,6 +35,10 @@ struct Entries {
     said: HashSet<String>,
     /// The numbers of malformed and truncated messages, as a phrase.
     flawed_messages: Option<String>,
+    /// Whether a reader has found a flaw of any kind.
+    has_flaws: bool,
+    /// Whether the output or a note has said which messages are flawed.
+    are_flaws_shown: bool,
     /// What the captures lack, by the names of those that were read as one.
     captures: BTreeMap<String, CapturesRead>,
     /// Whether a note names a flaw, such as a damaged file.
@@ -95,6 +99,7 @@ impl RunAccount {
 
     /// Adds the result of reading messages.
     pub fn add_outcome(&self, outcome: &kdissect::Outcome) {
+        self.entries().has_flaws |= outcome.is_malformed;
         let mut parts = Vec::new();
         for (count, flaw) in [(outcome.malformed, "malformed"), (outcome.truncated, "truncated")] {
             match count {
@@ -118,9 +123,17 @@ impl RunAccount {
         }
     }
 
-    /// Gives the reason for exit status 1 after a report that does not show it, unless a note has done so.
+    /// Records that the output shows each flaw that the reader finds. Otherwise the account names them at the end.
+    pub fn flaws_are_shown(&self) {
+        self.entries().are_flaws_shown = true;
+    }
+
+    /// Gives the reason for exit status 1, unless the output or a note has done so.
     pub fn say_flaws(&self) {
-        let entries = self.entries();
+        let mut entries = self.entries();
+        if std::mem::replace(&mut entries.are_flaws_shown, true) {
+            return;
+        }
         match &entries.flawed_messages {
             Some(messages) => say_wrapped(format!("note: found {messages} (see `kdissect list --errors`)")),
             None if entries.has_error_note => {}
@@ -175,6 +188,9 @@ impl RunAccount {
 
     /// Prints what is left to say, and the error of a run that has failed. `shown` is the result of the pager.
     pub fn close(self, result: Result<Outcome, Error>, shown: Result<(), Error>) -> ExitCode {
+        if matches!(result, Ok(Outcome::Malformed)) && self.entries().has_flaws {
+            self.say_flaws();
+        }
         let entries = std::mem::take(&mut *self.entries());
         if let Some(cause) = &entries.first_cause {
             say_wrapped(cause);

@@ -162,6 +162,8 @@ pub fn judge(
         findings.messages == 0 || findings.list.iter().any(|found| found.kind.is_about_malformed_input());
     if outcome == Outcome::Malformed && !is_reported {
         account.say_flaws();
+    } else {
+        account.flaws_are_shown();
     }
     // A gate with a mistyped filter must not pass.
     let fails = args.fail_on.is_some_and(|limit| {

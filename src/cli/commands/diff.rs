@@ -179,6 +179,8 @@ pub fn run(args: &DiffArgs, account: &RunAccount) -> Result<Outcome, Error> {
     }
     written(write(args, catalogue, &a, &b, &comparison, &notes))?;
     note_unmatched(&comparison, [&a.tree, &b.tree]);
+    // The other messages of a capture do not change the status.
+    account.flaws_are_shown();
     let sound = [&a, &b].iter().filter(|message| message.report()).count() == 2;
     Ok(if sound && comparison.is_equal() { Outcome::Fine } else { Outcome::Malformed })
 }

@@ -161,6 +161,10 @@ pub fn show(
         list.heading(&mut out.text);
         LineForm::Usual(Box::new(list))
     };
+    let drops_rows = layout.order.holds_rows() && layout.order.top.is_some();
+    if !layout.is_exact && !drops_rows {
+        account.flaws_are_shown();
+    }
     let basis = Basis::new(catalogue, budget::get());
     let mut lines = Lines { out, account, basis, filter, form, needed_names: layout.needed_names(), hints };
     let (outcome, result) = source.read((catalogue, filter), false, &mut lines);

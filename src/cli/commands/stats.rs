@@ -249,9 +249,6 @@ pub fn run(args: &StatsArgs, account: &RunAccount) -> Result<Outcome, Error> {
         }
     });
     say_notes(choice.columns.iter().filter_map(Column::note));
-    if matches!(result, Ok(Outcome::Malformed)) {
-        account.say_flaws();
-    }
     result
 }
 

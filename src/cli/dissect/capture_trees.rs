@@ -90,6 +90,9 @@ impl Presenter<'_> {
                 "hint: for an overview, use kdissect list, kdissect check or kdissect explore",
             )?;
         }
+        if self.shows_all_flaws() {
+            account.flaws_are_shown();
+        }
         let (read, result) = thread::scope(|scope| {
             let printer = self.printer;
             let mut trees = Trees {
@@ -118,6 +121,11 @@ impl Presenter<'_> {
         }
         say_notes(read.looseness);
         Ok(())
+    }
+
+    /// Whether the output has the errors of each message. A view of some parts can leave out the one with the error.
+    fn shows_all_flaws(&self) -> bool {
+        self.args.output.repair.is_some() || self.at.is_none() && self.limits().records
     }
 }
 

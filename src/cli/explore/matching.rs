@@ -50,11 +50,16 @@ fn with_row<T>(
     other_half: Option<&OtherHalf>,
     work: impl FnOnce(&Row<'_>) -> T,
 ) -> Option<T> {
-    let bytes = if filter.needs_fields() { Some(index.bytes(entry.place).ok()?) } else { None };
+    let checks_records = filter.is_about_flaws() && entry.message.summary.record_bytes > 0;
+    let bytes =
+        if checks_records || filter.needs_fields() { Some(index.bytes(entry.place).ok()?) } else { None };
     let request = other.filter(|other| other.message.number < entry.message.number);
     let context = Context { catalogue: decoder.catalogue(), budget: budget::get(), names: &index.names };
     let with_message = |message: Message<'_>| {
-        let message = Message { other_half, ..message };
+        let mut message = Message { other_half, ..message };
+        if checks_records && filter.row(&message, context).has_malformed_records() {
+            message.was_malformed = Some(true);
+        }
         work(&filter.row(&message, context).with_request(request.map(|request| &request.message.summary)))
     };
     Some(match &bytes {

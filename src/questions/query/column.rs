@@ -127,7 +127,7 @@ impl Column {
         self.property().is_some_and(|property| property.name() == name)
     }
 
-    pub(super) fn is_text(&self) -> bool {
+    pub(crate) fn is_text(&self) -> bool {
         self.is("text")
     }
 
@@ -195,6 +195,11 @@ impl Column {
     /// Whether it needs the bytes of batches.
     pub(crate) fn needs_records(&self) -> bool {
         self.is_in_batches() || self.property().is_some_and(|found| found.level() == Level::Partition)
+    }
+
+    /// Whether it says if a message is malformed.
+    pub(crate) fn is_about_flaws(&self) -> bool {
+        self.is_property_named("malformed")
     }
 
     /// Whether its values can depend on the names of topic ids.

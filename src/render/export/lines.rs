@@ -260,7 +260,14 @@ impl RecordLines {
     }
 
     /// The line of a record, which is empty if it has none. The default format has cells, and `added` are further ones.
-    pub(super) fn record(&mut self, common: &[Cell<'_>], own: &[Cell<'_>], added: &[u8]) -> &[u8] {
+    /// It also says if the batch `is_damaged`.
+    pub(super) fn record(
+        &mut self,
+        common: &[Cell<'_>],
+        own: &[Cell<'_>],
+        added: &[u8],
+        is_damaged: bool,
+    ) -> &[u8] {
         let get = |index: usize| common.iter().chain(own).nth(index).copied().unwrap_or(Cell::Null);
         let [is_control, key_size, value_size, key_json, value_json] = self.columns.map(get);
         let is_control = is_control == Cell::Bool(true);
@@ -277,6 +284,7 @@ impl RecordLines {
         for place in 0..self.format.0.len() {
             match self.format.0[place] {
                 Part::Text(' ') if self.is_default => self.line.push(SEPARATOR),
+                Part::Text('\n') if self.is_default && is_damaged => self.line.extend(b" (damaged batch)\n"),
                 Part::Text(letter) => self.line.extend(letter.encode_utf8(&mut [0; 4]).as_bytes()),
                 Part::Byte(byte @ (b'\n' | b'\t')) => self.line.push(byte),
                 Part::Byte(byte) => self.bytes(&[byte]),
@@ -324,7 +332,9 @@ mod tests {
                 (cells[column("value")], cells[column("value_size")]) =
                     (Cell::Bytes(value), Cell::Int(value.len() as i64));
             }
-            RecordLines::new(Some(format.parse().unwrap()), is_terminal).record(&cells, &[], &[]).to_vec()
+            RecordLines::new(Some(format.parse().unwrap()), is_terminal)
+                .record(&cells, &[], &[], false)
+                .to_vec()
         };
         assert_eq!(written("%R%s", Some(b"ab"), false), b"\0\0\0\x02ab");
         assert_eq!(written("%R%s", None, false), [0xff; 4]);

@@ -77,7 +77,8 @@ impl<W: Write> RowReceiver for RecordList<W> {
             RecordForm::Lines(lines, added) => {
                 self.added.clear();
                 added.cells(&mut self.added, row);
-                line.extend_from_slice(lines.record(common, own, &self.added));
+                let is_damaged = row.batch.is_some_and(|batch| batch.is_damaged());
+                line.extend_from_slice(lines.record(common, own, &self.added, is_damaged));
                 Ok(())
             }
             RecordForm::Json { has_schemas, added } => {

@@ -125,6 +125,15 @@ impl<'r> Row<'r> {
         Row { batch: None, record: None, ..self }
     }
 
+    /// Whether a message that seems well-formed is malformed within the records that its tree leaves out.
+    pub fn has_malformed_records(&self) -> bool {
+        let Some(message) = self.message else { return false };
+        message.summary.record_bytes > 0
+            && !message.tree.limits().records
+            && !message.is_malformed()
+            && self.any_section(true, &mut |tree, _| message.is_malformed_in(tree))
+    }
+
     /// Calls `see` for the tree of the message until it returns `true`. If only some of the elements are in memory, or
     /// the `records` are needed and were not decoded, the message is decoded again in sections.
     pub(crate) fn any_section(&self, records: bool, see: &mut dyn FnMut(&Tree, Data<'_>) -> bool) -> bool {

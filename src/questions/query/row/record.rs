@@ -9,6 +9,7 @@ use crate::protocol::codec::record::control_key;
 use crate::protocol::decode::records::DecodedRecord;
 use crate::protocol::layout::{Kind, LayoutId, builtin};
 use crate::protocol::schema::Direction;
+use crate::protocol::tree::Severity;
 
 /// The number of parts of a record before its key: length, attributes, timestampDelta and offsetDelta.
 const KEY_PLACE: usize = 4;
@@ -26,6 +27,7 @@ pub(crate) struct Batch<'b> {
     pub producer_epoch: Option<i64>,
     base_sequence: Option<i64>,
     is_aborted: OnceCell<Option<bool>>,
+    is_damaged: OnceCell<bool>,
 }
 
 /// A record, or a message of magic 0 or 1.
@@ -58,6 +60,7 @@ impl<'b> Batch<'b> {
             producer_id: none,
             producer_epoch: none,
             base_sequence: none,
+            is_damaged: OnceCell::new(),
             is_aborted: if is_older { OnceCell::from(Some(false)) } else { OnceCell::new() },
         };
         for field in &tree.nodes[node + 1..tree.end(node)] {
@@ -81,6 +84,16 @@ impl<'b> Batch<'b> {
             }
         }
         batch
+    }
+
+    /// Whether its checksum is wrong or a part of it is malformed, so that the values of its records can be wrong.
+    pub fn is_damaged(&self) -> bool {
+        let tree = self.place.tree;
+        let is_error =
+            |index| tree.diagnostic(index).is_some_and(|found| found.severity() == Severity::Malformed);
+        *self
+            .is_damaged
+            .get_or_init(|| !tree.diagnostics.is_empty() && (self.node..tree.end(self.node)).any(is_error))
     }
 
     /// Whether it has data of an aborted transaction, if that is known.

@@ -19,7 +19,7 @@ use crate::capture::{
     Sink, TopicNames, Unanswered,
 };
 use crate::questions::Filter;
-use crate::questions::query::{Basis, Column};
+use crate::questions::query::{Basis, Column, Row};
 use legs::{Arrival, Legs};
 
 /// The number of notes of one kind that are passed on as text. A capture may cause one for each packet. The others
@@ -44,6 +44,8 @@ pub(in crate::questions) struct Selection<'c> {
     legs: Option<Box<Legs>>,
     /// Whether the filter or the columns of the sink look at the bytes of records.
     uses_records: bool,
+    /// Whether they ask if messages are malformed.
+    is_about_flaws: bool,
     /// The requests that get a note if they have no response, and the filter for them if it is another one.
     of_interest: BTreeSet<RequestId>,
     for_unanswered: Option<Filter>,
@@ -89,6 +91,7 @@ impl<'c> Selection<'c> {
     /// `columns` are those that the sink reads.
     pub fn new(filter: Filter, columns: &[Column], first: Option<u64>, context: Basis<'c>) -> Selection<'c> {
         let columns = [&filter.columns(), columns].concat();
+        let is_about_flaws = filter.is_about_flaws() || columns.iter().any(Column::is_about_flaws);
         Selection {
             sieve: (filter != Filter::default()).then(|| Sieve::new(filter.clone())),
             missed_topics: MissedTopics::of(&filter),
@@ -96,7 +99,8 @@ impl<'c> Selection<'c> {
             shown_ids: None,
             exchanges: Exchanges::of(&columns, &context.budget),
             legs: None,
-            uses_records: columns.iter().any(Column::needs_records),
+            uses_records: is_about_flaws || columns.iter().any(Column::needs_records),
+            is_about_flaws,
             of_interest: BTreeSet::new(),
             for_unanswered: filter.for_unanswered(),
             scope: NoteScope::of(&filter),
@@ -320,6 +324,11 @@ impl Selected<'_, '_> {
     /// Takes a message whose leg is decided.
     #[inline]
     fn enter(&mut self, message: &mut Message<'_>, names: &TopicNames) {
+        if self.state.is_about_flaws
+            && Row::of(message, self.state.context.with(names)).has_malformed_records()
+        {
+            message.was_malformed = Some(true);
+        }
         self.state.filter.see(message);
         self.sink.see(message, names);
         match self.state.exchanges {
