@@ -55,6 +55,8 @@ pub struct Frames {
 pub struct Stated {
     /// The kind of their frames.
     pub wanted: Wanted,
+    /// The API key and version to prefer for a response without a request, if the frames can be of any kind.
+    pub likely_response: Option<(i16, i16)>,
     /// The part of a message that each is, unless they are frames.
     pub part: Option<Part>,
     /// Whether each is one message without its size field.
@@ -65,7 +67,8 @@ pub struct Stated {
 
 impl Stated {
     /// Frames of any kind.
-    pub const FRAMES: Stated = Stated { wanted: Wanted::Any, part: None, no_size: false, are_frames: true };
+    pub const FRAMES: Stated =
+        Stated { wanted: Wanted::Any, likely_response: None, part: None, no_size: false, are_frames: true };
 }
 
 /// A frame that has been decoded.
@@ -104,8 +107,13 @@ impl Frames {
     }
 
     /// Starts without earlier requests, for [streams](Frames::read) of which the user has said what they are.
-    pub fn of(Stated { wanted, part, no_size, are_frames }: Stated) -> Frames {
-        let frames = Frames { conversation: Conversation::new(wanted), takes_parts: false, part, no_size };
+    pub fn of(Stated { wanted, likely_response, part, no_size, are_frames }: Stated) -> Frames {
+        let frames = Frames {
+            conversation: Conversation::new(wanted).preferring(likely_response),
+            takes_parts: false,
+            part,
+            no_size,
+        };
         if are_frames { frames } else { frames.with_parts() }
     }
 
@@ -350,7 +358,7 @@ impl<'f> Identified<'f> {
     }
 
     /// Whether it is a well-formed Produce request of numbers alone. Any small int32 looks like its key and version.
-    fn is_bare_produce(&self, catalogue: &Catalogue) -> bool {
+    pub fn is_bare_produce(&self, catalogue: &Catalogue) -> bool {
         let Heading { direction, api_key, client_id, .. } = &self.heading;
         (*direction, *api_key, client_id) == (Direction::Request, Some(0), &None)
             && request(catalogue, self.frame).is_some_and(|found| {

@@ -7,6 +7,7 @@ use std::sync::{Arc, OnceLock};
 
 use crate::capture::{CaptureNote, ClosedConnection, Endpoint, Message, Time};
 use crate::inspect::topic_names::{TopicId, parse_topic_id};
+use crate::protocol::decode::Heading;
 use crate::protocol::schema::Direction;
 use crate::questions::query::{Column, Context, Moment, Query, Row};
 
@@ -152,8 +153,7 @@ impl Filter {
     pub(crate) fn options_want(&self, row: &Row<'_>) -> bool {
         let Some(message) = row.message else { return false };
         let names = row.context.names;
-        is_one_of(&self.apis, message.heading.api_key)
-            && is_one_of(&self.api_versions, message.heading.api_version)
+        self.wants_kind(message.direction, message.heading)
             && is_one_of(&self.correlation_ids, message.heading.correlation_id)
             && is_one_of(&self.connections, Some(message.connection))
             && self.wants_number(message.number)
@@ -166,7 +166,6 @@ impl Filter {
             && self
                 .slower_than
                 .is_none_or(|limit| message.latency.is_some_and(|latency| latency.last > limit))
-            && self.direction.is_none_or(|direction| message.direction == direction)
             && self.wants_time(message.first.time)
     }
 
@@ -194,7 +193,15 @@ impl Filter {
             && self.wants_host([connection.client, connection.broker])
     }
 
-    pub(crate) fn wants_number(&self, number: u64) -> bool {
+    /// Whether the direction, the API and the version of a message match.
+    pub fn wants_kind(&self, direction: Direction, heading: &Heading) -> bool {
+        is_one_of(&self.apis, heading.api_key)
+            && is_one_of(&self.api_versions, heading.api_version)
+            && self.direction.is_none_or(|wanted| wanted == direction)
+    }
+
+    /// Whether the number of a message matches.
+    pub fn wants_number(&self, number: u64) -> bool {
         self.numbers.is_empty() || self.numbers.iter().any(|range| range.contains(&number))
     }
 

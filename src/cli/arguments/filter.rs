@@ -7,7 +7,7 @@ use std::sync::Once;
 
 use unicode_width::UnicodeWidthStr;
 
-use super::options::{ColorArgs, RecordSchemaArgs, SchemaArgs, TimeArg};
+use super::options::{ColorArgs, InputArgs, RecordSchemaArgs, SchemaArgs, TimeArg};
 use super::similar_names::did_you_mean;
 use super::{api_versions, settings};
 use crate::cli::exit::Error;
@@ -190,6 +190,21 @@ fn selection(messages: &MessageArgs, filter: &FilterArgs) -> String {
 }
 
 impl MessageArgs {
+    /// Whether there are several APIs or versions. These can only select messages, not describe them.
+    pub fn lists_apis(&self) -> bool {
+        self.api.len() > 1 || self.api_version.len() > 1
+    }
+
+    /// Those of the options that can say what frames are.
+    pub fn description(&self) -> InputArgs {
+        let direction =
+            InputArgs { request: self.requests, response: self.responses, ..InputArgs::default() };
+        if self.lists_apis() {
+            return direction;
+        }
+        InputArgs { api: self.api.clone(), api_version: self.api_version.clone(), ..direction }
+    }
+
     /// Builds the filter from these and all other options.
     ///
     /// # Errors
@@ -205,31 +220,6 @@ impl MessageArgs {
 }
 
 impl FilterArgs {
-    /// The first of the options that select messages, other than an expression.
-    pub fn for_captures(&self) -> Option<&'static str> {
-        let given = [
-            ("--message", !self.message.is_empty()),
-            ("--client-id", !self.client_id.is_empty()),
-            ("--group", !self.group.is_empty()),
-            ("--correlation-id", !self.correlation_id.is_empty()),
-            ("--errors", self.errors),
-            ("--first", self.first.is_some()),
-        ];
-        given.into_iter().find(|(_, is_given)| *is_given).map(|(option, _)| option).or(self.for_packets())
-    }
-
-    /// The first of the options that need connections or times, which frames do not have.
-    pub fn for_packets(&self) -> Option<&'static str> {
-        let given = [
-            ("--connection", !self.connection.is_empty()),
-            ("--host", !self.host.is_empty()),
-            ("--slower-than", !self.slower_than.is_empty()),
-            ("--from", !self.from.is_empty()),
-            ("--to", !self.to.is_empty()),
-        ];
-        given.into_iter().find(|(_, is_given)| *is_given).map(|(option, _)| option)
-    }
-
     /// Builds the filter from these options and from those that other argument groups hold.
     ///
     /// # Errors

@@ -58,7 +58,7 @@ impl ExtentArgs {
         }
     }
 
-    /// What the frames of the inputs are, according to these options and those for `messages`.
+    /// The extent of the inputs. The options for `messages` say what a body is.
     ///
     /// # Errors
     /// If the options name several messages, or an API, version or payload is unknown.
@@ -70,7 +70,8 @@ impl ExtentArgs {
             api_version: messages.api_version.clone(),
             ..self.input()
         };
-        PartArgs { body: self.body, payload: self.payload.clone() }.stated(&input, catalogue)
+        let part = PartArgs { body: self.body, payload: self.payload.clone() }.part(&input, catalogue)?;
+        Ok(Stated { part, no_size: input.no_size, ..Stated::default() })
     }
 }
 

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use clap::{Parser, ValueEnum};
 
-use super::filter::FilterArgs;
+use super::filter::{FilterArgs, MessageArgs};
 use crate::cli::budget::LimitArgs;
 use crate::cli::commands::Command;
 use crate::cli::exit::Error;
@@ -153,27 +153,33 @@ pub struct InputArgs {
     #[arg(skip)]
     pub reads_titles: bool,
 
-    /// Treat every frame as a request; for captures, only show requests
+    /// Treat frames as requests; in a conversation, only show requests
     #[arg(long, alias = "requests", conflicts_with = "response", overrides_with = "request")]
     pub request: bool,
 
-    /// Treat every frame as a response; for captures, only show responses
+    /// Treat frames as responses; in a conversation, only show responses
     #[arg(long, alias = "responses", overrides_with = "response")]
     pub response: bool,
 
-    /// API of the responses, by name or key; for captures, only show messages of these APIs
+    /// API of the responses, by name or key; in a conversation, only show these APIs
     #[arg(long, value_name = "NAME-OR-KEY", value_delimiter = ',')]
     pub api: Vec<String>,
 
-    /// API version of the responses; for captures, only show messages of these versions
+    /// API version of the responses; in a conversation, only show these versions
     #[arg(long, value_name = "N", allow_negative_numbers = true, value_delimiter = ',')]
     pub api_version: Vec<i16>,
 }
 
 impl InputArgs {
-    /// Whether there are several APIs or versions. These can only select messages, not describe them.
-    pub fn lists_apis(&self) -> bool {
-        self.api.len() > 1 || self.api_version.len() > 1
+    /// Those of the options that can select messages.
+    pub fn messages(&self) -> MessageArgs {
+        MessageArgs {
+            api: self.api.clone(),
+            api_version: self.api_version.clone(),
+            topic: self.topic.clone(),
+            requests: self.request,
+            responses: self.response,
+        }
     }
 
     /// The API and the version that describe the input.
@@ -181,7 +187,7 @@ impl InputArgs {
     /// # Errors
     /// If there are several.
     pub fn only_api(&self) -> Result<(Option<&str>, Option<i16>), Error> {
-        if self.lists_apis() {
+        if self.messages().lists_apis() {
             return Err(Error(
                 "more than one --api or --api-version only applies to packet captures".to_owned(),
             ));

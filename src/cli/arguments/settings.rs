@@ -153,10 +153,10 @@ pub fn wanted(input: &InputArgs, catalogue: &Catalogue) -> Result<Wanted, Error>
             ));
         }
         (Some(_), None) => {
-            return Err(Error("--api requires --api-version, unless the input is a capture".to_owned()));
+            return Err(Error("--api requires --api-version, unless the input has the requests".to_owned()));
         }
         (None, Some(_)) => {
-            return Err(Error("--api-version requires --api, unless the input is a capture".to_owned()));
+            return Err(Error("--api-version requires --api, unless the input has the requests".to_owned()));
         }
         _ => {}
     }

@@ -65,7 +65,7 @@ pub fn run(args: &FollowArgs, account: &RunAccount) -> Result<Outcome, Error> {
                 .to_owned(),
         ));
     }
-    let source = Source::open(&args.capture, catalogue, account)?;
+    let source = Source::open(&args.capture, (catalogue, &filter), account)?;
     let selection = Selection {
         transactional_ids: listed(&args.transactional_id),
         producer_ids: args.producer_id.clone(),

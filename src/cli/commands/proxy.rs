@@ -272,7 +272,11 @@ fn show(
         &main,
         question.catalogue,
         vec![sources::Source::Capture(traffic)],
-        Given { live: Some(question.filter.clone()), ..Given::default() },
+        Given {
+            query: capture.filter.query(question.catalogue.into())?,
+            live: Some(question.filter.clone()),
+            ..Given::default()
+        },
         account,
     )
 }

@@ -234,7 +234,7 @@ pub fn run(args: &StatsArgs, account: &RunAccount) -> Result<Outcome, Error> {
     let (catalogue, filter) = definitions(&args.capture, account)?;
     let choice = args.choice(catalogue)?;
     let result = account.with_notes_after(|| {
-        let mut source = Source::open(&args.capture, catalogue, account)?;
+        let mut source = Source::open(&args.capture, (catalogue, &filter), account)?;
         source.columns.clone_from(&choice.columns);
         match args.format.for_reports() {
             ReportForm::Html => {

@@ -6,7 +6,6 @@ use std::thread;
 
 use super::repair::Examined;
 use super::{Diagnostics, Presenter, RunError};
-use crate::cli::arguments::options::InputArgs;
 use crate::cli::budget;
 use crate::cli::inputs::capture_reader::{read, reader, say_notes};
 use crate::cli::inputs::related_messages;
@@ -15,7 +14,6 @@ use crate::cli::output::output_files;
 use crate::cli::terminal::streams::say;
 use kdissect::capture::{CaptureNote, Message, NeededNames, SessionSink, TopicNames};
 use kdissect::protocol::decode::{Decoder, Frame, Heading};
-use kdissect::protocol::schema::Direction;
 use kdissect::protocol::tree::Tree;
 use kdissect::questions::Filter;
 use kdissect::questions::query::Context;
@@ -55,19 +53,11 @@ impl Presenter<'_> {
     ) -> Result<(), RunError> {
         let args = self.args;
         let account = self.account;
-        let direction = match (args.input.request, args.input.response) {
-            (true, _) => Some(Direction::Request),
-            (_, true) => Some(Direction::Response),
-            _ => None,
-        };
         let catalogue = self.printer.catalogue;
         let is_live = live.is_some();
         let mut filter = match live {
             Some(filter) => filter,
-            None => {
-                let InputArgs { api, api_version, topic, .. } = &args.input;
-                args.filter.filter(api, api_version, topic, direction, catalogue)?
-            }
+            None => args.input.messages().filter(&args.filter, catalogue)?,
         };
         if let Some(numbers) = related_messages::numbers(args, &filter, &inputs, catalogue, account)? {
             // With --message, the other filters apply to the related messages too.

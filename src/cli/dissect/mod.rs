@@ -1,7 +1,8 @@
 //! The default command: shows every frame of the inputs.
 //!
-//! `run` opens the inputs. `show` sets up the reader and its selection, and `print` passes each input to the file for its
-//! kind: `frames`, `capture_trees` or `log_files`. They all write through one `Presenter`.
+//! `run` opens the inputs, and asks what the options mean for them. `show` sets up the reader and its selection, and
+//! `print` passes each input to the file for its kind: `frames`, `capture_trees` or `log_files`.
+//! They all write through one `Presenter`.
 
 mod at;
 mod batch_files;
@@ -20,29 +21,31 @@ mod wanted_batches;
 use std::io::{self, BufWriter, Write};
 
 use self::at::At;
+pub use self::conflicts::check_format_of_logs;
 use self::diagnostics::Diagnostics;
 use self::frames::FramePrinter;
 pub use self::frames::Sender;
 use self::log_files::{LogFilePrinter, LogHistory};
 use self::presenter::Presenter;
 use crate::cli::account::RunAccount;
-use crate::cli::arguments::options::{Args, InputArg, InputArgs};
+use crate::cli::arguments::options::{Args, InputArg};
 use crate::cli::arguments::{settings, usage};
 use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::inputs::capture_reader::say_notes;
-use crate::cli::inputs::frame_reader::{explain_selection, select};
+use crate::cli::inputs::frame_reader::{explain_selection, previews, select};
+use crate::cli::inputs::selectors::{InputKind, Selectors, Task};
 use crate::cli::inputs::sources::{Input, Source, sources};
+use crate::cli::inputs::stated_frames::settle;
 use crate::cli::output::output_files;
 use crate::cli::terminal::streams::say;
 use kdissect::capture::TopicNames;
-use kdissect::input::conversation::Wanted;
 use kdissect::input::frame_stream::FrameStream;
 use kdissect::input::frames::Stated;
 use kdissect::protocol::layout::Catalogue;
 use kdissect::questions::Filter;
 use kdissect::questions::frames::FrameReader;
-use kdissect::questions::query::Names;
+use kdissect::questions::query::{Names, Query};
 use kdissect::render::message::repair::{Hints, Repeats};
 use kdissect::support::escape;
 
@@ -54,30 +57,43 @@ pub fn run(args: &Args, account: &RunAccount) -> Result<Outcome, Error> {
     let catalogue = settings::catalogue_with_records(&args.schemas, &args.values, account)?;
     let part = args.part.part(&args.input, catalogue)?;
     let inputs = sources(&args.files, &args.input, account)?;
-    // For captures, these options filter messages instead of describing frames.
-    let wanted = match part.is_some() || inputs.iter().all(|input| matches!(input, Source::Capture(_))) {
-        true => Wanted::Any,
-        false if args.input.lists_apis() => {
-            let InputArgs { request, response, .. } = args.input;
-            settings::wanted(&InputArgs { request, response, ..InputArgs::default() }, catalogue)?
-        }
-        false => settings::wanted(&args.input, catalogue)?,
+    let kinds = InputKind::of_all(&inputs, part.is_some());
+    let are_logs = inputs.iter().all(|input| matches!(input, Source::Log(_)));
+    let names = Names::new(catalogue).in_segments(are_logs);
+    let query = args.filter.query(names)?;
+    let selectors = Selectors {
+        task: Task::Show,
+        messages: &args.input.messages(),
+        filter: &args.filter,
+        query: query.as_ref(),
+        has_related: !args.output.with.is_empty(),
     };
-    let stated = Stated {
-        wanted,
-        part,
-        no_size: args.input.no_size,
-        are_frames: args.input.input == InputArg::Frames,
-    };
-    show(args, catalogue, inputs, Given { stated, ..Given::default() }, account)
+    selectors.check(&kinds)?;
+
+    let are_frames = args.input.input == InputArg::Frames;
+    let stated = Stated { part, no_size: args.input.no_size, are_frames, ..Stated::default() };
+    let mut given = Given { query: query.clone(), ..Given::default() };
+    if kinds.contains(&InputKind::Frames) || kinds.contains(&InputKind::Part) {
+        let options = selectors.for_frames(&kinds);
+        given.frame_filter = selectors.messages.filter(&options, names)?;
+        given.first_frames = options.first;
+        given.stated = settle(&selectors, stated, &mut given.frame_filter, &|| previews(&inputs), catalogue)?;
+    }
+    show(args, catalogue, inputs, given, account)
 }
 
-/// What is known about the inputs.
+/// What is known about the inputs, and which of their messages are wanted.
 #[derive(Default)]
 pub struct Given {
     /// What the frames are.
     pub stated: Stated,
-    /// Who has sent them.
+    /// Which of them to show.
+    pub frame_filter: Filter,
+    /// The maximum number of frames to show.
+    pub first_frames: Option<u64>,
+    /// The expression. It selects the batches of log files, and the records to show.
+    pub query: Option<Query>,
+    /// Who has sent the frames.
     pub sender: Sender,
     /// The filter for live traffic, which a signal ends. It replaces that of the options.
     pub live: Option<Filter>,
@@ -94,25 +110,18 @@ pub fn show(
     given: Given,
     account: &RunAccount,
 ) -> Result<Outcome, Error> {
-    let are_logs = inputs.iter().all(|input| matches!(input, Source::Log(_)));
-    let query = args.filter.query(Names::new(catalogue).in_segments(are_logs))?;
-    let filter = conflicts::frame_filter(args, &inputs, catalogue)?;
-    let first = if filter.is_some() { args.filter.first } else { None };
-    let filter = filter.unwrap_or_else(|| Filter { query: query.clone(), ..Filter::default() });
-    conflicts::check_topics(&args.input, &inputs, given.stated.part.is_some())?;
-    if let Some(query) = &query {
-        conflicts::check_query(query, &inputs)?;
-    }
     conflicts::check_view(&args.output)?;
-    conflicts::check_format(&args.output, &inputs)?;
+    if inputs.iter().any(|input| matches!(input, Source::Log(_))) {
+        check_format_of_logs(&args.output)?;
+    }
 
     let (out, theme) = setup::open_output(args)?;
-    let printer = setup::printer(&args.output, theme, query.as_ref(), catalogue);
+    let printer = setup::printer(&args.output, theme, given.query.as_ref(), catalogue);
     let mut presenter = Presenter {
         args,
         account,
         printer: &printer,
-        query,
+        query: given.query.clone(),
         at: At::new(&args.output)?,
         // The text of a batch of messages is longer, so it is not copied into the buffer.
         out: BufWriter::with_capacity(1 << 14, out),
@@ -122,7 +131,7 @@ pub fn show(
         outcome: Outcome::Fine,
     };
     let mut reader = FrameReader::new(catalogue, presenter.limits(), given.stated.clone(), budget::get());
-    select(&mut reader, filter, first, &mut inputs)?;
+    select(&mut reader, given.frame_filter.clone(), given.first_frames, &mut inputs)?;
     let result = print(&mut presenter, &mut reader, inputs, given);
     // After an error of the input, what was written before it is still complete.
     let finished = printer.finish(&mut presenter.out).and_then(|()| presenter.out.flush());

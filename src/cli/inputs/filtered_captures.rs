@@ -4,7 +4,9 @@ use std::io;
 
 use super::capture_reader::{read, read_frames, reader_with, say_notes};
 use super::key_log::key_log;
+use super::selectors::{InputKind, Selectors, Task};
 use super::sources::{self, CaptureInput, Input, LogInput, captures_or_others};
+use super::stated_frames::settle;
 use crate::cli::account::RunAccount;
 use crate::cli::arguments::filter::CaptureArgs;
 use crate::cli::arguments::message_parts::ExtentArgs;
@@ -50,13 +52,11 @@ impl Opened {
     pub fn new(
         args: &CaptureArgs,
         extent: &ExtentArgs,
-        catalogue: &Catalogue,
+        (catalogue, filter): (&Catalogue, &Filter),
         account: &RunAccount,
     ) -> Result<Opened, Error> {
         let mut input = extent.input();
-        // Unless each input is one message, the options for messages select among them.
-        let stated =
-            if input.no_size { extent.stated(&args.messages, catalogue)? } else { Stated::default() };
+        let mut stated = extent.stated(&args.messages, catalogue)?;
         if extent.payload.as_deref() == Some("records") {
             input.input = InputArg::Segment;
         }
@@ -103,11 +103,12 @@ impl Opened {
         if !logs.is_empty() {
             return Ok(Opened::Logs(logs));
         }
-        // Frames are all of one connection.
-        let option =
-            args.filter.for_packets().filter(|option| !frames.is_empty() && *option != "--connection");
-        if let Some(option) = option {
-            return Err(Error(format!("{option} is for packet captures, and the input has none")));
+        if !frames.is_empty() {
+            let selectors = Selectors::of(Task::List, args, filter);
+            selectors.check(&[InputKind::Frames])?;
+            let previews = || frames.iter().map(FrameInput::preview).collect();
+            // The filter can stay as it is, since frames match the options that they are decoded by.
+            stated = settle(&selectors, stated, &mut filter.clone(), &previews, catalogue)?;
         }
         let is_piped = args.files.is_empty() || !args.files.iter().all(|path| path.is_file());
         Ok(Opened::Messages(Box::new(Source {
@@ -166,8 +167,12 @@ impl Source {
     ///
     /// # Errors
     /// If an input or the secrets cannot be read, or an input has no messages.
-    pub fn open(args: &CaptureArgs, catalogue: &Catalogue, account: &RunAccount) -> Result<Source, Error> {
-        match Opened::new(args, &ExtentArgs::default(), catalogue, account)? {
+    pub fn open(
+        args: &CaptureArgs,
+        definitions: (&Catalogue, &Filter),
+        account: &RunAccount,
+    ) -> Result<Source, Error> {
+        match Opened::new(args, &ExtentArgs::default(), definitions, account)? {
             Opened::Messages(source) => Ok(*source),
             Opened::Logs(logs) => Err(Error(format!(
                 "{}: log files have records but no messages; use kdissect list, export or check",

@@ -339,7 +339,7 @@ enum Specified {
 fn specified(args: &InputArgs) -> Specified {
     let log = match args.input {
         InputArg::Auto if args.no_size || args.request || args.response => return Specified::Frames,
-        InputArg::Auto if !args.api.is_empty() && !args.lists_apis() => return Specified::Frames,
+        InputArg::Auto if !args.api.is_empty() && !args.messages().lists_apis() => return Specified::Frames,
         InputArg::Auto => return Specified::Nothing,
         InputArg::Frames => return Specified::Frames,
         InputArg::Capture => return Specified::Capture,

@@ -139,7 +139,7 @@ pub fn write(
             let mut wanted = evidence(&findings, &charts);
             // What the client asked for often explains an error.
             wanted.extend(wanted.clone().iter().filter_map(|response| failed.get(response)));
-            messages(args, catalogue, &printer, &findings, wanted, account)?
+            messages(args, (catalogue, &filter), &printer, &findings, wanted, account)?
         }
         Some(false) => {
             say("note: the report has no messages, since its input cannot be read twice");
@@ -196,7 +196,7 @@ impl Listener for Collected {
 /// Reads the captures again for the messages that a report refers to. They are only known at the end.
 fn messages(
     args: &CaptureArgs,
-    catalogue: &'static Catalogue,
+    (catalogue, filter): (&'static Catalogue, &Filter),
     printer: &Printer<'_>,
     findings: &Findings,
     wanted: BTreeSet<u64>,
@@ -214,7 +214,7 @@ fn messages(
         messages: Messages::of(findings),
     };
     // All messages are numbered, whatever the filter.
-    let mut source = Source::open(args, catalogue, account)?;
+    let mut source = Source::open(args, (catalogue, filter), account)?;
     source.first = Some(last);
     written(source.read((catalogue, &Filter::default()), true, &mut evidence).1)?;
     Ok(evidence.messages)

@@ -13,7 +13,7 @@ use crate::inspect::matching::ranking::{
     Choices, Clues, Effort, Flaw, Ranking, Reading, Scope, SizeField, Subject, rank,
 };
 use crate::inspect::matching::repair::is_near_id;
-use crate::inspect::matching::{Candidate, Fit, Grade, names_client, request};
+use crate::inspect::matching::{Candidate, Fit, Grade, names_client, request, response};
 use crate::protocol::api_keys::PRODUCE;
 use crate::protocol::decode::frame::{MIN_RESPONSE_SIZE, bad_size};
 use crate::protocol::decode::{Decoder, Frame, Heading, payload};
@@ -92,6 +92,8 @@ impl<'f> Delimited<'f> {
 /// What a conversation knows before a message.
 pub(super) struct Identifier<'i> {
     pub wanted: Wanted,
+    /// The API key and version that win among the guesses for a response.
+    pub likely_response: Option<(i16, i16)>,
     pub pairing: &'i Pairing,
     pub authentication: Authentication,
     /// Whether the previous frame was valid, so that this one begins where it seems to.
@@ -231,6 +233,13 @@ impl Identifier<'_> {
         candidates.sort_by_cached_key(|found| {
             !self.pairing.pending.apis().any(|api| api == (found.api_key, found.version))
         });
+        if let Some((key, version)) = self.likely_response
+            && let Some(likely) = response(catalogue, frame, key, version)
+            && likely.fit.grade == Grade::Sound
+        {
+            candidates.retain(|other| (other.api_key, other.version) != (key, version));
+            candidates.insert(0, likely);
+        }
         guessed(decoder, frame, candidates, tree)
     }
 

@@ -118,6 +118,7 @@ pub(crate) struct Needed(pub usize);
 /// Decodes frames in order and remembers the requests.
 pub struct Conversation {
     wanted: Wanted,
+    likely_response: Option<(i16, i16)>,
     budget: Budget,
     splitter: Splitter,
     allowance: Allowance,
@@ -141,6 +142,7 @@ impl Conversation {
     pub fn new(wanted: Wanted) -> Conversation {
         Conversation {
             wanted,
+            likely_response: None,
             budget: Budget::default(),
             splitter: Splitter::default(),
             allowance: Allowance::USUAL,
@@ -155,6 +157,12 @@ impl Conversation {
     #[must_use]
     pub fn within(self, budget: &Budget) -> Conversation {
         Conversation { budget: budget.clone(), ..self }
+    }
+
+    /// Takes a response without a request for one of this API key and version, if it is valid as that.
+    #[must_use]
+    pub(crate) fn preferring(self, likely_response: Option<(i16, i16)>) -> Conversation {
+        Conversation { likely_response, ..self }
     }
 
     /// Takes more time to identify malformed responses.
@@ -361,6 +369,7 @@ impl Conversation {
     fn identifier(&mut self) -> Identifier<'_> {
         Identifier {
             wanted: self.wanted,
+            likely_response: self.likely_response,
             pairing: &self.pairing,
             authentication: self.authentication,
             is_aligned: !self.progress.is_adrift,

@@ -17,12 +17,13 @@ use crate::protocol::tree::Tree;
 
 impl Conformance<'_> {
     /// Adds a frame of a file or of pasted text, decoded with the rules. Frames are numbered across inputs.
-    pub fn frame(&mut self, input: &str, frame: &Identified<'_>, tree: &Tree) {
+    pub fn frame(&mut self, input: &str, number: u64, frame: &Identified<'_>, tree: &Tree) {
         // Its message has the finding.
         if frame.is_rest {
             return;
         }
         self.frames += 1;
+        self.last_frame = number;
         self.error_code(input, frame, tree);
         self.other_partitions(input, frame, tree);
         self.missing_size(input, frame);
@@ -60,9 +61,17 @@ impl Conformance<'_> {
         }
     }
 
+    /// Sees a frame that the filter has not selected. A selected response is still compared with it.
+    pub fn skip_frame(&mut self, number: u64, frame: &Identified<'_>, tree: &Tree) {
+        self.pairs.add(number, frame, tree);
+        if frame.heading.direction == Direction::Request {
+            self.has_sized_request = frame.frame.sized;
+        }
+    }
+
     /// Adds a response outside of a capture whose topics or partitions are not those of its request.
     fn other_partitions(&mut self, input: &str, frame: &Identified<'_>, tree: &Tree) {
-        let Some(text) = self.pairs.add(self.frames, frame, tree) else { return };
+        let Some(text) = self.pairs.add(self.last_frame, frame, tree) else { return };
         let place = self.place_of_frame(input, frame);
         self.add(place, &PARTITIONS_DIFFER, PARTITIONS_DIFFER.severity, FaultDetail::None, || text);
     }
@@ -72,7 +81,7 @@ impl Conformance<'_> {
         if frame.heading.direction == Direction::Request {
             self.has_sized_request = frame.frame.sized;
         } else if frame.lacks_size && self.has_sized_request && frame.response_to.is_some() {
-            let (place, number) = (self.place_of_frame(input, frame), self.frames);
+            let (place, number) = (self.place_of_frame(input, frame), self.last_frame);
             self.is_malformed = true;
             self.add(place, &WRONG_SIZE, WRONG_SIZE.severity, FaultDetail::None, || {
                 format!("Response #{number} lacks its size field and starts with the correlation id.")
@@ -109,7 +118,7 @@ impl Conformance<'_> {
     fn place_of_frame(&mut self, input: &str, frame: &Identified<'_>) -> FaultPlace {
         let Heading { api_key, direction, .. } = frame.heading;
         FaultPlace {
-            message: Some(self.frames),
+            message: Some(self.last_frame),
             api: api_key,
             direction: Some(direction),
             ..self.file(input, None)

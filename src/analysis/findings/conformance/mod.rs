@@ -86,6 +86,8 @@ pub struct Conformance<'c> {
     foreign_segments: u64,
     /// Whether the last request outside of a capture had its size field.
     has_sized_request: bool,
+    /// The number of the frame that was added last.
+    last_frame: u64,
     pub(super) frames: u64,
     pub(super) files: u64,
 }
@@ -108,6 +110,7 @@ impl<'c> Conformance<'c> {
             has_harm: false,
             foreign_segments: 0,
             has_sized_request: false,
+            last_frame: 0,
             frames: 0,
             files: 0,
         }

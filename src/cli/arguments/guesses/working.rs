@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 use std::sync::Arc;
 
-use super::files::{has, takes_its_files, values};
+use super::files::{has, takes_its_files, task_of, values};
 use super::operands::{is_file_name, is_known_by};
 use super::{Guess, quoted, shown, whole};
 use crate::cli::arguments::api_versions::{self, spelled_out};
@@ -47,7 +47,7 @@ impl Guess<'_> {
         let words = Vec::from_iter(completed.iter().map(String::as_str));
         let arguments = spelled_out(self.program, whole(line.name, &words).map(OsString::from).collect());
         let matches = self.program.clone().try_get_matches_from(arguments).ok()?;
-        takes_its_files(&self.read(line.name, &words), &matches).then(|| shown(line.name, &words))
+        takes_its_files(&self.read(line.name, &words), &matches, &catalogue).then(|| shown(line.name, &words))
     }
 
     /// Like [`Guess::working`], with the help of the command as the last resort.
@@ -121,8 +121,7 @@ fn as_filter(line: &CommandLine<'_>, text: &str, catalogue: &Catalogue) -> Optio
     let (name, version) = api_versions::split(text);
     // A number is meant as that of a message, even if an API has it for its key.
     let api = catalogue.find_api(name).filter(|_| name.parse::<i64>().is_err())?;
-    // Without a command, a single --api describes frames instead of selecting them.
-    if line.name.is_empty() && version.is_none() {
+    if task_of(line.name).describes_frames() && version.is_none() {
         return Some(["--where".to_owned(), format!("api == {}", api.name)]);
     }
     Some(["--api".to_owned(), text.to_owned()])

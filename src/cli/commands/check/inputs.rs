@@ -10,7 +10,10 @@ use crate::cli::arguments::message_parts::ExtentArgs;
 use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::inputs::filtered_captures;
+use crate::cli::inputs::frame_reader::{explain_selection, previews, select};
+use crate::cli::inputs::selectors::{InputKind, Selectors, Task};
 use crate::cli::inputs::sources::{Input, LogBytes, LogInput, Source, sources};
+use crate::cli::inputs::stated_frames::settle;
 use crate::cli::terminal::streams::{say, written};
 use kdissect::analysis::findings::{Check, Conformance, Listener};
 use kdissect::analysis::render::findings::Origin;
@@ -53,15 +56,6 @@ impl Inputs {
             return Err(Error(
                 "some inputs are packet captures and some are not; check them separately".to_owned(),
             ));
-        }
-        let filters = [
-            ("--topic", !args.messages.topic.is_empty()),
-            ("--where", !args.filter.expression.is_empty()),
-            ("--grep", !args.filter.grep.is_empty()),
-        ];
-        let filter = filters.into_iter().find_map(|(name, is_given)| is_given.then_some(name));
-        if let Some(option) = filter.or(args.filter.for_captures()) {
-            return Err(Error(format!("{option} only applies to packet captures")));
         }
         Ok(Inputs::Others(others, extent.clone()))
     }
@@ -132,10 +126,11 @@ impl Inputs {
                 let has_bad_records = outcome == Outcome::Fine && check.conformance().is_malformed();
                 written(result).map(|()| (if has_bad_records { Outcome::Malformed } else { outcome }, origin))
             }
-            Inputs::Others(sources, extent) => {
-                let stated = extent.stated(&args.messages, definitions.0)?;
-                let mut reader = FrameReader::new(definitions.0, limits(), stated, budget::get());
+            Inputs::Others(mut sources, extent) => {
+                let mut reader = frame_reader(args, &extent, definitions, &mut sources)?;
+                let has_logs = sources.iter().any(|source| matches!(source, Source::Log(_)));
                 let others = read_others(sources, &mut reader, definitions.0, check.conformance(), account)?;
+                explain_selection(&reader, has_logs);
                 if others.has_pasted_secret {
                     origin.arguments.clear();
                 }
@@ -144,6 +139,23 @@ impl Inputs {
             }
         }
     }
+}
+
+/// The reader for the frames among the inputs, with their filter.
+fn frame_reader<'c>(
+    args: &CaptureArgs,
+    extent: &ExtentArgs,
+    (catalogue, filter): (&'c Catalogue, &Filter),
+    sources: &mut [Source],
+) -> Result<FrameReader<'c>, Error> {
+    let stated = extent.stated(&args.messages, catalogue)?;
+    let selectors = Selectors::of(Task::Check, args, filter);
+    selectors.check(&InputKind::of_all(sources, stated.part.is_some()))?;
+    let mut filter = filter.clone();
+    let stated = settle(&selectors, stated, &mut filter, &|| previews(sources), catalogue)?;
+    let mut reader = FrameReader::new(catalogue, limits(), stated, budget::get());
+    select(&mut reader, filter, args.filter.first, sources)?;
+    Ok(reader)
 }
 
 /// The options for definitions and for the schemas of records.
@@ -221,32 +233,39 @@ fn read_others(
         };
         let (name, stream) = input.open(budget::get());
         let mut has_told_of_size = false;
-        let end = reader.read(stream, |NumberedFrame { found: frame, place, tree, decoder, .. }| {
-            // Later in an input, such bytes can follow from the wrong size field of a sender.
-            if place.offset == 0
-                && frame.reason == Reason::Nothing
-                && let Some(format) = other_format(frame.frame.bytes)
-            {
-                return Err(format);
-            }
-            if let Some(note) = frame.about_parts(catalogue) {
-                say(format!("{name}: note: {note}"));
-            }
-            if frame.lacks_size && !has_told_of_size {
-                has_told_of_size = true;
-                say(format!("{name}: note: {NO_SIZE}"));
-            }
-            if !tree.is_sound() {
-                account.say_reading(&name);
-            }
-            found.frame(&name, &frame, tree);
-            others.has_pasted_secret |= is_pasted
-                && (place.is_lost
-                    || tree.holds_secret(0)
-                    || decoder.may_have_secret(frame.frame, &frame.heading, tree));
-            // The rest of a message can have a secret too.
-            Ok(Next::Rest)
-        });
+        let end = reader.read(
+            stream,
+            |NumberedFrame { number, is_selected, found: frame, place, tree, decoder, .. }| {
+                // Later in an input, such bytes can follow from the wrong size field of a sender.
+                if place.offset == 0
+                    && frame.reason == Reason::Nothing
+                    && let Some(format) = other_format(frame.frame.bytes)
+                {
+                    return Err(format);
+                }
+                if let Some(note) = frame.about_parts(catalogue) {
+                    say(format!("{name}: note: {note}"));
+                }
+                if frame.lacks_size && !has_told_of_size {
+                    has_told_of_size = true;
+                    say(format!("{name}: note: {NO_SIZE}"));
+                }
+                if !tree.is_sound() {
+                    account.say_reading(&name);
+                }
+                if is_selected {
+                    found.frame(&name, number, &frame, tree);
+                } else {
+                    found.skip_frame(number, &frame, tree);
+                }
+                others.has_pasted_secret |= is_pasted
+                    && (place.is_lost
+                        || tree.holds_secret(0)
+                        || decoder.may_have_secret(frame.frame, &frame.heading, tree));
+                // The rest of a message can have a secret too.
+                Ok(Next::Rest)
+            },
+        );
         match end {
             Ok(InputEnd::Done) => {}
             Ok(InputEnd::Lost) => say(format!("{name}: {LOST}")),

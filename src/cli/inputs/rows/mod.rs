@@ -59,7 +59,7 @@ impl RowSource {
         let found = if extent.is_given() { None } else { Segments::find(args)? };
         let logs = match found {
             Some(logs) => logs,
-            None => match Opened::new(args, extent, catalogue, account)? {
+            None => match Opened::new(args, extent, (catalogue, filter), account)? {
                 Opened::Messages(source) => return Ok(RowSource::Captures(source)),
                 Opened::Logs(logs) => logs,
             },

@@ -6,6 +6,7 @@ use std::path::Path;
 
 use crate::cli::arguments::filter::CaptureArgs;
 use crate::cli::exit::{Error, Outcome};
+use crate::cli::inputs::selectors::{InputKind, Selectors, Task};
 use crate::cli::inputs::sources::{LogBytes, LogInput, log_files_in, refuse_pointer};
 use crate::cli::terminal::streams::say;
 use kdissect::capture::file::is_capture;
@@ -63,14 +64,7 @@ impl Segments {
         if logs.is_empty() {
             return Err(Error(format!("{first}: this log file has no records; `kdissect FILE` shows it")));
         }
-        let about_records =
-            Filter { query: filter.query.clone().filter(|query| query.fits_segments()), ..Filter::default() };
-        if *filter != about_records || args.filter.first.is_some() {
-            return Err(Error(
-                "log segments have no messages; select their records with --where, as in record.key"
-                    .to_owned(),
-            ));
-        }
+        Selectors::of(Task::List, args, filter).check(&[InputKind::Records])?;
         Ok(Segments(logs))
     }
 

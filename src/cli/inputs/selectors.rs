@@ -1,0 +1,242 @@
+//! What each option that selects messages means for each kind of input. All commands ask here, and so does the advice
+//! for a mistyped command line.
+
+use super::rows::has_records;
+use super::sources::Source;
+use crate::cli::arguments::filter::{CaptureArgs, FilterArgs, MessageArgs};
+use crate::cli::exit::Error;
+use crate::cli::terminal::streams::say;
+use kdissect::input::log::LogFile;
+use kdissect::questions::Filter;
+use kdissect::questions::query::Query;
+
+/// What an input has.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum InputKind {
+    Capture,
+    Frames,
+    /// A body or a payload, as the user says.
+    Part,
+    /// A log segment or a snapshot of the metadata log.
+    Records,
+    /// Another log file, such as an index.
+    OtherLog,
+}
+
+/// What a command does with its inputs.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Task {
+    /// Shows trees, as the default command does.
+    Show,
+    /// Makes rows, tables or timelines.
+    List,
+    Check,
+}
+
+/// What an option is about.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Subject {
+    /// The direction, or one API or version.
+    Identity,
+    Topic,
+    /// Another property of messages.
+    Message,
+    Connection,
+    /// Addresses, times and related messages.
+    Packets,
+    /// An expression that a log segment can answer.
+    Records,
+    /// Any other expression.
+    Expression,
+}
+
+/// What an option does with an input.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Meaning {
+    Filters,
+    /// It says what the input is.
+    Describes,
+    /// One of the two, depending on the [frames](super::stated_frames).
+    FiltersOrDescribes,
+    /// It has no effect. The text follows its name in a note.
+    Ignored(&'static str),
+    /// The run makes no sense. The text follows its name in the error.
+    Inapplicable(&'static str),
+}
+
+fn meaning(subject: Subject, kind: InputKind, task: Task) -> Meaning {
+    match kind {
+        InputKind::Capture => Meaning::Filters,
+        InputKind::Frames | InputKind::Part => match (subject, task) {
+            (Subject::Identity, _) | (Subject::Topic, Task::Show) if kind == InputKind::Part => {
+                Meaning::Describes
+            }
+            (Subject::Identity, _) => Meaning::FiltersOrDescribes,
+            (Subject::Topic, Task::Show) => {
+                Meaning::Ignored("does not select frames; use --where \"topic == 'NAME'\"")
+            }
+            // Lists and timelines have all frames in connection 1.
+            (Subject::Connection, Task::List) => Meaning::Filters,
+            (Subject::Connection | Subject::Packets, _) => {
+                Meaning::Inapplicable("is for packet captures, and the input has none")
+            }
+            (Subject::Topic | Subject::Message | Subject::Records | Subject::Expression, _) => {
+                Meaning::Filters
+            }
+        },
+        InputKind::Records | InputKind::OtherLog => match (subject, task) {
+            (Subject::Identity, Task::Show | Task::Check) => Meaning::Ignored("does not apply to log files"),
+            (_, Task::Check) => {
+                Meaning::Inapplicable("does not apply to log files, which are checked as a whole")
+            }
+            (Subject::Topic, Task::Show) => Meaning::Describes,
+            (Subject::Records, _) => Meaning::Filters,
+            _ => Meaning::Inapplicable(
+                "selects messages, and log files have no messages; select their records with --where, as in record.key",
+            ),
+        },
+    }
+}
+
+/// The options of a run that can select messages.
+pub struct Selectors<'s> {
+    pub task: Task,
+    pub messages: &'s MessageArgs,
+    pub filter: &'s FilterArgs,
+    /// The expression of `filter`.
+    pub query: Option<&'s Query>,
+    /// Whether `--with` is given.
+    pub has_related: bool,
+}
+
+impl<'s> Selectors<'s> {
+    /// Those of a command other than the default one, which have given this `filter`.
+    pub fn of(task: Task, args: &'s CaptureArgs, filter: &'s Filter) -> Self {
+        let query = filter.query.as_ref();
+        Selectors { task, messages: &args.messages, filter: &args.filter, query, has_related: false }
+    }
+
+    /// Checks the options against the kinds of the inputs, and says which of them have no effect.
+    ///
+    /// # Errors
+    /// If one does not apply.
+    pub fn check(&self, kinds: &[InputKind]) -> Result<(), Error> {
+        for note in self.notes(kinds)? {
+            say(format!("note: {note}"));
+        }
+        if self.task == Task::Show
+            && kinds.contains(&InputKind::OtherLog)
+            && self.query.is_some_and(|query| query.search().is_some())
+        {
+            say("note: log files without records, such as indexes and partition.metadata, are not searched");
+        }
+        Ok(())
+    }
+
+    /// Whether each option has an effect on inputs of these kinds, whatever they contain.
+    pub fn surely_work(&self, kinds: &[InputKind]) -> bool {
+        let may_describe = self.task.describes_frames() && kinds.contains(&InputKind::Frames);
+        let lacks_version = self.messages.api.len() == 1 && self.messages.api_version.is_empty();
+        !(may_describe && lacks_version) && self.notes(kinds).is_ok_and(|notes| notes.is_empty())
+    }
+
+    /// The filters for the frames among inputs of these kinds. Beside a capture, that is only the expression.
+    pub fn for_frames(&self, kinds: &[InputKind]) -> FilterArgs {
+        let all = self.filter.clone();
+        if !kinds.contains(&InputKind::Capture) {
+            return all;
+        }
+        FilterArgs { expression: all.expression, grep: all.grep, ..FilterArgs::default() }
+    }
+
+    /// Whether `--topic` filters frames.
+    pub fn filters_frames_by_topic(&self) -> bool {
+        meaning(Subject::Topic, InputKind::Frames, self.task) == Meaning::Filters
+    }
+
+    fn notes(&self, kinds: &[InputKind]) -> Result<Vec<String>, Error> {
+        let mut notes = Vec::new();
+        for (option, subject) in self.given() {
+            let meanings = Vec::from_iter(kinds.iter().map(|kind| meaning(subject, *kind, self.task)));
+            // Other inputs beside a capture are filtered only by the expression.
+            let is_for_capture = kinds.contains(&InputKind::Capture) && subject != Subject::Expression;
+            for meaning in &meanings {
+                match meaning {
+                    Meaning::Inapplicable(reason) if !is_for_capture => {
+                        return Err(Error(format!("{option} {reason}")));
+                    }
+                    Meaning::Describes if subject == Subject::Topic && self.has_several_topics() => {
+                        let reason = "log files and payloads have a single topic, but several are given";
+                        return Err(Error(format!("{option}: {reason}")));
+                    }
+                    _ => {}
+                }
+            }
+            if let Some(first @ Meaning::Ignored(reason)) = meanings.first()
+                && meanings.iter().all(|meaning| meaning == first)
+            {
+                notes.push(format!("{option} {reason}"));
+            }
+        }
+        Ok(notes)
+    }
+
+    fn has_several_topics(&self) -> bool {
+        self.messages.topic.join(",").contains(',')
+    }
+
+    /// The options that are given, each with its subject.
+    fn given(&self) -> impl Iterator<Item = (&'static str, Subject)> {
+        let Selectors { messages, filter, .. } = self;
+        let apis = if messages.lists_apis() { Subject::Message } else { Subject::Identity };
+        let expression =
+            if self.query.is_none_or(Query::fits_segments) { Subject::Records } else { Subject::Expression };
+        let options = [
+            ("--message", Subject::Message, !filter.message.is_empty()),
+            ("--client-id", Subject::Message, !filter.client_id.is_empty()),
+            ("--group", Subject::Message, !filter.group.is_empty()),
+            ("--correlation-id", Subject::Message, !filter.correlation_id.is_empty()),
+            ("--errors", Subject::Message, filter.errors),
+            ("--first", Subject::Message, filter.first.is_some()),
+            ("--connection", Subject::Connection, !filter.connection.is_empty()),
+            ("--host", Subject::Packets, !filter.host.is_empty()),
+            ("--slower-than", Subject::Packets, !filter.slower_than.is_empty()),
+            ("--from", Subject::Packets, !filter.from.is_empty()),
+            ("--to", Subject::Packets, !filter.to.is_empty()),
+            ("--with", Subject::Packets, self.has_related),
+            ("--api", apis, !messages.api.is_empty()),
+            ("--api-version", apis, !messages.api_version.is_empty()),
+            ("--requests", Subject::Identity, messages.requests),
+            ("--responses", Subject::Identity, messages.responses),
+            ("--topic", Subject::Topic, !messages.topic.is_empty()),
+            ("--where", expression, !filter.expression.is_empty()),
+            ("--grep", expression, !filter.grep.is_empty()),
+        ];
+        options.into_iter().filter(|(.., is_given)| *is_given).map(|(option, subject, _)| (option, subject))
+    }
+}
+
+impl Task {
+    /// Whether `--api` and the direction describe frames if these allow both meanings. A list of mixed responses is
+    /// worth filtering, but a tree or a check must not leave out a faulty response because it resembles another one.
+    pub fn describes_frames(self) -> bool {
+        self != Task::List
+    }
+}
+
+impl InputKind {
+    /// The kinds of open inputs. `are_parts` is whether the user says that they are no frames.
+    pub fn of_all(inputs: &[Source], are_parts: bool) -> Vec<InputKind> {
+        let kind = |input: &Source| match input {
+            Source::Capture(_) => InputKind::Capture,
+            Source::Log(log) => InputKind::of_log(&log.file),
+            Source::Frames(_) | Source::Stream(_) if are_parts => InputKind::Part,
+            Source::Frames(_) | Source::Stream(_) => InputKind::Frames,
+        };
+        inputs.iter().map(kind).collect()
+    }
+
+    pub fn of_log(file: &LogFile) -> InputKind {
+        if has_records(file) { InputKind::Records } else { InputKind::OtherLog }
+    }
+}

@@ -1,0 +1,162 @@
+//! Whether `--api`, `--requests` and `--responses` filter frames, or say how to decode them.
+//!
+//! They filter a conversation, whose frames identify each other. They describe frames whose identity would be a guess.
+//! The part of the inputs that is in memory decides.
+
+use super::selectors::Selectors;
+use super::sources::SHORT;
+use crate::cli::arguments::settings;
+use crate::cli::exit::Error;
+use kdissect::input::conversation::{Reason, Wanted};
+use kdissect::input::frames::Stated;
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::schema::Direction;
+use kdissect::protocol::tree::Limits;
+use kdissect::questions::Filter;
+use kdissect::questions::frames::{FrameReader, Next, NumberedFrame, Preview};
+use kdissect::support::budget::Budget;
+
+/// The number of guessed frames after which a look at an input ends. Each takes about a millisecond.
+const MAX_GUESSES: usize = 50;
+
+/// Completes what the user has `stated` about the extent of frames, and takes the options that do not filter them out of
+/// `filter`.
+///
+/// # Errors
+/// If the options must describe the frames, and cannot.
+pub fn settle(
+    selectors: &Selectors<'_>,
+    mut stated: Stated,
+    filter: &mut Filter,
+    previews: &dyn Fn() -> Vec<Preview>,
+    catalogue: &Catalogue,
+) -> Result<Stated, Error> {
+    let look = Look { stated: &stated, filter, previews, catalogue };
+    let prefers_describing = selectors.task.describes_frames() || stated.no_size;
+    match settings::wanted(&selectors.messages.description(), catalogue) {
+        _ if stated.part.is_some() => {}
+        Ok(Wanted::Any) => {}
+        Ok(wanted) => {
+            let describes =
+                if prefers_describing { look.can_describe(wanted) } else { look.must_describe(wanted) };
+            if describes {
+                stated.wanted = wanted;
+            } else if let Wanted::Responses(api) = wanted {
+                stated.likely_response = api;
+            }
+        }
+        Err(error) if prefers_describing && !look.read_as(Wanted::Any).has_certain() => return Err(error),
+        Err(_) => {}
+    }
+    if stated.wanted != Wanted::Any || stated.part.is_some() {
+        filter.direction = None;
+        if !selectors.messages.lists_apis() {
+            filter.apis.clear();
+            filter.api_versions.clear();
+        }
+    }
+    if !selectors.filters_frames_by_topic() {
+        filter.topics.clear();
+    }
+    Ok(stated)
+}
+
+/// A first look at the frames.
+struct Look<'l> {
+    stated: &'l Stated,
+    /// The options as a filter.
+    filter: &'l Filter,
+    previews: &'l dyn Fn() -> Vec<Preview>,
+    catalogue: &'l Catalogue,
+}
+
+/// What the frames are in one interpretation.
+#[derive(Default)]
+struct Seen {
+    /// Whether a frame is malformed or unknown, among those with the numbers that are asked for.
+    has_error: bool,
+    /// Whether a frame is a valid request, and not only a few numbers that look like one.
+    has_certain_request: bool,
+    /// Whether a frame answers an earlier one.
+    has_exchange: bool,
+    /// Whether a frame has the direction, API and version of the filter.
+    has_match: bool,
+    /// Whether a frame has others.
+    has_mismatch: bool,
+    /// Whether some frames were not looked at.
+    is_partial: bool,
+}
+
+impl Look<'_> {
+    /// Whether a description fits the frames, or at least nothing certain speaks against it.
+    fn can_describe(&self, wanted: Wanted) -> bool {
+        if self.read_as(wanted).has_error {
+            return !self.read_as(Wanted::Any).contradicts(wanted);
+        }
+        // Without an API, a short request passes for some response.
+        wanted != Wanted::Responses(None) || !self.read_as(Wanted::Any).has_exchange
+    }
+
+    /// Whether a filter would miss frames only because they are guessed to be something else.
+    fn must_describe(&self, wanted: Wanted) -> bool {
+        let plain = self.read_as(Wanted::Any);
+        if plain.contradicts(wanted) || !plain.has_mismatch || plain.is_partial {
+            return false;
+        }
+        let is_complete = matches!(wanted, Wanted::Responses(Some(_)));
+        let insists = self.filter.direction.is_some() && (is_complete || plain.has_error);
+        insists && !plain.has_match || !self.read_as(wanted).has_error
+    }
+
+    fn read_as(&self, wanted: Wanted) -> Seen {
+        let limits = Limits { records: false, ..Limits::default() };
+        let stated = Stated { wanted, are_frames: true, ..self.stated.clone() };
+        let mut reader = FrameReader::new(self.catalogue, limits, stated, &Budget::default());
+        let mut seen = Seen::default();
+        let mut guesses = 0;
+        reader.preview((self.previews)(), |frame| {
+            // The last frame of a long input's preview is truncated.
+            let is_at_limit = frame.place.is_last && frame.place.offset as usize + frame.found.len == SHORT;
+            if !is_at_limit {
+                self.add(&frame, &mut seen);
+            }
+            guesses += usize::from(!matches!(frame.found.reason, Reason::Certain | Reason::Paired));
+            seen.is_partial |= is_at_limit || guesses > MAX_GUESSES;
+            let is_decided = if wanted == Wanted::Any { seen.has_exchange } else { seen.has_error };
+            if is_decided || guesses > MAX_GUESSES { Next::Stop } else { Next::Message }
+        });
+        seen
+    }
+
+    fn add(&self, frame: &NumberedFrame<'_, '_>, seen: &mut Seen) {
+        let NumberedFrame { found, tree, number, .. } = frame;
+        let is_valid = tree.is_sound() && found.reason != Reason::Nothing;
+        seen.has_error |= !is_valid && self.filter.wants_number(*number);
+        match found.reason {
+            Reason::Certain if is_valid && found.heading.direction == Direction::Request => {
+                seen.has_certain_request |= !found.is_bare_produce(self.catalogue);
+            }
+            // A malformed response counts if it has the correlation id of a valid request.
+            Reason::Paired => {
+                seen.has_exchange |= is_valid || seen.has_certain_request && found.unmatched.is_none()
+            }
+            _ => {}
+        }
+        if self.filter.wants_kind(found.heading.direction, &found.heading) {
+            seen.has_match = true;
+        } else {
+            seen.has_mismatch = true;
+        }
+    }
+}
+
+impl Seen {
+    /// Whether a frame is certainly not what a description says of all.
+    fn contradicts(&self, wanted: Wanted) -> bool {
+        self.has_exchange || self.has_certain_request && wanted != Wanted::Requests
+    }
+
+    fn has_certain(&self) -> bool {
+        self.has_exchange || self.has_certain_request
+    }
+}
