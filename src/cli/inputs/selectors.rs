@@ -135,9 +135,9 @@ impl<'s> Selectors<'s> {
 
     /// Whether each option has an effect on inputs of these kinds, whatever they contain.
     pub fn surely_work(&self, kinds: &[InputKind]) -> bool {
-        let may_describe = self.task.describes_frames() && kinds.contains(&InputKind::Frames);
         let lacks_version = self.messages.api.len() == 1 && self.messages.api_version.is_empty();
-        !(may_describe && lacks_version) && self.notes(kinds).is_ok_and(|notes| notes.is_empty())
+        !(lacks_version && self.task.may_need_version(kinds))
+            && self.notes(kinds).is_ok_and(|notes| notes.is_empty())
     }
 
     /// The filters for the frames among inputs of these kinds. Beside a capture, that is only the expression.
@@ -221,6 +221,11 @@ impl Task {
     /// worth filtering, but a tree or a check must not leave out a faulty response because it resembles another one.
     pub fn describes_frames(self) -> bool {
         self != Task::List
+    }
+
+    /// Whether a single `--api` can fail for lack of a version.
+    pub fn may_need_version(self, kinds: &[InputKind]) -> bool {
+        self.describes_frames() && kinds.contains(&InputKind::Frames)
     }
 }
 

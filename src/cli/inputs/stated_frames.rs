@@ -103,8 +103,7 @@ impl Look<'_> {
         if plain.contradicts(wanted) || !plain.has_mismatch || plain.is_partial {
             return false;
         }
-        let is_complete = matches!(wanted, Wanted::Responses(Some(_)));
-        let insists = self.filter.direction.is_some() && (is_complete || plain.has_error);
+        let insists = self.filter.direction.is_some() && matches!(wanted, Wanted::Responses(Some(_)));
         insists && !plain.has_match || !self.read_as(wanted).has_error
     }
 

@@ -36,6 +36,12 @@ fn kind_of(path: &Path) -> Option<InputKind> {
     Some(if is_capture || shows_packets(&head) { InputKind::Capture } else { InputKind::Frames })
 }
 
+/// The kinds of the files of a line, as far as they are known.
+pub(super) fn kinds_of(line: &CommandLine<'_>) -> Vec<InputKind> {
+    let files = line.words.iter().filter(|word| word.is_for_file());
+    files.filter_map(|word| kind_of(Path::new(&word.text))).collect()
+}
+
 /// The task of the command with a name.
 pub(super) fn task_of(command: &str) -> Task {
     match command {
@@ -47,8 +53,7 @@ pub(super) fn task_of(command: &str) -> Task {
 
 /// Whether a line can work with its files. `matches` is what clap has made of it.
 pub(super) fn takes_its_files(line: &CommandLine<'_>, matches: &ArgMatches, catalogue: &Catalogue) -> bool {
-    let files = line.words.iter().filter(|word| word.is_for_file());
-    let kinds = Vec::from_iter(files.filter_map(|word| kind_of(Path::new(&word.text))));
+    let kinds = kinds_of(line);
     let task = task_of(line.name);
     let own = matches.subcommand().map_or(matches, |(_, own)| own);
     let is_mixed = kinds.iter().any(|kind| *kind != kinds[0]);

@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 use std::sync::Arc;
 
-use super::files::{has, takes_its_files, task_of, values};
+use super::files::{has, kinds_of, takes_its_files, task_of, values};
 use super::operands::{is_file_name, is_known_by};
 use super::{Guess, quoted, shown, whole};
 use crate::cli::arguments::api_versions::{self, spelled_out};
@@ -121,7 +121,7 @@ fn as_filter(line: &CommandLine<'_>, text: &str, catalogue: &Catalogue) -> Optio
     let (name, version) = api_versions::split(text);
     // A number is meant as that of a message, even if an API has it for its key.
     let api = catalogue.find_api(name).filter(|_| name.parse::<i64>().is_err())?;
-    if task_of(line.name).describes_frames() && version.is_none() {
+    if version.is_none() && task_of(line.name).may_need_version(&kinds_of(line)) {
         return Some(["--where".to_owned(), format!("api == {}", api.name)]);
     }
     Some(["--api".to_owned(), text.to_owned()])
