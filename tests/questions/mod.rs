@@ -1,12 +1,15 @@
 //! Questions about messages: names and paths as conditions, as columns, and as keys to sort and count by.
 
+mod agreement;
 mod columns;
 mod every_value;
 mod exchanges;
 mod notes;
 mod order;
+mod paths;
 mod production;
 mod rows;
+mod stated_frames;
 mod topic_names;
 
 use serde_json::Value;
