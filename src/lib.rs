@@ -45,6 +45,15 @@
 //! # Ok::<(), kdissect::Error>(())
 //! ```
 //!
+//! Test an encoder. Give the API of a response, or faulty bytes can pass for another one. With
+//! `default-features = false`, Cargo builds the library without the command line program.
+//!
+//! ```should_panic
+//! // This response lacks the throttle time of version 1.
+//! let bytes = b"\0\0\0\x06\0\0\0\x2a\0\0";
+//! kdissect::Dissector::default().response(bytes, "Heartbeat", 1).unwrap().assert_valid();
+//! ```
+//!
 //! List the messages of a capture with their latency:
 //!
 //! ```no_run
@@ -70,7 +79,7 @@
 //!
 //! | Task | Start at |
 //! |---|---|
-//! | Let a test of an encoder print the mistake, or get the repaired bytes | [`Message::assert_sound`], [`Diagnosis`] |
+//! | Let a test of an encoder print the mistake, or get the repaired bytes | [`Message::assert_valid`], [`Diagnosis`] |
 //! | Read captures with an expression, key logs and limits | [`Reader`], [`Sink`] |
 //! | Find out why messages are missing | [`Capture::notes`], [`Note`] |
 //! | Decode the bytes of a connection in a proxy or a test | [`Connection`] |

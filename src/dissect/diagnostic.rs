@@ -30,6 +30,14 @@ impl<'m> Diagnostic<'m> {
         self.diagnostic().severity()
     }
 
+    /// The id of the rule that a well-formed value breaks, such as `acks`. `None` for any other diagnostic.
+    pub fn rule(&self) -> Option<&'m str> {
+        match &self.diagnostic().kind {
+            tree::DiagnosticKind::Violation(violation) => Some(&violation.rule.id),
+            _ => None,
+        }
+    }
+
     /// The offset of the byte that it refers to.
     pub fn offset(&self) -> usize {
         self.diagnostic().offset as usize

@@ -68,7 +68,11 @@ impl Dissector {
             return Err(Error::NotAMessage);
         }
         let circumstances = Circumstances::of(&found.suspect(&tree), found.lacks_size);
-        Ok(Message::with_circumstances(&self.definitions, found.frame, found.heading, tree, circumstances))
+        let is_guess = found.suspect(&tree).is_guess
+            || found.unmatched.is_some()
+            || found.is_bare_produce(&self.definitions.catalogue);
+        Ok(Message::with_circumstances(&self.definitions, found.frame, found.heading, tree, circumstances)
+            .guessed(is_guess))
     }
 
     /// Decodes a frame as the response to a request. The API is given by name or key.

@@ -29,6 +29,7 @@ pub struct Message {
     pub(super) tree: Tree,
     /// Only a flawed message has them.
     circumstances: Option<Box<Circumstances>>,
+    is_guess: bool,
 }
 
 impl Message {
@@ -45,7 +46,11 @@ impl Message {
         circumstances: Option<Box<Circumstances>>,
     ) -> Message {
         let (definitions, bytes) = (definitions.clone(), frame.bytes.to_vec());
-        Message { definitions, bytes, sized: frame.sized, heading, tree, circumstances }
+        Message { definitions, bytes, sized: frame.sized, heading, tree, circumstances, is_guess: false }
+    }
+
+    pub(super) fn guessed(self, is_guess: bool) -> Message {
+        Message { is_guess, ..self }
     }
 
     pub(super) fn view(&self) -> View<'_> {
@@ -109,6 +114,13 @@ impl Message {
         (0..self.tree.diagnostics.len()).map(|place| Diagnostic::new(self, place))
     }
 
+    /// Whether its API and version are a guess, so that faulty bytes can have passed for another message. That is so for a
+    /// response without a request of the same correlation id, unless [its API was given](super::Dissector::response). It is
+    /// also so for a Produce request with neither a client id nor a topic, which many responses resemble.
+    pub fn is_guess(&self) -> bool {
+        self.is_guess
+    }
+
     /// Whether the message violates the protocol.
     pub fn is_malformed(&self) -> bool {
         self.tree.severity() == Some(Severity::Malformed)
@@ -121,7 +133,8 @@ impl Message {
         Diagnosis::new(view, &repair::Diagnosis::of_kept(view, self.circumstances.as_deref()?)?)
     }
 
-    /// Fails a test with the [diagnosis](Message::diagnosis) of the message, if it has one.
+    /// Fails a test with the [diagnosis](Message::diagnosis) of the message, if it has one. This checks only the encoding, and
+    /// accepts a [guess](Message::is_guess); [`Message::assert_valid`] is stricter.
     ///
     /// # Panics
     /// If the message has a diagnosis, or is malformed.

@@ -1,6 +1,7 @@
 //! The main API of the library: decodes bytes to messages.
 
 mod analysis;
+mod assertion;
 mod builder;
 mod capture;
 mod definitions;

@@ -11,6 +11,8 @@ use crate::protocol::layout::{Flags, Kind};
 use crate::protocol::tree::FieldPath;
 
 /// A node of a message: a field, a part such as the header, or an element of an array.
+///
+/// Its `Debug` output hides secrets.
 #[derive(Clone, Copy)]
 pub struct Node<'m> {
     message: &'m Message,
@@ -155,7 +157,17 @@ impl<'m> Node<'m> {
 
 impl fmt::Debug for Node<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} {} = {}", self.path(), self.type_name(), self.value())
+        write!(f, "{} {} = ", self.path(), self.type_name())?;
+        let tree = &self.message.tree;
+        let has_secret = || {
+            tree.holds_secret(self.index)
+                || tree.may_hide_secret(self.index, tree.data(self.message.bytes()), usize::MAX)
+        };
+        match self.value() {
+            value @ (Value::Struct | Value::Array(_)) => write!(f, "{value}"),
+            _ if has_secret() => f.write_str("(hidden)"),
+            value => write!(f, "{value}"),
+        }
     }
 }
 

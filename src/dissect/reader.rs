@@ -26,6 +26,13 @@ impl capture::Message<'_> {
             return None;
         }
         let circumstances = self.suspect().and_then(|suspect| Circumstances::of(&suspect, self.lacks_size()));
+        let is_guess = match self.identity {
+            capture::Identity::Request | capture::Identity::Token => false,
+            capture::Identity::Response(request) => {
+                self.heading.correlation_id != Some(request.correlation_id)
+            }
+            capture::Identity::Unmatched(_) | capture::Identity::Unidentified => true,
+        };
         let tree = std::mem::take(self.tree);
         // The next message may be restored into this tree, and refer to the same layouts.
         self.tree.swap_layouts(&mut tree.layouts.clone());
@@ -37,7 +44,8 @@ impl capture::Message<'_> {
                 self.heading.clone(),
                 tree,
                 circumstances,
-            ),
+            )
+            .guessed(is_guess),
             number: self.number,
             connection: self.connection,
             from: SocketAddr::from(self.from),

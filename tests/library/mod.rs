@@ -1,5 +1,6 @@
 //! The public API, also in the browser.
 
+mod assertions;
 mod front_door;
 mod playground;
 mod reader;
