@@ -65,7 +65,7 @@ impl Partitions {
         self.is_request = heading.direction == Direction::Request;
         self.may_be_empty = matches!(
             heading.api_key,
-            Some(api::FETCH | api::METADATA | api::ALTER_PARTITION_REASSIGNMENTS | api::OFFSET_DELETE)
+            Some(api::FETCH | api::ALTER_PARTITION_REASSIGNMENTS | api::OFFSET_DELETE)
         );
         self.repeated = match heading.api_key.filter(|_| is_wanted) {
             Some(
@@ -103,6 +103,7 @@ impl Partitions {
         let has_partitions = repeated == Repeated::Partitions;
         let partitions = match layout.api_key {
             Some(api::FETCH) if self.is_request && is_incremental(tree, data) => return None,
+            Some(api::METADATA) if !self.is_request && has_top_level_error(tree, data) => return None,
             Some(api::DESCRIBE_TOPIC_PARTITIONS) if is_paged(tree, data) => return None,
             // In other APIs, lists of numbers are not what is asked for: a Fetch request lists what to forget.
             Some(api::DESCRIBE_PRODUCERS) => Marks::PARTITION | Marks::LISTED_PARTITION,
@@ -199,6 +200,10 @@ pub fn asked_values(correlation_id: i32, entries: &[u8]) -> Asked {
 /// The kind and the bytes of each entry.
 fn each_entry(entries: &[u8]) -> impl Iterator<Item = (i8, &[u8])> {
     iterator(entries, (int8, uint16.flat_map(take)))
+}
+
+fn has_top_level_error(tree: &Tree, data: Data<'_>) -> bool {
+    tree.find("ErrorCode").is_some_and(|index| tree.nodes[index].int(data) != 0)
 }
 
 /// Whether a Fetch request continues a session. It and its response then only have what changed.

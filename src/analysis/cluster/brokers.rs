@@ -8,7 +8,7 @@ use std::net::IpAddr;
 use foldhash::HashSet;
 
 use super::{Cluster, ClusterKey, NodeKey, PartitionKey, account, replace, table};
-use crate::analysis::events::{Details, Exchange, Metadata, Node, Status};
+use crate::analysis::events::{Details, Exchange, Metadata, Node, Offer, Status};
 use crate::analysis::intervals::Periods;
 use crate::analysis::names::short;
 use crate::capture::{Endpoint, Time};
@@ -26,6 +26,7 @@ pub(super) struct Brokers {
     lists: Table<ClusterKey, List>,
     /// Whether the cluster at an endpoint elects eligible leader replicas, by its last ApiVersions response.
     eligibility: Table<Endpoint, bool>,
+    offers: Table<Endpoint, Offer>,
     owned: Account,
 }
 
@@ -150,6 +151,7 @@ impl Brokers {
             endpoints: table(budget),
             lists: table(budget),
             eligibility: table(budget),
+            offers: table(budget),
             owned: account(budget),
         }
     }
@@ -333,13 +335,22 @@ impl Cluster {
         self.brokers.endpoints.get_or_default(&endpoint);
     }
 
+    /// What a broker has offered in its last successful ApiVersions response.
+    pub(in crate::analysis) fn offer(&self, broker: Endpoint) -> Option<&Offer> {
+        self.brokers.offers.get(&broker)
+    }
+
     pub(super) fn add_to_brokers(&mut self, exchange: &Exchange) {
         AddressSource::visit(exchange, |source, node| self.brokers.advertise(exchange, source, node));
         if let Details::Versions(versions) = &exchange.details
             && exchange.succeeded()
-            && let Some(has_eligible) = versions.has_eligible_replicas()
         {
-            self.brokers.eligibility.insert(exchange.broker, has_eligible);
+            if let Some(has_eligible) = versions.has_eligible_replicas() {
+                self.brokers.eligibility.insert(exchange.broker, has_eligible);
+            }
+            if exchange.last().is_whole && !versions.is_controller {
+                self.brokers.offers.insert(exchange.broker, versions.offer);
+            }
         }
         let id = match &exchange.details {
             Details::Metadata(metadata) => return self.brokers.add_list(exchange, metadata),

@@ -3,7 +3,7 @@
 use crate::protocol::batches::{Marker, Producer};
 use std::ops::Range;
 
-use super::{Batch, Batches, CutRecords, Status};
+use super::{Batch, Batches, CutRecords, Offer, Status};
 use crate::analysis::Protocol;
 use crate::analysis::keys::{AccountKey, GroupKey, PartitionKey, TopicKey};
 
@@ -45,7 +45,9 @@ pub struct Versions {
     pub node: Option<i32>,
     /// Whether the listener is that of a controller: it offers BrokerRegistration, but not Produce.
     pub is_controller: bool,
-    pub(super) offers_produce: bool,
+    pub offer: Offer,
+    /// The API whose versions come next in the response.
+    pub(super) last_api: i16,
     /// Whether it offers LeaderAndIsr, which Kafka 4 has removed.
     pub offers_leader_and_isr: bool,
     /// Whether the finalized features have `metadata.version`, as each such list of a KRaft broker has, and
@@ -158,6 +160,8 @@ pub struct Fetch {
     pub replica: Option<i32>,
     /// Whether the request shows that its sender has no log, and so is a consumer.
     pub(super) lacks_own_log: bool,
+    /// Whether it is from a tool that may read beyond the high watermark, with the replica id -2.
+    pub is_debugging: bool,
     pub is_share: bool,
     pub is_read_committed: bool,
     /// Whether the request only names the changes to a fetch session (KIP-227).
@@ -202,6 +206,8 @@ pub struct Fetched {
     pub received: Batches,
     /// The size of the first batch, even if it is partial.
     pub first_batch_size: u32,
+    /// The offset of the last record of the first batch, if that is whole and has magic 2.
+    pub first_batch_last_offset: Option<i64>,
     /// The offset after the last whole batch.
     pub next_offset: Option<i64>,
     /// The whole records of the partial batch after it.
@@ -342,6 +348,13 @@ pub struct TransactionStep {
     /// Whether it ends by a commit.
     pub is_commit: bool,
     pub partitions: Vec<PartitionKey>,
+}
+
+impl Fetched {
+    /// Whether the first batch ends before the fetch offset, which Kafka never lets happen.
+    pub fn begins_too_early(&self) -> bool {
+        self.first_batch_last_offset.zip(self.offset).is_some_and(|(last, offset)| last < offset)
+    }
 }
 
 impl Membership {

@@ -54,9 +54,11 @@ pub(in crate::analysis) enum Fact {
     LockTimeout,
     LogStartOffset,
     MaxBytes,
+    MaxVersion,
     Mechanism,
     MemberId,
     MinBytes,
+    MinVersion,
     NodeId,
     OfferedAssignor,
     OfflineReplica,
@@ -117,6 +119,8 @@ pub(super) static FIELDS: &[(&str, &[Use])] = &[
     ]),
     ("ApiVersionsResponse", &[
         ("ApiKeys.ApiKey", "0+", Fact::ApiKey),
+        ("ApiKeys.MinVersion", "0+", Fact::MinVersion),
+        ("ApiKeys.MaxVersion", "0+", Fact::MaxVersion),
         ("FinalizedFeatures.Name", "3+", Fact::Feature),
     ]),
     ("SaslHandshakeRequest", &[

@@ -8,6 +8,7 @@ pub(super) mod flows;
 mod greeting;
 mod handling;
 pub(super) mod labels;
+mod offer;
 pub(super) mod reading;
 pub(super) mod refusals;
 mod retransmissions;
@@ -30,6 +31,7 @@ pub use flows::{Flow, SlowAck};
 
 pub use greeting::{ClientCertificate, ForeignAnswer, Greeting, WrongNonce};
 pub use handling::Handling;
+pub use offer::Offer;
 pub use round_trip::RoundTrip;
 pub use statements::{Election, Statement};
 pub use timing::Transfer;

@@ -203,10 +203,10 @@ impl<'r> Reading<'r> {
             ) => self.statements(&mut exchange.statements, fact, value),
             (_, Details::Versions(versions)) => {
                 self.versions(versions, fact, value);
-                // Produce is the first of about 70 APIs, and settles what kind of listener it is.
+                // The APIs for records are the first of about 70, and settle what kind of listener it is.
                 // LeaderAndIsr follows soon.
                 if fact == Fact::ApiKey
-                    && versions.offers_produce
+                    && versions.offer.has_all_for_records()
                     && value.int() >= api::LEADER_AND_ISR.into()
                 {
                     return Elements::Enough;
@@ -287,11 +287,19 @@ impl<'r> Reading<'r> {
                 "eligible.leader.replicas.version" => versions.lists_eligible_replicas = true,
                 _ => {}
             },
-            Fact::ApiKey => match value.int() as i16 {
-                api::PRODUCE => (versions.offers_produce, versions.is_controller) = (true, false),
-                api::LEADER_AND_ISR => versions.offers_leader_and_isr = true,
-                api::BROKER_REGISTRATION => versions.is_controller = !versions.offers_produce,
-                _ => {}
+            Fact::ApiKey => {
+                versions.last_api = value.int() as i16;
+                match versions.last_api {
+                    api::PRODUCE => versions.is_controller = false,
+                    api::LEADER_AND_ISR => versions.offers_leader_and_isr = true,
+                    api::BROKER_REGISTRATION => versions.is_controller = versions.offer.produce.is_none(),
+                    _ => {}
+                }
+            }
+            Fact::MinVersion | Fact::MaxVersion => match versions.offer.entry(versions.last_api) {
+                Some(offered) if fact == Fact::MinVersion => offered.min = value.int() as i16,
+                Some(offered) => offered.max = value.int() as i16,
+                None => {}
             },
             _ => {}
         }
@@ -420,7 +428,10 @@ impl<'r> Reading<'r> {
     fn fetch(&mut self, fetch: &mut Fetch, fact: Fact, value: Value<'_>) {
         let rows = &mut fetch.partitions;
         match (fact, self.current(rows)) {
-            (Fact::Replica, _) => fetch.replica = value.natural(),
+            (Fact::Replica, _) => {
+                fetch.replica = value.natural();
+                fetch.is_debugging = value.int() == -2;
+            }
             (Fact::Timeout, _) => fetch.max_wait_ms = value.int() as i32,
             (Fact::LogStartOffset, _) if !self.is_response => {
                 // The replicas of the metadata log leave it at -1 too.
@@ -485,6 +496,11 @@ impl<'r> Reading<'r> {
                 let Some((place, bytes, length)) = value.records() else { return };
                 (row.place, row.received) = (place, Batches::of(bytes, length));
                 row.first_batch_size = stated_size(bytes).unwrap_or(0);
+                if let Some((first, _)) = batches(bytes).next()
+                    && first.magic == 2
+                {
+                    row.first_batch_last_offset = Some(first.end_offset - 1);
+                }
             }
             _ => {}
         }

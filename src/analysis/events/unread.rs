@@ -29,10 +29,6 @@ static UNREAD: &[(&str, &[&str])] = &[
     ("It has in words what the error code before it says.", &[
         "ShareFetchResponse.Responses.Partitions.AcknowledgeErrorMessage",
     ]),
-    ("It is compared with each request while messages are paired, which reports versions that are not offered.", &[
-        "ApiVersionsResponse.ApiKeys.MinVersion",
-        "ApiVersionsResponse.ApiKeys.MaxVersion",
-    ]),
     ("It selects what the response has, and the response is read.", &[
         "AlterPartitionRequest",
         "DescribeClusterRequest",

@@ -60,6 +60,8 @@ impl Conformance<'_> {
             let place = FaultPlace {
                 message: Some(violation.message),
                 time: violation.time,
+                receiver: (violation.by == Side::Broker && violation.message == self.last.0)
+                    .then_some(self.last.1),
                 ..FaultPlace::of(sender)
             };
             self.add(place, kind, kind.severity, FaultDetail::None, || violation.text.clone());

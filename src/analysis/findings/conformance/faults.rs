@@ -7,7 +7,9 @@ use crate::analysis::cluster::ClientKey;
 use crate::analysis::events::error_text;
 use crate::analysis::findings::diagnosis::Key;
 use crate::analysis::findings::report::Report;
+use crate::analysis::findings::tools::episode_log::note;
 use crate::analysis::findings::{Evidence, Id, Kind, Severity, Subject};
+use crate::analysis::settings::Library;
 use crate::capture::{Endpoint, Time};
 use crate::input::log::{LogFile, LogFileKind};
 use crate::protocol::schema::Direction;
@@ -60,6 +62,8 @@ pub(super) struct Fault {
     /// Whether it is in a fetched batch, which the broker only passes on.
     is_in_batch: bool,
     evidence: Evidence,
+    /// Some of the clients that got it from a broker.
+    receivers: Vec<ClientKey>,
 }
 
 /// Where a fault is.
@@ -71,12 +75,22 @@ pub(super) struct FaultPlace {
     pub api: Option<i16>,
     pub direction: Option<Direction>,
     pub is_in_batch: bool,
+    /// The client, if a broker has broken a rule of their conversation.
+    pub receiver: Option<ClientKey>,
 }
 
 impl FaultPlace {
     /// A place of which only the sender is known.
     pub fn of(sender: FaultSender) -> FaultPlace {
-        FaultPlace { sender, message: None, time: None, api: None, direction: None, is_in_batch: false }
+        FaultPlace {
+            sender,
+            message: None,
+            time: None,
+            api: None,
+            direction: None,
+            is_in_batch: false,
+            receiver: None,
+        }
     }
 }
 
@@ -103,10 +117,14 @@ impl Conformance<'_> {
             text: text().into(),
             is_in_batch: place.is_in_batch,
             evidence: Evidence::default(),
+            receivers: Vec::new(),
         };
         let FaultPlace { sender, api, direction, .. } = place;
         let key = FaultKey { sender, id: kind.id, severity, detail, api, direction };
-        if let Some(Fault { evidence, .. }) = self.faults.at_or(key, new) {
+        if let Some(Fault { evidence, receivers, .. }) = self.faults.at_or(key, new) {
+            if let Some(client) = place.receiver {
+                note(receivers, client);
+            }
             evidence.add_time(place.time);
             place.message.into_iter().for_each(|number| evidence.cite(number));
         }
@@ -139,8 +157,10 @@ impl Conformance<'_> {
             ));
         }
         let segments = self.damaged_segments();
-        for (FaultKey { sender, severity, detail, api, .. }, Fault { kind, text, is_in_batch, evidence }) in
-            self.faults.iter()
+        for (
+            FaultKey { sender, severity, detail, api, .. },
+            Fault { kind, text, is_in_batch, evidence, receivers },
+        ) in self.faults.iter()
         {
             let rule = if let FaultDetail::Rule(id) = detail { Some(id) } else { None };
             let finding = match sender {
@@ -162,14 +182,30 @@ impl Conformance<'_> {
                 }
                 _ if detail == FaultDetail::LaterFields => continue,
                 FaultSender::Client(client, broker) => {
+                    let lacking = match report.cluster.offer(broker) {
+                        Some(offer) if report.library(client) == Library::Librdkafka => {
+                            offer.lacks_for_batches()
+                        }
+                        _ => None,
+                    };
                     let finding = report.add(kind, client, evidence, text.symptom.as_str());
                     let codes = rule.map(|_| text.error_codes());
                     if codes.as_ref().is_some_and(|codes| !codes.is_empty()) {
                         finding.does_not_explain(&[Id::NoResponse, Id::SaslExpected]);
                     }
+                    if let Some(lacking) = lacking
+                        && rule == Some("magic")
+                    {
+                        finding.and(format!("The broker does not offer {lacking}.")).because(
+                            "librdkafka falls back to an old message format unless both Produce v3 and Fetch v4 are offered.",
+                            "Fix the broker: its ApiVersions response must include Produce v3 and Fetch v4.",
+                        );
+                    }
                     finding.involves([Key::Broker(broker)]).explains_errors(api, codes)
                 }
-                FaultSender::Broker(broker) => report.add(kind, broker, evidence, text.symptom.as_str()),
+                FaultSender::Broker(broker) => report
+                    .add(kind, broker, evidence, text.symptom.as_str())
+                    .involves(receivers.iter().copied().map(Key::Client)),
                 FaultSender::File(index) => {
                     let InputFile { name, log_file } = &self.inputs[index];
                     let finding =

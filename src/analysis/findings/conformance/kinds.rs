@@ -2,6 +2,7 @@
 
 use crate::analysis::findings::diagnosis::Link;
 use crate::analysis::findings::kind::{Codes, Harm, Proof, when};
+use crate::analysis::findings::tools::breaches::REACTIONS;
 use crate::analysis::findings::{Id, Kind, Severity};
 use crate::capture::ConversationRule;
 
@@ -133,7 +134,7 @@ pub static RESPONSE_OUT_OF_ORDER: Kind = Kind {
         ],
         severity: "Always an error.",
     },
-    explains: &[(Link::Broker, DISCONNECTS)],
+    explains: &[(Link::Broker, DISCONNECTS), (Link::Client, REACTIONS)],
     proof: OUT_OF_STEP,
     action: "Fix the broker or proxy: it must answer each connection's requests in the order they were \
              sent.",
@@ -149,7 +150,7 @@ pub static WRONG_CORRELATION_ID: Kind = Kind {
         severity: "Error. Warning if the input is not a packet capture, because the request may just be \
                    missing.",
     },
-    explains: &[(Link::Broker, DISCONNECTS)],
+    explains: &[(Link::Broker, DISCONNECTS), (Link::Client, REACTIONS)],
     proof: OUT_OF_STEP,
     action: "Fix the broker or proxy: it must copy each request's correlation id into the response.",
     ..described(ConversationRule::WrongCorrelationId)
@@ -163,7 +164,7 @@ pub static RESPONSE_TO_ACKS_0: Kind = Kind {
         ],
         severity: "Always an error.",
     },
-    explains: &[],
+    explains: &[(Link::Client, REACTIONS)],
     proof: OUT_OF_STEP,
     action: "Fix the broker or proxy: it must not answer a Produce request with acks=0.",
     ..described(ConversationRule::ResponseToAcks0)
@@ -178,7 +179,7 @@ pub static PARTITIONS_DIFFER: Kind = Kind {
         ],
         severity: "Always an error.",
     },
-    explains: &[],
+    explains: &[(Link::Client, REACTIONS)],
     proof: Proof::EXCHANGE,
     action: "Fix the broker or proxy: it must return a result for exactly the requested topics and \
              partitions.",

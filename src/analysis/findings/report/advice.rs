@@ -7,6 +7,8 @@
 use super::Report;
 use crate::analysis::cluster::{ClientKey, Cluster};
 use crate::analysis::findings::diagnosis::Key;
+use crate::analysis::findings::diagnosis::Link;
+use crate::analysis::findings::tools::breaches::REACTIONS;
 use crate::analysis::findings::{Finding, Id, Subject};
 use crate::analysis::settings::{ClientLibrary, Config, Library, Release, Setting};
 
@@ -56,7 +58,9 @@ pub fn refer_to_causes(findings: &mut [Finding]) {
             let key = (findings[cause].kind.id, findings[cause].subject.clone());
             clues.entry(key).or_insert((clue.clone(), likely_cause.clone(), action.clone()));
         }
-        if findings[index].yields_to_cause {
+        // A client needs no advice on its reaction to a broker that breaks the protocol.
+        let is_reaction = findings[cause].kind.explains.contains(&(Link::Client, REACTIONS));
+        if findings[index].yields_to_cause || is_reaction {
             let id = findings[cause].kind.id;
             findings[index].advise(format!("Fix the cause first: see {id}."));
         }

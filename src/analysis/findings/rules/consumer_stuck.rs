@@ -87,6 +87,8 @@ enum Obstacle {
     Record,
     /// Whole batches without a record for the application.
     EmptyBatch,
+    /// A batch that ends before the offset.
+    EarlierBatch,
     /// The start of a batch of this size, which old versions of Fetch cut at the limit.
     OversizedBatch(u32),
 }
@@ -140,6 +142,8 @@ impl Returns {
             Obstacle::Record
         } else if fetched.received.count == 0 {
             Obstacle::OversizedBatch(fetched.first_batch_size)
+        } else if fetched.begins_too_early() {
+            Obstacle::EarlierBatch
         } else {
             Obstacle::EmptyBatch
         };
@@ -257,6 +261,12 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                     "The client fails to skip a compacted or aborted batch.",
                     "Upgrade the client, or move its offset to the end of that batch. Moving the offset any \
                      further loses records.",
+                );
+            }
+            Obstacle::EarlierBatch => {
+                finding.and("The response had only records before that offset.").because(
+                    "The broker returns the wrong batch, or has not set its baseOffset.",
+                    super::batch_before_offset::KIND.action,
                 );
             }
             Obstacle::OversizedBatch(size) => {

@@ -13,6 +13,7 @@ mod advertised_loopback;
 mod advertised_unreachable;
 mod advertised_unused;
 mod authentication_failed;
+mod batch_before_offset;
 mod behind_fetch;
 mod black_hole;
 mod broker_down;
@@ -34,6 +35,7 @@ mod fetch_limited;
 mod fetch_size;
 mod future_timestamps;
 mod growing_lag;
+mod high_watermark_too_low;
 mod hot_partition;
 mod idle_connection_dropped;
 mod idle_members;
@@ -43,6 +45,7 @@ mod invalid_timestamp;
 mod keeps_failing;
 mod keys_spread;
 mod late_heartbeats;
+mod leader_not_listed;
 mod leaders_not_preferred;
 mod link_saturated;
 mod log_truncated;
@@ -319,6 +322,10 @@ rules! {
         DamagedLog: DAMAGED,
         LogTransactionOpen: UNFINISHED,
     }
+    // Rules of the protocol that need the state of the cluster.
+    LeaderNotListed: leader_not_listed(State),
+    BatchBeforeOffset: batch_before_offset(State),
+    HighWatermarkTooLow: high_watermark_too_low(State),
     // Cannot connect.
     AdvertisedLoopback: advertised_loopback(State),
     AdvertisedDifferently: advertised_differently(State),
@@ -339,7 +346,7 @@ rules! {
     IdleConnectionDropped: idle_connection_dropped(State),
     // Refused for a known reason.
     NotAuthorized: not_authorized,
-    UnsupportedVersion: unsupported_version,
+    UnsupportedVersion: unsupported_version(State),
     RecordsTooLarge: records_too_large(State),
     NotEnoughReplicas: not_enough_replicas,
     InvalidSequence: invalid_sequence,

@@ -42,6 +42,8 @@ struct Requests {
     is_answered: bool,
     /// The brokers that closed the connection at once.
     closed_by: Vec<Endpoint>,
+    /// What the broker lacks, if it offers no newer version of Produce or Fetch.
+    lacking: Option<&'static str>,
 }
 
 impl Observer for State {
@@ -49,7 +51,7 @@ impl Observer for State {
         State { removed: Rows::new(budget), found: Rows::new(budget) }
     }
 
-    fn completed(&mut self, exchange: &Exchange, turn: &Turn, _: &Cluster) {
+    fn completed(&mut self, exchange: &Exchange, turn: &Turn, state: &Cluster) {
         let Exchange { client, cluster, api, version, .. } = *exchange;
         if self
             .removed
@@ -58,6 +60,13 @@ impl Observer for State {
             && let Some(found) = self.found.at((client, cluster, api, version))
         {
             found.evidence.add(exchange.request);
+            if let Some(offer) = state.offer(exchange.broker)
+                && let (PRODUCE, Some(offered), _) | (FETCH, _, Some(offered)) =
+                    (api, offer.produce, offer.fetch)
+                && is_removed(api, offered.max)
+            {
+                found.lacking = offer.lacks_for_batches();
+            }
             found.is_answered |= exchange.response.is_some();
             if matches!(exchange.outcome, Outcome::Unanswered(Some(end)) if end.by == Side::Broker)
                 && turn.times.is_some_and(|times| times.duration() < SECOND)
@@ -100,6 +109,12 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                 format!("Sent {requests} using API versions that Kafka 4.0 removed, such as {name}.")
             };
             let finding = report.add(&KIND, client, &evidence, detail);
+            if let Some(lacking) = same.iter().find_map(|(_, found)| found.lacking) {
+                finding.and(format!("The broker does not offer {lacking}.")).because(
+                    "The broker leaves the client only the old message formats, magic 0 and 1.",
+                    "Upgrade the broker, or let it offer Produce v3 and Fetch v4.",
+                );
+            }
             // A client that works today only stands in the way of an upgrade.
             if same.iter().any(|(_, found)| found.is_answered) {
                 finding.rate(Info, true).standing().explains_nothing();

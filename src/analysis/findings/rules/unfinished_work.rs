@@ -61,6 +61,7 @@ pub(super) fn report(report: &mut Report<'_>) {
             found = runs.iter().find_map(|run| Some((run, judge(client, run, report)?)));
         }
         let Some((life, Unfinished { detail, sequel, cause, action, records })) = found else { continue };
+        let cannot_start = needs_list_offsets(client, life, report);
         let finding = report
             .add(&KIND, client, &Evidence::of(life.last), detail)
             .may_begin_at(life.first.time)
@@ -72,10 +73,27 @@ pub(super) fn report(report: &mut Report<'_>) {
         if let Some(cause) = cause {
             finding.infer(cause);
         }
+        if cannot_start {
+            finding.and("The broker does not offer ListOffsets.").because(
+                "If this client is a consumer, it could not look up the beginning or the end of its partitions.",
+                "Implement ListOffsets in the broker, or let the consumer start at an explicit offset.",
+            );
+        }
         if is_run {
             finding.and("This was one of several runs with the same client id.");
         }
     }
+}
+
+/// Whether a client can be a consumer that has stopped because none of its brokers offers ListOffsets.
+fn needs_list_offsets(client: ClientKey, life: &Life, report: &Report<'_>) -> bool {
+    let is_still_joining = life.has_asked_to_join && life.assignment.is_none();
+    if life.has_worked() || life.has_producer_id || is_still_joining {
+        return false;
+    }
+    let brokers = report.availability.reached_by(report.cluster.client(client).address);
+    let mut offers = brokers.filter_map(|broker| report.cluster.offer(broker)).peekable();
+    offers.peek().is_some() && offers.all(|offer| offer.list_offsets.is_none())
 }
 
 fn judge(client: ClientKey, life: &Life, report: &Report<'_>) -> Option<Unfinished> {
@@ -232,6 +250,25 @@ mod tests {
         work(&mut talk);
         talk.close(50000, true);
         talk
+    }
+
+    #[test]
+    fn a_consumer_cannot_start_without_list_offsets() {
+        let action = |second_api| {
+            let offer = [
+                int("ApiKeys.ApiKey", 3),
+                int("ApiKeys.1.ApiKey", second_api),
+                int("ApiKeys.MaxVersion", 12),
+            ];
+            let mut talk = checked();
+            talk.connect(50000);
+            talk.exchange(50000, ("ApiVersions", 3), 1, &[], &offer);
+            talk.metadata(50000, "10.0.0.2", &[]);
+            talk.close(50000, true);
+            talk.action("unfinished-work")
+        };
+        assert!(action(1).contains("ListOffsets") && !action(1).contains("flush()"));
+        assert!(!action(2).contains("ListOffsets") && action(2).contains("flush()"));
     }
 
     #[test]
