@@ -70,3 +70,21 @@ fn a_selected_response_is_compared_with_a_request_that_is_not() {
     assert!(run("check --responses", &input).text().contains("request #1"));
     assert!(!run("check --requests", &input).text().contains("request #1"));
 }
+
+#[test]
+fn a_list_finds_the_stated_responses_among_other_valid_ones() {
+    let input = [END_TXN, include_bytes!("../../samples/metadata_response_v12.bin")].concat();
+    let ran = run(&format!("list --format json {AS_END_TXN}"), &input);
+    assert_eq!((ran.json_lines().len(), ran.status), (1, 0));
+}
+
+#[test]
+fn a_request_with_a_damaged_batch_stays_a_request() {
+    let mut request = produce(70, -1, &["cup"]);
+    let value = request.windows(3).position(|bytes| bytes == b"cup").unwrap();
+    request[value] ^= 1;
+    for options in ["--api Produce", "--api Produce --api-version 9"] {
+        assert_eq!(selected(options, &request, 1), 1);
+        assert!(run(options, &request).errors.contains("checksum mismatch"), "{options}");
+    }
+}

@@ -9,7 +9,7 @@ use crate::cli::arguments::settings;
 use crate::cli::exit::Error;
 use kdissect::input::conversation::{Reason, Wanted};
 use kdissect::input::frames::Stated;
-use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::layout::{Catalogue, Kind};
 use kdissect::protocol::schema::Direction;
 use kdissect::protocol::tree::Limits;
 use kdissect::questions::Filter;
@@ -104,12 +104,24 @@ impl Look<'_> {
             return false;
         }
         let insists = self.filter.direction.is_some() && matches!(wanted, Wanted::Responses(Some(_)));
-        insists && !plain.has_match || !self.read_as(wanted).has_error
+        insists && !plain.has_match && !self.is_valid_mixture(wanted) || !self.read_as(wanted).has_error
+    }
+
+    /// Whether some frames are valid as the wanted responses, and the others as something else.
+    fn is_valid_mixture(&self, wanted: Wanted) -> bool {
+        let Wanted::Responses(likely_response) = wanted else { return false };
+        let seen = self.read(Stated { likely_response, ..self.stated.clone() });
+        seen.has_match && !seen.has_error
     }
 
     fn read_as(&self, wanted: Wanted) -> Seen {
+        self.read(Stated { wanted, ..self.stated.clone() })
+    }
+
+    fn read(&self, stated: Stated) -> Seen {
         let limits = Limits { records: false, ..Limits::default() };
-        let stated = Stated { wanted, are_frames: true, ..self.stated.clone() };
+        let wanted = stated.wanted;
+        let stated = Stated { are_frames: true, ..stated };
         let mut reader = FrameReader::new(self.catalogue, limits, stated, &Budget::default());
         let mut seen = Seen::default();
         let mut guesses = 0;
@@ -131,8 +143,10 @@ impl Look<'_> {
         let NumberedFrame { found, tree, number, .. } = frame;
         let is_valid = tree.is_sound() && found.reason != Reason::Nothing;
         seen.has_error |= !is_valid && self.filter.wants_number(*number);
+        // A damaged batch leaves no doubt about the message around it.
+        let has_valid_fields = tree.only_trailing(&[Kind::Records]) == Some(0);
         match found.reason {
-            Reason::Certain if is_valid && found.heading.direction == Direction::Request => {
+            Reason::Certain if has_valid_fields && found.heading.direction == Direction::Request => {
                 seen.has_certain_request |= !found.is_bare_produce(self.catalogue);
             }
             // A malformed response counts if it has the correlation id of a valid request.
