@@ -137,7 +137,9 @@ fn agree_on_errors(script: &Script, file: &Path) {
             "{command}"
         );
     }
-    let report = run("check --errors --format json", file).json();
+    let checked = run("check --errors --format json", file);
+    assert_eq!(checked.status, i32::from(script.damaged.is_some()));
+    let report = checked.json();
     assert_eq!(report["messages"], expected.len());
     let findings = report["findings"].as_array().unwrap().iter();
     let blamed = findings.flat_map(|finding| finding["exampleMessages"].as_array().unwrap());

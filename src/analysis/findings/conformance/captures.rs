@@ -24,7 +24,9 @@ impl Conformance<'_> {
         if !is_certain || !message.is_malformed() && !message.tree.is_sound() {
             return;
         }
-        let has_bad_records = self.has_bad_records(message.tree, message.frame, message.heading, client);
+        // A filter for malformed messages has looked into the records already.
+        let has_bad_records = message.is_malformed() && !message.is_malformed_in(message.tree)
+            || self.has_bad_records(message.tree, message.frame, message.heading, client);
         if has_bad_records || !is_plain(message.tree) {
             let sender = match message.direction {
                 Direction::Request => FaultSender::Client(client, message.to),

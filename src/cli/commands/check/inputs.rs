@@ -153,7 +153,8 @@ fn frame_reader<'c>(
     selectors.check(&InputKind::of_all(sources, stated.part.is_some()))?;
     let mut filter = filter.clone();
     let stated = settle(&selectors, stated, &mut filter, &|| previews(sources), catalogue)?;
-    let mut reader = FrameReader::new(catalogue, limits(), stated, budget::get());
+    let limits = Limits { records: filter.is_about_flaws(), ..limits() };
+    let mut reader = FrameReader::new(catalogue, limits, stated, budget::get());
     select(&mut reader, filter, args.filter.first, sources)?;
     Ok(reader)
 }

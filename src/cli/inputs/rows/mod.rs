@@ -118,7 +118,9 @@ impl RowSource {
             }
             if is_log {
                 explain_segments(rows.counts, query);
-            } else {
+            } else if rows.damaged == 0
+                || rows.counts.written + rows.counts.unmatched + rows.counts.rejected > 0
+            {
                 explain_captures(rows.counts, selection, tables, args.filter.first);
             }
         }
