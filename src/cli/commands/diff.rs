@@ -25,7 +25,7 @@ use kdissect::input::same_api::of_same_api;
 use kdissect::inspect::diff::{Comparison, NotComparable, Side, compare_labeled};
 use kdissect::inspect::paths::Path;
 use kdissect::protocol::decode::{Decoder, Frame, Heading, Interpretation};
-use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::layout::{Catalogue, Flags, Kind};
 use kdissect::protocol::schema::Direction;
 use kdissect::protocol::schema::spelling::bare;
 use kdissect::protocol::tree::Tree;
@@ -448,13 +448,32 @@ impl Message {
 /// Says which values of `--ignore` have had no effect.
 fn note_unmatched(comparison: &Comparison, trees: [&Tree; 2]) {
     for text in &comparison.unmatched {
-        let last = Path::parse(text).last_name().to_owned();
-        let fields = trees.iter().flat_map(|tree| tree.nodes.iter().map(|node| &*tree.field_of(node).name));
+        let path = Path::parse(text);
+        let last = path.last_name();
+        // An element has the name of its type, which is not part of a path.
+        let fields = trees.iter().flat_map(|tree| {
+            let named = tree.nodes.iter().filter(|node| !node.flags().contains(Flags::ELEMENT));
+            named.map(|node| &*tree.field_of(node).name)
+        });
         let names = BTreeSet::from_iter(fields);
-        let is_known = names.iter().any(|name| bare(name) == bare(&last));
-        let advice = if is_known { String::new() } else { did_you_mean(&last, names.into_iter()) };
+        let is_known = names.iter().any(|name| bare(name) == bare(last));
+        let advice = if trees.iter().any(|tree| leads_into_bytes(&path, tree)) {
+            "; record batches and embedded data are compared as bytes".to_owned()
+        } else if is_known {
+            String::new()
+        } else {
+            did_you_mean(last, names)
+        };
         say(format!("note: --ignore: no compared field matches {}{advice}", escape::quoted(text)));
     }
+}
+
+/// Whether a path names a field within record batches or embedded data.
+fn leads_into_bytes(path: &Path, tree: &Tree) -> bool {
+    let Some(&found) = path.find(tree).nodes.first() else { return false };
+    (0..found).any(|outer| {
+        matches!(tree.nodes[outer].kind(), Kind::Records | Kind::Payload) && found < tree.end(outer)
+    })
 }
 
 /// Reports why two messages cannot be compared.
