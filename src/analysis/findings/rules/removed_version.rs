@@ -153,6 +153,30 @@ mod tests {
     }
 
     #[test]
+    fn an_offer_can_make_librdkafka_write_an_old_format() {
+        let action = |software, lowest_produce| {
+            let offer = [
+                int("ApiKeys.ApiKey", 0),
+                int("ApiKeys.MinVersion", lowest_produce),
+                int("ApiKeys.MaxVersion", 9),
+                int("ApiKeys.1.ApiKey", 1),
+                int("ApiKeys.1.MinVersion", 4),
+            ];
+            let client = [text("ClientSoftwareName", software), text("ClientSoftwareVersion", "2.8.0")];
+            // An offset, a size and a CRC, then magic 0 with a null key and a null value.
+            let message = [&[0; 11][..], b"\x0e\xa7\xec\x68\x03\0\0", &[0xff; 8]].concat();
+            let mut talk = checked();
+            talk.exchange(50000, ("ApiVersions", 3), 1, &client, &offer);
+            let id = talk.send_records(50000, &[(RECORDS, Value::Bytes(message))]);
+            talk.confirm(50000, id, &[]);
+            talk.action("invalid-message")
+        };
+        assert!(action("librdkafka", 9).starts_with("Fix the broker"));
+        assert!(!action("librdkafka", 3).contains("broker"));
+        assert!(!action("sarama", 9).contains("broker"));
+    }
+
+    #[test]
     fn a_broker_is_not_an_old_client() {
         assert_eq!(refused(("AlterPartition", 0), "ErrorCode", 0, 1, 0).found(), []);
     }
