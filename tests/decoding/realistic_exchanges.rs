@@ -203,3 +203,16 @@ fn a_response_with_all_partitions_has_no_cursor() {
     assert!((response.partitions().len() as i64) < request.numbers("ResponsePartitionLimit")[0]);
     assert_eq!([request.values(&["Cursor"]), response.values(&["NextCursor"])], [["null"], ["null"]]);
 }
+
+#[test]
+fn acls_are_those_of_the_topic_in_the_filter() {
+    for api in ["DescribeAcls", "DeleteAcls"] {
+        for version in versions(api) {
+            for seed in SEEDS {
+                let [request, response] = Example::exchange(api, version, seed);
+                let asked = request.values(&["ResourceNameFilter"]);
+                assert_eq!((asked.len(), asked), (1, response.values(&["ResourceName"])), "{api} v{version}");
+            }
+        }
+    }
+}
