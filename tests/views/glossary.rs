@@ -139,6 +139,14 @@ fn terms_are_explained_and_a_type_comes_before_a_term() {
 }
 
 #[test]
+fn both_framings_of_snappy_are_explained() {
+    let text = crate::common::folded(&kdissect(&["types", "snappy"]).0);
+    let magic = b"\x82SNAPPY\0".map(|byte| format!("{byte:02x}")).join(" ");
+    assert!(text.contains("raw Snappy block") && text.contains(&magic), "{text}");
+    assert_eq!(kdissect(&["types", "xerial"]), kdissect(&["types", "snappy"]));
+}
+
+#[test]
 #[ignore = "slow"]
 fn the_commands_that_the_glossary_suggests_work() {
     let text = kdissect(&["types", "glossary"]).0;
