@@ -9,6 +9,7 @@ tools=(
     "Maven mvn maven"
     "OpenSSL openssl openssl"
     "tshark tshark tshark"
+    "kcat kcat kcat"
     "Chromium chromium chromium"
     "Node.js node nodejs"
     "Go go golang-go"
@@ -30,7 +31,7 @@ tools=(
     "WebAssembly clang clang"
     "C++ c++ g++"
 )
-python_modules=(DuckDB fastavro protobuf grpcio-tools confluent-kafka)
+python_modules=(DuckDB fastavro protobuf grpcio-tools confluent-kafka kafka-python)
 # Every machine that can build the tests has the memory and the disk space.
 known=("${python_modules[@]}" Kafka ../shared Linux memory disk)
 unavailable=()
@@ -60,9 +61,9 @@ dpkg -s rustc-web cargo-web rust-web-src lld >/dev/null 2>&1 ||
 # The packages are kept for the next run.
 packages="${XDG_CACHE_HOME:-$HOME/.cache}/kdissect/python"
 export PYTHONPATH="$packages${PYTHONPATH:+:$PYTHONPATH}"
-python3 -c "import duckdb, fastavro, grpc_tools, confluent_kafka.schema_registry.protobuf" 2>/dev/null ||
+python3 -c "import duckdb, fastavro, grpc_tools, kafka, confluent_kafka.schema_registry.protobuf" 2>/dev/null ||
     timeout 600 python3 -m pip install -q --upgrade --target "$packages" duckdb fastavro protobuf grpcio-tools \
-        'confluent-kafka[avro,protobuf,schemaregistry]' || unavailable+=("${python_modules[@]}")
+        'confluent-kafka[avro,protobuf,schemaregistry]' kafka-python || unavailable+=("${python_modules[@]}")
 
 if KAFKA_CLASSPATH=$(timeout 600 tests/kafka/classpath.sh); then
     export KAFKA_CLASSPATH

@@ -1,19 +1,28 @@
-//! The tour `broker` explains every byte of its responses, and they are enough for a real client.
+//! The tour `broker` explains every byte of its responses. They are those of `examples/toy_broker.rs`, which real
+//! clients accept.
 
 use std::collections::BTreeMap;
-use std::io::{self, Read, Write};
-use std::net::{TcpListener, TcpStream};
+use std::fs::{self, File};
+use std::io::{BufRead, BufReader, Read, Write};
+use std::net::{Shutdown, SocketAddr, TcpStream};
 use std::ops::Range;
-use std::process::Command;
-use std::sync::Arc;
-use std::thread;
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Stdio};
+use std::sync::LazyLock;
+use std::time::Duration;
 
-use kdissect::learn::tour::{BuiltinTour, Message, Part, Tour, find};
+use kdissect::learn::tour::{BuiltinTour, Message, Part, Span, Tour, find};
+use kdissect::protocol::decode::Decoder;
+use kdissect::protocol::encode::realistic;
+use kdissect::protocol::schema::Direction;
+use kdissect::protocol::tree::Tree;
+use tempfile::TempDir;
 
 use crate::common;
+use crate::common::program::{Run, kdissect};
 
-/// The places of the correlation id in a request and in a response.
-const REQUEST_ID: Range<usize> = 8..12;
+const ROOT: &str = env!("CARGO_MANIFEST_DIR");
+/// The place of the correlation id in a response.
 const RESPONSE_ID: Range<usize> = 4..8;
 
 fn tour() -> Tour {
@@ -43,7 +52,7 @@ fn shown_responses(tour: &Tour) -> BTreeMap<usize, Vec<u8>> {
 fn every_byte_of_every_response_is_shown_once_and_in_order() {
     let tour = tour();
     let shown = shown_responses(&tour);
-    assert_eq!(shown.len(), 8);
+    assert_eq!(shown.len(), 9);
     for (index, bytes) in &shown {
         assert_eq!(*bytes, tour.messages[*index].bytes, "message {}", index + 1);
     }
@@ -54,67 +63,234 @@ fn every_byte_of_every_response_is_shown_once_and_in_order() {
     }
 }
 
-/// A response of the mock broker, and how to recognize its request.
-struct Reply {
-    /// The API key and version.
-    api: Vec<u8>,
-    /// The bytes of the request that the response depends on.
-    subject: Vec<u8>,
-    response: Vec<u8>,
+/// The example, running on a free port.
+struct ToyBroker {
+    process: Child,
+    address: SocketAddr,
+    folder: TempDir,
 }
 
-fn replies(tour: &Tour, port: u16) -> Vec<Reply> {
-    let subjects = ["Topics[0].Name", "Topics[0].Partitions[0]", "TopicData"];
-    let mut replies = Vec::new();
-    for (index, mut response) in shown_responses(tour) {
-        let message = &tour.messages[index];
-        if let Some(node) = find(&message.tree, "Brokers[0].Port") {
-            response[range(message, node)].copy_from_slice(&i32::from(port).to_be_bytes());
-        }
-        let request = &tour.messages[message.request.unwrap()];
-        let subject = subjects.iter().find_map(|path| find(&request.tree, path));
-        let subject = subject.map_or(Vec::new(), |node| request.bytes[range(request, node)].to_vec());
-        replies.push(Reply { api: request.bytes[4..8].to_vec(), subject, response });
+impl ToyBroker {
+    fn start() -> ToyBroker {
+        // Without Cargo, it cannot use any crate.
+        static PROGRAM: LazyLock<PathBuf> = LazyLock::new(|| {
+            let folder = env!("CARGO_TARGET_TMPDIR");
+            let arguments = ["--edition=2024", "examples/toy_broker.rs", "--out-dir", folder];
+            Command::new("rustc").args(arguments).current_dir(ROOT).run().ok();
+            Path::new(folder).join("toy_broker")
+        });
+        let folder = TempDir::new().unwrap();
+        let log = File::create(folder.path().join("log")).unwrap();
+        let mut process =
+            Command::new(&*PROGRAM).arg("0").stdout(Stdio::piped()).stderr(log).spawn().unwrap();
+        let line = BufReader::new(process.stdout.take().unwrap()).lines().next().unwrap().unwrap();
+        let address = line.strip_prefix("listening on ").unwrap().parse().unwrap();
+        ToyBroker { process, address, folder }
     }
-    replies
+
+    /// Sends bytes on a new connection, and returns all that comes back.
+    fn send(&self, request: &[u8]) -> Vec<u8> {
+        let mut connection = TcpStream::connect(self.address).unwrap();
+        connection.set_read_timeout(Some(Duration::from_secs(120))).unwrap();
+        connection.write_all(request).unwrap();
+        // The broker may have closed the connection already.
+        _ = connection.shutdown(Shutdown::Write);
+        let mut response = Vec::new();
+        connection.read_to_end(&mut response).unwrap();
+        response
+    }
+
+    /// Sends a request, and returns a field of the response, which must be well-formed.
+    fn ask(&self, request: &[u8], path: &str) -> i64 {
+        let [key, version] = [4, 6].map(|at| i16::from_be_bytes([request[at], request[at + 1]]));
+        let response = self.send(request);
+        let mut tree = Tree::new();
+        let mut decoder = Decoder::new(common::catalogue());
+        common::decode(&mut decoder, (Direction::Response, key, version), &response, &mut tree);
+        assert!(tree.is_sound(), "API {key} v{version}");
+        let node = &tree.nodes[find(&tree, path).expect(path)];
+        let bytes = &response[node.start() as usize..node.stop() as usize];
+        bytes.iter().fold(0, |number, byte| number << 8 | i64::from(*byte))
+    }
 }
 
-fn serve(mut connection: TcpStream, replies: &[Reply]) -> io::Result<()> {
-    loop {
-        let mut size = [0; 4];
-        connection.read_exact(&mut size)?;
-        let mut request = size.to_vec();
-        request.resize(4 + u32::from_be_bytes(size) as usize, 0);
-        connection.read_exact(&mut request[4..])?;
-        let has = |part: &[u8]| part.is_empty() || request.windows(part.len()).any(|window| window == part);
-        let of_api = || replies.iter().filter(|reply| reply.api == request[4..8]);
-        // Depending on its timing, the client also asks for metadata without naming a topic.
-        let any_metadata = || of_api().find(|reply| reply.api[..2] == [0, 3]);
-        let reply = of_api().find(|reply| has(&reply.subject)).or_else(any_metadata);
-        let mut response = reply.expect("the tour has no response to a request").response.clone();
-        response[RESPONSE_ID].copy_from_slice(&request[REQUEST_ID]);
-        connection.write_all(&response)?;
+impl Drop for ToyBroker {
+    fn drop(&mut self) {
+        _ = self.process.kill();
+        _ = self.process.wait();
+    }
+}
+
+fn first_request<'t>(tour: &'t Tour, api: &str) -> &'t Message {
+    tour.messages.iter().find(|message| message.api == api).unwrap()
+}
+
+/// The bytes of a message with another value in an integer field.
+fn with_value(message: &Message, path: &str, value: i64) -> Vec<u8> {
+    let mut bytes = message.bytes.clone();
+    let field = &mut bytes[range(message, find(&message.tree, path).expect(path))];
+    let width = field.len();
+    field.copy_from_slice(&value.to_be_bytes()[8 - width..]);
+    bytes
+}
+
+#[test]
+#[ignore = "needs rustc"]
+fn the_responses_of_the_tour_are_those_of_the_example() {
+    let tour = tour();
+    let broker = ToyBroker::start();
+    assert!(broker.address.ip().is_loopback());
+    for response in tour.messages.iter().filter(|message| !message.is_request()) {
+        let expected = match response.api.as_str() {
+            "Metadata" => with_value(response, "Brokers[0].Port", broker.address.port().into()),
+            _ => response.bytes.clone(),
+        };
+        assert_eq!(
+            broker.send(&tour.messages[response.request.unwrap()].bytes),
+            expected,
+            "{}",
+            response.title()
+        );
     }
 }
 
 #[test]
-#[ignore = "needs Python and confluent-kafka"]
-fn a_real_client_writes_and_reads_with_the_responses_of_the_tour() {
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let address = listener.local_addr().unwrap();
-    let replies = Arc::new(replies(&tour(), address.port()));
-    thread::spawn(move || {
-        for connection in listener.incoming().flatten() {
-            let replies = Arc::clone(&replies);
-            thread::spawn(move || serve(connection, &replies));
+#[ignore = "needs rustc"]
+fn the_example_answers_the_versions_that_it_offers() {
+    let broker = ToyBroker::start();
+    let request = |api, version| {
+        let key = common::catalogue().find_api(api).unwrap().key;
+        realistic::frame(common::catalogue(), Direction::Request, key, version, 0).unwrap().unwrap()
+    };
+    for (api, versions) in [("ApiVersions", 0..=3), ("InitProducerId", 0..=2)] {
+        for version in versions {
+            assert_eq!(broker.ask(&request(api, version), "ErrorCode"), 0, "{api} v{version}");
         }
-    });
-    let client = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/kafka/tour/client.py");
-    let output = Command::new("python3").arg(client).arg(address.to_string()).output().unwrap();
+    }
+    for (api, version) in [("InitProducerId", 3), ("Metadata", 3), ("Metadata", 5), ("Heartbeat", 0)] {
+        assert!(broker.send(&request(api, version)).is_empty(), "{api} v{version}");
+    }
+}
+
+#[test]
+#[ignore = "needs rustc"]
+fn the_example_sets_offsets_and_reports_errors() {
+    let tour = tour();
+    let broker = ToyBroker::start();
+    let [metadata, produce, list_offsets, fetch] =
+        ["Metadata", "Produce", "ListOffsets", "Fetch"].map(|api| first_request(&tour, api));
+    let write = |field: &str, value| {
+        let request = with_value(produce, &format!("TopicData[0].PartitionData[0].{field}"), value);
+        broker.ask(&request, "Responses[0].PartitionResponses[0].ErrorCode")
+    };
+    assert_eq!(write("Index", 0), 3);
+    broker.send(&metadata.bytes);
+    assert_eq!([write("Index", 0), write("Index", 1)], [0, 3]);
+    for (field, value) in [("magic", 1), ("lastOffsetDelta", -1), ("batchLength", 60), ("batchLength", 62)] {
+        assert_eq!(write(&format!("Records.RecordBatch.{field}"), value), 87, "{field}");
+    }
+    assert!(broker.send(&with_value(produce, "Acks", 0)).is_empty());
+
+    let list = |timestamp, field: &str| {
+        let request = with_value(list_offsets, "Topics[0].Partitions[0].Timestamp", timestamp);
+        broker.ask(&request, &format!("Topics[0].Partitions[0].{field}"))
+    };
+    assert_eq!([list(-2, "Offset"), list(-1, "Offset"), list(1000, "ErrorCode")], [0, 2, 42]);
+
+    let read = |offset, field: &str| {
+        let request = with_value(fetch, "Topics[0].Partitions[0].FetchOffset", offset);
+        broker.ask(&request, &format!("Responses[0].Partitions[0].{field}"))
+    };
+    assert_eq!([0, 1].map(|offset| read(offset, "Records.RecordBatch.baseOffset")), [0, 1]);
+    assert_eq!([-1, 2, 3].map(|offset| read(offset, "ErrorCode")), [1, 0, 1]);
     assert_eq!(
-        String::from_utf8_lossy(&output.stdout),
+        broker.ask(&with_value(fetch, "MaxBytes", 1), "Responses[0].Partitions[0].Records.length"),
+        73
+    );
+}
+
+#[test]
+#[ignore = "needs rustc"]
+fn the_example_survives_truncated_and_damaged_requests() {
+    let tour = tour();
+    let broker = ToyBroker::start();
+    for api in ["ApiVersions", "Metadata", "InitProducerId", "Produce", "ListOffsets", "Fetch"] {
+        let request = &first_request(&tour, api).bytes;
+        assert!(!broker.send(request).is_empty(), "{api}");
+        for at in 0..request.len() {
+            assert!(broker.send(&request[..at]).is_empty(), "{api}");
+            if let Some(body) = request.get(4..at) {
+                broker.send(&[&(body.len() as u32).to_be_bytes()[..], body].concat());
+            }
+            for byte in [0x00, 0x7f, 0x80, 0xff] {
+                let mut damaged = request.clone();
+                damaged[at] = byte;
+                broker.send(&damaged);
+            }
+        }
+        assert!(!broker.send(request).is_empty(), "{api}");
+    }
+    let log = fs::read_to_string(broker.folder.path().join("log")).unwrap();
+    assert!(log.contains("truncated") && log.contains("too large") && !log.contains("panicked"), "{log}");
+}
+
+#[test]
+#[ignore = "needs rustc and kcat"]
+fn the_kcat_commands_of_the_tour_work() {
+    let broker = ToyBroker::start();
+    let mut printed = Vec::new();
+    for part in tour().steps.iter().flat_map(|step| &step.parts) {
+        let Part::Paragraph(spans) = part else { continue };
+        for span in spans {
+            if let Span::Code(command) = span
+                && command.contains("kcat -b 127.0.0.1:9092")
+            {
+                // By default, kcat waits only 5 s for metadata.
+                let command = command.replace("127.0.0.1:9092", &format!("{} -m 60", broker.address));
+                printed.push(Command::new("timeout").args(["120", "sh", "-c", &command]).run().ok());
+            }
+        }
+    }
+    assert_eq!(printed, ["", "", "hello\nagain\n"]);
+}
+
+#[test]
+#[ignore = "needs rustc, Python and confluent-kafka"]
+fn the_client_of_the_tour_writes_and_reads() {
+    let broker = ToyBroker::start();
+    let arguments = ["tests/kafka/tour/client.py", &broker.address.to_string()];
+    let ran = Command::new("python3").args(arguments).current_dir(ROOT).run();
+    assert_eq!(
+        ran.text(),
         "written: offset 0\nread: b'hello' at offset 0\nend: _PARTITION_EOF\nmissing: UNKNOWN_TOPIC_OR_PART\n",
         "{}",
-        String::from_utf8_lossy(&output.stderr)
+        ran.errors
     );
+}
+
+#[test]
+#[ignore = "needs rustc, kcat, Python, kafka-python, Java and Maven"]
+fn real_clients_write_three_batches_and_read_them_from_the_beginning() {
+    let scripts = Path::new(ROOT).join("tests/kafka");
+    let classpath = Command::new(scripts.join("classpath.sh")).run().ok();
+    let clients: [&[&str]; 3] = [
+        &["bash", "tour/three_batches.sh"],
+        &["python3", "tour/three_batches.py"],
+        &["java", "-cp", classpath.trim(), "tour/ThreeBatches.java"],
+    ];
+    for client in clients {
+        let name = client[0];
+        let broker = ToyBroker::start();
+        let capture = broker.folder.path().join("traffic.pcapng");
+        let mut proxy = kdissect(["proxy", &broker.address.to_string(), "--quiet", "--write"]);
+        let printed = proxy.arg(&capture).arg("--").args(client).current_dir(&scripts).run().ok();
+        assert!(printed.starts_with("0 a\n1 b\n2 c\n3 d\n4 e\n5 f\n"), "{name}: {printed}");
+
+        let produced = kdissect(["list", "--api", "Produce"]).arg(&capture).run().ok();
+        let batches = [" 2 records in ", " 1 record in ", " 3 records in "];
+        assert_eq!(batches.map(|batch| produced.matches(batch).count()), [1; 3], "{name}: {produced}");
+
+        let checked = kdissect(["check", "--fail-on", "error"]).arg(&capture).run();
+        assert_eq!(checked.status, 0, "{name}: {}{}", checked.text(), checked.errors);
+    }
 }

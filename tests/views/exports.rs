@@ -226,10 +226,13 @@ fn a_figure_has_a_named_box_for_each_field() {
 
 #[test]
 fn a_figure_of_a_hundred_bytes_fits_a_slide() {
-    let capture = concat!(env!("CARGO_MANIFEST_DIR"), "/src/learn/tour/captures/librdkafka_one_record.pcap");
-    // The Fetch request has 97 bytes, and the Produce request 121.
-    for message in ["17", "9"] {
-        let svg = figure(&["--message", message, capture]);
+    // Requests of librdkafka: Fetch v16 with 97 bytes, and Produce v10 with 121.
+    let fetch = "AAAAXQABABAAAAACAAZyZWFkZXIAAAAB9AAAAAEDIAAAAQAAAAD/////AlWKOKeIy0Fqtqh/dF2vHfQC\
+                 AAAAAAAAAAAAAAAAAAAAAP///////////////wAQAAAAAAEBAA==";
+    let produce = "AAAAdQAAAAoAAAADAAZ3cml0ZXIAAP//AAB1MAIKZ3JlZXRpbmdzAgAAAABKAAAAAAAAAAAAAAA9AAAAAALg1acX\
+                   AAAAAAAAAAABm42ZaQAAAAGbjZlpAAAAAAAAAAACAAAAAAAAAAAAARYAAAABCmhlbGxvAAAAAA==";
+    for request in [fetch, produce] {
+        let svg = figure(&["--base64", request]);
         let [width, height] = ["width", "height"]
             .map(|name| matches(&format!(" {name}=\"([0-9]+)\""), &svg)[0].parse::<usize>().unwrap());
         assert!(height * 16 <= width * 9 && height * 3 > width, "{width} by {height}");

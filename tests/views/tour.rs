@@ -203,7 +203,7 @@ fn numbers_are_those_in_the_bytes_of_the_samples() {
             OWN_CAPTURE,
             &[
                 (2, "size", number, "so the size is {}."),
-                (19, "MaxWaitMs", number, "no longer than {} ms."),
+                (21, "MaxWaitMs", number, "no longer than {} ms."),
                 (33, "ErrorCode", number, "the error code {}, UNSUPPORTED_VERSION"),
             ],
         ),
@@ -539,5 +539,5 @@ fn markdown_has_the_steps_the_excerpts_and_the_exercises() {
         assert_eq!(["## ", "### ", "```text", "```"].map(count), expected, "{}", tour.name);
     }
     let markdown = printed(&["tour", "broker", "--format", "markdown"]);
-    assert!(markdown.contains("**long polling**") && markdown.contains("\n0000 00 00 00 2f "), "{markdown}");
+    assert!(markdown.contains("**long polling**") && markdown.contains("\n0000 00 00 00 36 "), "{markdown}");
 }

@@ -6,7 +6,7 @@ They write one record, read it back, and look up a topic that does not exist.
 
 import sys
 
-from confluent_kafka import Consumer, KafkaError, Message, Producer, TopicPartition
+from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, Message, Producer, TopicPartition
 
 TOPIC = "greetings"
 TIMEOUT_SECONDS = 30
@@ -36,7 +36,7 @@ def read(address: str) -> None:
             "check.crcs": True,
         }
     )
-    consumer.assign([TopicPartition(TOPIC, 0, 0)])
+    consumer.assign([TopicPartition(TOPIC, 0, OFFSET_BEGINNING)])
     while message := consumer.poll(TIMEOUT_SECONDS):
         if error := message.error():
             print("end:", error.name())
