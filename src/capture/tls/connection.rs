@@ -218,6 +218,10 @@ impl TlsConnection {
         shared: &mut Decryption,
         out: Out<'_>,
     ) {
+        // Its session can have been logged after the start, but before the first packet.
+        if self.is_joined && shared.log.is_growing && self.received(flow) == 0 {
+            shared.log.refresh();
+        }
         self.sides[flow.index()].received += bytes.len() as u64;
         shared.budget.earn(bytes.len());
         shared.log.search.earn(bytes.len());
@@ -300,8 +304,7 @@ impl TlsConnection {
             return;
         }
         shared.log.refresh();
-        let has_secrets = shared.log.has(&self.client_random);
-        if !has_secrets && !is_last {
+        if !self.has_secrets(&shared.log) && !is_last {
             return;
         }
         self.may_wait = !is_last;

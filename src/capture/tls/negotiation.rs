@@ -157,11 +157,11 @@ impl TlsConnection {
             // The session is found by trying secrets.
             return self.sides.iter_mut().for_each(|side| side.phase = Phase::Joined);
         }
+        if self.reason.is_none() && self.waits(log) {
+            self.waiting = Some(Vec::new());
+            return;
+        }
         if self.reason.is_none() && !log.has(&self.client_random) {
-            if self.waits(log) {
-                self.waiting = Some(Vec::new());
-                return;
-            }
             self.reason = Some(Reason::NoSecrets(beginning(&self.client_random)));
         }
         if self.reason.is_some() {
@@ -177,13 +177,25 @@ impl TlsConnection {
         }
     }
 
-    /// Whether secrets can still be added to the log. Reads what was added.
+    /// Whether secrets are missing that can still be added to the log. Reads what was added.
     fn waits(&self, log: &mut KeyLog) -> bool {
-        if !self.may_wait || !log.is_growing {
+        if !self.may_wait || !log.is_growing || self.has_secrets(log) {
             return false;
         }
         log.refresh();
-        !log.has(&self.client_random)
+        !self.has_secrets(log)
+    }
+
+    /// Whether the log has the secrets for the data of both sides. Those of TLS 1.3 are logged one by one during the
+    /// handshake, and the last line can still be incomplete.
+    pub(super) fn has_secrets(&self, log: &KeyLog) -> bool {
+        if self.parameters.version != TLS_1_3 {
+            return self.master(log).is_some();
+        }
+        [SecretKind::ClientTraffic, SecretKind::ServerTraffic].into_iter().all(|kind| {
+            log.secret(&self.client_random, kind)
+                .is_some_and(|secret| secret.len() >= self.suite().hash().length())
+        })
     }
 
     /// Uses the keys of a stage of TLS 1.3, or those of a later one if its secret was not logged.
@@ -252,15 +264,13 @@ impl TlsConnection {
         }
         if self.reason.is_none() {
             let log = &mut shared.log;
-            let mut master = self.master(log);
-            if master.is_none() && self.waits(log) {
+            if self.waits(log) {
                 // The record is read again when the secret is there.
                 let bytes = vec![20, 3, 3, 0, 1, 1];
                 self.waiting = Some(vec![Waiting { flow, bytes, packet }]);
                 return;
             }
-            master = master.or_else(|| self.master(log));
-            match master.and_then(|master| Some((self.protections(&master)?, master))) {
+            match self.master(log).and_then(|master| Some((self.protections(&master)?, master))) {
                 Some(([client, server], master)) => {
                     log.set_used(&self.client_random);
                     if !self.offered[0].is_empty() {

@@ -320,3 +320,40 @@ fn authentication_after_the_handshake_changes_no_keys() {
         assert!(found.gaps.is_empty() && found.reasons.is_empty(), "{found:?}");
     }
 }
+
+#[test]
+fn secrets_can_be_logged_at_any_time_of_a_live_connection() {
+    use std::io::Write;
+    for (version, suite) in [(0x0304, 0x1302), (0x0303, 0xc02f)] {
+        let mut peer = Peer::new(version, suite);
+        let mut records = peer.handshake();
+        let (sent, more) = exchange(&mut peer, 20, &mut Rng::with_seed(seed()));
+        records.extend(more);
+        let lines = peer.key_log();
+        for bytes_per_record in [lines.len(), lines.len() - 33, 200, 50] {
+            let mut file = tempfile::NamedTempFile::new().unwrap();
+            let mut shared = Decryption::default();
+            shared.log.add("keys".to_owned(), Box::new(file.reopen().unwrap()));
+            shared.log.is_growing = true;
+            let mut pieces = lines.as_bytes().chunks(bytes_per_record);
+            let mut connection = TlsConnection::new(false);
+            let mut found = [Vec::new(), Vec::new()];
+            for (side, record) in &records {
+                connection.data(
+                    Flow::BOTH[*side],
+                    record,
+                    PacketRef::new(1, None),
+                    false,
+                    &mut shared,
+                    &mut |event| {
+                        if let Event::Data { flow, bytes, .. } = event {
+                            found[flow.index()].extend_from_slice(bytes);
+                        }
+                    },
+                );
+                file.write_all(pieces.next().unwrap_or_default()).unwrap();
+            }
+            assert_eq!(found, sent, "{version:#x} {bytes_per_record}");
+        }
+    }
+}
