@@ -5,6 +5,7 @@ use super::alert::Alert;
 use super::content_type::{ALERT, APPLICATION_DATA, CHANGE_CIPHER_SPEC, HANDSHAKE};
 use super::identify::Attempt;
 use super::key_log::{KeyLog, Random};
+use super::limited_search::LimitedSearch;
 use super::parameters::{Parameters, Reason};
 use super::protection::{Budget, Content, HEADER, Record};
 use super::side::{MAX_BODY, Phase, Side, Stage};
@@ -124,6 +125,7 @@ pub struct TlsConnection {
     is_joined: bool,
     /// Segments whose sender had already received data of the other direction that is still to come.
     ahead: Vec<Waiting>,
+    search: LimitedSearch,
 }
 
 impl TlsConnection {
@@ -147,6 +149,7 @@ impl TlsConnection {
             may_wait: true,
             is_joined,
             ahead: Vec::new(),
+            search: LimitedSearch::default(),
         }
     }
 
@@ -223,6 +226,9 @@ impl TlsConnection {
             shared.log.refresh();
         }
         self.sides[flow.index()].received += bytes.len() as u64;
+        if !self.has_client_hello() {
+            self.search.see(flow, bytes);
+        }
         shared.budget.earn(bytes.len());
         shared.log.search.earn(bytes.len());
         // The keys depend on the messages of both sides.
@@ -290,6 +296,9 @@ impl TlsConnection {
     pub fn finish(&mut self, shared: &mut Decryption, out: Out<'_>) {
         self.end(Flow::Forward, shared, out);
         self.end(Flow::Backward, shared, out);
+        if matches!(self.parameters.version, 0 | TLS_1_3) {
+            self.search.report(&shared.log);
+        }
         if self.has_server_hello || self.sides.iter().all(|side| side.received > 0) {
             if !self.has_server_hello && !self.is_established && self.reason.is_none() {
                 self.reason = Some(Reason::Incomplete);
@@ -582,12 +591,7 @@ impl TlsConnection {
         let reason = if has_opened {
             Reason::Authentication { by_client, record, count: None }
         } else if !self.has_client_hello() {
-            if log.unused().nth(super::identify::ALWAYS_TRIED).is_some() {
-                log.budget.report_limit(
-                    "on TLS connections without a handshake, some secrets were only tried with AES-GCM",
-                    "use a --keylog with fewer sessions",
-                );
-            }
+            self.search.fail(log);
             Reason::Joined
         } else if !log.has(&self.client_random) {
             Reason::NoSecrets(random)

@@ -23,6 +23,7 @@ mod hello;
 mod host_names;
 mod identify;
 mod key_log;
+mod limited_search;
 mod mac;
 mod negotiation;
 mod parameters;

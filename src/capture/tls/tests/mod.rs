@@ -357,3 +357,23 @@ fn secrets_can_be_logged_at_any_time_of_a_live_connection() {
         }
     }
 }
+
+#[test]
+fn a_shorter_key_log_is_advised_only_if_it_can_help() {
+    let is_advised = |version, suite, label: &str| {
+        let mut peer = Peer::new(version, suite);
+        peer.handshake();
+        let mut shared = Decryption::default();
+        let others =
+            String::from_iter((1..20).map(|number| format!("{label} {number:064x} {number:096x}\n")));
+        shared.log.add_text("keys", others.as_bytes());
+        let mut connection = TlsConnection::new(true);
+        let record = peer.record(0, 23, b"a request");
+        connection.data(Flow::Forward, &record, PacketRef::new(1, None), false, &mut shared, &mut |_| {});
+        connection.finish(&mut shared, &mut |_| {});
+        !shared.log.budget.incomplete().is_empty()
+    };
+    assert!(is_advised(0x0304, 0x1303, "CLIENT_TRAFFIC_SECRET_0"));
+    assert!(!is_advised(0x0303, 0xc02f, "CLIENT_TRAFFIC_SECRET_0"));
+    assert!(!is_advised(0x0303, 0xcca8, "CLIENT_RANDOM"));
+}
