@@ -247,6 +247,11 @@ impl<O: Sink> Conversation<O> {
         }
     }
 
+    /// Sends a TLS record with data that cannot be decrypted.
+    pub fn send_encrypted(&mut self, port: u16, from_client: bool) {
+        self.send(port, from_client, &[&[23, 3, 3, 0, 80][..], &[0xa7; 80]].concat());
+    }
+
     /// Opens a connection.
     pub fn connect(&mut self, port: u16) {
         self.connect_over(port, 0);

@@ -102,6 +102,8 @@ pub struct SessionConnection {
     pub recognition: Option<Box<Recognition>>,
     /// The direction of requests, if known.
     client: Option<Flow>,
+    /// The direction that stands for it until then. At first, it is that of the first segment.
+    pub presumed_client: Flow,
     /// Whether the user declared the port to be Kafka's.
     pub is_forced: bool,
     /// Whether a frame has been found.
@@ -151,6 +153,7 @@ impl SessionConnection {
             flows: Flows::default(),
             recognition: Some(Box::new(Recognition::new(&opening, is_broker))),
             client: None,
+            presumed_client: Flow::Forward,
             is_forced: false,
             has_frames: false,
             is_foreign: false,
@@ -205,10 +208,10 @@ impl SessionConnection {
         self.client.get_or_insert(client);
     }
 
-    /// The direction of requests. Until that is known, the sender of the first segment counts as the client.
+    /// The direction of requests, known or presumed.
     #[inline]
     pub fn client_flow(&self) -> Flow {
-        self.client.unwrap_or(Flow::Forward)
+        self.client.unwrap_or(self.presumed_client)
     }
 
     /// The direction of responses.

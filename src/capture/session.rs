@@ -4,7 +4,7 @@
 //!
 //! | Step | Modules | Job |
 //! |---|---|---|
-//! | streams | `streams`, `tls`, `gaps` | receives data and gaps, and decrypts TLS |
+//! | streams | `streams`, `tls`, `tls_servers`, `gaps` | receives data and gaps, and decrypts TLS |
 //! | recognition | `recognition` | buffers data until it is known to be Kafka, and which side is the client |
 //! | order | `event_queue`, `events` | holds later events back meanwhile, so that messages keep their order |
 //! | frames | `frames`, `responses` | receives frames, and lets early responses wait for their requests |
@@ -33,6 +33,7 @@ mod streams;
 #[cfg(test)]
 mod tests;
 mod tls;
+mod tls_servers;
 mod whole_messages;
 
 pub use settings::{KeptSummaries, Settings};

@@ -253,4 +253,26 @@ mod tests {
         let Table::Connections(rows) = talk.table() else { panic!("another table") };
         assert_eq!(rows.iter().map(|row| row.counts.missing).collect::<Vec<_>>(), [300, 0]);
     }
+
+    #[test]
+    fn the_broker_of_an_encrypted_connection_need_not_send_second() {
+        // A given port, a usual one, a low one, and one that only its other connection shows.
+        let cases: [(u16, &[u16]); 4] =
+            [(9092, &[2000]), (9093, &[2000]), (31000, &[39092]), (60000, &[50000, 50001])];
+        for (broker, clients) in cases {
+            for is_client_first in [true, false] {
+                let mut talk = counted(TableKind::Connection);
+                talk.broker = (2, broker);
+                for &port in clients {
+                    talk.join_midway(port);
+                    talk.send(port, is_client_first, &[0xa7; 300]);
+                    talk.send_encrypted(port, is_client_first);
+                    talk.acknowledge(port, !is_client_first, 512);
+                }
+                let Table::Connections(rows) = talk.table() else { panic!("another table") };
+                let found = Vec::from_iter(rows.iter().map(|row| row.counts.ends.unwrap()[1].port()));
+                assert_eq!(found, vec![broker; clients.len()]);
+            }
+        }
+    }
 }

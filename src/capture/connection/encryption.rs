@@ -5,7 +5,7 @@ use super::record_packets::RecordPackets;
 use crate::capture::Time;
 use crate::capture::handshake::{FailedHandshake, Handshake};
 use crate::capture::tcp::{Flow, PacketRef};
-use crate::capture::tls::content_type::HANDSHAKE;
+use crate::capture::tls::content_type::{APPLICATION_DATA, HANDSHAKE};
 use crate::capture::tls::handshake::CLIENT_HELLO;
 use crate::capture::tls::{self, Hello, HostNames, TlsConnection};
 
@@ -127,6 +127,7 @@ impl SessionConnection {
         self.encryption.is_used = true;
         self.set_foreign();
         let hello = self.encryption.gather_hello(flow, bytes)?;
+        self.assume_client(if hello.is_client { flow } else { flow.other() });
         if hello.is_client {
             self.encryption.client_hello = Some(ClientHello { flow, packet });
         }
@@ -140,9 +141,17 @@ impl SessionConnection {
         (server.has_begun && !server.has_data).then_some(hello)
     }
 
-    /// Whether bytes are the first of a direction, and a TLS record.
+    /// Whether bytes are the first TLS record of a direction.
     fn begins_with_tls(&self, flow: Flow, bytes: &[u8]) -> bool {
-        // On a port that the user has declared to be Kafka's, only a handshake is convincing.
-        !self.flows[flow].has_data && tls::is_tls(bytes) && (!self.is_forced || bytes[0] == HANDSHAKE)
+        if !tls::is_tls(bytes) {
+            return false;
+        }
+        if !self.opening.client_is_known && !self.has_frames && !self.encryption.is_used {
+            // A capture can begin within a record, but also within megabytes of compressed batches. So later segments
+            // must have the usual version and length.
+            return !self.flows[flow].has_data || matches!(bytes, [APPLICATION_DATA, 3, 3, 0..=0x40, ..]);
+        }
+        // On a port that the user has declared to be Kafka's, a new connection must begin with a handshake.
+        !self.flows[flow].has_data && (!self.is_forced || bytes[0] == HANDSHAKE)
     }
 }

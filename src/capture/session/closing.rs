@@ -20,9 +20,6 @@ impl StreamHandler<'_, '_> {
             self.with_framer(&mut conn, flow, |framer, frames| framer.end(frames));
         }
         self.state.release(&mut conn, ReleaseCondition::All, self.output);
-        if conn.had_only_other_data() {
-            self.state.foreign_connections += 1;
-        }
         // The responses and the end of the connection can have fallen into a blackout.
         let last_asked = conn.exchange.pending().last().and_then(|request| request.end);
         if conn.end.is_none() && self.state.flaws.silences.has_blackout_since(last_asked) {
@@ -31,6 +28,9 @@ impl StreamHandler<'_, '_> {
 
         let is_for_broker = self.is_meant_for_broker(&conn);
         let closed = conn.closed(is_for_broker || self.state.brokers.is_expected_at(conn.broker()));
+        if conn.had_only_other_data() && !(closed.is_encrypted && closed.is_kafka_port) {
+            self.state.foreign_connections += 1;
+        }
         if closed.is_kafka_port {
             self.state.flaws.missing.add_connection(conn.number, conn.lacks_so_far());
         }

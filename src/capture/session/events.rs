@@ -7,7 +7,7 @@ use crate::capture::dropped::Loss;
 use crate::capture::missing::Lack;
 use crate::capture::note::CaptureNote;
 use crate::capture::recognition::{ReleasedSegment, Urgency};
-use crate::capture::tcp::{ConnectionId, Flow, PacketRef, StreamPosition, TcpNote};
+use crate::capture::tcp::{ConnectionId, PacketRef, StreamPosition, TcpNote};
 use crate::capture::{GapKind, Period};
 
 impl SessionState<'_> {
@@ -177,7 +177,7 @@ impl StreamHandler<'_, '_> {
                     packet: packet.number,
                 });
             }
-            if let Some(hello) = read_hello(conn, position.flow, bytes, packet) {
+            if let Some(hello) = self.state.read_hello(conn, position.flow, bytes, packet) {
                 self.output.see_note(&hello);
             }
             conn.before_data(position.flow, position.is_ahead, packet);
@@ -199,16 +199,4 @@ impl StreamHandler<'_, '_> {
         }
         self.feed(conn, flow, bytes, packet);
     }
-}
-
-/// Detects TLS. Returns a note once the hello is complete.
-pub(super) fn read_hello(
-    conn: &mut SessionConnection,
-    flow: Flow,
-    bytes: &[u8],
-    packet: PacketRef,
-) -> Option<CaptureNote> {
-    let hello = conn.read_hello(flow, bytes, packet)?;
-    let (from, to) = conn.endpoints(flow);
-    Some(CaptureNote::Tls { connection: conn.number, from, to, hello })
 }

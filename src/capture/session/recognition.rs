@@ -2,7 +2,6 @@
 
 use super::StreamHandler;
 use super::event_queue::{Event, Queued};
-use super::events::read_hello;
 use super::state::UndecidedConnection;
 use crate::capture::connection::SessionConnection;
 use crate::capture::framing::{Plausibility, are_frames, boundary};
@@ -43,7 +42,7 @@ impl StreamHandler<'_, '_> {
         bytes: &[u8],
         packet: PacketRef,
     ) -> bool {
-        if let Some(hello) = read_hello(conn, position.flow, bytes, packet) {
+        if let Some(hello) = self.state.read_hello(conn, position.flow, bytes, packet) {
             self.report(hello);
         }
         // TLS data is not buffered.

@@ -8,6 +8,7 @@ use super::connections::Connections;
 use super::decoding::MessageDecoder;
 use super::event_queue::EventQueue;
 use super::rules::RuleState;
+use super::tls_servers::TlsServers;
 use crate::capture::brokers::Brokers;
 use crate::capture::connection::SessionConnection;
 use crate::capture::dropped::Dropped;
@@ -36,6 +37,7 @@ pub(super) struct SessionState<'c> {
     pub other_traffic: OtherTraffic,
     /// Known endpoints of brokers.
     pub brokers: Brokers,
+    pub tls_servers: TlsServers,
     pub translations: Translations,
     /// The secrets of TLS sessions, if any were given.
     pub tls: Option<Box<Decryption>>,
@@ -137,6 +139,7 @@ impl<'c> SessionState<'c> {
             foreign_connections: 0,
             other_traffic: OtherTraffic::default(),
             brokers: Brokers::new(budget),
+            tls_servers: TlsServers::new(budget),
             translations: Translations::default(),
             tls: None,
             waits: Waits::default(),

@@ -19,7 +19,7 @@ const UNKNOWN_LENGTH: u64 = 1 << 33;
 /// Creates the note about the end of a TLS connection whose parameters were reported.
 pub(super) fn tls_end(conn: &SessionConnection) -> Option<CaptureNote> {
     let tls = conn.encryption.tls.as_ref().filter(|tls| tls.is_established())?;
-    let client = tls.client().unwrap_or(Flow::Forward);
+    let client = tls.client().unwrap_or(conn.client_flow());
     let flows = [client, client.other()];
     // The connection may not be Kafka, so that its sides are only known by TLS.
     let by = |flow: Flow| if flow == client { Side::Client } else { Side::Broker };
@@ -52,6 +52,38 @@ impl Session<'_> {
 }
 
 impl SessionState<'_> {
+    /// Detects TLS that is not decrypted. Returns a note once a hello is complete.
+    pub(super) fn read_hello(
+        &mut self,
+        conn: &mut SessionConnection,
+        flow: Flow,
+        bytes: &[u8],
+        packet: PacketRef,
+    ) -> Option<CaptureNote> {
+        let was_known = conn.encryption.is_used;
+        let hello = conn.read_hello(flow, bytes, packet);
+        if conn.encryption.is_used && !was_known {
+            self.add_tls_connection(conn);
+        }
+        let hello = hello?;
+        let (from, to) = conn.endpoints(flow);
+        Some(CaptureNote::Tls { connection: conn.number, from, to, hello })
+    }
+
+    fn add_tls_connection(&mut self, conn: &mut SessionConnection) {
+        if !conn.is_forced {
+            self.tls_servers.add(&conn.opening, &self.brokers);
+        }
+        self.presume_sides(conn);
+    }
+
+    /// Chooses the client of a TLS connection by all that is known so far.
+    fn presume_sides(&self, conn: &mut SessionConnection) {
+        let by_secrets = conn.encryption.tls.as_ref().and_then(|tls| tls.client());
+        conn.presumed_client =
+            by_secrets.unwrap_or_else(|| self.tls_servers.client_of(&conn.opening, &self.brokers));
+    }
+
     /// Passes on the notes about key logs.
     pub(super) fn report_key_log(&mut self, output: &mut dyn SessionSink) {
         for note in self.tls.iter_mut().flat_map(|tls| tls.log.take_notes()) {
@@ -120,6 +152,7 @@ impl StreamHandler<'_, '_> {
         }
         conn.encryption.tls = Some(Box::new(TlsConnection::new(bytes[0] != HANDSHAKE)));
         conn.encryption.is_used = true;
+        self.state.add_tls_connection(conn);
         true
     }
 
@@ -132,6 +165,7 @@ impl StreamHandler<'_, '_> {
     ) {
         let Some(mut tls) = conn.encryption.tls.take() else { return };
         let Some(mut shared) = self.state.tls.take() else { return };
+        tls.presumed_client = conn.client_flow();
         work(&mut tls, &mut shared, &mut |event| self.tls_event(conn, position, event));
         // The gap itself is reported when its length is known.
         conn.flows[position.flow].has_gap |= tls.is_incomplete(position.flow);
@@ -153,6 +187,9 @@ impl StreamHandler<'_, '_> {
 
     /// Processes the end of a connection.
     pub(super) fn finish_tls(&mut self, conn: &mut SessionConnection, connection: ConnectionId) {
+        if conn.encryption.is_used {
+            self.state.presume_sides(conn);
+        }
         let position = StreamPosition { connection, flow: Flow::Forward, offset: 0, is_ahead: false };
         self.with_tls(conn, position, |tls, shared, out| tls.finish(shared, out));
     }

@@ -105,6 +105,8 @@ pub struct TlsConnection {
     pub(super) sides: [Side; 2],
     /// The direction of the client, once it is known.
     pub(super) client: Option<Flow>,
+    /// The direction that stands for it in events until then.
+    pub(crate) presumed_client: Flow,
     pub(super) client_random: Random,
     pub(super) server_random: Random,
     /// The session id and the ticket that the client wants to resume.
@@ -135,6 +137,7 @@ impl TlsConnection {
         TlsConnection {
             sides: [Side::new(phase()), Side::new(phase())],
             client: None,
+            presumed_client: Flow::Forward,
             client_random: [0; 32],
             server_random: [0; 32],
             offered: Default::default(),
@@ -514,7 +517,7 @@ impl TlsConnection {
 
     /// Updates the state of a direction after a record was decrypted.
     fn proceed(&mut self, flow: Flow, opened: &Opened, out: Out<'_>) {
-        let client = self.client.unwrap_or(Flow::Forward);
+        let client = self.client.unwrap_or(self.presumed_client);
         let side = &mut self.sides[flow.index()];
         let is_first = !side.has_data && opened.sequence == 0;
         let is_data = matches!(side.phase, Phase::Sealed(_, Stage::Application));
@@ -575,7 +578,7 @@ impl TlsConnection {
     /// Reports the parameters of the connection once.
     pub(super) fn establish(&mut self, out: Out<'_>) {
         if !std::mem::replace(&mut self.is_established, true) {
-            let client = self.client.unwrap_or(Flow::Forward);
+            let client = self.client.unwrap_or(self.presumed_client);
             out(Event::Established { client, parameters: &self.parameters, reason: self.reason.clone() });
         }
     }
@@ -608,7 +611,7 @@ impl TlsConnection {
             }
         }
         if self.is_established {
-            out(Event::Unreadable { client: self.client.unwrap_or(Flow::Forward), reason });
+            out(Event::Unreadable { client: self.client.unwrap_or(self.presumed_client), reason });
         } else {
             self.reason = Some(reason);
             self.establish(out);
