@@ -23,6 +23,8 @@ pub struct ClosedConnection {
     pub is_kafka: bool,
     /// Whether it used TLS, and none of its data was decrypted.
     pub is_encrypted: bool,
+    /// Whether it began a TLS handshake, and had no application data.
+    pub has_only_tls_handshake: bool,
     /// The side that ended it, with the time since the first packet. `None` if it was open at the end of the
     /// capture.
     pub end: Option<ConnectionEnd>,
@@ -52,9 +54,10 @@ pub struct ClosedConnection {
 }
 
 impl ClosedConnection {
-    /// Whether both sides have sent TLS data that was not decrypted.
+    /// Whether it can have had messages in TLS records that were not decrypted.
     pub(crate) fn hides_messages(&self) -> bool {
-        self.is_encrypted && self.failed_handshake.is_none() && self.has_data == [true; 2]
+        let is_established = self.has_data == [true; 2] || !self.has_handshake;
+        self.is_encrypted && is_established && self.failed_handshake.is_none() && !self.has_only_tls_handshake
     }
 
     /// The time of the first FIN or RST.

@@ -1,5 +1,5 @@
-//! Whether a TLS handshake failed, from what can be read without secrets: the headers of records, unencrypted alerts,
-//! and before TLS 1.3 the certificate.
+//! Whether a TLS handshake failed and whether data followed, from what can be read without secrets: the headers of
+//! records, unencrypted alerts, and before TLS 1.3 the certificate.
 
 use std::fmt;
 
@@ -37,7 +37,7 @@ const HEADER: usize = 5;
 /// The lengths of an encrypted alert in TLS 1.3: without padding, and with that of Java. Finished is longer.
 const ALERT_LENGTHS: [usize; 2] = [19, 35];
 
-/// Follows a connection from its ClientHello to the end of the handshake.
+/// Follows a connection from its ClientHello to the first data of the client.
 pub(super) struct Handshake {
     client: Flow,
     sides: [Records; 2],
@@ -48,7 +48,12 @@ pub(super) struct Handshake {
     /// Whether the ClientHello has a server name.
     pub has_server_name: Option<bool>,
     failure: Option<FailedHandshake>,
+    /// Whether it can no longer fail.
     is_over: bool,
+    /// Whether the next encrypted record of the client belongs to the handshake, as in TLS 1.3.
+    awaits_finished: bool,
+    /// Whether the client can have sent application data.
+    pub may_have_data: bool,
     /// The end of the validity of the broker's certificate.
     pub certificate_expiry: Option<Time>,
     pub certificate_names: Option<HostNames>,
@@ -76,6 +81,8 @@ impl Handshake {
             has_server_name: None,
             failure: None,
             is_over: false,
+            awaits_finished: false,
+            may_have_data: false,
             certificate_expiry: None,
             certificate_names: None,
         }
@@ -89,7 +96,7 @@ impl Handshake {
 
     /// Whether there will be nothing to report.
     pub fn has_succeeded(&self) -> bool {
-        self.is_over && self.failure.is_none()
+        self.is_over && self.may_have_data && self.failure.is_none()
     }
 
     /// The result at the end of the connection. `tls` may have decrypted the alert.
@@ -100,8 +107,14 @@ impl Handshake {
         alert.map_or(has_ended, is_fatal).then_some(FailedHandshake { by, alert })
     }
 
-    /// Stops reading, since the handshake is over or bytes are missing. Only a certain failure remains.
+    /// Stops reading, since bytes are missing or not TLS.
     pub fn stop(&mut self) {
+        self.may_have_data = true;
+        self.conclude();
+    }
+
+    /// Ends the handshake. Only a certain failure remains.
+    fn conclude(&mut self) {
         self.is_over = true;
         self.failure.take_if(|failure| failure.alert.is_none());
     }
@@ -109,7 +122,7 @@ impl Handshake {
     /// Reads the next bytes of a direction.
     pub fn data(&mut self, flow: Flow, mut bytes: &[u8]) {
         let side = if flow == self.client { Side::Client } else { Side::Broker };
-        while !bytes.is_empty() && !self.is_over {
+        while !(bytes.is_empty() || self.is_over && self.may_have_data) {
             let records = &mut self.sides[side as usize];
             let header = record::header(&records.beginning)
                 .ok()
@@ -132,6 +145,9 @@ impl Handshake {
             if kind == HANDSHAKE && side == Side::Client && self.has_server_name.is_none() {
                 self.read_hello(own);
             }
+            if kind == APPLICATION_DATA && side == Side::Client && !self.awaits_finished {
+                self.may_have_data |= !ALERT_LENGTHS.contains(&length);
+            }
             if is_complete {
                 self.record(side, kind, length);
             }
@@ -153,10 +169,14 @@ impl Handshake {
         let alert = Alert::read(&records.beginning);
         records.beginning.clear();
         records.at = 0;
+        if kind == APPLICATION_DATA {
+            self.awaits_finished = by == Side::Broker && !has_client_finished && !self.is_over;
+        }
         match kind {
+            _ if self.is_over => {}
             ALERT if alert.is_some_and(is_fatal) => {
                 self.failure = Some(FailedHandshake { by, alert });
-                self.stop();
+                self.conclude();
             }
             ALERT if alert.is_some() => {}
             CHANGE_CIPHER_SPEC => records.has_changed_cipher = true,
@@ -174,7 +194,7 @@ impl Handshake {
             {
                 records.has_encrypted = true;
             }
-            _ => self.stop(),
+            _ => self.conclude(),
         }
     }
 
@@ -200,4 +220,31 @@ pub(super) fn expiry(certificate: &Certificate) -> Option<Time> {
 
 fn is_fatal(alert: Alert) -> bool {
     !alert.is_warning && !alert.is_close()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_records_after_the_finished_of_the_client_can_be_data() {
+        let client = |kind, length| (Flow::Forward, kind, length);
+        let broker = |kind, length| (Flow::Backward, kind, length);
+        let may_have_data = |records: &[(Flow, u8, u8)]| {
+            let mut handshake = Handshake::new(Flow::Forward);
+            for &(flow, kind, length) in records {
+                handshake.data(flow, &[vec![kind, 3, 3, 0, length], vec![9; length.into()]].concat());
+            }
+            handshake.may_have_data
+        };
+        let hellos = [client(HANDSHAKE, 90), broker(HANDSHAKE, 90)];
+        let old = [client(CHANGE_CIPHER_SPEC, 1), client(HANDSHAKE, 40), broker(HANDSHAKE, 40)];
+        let new =
+            [broker(APPLICATION_DATA, 200), client(APPLICATION_DATA, 69), broker(APPLICATION_DATA, 200)];
+        for (rest, alert) in [(old, client(ALERT, 26)), (new, client(APPLICATION_DATA, 19))] {
+            let ending_with = |last| may_have_data(&[&hellos[..], &rest, &[last]].concat());
+            assert!(!ending_with(alert) && ending_with(client(APPLICATION_DATA, 69)));
+        }
+        assert!(may_have_data(&[hellos[0], client(APPLICATION_DATA, 69)]), "early data");
+    }
 }

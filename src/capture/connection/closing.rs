@@ -52,6 +52,7 @@ impl SessionConnection {
             has_data: [has_client_sent, has_broker_sent],
             is_kafka: self.has_frames,
             is_encrypted: self.encryption.is_used && !was_decrypted,
+            has_only_tls_handshake: self.encryption.has_only_handshake(),
             end: self.ended(self.opening.packet.time),
             missing: self.missing,
             may_lack_response: self.may_lack_response(),

@@ -83,6 +83,16 @@ impl Encryption {
         }
     }
 
+    /// Whether no application data has followed the handshake so far.
+    pub fn has_only_handshake(&self) -> bool {
+        match &self.tls {
+            Some(tls) if tls.has_data() => false,
+            // Without secrets, a client's certificate looks like data.
+            Some(tls) if tls.has_read_all() => true,
+            _ => self.handshake.as_ref().is_some_and(|handshake| !handshake.may_have_data),
+        }
+    }
+
     /// How the handshake has failed, if it has. `has_ended` is whether a side has ended the connection.
     pub(super) fn failed_handshake(&self, has_ended: bool) -> Option<FailedHandshake> {
         self.handshake.as_ref()?.failure(self.tls.as_deref(), has_ended)

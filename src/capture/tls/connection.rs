@@ -203,6 +203,12 @@ impl TlsConnection {
         self.sides.iter().any(|side| side.has_data)
     }
 
+    /// Whether all records since the hellos were read.
+    pub(crate) fn has_read_all(&self) -> bool {
+        let is_read = |side: &Side| matches!(side.phase, Phase::Sealed(..)) && side.missing.is_none();
+        self.has_server_hello && !self.has_early_data && self.sides.iter().all(is_read)
+    }
+
     /// The number of bytes of a direction, including those that are missing.
     pub fn received(&self, flow: Flow) -> u64 {
         self.sides[flow.index()].received

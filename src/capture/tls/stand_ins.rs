@@ -1,7 +1,7 @@
 //! Bytes that stand for data of other protocols. They show what it was, and have nothing of its content.
 
 use super::alert::Alert;
-use super::content_type::{ALERT, APPLICATION_DATA, HANDSHAKE};
+use super::content_type::{ALERT, APPLICATION_DATA, CHANGE_CIPHER_SPEC, HANDSHAKE};
 use super::handshake::{CLIENT_HELLO, SERVER_HELLO};
 use crate::capture::{ClosedConnection, FailedHandshake, ForeignResponse, Side};
 
@@ -42,7 +42,10 @@ pub(super) fn last_records(connection: &ClosedConnection) -> Vec<(Side, Vec<u8>)
             vec![data(Side::Client), (Side::Broker, alert(None))]
         }
         Some(failure) => vec![(failure.by, alert(failure.alert))],
-        None if connection.has_data == [true; 2] => vec![data(Side::Client), data(Side::Broker)],
+        None if connection.hides_messages() => vec![data(Side::Client), data(Side::Broker)],
+        None if connection.has_data == [true; 2] => {
+            [Side::Client, Side::Broker].map(|side| (side, record(CHANGE_CIPHER_SPEC, &[1]))).into()
+        }
         None => Vec::new(),
     }
 }
