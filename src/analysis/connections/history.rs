@@ -56,6 +56,8 @@ pub(in crate::analysis) enum Fate {
         by: Side,
         alert: Option<&'static str>,
     },
+    /// The client closed it without an alert and without data, after it had got an expired certificate.
+    ClosedAtExpiredCertificate,
     HelloUnanswered {
         has_ended: bool,
     },
@@ -246,6 +248,9 @@ impl<'e> ConnectionHistory<'e> {
         if let Some(failed) = self.closed.failed_handshake() {
             let alert = failed.alert.map(|alert| alert.name().unwrap_or("of an unknown kind"));
             return Fate::HandshakeFailed { by: failed.by, alert };
+        }
+        if self.closed.ends_at_expired_certificate() {
+            return Fate::ClosedAtExpiredCertificate;
         }
         if greeting.is_hello_unanswered {
             return Fate::HelloUnanswered { has_ended: connection.end.is_some() };

@@ -326,6 +326,17 @@ impl Closed<'_> {
         self.connection.failed_handshake.or(late)
     }
 
+    /// Whether the client got an expired certificate, and closed the connection instead of using it. Node.js
+    /// verifies a certificate only after the handshake, and sends no alert.
+    pub fn ends_at_expired_certificate(&self) -> bool {
+        /// A client that stays longer has waited for something else.
+        const VERIFICATION: Duration = Duration::from_secs(5);
+        let ClosedConnection { has_only_tls_handshake, certificate_expiry, first, .. } = *self.connection;
+        has_only_tls_handshake
+            && certificate_expiry.is_some_and(|expiry| Some(expiry) < first.time)
+            && elapsed(first.time, self.hung_up_at()).is_some_and(|age| age < VERIFICATION)
+    }
+
     /// Why a connection to a broker failed before it could carry a request, in a few words. `is_broker` is
     /// whether its destination is known to be one.
     pub fn failure(&self, is_broker: bool) -> Option<String> {
@@ -339,6 +350,7 @@ impl Closed<'_> {
             _ if !connection.is_kafka_port && !is_broker => return None,
             Some(ConnectFailure::Refused) => "refused",
             Some(ConnectFailure::Unanswered) => "no answer",
+            None if self.ends_at_expired_certificate() => "closed after an expired certificate",
             None if connection.proxy_refusal.is_some() => "tunnel refused by the proxy",
             None if is_dropped && connection.has_proxy_header => "closed after a PROXY header",
             None if is_dropped && self.tls.is_some() => "closed after the TLS ClientHello",

@@ -12,6 +12,8 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "Either side aborts a TLS handshake with a fatal alert. No key log is needed.",
+            "A client gets an expired certificate, and closes its connections without sending any data. TLS 1.3 \
+             needs a key log for this.",
         ],
         severity: "Error. Warning if the failures stop and a handshake succeeds within 10 s.",
     },
@@ -27,10 +29,14 @@ pub(super) static KIND: Kind = Kind {
 
 /// Clients try again within this time. A later success can be that of another process.
 const BACKOFF: Duration = Duration::from_secs(10);
+/// The number of connections that a client can abandon for each one that it uses.
+const SPARE_CONNECTIONS: u64 = 2;
 
 pub(super) fn report(report: &mut Report<'_>) {
     let Report { cohorts, cluster, .. } = *report;
-    let has_failed = |traits: &Traits| matches!(traits.fate, Fate::HandshakeFailed { .. });
+    let has_failed = |traits: &Traits| {
+        matches!(traits.fate, Fate::HandshakeFailed { .. } | Fate::ClosedAtExpiredCertificate)
+    };
     let succeeded = cohorts.gather(|traits| {
         (traits.identity.has_tls == Some(true) && !has_failed(traits)).then_some(traits.route)
     });
@@ -38,6 +44,7 @@ pub(super) fn report(report: &mut Report<'_>) {
         succeeded.into_iter().map(|found| (found.key, found.cohorts)).collect();
     let failed = cohorts.gather(|traits| match traits.fate {
         Fate::HandshakeFailed { by, alert } => Some((traits.route, by, alert)),
+        Fate::ClosedAtExpiredCertificate => Some((traits.route, Side::Client, None)),
         _ => None,
     });
     for found in failed {
@@ -47,9 +54,26 @@ pub(super) fn report(report: &mut Report<'_>) {
         let by_client = by == Side::Client;
         let expiry = found.cohorts.iter().find_map(|(_, cohort)| cohort.expiry);
         let name = alert.map_or("an encrypted alert".to_owned(), |name| format!("the alert {name}"));
-        let finding = report
-            .add(&KIND, route, evidence, format!("The {side} aborted the TLS handshake with {name}."))
-            .contrasted();
+        let successes = succeeded.get(&route).map_or(&[][..], Vec::as_slice);
+        let has_alert =
+            found.cohorts.iter().any(|(traits, _)| traits.fate != Fate::ClosedAtExpiredCertificate);
+        // A client that accepts the certificate also drops a spare connection now and then.
+        let accepted = successes.iter().filter(|(_, cohort)| cohort.expiry == expiry);
+        if !has_alert
+            && evidence.count
+                <= SPARE_CONNECTIONS * accepted.map(|(_, cohort)| cohort.evidence.count).sum::<u64>()
+        {
+            continue;
+        }
+        let symptom = if has_alert {
+            format!("The {side} aborted the TLS handshake with {name}.")
+        } else {
+            let connections = counted(evidence.count, "connection");
+            format!(
+                "The client closed {connections} after it got the certificate, without sending a request."
+            )
+        };
+        let finding = report.add(&KIND, route, evidence, symptom).contrasted();
         let expired = expiry.filter(|expiry| Some(*expiry) < evidence.last());
         let expired = expired
             .and_then(|time| jiff::Timestamp::from_second(time.as_secs()).ok())
@@ -115,8 +139,8 @@ pub(super) fn report(report: &mut Report<'_>) {
                 super::tls_refused::SERVER_NAME;
         }
         // With successes between the failures, the host has several clients, and one of them still fails.
-        let successes = succeeded.get(&route).into_iter().flatten();
-        let success = successes.filter_map(|(_, cohort)| cohort.answered.next(evidence.first()?)).min();
+        let success =
+            successes.iter().filter_map(|(_, cohort)| cohort.answered.next(evidence.first()?)).min();
         if elapsed(evidence.last(), success).is_some_and(|pause| pause > Duration::ZERO && pause <= BACKOFF) {
             finding
                 .and("A later handshake from this host succeeded.")
@@ -345,8 +369,8 @@ mod tests {
         assert_eq!([severity(false), severity(true)], [Error, Warning]);
     }
 
-    /// A client asks for a name in TLS 1.2, and answers the certificate with an alert.
-    fn rejected(name: &str, alert: u8) -> (String, String) {
+    /// A client asks for a name in TLS 1.2, and gets the certificate.
+    fn certify(talk: &mut Talk, port: u16, name: &str) {
         use base64::Engine;
         let pem = include_str!("../../../../tests/captures/certificates/alternative_names.pem");
         let encoded: String = pem.lines().filter(|line| !line.starts_with('-')).collect();
@@ -359,11 +383,35 @@ mod tests {
         let list = sized(2, &[&[0][..], &sized(2, name.as_bytes())].concat());
         let extensions = if name.is_empty() { Vec::new() } else { [&[0, 0][..], &sized(2, &list)].concat() };
         let hello = [&[3, 3][..], &[7; 32], b"\0\0\x02\xc0\x2f\x01\0", &sized(2, &extensions)].concat();
+        talk.send(port, true, &record(1, &hello));
+        talk.send(port, false, &record(2, &[&[3, 3][..], &[7; 32], b"\0\xc0\x2f\0"].concat()));
+        talk.send(port, false, &record(11, &sized(3, &sized(3, &certificate))));
+    }
+
+    #[test]
+    fn closing_each_connection_at_an_expired_certificate_needs_no_alert() {
+        let talk = |years: i64, used: u16, is_by_client: bool| {
+            let mut talk = checked();
+            talk.wait(years * 365 * 86_400_000);
+            talk.repeat(3, 2000, |talk, round| {
+                certify(talk, 50000 + round, "b1.kafka.example");
+                if round < used {
+                    talk.send_encrypted(50000 + round, true);
+                }
+                talk.close(50000 + round, is_by_client);
+            })
+        };
+        talk(150, 0, true).assert_cause("tls-handshake-failed", Error, "certificate has expired");
+        for harmless in [talk(0, 0, true), talk(150, 1, true), talk(150, 0, false)] {
+            assert_eq!(harmless.found(), []);
+        }
+    }
+
+    /// The detail and the action if a client answers the certificate with an alert.
+    fn rejected(name: &str, alert: u8) -> (String, String) {
         let mut talk = checked();
         talk.metadata(50001, "10.0.0.2", &[]);
-        talk.send(50000, true, &record(1, &hello));
-        talk.send(50000, false, &record(2, &[&[3, 3][..], &[7; 32], b"\0\xc0\x2f\0"].concat()));
-        talk.send(50000, false, &record(11, &sized(3, &sized(3, &certificate))));
+        certify(&mut talk, 50000, name);
         talk.send(50000, true, &[0x15, 3, 3, 0, 2, 2, alert]);
         talk.close(50000, true);
         let found = talk.findings().remove(0);
