@@ -52,8 +52,9 @@ pub struct Stamp {
     pub is_whole: bool,
     /// Whether it is malformed or has an error code. Those of topics that `--topic` leaves out do not count.
     pub has_error: bool,
-    /// Whether it has secrets other than those of an authentication.
+    /// Whether it has hidden values other than those of an authentication, and whether one is certainly a secret.
     pub has_secrets: bool,
+    pub exposes_secret: bool,
 }
 
 /// A message, regardless of its content.

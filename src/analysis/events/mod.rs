@@ -3,6 +3,7 @@
 
 mod details;
 mod event;
+pub(super) mod exposure;
 mod fields;
 pub(super) mod flows;
 mod greeting;

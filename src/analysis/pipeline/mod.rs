@@ -17,6 +17,7 @@ pub use backlog::Patience;
 pub(super) use sink::{EventReceiver, EventSink};
 
 use super::cluster::{ClientKey, Cluster, Placement};
+use super::events::exposure::exposes_secret;
 use super::events::flows::Flows;
 use super::events::scan::{self, Scanner};
 use super::events::{Greeting, Legs, Outcome, Sent, Stamp, refusals};
@@ -334,6 +335,11 @@ impl<'c> Events<'c> {
             && message.interrupted_by.is_none()
             && !message.is_unfinished;
         let error = refusals::first_code(self.scanner.catalogue, message, names, &self.topics);
+        // In truncated messages, everything that can be secret is hidden.
+        let has_secrets = !is_sasl
+            && is_complete
+            && message.tree.root_layout().is_some_and(|layout| layout.is_sensitive)
+            && message.tree.holds_secret(0);
         let stamp = Stamp {
             number: message.number,
             time: message.last.time,
@@ -341,11 +347,8 @@ impl<'c> Events<'c> {
             is_selected,
             is_whole: is_complete && scan::is_reliable(message),
             has_error: error.is_some() || is_complete && message.is_malformed(),
-            // In truncated messages, everything that can be secret is hidden.
-            has_secrets: !is_sasl
-                && is_complete
-                && message.tree.root_layout().is_some_and(|layout| layout.is_sensitive)
-                && message.tree.holds_secret(0),
+            has_secrets,
+            exposes_secret: has_secrets && exposes_secret(message.tree, message.frame.bytes),
         };
         let is_first_of_client =
             before.is_none_or(|before| before != client && self.share(number, before, client));

@@ -10,7 +10,7 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "A secret, such as a config password or delegation token, is sent without TLS. Authentication \
-             messages do not count.",
+             messages do not count, nor do values that are only hidden as a precaution.",
         ],
         severity: "Always a warning.",
     },
@@ -36,8 +36,8 @@ impl Observer for State {
     }
 
     fn sent(&mut self, sent: &Sent) {
-        self.has_unjudged |= sent.stamp.has_secrets && sent.may_be_encrypted;
-        if sent.stamp.has_secrets
+        self.has_unjudged |= sent.stamp.exposes_secret && sent.may_be_encrypted;
+        if sent.stamp.exposes_secret
             && !sent.may_be_encrypted
             && !sent.is_encrypted
             && let Api::Known { key, .. } = sent.api
@@ -81,5 +81,26 @@ mod tests {
         assert_eq!(found("retention.ms", usize::MAX), []);
         // The value is hidden, since its name is unknown.
         assert_eq!(found("retention.ms", 80), []);
+    }
+
+    #[test]
+    fn a_value_that_is_hidden_as_a_precaution_is_no_exposure() {
+        let is_found = |name: &str, value: &str, is_sensitive: bool| {
+            let mut talk = checked();
+            let response = [
+                text("Results.Configs.Name", name),
+                text("Results.Configs.Value", value),
+                ("Results.Configs.IsSensitive", Value::Bool(is_sensitive)),
+                ("Results.Configs.Synonyms", Value::Array(Vec::new())),
+            ];
+            talk.exchange(50000, ("DescribeConfigs", 4), 1, &[], &response);
+            talk.found().iter().any(|(id, _)| *id == "secrets-unencrypted")
+        };
+        assert!(!is_found("password.encoder.iterations", "4096", false));
+        assert!(!is_found("password.encoder.cipher.algorithm", "AES/CBC/PKCS5Padding", false));
+        assert!(!is_found("ssl.key.password", "${file:/etc/kafka/tls:key}", false));
+        assert!(is_found("plugin.password", "changeit", false));
+        assert!(is_found("plugin.url", "https://app:changeit@registry.example", false));
+        assert!(is_found("plugin.pin", "4096", true));
     }
 }
