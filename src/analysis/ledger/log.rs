@@ -135,6 +135,11 @@ impl Ledger {
                 for row in produce.partitions.iter().filter(|row| row.sent.records > 0) {
                     if row.status == Status::Succeeded || needs_no_response {
                         self.add_write(exchange, row, cluster);
+                    } else if exchange.is_selected()
+                        && let Some(records) =
+                            self.unconfirmed.get_or_default(&(row.partition.topic, exchange.client))
+                    {
+                        *records += row.sent.records;
                     }
                 }
             }

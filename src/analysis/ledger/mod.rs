@@ -55,6 +55,8 @@ pub struct Ledger {
     readers: readers::Readers,
     deletions: Table<TopicKey, Deletion>,
     sendings: Table<(TopicKey, ClientKey), Sending>,
+    /// The number of selected records that were sent, and have no acknowledgment in the capture.
+    unconfirmed: Table<(TopicKey, ClientKey), u64>,
     transits: Table<(Reader, (TopicKey, ClientKey)), Transit>,
     /// The accounts with a commit in each open transaction.
     uncommitted: Table<TransactionKey, Vec<AccountKey>>,
@@ -156,6 +158,7 @@ impl Ledger {
             readers: readers::Readers::new(budget),
             deletions: table(budget),
             sendings: table(budget),
+            unconfirmed: table(budget),
             transits: table(budget),
             uncommitted: table(budget),
             early_responses: table(budget),

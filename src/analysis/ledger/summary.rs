@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Delays, Ledger, ReaderAccount, Sending, StartReason};
 use crate::analysis::cluster::{ClientKey, Cluster, TopicKey};
+use crate::analysis::coverage::View;
 use crate::analysis::names::{counted, listed};
 use crate::capture::Duration;
 use crate::support::sort::IndexSort;
@@ -49,6 +50,7 @@ pub(in crate::analysis) fn lines(
             );
         }
     }
+    add_unconfirmed(&mut topics, ledger, cluster);
     let transits = ledger.transits();
     for (key @ (topic, reader), accounts) in ledger.readings() {
         if accounts.iter().any(|account| account.is_selected) {
@@ -84,19 +86,52 @@ pub(in crate::analysis) fn lines(
         left -= 1;
     }
     if lines.is_empty() {
-        lines.push("no records were produced or fetched in the capture".to_owned());
+        let line = if cluster.coverage().has_all_messages(View::CAPTURE, None, None) {
+            "no records were produced or fetched in the capture"
+        } else {
+            "the messages that could be read show no produced or fetched records"
+        };
+        lines.push(line.to_owned());
     }
     lines
+}
+
+/// Names the producers of the topics that have no acknowledged write.
+fn add_unconfirmed(topics: &mut BTreeMap<TopicKey, Topic>, ledger: &Ledger, cluster: &Cluster) {
+    let mut by_topic: BTreeMap<TopicKey, BTreeMap<ClientKey, u64>> = BTreeMap::new();
+    for ((topic, client), records) in ledger.unconfirmed.iter() {
+        by_topic.entry(*topic).or_default().insert(*client, *records);
+    }
+    for (key, producers) in by_topic {
+        let topic = topics.entry(key).or_default();
+        if topic.written.is_none() {
+            topic.records = producers.values().sum();
+            let who = producer_names(producers.into_keys(), cluster);
+            let records = counted(topic.records, "record");
+            topic.written = Some(format!("{who} sent {records}, with no acknowledgment in the capture"));
+        }
+    }
+}
+
+fn producer_names(clients: impl ExactSizeIterator<Item = ClientKey>, cluster: &Cluster) -> String {
+    match clients.len() {
+        ..=2 => listed(clients.map(|client| cluster.client_name(client))),
+        count => counted(count, "producer"),
+    }
 }
 
 impl Topic {
     fn lines(mut self, key: TopicKey, cluster: &Cluster) -> Vec<String> {
         let name = cluster.qualified(cluster.topic_name(key), cluster.cluster_of_topic(key));
         let mark = if cluster.topic(key).is_some_and(|topic| topic.is_inferred) { " (inferred)" } else { "" };
-        let mut lines = vec![format!(
-            "{name}{mark}: {}",
-            self.written.as_deref().unwrap_or("no producer in the capture")
-        )];
+        let written = match &self.written {
+            Some(written) => written,
+            None if cluster.coverage().has_all_messages(View::CAPTURE.requests(), None, None) => {
+                "no producer in the capture"
+            }
+            None => "producers unknown, because requests are missing",
+        };
+        let mut lines = vec![format!("{name}{mark}: {written}")];
         if self.lost > 0 {
             lines[0] += &format!(", {} lost to log truncation", counted(self.lost, "record"));
         }
@@ -138,10 +173,7 @@ fn written(
     null_share: Option<u64>,
     cluster: &Cluster,
 ) -> String {
-    let who = match producers.len() {
-        ..=2 => listed(producers.iter().map(|(client, _)| cluster.client_name(*client))),
-        count => counted(count, "producer"),
-    };
+    let who = producer_names(producers.iter().map(|(client, _)| *client), cluster);
     let age = timed(", average age ", producers.iter().map(|(_, sending)| &sending.age).sum());
     let answer =
         timed(", acknowledged in ", producers.iter().map(|(_, sending)| &sending.until_acknowledgment).sum());
@@ -172,6 +204,12 @@ fn read(
 ) -> String {
     if !accounts.iter().any(|account| account.has_fetched()) {
         return "committed offsets, but no captured Fetch could be matched to this group".to_owned();
+    }
+    let lacks_responses = |account: &&ReaderAccount| {
+        !cluster.coverage().has_all_messages(View::from(account.client).responses(), None, None)
+    };
+    if records == 0 && accounts.iter().any(lacks_responses) {
+        return "fetched an unknown number of records, because responses are missing".to_owned();
     }
     if accounts.iter().all(|account| account.is_restoring) {
         return format!("received {} to restore its state stores", counted(records, "record"));

@@ -57,3 +57,24 @@ fn the_summary_says_that_most_values_are_null() {
     };
     assert_eq!([10, 1].map(says_so), [true, false]);
 }
+
+#[test]
+fn missing_responses_are_not_summarized_as_no_records() {
+    let mut talk = checked();
+    talk.send_records(50000, &[]);
+    talk.lose(50000, false, 60);
+    for _ in 0..2 {
+        talk.request(50100, "Fetch", 11, &[int("ReplicaId", -1), text("Topics.Topic", "orders")]);
+        talk.lose(50100, false, 600);
+    }
+    let summary = talk.finish().findings().summary;
+    assert!(
+        summary[0].contains("order-service sent 1 record") && summary[1].contains("unknown"),
+        "{summary:?}"
+    );
+
+    let mut talk = checked();
+    talk.fetch(0, 0, 0, &[]);
+    let summary = talk.finish().findings().summary;
+    assert!(summary[0].contains("no producer") && summary[1].contains("received 0 records"), "{summary:?}");
+}
