@@ -10,7 +10,7 @@ mod wrapped;
 pub use explanation::{write_explanation, write_reference};
 
 use crate::analysis::findings::{Evidence, Finding, Findings, RepairHint, Subject, Wording};
-use crate::capture::{Period, Time};
+use crate::capture::{Duration, Period, Time};
 use crate::render::capture::clock::{Clock, TimeForm};
 use crate::render::message::diagnostics::DiagnosticTexts;
 use crate::render::message::repair::{Hints, NoRepair};
@@ -117,7 +117,9 @@ impl Timescale {
     pub fn text(self, time: Time) -> String {
         match self.start {
             None => Clock::new(TimeForm::Absolute).text(Some(time)),
-            Some(start) => format!("{:.3} s", time.0.saturating_sub(start.0).max(0) as f64 / 1e9),
+            Some(start) if (time - start).abs() < Duration::from_micros(500) => "0.000 s".to_owned(),
+            // Connections can fail long before the first message.
+            Some(start) => format!("{:.3} s", (time - start).as_secs_f64()),
         }
     }
 }
@@ -141,4 +143,17 @@ pub(super) fn actions(findings: &[Finding]) -> Vec<&str> {
         }
     }
     actions
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn times_before_the_first_message_are_negative() {
+        let text = |microseconds| {
+            Timescale { start: Some(Time(0)) }.text(Time(0) + Duration::from_micros(microseconds))
+        };
+        assert_eq!([-19_000_000, -20, 1_500_000].map(text), ["-19.000 s", "0.000 s", "1.500 s"]);
+    }
 }
