@@ -10,3 +10,4 @@ mod stats_groups;
 mod stats_producers;
 mod stats_records;
 mod stats_values;
+mod timelines;

@@ -96,6 +96,8 @@ struct Teller<'c> {
     known_topics: Table<(ClientKey, TopicKey), KnownTopic>,
     /// The topics that clients read for the selected groups.
     subscriptions: Table<(ClientKey, TopicKey), ()>,
+    /// The clients that have taken part in one of those groups.
+    members: Table<ClientKey, ()>,
     /// Whether the current message would match the filter if it named one of its groups. Fetch, ListOffsets and
     /// Metadata never do, but tell where the members read.
     lacks_group: bool,
@@ -135,6 +137,7 @@ impl<'c, A: Audience> Story<'c, A> {
             histories: ConnectionHistories::new(budget),
             known_topics: table(budget),
             subscriptions: table(budget),
+            members: table(budget),
             lacks_group: false,
             ties: Ties::new(budget),
             introduced: table(budget),
@@ -335,7 +338,12 @@ impl Teller<'_> {
     fn subscribe(&mut self, exchange: &Exchange) {
         let topics: Vec<TopicKey> = match &exchange.details {
             _ if self.selection.groups.is_empty() => return,
-            Details::Membership(facts) => facts.member.subscription.clone().unwrap_or_default(),
+            Details::Membership(facts) => {
+                self.members.insert(exchange.client, ());
+                facts.member.subscription.clone().unwrap_or_default()
+            }
+            // Monitoring tools read the offsets of a group too.
+            Details::CommittedOffsets(_) if self.members.get(&exchange.client).is_none() => return,
             Details::Commit(offsets) | Details::CommittedOffsets(offsets) => {
                 offsets.partitions.iter().map(|row| row.partition.topic).collect()
             }
