@@ -427,3 +427,19 @@ fn too_many_requests_of_java_with_one_id_are_reported() {
         String::from_iter(requests) + &record(false, &list_groups(0, 1)[1]).repeat(count)
     });
 }
+
+#[test]
+fn an_empty_read_of_python_is_no_gap() {
+    let whole = log("python_all");
+    let with_reads = |length: usize| {
+        String::from_iter(whole.split_inclusive('\n').map(|line| match line.split_once(">: received ") {
+            Some((socket, _)) => format!("{socket}>: received {length} bytes\n{line}"),
+            None => line.to_owned(),
+        }))
+    };
+    let list = |text: &str| kdissect(["list", "-"]).run_with(text.as_bytes());
+    assert_eq!(list(&with_reads(0)).text(), list(&whole).text());
+    assert!(
+        !list(&with_reads(0)).errors.contains("missing") && list(&with_reads(9)).errors.contains("missing")
+    );
+}

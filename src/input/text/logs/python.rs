@@ -134,7 +134,9 @@ struct Connection {
 impl<'a> Log<'a> {
     fn remark(&mut self, source: &'a str, moment: Moment, remark: &Remark<'_>) {
         let Remark { remote, local_port, text, .. } = *remark;
-        let (announced, received) = (remark.number("Request "), remark.number("received "));
+        let announced = remark.number("Request ");
+        // TLS records without data, such as session tickets, are logged as 0 bytes.
+        let received = remark.number("received ").filter(|length| *length > 0);
         let is_new = text.starts_with("Connection made");
         let open = self.open.entry((source, remote)).or_default();
         let known = open.iter().position(|connection| connection.local_port == Some(local_port));
