@@ -3,7 +3,7 @@
 use super::broker_down::{FENCED, was_dropped};
 use super::prelude::*;
 use crate::analysis::cluster::{AddressSource, Advertised};
-use crate::analysis::findings::views::availability::Outage;
+use crate::analysis::findings::views::availability::FailedConnects;
 
 pub(super) static KIND: Kind = Kind {
     id: "advertised-unreachable",
@@ -33,11 +33,11 @@ pub(super) static KIND: Kind = Kind {
 pub(super) fn advertised_at<'r>(
     report: &Report<'r>,
     endpoint: Endpoint,
-    outage: &Outage,
+    failed: &FailedConnects,
 ) -> Option<&'r Advertised> {
     let Report { cluster, availability, .. } = *report;
     let is_used = |known: &&Advertised| {
-        let mut reached = outage.callers.iter().flat_map(|host| availability.reached_by(*host));
+        let mut reached = failed.callers.iter().flat_map(|host| availability.reached_by(*host));
         reached.any(|broker| cluster.cluster_at(broker) == Some(known.cluster))
     };
     let (used, others): (Vec<_>, Vec<_>) =
@@ -49,35 +49,35 @@ pub(super) fn advertised_at<'r>(
     used.iter().chain(&others).copied().find(is_exact).or_else(|| {
         let [only] = used[..] else { return None };
         let works = only.source == AddressSource::Metadata
-            && outage.callers.iter().any(|host| availability.is_working(*host, only.cluster, cluster));
+            && failed.callers.iter().any(|host| availability.is_working(*host, only.cluster, cluster));
         (only.node.endpoint().is_none() && !works).then_some(only)
     })
 }
 
 pub(super) fn report(report: &mut Report<'_>) {
     let Report { cluster, availability, .. } = *report;
-    for (endpoint, outage) in availability.unreachable() {
-        let Some(known) = advertised_at(report, endpoint, outage)
-            .filter(|known| !was_dropped(known.key(), outage, cluster))
+    for (endpoint, failed) in availability.unreachable() {
+        let Some(known) = advertised_at(report, endpoint, failed)
+            .filter(|known| !was_dropped(known.key(), failed, cluster))
         else {
             continue;
         };
-        let mut evidence = outage.attempts.clone();
+        let mut evidence = failed.attempts.clone();
         evidence.cite(known.message);
         let id = known.node.id;
         let advertised = address(&known.node);
         let source = known.source.name();
         let answering = availability.iter().map(|(at, _)| at).filter(|at| availability.has_answered(*at));
         let answering = listed(answering.filter(|at| cluster.cluster_at(*at) == Some(known.cluster)));
-        let attempts = counted(outage.attempts.count, "attempt");
+        let attempts = counted(failed.attempts.count, "attempt");
         let detail = format!("{attempts} to connect to broker {id} ({endpoint}) failed.");
-        let may_be_down = may_have_crashed(known.key(), outage, report);
+        let may_be_down = may_have_crashed(known.key(), failed, report);
         let finding = report
             .add(&KIND, endpoint, &evidence, detail)
-            .and(format!("The {}.", outage.failure()))
+            .and(format!("The {}.", failed.failure()))
             .and(format!("{source} advertised broker {id} as {advertised}."))
             .in_brief(format!("Broker {id} unreachable at {advertised}"))
-            .involves(outage.callers.iter().copied().map(Key::Host))
+            .involves(failed.callers.iter().copied().map(Key::Host))
             .involves([Key::Node(known.key())])
             .configured()
             .unless_explained()
@@ -97,13 +97,13 @@ pub(super) fn report(report: &mut Report<'_>) {
 }
 
 /// Whether another broker is reachable at its own address, and this one was listed no longer than a dead one is.
-fn may_have_crashed(node: NodeKey, outage: &Outage, report: &Report<'_>) -> bool {
+fn may_have_crashed(node: NodeKey, failed: &FailedConnects, report: &Report<'_>) -> bool {
     let Report { cluster, availability, .. } = *report;
     let answers = |node: NodeKey| cluster.endpoints_of(node).any(|at| availability.has_answered(at));
     let last_listed = report.end().and_then(|end| cluster.last_listed(node, end));
     !answers(node)
         && cluster.listed_nodes(node.cluster).any(answers)
-        && elapsed(outage.attempts.first(), last_listed) < Some(FENCED)
+        && elapsed(failed.attempts.first(), last_listed) < Some(FENCED)
 }
 
 #[cfg(test)]

@@ -3,7 +3,7 @@
 use super::prelude::*;
 use crate::analysis::cluster::ClusterMode;
 use crate::analysis::findings::Finding;
-use crate::analysis::findings::views::availability::{Outage, Uptime};
+use crate::analysis::findings::views::availability::{FailedConnects, Uptime};
 
 pub(super) static KIND: Kind = Kind {
     id: "broker-down",
@@ -67,8 +67,8 @@ pub(super) const FENCED: Duration = Duration::from_secs(18);
 pub(super) fn report(report: &mut Report<'_>) {
     let availability = report.availability;
     for (endpoint, uptime) in availability.iter() {
-        for outage in uptime.outages.iter().filter(|outage| outage.is_lasting()) {
-            if let Some(down) = find_broker(report, endpoint, uptime, outage) {
+        for failed in uptime.failed_connects.iter().filter(|failed| failed.is_lasting()) {
+            if let Some(down) = find_broker(report, endpoint, uptime, failed) {
                 describe(&down, report);
             }
         }
@@ -81,7 +81,7 @@ struct Down<'r> {
     endpoint: Endpoint,
     node: Option<NodeKey>,
     uptime: &'r Uptime,
-    outage: &'r Outage,
+    failed: &'r FailedConnects,
     /// From the first failed attempt to the last.
     attempts: Period,
     /// Whether it has disappeared from the metadata.
@@ -105,57 +105,57 @@ fn find_broker<'r>(
     report: &Report<'_>,
     endpoint: Endpoint,
     uptime: &'r Uptime,
-    outage: &'r Outage,
+    failed: &'r FailedConnects,
 ) -> Option<Down<'r>> {
     let Report { availability, cluster, .. } = *report;
-    let attempts = outage.attempts.times?;
+    let attempts = failed.attempts.times?;
     // One SYN can just get lost.
-    if outage.attempts.count == 1 && elapsed(attempts.start, outage.back).is_some_and(|time| time < SECOND) {
+    if failed.attempts.count == 1 && elapsed(attempts.start, failed.back).is_some_and(|time| time < SECOND) {
         return None;
     }
     let node = cluster
         .node_key_at(endpoint)
-        .or_else(|| Some(super::advertised_unreachable::advertised_at(report, endpoint, outage)?.key()));
+        .or_else(|| Some(super::advertised_unreachable::advertised_at(report, endpoint, failed)?.key()));
     let has_left = node.is_some_and(|node| cluster.has_left(node));
     let is_broker = uptime.is_kafka_port || cluster.is_broker(endpoint);
-    let has_worked = node.is_some_and(|node| was_dropped(node, outage, cluster))
+    let has_worked = node.is_some_and(|node| was_dropped(node, failed, cluster))
         || is_broker && availability.has_answered(endpoint);
-    has_worked.then_some(Down { endpoint, node, uptime, outage, attempts, has_left })
+    has_worked.then_some(Down { endpoint, node, uptime, failed, attempts, has_left })
 }
 
 /// Whether the cluster has dropped a broker, for good or until after an outage. Its address is not at fault then.
-pub(super) fn was_dropped(node: NodeKey, outage: &Outage, cluster: &Cluster) -> bool {
+pub(super) fn was_dropped(node: NodeKey, failed: &FailedConnects, cluster: &Cluster) -> bool {
     cluster.has_left(node)
-        || outage.attempts.last().is_some_and(|last| cluster.has_returned_since(node, last))
+        || failed.attempts.last().is_some_and(|last| cluster.has_returned_since(node, last))
 }
 
 fn describe(down: &Down<'_>, report: &mut Report<'_>) {
-    let Down { endpoint, node, uptime, outage, .. } = *down;
+    let Down { endpoint, node, uptime, failed, .. } = *down;
     let cluster = report.cluster;
     let impact = Impact::of(down, report);
     let has_offline_partitions = takes_partitions_offline(down, report);
     let length = down.attempts.duration();
     let name = node.map_or_else(|| endpoint.to_string(), |node| format!("broker {} ({endpoint})", node.id));
     let time = if length > Duration::ZERO { format!(" over {length}") } else { String::new() };
-    let detail = format!("{} to connect to {name} failed{time}.", counted(outage.attempts.count, "attempt"));
-    let mut evidence = outage.attempts.clone();
-    evidence.extend_to(outage.back);
-    let until = outage.back.or(report.end());
-    let fronts = report.relays.fronts_of(endpoint, outage, report.availability);
+    let detail = format!("{} to connect to {name} failed{time}.", counted(failed.attempts.count, "attempt"));
+    let mut evidence = failed.attempts.clone();
+    evidence.extend_to(failed.back);
+    let until = failed.back.or(report.end());
+    let fronts = report.relays.fronts_of(endpoint, failed, report.availability);
     let finding = report
         .add(&KIND, endpoint, &evidence, detail)
-        .and(format!("The {}.", outage.failure()))
-        .involves(outage.callers.iter().copied().map(Key::Host))
-        .episode((outage.is_partial, outage.back.is_some()), length.as_nanos())
+        .and(format!("The {}.", failed.failure()))
+        .involves(failed.callers.iter().copied().map(Key::Host))
+        .episode((failed.is_partial, failed.back.is_some()), length.as_nanos())
         .known("nodeId", node.map(|node| node.id))
         .fact("durationMs", length.as_millis());
-    if outage.is_partial {
+    if failed.is_partial {
         finding.and("Established connections still worked.").rate(Warning, true);
         finding
             .advise("Check the broker's max.connections and open file limit, and firewalls along the path.");
         return;
     }
-    finding.involves(node.map(Key::Node)).may_begin_at(uptime.first_sign(outage)).lasts_until(until);
+    finding.involves(node.map(Key::Node)).may_begin_at(uptime.first_sign(failed)).lasts_until(until);
 
     explain_impact(finding, down, &impact, cluster);
     rate_by_outcome(finding, down, &impact, has_offline_partitions, until, cluster);
@@ -165,7 +165,7 @@ fn describe(down: &Down<'_>, report: &mut Report<'_>) {
 impl Impact {
     fn of(down: &Down<'_>, report: &Report<'_>) -> Impact {
         let Report { availability, cluster, .. } = *report;
-        let Down { endpoint, node, outage, attempts, .. } = *down;
+        let Down { endpoint, node, failed, attempts, .. } = *down;
         let Period { start, end } = attempts;
         let led = match node.and_then(|node| cluster.last_led(node, end)) {
             Some(last) => last - start,
@@ -175,13 +175,13 @@ impl Impact {
         // too.
         let last_listed = node.and_then(|node| cluster.last_listed(node, end));
         let is_controlled =
-            outage.handover.is_some() && led < SECOND && last_listed.is_none_or(|last| last - start < OUTAGE);
-        let peers = availability.peers(endpoint, &outage.callers, cluster);
+            failed.handover.is_some() && led < SECOND && last_listed.is_none_or(|last| last - start < OUTAGE);
+        let peers = availability.peers(endpoint, &failed.callers, cluster);
         let has_unseen_peers = lacks_peers(down, !peers.is_empty(), report);
         // Followers keep calling a broker only while it is their leader.
         let is_missed = !is_controlled
             && cluster.fetchers().any(|(key, _)| {
-                key.leader == endpoint && outage.callers.contains(&cluster.client(key.client).address)
+                key.leader == endpoint && failed.callers.contains(&cluster.client(key.client).address)
             });
         // Attempts to connect show even where messages do not, as with TLS.
         let blackouts = cluster.coverage().blackouts().iter();
@@ -203,7 +203,7 @@ fn takes_partitions_offline(down: &Down<'_>, report: &Report<'_>) -> bool {
             && cluster.replicas(*partition).is_some_and(|replicas| replicas.all.contains(&node.id))
     };
     let start = down.attempts.start;
-    let aftermath = Period::new(start, down.outage.back.unwrap_or(start + FENCED));
+    let aftermath = Period::new(start, down.failed.back.unwrap_or(start + FENCED));
     report.failures.iter().any(|failure| {
         failure.code == LEADER_NOT_AVAILABLE
             && failure.is_lasting()
@@ -218,7 +218,7 @@ fn lacks_peers(down: &Down<'_>, has_answering_peers: bool, report: &Report<'_>) 
     let host = down.endpoint.address;
     // A capture at a broker has the others only through its own connections, which end when it stops.
     let called = Vec::from_iter(availability.reached_by(host).filter(|peer| peer.address != host));
-    if !called.is_empty() && !down.outage.callers.contains(&host) {
+    if !called.is_empty() && !down.failed.callers.contains(&host) {
         return !called.iter().any(|peer| availability.is_seen_beyond(*peer, host));
     }
     let Some(node) = down.node else { return false };
@@ -252,7 +252,7 @@ fn explain_impact(finding: &mut Finding, down: &Down<'_>, impact: &Impact, clust
             ),
         );
     } else if led >= OUTAGE {
-        finding.infer(if down.outage.is_refused() {
+        finding.infer(if down.failed.is_refused() {
             "The broker process crashed or was killed. Its host is still reachable."
         } else {
             "The broker crashed, was killed or lost its network."
@@ -278,7 +278,7 @@ fn rate_by_outcome(
     until: Option<Time>,
     cluster: &Cluster,
 ) {
-    let Down { endpoint, outage, attempts, has_left, .. } = *down;
+    let Down { endpoint, failed, attempts, has_left, .. } = *down;
     let Period { start, end } = attempts;
     let is_short = impact.led < OUTAGE && !impact.is_total && !has_offline_partitions;
     let untried = until.unwrap_or(end) - end;
@@ -287,7 +287,7 @@ fn rate_by_outcome(
     let is_open = !fails_to_the_end && !cluster.coverage().has_all_messages(endpoint, end, None);
     // Clients stop connecting to a broker that leads nothing, and then would not notice its return.
     let is_given_up = untried >= attempts.duration().max(OUTAGE);
-    match outage.back {
+    match failed.back {
         Some(back) => finding
             .and(format!("The broker responded again after {}.", back - start))
             .fact("backAfterMs", (back - start).as_millis()),
@@ -299,13 +299,13 @@ fn rate_by_outcome(
         None => finding.and("The broker did not respond again before the capture ended."),
     };
     let is_planned = is_short && impact.is_controlled;
-    let is_settled = outage.back.is_some() || has_left || is_open || is_given_up || is_planned;
+    let is_settled = failed.back.is_some() || has_left || is_open || is_given_up || is_planned;
     finding.rate(Warning, is_settled || is_short).rate(Info, is_settled && is_short);
     if !is_planned {
         finding.disrupts();
     }
     if !is_short {
-        finding.may_begin_at(outage.last_answer);
+        finding.may_begin_at(failed.last_answer);
     }
 }
 

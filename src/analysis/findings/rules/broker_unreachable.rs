@@ -58,16 +58,16 @@ impl Observer for State {
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let Report { availability, cluster, .. } = *report;
     let is_silent = availability.iter().all(|(_, uptime)| uptime.answers.last().is_none());
-    for (endpoint, outage) in availability.unreachable() {
-        let fronts = report.relays.fronts_of(endpoint, outage, availability);
+    for (endpoint, failed) in availability.unreachable() {
+        let fronts = report.relays.fronts_of(endpoint, failed, availability);
         if !availability.at(endpoint).is_some_and(|uptime| uptime.is_kafka_port) && fronts.is_empty()
-            || super::advertised_unreachable::advertised_at(report, endpoint, outage).is_some()
+            || super::advertised_unreachable::advertised_at(report, endpoint, failed).is_some()
         {
             continue;
         }
-        let attempts = &outage.attempts;
+        let attempts = &failed.attempts;
         let is_one_way = |host: &IpAddr| state.0.get(*host).is_some();
-        let cut_off = outage
+        let cut_off = failed
             .callers
             .iter()
             .copied()
@@ -77,10 +77,10 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let finding = report
             .add(&KIND, endpoint, attempts, detail)
             .in_brief(format!("Broker at {endpoint} unreachable"))
-            .involves(outage.callers.iter().copied().map(Key::Host))
-            .known("from", cut_off.as_ref().or(outage.callers.first()).map(|host| host.to_string()));
+            .involves(failed.callers.iter().copied().map(Key::Host))
+            .known("from", cut_off.as_ref().or(failed.callers.first()).map(|host| host.to_string()));
         if !cut_off.as_ref().is_some_and(is_one_way) {
-            finding.and(format!("The {}.", outage.failure()));
+            finding.and(format!("The {}.", failed.failure()));
         }
         let is_insistent = attempts.count >= INSISTENT_ATTEMPTS && attempts.duration() >= INSISTENT_TIME;
         let is_unseen = |host| {

@@ -59,7 +59,7 @@ pub(super) fn report(report: &mut Report<'_>) {
     }
     for (node, Share { preferring, led, displaced, evidence }) in shares {
         let has_restarted = cluster.endpoints_of(node).any(|endpoint| {
-            report.availability.at(endpoint).is_some_and(|uptime| !uptime.outages.is_empty())
+            report.availability.at(endpoint).is_some_and(|uptime| !uptime.failed_connects.is_empty())
         });
         let is_overdue = evidence.duration() >= OVERDUE;
         if displaced.is_empty() || displaced.len() * 2 < preferring || has_restarted && !is_overdue {

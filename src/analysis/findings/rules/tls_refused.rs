@@ -46,7 +46,7 @@ pub(super) fn report(report: &mut Report<'_>) {
             continue;
         }
         let is_shut_out = evidence.count > 1
-            && report.availability.at(route.1).is_some_and(|uptime| uptime.outages.is_empty())
+            && report.availability.at(route.1).is_some_and(|uptime| uptime.failed_connects.is_empty())
             && found.lacks_server_name()
             && evidence.duration() >= LASTING;
         let connections = counted(evidence.count, "connection");

@@ -23,12 +23,12 @@ use crate::support::budget::{Account, Budget, Share};
 const BACKOFF: Duration = Duration::from_secs(10);
 /// The longest time from a handover to the stop of a broker that counts as one shutdown.
 const SHUTDOWN: Duration = Duration::from_secs(60);
-/// The number of the latest outages that a connection can belong to. Connections are reported when they end.
+/// The number of the latest episodes that a connection can belong to. Connections are reported when they end.
 const RECENT: usize = 8;
 /// The failed attempts that one connection to the same port with the other IP version accounts for.
 const TWIN_ATTEMPTS: u64 = 4;
-/// The memory of an outage with its callers, in bytes.
-const OUTAGE_MEMORY: usize = 2 * size_of::<Outage>() + 128;
+/// The memory of an episode with its callers, in bytes.
+const EPISODE_MEMORY: usize = 2 * size_of::<FailedConnects>() + 128;
 
 /// The connections of a host to a broker.
 type Route = (IpAddr, Endpoint);
@@ -39,7 +39,7 @@ pub struct Availability {
     routes: Rows<Route, Use, 64>,
     /// The endpoints in `routes` by their host.
     hosts: Rows<IpAddr, Vec<Endpoint>, 0>,
-    outages: Account,
+    failed_connects: Account,
     pub zookeeper: ZooKeeperConnections,
 }
 
@@ -53,7 +53,7 @@ struct Use {
 #[derive(Default)]
 pub struct Uptime {
     pub answers: Periods,
-    pub outages: Vec<Outage>,
+    pub failed_connects: Vec<FailedConnects>,
     pub is_kafka_port: bool,
     /// The number of connections that were answered or failed.
     connections: u64,
@@ -75,7 +75,7 @@ pub struct Uptime {
 
 /// An episode of failed attempts to connect.
 #[derive(Default)]
-pub struct Outage {
+pub struct FailedConnects {
     pub attempts: Evidence,
     refused: u64,
     /// The first hosts that failed to connect.
@@ -97,7 +97,7 @@ impl Availability {
             endpoints: Rows::new(budget),
             routes: Rows::new(budget),
             hosts: Rows::new(budget),
-            outages: budget.account(Share::Tables, "some broker outages are missing"),
+            failed_connects: budget.account(Share::Tables, "some broker outages are missing"),
             zookeeper: ZooKeeperConnections::new(budget),
         }
     }
@@ -120,9 +120,9 @@ impl Availability {
         self.update_route(route, |used| used.is_answered = true);
         let Some(uptime) = self.endpoints.get_mut(endpoint) else { return };
         uptime.connections += 1;
-        for outage in uptime.recent() {
-            if outage.attempts.last() <= time && outage.callers.contains(&host) {
-                outage.reconnected = outage.reconnected.or(time);
+        for failed in uptime.recent() {
+            if failed.attempts.last() <= time && failed.callers.contains(&host) {
+                failed.reconnected = failed.reconnected.or(time);
             }
         }
     }
@@ -193,9 +193,9 @@ impl Availability {
             if is_selected && let Some(uptime) = self.endpoints.at(endpoint) {
                 uptime.connections += 1;
                 uptime.is_kafka_port |= connection.is_kafka_port;
-                if let Some(outage) = uptime.add_attempt(start, &mut self.outages) {
-                    outage.refused += u64::from(failure != ConnectFailure::Unanswered);
-                    note(&mut outage.callers, host);
+                if let Some(failed) = uptime.add_attempt(start, &mut self.failed_connects) {
+                    failed.refused += u64::from(failure != ConnectFailure::Unanswered);
+                    note(&mut failed.callers, host);
                 }
             }
             return;
@@ -273,13 +273,13 @@ impl Availability {
     /// Whether the capture shows how an endpoint serves other hosts than `host`.
     pub fn is_seen_beyond(&self, endpoint: Endpoint, host: IpAddr) -> bool {
         let Some(uptime) = self.at(endpoint) else { return false };
-        let failed = uptime.outages.iter().flat_map(|outage| outage.callers.iter().copied());
+        let failed = uptime.failed_connects.iter().flat_map(|failed| failed.callers.iter().copied());
         let served = self.routes.iter().filter(|((_, to), _)| *to == endpoint).map(|((from, _), _)| from);
         failed.chain(served).any(|caller| caller != host)
     }
 
     /// The endpoints that clients failed to connect to, and that never answered.
-    pub fn unreachable(&self) -> impl Iterator<Item = (Endpoint, &Outage)> {
+    pub fn unreachable(&self) -> impl Iterator<Item = (Endpoint, &FailedConnects)> {
         // A name can have an address of each IP version, and clients try both.
         let answering = self.iter().filter(|(_, uptime)| uptime.answers.last().is_some());
         let mut ports: HashMap<_, u64> = HashMap::default();
@@ -288,47 +288,47 @@ impl Availability {
                 uptime.connections.max(1);
         }
         self.iter().filter_map(move |(at, uptime)| {
-            let outage = uptime.outages.first().filter(|_| uptime.answers.last().is_none())?;
-            let is_cut_off = || outage.callers.iter().any(|host| self.reached_by(*host).next().is_none());
+            let failed = uptime.failed_connects.first().filter(|_| uptime.answers.last().is_none())?;
+            let is_cut_off = || failed.callers.iter().any(|host| self.reached_by(*host).next().is_none());
             let twins = ports.get(&(at.port, !at.address.is_ipv4(), at.address.is_loopback()));
             let has_twin = twins.is_some_and(|connections| uptime.connections <= connections * TWIN_ATTEMPTS);
-            ((outage.is_lasting() || is_cut_off()) && !has_twin).then_some((at, outage))
+            ((failed.is_lasting() || is_cut_off()) && !has_twin).then_some((at, failed))
         })
     }
 }
 
 impl Uptime {
-    fn recent(&mut self) -> impl Iterator<Item = &mut Outage> {
-        self.outages.iter_mut().rev().take(RECENT)
+    fn recent(&mut self) -> impl Iterator<Item = &mut FailedConnects> {
+        self.failed_connects.iter_mut().rev().take(RECENT)
     }
 
     fn answered(&mut self, time: Option<Time>) {
         self.answers.add(time);
-        for outage in self.recent().filter(|outage| outage.attempts.last() <= time) {
-            outage.back = outage.back.into_iter().chain(time).min();
+        for failed in self.recent().filter(|failed| failed.attempts.last() <= time) {
+            failed.back = failed.back.into_iter().chain(time).min();
         }
     }
 
-    /// Adds a failed attempt to connect, and returns its outage.
-    fn add_attempt(&mut self, time: Option<Time>, account: &mut Account) -> Option<&mut Outage> {
+    /// Adds a failed attempt to connect, and returns its episode.
+    fn add_attempt(&mut self, time: Option<Time>, account: &mut Account) -> Option<&mut FailedConnects> {
         let last_answer = time.and_then(|time| self.answers.previous(time));
-        let age = self.recent().position(|outage| outage.includes(time));
+        let age = self.recent().position(|failed| failed.includes(time));
         if age.is_none() {
-            if !account.take(OUTAGE_MEMORY) {
+            if !account.take(EPISODE_MEMORY) {
                 return None;
             }
             let handover = self.handover_before(time);
-            self.outages.push(Outage { last_answer, handover, ..Outage::default() });
+            self.failed_connects.push(FailedConnects { last_answer, handover, ..FailedConnects::default() });
         }
-        let outage = self.outages.iter_mut().nth_back(age.unwrap_or(0))?;
-        if outage.attempts.last() <= time {
-            outage.back = time.and_then(|time| self.answers.next(time + Duration::from_nanos(1)));
+        let failed = self.failed_connects.iter_mut().nth_back(age.unwrap_or(0))?;
+        if failed.attempts.last() <= time {
+            failed.back = time.and_then(|time| self.answers.next(time + Duration::from_nanos(1)));
             // A broker that stops closes its listener before it sends its last responses.
-            outage.is_partial |=
-                elapsed(outage.attempts.first(), last_answer).is_some_and(|lead| lead > SECOND);
+            failed.is_partial |=
+                elapsed(failed.attempts.first(), last_answer).is_some_and(|lead| lead > SECOND);
         }
-        outage.attempts.add_time(time);
-        Some(outage)
+        failed.attempts.add_time(time);
+        Some(failed)
     }
 
     /// The start of a handover that a stop at `time` would complete.
@@ -347,27 +347,30 @@ impl Uptime {
     /// Whether it stops at a time, and no outage shows that it has kept its roles until then.
     pub fn has_handed_over(&self, time: Time) -> bool {
         let around = Period::new(time - SECOND, time + SECOND);
-        let is_sudden = |outage: &Outage| {
-            outage.handover.is_none() && outage.attempts.first().is_some_and(|first| around.contains(first))
+        let is_sudden = |failed: &FailedConnects| {
+            failed.handover.is_none() && failed.attempts.first().is_some_and(|first| around.contains(first))
         };
-        self.stops_at(time) && !self.outages.iter().any(is_sudden)
+        self.stops_at(time) && !self.failed_connects.iter().any(is_sudden)
     }
 
     /// The first sign of an outage: the handover, or the end of the connections after the last answer.
-    pub fn first_sign(&self, outage: &Outage) -> Option<Time> {
-        let closing = outage.last_answer.and_then(|last| self.closings.next(last - SECOND));
+    pub fn first_sign(&self, failed: &FailedConnects) -> Option<Time> {
+        let closing = failed.last_answer.and_then(|last| self.closings.next(last - SECOND));
         // A host that vanishes closes nothing.
-        let vanished = outage.last_answer.filter(|_| outage.refused < outage.attempts.count);
-        [outage.handover, closing, vanished, outage.attempts.first()].into_iter().flatten().min()
+        let vanished = failed.last_answer.filter(|_| failed.refused < failed.attempts.count);
+        [failed.handover, closing, vanished, failed.attempts.first()].into_iter().flatten().min()
     }
 
     /// Whether an attempt to connect failed between two times.
     pub fn was_down(&self, period: Period) -> bool {
-        self.outages.iter().filter_map(|outage| outage.attempts.times).any(|times| times.overlaps(period))
+        self.failed_connects
+            .iter()
+            .filter_map(|failed| failed.attempts.times)
+            .any(|times| times.overlaps(period))
     }
 }
 
-impl Outage {
+impl FailedConnects {
     fn includes(&self, time: Option<Time>) -> bool {
         let has_passed = |end: Option<Time>| end.is_some() && end < time;
         let has_ended = has_passed(self.reconnected)

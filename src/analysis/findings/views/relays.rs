@@ -2,7 +2,7 @@
 
 use std::net::IpAddr;
 
-use super::availability::{Availability, Outage};
+use super::availability::{Availability, FailedConnects};
 use crate::analysis::events::Closed;
 use crate::analysis::findings::Evidence;
 use crate::analysis::findings::tools::rows::Rows;
@@ -57,8 +57,10 @@ impl Relays {
     /// Whether an endpoint turned clients away while its relay failed to connect to some backend.
     pub fn is_cut_off(&self, front: Endpoint, availability: &Availability) -> bool {
         availability.iter().any(|(backend, uptime)| {
-            let mut fronts =
-                uptime.outages.iter().flat_map(|outage| self.fronts_of(backend, outage, availability));
+            let mut fronts = uptime
+                .failed_connects
+                .iter()
+                .flat_map(|failed| self.fronts_of(backend, failed, availability));
             fronts.any(|(other, _)| other == front)
         })
     }
@@ -67,26 +69,26 @@ impl Relays {
     pub fn fronts_of(
         &self,
         backend: Endpoint,
-        outage: &Outage,
+        failed: &FailedConnects,
         availability: &Availability,
     ) -> Vec<(Endpoint, &Evidence)> {
         let routes = || self.routes.iter();
         // A relay whose backends are all dead has no route. Unlike a broker, it answers on none of its ports.
         let is_silent_caller = |address: IpAddr| {
-            outage.callers.contains(&address)
+            failed.callers.contains(&address)
                 && !address.is_loopback()
                 && availability.iter().all(|(at, _)| at.address != address || !availability.has_answered(at))
         };
         let may_lead_there = |front: Endpoint| {
             let is_caller = is_silent_caller(front.address)
                 || routes().any(|((other, _), source)| {
-                    other.address == front.address && outage.callers.contains(source)
+                    other.address == front.address && failed.callers.contains(source)
                 });
             let leads_elsewhere = routes().any(|((from, to), _)| from == front || to == front);
             self.routes.get((front, backend)).is_some() || is_caller && !leads_elsewhere
         };
         let is_meanwhile = |closings: &Evidence| {
-            let times = closings.times.zip(outage.attempts.times);
+            let times = closings.times.zip(failed.attempts.times);
             times.is_some_and(|(closings, attempts)| {
                 closings.start <= attempts.end + RETRIES && attempts.start <= closings.end
             })

@@ -25,7 +25,7 @@ pub(super) fn by_listings(
     // A broker that clients fail to reach has its own rule.
     if cluster
         .endpoints_of(node)
-        .any(|at| report.availability.at(at).is_some_and(|known| !known.outages.is_empty()))
+        .any(|at| report.availability.at(at).is_some_and(|known| !known.failed_connects.is_empty()))
     {
         return None;
     }
@@ -103,7 +103,7 @@ impl ListedReplica<'_> {
         let endpoint = endpoint_of_unlisted(self.node, report)?;
         let uptime = report.availability.at(endpoint)?;
         let around = Period::new(dropped - LASTING, dropped + LASTING);
-        if !uptime.outages.is_empty() || uptime.answers.longest_pause(around).duration() >= SILENT {
+        if !uptime.failed_connects.is_empty() || uptime.answers.longest_pause(around).duration() >= SILENT {
             return None;
         }
         let mut evidence = Evidence::of(unlisted.first);
