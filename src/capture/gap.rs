@@ -39,4 +39,7 @@ pub enum GapKind {
     Messages,
     /// The messages before the connection was joined.
     Beginning,
+    /// The content of TLS records, but not their times. A session reports only the first such data of a connection,
+    /// and a live capture can still get its secrets.
+    Undecrypted,
 }

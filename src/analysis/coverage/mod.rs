@@ -40,11 +40,13 @@ pub struct Coverage {
 struct Lacks {
     messages: [Gaps; 2],
     cuts: [Gaps; 2],
+    /// The lifetimes of connections that were not decrypted.
+    undecrypted: Gaps,
 }
 
 const NO_ROOM: &str = "capture gaps in some connections were assumed to affect all connections";
 /// The memory for a scope with gaps and for one that was joined midway, in bytes. Tables can be half empty.
-const SCOPE_SIZE: usize = 2 * size_of::<(Scope, Lacks)>() + 4 * Gaps::FREE * size_of::<Period>();
+const SCOPE_SIZE: usize = 2 * size_of::<(Scope, Lacks)>() + 5 * Gaps::FREE * size_of::<Period>();
 const MIDWAY_SIZE: usize = 2 * size_of::<Scope>();
 
 impl Coverage {
@@ -102,9 +104,7 @@ impl Coverage {
             gap.duration() > Duration::ZERO && (gap.end == period.start || gap.start == period.end)
         };
         from.zip(self.times).is_none_or(|(from, capture)| from >= capture.start)
-            && self
-                .sets(view.into(), |lacks| &lacks.messages)
-                .all(|set| set.within(period).iter().all(is_apart))
+            && self.message_gaps(view.into()).all(|set| set.within(period).iter().all(is_apart))
     }
 
     /// The longest part of a period that [has all messages](Self::has_all_messages).
@@ -185,7 +185,7 @@ impl Coverage {
     pub(super) fn add_closed(&mut self, closed: &ClosedConnection) {
         if closed.hides_messages() {
             let gap = ConnectionGap {
-                kind: GapKind::Messages,
+                kind: GapKind::Undecrypted,
                 period: Period::covering(closed.first.time, closed.ended_at()),
                 connection: closed.number,
                 client: closed.client,
@@ -200,8 +200,9 @@ impl Coverage {
     /// Frees the memory for a connection that has ended.
     pub(super) fn forget(&mut self, connection: u64) {
         let scope = Scope::Connection(connection);
-        if let Some(Lacks { messages, cuts }) = self.scopes.remove(&scope) {
-            self.account.release(SCOPE_SIZE + messages.iter().chain(&cuts).map(Gaps::paid).sum::<usize>());
+        if let Some(Lacks { messages, cuts, undecrypted }) = self.scopes.remove(&scope) {
+            let sets = messages.iter().chain(&cuts).chain([&undecrypted]);
+            self.account.release(SCOPE_SIZE + sets.map(Gaps::paid).sum::<usize>());
         }
         if self.midway.as_mut().is_some_and(|midway| midway.remove(&scope)) {
             self.account.release(MIDWAY_SIZE);
@@ -219,8 +220,12 @@ impl Coverage {
             self.budget.report(NO_ROOM);
             &mut self.everywhere
         };
-        let sets = if kind == GapKind::Cut { &mut lacks.cuts } else { &mut lacks.messages };
-        for set in &mut sets[senders(sender)] {
+        let sets = match kind {
+            GapKind::Undecrypted => std::slice::from_mut(&mut lacks.undecrypted),
+            GapKind::Cut => &mut lacks.cuts[senders(sender)],
+            _ => &mut lacks.messages[senders(sender)],
+        };
+        for set in sets {
             set.add(period, has_room.then_some(&mut self.account));
         }
     }
@@ -241,6 +246,17 @@ impl Coverage {
         self.budget.available(Share::Tables) > self.budget.limit(Share::Tables) / 2
     }
 
+    /// The sets with the times at which a view can lack whole messages.
+    fn message_gaps(&self, view: View) -> impl Iterator<Item = &Gaps> {
+        let scopes = if view.needs_content {
+            [self.scopes.get(&view.scope), Some(&self.everywhere)]
+        } else {
+            [None; 2]
+        };
+        let undecrypted = scopes.into_iter().flatten().map(|lacks| &lacks.undecrypted);
+        self.sets(view, |lacks| &lacks.messages).chain(undecrypted)
+    }
+
     /// The sets of one kind that apply to a view.
     fn sets(&self, view: View, kind: impl Fn(&Lacks) -> &[Gaps; 2]) -> impl Iterator<Item = &Gaps> {
         let of = |lacks| &kind(lacks)[senders(view.sender)];
@@ -252,7 +268,7 @@ impl Coverage {
     fn observed_parts(&self, view: View, period: Period) -> impl Iterator<Item = Duration> {
         let Period { start, end } = self.times.unwrap_or(Period::at(Time(0)));
         let (mut from, to) = (period.start.max(start), period.end.min(end));
-        let sets = self.sets(view, |lacks| &lacks.messages);
+        let sets = self.message_gaps(view);
         let mut gaps: Vec<Period> = sets.flat_map(|set| set.within(period)).copied().collect();
         gaps.index_sort_by_key(|gap| gap.start);
         gaps.into_iter().chain([Period::at(to)]).map(move |gap| {

@@ -10,6 +10,7 @@ use crate::capture::{Endpoint, Side};
 pub struct View {
     pub(super) scope: Scope,
     pub(super) sender: Option<Side>,
+    pub(super) needs_content: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -23,7 +24,12 @@ pub(super) enum Scope {
 
 impl View {
     /// All Kafka connections.
-    pub const CAPTURE: View = View { scope: Scope::Capture, sender: None };
+    pub const CAPTURE: View = View { scope: Scope::Capture, sender: None, needs_content: true };
+
+    /// Only the times at which data was sent, which TLS does not hide.
+    pub fn timing(self) -> View {
+        View { needs_content: false, ..self }
+    }
 
     /// Only what clients send.
     pub fn requests(self) -> View {
@@ -39,24 +45,24 @@ impl View {
 /// A connection by its number. It is forgotten after its `Closed` event.
 impl From<u64> for View {
     fn from(connection: u64) -> View {
-        View { scope: Scope::Connection(connection), sender: None }
+        View { scope: Scope::Connection(connection), ..View::CAPTURE }
     }
 }
 
 impl From<ClientKey> for View {
     fn from(client: ClientKey) -> View {
-        View { scope: Scope::Client(client), sender: None }
+        View { scope: Scope::Client(client), ..View::CAPTURE }
     }
 }
 
 impl From<IpAddr> for View {
     fn from(host: IpAddr) -> View {
-        View { scope: Scope::Host(host), sender: None }
+        View { scope: Scope::Host(host), ..View::CAPTURE }
     }
 }
 
 impl From<Endpoint> for View {
     fn from(broker: Endpoint) -> View {
-        View { scope: Scope::Broker(broker), sender: None }
+        View { scope: Scope::Broker(broker), ..View::CAPTURE }
     }
 }

@@ -1,6 +1,8 @@
 //! The events, and what the exchanges of all APIs have in common.
 
-use super::{Details, Flow, Greeting, MemberAction, Node, RoundTrip, SlowAck, Statement, Transfer};
+use super::{
+    Details, Flow, Greeting, MemberAction, Node, RoundTrip, SlowAck, Statement, Transfer, Undecrypted,
+};
 use crate::analysis::Api;
 use crate::analysis::keys::{ClientKey, ClusterKey, GroupKey, TopicKey, TransactionKey};
 use crate::capture::{
@@ -35,6 +37,8 @@ pub enum Event<'e> {
     FullWindow(&'e Segment<'e>),
     /// TCP has acknowledged data after a long time, for those who need segments.
     SlowAck(&'e SlowAck),
+    /// Activity on a connection that is not decrypted, for those who need it, whatever the filter.
+    Undecrypted(&'e Undecrypted),
 }
 
 /// The place of a message in the capture.

@@ -76,6 +76,15 @@ pub struct Flow {
     pub has_network_reset: bool,
 }
 
+/// The past of an open connection.
+#[derive(Clone, Copy, Default)]
+pub struct EarlierSegments {
+    pub has_syn: bool,
+    /// The time of the last new data of each side.
+    pub client_data: Option<Time>,
+    pub broker_data: Option<Time>,
+}
+
 /// How often something happened, and its first and last time.
 #[derive(Clone, Copy, Default, Debug)]
 pub struct Occurrences {
@@ -198,7 +207,7 @@ pub(in crate::analysis) struct Flows {
 }
 
 /// The key of a connection, and the place of the first endpoint in it.
-fn key(from: Endpoint, to: Endpoint) -> (EndpointPair, usize) {
+pub(super) fn key(from: Endpoint, to: Endpoint) -> (EndpointPair, usize) {
     let is_reversed = (from.port, from.address) > (to.port, to.address);
     (EndpointPair::new(if is_reversed { [to, from] } else { [from, to] }), usize::from(is_reversed))
 }
@@ -358,6 +367,18 @@ impl Flows {
         {
             other.retransmissions.count -= 1;
             other.spurious.add(time);
+        }
+    }
+
+    /// What the segments of an open connection have shown so far.
+    pub fn so_far(&self, client: Endpoint, broker: Endpoint) -> EarlierSegments {
+        let (key, first) = key(client, broker);
+        let Some(Pair { senders, .. }) = self.pairs.get(&key) else { return EarlierSegments::default() };
+        let last_data = |sender: &Sender| (sender.bytes > 0).then_some(Time(sender.advanced));
+        EarlierSegments {
+            has_syn: senders.iter().any(|sender| sender.syns > 0),
+            client_data: last_data(&senders[first]),
+            broker_data: last_data(&senders[1 - first]),
         }
     }
 

@@ -20,6 +20,7 @@ mod statements;
 mod tests;
 mod timing;
 mod truncated;
+pub(super) mod undecrypted;
 #[cfg(test)]
 mod unread;
 pub(super) mod wakeup;
@@ -36,3 +37,4 @@ pub use offer::Offer;
 pub use round_trip::RoundTrip;
 pub use statements::{Election, Statement};
 pub use timing::Transfer;
+pub use undecrypted::{Undecrypted, UndecryptedWait};

@@ -19,7 +19,7 @@ use crate::analysis::applications::{Applications, Sources, Ties};
 use crate::analysis::cluster::{ClientKey, Cluster};
 use crate::analysis::connections::ConnectionHistories;
 use crate::analysis::coverage::View;
-use crate::analysis::events::{Details, Event, Exchange, Outcome};
+use crate::analysis::events::{Details, Event, Exchange, Outcome, Undecrypted};
 use crate::analysis::ledger::{Ledger, summary};
 use crate::analysis::pipeline::{EventReceiver, EventSink, Patience};
 use crate::analysis::profiles::{Profiles, Purpose};
@@ -249,6 +249,10 @@ impl<L: Listener> EventReceiver for Checked<'_, L> {
         true
     }
 
+    fn needs_undecrypted(&self) -> bool {
+        true
+    }
+
     fn needs_segments(&self) -> bool {
         true
     }
@@ -329,6 +333,9 @@ impl Judge {
             }
             // Notes have no client id or other properties to filter by.
             Event::Noted(note) if !self.is_filtered => self.rules.note(note),
+            Event::Undecrypted(&Undecrypted::Answer { broker, time }) => {
+                self.availability.sent_data(broker, Some(time))
+            }
             Event::FullWindow(segment) => self.rules.full_window(segment),
             Event::SlowAck(slow) => self.rules.slow_ack(slow, cluster),
             _ => {}

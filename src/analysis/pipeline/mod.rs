@@ -20,6 +20,7 @@ use super::cluster::{ClientKey, Cluster, Placement};
 use super::events::exposure::exposes_secret;
 use super::events::flows::Flows;
 use super::events::scan::{self, Scanner};
+use super::events::undecrypted::UndecryptedConnections;
 use super::events::{Greeting, Legs, Outcome, Sent, Stamp, refusals};
 use super::ledger::Ledger;
 use super::terms::ClientRef;
@@ -54,6 +55,7 @@ pub struct Events<'c> {
     /// The connections that are legs of a relay.
     legs: Table<u64, Legs>,
     flows: Flows,
+    undecrypted: UndecryptedConnections,
     /// The topics of the filter. The errors of others do not count for a message.
     topics: Vec<String>,
     budget: Budget,
@@ -98,6 +100,7 @@ impl<'c> Events<'c> {
             shared: Table::new(account()),
             legs: Table::new(account()),
             flows: Flows::new(budget),
+            undecrypted: UndecryptedConnections::new(budget),
             topics: Vec::new(),
             budget: budget.clone(),
             pending: budget.account(Share::Tables, FORGOTTEN),
@@ -210,6 +213,7 @@ impl<'c> Events<'c> {
     fn segment(&mut self, segment: &Segment<'_>, emit: Observer<'_>) {
         Period::extend(&mut self.backlog.times, segment.time);
         self.flows.add(segment, |slow| self.backlog.push(Step::SlowAck(slow), emit));
+        self.undecrypted.add(segment, &mut |activity| self.backlog.push(Step::Undecrypted(activity), emit));
         if segment.window == 0 && !segment.rst && !segment.syn {
             self.backlog.push(Step::FullWindow(segment.with_payload(&[])), emit);
         }
@@ -218,6 +222,16 @@ impl<'c> Events<'c> {
     /// Adds what the capture lacks.
     fn gap(&mut self, gap: &Gap, emit: Observer<'_>) {
         let client = match gap {
+            // Coverage gets the connection at its end, when no secrets can follow.
+            Gap::Connection(first) if first.kind == GapKind::Undecrypted => {
+                if emit.needs_undecrypted() {
+                    let earlier = self.flows.so_far(first.client, first.broker);
+                    self.undecrypted.begin(first, earlier, &mut |activity| {
+                        self.backlog.push(Step::Undecrypted(activity), emit)
+                    });
+                }
+                return;
+            }
             Gap::Connection(gap) => self.connections.get(&gap.connection).map(|connection| connection.client),
             Gap::Blackout(_) => None,
         };
@@ -273,6 +287,10 @@ impl<'c> Events<'c> {
             self.shared.remove(&(number, client));
         }
         let (flows, round_trip) = self.flows.take(connection.client, connection.broker);
+        let now = self.backlog.times.map(|times| times.end);
+        self.undecrypted.end([connection.client, connection.broker], now, &mut |activity| {
+            self.backlog.push(Step::Undecrypted(activity), emit)
+        });
         let legs = self.legs.remove(&number).unwrap_or_default();
         let ended = Ended {
             connection: connection.clone(),
@@ -321,6 +339,7 @@ impl<'c> Events<'c> {
         let before = if is_selected { connection.selected.replace(client) } else { Some(client) };
         if is_new_client {
             connection.placement = cluster.clusters.enter(client, ends[1]);
+            self.undecrypted.end(ends, None, &mut |_| {});
         }
         let placement = cluster.clusters.current(connection.placement);
         if is_new_client && let Some(name) = self.certificate_subject(number) {

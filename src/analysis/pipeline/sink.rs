@@ -66,6 +66,11 @@ pub(in crate::analysis) trait EventReceiver {
         false
     }
 
+    /// Whether it needs [`Event::Undecrypted`]. That takes segments too.
+    fn needs_undecrypted(&self) -> bool {
+        false
+    }
+
     /// Whether events are to have what only TCP segments show, such as round trips and retransmissions.
     fn needs_segments(&self) -> bool {
         false

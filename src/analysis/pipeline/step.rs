@@ -8,7 +8,9 @@ use crate::analysis::TlsParameters;
 use crate::analysis::cluster::{ClientKey, Cluster, Placement};
 use crate::analysis::coverage::Coverage;
 use crate::analysis::events::labels::{Labels, Tie};
-use crate::analysis::events::{Closed, Details, Event, Exchange, Flow, Greeting, Legs, Sent, SlowAck};
+use crate::analysis::events::{
+    Closed, Details, Event, Exchange, Flow, Greeting, Legs, Sent, SlowAck, Undecrypted,
+};
 use crate::analysis::ledger::Ledger;
 use crate::capture::{CaptureNote, ClosedConnection, Duration, Gap, Segment};
 
@@ -39,6 +41,7 @@ pub(super) enum Step<'m> {
     Note(Box<CaptureNote>),
     FullWindow(Segment<'static>),
     SlowAck(SlowAck),
+    Undecrypted(Undecrypted),
 }
 
 /// An exchange that has labels instead of keys, and no cluster yet.
@@ -107,6 +110,7 @@ impl Step<'_> {
             Step::Ended(ended) => ended.apply(cluster, ledger, emit),
             Step::Note(note) => emit.event(&Event::Noted(&note), cluster, ledger),
             Step::FullWindow(segment) => emit.event(&Event::FullWindow(&segment), cluster, ledger),
+            Step::Undecrypted(activity) => emit.event(&Event::Undecrypted(&activity), cluster, ledger),
             Step::SlowAck(slow) => {
                 cluster.add_slow_ack(&slow);
                 emit.event(&Event::SlowAck(&slow), cluster, ledger);
@@ -139,7 +143,8 @@ impl Step<'_> {
             | Step::Named(_)
             | Step::Gap(..)
             | Step::FullWindow(_)
-            | Step::SlowAck(_) => 0,
+            | Step::SlowAck(_)
+            | Step::Undecrypted(_) => 0,
         }
     }
 
@@ -167,6 +172,7 @@ impl Step<'_> {
             Step::Note(note) => Step::Note(note),
             Step::FullWindow(segment) => Step::FullWindow(segment),
             Step::SlowAck(slow) => Step::SlowAck(slow),
+            Step::Undecrypted(activity) => Step::Undecrypted(activity),
         }
     }
 }

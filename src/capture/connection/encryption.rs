@@ -32,6 +32,7 @@ pub struct Encryption {
     pub record_packets: Option<Box<[RecordPackets; 2]>>,
     /// The first record of each direction, while it is incomplete.
     partial_hellos: [Vec<u8>; 2],
+    has_undecrypted_data: bool,
     /// The handshake, until it has succeeded.
     handshake: Option<Box<Handshake>>,
 }
@@ -91,6 +92,17 @@ impl Encryption {
             Some(tls) if tls.has_read_all() => true,
             _ => self.handshake.as_ref().is_some_and(|handshake| !handshake.may_have_data),
         }
+    }
+
+    /// Returns `true` once, when there is application data that cannot be decrypted.
+    #[inline]
+    pub fn begins_undecrypted_data(&mut self) -> bool {
+        let begins = self.is_used
+            && !self.has_undecrypted_data
+            && self.tls.as_deref().is_none_or(TlsConnection::lacks_secrets)
+            && !self.has_only_handshake();
+        self.has_undecrypted_data |= begins;
+        begins
     }
 
     /// How the handshake has failed, if it has. `has_ended` is whether a side has ended the connection.

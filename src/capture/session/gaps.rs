@@ -21,7 +21,7 @@ impl SessionState<'_> {
         period: Period,
         output: &mut dyn SessionSink,
     ) {
-        if conn.is_foreign() {
+        if conn.is_foreign() && kind != GapKind::Undecrypted {
             return;
         }
         let side = conn.side(flow);

@@ -10,7 +10,7 @@ use crate::capture::tcp::{
     Beginning, CloseReason, ConnectionId, EndFlag, Flow, GapReason, Opening, PacketRef, Receiver,
     StreamPosition, Tcp, TcpNote,
 };
-use crate::capture::{CaptureNote, ConnectFailure, Duration, Period, Segment, Time, elapsed};
+use crate::capture::{CaptureNote, ConnectFailure, Duration, GapKind, Period, Segment, Time, elapsed};
 use crate::input::made_up::TlsMark;
 
 /// The time after which a client repeats its SYN.
@@ -193,6 +193,11 @@ impl StreamHandler<'_, '_> {
         let bytes = &*conn.read_beginning(position, bytes);
         if !bytes.is_empty() && !self.tls_data(&mut conn, position, bytes, packet) {
             self.plain_data(&mut conn, position, bytes, packet);
+        }
+        if let Some(time) = packet.time
+            && conn.encryption.begins_undecrypted_data()
+        {
+            self.state.report_gap(&conn, position.flow, GapKind::Undecrypted, Period::at(time), self.output);
         }
         self.state.put(position.connection, conn);
         if self.state.waits.events.is_full() {

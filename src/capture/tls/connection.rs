@@ -203,6 +203,11 @@ impl TlsConnection {
         self.sides.iter().any(|side| side.has_data)
     }
 
+    /// Whether it lacks the secrets for both directions, for now or for good.
+    pub(crate) fn lacks_secrets(&self) -> bool {
+        self.waiting.is_some() || self.sides.iter().all(|side| matches!(side.phase, Phase::Opaque))
+    }
+
     /// Whether all records since the hellos were read.
     pub(crate) fn has_read_all(&self) -> bool {
         let is_read = |side: &Side| matches!(side.phase, Phase::Sealed(..)) && side.missing.is_none();

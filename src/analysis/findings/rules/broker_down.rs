@@ -284,7 +284,8 @@ fn rate_by_outcome(
     let untried = until.unwrap_or(end) - end;
     // Its return, or the Metadata that drops it, can be in what the capture lacks.
     let fails_to_the_end = !is_short && untried < attempts.duration();
-    let is_open = !fails_to_the_end && !cluster.coverage().has_all_messages(endpoint, end, None);
+    let is_open =
+        !fails_to_the_end && !cluster.coverage().has_all_messages(View::from(endpoint).timing(), end, None);
     // Clients stop connecting to a broker that leads nothing, and then would not notice its return.
     let is_given_up = untried >= attempts.duration().max(OUTAGE);
     match failed.back {

@@ -332,7 +332,7 @@ fn is_shared(pause: &Silence, by_end: &[&Silence], cluster: &Cluster) -> bool {
 fn describe(pause: &Silence, context: &Context<'_>, report: &mut Report<'_>) {
     let Report { cluster, availability, .. } = *report;
     let Silence { broker, start, end, .. } = *pause;
-    let responses = View::from(broker).responses();
+    let responses = View::from(broker).responses().timing();
     let length = cluster.coverage().longest_observed(responses, start, end);
     if length < pause.minimum() {
         return;

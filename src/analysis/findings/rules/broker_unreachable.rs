@@ -85,7 +85,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let is_insistent = attempts.count >= INSISTENT_ATTEMPTS && attempts.duration() >= INSISTENT_TIME;
         let is_unseen = |host| {
             let coverage = cluster.coverage();
-            let view = View::from(host).responses();
+            let view = View::from(host).responses().timing();
             !coverage.has_all_messages(view, attempts.first(), attempts.last())
                 && coverage.observed(view, attempts.first(), attempts.last()) <= attempts.duration() / 2
         };

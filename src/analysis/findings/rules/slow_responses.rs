@@ -150,7 +150,7 @@ impl Observer for State {
         // If the capturer misses packets, it can have missed the last ones of a connection, which leaves no trace.
         let is_pending = exchange.outcome == Outcome::Pending
             && turn.delay >= Some(SERIOUS)
-            && cluster.coverage().has_all_messages(exchange.broker, None, None);
+            && cluster.coverage().has_all_messages(View::from(exchange.broker).timing(), None, None);
         let Some((overdue, Period { end, .. })) = turn.delay.zip(turn.times) else { return };
         let waiting = overdue.max(Duration::ZERO);
         let due = end - waiting;

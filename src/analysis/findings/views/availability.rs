@@ -115,6 +115,11 @@ impl Availability {
         });
     }
 
+    /// Adds TLS data of an endpoint that was not decrypted.
+    pub fn sent_data(&mut self, endpoint: Endpoint, time: Option<Time>) {
+        self.endpoints.update(endpoint, |uptime| uptime.answered(time));
+    }
+
     /// Adds the first response of a connection.
     pub fn connected(&mut self, route @ (host, endpoint): Route, time: Option<Time>) {
         self.update_route(route, |used| used.is_answered = true);
@@ -201,10 +206,12 @@ impl Availability {
             return;
         }
         if connection.is_encrypted && connection.has_data[1] {
-            for time in [start, closed.flows[1].last_data] {
-                self.endpoints.update(endpoint, |uptime| uptime.answered(time));
+            // The host of a frozen broker still accepts connections, so their starts prove nothing.
+            for time in [closed.greeting.server_hello, closed.flows[1].last_data] {
+                self.sent_data(endpoint, time);
             }
             if connection.is_kafka_port {
+                self.endpoints.update(endpoint, |uptime| uptime.is_kafka_port = true);
                 self.connected((host, endpoint), start);
             }
         }

@@ -1,0 +1,238 @@
+//! What the times of TLS data show without secrets: when a broker answered, and how long its clients waited.
+
+use super::flows::{EarlierSegments, key};
+use super::wakeup::IDLE;
+use crate::capture::{
+    ConnectionGap, Duration, Endpoint, EndpointPair, Period, SECOND, Segment, Time, elapsed,
+};
+use crate::support::budget::{Budget, Table};
+
+/// Data of a broker within this time is one event, so that a large response does not make thousands.
+const RESOLUTION: Duration = Duration::from_millis(10);
+/// The longest wait for a prompt answer. By default, a Fetch request waits for 500 ms.
+const PROMPT: Duration = SECOND;
+/// The prompt answers that make a connection responsive: at least, and for each slow one.
+const MIN_PROMPT: u32 = 2;
+const PROMPT_PER_SLOW: u32 = 4;
+/// The time in which a new connection asks for versions and logs in. That is answered even with acks=0.
+const GREETING: Duration = SECOND;
+/// The time that separates another request from the rest of the first, and from the alert that ends a connection.
+const APART: Duration = Duration::from_millis(500);
+
+/// Activity on a connection that is not decrypted.
+#[derive(Clone, Copy, Debug)]
+pub enum Undecrypted {
+    /// A broker has sent data.
+    Answer {
+        broker: Endpoint,
+        time: Time,
+    },
+    Wait(UndecryptedWait),
+}
+
+/// A long time from data of a client to the next data of the broker, or to the end of the connection.
+#[derive(Clone, Copy, Debug)]
+pub struct UndecryptedWait {
+    pub client: Endpoint,
+    pub broker: Endpoint,
+    pub period: Period,
+    /// Whether the broker has answered promptly on this connection until then.
+    pub was_responsive: bool,
+    /// Whether the client has sent more data meanwhile. A consumer in a long poll has no reason to.
+    pub is_insistent: bool,
+    /// Whether the client retransmitted, and got nothing from the broker's host.
+    pub is_unacknowledged: bool,
+}
+
+/// The open connections that are not decrypted.
+pub(in crate::analysis) struct UndecryptedConnections(Table<EndpointPair, Watch>);
+
+struct Watch {
+    client: Endpoint,
+    broker: Endpoint,
+    /// The time from which prompt answers count.
+    greeted: Time,
+    /// The sequence numbers after the last data of each side.
+    client_next: Option<u32>,
+    broker_next: Option<u32>,
+    /// The time of the last new data of the client, or of the last segment of the broker.
+    last_progress: Time,
+    last_answer: Option<Time>,
+    prompt: u32,
+    slow: u32,
+    wait: Option<OpenWait>,
+    has_ended: bool,
+}
+
+struct OpenWait {
+    start: Time,
+    asked_again: Option<Time>,
+    is_unacknowledged: bool,
+}
+
+impl UndecryptedConnections {
+    pub fn new(budget: &Budget) -> Self {
+        UndecryptedConnections(budget.table("the timing of some encrypted connections was not checked"))
+    }
+
+    /// Starts watching a connection after its first data. Reassembly can hold that back until it is answered.
+    pub fn begin(
+        &mut self,
+        first: &ConnectionGap,
+        earlier: EarlierSegments,
+        emit: &mut impl FnMut(Undecrypted),
+    ) {
+        let ConnectionGap { client, broker, period: Period { start, .. }, .. } = *first;
+        let mut watch = Watch {
+            client,
+            broker,
+            greeted: if earlier.has_syn { start + GREETING } else { start },
+            client_next: None,
+            broker_next: None,
+            last_progress: start,
+            last_answer: None,
+            prompt: 0,
+            slow: 0,
+            wait: None,
+            has_ended: false,
+        };
+        if let Some(time) = earlier.client_data
+            && earlier.client_data <= earlier.broker_data
+        {
+            watch.ask(time);
+        }
+        if let Some(time) = earlier.broker_data {
+            watch.answer(time, emit);
+        }
+        if let Some(time) = earlier.client_data
+            && earlier.client_data > earlier.broker_data
+        {
+            watch.ask(time);
+        }
+        self.0.insert(key(client, broker).0, watch);
+    }
+
+    #[inline]
+    pub fn add(&mut self, segment: &Segment<'_>, emit: &mut impl FnMut(Undecrypted)) {
+        if !self.0.is_empty()
+            && let Some(now) = segment.time
+            && let Some(watch) = self.0.get_mut(&key(segment.source, segment.destination).0)
+        {
+            watch.add(segment, now, emit);
+        }
+    }
+
+    /// Stops watching a connection, because it has ended or is decrypted after all.
+    pub fn end(
+        &mut self,
+        [client, broker]: [Endpoint; 2],
+        now: Option<Time>,
+        emit: &mut impl FnMut(Undecrypted),
+    ) {
+        if let Some((mut watch, now)) = self.0.remove(&key(client, broker).0).zip(now) {
+            watch.end_wait(now, emit);
+        }
+    }
+}
+
+impl Watch {
+    fn add(&mut self, segment: &Segment<'_>, now: Time, emit: &mut impl FnMut(Undecrypted)) {
+        if segment.source == self.broker {
+            self.add_of_broker(segment, now, emit);
+        } else if !segment.rst {
+            self.add_of_client(segment, now, emit);
+        }
+        if segment.fin || segment.rst {
+            self.end_wait(now, emit);
+            self.has_ended = true;
+        }
+    }
+
+    fn add_of_broker(&mut self, segment: &Segment<'_>, now: Time, emit: &mut impl FnMut(Undecrypted)) {
+        self.last_progress = now;
+        // The capture has missed an answer.
+        if self.broker_next.is_some_and(|next| is_after(segment.sequence, next)) {
+            self.wait = None;
+        }
+        if advances(&mut self.broker_next, segment) {
+            self.answer(now, emit);
+        }
+    }
+
+    fn add_of_client(&mut self, segment: &Segment<'_>, now: Time, emit: &mut impl FnMut(Undecrypted)) {
+        if let Some(received) = segment.acknowledgment {
+            let next = self.broker_next.get_or_insert(received);
+            // The client has got an answer that the capture lacks. A FIN takes one number.
+            if is_after(received, next.wrapping_add(1)) {
+                *next = received;
+                self.wait = None;
+                self.answer(now, emit);
+            }
+        }
+        if advances(&mut self.client_next, segment) {
+            self.ask(now);
+        } else if let Some(wait) = &mut self.wait {
+            wait.is_unacknowledged |= has_data(segment) && now - self.last_progress >= SECOND;
+        }
+    }
+
+    fn ask(&mut self, now: Time) {
+        self.last_progress = now;
+        match &mut self.wait {
+            None if !self.has_ended => {
+                self.wait = Some(OpenWait { start: now, asked_again: None, is_unacknowledged: false });
+            }
+            Some(wait) if now - wait.start >= APART => wait.asked_again = wait.asked_again.or(Some(now)),
+            _ => {}
+        }
+    }
+
+    fn answer(&mut self, now: Time, emit: &mut impl FnMut(Undecrypted)) {
+        self.end_wait(now, emit);
+        if self.last_answer.is_none_or(|last| now - last >= RESOLUTION) {
+            self.last_answer = Some(now);
+            emit(Undecrypted::Answer { broker: self.broker, time: now });
+        }
+    }
+
+    fn end_wait(&mut self, now: Time, emit: &mut impl FnMut(Undecrypted)) {
+        let Some(wait) = self.wait.take() else { return };
+        if now - wait.start <= PROMPT {
+            if wait.start >= self.greeted {
+                self.prompt = self.prompt.saturating_add(1);
+            }
+            return;
+        }
+        // The network can have dropped an idle connection.
+        let was_in_use = elapsed(self.last_answer, wait.start).is_some_and(|idle| idle < IDLE);
+        emit(Undecrypted::Wait(UndecryptedWait {
+            client: self.client,
+            broker: self.broker,
+            period: Period::new(wait.start, now),
+            was_responsive: self.prompt >= MIN_PROMPT && self.prompt / PROMPT_PER_SLOW >= self.slow,
+            is_insistent: wait.asked_again.is_some_and(|time| now - time >= APART),
+            is_unacknowledged: wait.is_unacknowledged && was_in_use,
+        }));
+        self.slow = self.slow.saturating_add(1);
+    }
+}
+
+/// Moves a sequence number to the end of a segment, if that has new data.
+fn advances(next: &mut Option<u32>, segment: &Segment<'_>) -> bool {
+    let end = segment.sequence.wrapping_add(segment.length);
+    let is_new = has_data(segment) && next.is_none_or(|next| is_after(end, next));
+    if is_new {
+        *next = Some(end);
+    }
+    is_new
+}
+
+/// A keepalive probe can have one byte.
+fn has_data(segment: &Segment<'_>) -> bool {
+    segment.length > 1
+}
+
+/// Compares sequence numbers, which wrap around.
+fn is_after(number: u32, other: u32) -> bool {
+    number.wrapping_sub(other) as i32 > 0
+}
