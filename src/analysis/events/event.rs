@@ -288,6 +288,11 @@ impl Exchange {
         !self.errors.is_empty() && self.last().has_error
     }
 
+    /// Whether a coordinator can have to wait for its followers before it answers.
+    pub fn writes_internal_topic(&self) -> bool {
+        matches!(self.details, Details::Commit(_) | Details::Membership(_) | Details::Transaction(_))
+    }
+
     /// The status by the first error code.
     pub fn status(&self) -> Status {
         match self.errors.first() {

@@ -11,6 +11,9 @@ use super::tools::rows;
 use super::views::availability::Availability;
 use super::views::cohorts::Cohorts;
 use super::views::failures::Failures;
+use super::views::outages;
+use super::views::outages::drops::Drops;
+use super::views::outages::silences::Silences;
 use super::views::relays::Relays;
 use super::views::timers::Lifetimes;
 use super::views::turns::Turns;
@@ -70,6 +73,8 @@ struct Judge {
     is_filtered: bool,
     messages: u64,
     availability: Availability,
+    silences: Silences,
+    drops: Drops,
     connections: ConnectionHistories,
     cohorts: Cohorts,
     lifetimes: Lifetimes,
@@ -124,6 +129,8 @@ impl<'c, L: Listener> Check<'c, L> {
             is_filtered,
             messages,
             availability,
+            silences,
+            drops,
             cohorts,
             lifetimes,
             relays,
@@ -149,6 +156,7 @@ impl<'c, L: Listener> Check<'c, L> {
             cluster,
             ledger,
             availability: &availability,
+            outages: &outages::find(&silences, &drops, &availability, cluster),
             zookeeper_outages: &availability.zookeeper.outages(cluster.last_packet()),
             cohorts: &cohorts,
             lifetimes: &lifetimes,
@@ -264,6 +272,8 @@ impl Judge {
             is_filtered,
             messages: 0,
             availability: Availability::new(budget),
+            silences: Silences::new(budget),
+            drops: Drops::new(budget),
             connections: ConnectionHistories::new(budget),
             cohorts: Cohorts::new(budget),
             lifetimes: Lifetimes::new(budget),
@@ -312,6 +322,8 @@ impl Judge {
                 let turn = self.turns.completed(exchange, cluster, &mut self.availability);
                 self.failures.completed(exchange, cluster);
                 if is_judged(exchange) {
+                    self.silences.completed(exchange, &turn);
+                    self.drops.completed(exchange, &turn);
                     self.rules.completed(exchange, &turn, cluster);
                     self.details(exchange, cluster, ledger);
                 }
@@ -323,6 +335,8 @@ impl Judge {
                 self.relays.closed(closed);
                 if is_selected {
                     self.not_judged.closed(closed);
+                    self.silences.closed(closed);
+                    self.drops.closed(closed, cluster);
                     self.rules.closed(closed, cluster);
                 }
             }
@@ -336,8 +350,14 @@ impl Judge {
             Event::Undecrypted(&Undecrypted::Answer { broker, time }) => {
                 self.availability.sent_data(broker, Some(time))
             }
+            Event::Undecrypted(Undecrypted::Wait(wait)) if !self.is_filtered => {
+                self.silences.waited(wait, &self.availability)
+            }
             Event::FullWindow(segment) => self.rules.full_window(segment),
-            Event::SlowAck(slow) => self.rules.slow_ack(slow, cluster),
+            Event::SlowAck(slow) => {
+                self.drops.slow_ack(slow);
+                self.rules.slow_ack(slow, cluster);
+            }
             _ => {}
         }
     }

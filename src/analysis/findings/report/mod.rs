@@ -5,6 +5,7 @@ pub mod contrast;
 pub mod evidence;
 pub mod finding;
 pub mod not_judged;
+pub mod outage;
 
 use std::cell::OnceCell;
 use std::collections::BTreeSet;
@@ -20,6 +21,7 @@ use crate::analysis::findings::diagnosis::Key;
 use crate::analysis::findings::views::availability::{Availability, ZooKeeperOutage, address};
 use crate::analysis::findings::views::cohorts::Cohorts;
 use crate::analysis::findings::views::failures::Failure;
+use crate::analysis::findings::views::outages::Outage;
 use crate::analysis::findings::views::relays::Relays;
 use crate::analysis::findings::views::timers::Lifetimes;
 use crate::analysis::findings::{Evidence, Finding, Id, Kind, Subject};
@@ -41,6 +43,7 @@ pub struct Report<'r> {
     pub cluster: &'r Cluster,
     pub ledger: &'r Ledger,
     pub availability: &'r Availability,
+    pub outages: &'r [Outage],
     pub zookeeper_outages: &'r [ZooKeeperOutage],
     pub cohorts: &'r Cohorts,
     pub lifetimes: &'r Lifetimes,

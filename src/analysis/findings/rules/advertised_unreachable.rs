@@ -1,8 +1,9 @@
 //! Advertised address cannot be reached.
 
-use super::broker_down::{FENCED, was_dropped};
+use super::broker_down::was_dropped;
 use super::prelude::*;
 use crate::analysis::cluster::{AddressSource, Advertised};
+use crate::analysis::findings::report::outage::FENCED;
 use crate::analysis::findings::views::availability::FailedConnects;
 
 pub(super) static KIND: Kind = Kind {
@@ -56,7 +57,7 @@ pub(super) fn advertised_at<'r>(
 
 pub(super) fn report(report: &mut Report<'_>) {
     let Report { cluster, availability, .. } = *report;
-    for (endpoint, failed) in availability.unreachable() {
+    for (endpoint, failed) in report.never_reached().into_iter().flatten() {
         let Some(known) = advertised_at(report, endpoint, failed)
             .filter(|known| !was_dropped(known.key(), failed, cluster))
         else {

@@ -1,10 +1,10 @@
 //! Data never arrives.
 
-use std::net::IpAddr;
-
 use super::prelude::*;
-use crate::analysis::findings::tools::episode_log::EpisodeLog;
-use crate::analysis::intervals::Periods;
+use crate::analysis::findings::Finding;
+use crate::analysis::findings::report::outage::{Leadership, Silent};
+use crate::analysis::findings::views::outages::drops::DroppedData;
+use crate::analysis::findings::views::outages::{Outage, Symptom};
 
 pub(super) static KIND: Kind = Kind {
     id: "black-hole",
@@ -16,7 +16,7 @@ pub(super) static KIND: Kind = Kind {
              seven retransmissions.",
         ],
         severity: "Warning. Error if several connections lose only large messages (1200 bytes or more), \
-                   which suggests an MTU problem.",
+                   which suggests an MTU problem, or if the broker is silent for 10 s and never responds again.",
     },
     why: "The sender gets no error, so it waits until it times out.",
     action: "Check that the other host is up, and check firewalls and routes along the path.",
@@ -27,183 +27,124 @@ pub(super) static KIND: Kind = Kind {
             &[Id::SlowResponses, Id::RequestTimeout, Id::PacketLoss, Id::ReconnectLoop, Id::NoResponse],
         ),
         (Link::Broker, &[Id::BrokerFrozen]),
+        (Link::Broker, OF_SILENT_BROKER),
+        (Link::Replica, super::broker_frozen::OF_SILENT_REPLICA),
+        (Link::Host, &[Id::MetadataStorm]),
     ],
     harm: Harm::Own,
     codes: Codes::NONE,
     proof: Proof::fields("request_api_key").with("pair").examples(3),
 };
 
-/// With the usual backoff, three take more than a second, which no queue on the way explains.
-const RETRANSMISSIONS: u32 = 3;
-/// The number of losses that a connection has overcome if its link is lossy rather than closed.
-const RECOVERED: u64 = 5;
-/// The number of retransmissions that such a link can lose by chance.
-const BY_CHANCE: u32 = 6;
-/// Packets below this size pass through any common tunnel.
-const LARGE: u32 = 1200;
-/// A message of this size needs a full packet of Ethernet.
-const FULL_PACKET: u32 = 1500;
-/// Clients give up a connection within a minute or two, and the next one fares the same.
-const LOST: Threshold = Threshold::times(1).pause(Duration::from_secs(180));
+/// The consequences that need more than a few lost connections.
+const OF_SILENT_BROKER: &[Id] =
+    &[Id::WrongBroker, Id::ErrorBurst, Id::LateHeartbeats, Id::SlowConnect, Id::MetadataStorm];
 
-pub(super) struct State {
-    /// By connection and sender: the last large response, and the first request without one.
-    last: Rows<(u64, &'static str), Stamp, 0>,
-    /// The times at which requests with full packets were sent that arrived.
-    passed: Rows<Route, Periods, 256>,
-    /// The times at which a route lost packets, and retransmissions got through.
-    lossy: Rows<Route, Option<Period>, 0>,
-    /// The longest time that an ACK has taken, by the hosts of the sender and the receiver.
-    slowest_acks: Rows<[IpAddr; 2], Duration, 0>,
-    found: EpisodeLog<(Route, &'static str), Lost>,
-}
-
-#[derive(Default)]
-struct Lost {
-    /// The size of the smallest lost message; 0 if one is unknown.
-    smallest: Option<u32>,
-    /// The last retransmission of the first connection, and the end of the last connection.
-    certain: Option<Time>,
-    end: Option<Time>,
-    /// Those of all connections.
-    retransmissions: u32,
-}
-
-impl Observer for State {
-    fn new(budget: &Budget) -> State {
-        State {
-            last: Rows::new(budget),
-            passed: Rows::new(budget),
-            lossy: Rows::new(budget),
-            slowest_acks: Rows::new(budget),
-            found: EpisodeLog::new(budget),
-        }
-    }
-
-    fn completed(&mut self, exchange: &Exchange, turn: &Turn, _: &Cluster) {
-        if exchange.request.size >= FULL_PACKET && exchange.response.is_some() {
-            self.passed
-                .update((exchange.from.address, exchange.broker), |times| times.add(exchange.request.time));
-        }
-        match exchange.response {
-            Some(response) if response.size >= LARGE => {
-                self.last.set((exchange.connection, Side::Broker.word()), response)
+pub(super) fn report(report: &mut Report<'_>) {
+    for outage in report.outages.iter().filter(|outage| outage.symptom() == Symptom::DroppedData) {
+        let requests = Vec::from_iter(outage.dropped_from(Side::Client));
+        let silent = Silent::of(outage, report);
+        if requests.is_empty() && silent.is_none() {
+            // Nobody waited for the broker, so each of these clients has vanished by itself.
+            for dropped in &outage.drops {
+                explain(add_finding(&[dropped], report), &[dropped]);
             }
-            None if turn.times.is_some() => {
-                self.last.set((exchange.connection, Side::Client.word()), exchange.request)
-            }
-            _ => {}
-        }
-    }
-
-    fn slow_ack(&mut self, slow: &SlowAck, _: &Cluster) {
-        self.slowest_acks.update([slow.sender.address, slow.receiver.address], |longest| {
-            *longest = slow.waited.max(*longest)
-        });
-    }
-
-    fn closed(&mut self, closed: &Closed<'_>, cluster: &Cluster) {
-        let number = closed.connection.number;
-        for (flow, side) in closed.flows.iter().zip([Side::Client, Side::Broker]) {
-            let message = self
-                .last
-                .remove((number, side.word()))
-                .filter(|last| side == Side::Client || last.time >= flow.last_data);
-            if let Some(times) = flow.lost.times
-                && flow.lost.count >= RECOVERED + u64::from(flow.trailing_retransmissions)
-            {
-                self.lossy.update(route(closed), |known| *known = Some(known.unwrap_or(times).hull(times)));
-            }
-            if !closed.connection.is_kafka
-                || flow.is_acknowledged
-                || flow.trailing_retransmissions < RETRANSMISSIONS
-            {
-                continue;
-            }
-            // A client that has closed its socket answers a late response with a reset, not with an ACK.
-            if side == Side::Broker && closed.hung_up_at().is_some_and(|end| Some(end) < flow.last_data) {
-                continue;
-            }
-            let last = flow.retransmissions.times.map(|times| times.end);
-            // On a slow path, the ACK can still have been on its way.
-            let slowest = self.slowest_acks.get(super::packet_loss::hosts(route(closed), side.word()));
-            let waited = elapsed(flow.last_data, closed.time().or(cluster.last_packet()).max(last));
-            if slowest.zip(waited).is_some_and(|(slowest, waited)| waited < *slowest) {
-                continue;
-            }
-            let view = View::from(number);
-            let acknowledgments = if side == Side::Client { view.responses() } else { view.requests() };
-            if !cluster.coverage().has_all_messages(acknowledgments, last, closed.time().max(last)) {
-                continue;
-            }
-            self.found.update((route(closed), side.word()), |episodes| {
-                let time = message.map_or(flow.last_data, |message| message.time);
-                let Episode { evidence, facts: lost, .. } = episodes.add_time(time, &LOST);
-                message.iter().for_each(|message| evidence.cite(message.number));
-                evidence.extend_to(last);
-                let size = message.map_or(0, |message| message.size);
-                lost.smallest = Some(lost.smallest.unwrap_or(size).min(size));
-                lost.retransmissions = lost.retransmissions.saturating_add(flow.trailing_retransmissions);
-                lost.certain = lost.certain.or(last);
-                lost.end = lost.end.max(closed.time());
-            });
+        } else if requests.is_empty() {
+            describe(outage, &Vec::from_iter(&outage.drops), silent, report);
+        } else {
+            describe(outage, &requests, silent, report);
         }
     }
 }
 
-pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    for ((route, side), Episode { evidence, facts: lost, .. }) in state.found.iter() {
-        let noun = if side == Side::Client.word() { "Requests" } else { "Responses" };
-        // An MTU that is too small lets no full packet through.
-        let passed = state.passed.get(route).zip(evidence.times);
-        let has_room = side == Side::Client.word()
-            && passed.is_some_and(|(times, lost)| times.overlaps(Period::new(lost.start + SECOND, lost.end)));
-        let large = lost.smallest.filter(|size| *size >= LARGE && !has_room);
-        let is_up = report.availability.at(route.1).zip(evidence.times).is_some_and(|(uptime, lost)| {
-            uptime.answers.overlaps(Period::new(lost.start + SECOND, lost.end))
-        });
-        // Among many losses, some hit the same segment three times.
-        let lossy = state.lossy.get(route).copied().flatten();
-        let is_chance = is_up
-            && lossy
-                .zip(evidence.first())
-                .is_some_and(|(losses, first)| losses.start < first && first <= losses.end);
-        if is_chance && lost.retransmissions <= BY_CHANCE {
-            continue;
-        }
-        let connections = counted(evidence.count, "connection");
-        let detail = format!("{noun} on {connections} were retransmitted but never got a TCP ACK.");
-        let finding = report
-            .add(&KIND, route, evidence, detail)
-            .in_brief(format!("{noun} unacknowledged on {connections}"))
-            .fact("retransmissions", i64::from(lost.retransmissions))
-            .may_begin_at(lost.certain)
-            .lasts_until(lost.end)
-            .episode((side, large.is_some()), evidence.duration().as_nanos());
-        if let Some(smallest) = large {
+fn describe(outage: &Outage, drops: &[&DroppedData], silent: Option<Silent>, report: &mut Report<'_>) {
+    let leadership = Leadership::during(outage.period(), outage.node, report.cluster);
+    let end = report.end();
+    let finding = add_finding(drops, report)
+        .affects(&outage.listeners)
+        .involves(outage.hosts().into_iter().map(Key::Host));
+    if let Some(silent) = silent {
+        finding
+            .and(silent.sentence("The broker"))
+            .involves(outage.node.map(Key::Node))
+            .may_begin_at(outage.period().map(|period| period.start - SECOND))
+            .lasts_until(silent.back.or(end))
+            .does_not_explain(&[]);
+        silent.add_context(finding);
+        silent.add_outcome(finding);
+    }
+    if !explain(finding, drops) && leadership.outlasts_session() {
+        leadership.state(finding);
+        leadership.explain(finding);
+    }
+}
+
+/// Adds a finding about what one side has sent in vain. There is at least one episode.
+fn add_finding<'r>(drops: &[&DroppedData], report: &'r mut Report<'_>) -> &'r mut Finding {
+    let DroppedData { route, sender, .. } = *drops[0];
+    let mut evidence = Evidence::default();
+    drops.iter().for_each(|dropped| evidence.merge(&dropped.connections));
+    let detail = sentence(sender, evidence.count);
+    let finding = if drops.iter().all(|dropped| dropped.route.0 == route.0) {
+        report.add(&KIND, route, &evidence, detail)
+    } else {
+        report.add(&KIND, route.1, &evidence, detail)
+    };
+    let losses = || drops.iter().map(|dropped| dropped.lost);
+    finding
+        .in_brief(format!(
+            "{} unacknowledged on {}",
+            messages_of(sender),
+            counted(evidence.count, "connection")
+        ))
+        .fact("retransmissions", losses().map(|lost| i64::from(lost.retransmissions)).sum::<i64>())
+        .may_begin_at(losses().filter_map(|lost| lost.certain).min())
+        .lasts_until(losses().filter_map(|lost| lost.end).max())
+        .does_not_explain(OF_SILENT_BROKER)
+        .episode((sender, smallest_if_large(drops).is_some()), evidence.duration().as_nanos())
+}
+
+pub(super) fn sentence(sender: Side, connections: u64) -> String {
+    let connections = counted(connections, "connection");
+    format!("{} on {connections} were retransmitted but never got a TCP ACK.", messages_of(sender))
+}
+
+fn messages_of(sender: Side) -> &'static str {
+    if sender == Side::Client { "Requests" } else { "Responses" }
+}
+
+fn smallest_if_large(drops: &[&DroppedData]) -> Option<u32> {
+    drops.iter().try_fold(u32::MAX, |smallest, dropped| Some(smallest.min(dropped.large?)))
+}
+
+/// Adds the signs that the path drops only some packets. Returns whether there are any.
+fn explain(finding: &mut Finding, drops: &[&DroppedData]) -> bool {
+    let DroppedData { route, sender, is_partial, ref connections, .. } = *drops[0];
+    let large = smallest_if_large(drops);
+    if let Some(smallest) = large {
+        finding
+            .and(format!("Every affected message was {smallest} bytes or larger."))
+            .fact("smallestBytes", i64::from(smallest))
+            .rate(Error, is_partial && connections.count > 1);
+        if is_partial {
             finding
-                .and(format!("Every affected message was {smallest} bytes or larger."))
-                .fact("smallestBytes", i64::from(smallest))
-                .rate(Error, is_up && evidence.count > 1);
-            if is_up {
-                finding
-                    .and("The broker answered other requests during that time.")
-                    .infer("An MTU black hole. The network path drops large packets.");
-            }
-            let payload = if route.0.is_ipv4() { 1472 } else { 1452 };
-            let otherwise =
-                if is_up { "" } else { " If no packets get through, check the host and the route." };
-            finding.advise(format!(
-                "Run `ping -M do -s {payload}` against the other host. If only smaller packets get through, \
-                 lower the interface MTU or clamp the TCP MSS.{otherwise}"
-            ));
-        } else if is_up && side == Side::Client.word() {
-            finding.and("The broker answered other requests during that time.").because(
-                "A network device is dropping packets between the client and the broker.",
-                "Check firewalls, NAT gateways and routes along the path.",
-            );
+                .and("The broker answered other requests during that time.")
+                .infer("An MTU black hole. The network path drops large packets.");
         }
+        let payload = if route.0.is_ipv4() { 1472 } else { 1452 };
+        let otherwise =
+            if is_partial { "" } else { " If no packets get through, check the host and the route." };
+        finding.advise(format!(
+            "Run `ping -M do -s {payload}` against the other host. If only smaller packets get through, \
+             lower the interface MTU or clamp the TCP MSS.{otherwise}"
+        ));
+    } else if is_partial && sender == Side::Client {
+        finding.and("The broker answered other requests during that time.").because(
+            "A network device is dropping packets between the client and the broker.",
+            "Check firewalls, NAT gateways and routes along the path.",
+        );
     }
+    large.is_some() || is_partial
 }
 
 #[cfg(test)]

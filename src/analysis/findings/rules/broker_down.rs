@@ -1,9 +1,10 @@
 //! Broker down.
 
 use super::prelude::*;
-use crate::analysis::cluster::ClusterMode;
 use crate::analysis::findings::Finding;
+use crate::analysis::findings::report::outage::{FENCED, Leadership, Silent};
 use crate::analysis::findings::views::availability::{FailedConnects, Uptime};
+use crate::analysis::findings::views::outages::Outage;
 
 pub(super) static KIND: Kind = Kind {
     id: "broker-down",
@@ -15,7 +16,8 @@ pub(super) static KIND: Kind = Kind {
              time in the capture, or disappears from the metadata.",
         ],
         severity: "Error if clients have no leader for at least 3 s and still cannot connect when the \
-                   capture ends. Info if clients recover within 3 s. Otherwise a warning.",
+                   capture ends. Info if clients recover within 3 s, or if TLS hides how they fared after an \
+                   orderly close. Otherwise a warning. Times count from the start of the broker's silence.",
     },
     why: "Clients that cannot connect lose access to the broker's partitions until leadership moves. After \
           a crash, that takes the broker's session timeout.",
@@ -37,6 +39,8 @@ pub(super) static KIND: Kind = Kind {
                 Id::ErrorBurst,
                 Id::SlowResponses,
                 Id::SlowConnect,
+                Id::ZeroWindow,
+                Id::LateHeartbeats,
             ],
         ),
         (
@@ -45,6 +49,7 @@ pub(super) static KIND: Kind = Kind {
                 Id::WrongBroker,
                 Id::ErrorBurst,
                 Id::NoLeader,
+                Id::RequestTimeout,
                 Id::SlowFollower,
                 Id::ReplicaBehind,
                 Id::RetryDuplicates,
@@ -61,16 +66,12 @@ pub(super) static KIND: Kind = Kind {
 
 /// The time without a leader that is more than a short disturbance.
 const OUTAGE: Duration = Duration::from_secs(3);
-/// The time by which a controller has replaced a leader that has died. `broker.session.timeout.ms` is 9 s by default.
-pub(super) const FENCED: Duration = Duration::from_secs(18);
 
 pub(super) fn report(report: &mut Report<'_>) {
-    let availability = report.availability;
-    for (endpoint, uptime) in availability.iter() {
-        for failed in uptime.failed_connects.iter().filter(|failed| failed.is_lasting()) {
-            if let Some(down) = find_broker(report, endpoint, uptime, failed) {
-                describe(&down, report);
-            }
+    for outage in report.outages {
+        let failed = FailedConnects::sum(outage.connects.iter().map(|(_, failed)| failed));
+        if let Some(down) = find_broker(report, outage, &failed) {
+            describe(&down, report);
         }
     }
 }
@@ -81,17 +82,23 @@ struct Down<'r> {
     endpoint: Endpoint,
     node: Option<NodeKey>,
     uptime: &'r Uptime,
+    outage: &'r Outage,
+    /// The attempts at all listeners.
     failed: &'r FailedConnects,
     /// From the first failed attempt to the last.
     attempts: Period,
+    /// From the first sign to the last.
+    period: Period,
     /// Whether it has disappeared from the metadata.
     has_left: bool,
 }
 
 /// What an outage meant to the clients.
 struct Impact {
-    /// The time for which the broker was still named as a leader.
-    led: Duration,
+    leadership: Leadership,
+    silent: Option<Silent>,
+    /// Whether it began with undecrypted connections that the broker did not close in order.
+    is_abrupt: bool,
     /// Whether it handed over its partitions and left the cluster.
     is_controlled: bool,
     /// Whether the cluster has other brokers, whose traffic with clients is not in the capture.
@@ -101,26 +108,20 @@ struct Impact {
 }
 
 /// `None` unless the endpoint has been a working broker. One that never answers has other rules.
-fn find_broker<'r>(
-    report: &Report<'_>,
-    endpoint: Endpoint,
-    uptime: &'r Uptime,
-    failed: &'r FailedConnects,
-) -> Option<Down<'r>> {
+fn find_broker<'r>(report: &Report<'r>, outage: &'r Outage, failed: &'r FailedConnects) -> Option<Down<'r>> {
     let Report { availability, cluster, .. } = *report;
+    let &(endpoint, _) = outage.connects.iter().find(|(_, failed)| failed.is_outage())?;
+    let uptime = availability.at(endpoint)?;
     let attempts = failed.attempts.times?;
-    // One SYN can just get lost.
-    if failed.attempts.count == 1 && elapsed(attempts.start, failed.back).is_some_and(|time| time < SECOND) {
-        return None;
-    }
-    let node = cluster
-        .node_key_at(endpoint)
+    let period = outage.period()?;
+    let node = outage
+        .node
         .or_else(|| Some(super::advertised_unreachable::advertised_at(report, endpoint, failed)?.key()));
     let has_left = node.is_some_and(|node| cluster.has_left(node));
     let is_broker = uptime.is_kafka_port || cluster.is_broker(endpoint);
     let has_worked = node.is_some_and(|node| was_dropped(node, failed, cluster))
-        || is_broker && availability.has_answered(endpoint);
-    has_worked.then_some(Down { endpoint, node, uptime, failed, attempts, has_left })
+        || is_broker && outage.has_worked(availability);
+    has_worked.then_some(Down { endpoint, node, uptime, outage, failed, attempts, period, has_left })
 }
 
 /// Whether the cluster has dropped a broker, for good or until after an outage. Its address is not at fault then.
@@ -130,22 +131,28 @@ pub(super) fn was_dropped(node: NodeKey, failed: &FailedConnects, cluster: &Clus
 }
 
 fn describe(down: &Down<'_>, report: &mut Report<'_>) {
-    let Down { endpoint, node, uptime, failed, .. } = *down;
+    let Down { endpoint, node, uptime, outage, failed, .. } = *down;
     let cluster = report.cluster;
     let impact = Impact::of(down, report);
     let has_offline_partitions = takes_partitions_offline(down, report);
     let length = down.attempts.duration();
-    let name = node.map_or_else(|| endpoint.to_string(), |node| format!("broker {} ({endpoint})", node.id));
+    let tried = listed_with_and(outage.connects.iter().map(|(listener, _)| listener));
+    let name = node.map_or_else(|| tried.clone(), |node| format!("broker {} ({tried})", node.id));
     let time = if length > Duration::ZERO { format!(" over {length}") } else { String::new() };
     let detail = format!("{} to connect to {name} failed{time}.", counted(failed.attempts.count, "attempt"));
     let mut evidence = failed.attempts.clone();
+    evidence.times = Some(down.period);
     evidence.extend_to(failed.back);
+    if let Some(silence) = &outage.silence {
+        evidence.messages.clone_from(&silence.requests.messages);
+    }
     let until = failed.back.or(report.end());
     let fronts = report.relays.fronts_of(endpoint, failed, report.availability);
     let finding = report
         .add(&KIND, endpoint, &evidence, detail)
         .and(format!("The {}.", failed.failure()))
-        .involves(failed.callers.iter().copied().map(Key::Host))
+        .affects(&outage.listeners)
+        .involves(outage.hosts().into_iter().map(Key::Host))
         .episode((failed.is_partial, failed.back.is_some()), length.as_nanos())
         .known("nodeId", node.map(|node| node.id))
         .fact("durationMs", length.as_millis());
@@ -157,7 +164,16 @@ fn describe(down: &Down<'_>, report: &mut Report<'_>) {
     }
     finding.involves(node.map(Key::Node)).may_begin_at(uptime.first_sign(failed)).lasts_until(until);
 
-    explain_impact(finding, down, &impact, cluster);
+    if let Some(silent) = impact.silent {
+        silent.add_context(finding.and(silent.sentence("The broker")));
+    }
+    for sender in [Side::Client, Side::Broker] {
+        let connections = outage.dropped_from(sender).map(|dropped| dropped.connections.count).sum();
+        if connections > 0 {
+            finding.and(super::black_hole::sentence(sender, connections));
+        }
+    }
+    explain_impact(finding, down, &impact);
     rate_by_outcome(finding, down, &impact, has_offline_partitions, until, cluster);
     super::broker_unreachable::link_relay(finding, endpoint, &fronts, cluster);
 }
@@ -165,32 +181,41 @@ fn describe(down: &Down<'_>, report: &mut Report<'_>) {
 impl Impact {
     fn of(down: &Down<'_>, report: &Report<'_>) -> Impact {
         let Report { availability, cluster, .. } = *report;
-        let Down { endpoint, node, failed, attempts, .. } = *down;
-        let Period { start, end } = attempts;
-        let led = match node.and_then(|node| cluster.last_led(node, end)) {
-            Some(last) => last - start,
-            None => Duration::ZERO,
-        };
+        let Down { node, outage, failed, attempts, period, .. } = *down;
+        let Period { start, end } = period;
+        let leadership = Leadership::during(Some(period), node, cluster);
         // A broker that shuts down leaves the cluster at once. An election or a reassignment can precede a crash
         // too.
         let last_listed = node.and_then(|node| cluster.last_listed(node, end));
-        let is_controlled =
-            failed.handover.is_some() && led < SECOND && last_listed.is_none_or(|last| last - start < OUTAGE);
-        let peers = availability.peers(endpoint, &failed.callers, cluster);
+        let is_controlled = failed.handover.is_some()
+            && leadership.kept < SECOND
+            && last_listed.is_none_or(|last| last - start < OUTAGE);
+        let peers = availability.peers(&outage.listeners, &failed.callers, cluster);
         let has_unseen_peers = lacks_peers(down, !peers.is_empty(), report);
         // Followers keep calling a broker only while it is their leader.
         let is_missed = !is_controlled
             && cluster.fetchers().any(|(key, _)| {
-                key.leader == endpoint && failed.callers.contains(&cluster.client(key.client).address)
+                outage.listeners.contains(&key.leader)
+                    && failed.callers.contains(&cluster.client(key.client).address)
             });
         // Attempts to connect show even where messages do not, as with TLS.
         let blackouts = cluster.coverage().blackouts().iter();
         let unseen: Duration =
-            blackouts.map(|gap| gap.intersection(attempts).duration().max(Duration::ZERO)).sum();
-        let is_total = attempts.duration() - unseen >= OUTAGE
+            blackouts.map(|gap| gap.intersection(period).duration().max(Duration::ZERO)).sum();
+        let is_total = period.duration() - unseen >= OUTAGE
             && (!has_unseen_peers || is_missed)
-            && !peers.iter().any(|peer| peer.answers.overlaps(Period::new(start + SECOND, end)));
-        Impact { led, is_controlled, has_unseen_peers, is_total }
+            && !peers.iter().any(|(_, peer)| peer.answers.overlaps(Period::new(start + SECOND, end)));
+        let is_abrupt = !is_controlled
+            && attempts.duration() >= OUTAGE
+            && availability.has_closed_abruptly(&outage.listeners, attempts.start);
+        Impact {
+            leadership,
+            silent: Silent::of(outage, report),
+            is_abrupt,
+            is_controlled,
+            has_unseen_peers,
+            is_total,
+        }
     }
 }
 
@@ -202,7 +227,7 @@ fn takes_partitions_offline(down: &Down<'_>, report: &Report<'_>) -> bool {
         cluster.node_of(*partition, node.id) == node
             && cluster.replicas(*partition).is_some_and(|replicas| replicas.all.contains(&node.id))
     };
-    let start = down.attempts.start;
+    let start = down.period.start;
     let aftermath = Period::new(start, down.failed.back.unwrap_or(start + FENCED));
     report.failures.iter().any(|failure| {
         failure.code == LEADER_NOT_AVAILABLE
@@ -228,35 +253,34 @@ fn lacks_peers(down: &Down<'_>, has_answering_peers: bool, report: &Report<'_>) 
         && others.any(|other| other.node.endpoint().and_then(|at| availability.at(at)).is_none())
 }
 
-fn explain_impact(finding: &mut Finding, down: &Down<'_>, impact: &Impact, cluster: &Cluster) {
-    let Impact { led, is_controlled, has_unseen_peers, is_total } = *impact;
-    let was_fenced =
-        down.has_left || down.node.is_some_and(|node| cluster.has_returned_since(node, down.attempts.start));
-    if led >= OUTAGE {
-        finding
-            .and(format!("The broker was still listed as a leader {led} into the outage."))
-            .fact("stillLeaderMs", led.as_millis());
+fn explain_impact(finding: &mut Finding, down: &Down<'_>, impact: &Impact) {
+    let Impact { leadership, is_controlled, has_unseen_peers, is_total, is_abrupt, .. } = *impact;
+    let outage = down.outage;
+    if leadership.kept >= OUTAGE {
+        leadership.state(finding);
     }
-    if led >= FENCED && !was_fenced && !is_total {
-        let timeout = match down.node.and_then(|node| cluster.mode(node.cluster)) {
-            Some(ClusterMode::ZooKeeper) => "zookeeper.session.timeout.ms",
-            Some(ClusterMode::KRaft) => "broker.session.timeout.ms",
-            None => "the broker's KRaft or ZooKeeper session timeout",
-        };
-        finding.because(
-            "Either the broker is running but unreachable for clients, or the controller has failed to \
-             fence it.",
-            format!(
-                "If the broker is running, check its listener, and firewalls and routes to this address. If \
-                 it has crashed, check that there is an active controller, and check {timeout}."
-            ),
+    if is_abrupt {
+        finding.and("The broker side closed TLS connections without a close_notify alert.");
+    }
+    let has_stalled = impact.silent.is_some() && !outage.has_lost_packets();
+    if leadership.outlasts_session() && !is_total {
+        leadership.explain(finding);
+    } else if has_stalled {
+        finding.lacks_cause(
+            "Check the broker log and host for why the broker stalled before connections failed.",
         );
-    } else if led >= OUTAGE {
-        finding.infer(if down.failed.is_refused() {
-            "The broker process crashed or was killed. Its host is still reachable."
-        } else {
-            "The broker crashed, was killed or lost its network."
-        });
+    } else if (leadership.kept >= OUTAGE || is_abrupt)
+        && down.failed.is_refused()
+        && !outage.has_lost_packets()
+    {
+        finding.infer("The broker process crashed or was killed. Its host is still reachable.");
+    } else if leadership.kept >= OUTAGE {
+        finding.infer("The broker crashed, was killed or lost its network.");
+    } else if outage.has_lost_packets() {
+        finding.because(
+            "The broker's host was down or unreachable.",
+            "Check that the host is up, and check firewalls and routes to this address.",
+        );
     } else if has_unseen_peers && !is_controlled {
         finding.and("The capture does not show whether clients reached the other brokers.");
     } else if is_total {
@@ -278,16 +302,19 @@ fn rate_by_outcome(
     until: Option<Time>,
     cluster: &Cluster,
 ) {
-    let Down { endpoint, failed, attempts, has_left, .. } = *down;
-    let Period { start, end } = attempts;
-    let is_short = impact.led < OUTAGE && !impact.is_total && !has_offline_partitions;
+    let Down { endpoint, outage, failed, period, has_left, .. } = *down;
+    let Period { start, end } = period;
+    let has_kept_waiting = impact.silent.is_some_and(|silent| silent.length >= OUTAGE)
+        || outage.dropped_from(Side::Client).next().is_some();
+    let has_lacked_leader = impact.leadership.kept >= OUTAGE || impact.is_total || has_offline_partitions;
+    let is_short = !has_kept_waiting && !has_lacked_leader && !impact.is_abrupt;
     let untried = until.unwrap_or(end) - end;
     // Its return, or the Metadata that drops it, can be in what the capture lacks.
-    let fails_to_the_end = !is_short && untried < attempts.duration();
+    let fails_to_the_end = !is_short && untried < period.duration();
     let is_open =
         !fails_to_the_end && !cluster.coverage().has_all_messages(View::from(endpoint).timing(), end, None);
     // Clients stop connecting to a broker that leads nothing, and then would not notice its return.
-    let is_given_up = untried >= attempts.duration().max(OUTAGE);
+    let is_given_up = untried >= period.duration().max(OUTAGE);
     match failed.back {
         Some(back) => finding
             .and(format!("The broker responded again after {}.", back - start))
@@ -301,7 +328,9 @@ fn rate_by_outcome(
     };
     let is_planned = is_short && impact.is_controlled;
     let is_settled = failed.back.is_some() || has_left || is_open || is_given_up || is_planned;
-    finding.rate(Warning, is_settled || is_short).rate(Info, is_settled && is_short);
+    // Without the metadata, other brokers can have taken over.
+    let is_lasting = has_lacked_leader || has_kept_waiting;
+    finding.rate(Warning, is_settled || !is_lasting).rate(Info, is_settled && is_short);
     if !is_planned {
         finding.disrupts();
     }

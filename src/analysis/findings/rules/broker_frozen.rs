@@ -3,12 +3,11 @@
 use std::net::IpAddr;
 
 use super::prelude::*;
-use super::slow_responses::writes_internal_topic;
-use crate::analysis::events::Flow;
 use crate::analysis::findings::Finding;
-use crate::analysis::findings::tools::episode_log::note;
+use crate::analysis::findings::report::outage::{Leadership, Silent};
 use crate::analysis::findings::views::availability::Uptime;
-use crate::analysis::findings::views::availability::identified;
+use crate::analysis::findings::views::outages::silences::{BRIEF, Silence, TOGETHER};
+use crate::analysis::findings::views::outages::{Outage, Symptom, may_be_one_broker};
 use crate::support::sort::IndexSort;
 
 pub(super) static KIND: Kind = Kind {
@@ -21,6 +20,8 @@ pub(super) static KIND: Kind = Kind {
              that may be waiting for another broker, such as acks=all writes, do not count.",
             "A broker is silent for 1 s, and the resulting delays total at least 3 s.",
             "A broker is silent for 2 s and leaves at least two overdue requests unanswered.",
+            "Without decryption: a broker sends no data for 4 s. On at least two connections that it used to \
+             answer promptly, clients send further data or get no TCP ACKs.",
         ],
         severity: "Warning. Info for an isolated silence under 3 s. Error if the broker is silent for 10 s \
                    and never responds again.",
@@ -46,19 +47,7 @@ pub(super) static KIND: Kind = Kind {
                 Id::SlowConnect,
             ],
         ),
-        (
-            Link::Replica,
-            &[
-                Id::SlowResponses,
-                Id::SlowFollower,
-                Id::RequestTimeout,
-                Id::WrongBroker,
-                Id::ErrorBurst,
-                Id::ReplicaBehind,
-                Id::RetryDuplicates,
-                Id::RetryReordered,
-            ],
-        ),
+        (Link::Replica, OF_SILENT_REPLICA),
         (Link::Partition, &[Id::SlowResponses, Id::SlowFollower, Id::RequestTimeout, Id::RetryDuplicates]),
         (Link::Client, &[Id::MetadataStorm]),
     ],
@@ -67,37 +56,25 @@ pub(super) static KIND: Kind = Kind {
     proof: Proof::fields("TimeoutMs,MaxWaitMs,Acks,request_api_key").with("pair").examples(3),
 };
 
-/// The silences that are reported, that are a warning, and that are an error if they do not end.
-const SILENT: Duration = Duration::from_secs(2);
+/// The consequences for the partitions that a silent broker replicates.
+pub(super) const OF_SILENT_REPLICA: &[Id] = &[
+    Id::SlowResponses,
+    Id::SlowFollower,
+    Id::RequestTimeout,
+    Id::WrongBroker,
+    Id::ErrorBurst,
+    Id::ReplicaBehind,
+    Id::RetryDuplicates,
+    Id::RetryReordered,
+];
+
+/// The silence that is a warning.
 const LONG: Duration = Duration::from_secs(3);
-const ENDLESS: Duration = Duration::from_secs(10);
-/// A shorter silence that is reported, and the total delay that it takes for that. Without it, the late responses would
-/// be reported without their cause.
-const BRIEF: Duration = SECOND;
-const COSTLY: Duration = Duration::from_secs(3);
 /// The time within which a second pause shows that they recur.
 const RECURRING: Duration = Duration::from_secs(60);
-/// The number of silences without a prompt response between them that make a broker slow rather than frozen.
-const ALWAYS: usize = 3;
-/// The time within which two silences end in the same moment.
-const TOGETHER: Duration = Duration::from_millis(100);
-/// The default of `replica.lag.time.max.ms`, after which no leader waits for a follower.
-const REPLICA_LAG: Duration = Duration::from_secs(30);
-/// The retransmissions on a connection that are more than one lost packet.
-const RETRANSMISSIONS: u64 = 2;
 
-pub(super) struct State {
-    /// The brokers that have answered promptly.
-    fast: Rows<Endpoint, (), 0>,
-    /// By broker, client and API key: the first late request since the last prompt response.
-    runs: Rows<(Endpoint, ClientKey, i16), u64, 0>,
-    /// By their broker and their end.
-    silences: Rows<(Endpoint, Time), Silence, 256>,
-    /// The slow acks=all writes, by their partition and the second in which they ended.
-    waiting: Rows<(PartitionKey, i64), Write, 0>,
-    /// The first and the last retransmission of a client, by broker and connection.
-    retransmissions: Rows<(Endpoint, u64), Period, 0>,
-}
+/// The slow acks=all writes, by their partition and the second in which they ended.
+pub(super) struct State(Rows<(PartitionKey, i64), Write, 0>);
 
 struct Write {
     partition: PartitionKey,
@@ -105,203 +82,57 @@ struct Write {
     host: IpAddr,
 }
 
-#[derive(Clone)]
-struct Silence {
-    broker: Endpoint,
-    start: Time,
-    end: Time,
-    /// The requests that waited.
-    evidence: Evidence,
-    /// The sum of their delays in it.
-    cost: Duration,
-    clients: Vec<ClientKey>,
-    /// Whether TCP has acknowledged a request only after most of its delay.
-    is_unacknowledged: bool,
-    /// Whether only heartbeats waited.
-    has_only_heartbeats: bool,
-    /// The run of late responses that it belongs to. `None` if no late one came.
-    run: Option<u64>,
-}
-
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State {
-            fast: Rows::new(budget),
-            runs: Rows::new(budget),
-            silences: Rows::new(budget),
-            waiting: Rows::new(budget),
-            retransmissions: Rows::new(budget),
-        }
-    }
-
-    fn closed(&mut self, closed: &Closed<'_>, _: &Cluster) {
-        let Flow { retransmissions, .. } = closed.flows[0];
-        if let Some(times) = retransmissions.times
-            && retransmissions.count >= RETRANSMISSIONS
-        {
-            self.retransmissions.set((closed.connection.broker, closed.connection.number), times);
-        }
+        State(Rows::new(budget))
     }
 
     fn completed(&mut self, exchange: &Exchange, turn: &Turn, _: &Cluster) {
-        let (Some(delay), Some(times)) = (turn.delay, turn.times) else { return };
-        let broker = exchange.broker;
-        let operation = (broker, exchange.client, exchange.api);
-        if delay < BRIEF {
-            if exchange.api != API_VERSIONS {
-                self.fast.at(broker);
-            }
-            self.runs.remove(operation);
-            return;
-        }
-        if let Details::Produce(produce) = &exchange.details
+        if let Some((delay, times)) = turn.delay.zip(turn.times)
+            && delay >= BRIEF
+            && let Details::Produce(produce) = &exchange.details
             && produce.acks != Some(1)
         {
             for sent in &produce.partitions {
                 let write = Write { partition: sent.partition, times, host: exchange.from.address };
-                self.waiting.set((sent.partition, times.end.as_secs()), write);
+                self.0.set((sent.partition, times.end.as_secs()), write);
             }
-            return;
-        }
-        if has_other_reason_to_wait(exchange, turn) {
-            return;
-        }
-        let Some(Period { start, end }) = turn.silence.filter(|silence| silence.duration() >= BRIEF) else {
-            return;
-        };
-        let new = || Silence {
-            broker,
-            start,
-            end,
-            evidence: Evidence::default(),
-            cost: Duration::ZERO,
-            clients: Vec::new(),
-            is_unacknowledged: false,
-            has_only_heartbeats: true,
-            run: None,
-        };
-        let Some(silence) = self.silences.at_or((broker, end), new) else { return };
-        silence.start = silence.start.min(start);
-        silence.cost += end - start;
-        silence.evidence.add(exchange.request);
-        silence.evidence.extend_to(Some(end));
-        note(&mut silence.clients, exchange.client);
-        silence.has_only_heartbeats &= exchange.api == HEARTBEAT;
-        silence.is_unacknowledged |=
-            exchange.timing().is_some_and(|timing| timing.unacknowledged >= delay / 2);
-        if exchange.response.is_some() {
-            silence.run = silence.run.or(self.runs.at_or(operation, || exchange.request.number).copied());
         }
     }
-}
-
-/// Whether a late response says nothing about the broker itself.
-fn has_other_reason_to_wait(exchange: &Exchange, turn: &Turn) -> bool {
-    // Heartbeats wait for followers only while another broker pauses, which is checked at the end.
-    if writes_internal_topic(exchange) && exchange.api != HEARTBEAT {
-        return true;
-    }
-    // The network can have dropped an idle connection.
-    exchange.response.is_none() && turn.idle.is_some_and(|idle| idle >= super::idle_connection_dropped::IDLE)
-}
-
-impl State {
-    /// The silences of each broker in order. Those that overlap are joined.
-    fn joined_silences(&self) -> Vec<Silence> {
-        let mut all: Vec<Silence> = self.silences.iter().map(|(_, silence)| silence.clone()).collect();
-        all.index_sort_by_key(|silence| (silence.broker, silence.start));
-        all.dedup_by(|next, known| {
-            // A client that gives up waiting needs a moment for its next request.
-            let reach = if known.run.is_some() { Duration::ZERO } else { SECOND };
-            let is_same = known.broker == next.broker && next.start - known.end < reach;
-            if is_same {
-                known.end = known.end.max(next.end);
-                known.evidence.merge(&next.evidence);
-                known.cost += next.cost;
-                known.clients.append(&mut next.clients);
-                known.is_unacknowledged |= next.is_unacknowledged;
-                known.has_only_heartbeats &= next.has_only_heartbeats;
-                known.run = known.run.or(next.run);
-            }
-            is_same
-        });
-        all
-    }
-
-    /// The silences in which a broker was frozen, by broker and in order.
-    fn find_freezes(&self, cluster: &Cluster) -> Vec<Silence> {
-        let mut all = self.joined_silences();
-        let mut run_lengths = foldhash::HashMap::<_, usize>::default();
-        // Brief silences around a long one do not make it usual.
-        let run_of = |silence: &Silence| (silence.run, silence.end - silence.start >= SILENT);
-        all.iter().for_each(|silence| *run_lengths.entry(run_of(silence)).or_default() += 1);
-        all.retain(|silence| silence.end - silence.start >= silence.minimum());
-        all.retain(|silence| {
-            self.is_pause_of_fast_broker(silence, run_lengths[&run_of(silence)])
-                || silence.leaves_several_unanswered()
-        });
-        remove_waits_for_followers(&mut all, cluster);
-        all
-    }
-
-    /// Whether a late response ended a silence, and the broker is prompt at other times.
-    fn is_pause_of_fast_broker(&self, silence: &Silence, run_length: usize) -> bool {
-        silence.run.is_some() && run_length < ALWAYS && self.fast.get(silence.broker).is_some()
-    }
-
-    /// Whether a client began or ceased to retransmit to the broker during a silence.
-    fn is_retransmitted_in(&self, silence: &Silence) -> bool {
-        let during = Period::new(silence.start, silence.end);
-        self.retransmissions.iter().any(|((broker, _), times)| {
-            broker == silence.broker && (during.contains(times.start) || during.contains(times.end))
-        })
-    }
-}
-
-impl Silence {
-    /// The length from which on it is reported.
-    fn minimum(&self) -> Duration {
-        if self.cost >= COSTLY && self.run.is_some() { BRIEF } else { SILENT }
-    }
-
-    /// Whether several requests waited, and none was answered. One response can just get lost.
-    fn leaves_several_unanswered(&self) -> bool {
-        self.run.is_none() && self.evidence.count > 1
-    }
-}
-
-/// In Kafka 4, a coordinator answers a heartbeat only after its earlier writes are replicated. So if a follower pauses,
-/// heartbeats wait until it leaves the ISR.
-fn remove_waits_for_followers(silences: &mut Vec<Silence>, cluster: &Cluster) {
-    let mut pauses: Vec<Silence> = silences.iter().filter(|one| !one.has_only_heartbeats).cloned().collect();
-    pauses.index_sort_by_key(|pause| pause.start);
-    let waits_for_follower = |silence: &Silence| {
-        let first = pauses.partition_point(|pause| silence.end - pause.start > REPLICA_LAG);
-        // The first request to the follower can be a little later than the heartbeat.
-        let mut begun = pauses[first..].iter().take_while(|pause| pause.start - silence.start < SECOND);
-        begun.any(|pause| {
-            let clusters = identified(cluster, pause.broker).zip(identified(cluster, silence.broker));
-            pause.end - silence.end > TOGETHER && clusters.is_none_or(|(other, own)| other == own)
-        })
-    };
-    silences.retain(|silence| !(silence.has_only_heartbeats && waits_for_follower(silence)));
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    let pauses = state.find_freezes(report.cluster);
-    let mut writes: Vec<&Write> = state.waiting.iter().map(|(_, write)| write).collect();
+    let mut pauses = Vec::new();
+    for outage in report.outages {
+        let Some(silence) = &outage.silence else { continue };
+        if silence.is_proven() {
+            pauses.push((outage, silence));
+        } else if outage.symptom() == Symptom::Silence
+            && silence.undecrypted.all > 1
+            && silence.period.duration() >= silence.minimum()
+        {
+            report.not_judged(format!(
+                "a silence of {}, because long polls or a rebalance look the same without decryption",
+                outage.listeners[0]
+            ));
+        }
+    }
+    pauses.index_sort_by_key(|(outage, pause)| (outage.listeners[0], pause.period.start));
+    let mut writes: Vec<&Write> = state.0.iter().map(|(_, write)| write).collect();
     writes.index_sort_by_key(|write| write.times.end);
-    let mut by_end: Vec<&Silence> = pauses.iter().collect();
-    by_end.index_sort_by_key(|pause| pause.end);
-    for near in pauses.chunk_by(|a, b| a.broker == b.broker && b.start - a.end < RECURRING) {
-        for pause in near {
+    let mut by_end: Vec<&Silence> = pauses.iter().map(|(_, pause)| *pause).collect();
+    by_end.index_sort_by_key(|pause| pause.period.end);
+    let series = pauses.chunk_by(|(one, earlier), (other, later)| {
+        one.listeners[0] == other.listeners[0] && later.period.start - earlier.period.end < RECURRING
+    });
+    for near in series {
+        for (outage, pause) in near.iter().filter(|(outage, _)| outage.symptom() == Symptom::Silence) {
             let context = Context {
                 recurs: near.len() > 1,
                 is_shared: is_shared(pause, &by_end, report.cluster),
-                is_retransmitted: state.is_retransmitted_in(pause),
                 writes: &writes,
             };
-            describe(pause, &context, report);
+            describe(outage, pause, &context, report);
         }
     }
 }
@@ -311,7 +142,6 @@ struct Context<'s> {
     /// Whether the broker has another one soon before or after.
     recurs: bool,
     is_shared: bool,
-    is_retransmitted: bool,
     /// All slow writes, in the order of their ends.
     writes: &'s [&'s Write],
 }
@@ -319,63 +149,53 @@ struct Context<'s> {
 /// Whether the pause of another broker ends together with this one. Two processes hardly wake up in the same
 /// moment.
 fn is_shared(pause: &Silence, by_end: &[&Silence], cluster: &Cluster) -> bool {
-    let is_other_broker =
-        |other: Endpoint| match cluster.node_key_at(other).zip(cluster.node_key_at(pause.broker)) {
-            Some((other, own)) => other != own,
-            None => other.address != pause.broker.address,
-        };
-    let first = by_end.partition_point(|other| pause.end - other.end > TOGETHER);
-    let mut near = by_end[first..].iter().take_while(|other| other.end - pause.end <= TOGETHER);
-    near.any(|other| is_other_broker(other.broker))
+    let end = pause.period.end;
+    let first = by_end.partition_point(|other| end - other.period.end > TOGETHER);
+    let mut near = by_end[first..].iter().take_while(|other| other.period.end - end <= TOGETHER);
+    near.any(|other| !may_be_one_broker(other.listener, pause.listener, cluster))
 }
 
-fn describe(pause: &Silence, context: &Context<'_>, report: &mut Report<'_>) {
+fn describe(outage: &Outage, pause: &Silence, context: &Context<'_>, report: &mut Report<'_>) {
     let Report { cluster, availability, .. } = *report;
-    let Silence { broker, start, end, .. } = *pause;
-    let responses = View::from(broker).responses().timing();
-    let length = cluster.coverage().longest_observed(responses, start, end);
-    if length < pause.minimum() {
-        return;
-    }
-    let node = cluster.node_key_at(broker);
-    let uptime = availability.at(broker);
-    let back = uptime.and_then(|uptime| uptime.answers.next(end));
-    let until = match uptime.zip(back) {
-        Some((uptime, back)) => Some(end_of_freeze(uptime, back)),
+    let Some(silent @ Silent { length, back, .. }) = Silent::of(outage, report) else { return };
+    let Period { start, end } = pause.period;
+    let broker = outage.listeners[0];
+    let uptimes = || outage.listeners.iter().filter_map(|listener| availability.at(*listener));
+    let until = match back {
+        Some(back) => uptimes().map(|uptime| end_of_freeze(uptime, back)).max(),
         None => report.end(),
     };
-    let name = node.map_or_else(|| "The broker".to_owned(), |node| format!("Broker {} ({broker})", node.id));
-    let detail = format!("{name} did not respond to any request for at least {length}.");
+    let mut evidence = pause.requests.clone();
+    evidence.count += pause.undecrypted.all;
+    evidence.extend_to(Some(start));
+    evidence.extend_to(Some(end));
+    let name =
+        outage.node.map_or_else(|| "The broker".to_owned(), |node| format!("Broker {} ({broker})", node.id));
     let finding = report
-        .add(&KIND, broker, &pause.evidence, detail)
+        .add(&KIND, broker, &evidence, silent.sentence(&name))
+        .affects(&outage.listeners)
         .in_brief(format!("No response for at least {length}"))
         .with_figure(length.as_nanos())
-        .involves(node.map(Key::Node))
+        .involves(outage.node.map(Key::Node))
         .involves(pause.clients.iter().copied().map(Key::Client))
-        .may_begin_at(uptime.and_then(|uptime| uptime.answers.previous(start)))
+        .may_begin_at(uptimes().filter_map(|uptime| uptime.answers.previous(start)).max())
         .may_begin_at(start + pause.minimum())
         .lasts_until(until)
-        .disrupts()
         .episode(back.is_some(), length.as_nanos())
-        .known("nodeId", node.map(|node| node.id))
-        .fact("silenceMs", length.as_millis())
+        .known("nodeId", outage.node.map(|node| node.id))
         .rate(Info, length < LONG && !context.recurs);
     // A quota holds up only its own client.
-    if pause.clients.iter().any(|client| Some(client) != pause.clients.first()) {
+    if pause.clients.len() > 1 {
         finding.refutes(&[Id::Throttled]);
     }
-    let hosts: Vec<_> = pause.clients.iter().map(|client| cluster.client(*client).address).collect();
-    let middle = Period::new(start + SECOND / 2, end - SECOND / 2);
-    if availability.peers(broker, &hosts, cluster).iter().any(|peer| peer.answers.overlaps(middle)) {
-        finding.and("Other brokers kept responding.");
+    if pause.undecrypted.all > 0 {
+        let connections = counted(pause.undecrypted.all, "undecrypted connection");
+        finding.and(format!("Clients sent data on {connections} and got none back."));
     }
-    explain(finding, pause, context);
-    add_waiting_writes(finding, pause, context.writes, &hosts, cluster);
-    if back.is_none() && cluster.coverage().has_all_messages(responses, end, None) {
-        finding
-            .and("The broker did not respond again before the capture ended.")
-            .rate(Error, length >= ENDLESS);
-    }
+    silent.add_context(finding);
+    explain(finding, outage, pause, context, cluster);
+    add_waiting_writes(finding, pause, outage.node, context.writes, cluster);
+    silent.add_outcome(finding);
 }
 
 /// The time until which a pause has effects, if the broker answers again at `back`.
@@ -388,35 +208,60 @@ fn end_of_freeze(uptime: &Uptime, back: Time) -> Time {
 }
 
 /// Adds the signs that the broker is not the one that pauses.
-fn explain(finding: &mut Finding, pause: &Silence, context: &Context<'_>) {
-    const CAUSE: &str = "A network or host problem. A paused broker's host would still send TCP ACKs.";
-    const NETWORK: &str = "Check the network and the broker's host at that time.";
-    if context.is_retransmitted {
-        finding.and("TCP retransmitted requests during the silence.").because(CAUSE, NETWORK);
-    } else if pause.is_unacknowledged {
-        finding.and("TCP ACKs for the requests were delayed too.").because(CAUSE, NETWORK);
+fn explain(
+    finding: &mut Finding,
+    outage: &Outage,
+    pause: &Silence,
+    context: &Context<'_>,
+    cluster: &Cluster,
+) {
+    if pause.is_retransmitted {
+        finding.and("TCP retransmitted requests during the silence.");
+    } else if pause.is_acknowledged_late {
+        finding.and("TCP ACKs for the requests were delayed too.");
+    }
+    // A broker that wakes up still names itself as a leader.
+    let asleep = Period::new(pause.period.start, pause.period.end - TOGETHER);
+    let leadership = Leadership::during(Some(asleep), outage.node, cluster);
+    if leadership.outlasts_session() {
+        leadership.state(finding);
+    }
+    if outage.has_lost_packets() && leadership.outlasts_session() {
+        leadership.explain(finding);
+    } else if outage.has_lost_packets() {
+        finding.because(
+            "A network or host problem. A paused broker's host would still send TCP ACKs.",
+            "Check the network and the broker's host at that time.",
+        );
     } else if context.is_shared {
         finding.and("Another broker was silent until the same moment.").lacks_cause(
             "Check what the brokers share: a host, storage, a proxy or the network to the client.",
         );
+    } else if pause.requests.count == 0 {
+        finding.lacks_cause(&format!(
+            "{} The requests can also have waited for a follower or a quota.",
+            KIND.action
+        ));
+    } else if leadership.outlasts_session() {
+        finding.action += " If the broker itself was paused, check why the controller did not fence it.";
     }
 }
 
-/// Adds the acks=all writes that needed the broker as a replica. `hosts` are those of the clients that waited for it.
+/// Adds the acks=all writes that needed the broker as a replica.
 fn add_waiting_writes(
     finding: &mut Finding,
     pause: &Silence,
+    node: Option<NodeKey>,
     writes: &[&Write],
-    hosts: &[IpAddr],
     cluster: &Cluster,
 ) {
-    let node = cluster.node_key_at(pause.broker);
+    let Period { start, end } = pause.period;
     let mut topics = Vec::new();
-    let later = &writes[writes.partition_point(|write| write.times.end < pause.start)..];
-    for write in later.iter().take_while(|write| write.times.end - pause.end < SECOND) {
+    let later = &writes[writes.partition_point(|write| write.times.end < start)..];
+    for write in later.iter().take_while(|write| write.times.end - end < SECOND) {
         let has_replica = node.and_then(|node| cluster.has_replica(node, write.partition));
         // Without Metadata, a write of the same host that waits just then is taken to need this broker.
-        if write.times.start < pause.end && has_replica.unwrap_or(hosts.contains(&write.host)) {
+        if write.times.start < end && has_replica.unwrap_or(pause.hosts.contains(&write.host)) {
             finding.involves([Key::Partition(write.partition)]);
             topics.push(cluster.topic_name(write.partition.topic));
         }

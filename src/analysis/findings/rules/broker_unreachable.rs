@@ -5,6 +5,7 @@ use std::net::IpAddr;
 use super::prelude::*;
 use crate::analysis::findings::Finding;
 use crate::analysis::findings::report::node_by_port;
+use crate::analysis::findings::views::availability::FailedConnects;
 
 pub(super) static KIND: Kind = Kind {
     id: "broker-unreachable",
@@ -58,13 +59,16 @@ impl Observer for State {
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let Report { availability, cluster, .. } = *report;
     let is_silent = availability.iter().all(|(_, uptime)| uptime.answers.last().is_none());
-    for (endpoint, failed) in availability.unreachable() {
+    for mut listeners in report.never_reached() {
+        listeners.retain(|&(at, failed)| {
+            let is_broker = availability.at(at).is_some_and(|uptime| uptime.is_kafka_port)
+                || !report.relays.fronts_of(at, failed, availability).is_empty();
+            is_broker && super::advertised_unreachable::advertised_at(report, at, failed).is_none()
+        });
+        let failed = &FailedConnects::sum(listeners.iter().map(|(_, failed)| *failed));
+        let listeners = Vec::from_iter(listeners.into_iter().map(|(at, _)| at));
+        let Some(&endpoint) = listeners.first() else { continue };
         let fronts = report.relays.fronts_of(endpoint, failed, availability);
-        if !availability.at(endpoint).is_some_and(|uptime| uptime.is_kafka_port) && fronts.is_empty()
-            || super::advertised_unreachable::advertised_at(report, endpoint, failed).is_some()
-        {
-            continue;
-        }
         let attempts = &failed.attempts;
         let is_one_way = |host: &IpAddr| state.0.get(*host).is_some();
         let cut_off = failed
@@ -73,9 +77,14 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .copied()
             .filter(|host| availability.reached_by(*host).next().is_none())
             .min_by_key(is_one_way);
-        let detail = format!("{} to connect to {endpoint} failed.", counted(attempts.count, "attempt"));
+        let detail = format!(
+            "{} to connect to {} failed.",
+            counted(attempts.count, "attempt"),
+            listed_with_and(&listeners)
+        );
         let finding = report
             .add(&KIND, endpoint, attempts, detail)
+            .involves(listeners.iter().copied().map(Key::Broker))
             .in_brief(format!("Broker at {endpoint} unreachable"))
             .involves(failed.callers.iter().copied().map(Key::Host))
             .known("from", cut_off.as_ref().or(failed.callers.first()).map(|host| host.to_string()));

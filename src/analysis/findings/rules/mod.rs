@@ -362,7 +362,7 @@ rules! {
     BrokerUnreachable: broker_unreachable(State),
     AdvertisedUnused: advertised_unused(State),
     LinkSaturated: link_saturated(State),
-    BlackHole: black_hole(State),
+    BlackHole: black_hole,
     Throttled: throttled(State),
     BrokerFrozen: broker_frozen(State),
     PacketLoss: packet_loss(State),

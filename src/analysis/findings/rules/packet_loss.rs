@@ -209,7 +209,7 @@ fn describe(finding: &mut Finding, route: Route, side: &'static str, crossing: O
 }
 
 /// The sender and the receiver of the segments of one side.
-pub(super) fn hosts((client, broker): Route, side: &str) -> [IpAddr; 2] {
+fn hosts((client, broker): Route, side: &str) -> [IpAddr; 2] {
     if side == "client" { [client, broker.address] } else { [broker.address, client] }
 }
 

@@ -1,7 +1,7 @@
 //! Client gives up waiting for responses.
 
 use super::prelude::*;
-use super::slow_responses::{internal_replicas, writes_internal_topic};
+use super::slow_responses::internal_replicas;
 use crate::analysis::findings::tools::episode_log::EpisodeLog;
 
 pub(super) static KIND: Kind = Kind {
@@ -99,7 +99,7 @@ impl Observer for State {
                     asked.can_double =
                         first.and_then(|sent| sent.batch).is_some_and(|batch| batch.producer.is_none());
                 }
-                _ if writes_internal_topic(exchange) => asked.internal = Some(exchange.cluster),
+                _ if exchange.writes_internal_topic() => asked.internal = Some(exchange.cluster),
                 _ => {}
             }
             let due = turn.delay.map(|delay| end - delay);

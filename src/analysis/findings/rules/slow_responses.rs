@@ -4,6 +4,7 @@ use super::prelude::*;
 use crate::analysis::events::RoundTrip;
 use crate::analysis::findings::Finding;
 use crate::analysis::findings::tools::episode_log::{EpisodeLog, note};
+use crate::analysis::findings::views::outages::Outage;
 use crate::analysis::intervals::Periods;
 
 pub(super) static KIND: Kind = Kind {
@@ -185,7 +186,7 @@ impl Observer for State {
             if delays.total < HICCUP {
                 delays.onset = exchange.last().time;
             }
-            if writes_internal_topic(exchange) {
+            if exchange.writes_internal_topic() {
                 delays.internal = Some(exchange.cluster);
             }
             delays.total += delay;
@@ -228,6 +229,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             _ => format!("{late} of {} {name} responses were delayed by up to {longest}.", late + others),
         };
         let clients = delays.clients.iter().copied();
+        let failed_followers = failed_followers(delays, report);
         let finding = report
             .add(&KIND, broker, evidence, detail)
             .involves(
@@ -260,6 +262,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         finding
             .involves(delays.replicated.iter().copied().map(Key::Partition))
             .involves(delays.internal.into_iter().flat_map(|scope| internal_replicas(cluster, scope)))
+            .involves(failed_followers)
             .lacks_cause(KIND.action);
         let Some(partition) = delays.slowest else { continue };
         let name = cluster.partition_name(partition);
@@ -284,6 +287,21 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
              tell a slow follower from a slow leader or network.",
         );
     }
+}
+
+/// The brokers that were failing the same hosts when requests began to wait for replicas, and that can be among those.
+fn failed_followers(delays: &Delays, report: &Report<'_>) -> Vec<Key> {
+    let cluster = report.cluster;
+    let may_be_awaited = |outage: &&Outage| {
+        let may_replicate = |partition: &PartitionKey| {
+            outage.node.and_then(|node| cluster.has_replica(node, *partition)) != Some(false)
+        };
+        delays.start.is_some_and(|start| outage.may_stall_replication_at(start))
+            && (delays.internal.is_some() || delays.replicated.iter().any(may_replicate))
+            && outage.has_worked(report.availability)
+            && delays.clients.iter().any(|client| outage.hosts().contains(&cluster.client(*client).address))
+    };
+    report.outages.iter().filter(may_be_awaited).map(|outage| Key::Broker(outage.listeners[0])).collect()
 }
 
 /// Returns whether the network has taken at least half of the time of `late` responses, and says so in that
@@ -331,11 +349,6 @@ fn explain_by_network(finding: &mut Finding, delays: &Delays, late: u64) -> bool
         finding.lacks_cause("Look for a network problem at that time, or a sender that paused mid-message.");
     }
     true
-}
-
-/// Whether a coordinator can have to wait for its followers before it answers.
-pub(super) fn writes_internal_topic(exchange: &Exchange) -> bool {
-    matches!(exchange.details, Details::Commit(_) | Details::Membership(_) | Details::Transaction(_))
 }
 
 /// The replicas of the coordinators' topics. Clients do not look them up, but by default there are three, which in a

@@ -23,6 +23,8 @@ use crate::support::budget::{Account, Budget, Share};
 const BACKOFF: Duration = Duration::from_secs(10);
 /// The longest time from a handover to the stop of a broker that counts as one shutdown.
 const SHUTDOWN: Duration = Duration::from_secs(60);
+/// The longest time from the close_notify alert of a broker to its FIN.
+const CLOSE_NOTIFY: Duration = Duration::from_millis(200);
 /// The number of the latest episodes that a connection can belong to. Connections are reported when they end.
 const RECENT: usize = 8;
 /// The failed attempts that one connection to the same port with the other IP version accounts for.
@@ -39,8 +41,18 @@ pub struct Availability {
     routes: Rows<Route, Use, 64>,
     /// The endpoints in `routes` by their host.
     hosts: Rows<IpAddr, Vec<Endpoint>, 0>,
+    /// By endpoint and second.
+    tls_closings: Rows<(Endpoint, i64), TlsClosings, 0>,
     failed_connects: Account,
     pub zookeeper: ZooKeeperConnections,
+}
+
+/// The undecrypted connections that a broker has ended.
+#[derive(Default)]
+struct TlsClosings {
+    all: u64,
+    /// Those on which it sent nothing just before.
+    abrupt: u64,
 }
 
 #[derive(Default)]
@@ -74,7 +86,7 @@ pub struct Uptime {
 }
 
 /// An episode of failed attempts to connect.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct FailedConnects {
     pub attempts: Evidence,
     refused: u64,
@@ -97,6 +109,7 @@ impl Availability {
             endpoints: Rows::new(budget),
             routes: Rows::new(budget),
             hosts: Rows::new(budget),
+            tls_closings: Rows::new(budget),
             failed_connects: budget.account(Share::Tables, "some broker outages are missing"),
             zookeeper: ZooKeeperConnections::new(budget),
         }
@@ -219,7 +232,25 @@ impl Availability {
             && let Some(uptime) = self.endpoints.get_mut(endpoint)
         {
             uptime.closings.add(closed.time());
+            if connection.hides_messages()
+                && connection.missing == 0
+                && let Some((last_data, end)) = closed.flows[1].last_data.zip(closed.time())
+                && let Some(closings) = self.tls_closings.at((endpoint, end.as_secs()))
+            {
+                closings.all += 1;
+                closings.abrupt += u64::from(end - last_data > CLOSE_NOTIFY);
+            }
         }
+    }
+
+    /// Whether listeners ended their undecrypted connections without close_notify alerts, just before a time. On a
+    /// busy connection, the last response passes for one, so a quarter of the connections is enough.
+    pub fn has_closed_abruptly(&self, listeners: &[Endpoint], time: Time) -> bool {
+        let seconds = time.as_secs() - 2..=time.as_secs() + 1;
+        let keys = listeners.iter().flat_map(|at| seconds.clone().map(|second| (*at, second)));
+        let closings = keys.filter_map(|key| self.tls_closings.get(key));
+        let abrupt: u64 = closings.clone().map(|closings| closings.abrupt).sum();
+        abrupt > 0 && 4 * abrupt >= closings.map(|closings| closings.all).sum()
     }
 
     pub fn at(&self, endpoint: Endpoint) -> Option<&Uptime> {
@@ -265,16 +296,22 @@ impl Availability {
         })
     }
 
-    /// The other brokers of the cluster of an endpoint that have answered. Without cluster ids, these are the
+    /// The other brokers of the cluster of some listeners that have answered. Without cluster ids, these are the
     /// brokers that `hosts` use.
-    pub fn peers(&self, endpoint: Endpoint, hosts: &[IpAddr], cluster: &Cluster) -> Vec<&Uptime> {
-        let own = identified(cluster, endpoint);
+    pub fn peers(
+        &self,
+        listeners: &[Endpoint],
+        hosts: &[IpAddr],
+        cluster: &Cluster,
+    ) -> Vec<(Endpoint, &Uptime)> {
+        let own = listeners.iter().find_map(|at| identified(cluster, *at));
         let is_peer = |other: Endpoint| match own.zip(identified(cluster, other)) {
             Some((own, other)) => own == other,
             None => hosts.iter().any(|host| self.routes.get((*host, other)).is_some()),
         };
-        let others = self.iter().filter(|(at, uptime)| *at != endpoint && uptime.answers.last().is_some());
-        others.filter(|(at, _)| is_peer(*at)).map(|(_, uptime)| uptime).collect()
+        let others =
+            self.iter().filter(|(at, uptime)| !listeners.contains(at) && uptime.answers.last().is_some());
+        others.filter(|(at, _)| is_peer(*at)).collect()
     }
 
     /// Whether the capture shows how an endpoint serves other hosts than `host`.
@@ -378,6 +415,27 @@ impl Uptime {
 }
 
 impl FailedConnects {
+    /// Joins the episodes at several listeners of a broker.
+    pub fn sum<'f>(episodes: impl Iterator<Item = &'f FailedConnects>) -> FailedConnects {
+        let mut sum = FailedConnects::default();
+        for failed in episodes {
+            sum.attempts.merge(&failed.attempts);
+            sum.refused += failed.refused;
+            failed.callers.iter().for_each(|host| note(&mut sum.callers, *host));
+            sum.last_answer = sum.last_answer.max(failed.last_answer);
+            sum.back = sum.back.into_iter().chain(failed.back).min();
+            sum.handover = sum.handover.into_iter().chain(failed.handover).min();
+            sum.is_partial |= failed.is_partial;
+        }
+        sum
+    }
+
+    /// Whether it is lasting, and more than one SYN that got lost.
+    pub fn is_outage(&self) -> bool {
+        let is_back_at_once = elapsed(self.attempts.first(), self.back).is_some_and(|time| time < SECOND);
+        self.is_lasting() && (self.attempts.count > 1 || !is_back_at_once)
+    }
+
     fn includes(&self, time: Option<Time>) -> bool {
         let has_passed = |end: Option<Time>| end.is_some() && end < time;
         let has_ended = has_passed(self.reconnected)
@@ -387,7 +445,7 @@ impl FailedConnects {
     }
 
     /// Whether connections failed for more than an instant. An unanswered attempt takes seconds by itself.
-    pub fn is_lasting(&self) -> bool {
+    fn is_lasting(&self) -> bool {
         self.refused < self.attempts.count || self.attempts.duration() >= Duration::from_millis(20)
     }
 

@@ -5,6 +5,7 @@
 //! | `availability` | When did an endpoint answer, and when could it not be reached? |
 //! | `cohorts` | Which connections showed the same identity, and how did they fare? |
 //! | `failures` | Which operations were refused, and what came of them? |
+//! | `outages` | When did a broker not serve its clients, and what shows that? |
 //! | `relays` | Where do relays forward to, and what happened behind them? |
 //! | `timers` | At what age, and after what idle time, did connections end? |
 //! | `turns` | How much time did the broker have for a request? |
@@ -12,6 +13,7 @@
 pub mod availability;
 pub mod cohorts;
 pub mod failures;
+pub mod outages;
 pub mod relays;
 pub mod timers;
 pub mod turns;

@@ -57,7 +57,7 @@ def is_down(claim: Claim) -> None:
     claim.blame(claim.truth.events(BROKER_STOPS, claim.around, claim.broker), "the broker was running")
 
 
-@says("broker-down", r"The broker was still listed as a leader {time:stillLeaderMs} into the outage")
+@says("broker-down broker-frozen", r"The broker was still listed as a leader {time:stillLeaderMs} into the outage")
 def still_leads(claim: Claim) -> None:
     then = claim.span.first + claim.seconds("stillLeaderMs")
     during = Span(then - STALE, max(then, claim.span.last))
@@ -163,11 +163,12 @@ def all_silent(claim: Claim) -> None:
     require(not other_answers(claim, claim.span.widened(-1, 0)), "other brokers answered")
 
 
-@says("broker-frozen", r"Other brokers kept responding")
+@says("broker-down broker-frozen", r"Other brokers kept responding")
 def others_answered(claim: Claim) -> None:
     require(other_answers(claim, claim.span), "no other broker answered")
 
 
+@says("broker-down", r"The broker did not respond to any request for at least {time:silenceMs}")
 @says("broker-frozen", r"(?:The broker|{broker:nodeId}) did not respond to any request for at least {time:silenceMs}")
 def is_frozen(claim: Claim) -> None:
     require(claim.facts.get("nodeId") in (None, claim.broker), f"it is broker {claim.broker}")
@@ -178,6 +179,7 @@ def is_frozen(claim: Claim) -> None:
     claim.credit(claim.truth.events([Kind.PAUSE_BROKER], claim.around, claim.broker))
 
 
+@advises("broker-down", r"why the broker stalled")
 @advises("broker-frozen", r"Check the broker and any proxy for a GC pause")
 def is_paused(claim: Claim) -> None:
     # A broker that starts or stops accepts connections without answering.
@@ -218,7 +220,7 @@ def retransmits(claim: Claim) -> None:
     drops_packets(claim)
 
 
-never("black-hole", r".*retransmi.*", "no link loses all packets")
+never("black-hole broker-down", r".*retransmi.*", "no link loses all packets")
 never("connection-timer", r"The broker side (?:closed|reset) connections .*", "no timer ends connections")
 
 

@@ -1,0 +1,140 @@
+//! What every finding about an outage says, whichever rule classifies it.
+
+use foldhash::HashSet;
+
+use super::Report;
+use crate::analysis::cluster::{Cluster, ClusterMode, NodeKey};
+use crate::analysis::coverage::View;
+use crate::analysis::findings::diagnosis::Key;
+use crate::analysis::findings::views::availability::FailedConnects;
+use crate::analysis::findings::views::outages::{Outage, may_be_one_broker};
+use crate::analysis::findings::{Finding, Severity};
+use crate::analysis::names::listed_with_and;
+use crate::capture::{Duration, Endpoint, Period, SECOND, Time};
+
+/// The time by which a controller has replaced a leader that has died. `broker.session.timeout.ms` is 9 s by default.
+pub const FENCED: Duration = Duration::from_secs(18);
+/// The silence that is an error if it does not end.
+const ENDLESS: Duration = Duration::from_secs(10);
+
+/// What the metadata said about a broker during its outage.
+#[derive(Clone, Copy, Default)]
+pub struct Leadership {
+    /// The time for which it was still named as a leader.
+    pub kept: Duration,
+    was_fenced: bool,
+    mode: Option<ClusterMode>,
+}
+
+impl Leadership {
+    pub fn during(period: Option<Period>, node: Option<NodeKey>, cluster: &Cluster) -> Leadership {
+        let Some((Period { start, end }, node)) = period.zip(node) else { return Leadership::default() };
+        Leadership {
+            kept: cluster.last_led(node, end).map_or(Duration::ZERO, |last| last - start),
+            was_fenced: cluster.has_left(node) || cluster.has_returned_since(node, start),
+            mode: cluster.mode(node.cluster),
+        }
+    }
+
+    /// Whether it lasted longer than that of a dead broker does.
+    pub fn outlasts_session(self) -> bool {
+        self.kept >= FENCED && !self.was_fenced
+    }
+
+    pub fn state(self, finding: &mut Finding) {
+        finding
+            .and(format!("The broker was still listed as a leader {} into the outage.", self.kept))
+            .fact("stillLeaderMs", self.kept.as_millis());
+    }
+
+    /// Names the causes of a leadership that outlasts the session.
+    pub fn explain(self, finding: &mut Finding) {
+        let timeout = match self.mode {
+            Some(ClusterMode::ZooKeeper) => "zookeeper.session.timeout.ms",
+            Some(ClusterMode::KRaft) => "broker.session.timeout.ms",
+            None => "the broker's KRaft or ZooKeeper session timeout",
+        };
+        finding.because(
+            "Either the broker is running but unreachable for clients, or the controller has failed to fence it.",
+            format!(
+                "If the broker is running, check its listener, and firewalls and routes to this address. If \
+                 it has crashed, check that there is an active controller, and check {timeout}."
+            ),
+        );
+    }
+}
+
+/// A proven silence, with what happened around it.
+#[derive(Clone, Copy)]
+pub struct Silent {
+    pub length: Duration,
+    /// The first answer after it.
+    pub back: Option<Time>,
+    /// Whether the capture shows that there was none.
+    is_final: bool,
+    have_peers_answered: bool,
+}
+
+impl Silent {
+    pub fn of(outage: &Outage, report: &Report<'_>) -> Option<Silent> {
+        let Report { availability, cluster, .. } = *report;
+        let (silence, length) = outage.proven_silence(cluster)?;
+        let Period { start, end } = silence.period;
+        let back = outage.listeners.iter().filter_map(|at| availability.at(*at)?.answers.next(end)).min();
+        let responses = View::from(silence.listener).responses().timing();
+        let middle = Period::new(start + SECOND / 2, end - SECOND / 2);
+        let peers = availability.peers(&outage.listeners, &silence.hosts, cluster);
+        Some(Silent {
+            length,
+            back,
+            is_final: back.is_none() && cluster.coverage().has_all_messages(responses, end, None),
+            have_peers_answered: peers.iter().any(|(at, peer)| {
+                peer.answers.overlaps(middle) && !may_be_one_broker(*at, silence.listener, cluster)
+            }),
+        })
+    }
+
+    pub fn sentence(self, broker: &str) -> String {
+        format!("{broker} did not respond to any request for at least {}.", self.length)
+    }
+
+    /// Adds what belongs after its sentence.
+    pub fn add_context(self, finding: &mut Finding) {
+        finding.fact("silenceMs", self.length.as_millis()).disrupts();
+        if self.have_peers_answered {
+            finding.and("Other brokers kept responding.");
+        }
+    }
+
+    pub fn add_outcome(self, finding: &mut Finding) {
+        if self.is_final {
+            finding
+                .and("The broker did not respond again before the capture ended.")
+                .rate(Severity::Error, self.length >= ENDLESS);
+        }
+    }
+}
+
+impl<'r> Report<'r> {
+    /// The [unreachable](super::Availability::unreachable) listeners of each broker that has never worked.
+    pub fn never_reached(&self) -> Vec<Vec<(Endpoint, &'r FailedConnects)>> {
+        let unreachable: HashSet<Endpoint> = self.availability.unreachable().map(|(at, _)| at).collect();
+        let listeners = |outage: &'r Outage| {
+            let all = outage.connects.iter().map(|(at, failed)| (*at, failed));
+            all.filter(|(at, _)| unreachable.contains(at)).collect()
+        };
+        self.outages.iter().filter(|outage| !outage.has_worked(self.availability)).map(listeners).collect()
+    }
+}
+
+impl Finding {
+    /// States the endpoints of an outage, if there are several.
+    pub(in crate::analysis) fn affects(&mut self, listeners: &[Endpoint]) -> &mut Finding {
+        if listeners.len() > 1 {
+            self.and(format!("The outage affected {}.", listed_with_and(listeners)))
+                .fact("listeners", Vec::from_iter(listeners.iter().map(Endpoint::to_string)))
+                .involves(listeners.iter().copied().map(Key::Broker));
+        }
+        self
+    }
+}
