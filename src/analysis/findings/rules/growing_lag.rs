@@ -25,7 +25,8 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "For at least 8 s, records arrive in a partition 20 % faster than they are committed or \
-             fetched. The backlog reaches 20 records and would take at least 3 s to consume.",
+             fetched. The backlog reaches 20 records and is at least 3 s old. Smaller backlogs add up \
+             only if most partitions of a topic or a member have them.",
         ],
         severity: "Warning. Info if the backlog then shrinks, or the consumer is catching up in other \
                    partitions.",
@@ -326,10 +327,8 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             Some((*read, trend))
         });
         let (recovered, growing): (Vec<_>, Vec<_>) = trends.partition(|(_, trend)| trend.has_recovered);
-        let Some(lagging) = [growing, recovered]
-            .into_iter()
-            .map(Lagging)
-            .find(|lagging| lagging.sum(|trend| trend.behind) >= BEHIND)
+        let Some(lagging) =
+            [growing, recovered].into_iter().map(Lagging).find(|lagging| lagging.is_significant(&members))
         else {
             continue;
         };
@@ -377,6 +376,22 @@ impl<'s> Lagging<'s> {
 
     fn sum(&self, value: impl Fn(&Trend) -> f64) -> f64 {
         self.0.iter().map(|(_, trend)| value(trend)).sum()
+    }
+
+    /// Whether the lag is large, and more than chance. Among many partitions, some always happen to rise, so small
+    /// lags only add up if most partitions of the topic, or of a member, fall behind at the same time.
+    fn is_significant(&self, members: &BTreeMap<u64, Member>) -> bool {
+        if self.0.iter().any(|(_, trend)| trend.growth() >= BEHIND) {
+            return true;
+        }
+        let mut by_member: BTreeMap<u64, Vec<f64>> = BTreeMap::new();
+        for (read, trend) in self.split_by_time().0.0 {
+            by_member.entry(read.position.connection).or_default().push(trend.behind);
+        }
+        let adds_up = |lags: &[f64], busy: usize| 2 * lags.len() > busy && lags.iter().sum::<f64>() >= BEHIND;
+        let of_topic = Vec::from_iter(by_member.values().flatten().copied());
+        adds_up(&of_topic, members.values().map(|member| member.busy).sum())
+            || by_member.iter().any(|(connection, lags)| adds_up(lags, members[connection].busy))
     }
 
     /// The time in which all partitions fell behind.

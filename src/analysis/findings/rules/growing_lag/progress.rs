@@ -7,8 +7,10 @@ const POSITIONS: u64 = 3;
 pub(super) const TREND: Duration = Duration::from_secs(8);
 /// The factor by which records must arrive faster than they are consumed.
 const FASTER: f64 = 1.2;
-/// A healthy consumer is behind by the records of this many seconds.
-const HEALTHY_DELAY: f64 = 3.0;
+/// A healthy consumer is behind by the records of this time.
+const HEALTHY_DELAY: Duration = Duration::from_secs(3);
+/// That time for an end that is only interpolated, which moves a part of each burst into the past.
+const INTERPOLATED_DELAY: Duration = Duration::from_secs(5);
 /// A reader without a position for this time is idle or gone.
 pub(super) const IDLE: Duration = Duration::from_secs(60);
 
@@ -81,6 +83,13 @@ impl Trend {
         }
     }
 
+    /// The number of records by which the lag grew.
+    pub fn growth(&self) -> f64 {
+        let mut lags = self.lags.points().iter().map(|(_, lag)| *lag as f64);
+        let first = lags.next().unwrap_or_default();
+        lags.fold(self.behind, f64::max) - first
+    }
+
     /// Whether its peak may have been worked off by then, and so must not be added to a later one.
     pub fn is_over_at(&self, time: Time) -> bool {
         let periods = [self.evidence.times, self.lags.times(), self.stall.map(|stall| stall.period)];
@@ -143,7 +152,7 @@ impl Progress {
             && self.base.is_some_and(|base| surplus <= base)
         {
             let arriving = rate(&self.ends, before, time);
-            if self.ends.at(before) - self.offsets.at(before) > HEALTHY_DELAY * arriving {
+            if self.ends.at(before) - self.offsets.at(before) > HEALTHY_DELAY.as_secs_f64() * arriving {
                 self.gain = Some((time, rate(&self.offsets, before, time) - arriving));
             }
             self.restart(log);
@@ -187,8 +196,11 @@ impl Progress {
             let slower_half = rate(&ends, start, middle).min(rate(&ends, middle, end));
             if end - start < TREND / 4
                 || slower_half <= FASTER * consumed
-                || lag(end) < HEALTHY_DELAY * consumed
+                || lag(end) < HEALTHY_DELAY.as_secs_f64() * consumed
             {
+                return None;
+            }
+            if self.is_up_to_date(&ends, read_until.min(end + HEALTHY_DELAY)) {
                 return None;
             }
             let mut lags = Samples::default();
@@ -223,6 +235,14 @@ impl Progress {
         }
         let trend = grows(Period::new(start, peak), self.position_near(peak, first + TREND / 2))?;
         Some(Trend { has_recovered: has_recovered || lag(latest) == 0.0, ..trend })
+    }
+
+    /// Whether the reader lacks only the records of the last seconds. However many they are, they just wait for the
+    /// next periodic commit.
+    fn is_up_to_date(&self, ends: &Samples, time: Time) -> bool {
+        let offset = self.offsets.at(time);
+        let seen = ends.points().iter().rfind(|(known, _)| *known <= time - HEALTHY_DELAY);
+        seen.is_none_or(|(_, end)| *end as f64 <= offset) && ends.at(time - INTERPOLATED_DELAY) <= offset
     }
 
     /// The nearest time at which the offset is known, from `earliest` on. A period that ends between two commits would

@@ -278,3 +278,37 @@ fn rates_of_different_times_are_not_added() {
     assert!(detail(36).contains("about 300 records"), "{}", detail(36));
     assert!(together.contains("20 records per second") && !together.contains("other times"), "{together}");
 }
+
+#[test]
+#[ignore = "slow"]
+fn periodic_commits_of_random_arrivals_are_no_growth() {
+    // `delay` is the age of the last committed record, by the second of the commit.
+    let has_lag = |seconds: u16, delay: fn(usize) -> usize| {
+        let mut random = fastrand::Rng::with_seed(seconds.into());
+        let mut ends = vec![vec![0]; 24];
+        let talk = checked().repeat(seconds, 1000, |talk, second| {
+            let second = usize::from(second);
+            for (index, ends) in (0..).zip(&mut ends) {
+                ends.push(ends[second] + random.i64(0..3) * random.i64(0..4));
+                let with = |path, value| {
+                    [
+                        text("Topics.Name", "orders"),
+                        int("Topics.Partitions.PartitionIndex", index),
+                        int(path, value),
+                    ]
+                };
+                let end = with("Topics.Partitions.Offset", ends[second]);
+                talk.exchange(50100, ("ListOffsets", 5), 0, &with("Topics.Partitions.Timestamp", -1), &end);
+                if second % 5 == 4 {
+                    let request = with("Topics.Partitions.CommittedOffset", ends[second - delay(second)]);
+                    talk.group(50000, ("OffsetCommit", 7), &request, &request[..2]);
+                }
+            }
+        });
+        talk.found().iter().any(|(id, _)| *id == "growing-lag")
+    };
+    for seconds in [21, 33, 60, 300] {
+        assert!(!has_lag(seconds, |_| 2) && !has_lag(seconds, |_| 4), "{seconds}");
+        assert!(has_lag(seconds, |second| second / 2), "{seconds}");
+    }
+}
