@@ -10,6 +10,7 @@ tools=(
     "OpenSSL openssl openssl"
     "tshark tshark tshark"
     "kcat kcat kcat"
+    "tcpdump tcpdump tcpdump"
     "Chromium chromium chromium"
     "Node.js node nodejs"
     "Go go golang-go"
@@ -53,6 +54,9 @@ for tool in "${tools[@]}"; do
     known+=("$word")
     command -v "$program" >/dev/null || apt_install "$package" || unavailable+=("$word")
 done
+
+# Capturing takes a permission too.
+tcpdump -i any -L >/dev/null 2>&1 || unavailable+=(tcpdump)
 
 dpkg -s rustc-web cargo-web rust-web-src lld >/dev/null 2>&1 ||
     timeout 60 rustup target add wasm32-unknown-unknown ||

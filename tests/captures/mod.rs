@@ -13,6 +13,7 @@ mod expected_messages;
 mod foreign_captures;
 mod joined_midway;
 mod large_messages;
+mod live_decryption;
 mod packet_numbers;
 mod packet_sizes;
 mod recorded_captures;

@@ -6,6 +6,8 @@ use std::process::Command;
 
 use super::program::Run;
 
+pub const CERTIFICATES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/network/certificates");
+
 /// A broker, which is stopped when it is dropped.
 pub struct RealBroker(tempfile::TempDir);
 
@@ -16,6 +18,18 @@ impl RealBroker {
         // The certificate of the tests has this name.
         broker.script("start").env("BROKER_HOST", "localhost").envs(variables.iter().copied()).run().ok();
         broker
+    }
+
+    /// Starts it with TLS listeners and further properties.
+    pub fn with_tls(properties: &str) -> RealBroker {
+        let mut settings = properties.to_owned();
+        for listener in ["listener.name.ssl.ssl", "listener.name.sasl_ssl.ssl"] {
+            settings += &format!("\n{listener}.keystore.location={CERTIFICATES}/keystore.p12");
+            settings += &format!("\n{listener}.keystore.password=store-secret");
+            settings += &format!("\n{listener}.truststore.location={CERTIFICATES}/truststore.p12");
+            settings += &format!("\n{listener}.truststore.password=trust-secret");
+        }
+        RealBroker::start(&[("TLS_KEYSTORE", "replaced for each listener"), ("EXTRA_PROPERTIES", &settings)])
     }
 
     fn script(&self, action: &str) -> Command {

@@ -13,18 +13,6 @@ use crate::common::program::{Run, kdissect};
 const CLUSTER: &str = "kdissectTestCluster000";
 const MODULES: &str = "org.apache.kafka.common.security";
 
-/// Starts a broker with TLS.
-fn broker_with_tls() -> RealBroker {
-    let mut settings = "listener.name.ssl.ssl.client.auth=required".to_owned();
-    for listener in ["listener.name.ssl.ssl", "listener.name.sasl_ssl.ssl"] {
-        settings += &format!("\n{listener}.keystore.location={FOLDER}/keystore.p12");
-        settings += &format!("\n{listener}.keystore.password=store-secret");
-        settings += &format!("\n{listener}.truststore.location={FOLDER}/truststore.p12");
-        settings += &format!("\n{listener}.truststore.password=trust-secret");
-    }
-    RealBroker::start(&[("TLS_KEYSTORE", "replaced for each listener"), ("EXTRA_PROPERTIES", &settings)])
-}
-
 /// The files by the name of their style.
 fn styles(broker: &RealBroker) -> [(&'static str, String); 6] {
     let (login, mutual) = (broker.address("SASL_SSL"), broker.address("SSL"));
@@ -84,7 +72,7 @@ fn with_file(arguments: &[&str], file: &Path) -> Command {
 #[test]
 #[ignore = "needs Java, Maven and Kafka"]
 fn a_file_that_works_in_kafkas_client_works_with_both_commands() {
-    let broker = broker_with_tls();
+    let broker = RealBroker::with_tls("listener.name.ssl.ssl.client.auth=required");
     let mut files = Vec::new();
     for (name, text) in styles(&broker) {
         files.push(broker.folder().join(name));
