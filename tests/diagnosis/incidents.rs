@@ -89,12 +89,13 @@ fn names_the_causes_of_publicly_reported_incidents() {
 #[test]
 #[ignore = "slow"]
 fn names_the_causes_of_further_incidents() {
-    judge(
-        "further/",
-        |findings, facts| {
-            if facts.is_empty() { is_healthy(findings) } else { names_the_cause(findings, facts) }
-        },
-    );
+    judge("further/", fits_the_label);
+}
+
+#[test]
+#[ignore = "slow"]
+fn names_the_outages_of_encrypted_brokers() {
+    judge("encrypted/", fits_the_label);
 }
 
 #[test]
@@ -158,6 +159,10 @@ fn the_ledger_has_the_records_that_real_consumers_counted() {
 #[ignore = "slow"]
 fn healthy_workloads_have_no_warning() {
     judge("healthy/", |findings, _| is_healthy(findings));
+}
+
+fn fits_the_label(findings: &[Json], facts: &[String]) -> Result<(), String> {
+    if facts.is_empty() { is_healthy(findings) } else { names_the_cause(findings, facts) }
 }
 
 fn is_healthy(findings: &[Json]) -> Result<(), String> {

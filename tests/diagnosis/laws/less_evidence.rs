@@ -2,13 +2,14 @@
 //! broker or all but one:
 //!
 //! - For each warning or error, the whole recording has one with the same id and subject that is at least as severe.
-//!   A client whose id was not captured is the same as any at its address.
+//!   A client whose id was not captured is the same as any at its address, and an outage is about each of
+//!   its listeners.
 //! - The warnings and errors with one id do not count more occurrences than those of the whole recording.
 //! - No total of messages, errors, records, commits, members, transactions or failed connections is higher.
 
 use std::collections::BTreeMap;
 
-use kdissect::findings::{Finding, Subject};
+use kdissect::findings::{Fact, Finding, Subject};
 use kdissect::statistics::{Row, Table, TableKind};
 
 use super::recording::{Packet, Recording, describe, input};
@@ -70,9 +71,17 @@ fn confirms(known: &Finding, found: &Finding) -> bool {
         (Subject::Client { address, .. }, Subject::Client { id: None, address: unnamed }) => {
             address == unnamed
         }
+        (_, Subject::Broker(listener)) if has_listener(known, listener) => true,
         (known, found) => known == found,
     };
     is_same && known.kind.id == found.kind.id && known.severity >= found.severity
+}
+
+fn has_listener(outage: &Finding, listener: &str) -> bool {
+    outage
+        .facts
+        .iter()
+        .any(|fact| matches!(fact, ("listeners", Fact::List(all)) if all.contains(&listener.into())))
 }
 
 /// The totals of the statistics by name, and the occurrences of findings by id.

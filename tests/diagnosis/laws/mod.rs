@@ -19,6 +19,7 @@ mod relayed;
 mod scrubbing;
 mod unrelated_traffic;
 mod vantage;
+mod withheld_keys;
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;

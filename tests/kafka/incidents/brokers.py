@@ -197,4 +197,23 @@ MARKED = tuple(
     for node in (1, 2, 3)
 )
 
-ALL = (SINGLE, UNTUNED, *TRIO, SOLO, *MARKED)
+# Two brokers with two TLS listeners each. The first is the controller.
+ENCRYPTED = tuple(
+    Broker(
+        f"127.0.0.8{node}",
+        "CipherBrokerCluster00A",
+        node,
+        controller=None if node == 1 else "127.0.0.81",
+        listeners={"INNER": Listener(9094, protocol="SSL"), "OUTER": Listener(9095, protocol="SSL")},
+        properties={
+            "ssl.keystore.type": "PEM",
+            "ssl.keystore.location": WORK / "named.pem",
+            "listener.name.outer.ssl.enabled.protocols": "TLSv1.2",
+            "offsets.topic.replication.factor": 2,
+        },
+        logs_keys=True,
+    )
+    for node in (1, 2)
+)
+
+ALL = (SINGLE, UNTUNED, *TRIO, SOLO, *MARKED, *ENCRYPTED)

@@ -228,8 +228,8 @@ class Scene:
     def _save_keys(self, file: Path) -> None:
         packets = self._file.read_bytes()
         lines = [line for log in self.key_logs for line in log.read_text().splitlines()]
-        secrets = [line for line in lines if re.fullmatch(r"\w+ [0-9a-fA-F]{64} \w+", line)]
-        captured = dict.fromkeys(line for line in secrets if bytes.fromhex(line.split()[1]) in packets)
+        secrets = [re.fullmatch(r"\w+ (?:Session-ID:)?([0-9a-fA-F]{64}) \S+", line) for line in lines]
+        captured = dict.fromkeys(secret[0] for secret in secrets if secret and bytes.fromhex(secret[1]) in packets)
         file.parent.mkdir(parents=True, exist_ok=True)
         file.write_text("".join(f"{line}\n" for line in captured))
         self.label["keylog"] = str(file.relative_to(HERE))
