@@ -50,6 +50,17 @@ fn the_packets_of_a_real_producer_show_its_linger() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn dropped_packets_are_part_of_an_outage_unless_the_broker_was_killed_later() {
+    let has_black_hole = |name| {
+        let report = super::checked::report(&path(name));
+        report["findings"].as_array().unwrap().iter().any(|finding| finding["id"] == "black-hole")
+    };
+    assert!(!has_black_hole("further/leader_port_blocked.librdkafka"));
+    assert!(has_black_hole("further/unclean_election.librdkafka"));
+}
+
+#[test]
 fn a_sample_of_healthy_workloads_has_no_warning() {
     for name in ["healthy/idle.aiokafka", "healthy/rolling_restart.kafkajs", "healthy/transactions.java"] {
         judge(name, |findings, _| is_healthy(findings));

@@ -163,6 +163,7 @@ fn describe(down: &Down<'_>, report: &mut Report<'_>) {
         return;
     }
     finding.involves(node.map(Key::Node)).may_begin_at(uptime.first_sign(failed)).lasts_until(until);
+    finding.may_begin_at(outage.drops.iter().filter_map(|dropped| dropped.began).min());
 
     if let Some(silent) = impact.silent {
         silent.add_context(finding.and(silent.sentence("The broker")));

@@ -47,6 +47,8 @@ pub struct DroppedData {
     pub route: Route,
     pub sender: Side,
     pub connections: Evidence,
+    /// The time of the first lost data, which can precede its outage.
+    pub began: Option<Time>,
     pub lost: Lost,
     /// The size of the smallest lost message, if only large ones were lost.
     pub large: Option<u32>,
@@ -173,6 +175,7 @@ impl Drops {
                     route,
                     sender,
                     connections: evidence.clone(),
+                    began: evidence.first(),
                     lost: *lost,
                     large,
                     is_partial,

@@ -7,7 +7,7 @@ use std::net::IpAddr;
 
 use foldhash::HashMap;
 
-use super::drops::Drops;
+use super::drops::{DroppedData, Drops};
 use super::silences::Silences;
 use super::{Outage, may_be_one_broker};
 use crate::analysis::cluster::{Cluster, NodeKey};
@@ -64,6 +64,11 @@ pub fn find(
         }
         by_node.extend(node.map(|node| (node, index)));
     }
+    alone.retain(|sign| {
+        let Some(dropped) = sign.drops.first() else { return true };
+        let mut at_address = by_address.get(&dropped.route.1.address).into_iter().flatten();
+        !at_address.any(|index| joined[*index].absorb(dropped))
+    });
     joined.into_iter().map(|outage| outage.finish(silences)).chain(alone).collect()
 }
 
@@ -141,6 +146,23 @@ impl Growing {
                 .listeners
                 .iter()
                 .all(|own| may_be_one_broker(*own, next.outage.listeners[0], cluster))
+    }
+
+    /// Takes over data that was dropped at the same time as SYNs, even if the broker answered before or after.
+    /// Returns whether it has done so.
+    fn absorb(&mut self, dropped: &DroppedData) -> bool {
+        let Some(times) = dropped.connections.times else { return false };
+        let is_blocked = self.outage.connects.iter().any(|(_, failed)| !failed.is_refused());
+        let belongs = is_blocked
+            && dropped.large.is_none()
+            && times.overlaps(self.signs)
+            && self.outage.listeners.contains(&dropped.route.1);
+        if belongs {
+            let mut part = DroppedData { is_partial: false, ..dropped.clone() };
+            part.connections.times = Some(times.intersection(self.signs));
+            self.outage.drops.push(part);
+        }
+        belongs
     }
 
     fn add(&mut self, next: Growing) {
