@@ -100,7 +100,15 @@ impl<O: Sink> Conversation<O> {
 
     /// Begins a conversation whose messages are decoded in sections of this many nodes.
     pub fn in_sections(output: O, nodes: usize) -> Conversation<O> {
-        let limits = Limits { records: false, nodes, ..Limits::default() };
+        Conversation::within(output, Limits { records: false, nodes, ..Limits::default() })
+    }
+
+    /// Begins a conversation whose messages are checked against the rules about values.
+    pub fn with_rules(output: O) -> Conversation<O> {
+        Conversation::within(output, Limits { records: false, rules: true, ..Limits::default() })
+    }
+
+    fn within(output: O, limits: Limits) -> Conversation<O> {
         let settings = Settings {
             limits,
             ports: vec![BROKER],

@@ -8,7 +8,7 @@ use std::net::IpAddr;
 use foldhash::HashSet;
 
 use super::{Cluster, ClusterKey, NodeKey, PartitionKey, account, replace, table};
-use crate::analysis::events::{Details, Exchange, Metadata, Node, Offer, Status};
+use crate::analysis::events::{BrokerOffer, Details, Exchange, Metadata, Node, Status};
 use crate::analysis::intervals::Periods;
 use crate::analysis::names::short;
 use crate::capture::{Endpoint, Time};
@@ -26,7 +26,7 @@ pub(super) struct Brokers {
     lists: Table<ClusterKey, List>,
     /// Whether the cluster at an endpoint elects eligible leader replicas, by its last ApiVersions response.
     eligibility: Table<Endpoint, bool>,
-    offers: Table<Endpoint, Offer>,
+    offers: Table<Endpoint, BrokerOffer>,
     owned: Account,
 }
 
@@ -336,7 +336,7 @@ impl Cluster {
     }
 
     /// What a broker has offered in its last successful ApiVersions response.
-    pub(in crate::analysis) fn offer(&self, broker: Endpoint) -> Option<&Offer> {
+    pub(in crate::analysis) fn offer(&self, broker: Endpoint) -> Option<&BrokerOffer> {
         self.brokers.offers.get(&broker)
     }
 

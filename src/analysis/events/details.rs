@@ -3,7 +3,7 @@
 use crate::protocol::batches::{Marker, Producer};
 use std::ops::Range;
 
-use super::{Batch, Batches, CutRecords, Offer, Status};
+use super::{Batch, Batches, BrokerOffer, CutRecords, Status};
 use crate::analysis::Protocol;
 use crate::analysis::keys::{AccountKey, GroupKey, PartitionKey, TopicKey};
 
@@ -45,7 +45,7 @@ pub struct Versions {
     pub node: Option<i32>,
     /// Whether the listener is that of a controller: it offers BrokerRegistration, but not Produce.
     pub is_controller: bool,
-    pub offer: Offer,
+    pub offer: BrokerOffer,
     /// The API whose versions come next in the response.
     pub(super) last_api: i16,
     /// Whether it offers LeaderAndIsr, which Kafka 4 has removed.

@@ -33,7 +33,7 @@ pub use flows::{Flow, SlowAck};
 
 pub use greeting::{ClientCertificate, ForeignAnswer, Greeting, WrongNonce};
 pub use handling::Handling;
-pub use offer::Offer;
+pub use offer::BrokerOffer;
 pub use round_trip::RoundTrip;
 pub use statements::{Election, Statement};
 pub use timing::Transfer;

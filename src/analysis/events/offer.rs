@@ -12,7 +12,7 @@ pub struct OfferedVersions {
 
 /// What a broker offers of the APIs for records. `None` for one that it does not list.
 #[derive(Clone, Copy, Default, Debug)]
-pub struct Offer {
+pub struct BrokerOffer {
     pub produce: Option<OfferedVersions>,
     pub fetch: Option<OfferedVersions>,
     pub list_offsets: Option<OfferedVersions>,
@@ -20,7 +20,7 @@ pub struct Offer {
     pub api_versions: Option<OfferedVersions>,
 }
 
-impl HeapSize for Offer {}
+impl HeapSize for BrokerOffer {}
 
 impl OfferedVersions {
     pub fn contains(self, version: i16) -> bool {
@@ -28,7 +28,7 @@ impl OfferedVersions {
     }
 }
 
-impl Offer {
+impl BrokerOffer {
     /// Adds an API if it is one of these, and returns its versions.
     pub(super) fn entry(&mut self, api: i16) -> Option<&mut OfferedVersions> {
         let entry = match api {

@@ -25,6 +25,12 @@ pub(super) fn checked_within(budget: &Budget) -> Talk {
     Conversation::new(Check::new(&CATALOGUE, &Filter::default(), budget, wording, ()))
 }
 
+/// Also checks the rules about values, which most made-up messages do not care about.
+pub(super) fn checked_with_rules() -> Talk {
+    let wording = Wording { diagnostic: |_, _| Some("a rule is broken".into()), hint: |_, _, _| None };
+    Conversation::with_rules(Check::new(&CATALOGUE, &Filter::default(), &Budget::default(), wording, ()))
+}
+
 pub(super) fn int(path: &str, value: i64) -> (&str, Value) {
     (path, Value::Int(value))
 }

@@ -165,7 +165,7 @@ mod tests {
             let client = [text("ClientSoftwareName", software), text("ClientSoftwareVersion", "2.8.0")];
             // An offset, a size and a CRC, then magic 0 with a null key and a null value.
             let message = [&[0; 11][..], b"\x0e\xa7\xec\x68\x03\0\0", &[0xff; 8]].concat();
-            let mut talk = checked();
+            let mut talk = checked_with_rules();
             talk.exchange(50000, ("ApiVersions", 3), 1, &client, &offer);
             let id = talk.send_records(50000, &[(RECORDS, Value::Bytes(message))]);
             talk.confirm(50000, id, &[]);
