@@ -134,7 +134,8 @@ impl Growing {
         // TCP doubles its timeout with each retransmission, so it can notice a return that much later.
         let backoff = quiet.end.min(signs.end) - signs.start;
         // A client still waits after its last retransmission, until it gives up the connection.
-        let given_up = self.outage.drops.iter().filter_map(|dropped| dropped.lost.end);
+        let given_up =
+            self.outage.drops.iter().filter_map(|dropped| dropped.lost.end.or(cluster.last_packet()));
         let last_sign = given_up.fold(self.signs.end, Time::max);
         let is_same_time = quiet.start <= signs.start + SKEW
             && next.signs.start < quiet.end
