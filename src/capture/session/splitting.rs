@@ -12,6 +12,7 @@ use crate::inspect::matching::repair::Repairer;
 use crate::inspect::matching::{Fit, request};
 use crate::inspect::partitions::asked_values;
 use crate::protocol::decode::{Frame, Heading};
+use crate::protocol::schema::Direction;
 
 /// The maximum number of incomplete frames of a capture in which a mistake is searched, and their maximum length.
 const MAX_SEARCHES: usize = 20;
@@ -41,6 +42,9 @@ impl FrameHandler<'_, '_> {
         // If no earlier request is open, the broker can only be answering this one.
         split.placement.is_delimited |=
             window.end == WindowEnd::Turn && side == Side::Client && exchange.waiting() == 0;
+        if !split.has_size() && self.answers_lost_request(window) {
+            return Outcome::AsStated;
+        }
         if !self.is_over(&split, window) {
             return if window.end == WindowEnd::Turn { Outcome::Unfinished } else { Outcome::AsStated };
         }
@@ -55,6 +59,20 @@ impl FrameHandler<'_, '_> {
             Side::Client => request(self.state.catalogue, frame).map(|found| found.fit),
             Side::Broker => answer_fit(self.state.catalogue, frame, self.request_of(frame)?.api()),
         }
+    }
+
+    /// Whether a size field is followed by the correlation id of a request that fell into a gap. The size can equal the
+    /// id of a later request by chance.
+    fn answers_lost_request(&self, window: Window<'_>) -> bool {
+        let previous = self.conn.exchange.last_ids()[Direction::Response as usize];
+        let after_size = response_id(Frame { bytes: window.bytes, sized: true });
+        let awaited = response_id(Frame::unsized_bytes(window.bytes));
+        self.conn.side(self.flow) == Side::Broker
+            && self.conn.may_be_mispaired()
+            && !self.conn.splitter.distrusts(Direction::Response)
+            && previous.is_some()
+            && previous < after_size
+            && after_size < awaited
     }
 
     /// Whether the sender has written all that it meant to. Otherwise the message lacks bytes, which a capture reports as

@@ -4,7 +4,7 @@
 use super::Violation;
 use super::less_evidence::VANTAGES;
 use super::recording::Recording;
-use super::vantage::Vantage::{Blackout, Drops, SnapLength};
+use super::vantage::Vantage::{Blackout, SnapLength};
 use super::vantage::{self, Vantage};
 
 struct Exception {
@@ -21,11 +21,6 @@ const EXCEPTIONS: &[Exception] = &[
         vantage: SnapLength(128),
         id: "log-truncated",
     },
-    // A known mistake. The request of a response is dropped, and its size equals the next correlation id by chance,
-    // so it is taken for a response without a size field.
-    Exception { recording: "encrypted/paused_broker.librdkafka", vantage: Drops(5), id: "wrong-size" },
-    Exception { recording: "encrypted/paused_broker.librdkafka", vantage: Drops(5), id: "malformed-message" },
-    Exception { recording: "encrypted/paused_broker.librdkafka", vantage: Drops(5), id: "api.errors" },
 ];
 
 /// Removes the expected violations of a variant, and adds one for each exception that is no longer needed.
