@@ -18,6 +18,8 @@ const PROMPT_PER_SLOW: u32 = 4;
 const GREETING: Duration = SECOND;
 /// The time that separates another request from the rest of the first, and from the alert that ends a connection.
 const APART: Duration = Duration::from_millis(500);
+/// The further requests of an insistent client. A single one can be a Metadata request behind a long poll.
+const MIN_FURTHER: u32 = 2;
 
 /// Activity on a connection that is not decrypted.
 #[derive(Clone, Copy, Debug)]
@@ -38,7 +40,7 @@ pub struct UndecryptedWait {
     pub period: Period,
     /// Whether the broker has answered promptly on this connection until then.
     pub was_responsive: bool,
-    /// Whether the client has sent more data meanwhile. A consumer in a long poll has no reason to.
+    /// Whether the client has kept sending data that needs an answer. A consumer in a long poll has no reason to.
     pub is_insistent: bool,
     /// Whether the client retransmitted, and got nothing from the broker's host.
     pub is_unacknowledged: bool,
@@ -66,8 +68,23 @@ struct Watch {
 
 struct OpenWait {
     start: Time,
-    asked_again: Option<Time>,
+    last_data: Time,
+    /// The number of further requests that are [`APART`], and the time of the last one.
+    further: u32,
+    last_counted: Time,
     is_unacknowledged: bool,
+    /// Whether the answer came too long after the last data to be only for that.
+    is_answered_late: bool,
+}
+
+impl OpenWait {
+    /// `prompt` is the number of earlier prompt answers on the connection.
+    fn is_insistent(&self, end: Time, prompt: u32) -> bool {
+        let further = self.further.saturating_sub((end - self.last_counted < APART).into());
+        // With acks=0, a producer gets answers to a few Metadata requests, and none to most of its data.
+        let expects_answers = self.is_answered_late || further < prompt;
+        further >= MIN_FURTHER && expects_answers
+    }
 }
 
 impl UndecryptedConnections {
@@ -180,14 +197,30 @@ impl Watch {
         self.last_progress = now;
         match &mut self.wait {
             None if !self.has_ended => {
-                self.wait = Some(OpenWait { start: now, asked_again: None, is_unacknowledged: false });
+                self.wait = Some(OpenWait {
+                    start: now,
+                    last_data: now,
+                    further: 0,
+                    last_counted: now,
+                    is_unacknowledged: false,
+                    is_answered_late: false,
+                });
             }
-            Some(wait) if now - wait.start >= APART => wait.asked_again = wait.asked_again.or(Some(now)),
-            _ => {}
+            Some(wait) => {
+                wait.last_data = now;
+                if now - wait.last_counted >= APART {
+                    wait.further = wait.further.saturating_add(1);
+                    wait.last_counted = now;
+                }
+            }
+            None => {}
         }
     }
 
     fn answer(&mut self, now: Time, emit: &mut impl FnMut(Undecrypted)) {
+        if let Some(wait) = &mut self.wait {
+            wait.is_answered_late = now - wait.last_data >= APART;
+        }
         self.end_wait(now, emit);
         if self.last_answer.is_none_or(|last| now - last >= RESOLUTION) {
             self.last_answer = Some(now);
@@ -210,7 +243,7 @@ impl Watch {
             broker: self.broker,
             period: Period::new(wait.start, now),
             was_responsive: self.prompt >= MIN_PROMPT && self.prompt / PROMPT_PER_SLOW >= self.slow,
-            is_insistent: wait.asked_again.is_some_and(|time| now - time >= APART),
+            is_insistent: wait.is_insistent(now, self.prompt),
             is_unacknowledged: wait.is_unacknowledged && was_in_use,
         }));
         self.slow = self.slow.saturating_add(1);

@@ -112,7 +112,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             && silence.period.duration() >= silence.minimum()
         {
             report.not_judged(format!(
-                "a silence of {}, because long polls or a rebalance look the same without decryption",
+                "a silence of {}, because long polls, a rebalance or acks=0 look the same without decryption",
                 outage.listeners[0]
             ));
         }

@@ -69,6 +69,25 @@ fn producers_with_acks_0_wait_for_nothing() {
 }
 
 #[test]
+fn a_few_answers_do_not_show_that_a_producer_expects_any() {
+    let found = |writes| {
+        ids(waiting().repeat(writes, 1000, |talk, _| PORTS.for_each(|port| talk.send_encrypted(port, true))))
+    };
+    assert_eq!(found(7), ["broker-frozen"]);
+    assert!(found(20).is_empty());
+}
+
+#[test]
+fn a_fleet_can_refresh_its_metadata_during_a_long_poll() {
+    let mut talk = waiting();
+    talk.wait(5000);
+    PORTS.for_each(|port| talk.send_encrypted(port, true));
+    talk.wait(10_000);
+    answer_all(&mut talk);
+    assert_eq!(talk.found(), []);
+}
+
+#[test]
 fn the_strongest_sign_names_an_outage() {
     let outage = |returns: bool, is_tried: bool| {
         let mut talk = waiting().repeat(5, 0, |talk, round| {
