@@ -89,7 +89,7 @@ pub(in crate::analysis) fn lines(
         let line = if cluster.coverage().has_all_messages(View::CAPTURE, None, None) {
             "no records were produced or fetched in the capture"
         } else {
-            "the messages that could be read show no produced or fetched records"
+            "the exchanges that could be read in full show no produced or fetched records"
         };
         lines.push(line.to_owned());
     }

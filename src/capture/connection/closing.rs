@@ -89,7 +89,8 @@ impl SessionConnection {
     /// Describes a connection without messages.
     pub fn other_kind(&self) -> OtherKind {
         let (client, server) = self.endpoints(self.client_flow());
-        let port = if self.opening.client_is_known { server.port } else { server.port.min(client.port) };
+        let knows_server = self.opening.client_is_known || self.encryption.is_used;
+        let port = if knows_server { server.port } else { server.port.min(client.port) };
         let content = if self.encryption.is_used {
             TcpContent::Tls
         } else if self.flows.any_has_data() || self.proxy.has_begun() {
