@@ -45,6 +45,12 @@ impl BrokerOffer {
         self.produce.is_some() && self.fetch.is_some() && self.list_offsets.is_some()
     }
 
+    /// Whether Produce or Fetch begins at a later version than in any release of Kafka.
+    pub fn skips_first_batch_versions(&self) -> bool {
+        self.produce.is_some_and(|versions| versions.min > 3)
+            || self.fetch.is_some_and(|versions| versions.min > 4)
+    }
+
     /// Which of the first versions with record batches it lacks. librdkafka writes magic 2 only if both are offered,
     /// whichever versions it then uses.
     pub fn lacks_for_batches(&self) -> Option<&'static str> {

@@ -197,7 +197,7 @@ impl Conformance<'_> {
                         && rule == Some("magic")
                     {
                         finding.and(format!("The broker does not offer {lacking}.")).because(
-                            "librdkafka falls back to an old message format unless both Produce v3 and Fetch v4 are offered.",
+                            "Unless both Produce v3 and Fetch v4 are offered, librdkafka falls back to an old message format.",
                             "Fix the broker: its ApiVersions response must include Produce v3 and Fetch v4.",
                         );
                     }

@@ -16,7 +16,8 @@ pub(super) static KIND: Kind = Kind {
     why: "Clients use the high watermark to compute their lag and to detect the end of a partition.",
     action: "Fix the broker: the high watermark must be the offset after the last record that consumers may read.",
     reference: "Kafka protocol guide",
-    explains: &[(Link::Client, REACTIONS)],
+    // A broker that miscounts its offsets seems to lose records.
+    explains: &[(Link::Client, REACTIONS), (Link::Topic, &[Id::LogTruncated])],
     harm: Harm::Own,
     codes: Codes::NONE,
     proof: Proof::fields("HighWatermark,baseOffset,lastOffsetDelta"),
@@ -67,6 +68,8 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         breach
             .report(&KIND, broker, evidence, detail, report)
             .and(format!("The high watermark was too low in {} responses in a row.", evidence.count))
+            .involves([Key::Topic(partition.topic), Key::Partition(partition)])
+            .standing()
             .fact("topic", cluster.topic_name(partition.topic))
             .fact("partition", partition.index)
             .fact("highWatermark", high_watermark);

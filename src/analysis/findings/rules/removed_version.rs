@@ -87,7 +87,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for same in all.chunk_by(|((a, ..), _), ((b, ..), _)| a == b) {
         let ((client, _, api, version), first) = same[0];
         let name = format!("{} v{version}", report.catalogue.api_name(api));
-        if is_refused(first) {
+        let finding = if is_refused(first) {
             report
                 .add(
                     &KIND,
@@ -98,7 +98,6 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                 .involves(first.closed_by.iter().copied().map(Key::Broker))
                 .rate(Error, true)
                 .and("Kafka 4.0 removed this version.")
-                .because("The broker runs Kafka 4.0 or later.", REFUSED);
         } else {
             let mut evidence = Evidence::default();
             same.iter().for_each(|(_, found)| evidence.merge(&found.evidence));
@@ -109,16 +108,19 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                 format!("Sent {requests} using API versions that Kafka 4.0 removed, such as {name}.")
             };
             let finding = report.add(&KIND, client, &evidence, detail);
-            if let Some(lacking) = same.iter().find_map(|(_, found)| found.lacking) {
-                finding.and(format!("The broker does not offer {lacking}.")).because(
-                    "The broker leaves the client only the old message formats, magic 0 and 1.",
-                    "Upgrade the broker, or let it offer Produce v3 and Fetch v4.",
-                );
-            }
             // A client that works today only stands in the way of an upgrade.
             if same.iter().any(|(_, found)| found.is_answered) {
                 finding.rate(Info, true).standing().explains_nothing();
             }
+            finding
+        };
+        if let Some(lacking) = same.iter().find_map(|(_, found)| found.lacking) {
+            finding.and(format!("The broker does not offer {lacking}.")).because(
+                "The broker leaves the client only the old message formats, magic 0 and 1.",
+                "Upgrade the broker, or let it offer Produce v3 and Fetch v4.",
+            );
+        } else if is_refused(first) {
+            finding.because("The broker runs Kafka 4.0 or later.", REFUSED);
         }
     }
 }
@@ -174,6 +176,20 @@ mod tests {
         assert!(action("librdkafka", 9).starts_with("Fix the broker"));
         assert!(!action("librdkafka", 3).contains("broker"));
         assert!(!action("sarama", 9).contains("broker"));
+    }
+
+    #[test]
+    fn a_broker_that_offers_only_old_versions_is_not_kafka_4() {
+        let action = |highest| {
+            let offer = [int("ApiKeys.ApiKey", 1), int("ApiKeys.MaxVersion", highest)];
+            let mut talk = checked();
+            talk.exchange(50000, ("ApiVersions", 3), 1, &[], &offer);
+            talk.request(50000, "Fetch", 3, &[]);
+            talk.close(50000, false);
+            talk.action("removed-version")
+        };
+        assert!(action(3).starts_with("Upgrade the broker"));
+        assert!(action(17).starts_with("Upgrade the client"));
     }
 
     #[test]

@@ -58,10 +58,12 @@ pub(super) fn report(report: &mut Report<'_>) {
         // A run that works hides one that does not.
         let is_run = found.is_none();
         if is_run && let Some(runs) = &profile.runs {
-            found = runs.iter().find_map(|run| Some((run, judge(client, run, report)?)));
+            // A consumer that follows a producer at once, with the same default id, does not look like a new run.
+            let hindered = Some(&runs.latest).filter(|run| obstacle(client, run, report).is_some());
+            found = runs.iter().chain(hindered).find_map(|run| Some((run, judge(client, run, report)?)));
         }
         let Some((life, Unfinished { detail, sequel, cause, action, records })) = found else { continue };
-        let cannot_start = needs_list_offsets(client, life, report);
+        let obstacle = obstacle(client, life, report);
         let finding = report
             .add(&KIND, client, &Evidence::of(life.last), detail)
             .may_begin_at(life.first.time)
@@ -73,11 +75,8 @@ pub(super) fn report(report: &mut Report<'_>) {
         if let Some(cause) = cause {
             finding.infer(cause);
         }
-        if cannot_start {
-            finding.and("The broker does not offer ListOffsets.").because(
-                "If this client is a consumer, it could not look up the beginning or the end of its partitions.",
-                "Implement ListOffsets in the broker, or let the consumer start at an explicit offset.",
-            );
+        if let Some(OfferObstacle { observation, cause, action }) = obstacle {
+            finding.and(observation).because(cause, action);
         }
         if is_run {
             finding.and("This was one of several runs with the same client id.");
@@ -85,15 +84,38 @@ pub(super) fn report(report: &mut Report<'_>) {
     }
 }
 
-/// Whether a client can be a consumer that has stopped because none of its brokers offers ListOffsets.
-fn needs_list_offsets(client: ClientKey, life: &Life, report: &Report<'_>) -> bool {
+/// What a broker's ApiVersions response lacks.
+struct OfferObstacle {
+    observation: &'static str,
+    cause: &'static str,
+    action: &'static str,
+}
+
+/// What can have kept a client from working at all of its brokers.
+fn obstacle(client: ClientKey, life: &Life, report: &Report<'_>) -> Option<OfferObstacle> {
     let is_still_joining = life.has_asked_to_join && life.assignment.is_none();
-    if life.has_worked() || life.has_producer_id || is_still_joining {
-        return false;
+    if life.has_worked() || is_still_joining {
+        return None;
     }
     let brokers = report.availability.reached_by(report.cluster.client(client).address);
-    let mut offers = brokers.filter_map(|broker| report.cluster.offer(broker)).peekable();
-    offers.peek().is_some() && offers.all(|offer| offer.list_offsets.is_none())
+    let offers = Vec::from_iter(brokers.filter_map(|broker| report.cluster.offer(broker)));
+    if offers.is_empty() {
+        None
+    } else if !life.has_producer_id && offers.iter().all(|offer| offer.list_offsets.is_none()) {
+        Some(OfferObstacle {
+            observation: "The broker does not offer ListOffsets.",
+            cause: "If this client is a consumer, it could not look up the beginning or the end of its partitions.",
+            action: "Implement ListOffsets in the broker, or let the consumer start at an explicit offset.",
+        })
+    } else if offers.iter().all(|offer| offer.skips_first_batch_versions()) {
+        Some(OfferObstacle {
+            observation: "The broker's versions of Produce or Fetch begin after Produce v3 or Fetch v4.",
+            cause: "The client may support none of the offered versions.",
+            action: "Check the client's log for an unsupported version, and let the broker offer Produce v3 and Fetch v4.",
+        })
+    } else {
+        None
+    }
 }
 
 fn judge(client: ClientKey, life: &Life, report: &Report<'_>) -> Option<Unfinished> {
@@ -269,6 +291,25 @@ mod tests {
         };
         assert!(action(1).contains("ListOffsets") && !action(1).contains("flush()"));
         assert!(!action(2).contains("ListOffsets") && action(2).contains("flush()"));
+    }
+
+    #[test]
+    fn a_producer_cannot_start_if_all_versions_are_too_new() {
+        let action = |lowest| {
+            let offer = [
+                int("ApiKeys.ApiKey", 0),
+                int("ApiKeys.MinVersion", lowest),
+                int("ApiKeys.MaxVersion", 12),
+                int("ApiKeys.1.ApiKey", 2),
+            ];
+            let mut talk = checked();
+            talk.connect(50000);
+            talk.exchange(50000, ("ApiVersions", 3), 1, &[], &offer);
+            talk.metadata(50000, "10.0.0.2", &[]);
+            talk.close(50000, true);
+            talk.action("unfinished-work")
+        };
+        assert_eq!([3, 11].map(|lowest| action(lowest).contains("flush()")), [true, false]);
     }
 
     #[test]
