@@ -409,7 +409,10 @@ pub(super) fn fetched(
                 ("Fetch", 11),
                 latency,
                 &request,
-                &[("Responses.Partitions.Records", Value::Bytes(bytes.clone()))],
+                &[
+                    ("Responses.Partitions.Records", Value::Bytes(bytes.clone())),
+                    int("Responses.Partitions.HighWatermark", offset + each),
+                ],
             );
         })
         .found()

@@ -95,7 +95,10 @@ mod tests {
             checked().repeat(2, 0, |talk, round| {
                 let request =
                     [int("ReplicaId", -1), int("Topics.Partitions.FetchOffset", i64::from(round) * 3)];
-                let response = [("Responses.Partitions.Records", batches[usize::from(round)].clone())];
+                let response = [
+                    ("Responses.Partitions.Records", batches[usize::from(round)].clone()),
+                    int("Responses.Partitions.HighWatermark", 4),
+                ];
                 talk.exchange(50100, ("Fetch", 11), 1, &request, &response);
             })
         };

@@ -443,7 +443,12 @@ mod tests {
                 (talk.broker, talk.client_host) = ((2, 9092), 1);
                 talk.refused(50001 + number);
                 (talk.broker, talk.client_host) = ((3, 9092), 9);
-                talk.metadata(50100, "10.0.0.3", &[text("ClusterId", other), int("Brokers.NodeId", 2)]);
+                let leader = int("Topics.Partitions.LeaderId", 2);
+                talk.metadata(
+                    50100,
+                    "10.0.0.3",
+                    &[text("ClusterId", other), int("Brokers.NodeId", 2), leader],
+                );
             });
             talk.causes()
         };

@@ -445,6 +445,7 @@ mod tests {
                 ];
                 let response = [
                     text("Responses.Topic", "orders"),
+                    int("Responses.Partitions.HighWatermark", offset + 1),
                     ("Responses.Partitions.Records", records(1, 1, |batch| batch.base_offset = offset)),
                 ];
                 talk.exchange(50100, ("Fetch", 11), latency, &request, &response);

@@ -141,7 +141,7 @@ mod tests {
                     ("Fetch", 11),
                     1,
                     &[int("ReplicaId", -1)],
-                    &[int("ThrottleTimeMs", 250)],
+                    &[int("ThrottleTimeMs", 250), int("Responses.Partitions.HighWatermark", 10)],
                 ),
             });
             talk.causes()
