@@ -18,7 +18,7 @@ pub(super) static KIND: Kind = Kind {
     why: "Clients have no address for the leader, so they can neither produce to the partition nor fetch from it.",
     action: "Fix the broker or proxy: each LeaderId must be the NodeId of a listed broker, or -1 for no leader.",
     reference: "Kafka protocol guide",
-    explains: &[(Link::Client, REACTIONS), (Link::Broker, &[Id::LeadersNotPreferred])],
+    explains: &[(Link::Client, REACTIONS)],
     harm: Harm::Own,
     codes: Codes::NONE,
     proof: Proof::fields("NodeId,LeaderId"),

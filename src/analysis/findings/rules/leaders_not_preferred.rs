@@ -48,7 +48,12 @@ pub(super) fn report(report: &mut Report<'_>) {
         let Some((&preferred, leader)) = period.replicas.all.first().zip(period.replicas.leader) else {
             continue;
         };
-        shares.entry(cluster.node_of(partition, leader)).or_default().led += 1;
+        let leading = cluster.node_of(partition, leader);
+        // A leader that was never among the brokers carries no load.
+        if cluster.addresses_of(leading).is_empty() {
+            continue;
+        }
+        shares.entry(leading).or_default().led += 1;
         let share = shares.entry(cluster.node_of(partition, preferred)).or_default();
         share.preferring += 1;
         if leader != preferred && period.replicas.in_sync.contains(&preferred) && is_settled(history) {
@@ -113,6 +118,7 @@ mod tests {
         assert_eq!(causes(&[displaced], 0), [("leaders-not-preferred", Info)]);
         assert_eq!(causes(&[displaced, displaced], 700_000), [("leaders-not-preferred", Warning)]);
         assert_eq!(causes(&[(2, &[1, 2])], 0), []);
+        assert_eq!(causes(&[(7, &[1, 2])], 0), []);
         assert_eq!(causes(&[(1, &[1]), displaced], 1000), [], "it has only just caught up");
     }
 }
