@@ -19,7 +19,7 @@ impl Message {
     /// Rules about several messages need [`Reader::check`](crate::Reader::check).
     ///
     /// # Panics
-    /// If the message is [a guess](Message::is_guess), is malformed, lacks its size field, or was not
+    /// If the message is [a guess](Message::is_guess), is malformed, lacks a correct size field, or was not
     /// [decoded completely](Message::is_complete). Also if `kdissect check` finds another error in it, such as a value that
     /// breaks a [rule](crate::Diagnostic::rule), unless the reader had [rules turned off](crate::Reader::rules).
     #[track_caller]
@@ -36,6 +36,13 @@ impl Message {
             self.assert_sound();
         }
         assert!(self.is_complete(), "{name} exceeds a limit, so a part of it was not checked");
+        // With a given API, all bytes are decoded, even those that the size field leaves out.
+        let frame = self.view().frame;
+        if let Some(size) = frame.size() {
+            let following = frame.content().len();
+            let counts_all = usize::try_from(size) == Ok(following);
+            assert!(counts_all, "the size field of {name} is {size}, but {following} bytes follow it");
+        }
         let errors = self.errors_of_check();
         assert!(errors.is_empty(), "{name} is invalid\n{}", errors.join("\n"));
     }

@@ -42,6 +42,14 @@ fn a_forbidden_value_is_sound_but_not_valid() {
 }
 
 #[test]
+fn the_size_field_must_count_all_bytes() {
+    for size in 5..=7 {
+        let message = Dissector::default().response(&[0, 0, 0, size, 0, 0, 0, 42, 0, 0], "Heartbeat", 0);
+        assert_eq!(passes(&message.unwrap()), size == 6);
+    }
+}
+
+#[test]
 fn the_debug_output_of_nodes_hides_secrets() {
     let message = dissect(b"\0\0\0\x21\0\x24\0\0\0\0\0\x01\0\x02me\0\0\0\x11\0potter\0wet-clay!").unwrap();
     let text = format!("{:?}", Vec::from_iter(message.root().descendants()));
