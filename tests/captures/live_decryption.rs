@@ -1,4 +1,4 @@
-//! The recipe for live decryption in `docs/tls.md`, with a real client and a real broker.
+//! The recipe for live decryption in `docs/recording.md`, with a real client and a real broker.
 
 use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, Stdio};

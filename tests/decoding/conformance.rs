@@ -274,7 +274,7 @@ sweep_tests!(real_clients_and_brokers_violate_no_rule);
 #[test]
 fn the_docs_list_all_rules() {
     const HEADING: &str = "| Rule | Requirement | Result of a violation |\n|---|---|---|\n";
-    let path = Path::new("docs/conformance.md");
+    let path = Path::new("docs/reference/rules.md");
     let page = fs::read_to_string(path).unwrap();
     let mut expected = page.split_once(HEADING).unwrap().0.to_owned() + HEADING;
     for rule in Rule::all() {

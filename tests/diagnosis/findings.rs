@@ -184,7 +184,7 @@ fn findings_in_json_have_all_evidence() {
 
 #[test]
 fn the_documentation_lists_all_kinds() {
-    let (path, mut generated) = (common::samples().join("../docs/findings.md"), Vec::new());
+    let (path, mut generated) = (common::samples().join("../docs/reference/findings.md"), Vec::new());
     write_reference(&mut generated).unwrap();
     if std::env::var("TRYCMD").is_ok_and(|mode| mode == "overwrite") {
         std::fs::write(&path, &generated).unwrap();
@@ -192,7 +192,7 @@ fn the_documentation_lists_all_kinds() {
     let page = std::fs::read_to_string(path).unwrap();
     assert!(
         page.as_bytes() == generated,
-        "docs/findings.md is outdated; run this test with TRYCMD=overwrite"
+        "docs/reference/findings.md is outdated; run this test with TRYCMD=overwrite"
     );
     for Kind { id, severity, title, .. } in Kind::all() {
         let row = format!("| {} | `{id}` | {title} |\n", severity.name());

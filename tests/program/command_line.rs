@@ -20,7 +20,8 @@ fn commands_print_what_stands_beside_them() {
 #[test]
 fn the_examples_in_the_docs_print_what_stands_beside_them() {
     let (root, copy) = (Path::new(env!("CARGO_MANIFEST_DIR")), tempfile::tempdir().unwrap());
-    let docs = crate::common::files(&root.join("docs"), "md");
+    let docs =
+        ["docs", "docs/reference"].map(|folder| crate::common::files(&root.join(folder), "md")).concat();
     let pages: Vec<_> = docs
         .into_iter()
         .chain([root.join("README.md")])

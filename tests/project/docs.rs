@@ -1,4 +1,4 @@
-//! The documentation refers to files that exist.
+//! The documentation refers to files and headings that exist.
 
 use std::fs;
 use std::path::Path;
@@ -9,25 +9,44 @@ fn code_spans(text: &str) -> Vec<&str> {
     blocks.flat_map(|prose| prose.split('`').skip(1).step_by(2)).collect()
 }
 
-/// Returns the targets of links to files.
-fn links(text: &str) -> Vec<&str> {
-    let targets = text.split("](").skip(1).filter_map(|rest| rest.split([')', '#']).next());
-    targets.filter(|target| !target.is_empty() && !target.contains("://")).collect()
+/// Returns the file and the anchor of each local link. Either can be empty.
+fn links(text: &str) -> Vec<(&str, &str)> {
+    let targets = text.split("](").skip(1).filter_map(|rest| rest.split(')').next());
+    let local = targets.filter(|target| !target.contains("://"));
+    local.map(|target| target.split_once('#').unwrap_or((target, ""))).collect()
+}
+
+/// Returns the anchors that GitHub gives to the headings of a page.
+fn anchors(text: &str) -> Vec<String> {
+    let prose = text.split("```").step_by(2).flat_map(str::lines);
+    let anchor = |heading: &str| {
+        let mut anchor = heading.trim_start_matches('#').trim().to_lowercase().replace(' ', "-");
+        anchor.retain(|letter| letter.is_alphanumeric() || matches!(letter, '-' | '_'));
+        anchor
+    };
+    prose.filter(|line| line.starts_with('#')).map(anchor).collect()
 }
 
 #[test]
-fn paths_and_links_lead_to_files() {
+fn paths_and_links_lead_to_files_and_headings() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let mut pages = vec![root.join("README.md"), root.join("CONTRIBUTING.md"), root.join("SECURITY.md")];
-    pages.extend(fs::read_dir(root.join("docs")).unwrap().map(|entry| entry.unwrap().path()));
+    let mut pages =
+        ["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md"].map(|name| root.join(name)).to_vec();
+    pages.extend(crate::common::files_below(&root.join("docs")));
     let (mut paths, mut missing) = (0, Vec::new());
     for page in pages.iter().filter(|page| page.extension().is_some_and(|extension| extension == "md")) {
         let text = fs::read_to_string(page).unwrap();
         let folder = page.parent().unwrap();
-        for link in links(&text) {
+        for (file, anchor) in links(&text) {
             paths += 1;
-            if !folder.join(link).exists() {
-                missing.push(format!("{}: link to {link}", page.display()));
+            let target = if file.is_empty() { page.clone() } else { folder.join(file) };
+            if !target.exists() {
+                missing.push(format!("{}: link to {file}", page.display()));
+            } else if !anchor.is_empty() {
+                let headings = anchors(&fs::read_to_string(target).unwrap());
+                if !headings.iter().any(|heading| heading == anchor) {
+                    missing.push(format!("{}: no heading for {file}#{anchor}", page.display()));
+                }
             }
         }
         // Paths of source files and folders; examples such as `orders-0/*.log` are none.

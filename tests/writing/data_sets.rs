@@ -374,7 +374,7 @@ fn records_are_listed_one_per_line_or_exactly_in_a_format() {
 
 #[test]
 fn the_documentation_has_every_column() {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/export.md");
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/reference/columns.md");
     let text = fs::read_to_string(path).unwrap();
     for table in Table::ALL {
         for column in table.columns(true) {
@@ -388,7 +388,7 @@ fn the_documentation_has_every_column() {
                 ColumnType::Headers => "list",
             };
             let line = format!("| `{}` | {column_type} | {} |", column.name, column.about);
-            assert!(text.contains(&line), "{}: missing in docs/export.md:\n{line}", table.name());
+            assert!(text.contains(&line), "{}: missing in docs/reference/columns.md:\n{line}", table.name());
         }
     }
 }
@@ -407,7 +407,8 @@ fn duckdb_reads_the_same_rows_from_all_formats() {
         }
     }
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let (script, documentation) = (root.join("tests/data_sets/check.py"), root.join("docs/export.md"));
+    let (script, documentation) =
+        (root.join("tests/data_sets/check.py"), root.join("docs/reference/columns.md"));
     let paths = [&script, &folder, &documentation].map(|path| path.to_str().unwrap());
     let output = python(&paths).unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));

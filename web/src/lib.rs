@@ -1,5 +1,5 @@
-//! The dissector and the playground as a WebAssembly module without imports. `docs/learning.md` describes how to build
-//! it. The JSON that [`play`] exchanges can change in any release.
+//! The dissector and the playground as a WebAssembly module without imports. `docs/installing.md` describes
+//! how to build it. The JSON that [`play`] exchanges can change in any release.
 
 use std::cell::RefCell;
 use std::mem;

@@ -70,7 +70,7 @@ mod tests {
         [&[0, 0, 0, 10][..], &key.to_be_bytes(), &[0, 0, 0, 0, 0, 7, 0xff, 0xff]].concat()
     }
 
-    /// `docs/proxy.md` lists these APIs for users.
+    /// `docs/frames.md` lists these APIs for users.
     #[test]
     fn only_the_documented_apis_count_as_reading() {
         let others = [

@@ -1,8 +1,8 @@
 //! Messages of captures as tables, for databases: one row for each message, partition, record and error code.
 //!
 //! [`Rows`] converts messages to rows, and passes them to a [`RowReceiver`]: [`DataSet`], which writes files into
-//! the folders of a data set, or [`TextRows`], which writes a single table. `docs/export.md` describes the
-//! layout.
+//! the folders of a data set, or [`TextRows`], which writes a single table. `docs/reference/columns.md`
+//! describes the layout.
 
 mod cells;
 mod columns;

@@ -1,4 +1,4 @@
-//! The histories of partitions and connections. `docs/ledger.md` describes the columns.
+//! The histories of partitions and connections. `docs/reference/statistics.md` describes the columns.
 
 use serde_json::{Value, json};
 

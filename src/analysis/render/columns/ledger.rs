@@ -1,4 +1,4 @@
-//! What became of offsets, and where the time of records goes. `docs/ledger.md` describes the columns.
+//! The ledger of offsets, and the flow of records. `docs/reference/statistics.md` describes the columns.
 
 use serde_json::{Value, json};
 

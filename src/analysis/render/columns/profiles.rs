@@ -1,4 +1,4 @@
-//! The profiles of clients. Text has a line for each aspect. `docs/ledger.md` describes them.
+//! The profiles of clients. Text has a line for each aspect. `docs/reference/statistics.md` describes them.
 
 use serde_json::{Value, json};
 

@@ -36,7 +36,7 @@ pub fn write_reference(out: &mut dyn Write) -> io::Result<()> {
     writeln!(
         out,
         "# Findings\n\n\
-         All findings of [`kdissect check`](check.md), with their usual severity. `kdissect check --explain ID` prints one\n\
+         All findings of [`kdissect check`](../finding-a-cause.md), with their usual severity. `kdissect check --explain ID` prints one\n\
          of them. This page is generated from the rules: `TRYCMD=overwrite cargo test the_documentation_lists_all_kinds`.\n\n\
          | severity | finding | meaning |\n|---|---|---|"
     )?;

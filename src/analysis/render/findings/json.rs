@@ -1,4 +1,4 @@
-//! Findings as JSON. `docs/check.md` describes the keys.
+//! Findings as JSON. `docs/reference/json.md` describes the keys.
 
 use std::io::{self, Write};
 

@@ -226,7 +226,7 @@ pub(crate) fn marks_of(name: &str) -> Marks {
         .map_or(Marks::empty(), |(found, _)| found.marks)
 }
 
-/// The vocabulary as a table in Markdown, for `docs/filters.md`.
+/// The vocabulary as a table in Markdown, for `docs/reference/names.md`.
 pub fn markdown() -> String {
     let mut text = "| Name | Also | Value |\n|---|---|---|\n".to_owned();
     for property in Property::all() {

@@ -219,7 +219,7 @@ fn sizes_and_times() -> Vec<Property> {
         Property::new(
             &["packet", "frame.number"],
             NUMBER,
-            "[numbers of all packets](captures.md#to-wireshark-and-back) with its bytes",
+            "[numbers of all packets](../asking.md#to-wireshark-and-back) with its bytes",
             Several(Level::Message, packets),
         )
         .differing(),
@@ -393,7 +393,7 @@ fn batches() -> Vec<Property> {
         Property::new(
             &["batch.is_aborted"],
             Type::Bool,
-            "whether it was [aborted](lists.md#aborted-records)",
+            "whether it was [aborted](columns.md#aborted-records)",
             Batch(|batch| flag(batch.is_aborted()?)),
         )
         .or(&["is_aborted"]),
@@ -457,7 +457,7 @@ fn records() -> Vec<Property> {
         Property::new(
             &["record.is_refused"],
             Type::Bool,
-            "whether it was [rejected](lists.md#rejected-records)",
+            "whether it was [rejected](columns.md#rejected-records)",
             Record(|record| flag(record.batch.place.outcome.is_refused()?)),
         )
         .or(&["is_refused"])
