@@ -196,6 +196,9 @@ impl Ledger {
         cluster: &Cluster,
     ) -> Option<()> {
         let key = self.group_account(exchange.group()?, row.partition, exchange.client, cluster)?;
+        if !self.pay_for_books(key) {
+            return None;
+        }
         let index = key.index();
         row.account = Some(key);
         row.recount_acquired(&self.accounts.at(index).1.passed, frame, self.memory.budget());

@@ -62,7 +62,7 @@ pub struct Ledger {
     uncommitted: Table<TransactionKey, Vec<AccountKey>>,
     /// By connection. `None` if it has had several.
     early_responses: Table<u64, Option<early_responses::EarlyResponse>>,
-    /// What those own, and the ranges of readers that jump often.
+    /// What those own, and the ranges and samples of accounts.
     memory: Account,
     news: Vec<LedgerEntry>,
     budget: Budget,
@@ -154,7 +154,7 @@ impl Ledger {
     pub fn new(budget: &Budget) -> Ledger {
         Ledger {
             logs: table(budget).with_value_heap(BOOKS_MEMORY),
-            accounts: table(budget).with_value_heap(BOOKS_MEMORY),
+            accounts: table(budget),
             readers: readers::Readers::new(budget),
             deletions: table(budget),
             sendings: table(budget),
@@ -176,6 +176,12 @@ impl Ledger {
             self.budget.report(INCOMPLETE);
         }
         has_room
+    }
+
+    /// Charges the ranges and samples of an account before its first fetch, and returns whether there was room. At a
+    /// coordinator, most accounts have only commits, and need none.
+    fn pay_for_books(&mut self, key: AccountKey) -> bool {
+        self.account(key).has_fetched() || self.has_room() && self.memory.take(BOOKS_MEMORY)
     }
 
     /// Forgets the changes by the last event.

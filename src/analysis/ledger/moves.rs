@@ -153,6 +153,9 @@ impl Ledger {
             (Some(track), None) => track.account,
             (None, None) => self.client_account(exchange, partition, to, cluster)?,
         };
+        if !self.pay_for_books(key) {
+            return None;
+        }
         let new = Track {
             account: key,
             asked: to,
