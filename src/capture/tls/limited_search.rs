@@ -41,7 +41,7 @@ impl LimitedSearch {
         if self.has_skipped_secrets && !self.is_before_1_3 && log.unused().take(SAMPLE).any(is_1_3) {
             log.budget.report_limit(
                 "on TLS connections without a handshake, some secrets were only tried with AES-GCM",
-                "use a --keylog with fewer sessions",
+                "if they use TLS 1.3, use a --keylog with fewer sessions",
             );
         }
     }

@@ -264,17 +264,19 @@ fn explain_impact(finding: &mut Finding, down: &Down<'_>, impact: &Impact) {
         finding.and("The broker side closed TLS connections without a close_notify alert.");
     }
     let has_stalled = impact.silent.is_some() && !outage.has_lost_packets();
+    let is_host_up = down.failed.is_refused() && !outage.has_lost_packets();
     if leadership.outlasts_session() && !is_total {
         leadership.explain(finding);
     } else if has_stalled {
         finding.lacks_cause(
             "Check the broker log and host for why the broker stalled before connections failed.",
         );
-    } else if (leadership.kept >= OUTAGE || is_abrupt)
-        && down.failed.is_refused()
-        && !outage.has_lost_packets()
-    {
+    } else if leadership.kept >= OUTAGE && is_host_up {
         finding.infer("The broker process crashed or was killed. Its host is still reachable.");
+    } else if is_abrupt && is_host_up {
+        finding.infer(
+            "The broker process crashed or was killed, unless TLS ends at a proxy that never sends this alert.",
+        );
     } else if leadership.kept >= OUTAGE {
         finding.infer("The broker crashed, was killed or lost its network.");
     } else if outage.has_lost_packets() {
@@ -304,7 +306,7 @@ fn rate_by_outcome(
     cluster: &Cluster,
 ) {
     let Down { endpoint, outage, failed, period, has_left, .. } = *down;
-    let Period { start, end } = period;
+    let end = period.end;
     let has_kept_waiting = impact.silent.is_some_and(|silent| silent.length >= OUTAGE)
         || outage.dropped_from(Side::Client).next().is_some();
     let has_lacked_leader = impact.leadership.kept >= OUTAGE || impact.is_total || has_offline_partitions;
@@ -317,9 +319,7 @@ fn rate_by_outcome(
     // Clients stop connecting to a broker that leads nothing, and then would not notice its return.
     let is_given_up = untried >= period.duration().max(OUTAGE);
     match failed.back {
-        Some(back) => finding
-            .and(format!("The broker responded again after {}.", back - start))
-            .fact("backAfterMs", (back - start).as_millis()),
+        Some(back) => state_return(finding, down, back),
         None if has_left => finding.and("The broker left the cluster and no longer leads any partitions."),
         None if is_open => finding.and("The capture does not show whether the broker came back."),
         None if is_given_up => finding
@@ -337,6 +337,23 @@ fn rate_by_outcome(
     }
     if !is_short {
         finding.may_begin_at(failed.last_answer);
+    }
+}
+
+fn state_return<'f>(finding: &'f mut Finding, down: &Down<'_>, back: Time) -> &'f mut Finding {
+    let start = down.period.start;
+    let length = back - start;
+    finding.fact("backAfterMs", length.as_millis());
+    // A broker also closes idle connections, so the close does not prove that the outage began then.
+    match down.uptime.last_closing(down.failed) {
+        Some(closing) if start - closing >= OUTAGE && start == down.attempts.start => finding
+            .and(format!("The broker responded again after {length}, counted from the first failed attempt."))
+            .and(format!(
+                "The broker had been silent for {} by then, since it last closed a connection.",
+                back - closing
+            ))
+            .fact("sinceCloseMs", (back - closing).as_millis()),
+        _ => finding.and(format!("The broker responded again after {length}.")),
     }
 }
 

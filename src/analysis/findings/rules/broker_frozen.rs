@@ -111,10 +111,14 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             && silence.undecrypted.all > 1
             && silence.period.duration() >= silence.minimum()
         {
-            report.not_judged(format!(
-                "a silence of {}, because long polls, a rebalance or acks=0 look the same without decryption",
-                outage.listeners[0]
-            ));
+            let reason = if silence.undecrypted.may_be_for_follower {
+                "a wait for another broker that was silent then looks"
+            } else {
+                "long polls, a rebalance or acks=0 look"
+            };
+            let listener = outage.listeners[0];
+            report
+                .not_judged(format!("a silence of {listener}, because {reason} the same without decryption"));
         }
     }
     pauses.index_sort_by_key(|(outage, pause)| (outage.listeners[0], pause.period.start));

@@ -405,6 +405,12 @@ impl Uptime {
         [failed.handover, closing, vanished, failed.attempts.first()].into_iter().flatten().min()
     }
 
+    /// The last time before an episode at which it closed a connection, if it has sent nothing since.
+    pub fn last_closing(&self, failed: &FailedConnects) -> Option<Time> {
+        let closing = self.closings.previous(failed.attempts.first()?)?;
+        (closing + SECOND >= failed.last_answer?).then_some(closing)
+    }
+
     /// Whether an attempt to connect failed between two times.
     pub fn was_down(&self, period: Period) -> bool {
         self.failed_connects

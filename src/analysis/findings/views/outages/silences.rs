@@ -78,11 +78,13 @@ pub struct UndecryptedWaits {
     pub all: u64,
     insistent: u64,
     unacknowledged: u64,
+    /// Whether they fall into the outage of another broker, which would explain them.
+    pub may_be_for_follower: bool,
 }
 
 impl UndecryptedWaits {
     fn are_insistent(self) -> bool {
-        self.insistent > 1 && self.insistent * WAITS_PER_INSISTENT >= self.all
+        !self.may_be_for_follower && self.insistent > 1 && self.insistent * WAITS_PER_INSISTENT >= self.all
     }
 }
 
@@ -164,6 +166,7 @@ impl Silences {
             all: 1,
             insistent: wait.is_insistent.into(),
             unacknowledged: wait.is_unacknowledged.into(),
+            may_be_for_follower: false,
         };
         self.add(silence);
     }
@@ -190,7 +193,7 @@ impl Silences {
                 && self.fast.get(silence.listener).is_some();
             silence.is_retransmitted |= silence.is_overdue() && self.is_retransmitted_in(silence);
         }
-        remove_waits_for_followers(&mut all, cluster);
+        discount_waits_for_followers(&mut all, cluster);
         all
     }
 
@@ -261,6 +264,7 @@ impl Silence {
         self.undecrypted.all += other.undecrypted.all;
         self.undecrypted.insistent += other.undecrypted.insistent;
         self.undecrypted.unacknowledged += other.undecrypted.unacknowledged;
+        self.undecrypted.may_be_for_follower |= other.undecrypted.may_be_for_follower;
         other.clients.iter().for_each(|client| note(&mut self.clients, *client));
         other.hosts.iter().for_each(|host| note(&mut self.hosts, *host));
         self.is_acknowledged_late |= other.is_acknowledged_late;
@@ -312,7 +316,7 @@ fn may_wait_for_followers(exchange: &Exchange) -> bool {
 
 /// In Kafka 4, a coordinator answers a heartbeat only after its earlier writes are replicated. So if a follower pauses,
 /// heartbeats wait until it leaves the ISR. Any request that was not decrypted can be such a heartbeat, or a write.
-fn remove_waits_for_followers(silences: &mut Vec<Silence>, cluster: &Cluster) {
+fn discount_waits_for_followers(silences: &mut Vec<Silence>, cluster: &Cluster) {
     let may_be_follower =
         |one: &&Silence| one.is_proven() && (!one.has_only_heartbeats || one.requests.count == 0);
     let mut pauses: Vec<Silence> = silences.iter().filter(may_be_follower).cloned().collect();
@@ -329,7 +333,12 @@ fn remove_waits_for_followers(silences: &mut Vec<Silence>, cluster: &Cluster) {
                 && !super::may_be_one_broker(pause.listener, silence.listener, cluster)
         })
     };
-    silences.retain(|silence| {
-        !silence.has_only_heartbeats || silence.is_retransmitted || !waits_for_follower(silence)
+    silences.retain_mut(|silence| {
+        if !silence.has_only_heartbeats || silence.is_retransmitted || !waits_for_follower(silence) {
+            return true;
+        }
+        // Late heartbeats are reported as slow responses. Nothing else would mention undecrypted waits.
+        silence.undecrypted.may_be_for_follower = true;
+        silence.requests.count == 0
     });
 }

@@ -210,3 +210,39 @@ fn an_outage_can_begin_before_the_capture() {
     // The ACKs of the earlier requests are missing too.
     assert!(found(20).is_empty());
 }
+
+#[test]
+fn clients_that_reconnect_late_do_not_shorten_an_outage() {
+    let detail = |pause| {
+        let mut talk = checked();
+        talk.ping(50000);
+        talk.close(50000, false);
+        talk.wait(pause);
+        let mut talk = talk.repeat(11, 1000, |talk, round| talk.refused(50100 + round));
+        talk.ping(50200);
+        talk.findings().remove(0).detail
+    };
+    assert!(detail(9000).contains("had been silent for 20."), "{}", detail(9000));
+    assert!(!detail(0).contains("had been silent"));
+}
+
+#[test]
+fn a_silence_within_that_of_another_broker_is_mentioned() {
+    const OTHERS: std::ops::Range<u16> = 50100..50104;
+    let mentions = |silent: std::ops::Range<u16>| {
+        let mut talk = waiting();
+        talk.broker = (3, 9092);
+        OTHERS.for_each(|port| talk.join_midway(port));
+        let mut talk = talk.repeat(24, 1000, |talk, second| {
+            PORTS.chain(OTHERS).for_each(|port| talk.send_encrypted(port, true));
+            if !silent.contains(&second) {
+                OTHERS.for_each(|port| talk.send_encrypted(port, false));
+            }
+        });
+        answer_all(&mut talk);
+        let findings = talk.finish().findings();
+        assert_eq!(findings.list.len(), 1, "{findings:?}");
+        findings.not_judged.concat().contains("10.0.0.3:9092, because a wait for another broker")
+    };
+    assert_eq!([12..20, 0..0].map(mentions), [true, false]);
+}

@@ -130,10 +130,17 @@ def still_works(claim: Claim) -> None:
     require(any(time in claim.span for time in answers(claim, claim.broker)), "the broker answered nothing then")
 
 
-@says("broker-down", r"The broker responded again after {time:backAfterMs}")
+@says("broker-down", r"The broker responded again after {time:backAfterMs}(?:, counted from the first failed attempt)?")
 def answered_again(claim: Claim) -> None:
     expected = claim.span.first + claim.seconds("backAfterMs")
     require(any(abs(each - expected) < 1 for each in answers(claim, claim.broker)), "it answered nothing then")
+
+
+@says("broker-down", r"The broker had been silent for {time:sinceCloseMs} by then, since it last closed a connection")
+def was_silent_since_close(claim: Claim) -> None:
+    back = claim.span.first + claim.seconds("backAfterMs")
+    silence = Span(back - claim.seconds("sinceCloseMs") + 1, back - 1)
+    require(not any(time in silence for time in answers(claim, claim.broker)), "it answered in that time")
 
 
 @says("broker-down broker-frozen", r"The broker did not respond again before the capture ended")
