@@ -3,21 +3,20 @@
 use std::fs::File;
 use std::io::{self, Read, Write};
 
-use super::at::At;
 use super::batch_files::MAX_FOR_HINT;
 use super::{Presenter, RunError};
 use crate::cli::budget;
 use crate::cli::exit::Error;
 use crate::cli::inputs::sources::{LogBytes, LogInput};
 use kdissect::capture::TopicNames;
-use kdissect::input::log::{LogFileKind, TextKind, Transactions};
+use kdissect::input::log::{LogFileKind, Part, TextKind, Transactions};
 use kdissect::protocol::decode::{Decoder, Frame};
 use kdissect::protocol::tree::Tree;
 use kdissect::render::View;
 use kdissect::render::log::text::HEADING;
 use kdissect::render::log::{FileFlaw, LogPrinter};
 use kdissect::render::message::diagnostics::malformed_texts;
-use kdissect::render::printer::{AboutFrame, Form, Printer};
+use kdissect::render::printer::{AboutFrame, Form};
 
 /// The number of index entries that are read at once.
 const ENTRIES: usize = 1024;
@@ -148,17 +147,7 @@ impl<'p, 'a> LogFilePrinter<'p, 'a> {
             number += 1;
             let view = self.presenter.printer.view(&tree, Frame::unsized_bytes(index.bytes()), &HEADING);
             let view = view.with_number(number);
-            match &mut self.presenter.at {
-                Some(at) => explain(
-                    at,
-                    name,
-                    self.presenter.printer,
-                    &mut self.presenter.out,
-                    &mut self.presenter.shown,
-                    view,
-                )?,
-                None => writer.part(&mut self.presenter.out, part, view)?,
-            }
+            self.presenter.log_part(name, writer, part, view)?;
             self.report_malformed(name, &tree)?;
         }
         if self.presenter.at.is_some() {
@@ -199,23 +188,25 @@ pub(super) fn report_limits(tree: &Tree) {
     tree.report_sections(budget::get());
 }
 
-/// Explains the place that `--at` names in a part of a file, if the part has it.
-pub(super) fn explain(
-    at: &mut At,
-    name: &str,
-    printer: &Printer<'_>,
-    out: &mut dyn Write,
-    shown: &mut usize,
-    view: View<'_>,
-) -> io::Result<()> {
-    let size = view.frame.bytes.len();
-    let title = format!("{name}, {size} bytes at offset {:#06x}", view.tree.origin);
-    let mut about = AboutFrame { title: Some(title), ..AboutFrame::default() };
-    at.find_in(view.tree, |index| {
-        *shown += 1;
-        about.is_first = *shown == 1;
-        printer.explanation(out, view, index, &about)
-    })
+impl Presenter<'_> {
+    /// Shows a part of a log file. With `--at`, it explains that place instead, if the part has it.
+    pub(super) fn log_part(
+        &mut self,
+        name: &str,
+        writer: &mut LogPrinter<'_>,
+        part: Part,
+        view: View<'_>,
+    ) -> io::Result<()> {
+        let Some(at) = &mut self.at else { return writer.part(&mut self.out, part, view) };
+        let size = view.frame.bytes.len();
+        let title = format!("{name}, {size} bytes at offset {:#06x}", view.tree.origin);
+        let mut about = AboutFrame { title: Some(title), ..AboutFrame::default() };
+        at.find_in(view.tree, |index| {
+            self.shown += 1;
+            about.is_first = self.shown == 1;
+            self.printer.explanation(&mut self.out, view, index, &about)
+        })
+    }
 }
 
 pub(super) fn unreadable(name: &str, error: &io::Error) -> RunError {

@@ -7,7 +7,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::thread;
 
 use super::RunError;
-use super::log_files::{LogFilePrinter, explain, report_limits, unreadable};
+use super::log_files::{LogFilePrinter, report_limits, unreadable};
 use super::wanted_batches::WantedBatches;
 use crate::cli::budget;
 use crate::cli::inputs::sources::LogInput;
@@ -83,17 +83,7 @@ impl LogFilePrinter<'_, '_> {
             }
             let view = self.presenter.printer.view(&tree, Frame::unsized_bytes(segment.bytes()), &HEADING);
             let view = view.with_names(&self.history.names).with_number(number);
-            match &mut self.presenter.at {
-                Some(at) => explain(
-                    at,
-                    name,
-                    self.presenter.printer,
-                    &mut self.presenter.out,
-                    &mut self.presenter.shown,
-                    view,
-                )?,
-                None => writer.part(&mut self.presenter.out, part, view)?,
-            }
+            self.presenter.log_part(name, writer, part, view)?;
             self.report_malformed(name, &tree)?;
         }
         self.independent_parts(input, &mut segment, wanted, writer, number)?;
