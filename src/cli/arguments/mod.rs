@@ -6,6 +6,7 @@
 pub mod api_versions;
 pub mod columns;
 pub mod filter;
+pub mod given_filters;
 mod guesses;
 pub mod message_parts;
 pub mod options;

@@ -1,15 +1,11 @@
 //! `kdissect check --show`: runs the command that shows the evidence of a finding, which is too long to type.
 
-use std::env;
-
-use clap::parser::ValueSource;
-use clap::{Args as _, CommandFactory, Parser, ValueEnum};
+use clap::{Parser, ValueEnum};
 
 use super::CheckArgs;
 use super::inputs::Inputs;
 use crate::cli::account::RunAccount;
-use crate::cli::arguments::api_versions;
-use crate::cli::arguments::filter::{FilterArgs, MessageArgs};
+use crate::cli::arguments::given_filters::{GivenOption, arguments_of, filter_options};
 use crate::cli::arguments::options::Args;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::inputs::filtered_captures::definitions;
@@ -48,27 +44,13 @@ pub fn show(name: &str, inputs: Inputs, args: &CheckArgs, account: &RunAccount) 
 /// The options of this run that change the findings in a capture, besides those for reading it. `None` if one searches
 /// the messages, since its text may be a secret and must not get into a report.
 pub fn check_options() -> Option<Vec<String>> {
-    let program = Args::command();
-    let arguments = api_versions::spelled_out(&program, env::args_os().collect());
-    let matches = program.try_get_matches_from(arguments).ok()?;
-    let given = matches.subcommand_matches("check")?;
-    let filters = FilterArgs::augment_args(MessageArgs::augment_args(clap::Command::new("filters")));
+    let given = arguments_of("check")?;
     let mut words = Vec::new();
-    for option in filters.get_arguments() {
-        let id = option.get_id().as_str();
-        if given.value_source(id) != Some(ValueSource::CommandLine) {
-            continue;
-        }
-        let long = option.get_long()?;
-        match long {
-            "where" | "grep" => return None,
-            "port" | "keylog" => {}
-            _ if !option.get_action().takes_values() => words.push(format!("--{long}")),
-            _ => {
-                for value in given.get_raw(id)? {
-                    words.push(format!("--{long}={}", value.to_str()?));
-                }
-            }
+    for GivenOption { long, value } in filter_options(&given) {
+        match value {
+            _ if matches!(&*long, "where" | "grep") => return None,
+            Some(value) => words.push(format!("--{long}={value}")),
+            None => words.push(format!("--{long}")),
         }
     }
     let ignored = given.get_many::<String>("ignore").into_iter().flatten();

@@ -1,0 +1,46 @@
+//! The filter options of this run as they were typed, to show them or to repeat them in another command.
+
+use std::env;
+
+use clap::parser::ValueSource;
+use clap::{ArgMatches, Args as _, CommandFactory};
+
+use super::api_versions;
+use super::filter::{FilterArgs, MessageArgs};
+use super::options::Args;
+
+/// An option with one of its values.
+pub struct GivenOption {
+    /// The name without dashes.
+    pub long: String,
+    /// `None` for a flag.
+    pub value: Option<String>,
+}
+
+/// The arguments of this run, if it is one of this command.
+pub fn arguments_of(command: &str) -> Option<ArgMatches> {
+    let program = Args::command();
+    let arguments = api_versions::spelled_out(&program, env::args_os().collect());
+    program.try_get_matches_from(arguments).ok()?.subcommand_matches(command).cloned()
+}
+
+/// The filter options among some arguments, without those that say how to read a capture.
+pub fn filter_options(given: &ArgMatches) -> Vec<GivenOption> {
+    let filters = FilterArgs::augment_args(MessageArgs::augment_args(clap::Command::new("filters")));
+    let mut options = Vec::new();
+    for option in filters.get_arguments() {
+        let id = option.get_id().as_str();
+        let Some(long) = option.get_long() else { continue };
+        if given.value_source(id) != Some(ValueSource::CommandLine) || matches!(long, "port" | "keylog") {
+            continue;
+        }
+        let with = |value| GivenOption { long: long.to_owned(), value };
+        if option.get_action().takes_values() {
+            let values = given.get_raw(id).into_iter().flatten();
+            options.extend(values.map(|value| with(Some(value.to_string_lossy().into_owned()))));
+        } else {
+            options.push(with(None));
+        }
+    }
+    options
+}
