@@ -440,6 +440,15 @@ fn the_list_shows_whole_names_of_errors() {
     assert!(title.contains(" UNKNOWN_TOPIC_OR_PARTITION=whole") && !title.contains("=cut"), "{title}");
 }
 
+#[test]
+#[ignore = "needs Chromium and Node.js"]
+fn an_operator_browses_a_capture() {
+    let file = PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join("browsed.html");
+    fs::write(&file, page(&["samples/captures/java_errors.pcap"])).unwrap();
+    let steps = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/views/browsing.mjs");
+    assert_eq!(Command::new("node").arg(steps).arg(file).run().ok(), "passed\n");
+}
+
 /// The script of the page makes the same lines of the data as the functions above.
 #[test]
 #[ignore = "needs Chromium"]

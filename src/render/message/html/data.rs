@@ -12,6 +12,8 @@
 //! - `lines` are those of the object tree: the number of the [word](super::words), the number of bytes, the
 //!   value or the text of a diagnostic, the index of an element, and the position, if it is not the expected
 //!   one. A line is expected to begin with its parent, or after the previous line with the same parent.
+//! - `labels` has the [key and the errors](FoldLabel) of each line with one of them, after its distance from the last such
+//!   line. Distances compress better than indexes.
 //! - `searched` has the [texts](super::searched) of each line that a search compares.
 //!
 //! The explanations are an array of their own, in the order of the lines: steps, and the numbers of reasons.
@@ -29,6 +31,7 @@ use crate::inspect::explain::Explainer;
 use crate::protocol::layout::{Flags, Kind};
 use crate::protocol::tree::{BUFFERS_FROM, Severity, Tree};
 use crate::render::message::emphasis::Emphasis;
+use crate::render::message::fold_label::{FoldLabel, FoldLabels};
 use crate::render::message::tree::Piece;
 use crate::render::message::tree::parts::{Line, Lines};
 use crate::render::text::decimal;
@@ -90,6 +93,7 @@ pub fn write_data(
     let (mut text, mut word) = (Vec::with_capacity(FLUSH_AT + 4096), Vec::new());
     let mut searched = Searched::new(view);
     let mut marked = Vec::new();
+    let mut labels = LabelList { labels: FoldLabels::new(view), json: Vec::new(), last: 0 };
     for (number, line) in Lines::new(view, options, piece).enumerate() {
         let depth = line.depth - first_depth;
         let kind = LineKind::of(view.tree, line.node);
@@ -98,6 +102,7 @@ pub fn write_data(
         let index = write_word(&mut word, view, &line, (kind, depth), &path, &paths)?;
         paths.push(path);
         searched.add(&line)?;
+        labels.add(number, line.node)?;
         if let Some(emphasis) = view.marks.of_node(view.tree, line.node) {
             marked.push([number, emphasis as usize]);
         }
@@ -138,6 +143,8 @@ pub fn write_data(
         }
     }
     explanations.extend_from_slice(if explanations.is_empty() { b"" } else { b"]" });
+    text.extend_from_slice(b"],\"labels\":[");
+    text.extend_from_slice(&labels.json);
     text.extend_from_slice(b"],\"searched\":");
     out.write_all(&text)?;
     searched.write(out)?;
@@ -151,6 +158,35 @@ pub fn write_data(
         write_json(&mut *out, &marked)?;
     }
     out.write_all(b"}")
+}
+
+/// The elements of `labels`.
+struct LabelList<'v> {
+    labels: FoldLabels<'v>,
+    json: Vec<u8>,
+    /// The number of the last line with a label.
+    last: usize,
+}
+
+impl LabelList<'_> {
+    fn add(&mut self, number: usize, node: usize) -> io::Result<()> {
+        let FoldLabel { key, errors } = self.labels.of(node);
+        if key.is_empty() && errors.is_empty() {
+            return Ok(());
+        }
+        if !self.json.is_empty() {
+            self.json.push(b',');
+        }
+        write!(self.json, "[{},", number - self.last)?;
+        self.last = number;
+        write_json_string(&mut self.json, &key)?;
+        if !errors.is_empty() {
+            self.json.push(b',');
+            write_json_string(&mut self.json, &errors)?;
+        }
+        self.json.push(b']');
+        Ok(())
+    }
 }
 
 /// Writes the word of a line. `path` is that of the line, `paths` are those of its ancestors. Returns the

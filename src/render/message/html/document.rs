@@ -32,9 +32,10 @@ pub const PANES_SCRIPT: &str = concat!(
     include_str!("viewer/panes.js"),
 );
 /// The viewer: the panes, and a list of messages to open in them.
-const SCRIPTS: [&str; 4] = [
+const SCRIPTS: [&str; 5] = [
     PANES_SCRIPT,
     include_str!("viewer/entries.js"),
+    include_str!("viewer/order.js"),
     include_str!("viewer/list.js"),
     include_str!("viewer/main.js"),
 ];
@@ -146,6 +147,8 @@ impl Document {
         let body = html! {
             body.viewer data-annotated[is_annotated] {
                 header { h1 { (Escaped(title)) } (legend()) }
+                // The script comes after all messages, and removes this.
+                p.loading role="status" { "Loading the messages\u{2026}" }
                 main { "\n" }
                 script { (PreEscaped("\n\"use strict\";\n")) (PreEscaped(SCRIPTS.concat())) } "\n"
             }

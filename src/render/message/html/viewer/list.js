@@ -29,6 +29,8 @@ const LONGEST = 60;
 
 /** The milliseconds for which a search runs without a pause. */
 const SEARCH_SLICE = 30;
+/** Signs that a text is meant as an expression or an option. */
+const EXPRESSION = /[<>=~]|&&|\|\||^--/;
 
 const svg = (name, attributes, ...children) => {
   const made = document.createElementNS("http://www.w3.org/2000/svg", name);
@@ -53,7 +55,11 @@ class List {
     this.noun = has("response") ? "message" : "part";
     this.table = element("div.list", { role: "grid", tabindex: 0, "aria-label": "messages" });
     this.status = element("output.status");
-    this.element = element("section.messages", { "aria-label": "messages" }, this.filters(has), this.table);
+    this.order = new Order(() => this.reorder());
+    this.advice = element("p.advice", { role: "status", hidden: true },
+      "This box searches for text, and does not evaluate expressions. For those, make the page with ",
+      element("code", {}, "kdissect --format html --where 'latency > 400ms'"), ".");
+    this.element = element("section.messages", { "aria-label": "messages" }, this.filters(has), this.advice, this.table);
     this.table.addEventListener("click", ({ target }) => {
       const row = target.closest("[data-row]");
       if (row) this.select(Number(row.dataset.row));
@@ -79,7 +85,7 @@ class List {
     };
     return this.columns.map(([name, key, most, text]) => {
       if (key === "about") return `minmax(max(12rem, ${width(name, ({ errorName }) => `${errorName ?? ""}: \u2026 `)}px), 1fr)`;
-      const needed = `min(${most}rem, ${width(name, text)}px)`;
+      const needed = `min(${most}rem, ${width(key in SORT_VALUES ? `${name} \u25bc` : name, text)}px)`;
       return ["time", "client", "broker"].includes(key) ? `minmax(2.5rem, ${needed})` : needed;
     });
   }
@@ -94,7 +100,7 @@ class List {
       this[key] = select;
       return element("label", {}, label, select);
     };
-    this.search = element("input", { type: "search", placeholder: "filter" });
+    this.search = element("input", { type: "search", placeholder: "search for text", title: "Searches for text. For an expression, use --where." });
     this.errors = element("input", { type: "checkbox" });
     const form = element("form.filters", { role: "search" }, choice("API", "api"), choice("client", "client"),
       choice("connection", "connection"),
@@ -150,11 +156,13 @@ class List {
         || `${entry.name} ${entry.about ?? ""} ${entry.title}`.toLowerCase().includes(text));
     const current = this.shown?.[this.selected];
     this.shown = isAll ? entries : entries.filter(matches);
-    if (this.isSequence) this.shown = this.shown.filter((entry) => entry.ends);
+    // A sequence diagram makes sense only in the order of the capture.
+    this.shown = this.isSequence ? this.shown.filter((entry) => entry.ends) : this.order.apply(this.shown);
     this.selected = this.shown.indexOf(current);
     const count = isAll ? this.messages.length : this.shown.length;
     this.status.textContent = isAll ? counted(count, this.noun) : `${count} of ${counted(this.messages.length, this.noun)}`;
     if (!this.inValues.isDone) this.status.append(", searching \u2026");
+    this.advice.hidden = !text || count > 0 || !(this.inValues.isDone || EXPRESSION.test(text));
     this.table.classList.toggle("sequence", this.isSequence);
     this.table.setAttribute("aria-rowcount", this.shown.length + 1);
     if (this.isSequence) {
@@ -165,12 +173,19 @@ class List {
       this.sizes ??= this.widths();
       this.table.style.setProperty("--columns", this.sizes.join(" "));
       this.table.style.setProperty("--fewer", this.sizes.filter((_, at) => !MINOR.has(this.columns[at][1])).join(" "));
-      this.head.replaceChildren(...this.columns.map(([name, key]) =>
-        element(`span${NUMBERS.has(key) ? ".right" : ""}.${key}`, { role: "columnheader" }, key === "name" ? this.noun : name)));
+      this.head.replaceChildren(...this.columns.map(([name, key]) => this.order.attach(
+        element(`span${NUMBERS.has(key) ? ".right" : ""}.${key}`, { role: "columnheader" }, key === "name" ? this.noun : name), key)));
     }
     this.table.scrollTop = 0;
     this.rows.reset(this.shown.length);
     if (this.selected >= 0) this.rows.reveal(this.selected);
+  }
+
+  /** Shows the top of the list in its new order. The selected message stays selected, and can be out of view. */
+  reorder() {
+    this.filter();
+    this.rows.reveal(0);
+    this.head.querySelector("[aria-sort] button").focus({ preventScroll: true });
   }
 
   /** Gives a column to each client and broker of the rows in view. Returns whether the columns have changed. */
@@ -252,7 +267,7 @@ class List {
     this.selected = index;
     this.rows.reveal(index);
     this.mark();
-    if (this.shown[index].remark === undefined) this.onopen(this.shown[index]);
+    if (this.shown[index] && this.shown[index].remark === undefined) this.onopen(this.shown[index]);
   }
 
   /** Selects the row of an entry that was opened in another way. */
@@ -266,7 +281,7 @@ class List {
     if (event.ctrlKey || event.altKey || event.metaKey) return;
     const page = Math.max(1, Math.floor(this.table.clientHeight / this.rows.height) - 2);
     const moves = { ArrowUp: -1, ArrowDown: 1, PageUp: -page, PageDown: page, Home: -Infinity, End: Infinity };
-    if (event.key === "Enter") document.querySelector(".tree")?.focus();
+    if (event.key === "Enter" && event.target === this.table) document.querySelector(".tree")?.focus();
     else if (event.key in moves) {
       this.select(Math.max(0, Math.min(this.shown.length - 1, this.selected + moves[event.key])));
     } else return;

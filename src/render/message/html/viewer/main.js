@@ -1,5 +1,8 @@
 // Puts the list and the opened message together, and follows links.
 
+/** A message with more lines opens with its elements folded. */
+const MANY_LINES = 300;
+
 let messages;
 /** The number of a message is in its links if there are several. */
 const linkTo = (message, path) => `#${report || messages.length > 1 ? `${message.entry.number}:` : ""}${encodeURI(path)}`;
@@ -17,7 +20,7 @@ const open = async (entry) => {
   if (wanted !== entry || view?.message.entry === entry) return;
   const message = new Message(entry, data);
   const isAnnotated = view?.tree.isAnnotated ?? "annotated" in document.body.dataset;
-  view = new Panes(message, { isAnnotated, searchKey: "/" });
+  view = new Panes(message, { isAnnotated, isFolded: message.lines.length > MANY_LINES, searchKey: "/" });
   const made = element("article.opened", { "aria-labelledby": "opened" }, element("h2", { id: "opened" }, entry.title),
     ...(entry.notes ?? []).map((note) => element("p.remark", {}, note)), view.element);
   if (opened) opened.replaceWith(made);
@@ -62,7 +65,9 @@ const follow = async () => {
   if (index >= 0) view.selectLine(index);
 };
 
+const loading = document.querySelector(".loading");
 readEntries().then(() => {
+  loading?.remove();
   messages = entries.filter((entry) => entry.remark === undefined);
   if (messages.length === 0) {
     main.append(element("pre.remark", {}, entries.map(({ remark }) => remark).join("\n") || "There are no messages."));
@@ -76,6 +81,9 @@ readEntries().then(() => {
   }
   follow();
   addEventListener("hashchange", follow);
+}, (error) => {
+  loading?.replaceChildren(`The messages could not be loaded: ${error.message}`);
+  throw error;
 });
 // Paper has no scroll bars.
 addEventListener("beforeprint", () => {

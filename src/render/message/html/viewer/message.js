@@ -21,8 +21,15 @@ const decoded = (base64) => {
 class Message {
   /** `prefix` begins the ids of its elements, on a page that shows several messages at once. */
   constructor(entry, [data, explained], prefix = "") {
-    const { spaces, hidden = [], lines, searched, marks = [], marked = [] } = JSON.parse(data);
+    const { spaces, hidden = [], lines, labels, searched, marks = [], marked = [] } = JSON.parse(data);
     Object.assign(this, { entry, lines, searched, explained, prefix });
+    /** The key and the errors that a line shows while it is folded. */
+    this.labels = new Map();
+    let labeled = 0;
+    for (const [distance, key, errors = ""] of labels) {
+      labeled += distance;
+      this.labels.set(labeled, { key, errors });
+    }
     let start = 0;
     this.spaces = spaces.map(([codec, origin, base64]) => {
       const bytes = decoded(base64);
@@ -75,6 +82,7 @@ class Message {
   doc(index) { return this.word(index)[1]; }
   depth(index) { return this.word(index)[4]; }
   value(index) { return this.lines[index][2] ?? ""; }
+  isElement(index) { return typeof this.lines[index][3] === "number"; }
   hasChildren(index) { return this.ends[index] > index + 1; }
 
   /** The positions of its bytes. */

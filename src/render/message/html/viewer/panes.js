@@ -2,7 +2,7 @@
 
 class Panes {
   /** `searchKey` is the key that the page has for the search in the tree, if it has one. */
-  constructor(message, { isAnnotated = false, searchKey } = {}) {
+  constructor(message, { isAnnotated = false, isFolded = false, searchKey } = {}) {
     Object.assign(this, { message, selected: -1 });
     this.grid = new Grid(message, {
       onpoint: (position) => {
@@ -21,6 +21,7 @@ class Panes {
       onselect: (index) => this.selectLine(index),
       onenter: () => this.grid.element.focus(),
       isAnnotated,
+      isFolded,
     });
     this.panel = new Panel(message);
     this.search = this.searchField(searchKey);

@@ -8,8 +8,8 @@ const MANY = 3000;
 const FAR = 120;
 
 class Tree {
-  /** `onpoint` and `onselect` are called with the index of a line; -1 for none. */
-  constructor(message, { onpoint, onselect, onenter, isAnnotated = false }) {
+  /** `onpoint` and `onselect` are called with the index of a line; -1 for none. `isFolded` folds the elements of arrays. */
+  constructor(message, { onpoint, onselect, onenter, isAnnotated = false, isFolded = false }) {
     Object.assign(this, { message, onselect, onenter, isAnnotated, folded: new Set(), lit: -1, selected: -1, marked: {} });
     this.element = element("div.tree", { role: "tree", tabindex: 0, "aria-label": "object tree" });
     this.observer = new IntersectionObserver((seen) => {
@@ -27,6 +27,9 @@ class Tree {
       else onselect(index);
     });
     this.element.addEventListener("keydown", (event) => this.onkey(event));
+    if (isFolded) {
+      this.folded = new Set([...message.lines.keys()].filter((index) => message.isElement(index) && message.hasChildren(index)));
+    }
     this.build();
   }
 
@@ -82,8 +85,10 @@ class Tree {
       text.append(element(`span.${kind === ERROR ? "error" : "remark"}`, {}, value));
       return made;
     }
+    const { key = "", errors = "" } = (this.folded.has(index) && message.labels.get(index)) || {};
     text.append(element("span.field", {}, element(`code.name.${message.region(index)}`, {}, message.name(index)),
-      value && " ", value && element("code.value", {}, `= ${value}`), " ", element("code.location", {}, message.location(index))));
+      value && " ", value && element("code.value", {}, `= ${key || value}`),
+      errors && " ", errors && element("code.error", {}, errors), " ", element("code.location", {}, message.location(index))));
     if (message.doc(index)) text.append(" ", element("span.doc", {}, message.doc(index)));
     if (path) {
       const link = linkTo(message, path);
@@ -109,8 +114,17 @@ class Tree {
     }
   }
 
+  /** The line itself, or the outermost folded line around it. */
+  shownFor(index) {
+    let shown = index;
+    for (let at = this.message.parents[index]; at >= 0; at = this.message.parents[at]) {
+      if (this.folded.has(at)) shown = at;
+    }
+    return shown;
+  }
+
   light(index) {
-    this.lit = index;
+    this.lit = this.shownFor(index);
     this.mark();
   }
 
@@ -126,7 +140,8 @@ class Tree {
   }
 
   /** Scrolls to a line, so that it is `place` pixels below the top if that is given. */
-  reveal(index, place) {
+  reveal(wanted, place) {
+    const index = this.shownFor(wanted);
     const group = this.groups.findLast(({ lines }) => lines[0] <= index);
     if (group) this.fill(group);
     this.mark();

@@ -1,0 +1,71 @@
+//! What a folded line says about the fields that it hides: `"orders" INVALID_RECORD`.
+
+use super::element_key::ElementKey;
+use crate::inspect::walk::Walk;
+use crate::protocol::layout::{Flags, Marks};
+use crate::protocol::tree::Severity;
+use crate::render::View;
+
+/// The number of different errors that a label names.
+const NAMED_ERRORS: usize = 3;
+
+/// The label of a folded line. Both texts have been escaped, and can be empty.
+#[derive(Default, PartialEq, Eq, Debug)]
+pub struct FoldLabel {
+    /// The key, if it is an element of an array.
+    pub key: String,
+    /// The errors at any depth.
+    pub errors: String,
+}
+
+/// Makes the labels of one message.
+pub struct FoldLabels<'v> {
+    view: View<'v>,
+    /// The nodes of the error codes other than 0 and of the malformed fields, in ascending order.
+    errors: Vec<usize>,
+}
+
+impl<'v> FoldLabels<'v> {
+    /// Finds the errors of a message.
+    pub fn new(view: View<'v>) -> FoldLabels<'v> {
+        let codes = Walk::new(view.tree, view.data(), Marks::ERROR_CODE).map(|found| found.index);
+        let malformed = view.tree.diagnostics.iter().filter(|found| found.severity() == Severity::Malformed);
+        let mut errors = Vec::from_iter(codes.chain(malformed.map(|found| found.node as usize)));
+        errors.sort_unstable();
+        FoldLabels { view, errors }
+    }
+
+    /// The label of a node.
+    pub fn of(&self, node: usize) -> FoldLabel {
+        let is_element = self.view.tree.nodes[node].flags().contains(Flags::ELEMENT);
+        let key = if is_element { ElementKey::of(self.view, node) } else { None };
+        FoldLabel { key: key.map(|key| key.text).unwrap_or_default(), errors: self.errors_below(node) }
+    }
+
+    fn errors_below(&self, node: usize) -> String {
+        let later = &self.errors[self.errors.partition_point(|error| *error <= node)..];
+        let mut names = Vec::new();
+        for error in later.iter().take_while(|error| **error < self.view.tree.end(node)) {
+            let name = self.name(*error);
+            if names.contains(&name) {
+                continue;
+            }
+            if names.len() == NAMED_ERRORS {
+                return names.join(", ") + " and others";
+            }
+            names.push(name);
+        }
+        names.join(", ")
+    }
+
+    fn name(&self, error: usize) -> String {
+        let tree = self.view.tree;
+        if tree.diagnostic(error).is_some() {
+            return "malformed".to_owned();
+        }
+        let node = &tree.nodes[error];
+        let code = node.int(self.view.data());
+        let name = tree.field_of(node).meaning.and_then(|meaning| meaning.name(code));
+        name.map_or_else(|| format!("error {code}"), str::to_owned)
+    }
+}
