@@ -62,6 +62,26 @@ fn a_capture_on_standard_input() {
 
 #[test]
 #[ignore = "needs script"]
+fn sorting_and_filters_from_the_selection() {
+    let capture = sample("captures/java_errors.pcap");
+    let line = format!("\"$KDISSECT\" explore --api Produce --where 'number == 32' {capture}");
+    let mut terminal = Terminal::run(&line, 140);
+    terminal.wait_for("message 1 of 1, filtered from 142");
+    terminal.wait_for("--api Produce --where 'number == 32'");
+    terminal.press("=");
+    terminal.wait_for("filter: error == MESSAGE_TOO_LARGE");
+    terminal.press("\x15request || response\r");
+    terminal.wait_for("message 32 of 142");
+    terminal.press("c");
+    terminal.wait_for("--where 'connection == 4'");
+    terminal.press("s");
+    terminal.wait_for("slowest first");
+    terminal.press("q");
+    assert_eq!(terminal.end().status, 0);
+}
+
+#[test]
+#[ignore = "needs script"]
 fn a_segment() {
     let segment = sample("payments-0/00000000000000000004.log");
     let mut terminal = Terminal::run(&format!("\"$KDISSECT\" explore {segment}"), 140);

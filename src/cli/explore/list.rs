@@ -1,10 +1,13 @@
-//! The list of messages: those that match the filter, and the selected one.
+//! The list of messages: those that match the filter in their order, and the selected one.
 
 use std::time::Instant;
 
 use super::entry::{EntryDecoder, Form, IndexedMessage};
+use super::filtering::FilterText;
 use super::index::Shared;
 use super::matching::{can_be_judged, wants};
+use super::sorting::{RANK_MEMORY, Ranking, SortKey};
+use crate::cli::budget;
 use kdissect::capture::Message;
 use kdissect::input::log::LogFile;
 use kdissect::protocol::layout::Catalogue;
@@ -16,9 +19,10 @@ use kdissect::render::capture::clock::{Clock, TimeForm, duration};
 use kdissect::render::capture::details::write_details;
 use kdissect::render::capture::heading::{arrow, client_name, heading_line, packet_text};
 use kdissect::render::capture::list::api_and_version;
+use kdissect::support::budget::Share;
 use kdissect::support::escape;
 
-/// The number of messages that are filtered before the time is checked.
+/// The number of messages that are filtered or sorted before the time is checked.
 const STEP: usize = 256;
 /// The same if each message is decoded.
 const FIELDS_STEP: usize = 1;
@@ -31,6 +35,8 @@ pub struct List {
     /// The format of times.
     pub time: TimeForm,
     filter: Sieve,
+    /// The text of the filter.
+    pub filter_text: FilterText,
     /// The part of the filter that needs the fields of messages, which are decoded for it.
     fields: Option<Sieve>,
     /// The maximum number of messages to show.
@@ -45,6 +51,9 @@ pub struct List {
     pub selected: usize,
     /// The index of the message to select as soon as the filter has been applied to it.
     wanted: Option<usize>,
+    ranking: Ranking,
+    /// The number of messages whose ranks fit into the memory budget.
+    pub max_sorted: usize,
 }
 
 /// A line of the list.
@@ -81,12 +90,17 @@ impl List {
             is_filtering: false,
             selected,
             wanted,
+            filter_text: FilterText::default(),
+            ranking: Ranking::default(),
+            max_sorted: budget::get().limit(Share::Tables) / RANK_MEMORY,
         }
     }
 
     /// Shows only messages that match a filter, and at most `first`.
-    pub fn set_filter(&mut self, mut filter: Filter, first: Option<u64>) {
+    pub fn set_filter(&mut self, mut filter: Filter, first: Option<u64>, text: FilterText) {
         self.wanted = self.index_at(self.selected);
+        self.filter_text = text;
+        self.ranking = Ranking::new(self.ranking.key);
         self.first = first.map_or(usize::MAX, |first| first as usize);
         let is_active = filter != Filter::default() || first.is_some();
         self.fields = filter.needs_fields().then(|| {
@@ -102,6 +116,53 @@ impl List {
         if !is_active {
             self.selected = self.wanted.take().unwrap_or(0);
         }
+    }
+
+    /// Shows all messages.
+    pub fn remove_filter(&mut self) {
+        self.set_filter(Filter::default(), None, FilterText::default());
+    }
+
+    /// Whether a filter would select the message at `index`.
+    pub fn would_match(&mut self, filter: Filter, index: usize) -> bool {
+        wants(&mut Sieve::new(filter), &mut self.decoder, &mut self.shared.lock(), index)
+    }
+
+    /// The column that the list is sorted by.
+    pub fn sort_key(&self) -> Option<SortKey> {
+        self.ranking.key
+    }
+
+    /// Begins to sort. The selection stays on its message.
+    pub fn sort_by(&mut self, key: Option<SortKey>) {
+        self.selected = self.ranking.position(self.selected);
+        self.ranking = Ranking::new(key);
+    }
+
+    /// Whether some messages have yet to be moved to their places.
+    pub fn is_sorting(&self) -> bool {
+        self.ranking.key.is_some() && self.ranking.next_position() < self.len().0
+    }
+
+    /// Whether sorting would exceed the memory budget.
+    pub fn is_too_long_to_sort(&self) -> bool {
+        self.ranking.key.is_some() && self.len().0 > self.max_sorted
+    }
+
+    /// Sorts further messages until `end`.
+    pub fn continue_sorting(&mut self, end: Instant) {
+        if !self.is_sorting() {
+            return;
+        }
+        let selected = self.ranking.position(self.selected);
+        while let Some(at) = self.unsorted_index(self.ranking.next_position()) {
+            self.ranking.add(self.shared.lock().entry(at).ok().as_ref());
+            if self.ranking.next_position().is_multiple_of(STEP) && Instant::now() >= end {
+                break;
+            }
+        }
+        self.ranking.merge();
+        self.selected = self.ranking.place(selected);
     }
 
     /// The texts that the filter looks for.
@@ -155,7 +216,7 @@ impl List {
                 }
                 if self.wanted == Some(at) {
                     // The message itself, or the last one before it that matches.
-                    self.selected = matching.len().saturating_sub(1);
+                    self.selected = self.ranking.place(matching.len().saturating_sub(1));
                     self.wanted = None;
                 }
             }
@@ -178,29 +239,37 @@ impl List {
 
     /// The index of the message at a place of the list.
     pub fn index_at(&self, place: usize) -> Option<usize> {
+        self.unsorted_index(self.ranking.position(place))
+    }
+
+    /// The index of the message at a position of the list before it is sorted.
+    fn unsorted_index(&self, position: usize) -> Option<usize> {
         match &self.matching {
-            Some(matching) => matching.get(place).map(|index| *index as usize),
-            None => Some(place).filter(|place| *place < self.shared.lock().len()),
+            Some(matching) => matching.get(position).map(|index| *index as usize),
+            None => (position < self.shared.lock().len()).then_some(position),
         }
     }
 
     /// Selects the message at `index`. Returns `false` if it does not match the filter, which is then removed.
     pub fn select(&mut self, index: usize) -> bool {
-        let place = match &self.matching {
+        let position = match &self.matching {
             Some(matching) => matching.binary_search(&(index as u32)).ok(),
             None => Some(index),
         };
-        if place.is_none() {
-            self.set_filter(Filter::default(), None);
+        if position.is_none() {
+            self.remove_filter();
         }
-        self.selected = place.unwrap_or(index);
-        place.is_some()
+        self.selected = self.ranking.place(position.unwrap_or(index));
+        position.is_some()
     }
 
     /// The line at a place of the list.
     pub fn row(&mut self, place: usize) -> Row {
-        let (Some(at), before) = (self.index_at(place), place.checked_sub(1)) else { return Row::default() };
-        let before = before.filter(|_| self.time == TimeForm::Delta).and_then(|before| self.index_at(before));
+        let Some(at) = self.index_at(place) else { return Row::default() };
+        let before = match self.ranking.position(place).checked_sub(1) {
+            Some(before) if self.time == TimeForm::Delta => self.unsorted_index(before),
+            _ => None,
+        };
         let mut index = self.shared.lock();
         let mut clock = Clock::new(self.time);
         clock.see(index.first_time);

@@ -8,6 +8,7 @@ mod copy;
 mod details;
 mod draw;
 mod entry;
+mod filtering;
 mod index;
 mod list;
 mod matching;
@@ -18,6 +19,7 @@ mod prompt;
 mod read;
 mod screen;
 mod search;
+mod sorting;
 mod spool;
 mod state;
 #[cfg(test)]
@@ -30,12 +32,14 @@ use std::time::{Duration, Instant};
 use ratatui::crossterm::event::{self, Event, KeyEventKind, MouseEventKind};
 
 use self::draw::palette::Palette;
+use self::filtering::FilterText;
 use self::index::Shared;
 use self::list::List;
 use self::opened::Opener;
 use self::screen::Screen;
 use self::state::Explorer;
 use super::exit::{Error, Outcome};
+use crate::cli::arguments::given_filters::GivenOption;
 use crate::cli::inputs::capture_reader::NODES;
 use kdissect::protocol::decode::Decoder;
 use kdissect::protocol::layout::Catalogue;
@@ -51,6 +55,8 @@ pub struct Options {
     pub filter: Filter,
     /// The maximum number of messages in the list.
     pub first: Option<u64>,
+    /// The options that the filter comes from.
+    pub given: Vec<GivenOption>,
     /// The format of times.
     pub time: TimeForm,
     /// Whether to show secrets.
@@ -111,7 +117,7 @@ pub fn explore(inputs: Inputs, options: Options, catalogue: &'static Catalogue) 
     decoder.limits.decompressed = super::budget::decompressed();
     let opener = Opener::new(decoder, options.show_secrets);
     let mut list = List::new(shared.clone(), catalogue, options.time);
-    list.set_filter(options.filter, options.first);
+    list.set_filter(options.filter, options.first, FilterText::of_options(&options.given));
     let mut explorer = Explorer::new(shared.clone(), catalogue, list, opener);
     let palette = Palette::new(&options.theme);
     let mut screen = Screen::open()?;

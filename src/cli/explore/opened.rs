@@ -45,7 +45,8 @@ pub struct Opened {
     /// Whether it is a batch that no broker has written.
     is_of_sender: bool,
     heading: Heading,
-    names: TopicNames,
+    /// The names of its topic ids.
+    pub names: TopicNames,
     /// The first node that is shown. The root of a part of a log file stands for the file.
     first: usize,
     /// The nodes whose children are not shown.

@@ -1,5 +1,7 @@
 //! The line in which a text is entered: for a search, or options of `kdissect list` as a filter.
 
+use std::ops::Range;
+
 use clap::{CommandFactory, Parser};
 
 use crate::cli::arguments::filter::{FilterArgs, MessageArgs};
@@ -24,6 +26,8 @@ pub struct Prompt {
     pub purpose: Purpose,
     /// The text so far.
     pub text: String,
+    /// The offset in the text at which letters are inserted.
+    pub cursor: usize,
 }
 
 /// The result of a key.
@@ -41,15 +45,31 @@ impl Prompt {
     /// Changes the text.
     pub fn key(&mut self, key: KeyEvent) -> Entered {
         let has_control = key.modifiers.contains(KeyModifiers::CONTROL);
+        let before = self.text[..self.cursor].chars().next_back().map_or(0, char::len_utf8);
+        let after = self.text[self.cursor..].chars().next().map_or(0, char::len_utf8);
         match key.code {
             KeyCode::Enter => return Entered::Whole,
             KeyCode::Esc => return Entered::Cancelled,
-            KeyCode::Char('u') if has_control => self.text.clear(),
-            KeyCode::Char(letter) if !has_control => self.text.push(letter),
-            KeyCode::Backspace if self.text.pop().is_none() => return Entered::Cancelled,
+            KeyCode::Char('u') if has_control => self.delete(0..self.text.len()),
+            KeyCode::Char(letter) if !has_control => {
+                self.text.insert(self.cursor, letter);
+                self.cursor += letter.len_utf8();
+            }
+            KeyCode::Backspace if self.text.is_empty() => return Entered::Cancelled,
+            KeyCode::Backspace => self.delete(self.cursor - before..self.cursor),
+            KeyCode::Delete => self.delete(self.cursor..self.cursor + after),
+            KeyCode::Left => self.cursor -= before,
+            KeyCode::Right => self.cursor += after,
+            KeyCode::Home => self.cursor = 0,
+            KeyCode::End => self.cursor = self.text.len(),
             _ => {}
         }
         Entered::Partly
+    }
+
+    fn delete(&mut self, range: Range<usize>) {
+        self.cursor = range.start;
+        self.text.replace_range(range, "");
     }
 }
 
@@ -83,6 +103,11 @@ pub fn parse_filter(text: &str, catalogue: &'static Catalogue) -> Result<(Filter
         let is_meant = is_option && !rest.starts_with(['=', '!', '<', '>', '~']);
         options(&format!("--{text}")).map_err(|other| if is_meant { other } else { error })
     })
+}
+
+/// Whether a text is a valid expression.
+pub fn is_expression(text: &str, catalogue: &'static Catalogue) -> bool {
+    parse_options(vec![format!("--where={text}")], catalogue).is_ok()
 }
 
 fn parse_options(words: Vec<String>, catalogue: &'static Catalogue) -> Result<(Filter, Option<u64>), Error> {

@@ -6,9 +6,9 @@ use super::index::Shared;
 use super::list::List;
 use super::movement::{Movement, moved};
 use super::opened::{Opened, Opener};
-use super::prompt::{Entered, Prompt, Purpose, parse_filter};
+use super::prompt::{Entered, Prompt, Purpose};
 use super::search::Search;
-use crate::cli::exit::Error;
+use super::sorting::SortKey;
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::tree::Tree;
 use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
@@ -79,8 +79,6 @@ pub struct Explorer {
     pub(super) grep: Option<kdissect::questions::query::Search>,
     /// The search, until it ends.
     pub search: Option<Search>,
-    /// The filter as it was entered.
-    filter: String,
     /// The selected byte, if it was selected in the bytes pane.
     pub byte: Option<u32>,
     /// The number of bytes in a row.
@@ -114,7 +112,6 @@ impl Explorer {
             searched: String::new(),
             grep: None,
             search: None,
-            filter: String::new(),
             byte: None,
             columns: 16,
             visible: [Visible::default(); 4],
@@ -123,15 +120,23 @@ impl Explorer {
         }
     }
 
-    /// Does what takes time until `end`: filters, searches and decodes the selected message. Returns whether
+    /// Does what takes time until `end`: filters, sorts, searches and decodes the selected message. Returns whether
     /// all is done.
     pub fn work(&mut self, end: Instant) -> bool {
         let is_filtered = self.list.update(end);
         if is_filtered {
             self.continue_search(end);
         }
+        if self.list.is_too_long_to_sort() {
+            self.list.sort_by(None);
+            self.status = "too many messages to sort; use a filter, or raise --max-memory".to_owned();
+        }
+        // A search goes by places, which sorting would change.
+        if self.search.is_none() {
+            self.list.continue_sorting(end);
+        }
         self.open();
-        is_filtered && self.search.is_none()
+        is_filtered && self.search.is_none() && !self.list.is_sorting()
     }
 
     /// Decodes the selected message, unless that has been done.
@@ -182,7 +187,7 @@ impl Explorer {
                 Entered::Partly => {}
                 Entered::Cancelled => self.mode = Mode::Browse,
                 Entered::Whole => {
-                    let Prompt { purpose, text } = prompt.clone();
+                    let Prompt { purpose, text, .. } = prompt.clone();
                     self.mode = Mode::Browse;
                     self.entered(purpose, text);
                 }
@@ -198,13 +203,7 @@ impl Explorer {
                 self.grep = kdissect::questions::query::Search::of_text(&text);
                 self.search(true);
             }
-            Purpose::Filter => match parse_filter(&text, self.catalogue) {
-                Ok((filter, first)) => {
-                    self.list.set_filter(filter, first);
-                    self.filter = text;
-                }
-                Err(Error(reason)) => self.status = reason,
-            },
+            Purpose::Filter => self.apply_filter(&text),
         }
     }
 
@@ -217,7 +216,11 @@ impl Explorer {
             KeyCode::Char('?') | KeyCode::F(1) => self.mode = Mode::Help,
             KeyCode::Char('i') => self.mode = Mode::Notes,
             KeyCode::Char('/') => self.prompt(Purpose::Search, String::new()),
-            KeyCode::Char('f') => self.prompt(Purpose::Filter, self.filter.clone()),
+            KeyCode::Char('f') => self.prompt(Purpose::Filter, self.list.filter_text.typed.clone()),
+            KeyCode::Char('=') => self.filter_by_field(),
+            KeyCode::Char('c') => self.filter_by_connection(),
+            KeyCode::Char('e') => self.toggle_filter("--errors"),
+            KeyCode::Char('s') => self.sort_by_next_column(),
             KeyCode::Char('n') => self.search(true),
             KeyCode::Char('N') => self.search(false),
             KeyCode::Char('r') => self.jump(),
@@ -233,8 +236,7 @@ impl Explorer {
             KeyCode::BackTab => self.focus = self.pane(PANES.len() - 1),
             KeyCode::Esc if self.search.take().is_some() => self.status = "search stopped".to_owned(),
             KeyCode::Esc if self.list.is_filtering() => {
-                self.list.set_filter(Default::default(), None);
-                self.filter.clear();
+                self.list.remove_filter();
                 self.status = "filter stopped".to_owned();
             }
             KeyCode::Esc => self.focus = Pane::List,
@@ -249,8 +251,28 @@ impl Explorer {
         }
     }
 
-    fn prompt(&mut self, purpose: Purpose, text: String) {
-        self.mode = Mode::Prompt(Prompt { purpose, text });
+    pub(super) fn prompt(&mut self, purpose: Purpose, text: String) {
+        self.mode = Mode::Prompt(Prompt { purpose, cursor: text.len(), text });
+    }
+
+    /// Goes through the columns that the input has values for, and then back to the order of the input.
+    fn sort_by_next_column(&mut self) {
+        let index = self.shared.lock();
+        let has_times = index.first_time.is_some();
+        let key = match self.list.sort_key() {
+            None if has_times && index.has_connections => Some(SortKey::Latency),
+            None | Some(SortKey::Latency) => Some(SortKey::Size),
+            Some(SortKey::Size) if has_times => Some(SortKey::Time),
+            Some(SortKey::Size | SortKey::Time) => None,
+        };
+        drop(index);
+        self.search = None;
+        self.focus = Pane::List;
+        self.list.sort_by(key);
+        self.status = match key {
+            Some(key) => format!("sorted by {}; Home goes to the {} message", key.name(), key.top()),
+            None => "in the order of the input".to_owned(),
+        };
     }
 
     /// The pane that is `steps` after the one with the focus.

@@ -1,5 +1,7 @@
 //! Keys and the screen that they lead to, without a terminal.
 
+mod browsing;
+
 use std::path::Path;
 use std::time::{Duration, Instant};
 
@@ -57,6 +59,7 @@ impl Explorer {
                         "page" => KeyCode::PageDown,
                         "tab" => KeyCode::Tab,
                         "enter" => KeyCode::Enter,
+                        "back" => KeyCode::Backspace,
                         "esc" => KeyCode::Esc,
                         "clear" => {
                             modifiers = KeyModifiers::CONTROL;
@@ -435,7 +438,7 @@ fn details_keys_and_the_footer_mark_what_they_hide() {
     assert!(small.contains(" more lines ─") && small.contains("│(2023-11-14T22:13:20.000Z)"), "{small}");
     assert!(!explorer.press("<tab><tab><end>", (80, 24)).contains("more line"));
     let keys = explorer.press("?", (60, 12));
-    assert!(keys.contains("… 7 more lines") && keys.contains("…│"), "{keys}");
+    assert!(keys.contains("… 10 more lines") && keys.contains("…│"), "{keys}");
     let footer = |screen: String| screen.lines().last().unwrap().trim_matches('"').trim_end().to_owned();
     let typed = footer(explorer.press(&format!("<esc>/{}", "x".repeat(70)), (60, 24)));
     assert!(typed.starts_with("…xxx"), "{typed}");
@@ -449,7 +452,7 @@ fn the_documentation_shows_the_screen() {
     let screen = explorer.press("<tab>/TOPIC_ALREADY<enter>", (100, 30));
     let rows = screen.lines().map(|line| format!("    {}\n", line.trim_matches('"').trim_end()));
     let expected: String = rows.collect();
-    let documentation = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/explore.md");
+    let documentation = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/asking.md");
     let documentation = std::fs::read_to_string(documentation).unwrap();
-    assert!(documentation.contains(&expected), "docs/explore.md should have this screen:\n{expected}");
+    assert!(documentation.contains(&expected), "docs/asking.md should have this screen:\n{expected}");
 }

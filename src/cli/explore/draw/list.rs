@@ -1,7 +1,7 @@
 //! The list of messages.
 
 use ratatui::Frame;
-use ratatui::layout::Rect;
+use ratatui::layout::{Margin, Rect};
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
@@ -62,6 +62,12 @@ pub fn draw(frame: &mut Frame<'_>, area: Rect, explorer: &mut Explorer, palette:
         true => format!("message {} of {len}, filtered from {all}", (selected + 1).min(len)),
         false => format!("message {} of {all}", (selected + 1).min(all)),
     };
+    let sorted = explorer.list.sort_key();
+    match sorted {
+        Some(_) if explorer.list.is_sorting() => title.push_str(", sorting…"),
+        Some(key) => title.push_str(&format!(", {} first", key.top())),
+        None => {}
+    }
     if !is_complete {
         title.push_str(", reading…");
     }
@@ -72,6 +78,7 @@ pub fn draw(frame: &mut Frame<'_>, area: Rect, explorer: &mut Explorer, palette:
         title.push_str(&format!(", {notes} note{} (i)", if notes == 1 { "" } else { "s" }));
     }
     let inside = begin(frame, area, Pane::List, title, explorer, palette);
+    draw_filter(frame, area, &explorer.list.filter_text.options, palette);
     let visible = &mut explorer.visible[Pane::List as usize];
     // The first line has the headings.
     visible.height = visible.height.saturating_sub(1);
@@ -80,7 +87,7 @@ pub fn draw(frame: &mut Frame<'_>, area: Rect, explorer: &mut Explorer, palette:
     let width = frame.area().width;
     let mut columns = COLUMNS.to_vec();
     columns.retain(|column| {
-        width >= column.from
+        (width >= column.from || sorted.is_some_and(|key| key.name() == column.name))
             && (has_times || column.cell != TIME)
             && (is_capture || ![CONNECTION, CLIENT, LATENCY].contains(&column.cell))
     });
@@ -109,6 +116,15 @@ pub fn draw(frame: &mut Frame<'_>, area: Rect, explorer: &mut Explorer, palette:
     draw_lines(frame, inside, lines);
     if len > 0 {
         mark(frame, inside, 1 + selected - top, explorer.focus == Pane::List);
+    }
+}
+
+/// Draws the filter on the lower border, where no status or prompt hides it.
+fn draw_filter(frame: &mut Frame<'_>, area: Rect, options: &str, palette: Palette) {
+    let Some(border) = area.inner(Margin::new(1, 0)).rows().next_back() else { return };
+    if !options.is_empty() {
+        let text = format!(" {} ", kdissect::support::escape::line(options));
+        draw_lines(frame, border, vec![Span::styled(text, palette.style(Role::Heading)).into()]);
     }
 }
 

@@ -29,7 +29,7 @@ const BYTES: u16 = 72;
 /// The width of a row of 8 bytes, with borders.
 const FEW_BYTES: u16 = 40;
 /// The footer, and what a narrow screen keeps of it.
-const KEYS: &str = "Tab pane  / search  f filter  r request/response  y copy  ? help  q quit";
+const KEYS: &str = "Tab pane  / search  f filter  = by field  e errors  s sort  ? help  q quit";
 const FEW_KEYS: &str = "Tab pane  / search  ? help  q quit";
 
 /// Draws the whole screen.
@@ -113,10 +113,11 @@ fn draw_footer(frame: &mut Frame<'_>, area: Rect, explorer: &Explorer, palette: 
             Purpose::Search => "/",
             Purpose::Filter => "filter: ",
         };
-        let shown = kdissect::support::escape::line(&prompt.text).into_owned();
-        let line = Line::from(format!("{label}{shown}"));
-        // The end of a long text is visible.
-        let (width, room) = (line.width() as u16, area.width.saturating_sub(1));
+        let shown = |text: &str| Line::from(format!("{label}{}", kdissect::support::escape::line(text)));
+        let line = shown(&prompt.text);
+        // A long text scrolls, so that the cursor is visible.
+        let width = shown(&prompt.text[..prompt.cursor]).width() as u16;
+        let room = area.width.saturating_sub(1);
         frame.render_widget(Paragraph::new(line).scroll((0, width.saturating_sub(room))), area);
         if width > room {
             draw_lines(frame, area, vec![Line::raw(MARK)]);

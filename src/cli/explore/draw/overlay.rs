@@ -15,7 +15,7 @@ use kdissect::render::theme::Role;
 const MARGINS: u16 = 6;
 
 /// The keys and their effects.
-const KEYS: [(&str, &str); 17] = [
+const KEYS: [(&str, &str); 20] = [
     ("Tab, Shift-Tab", "next or previous pane"),
     ("arrows, Page Up/Down, Home, End", "move in the pane"),
     ("right, left", "unfold, fold; in the bytes: next, previous byte"),
@@ -26,6 +26,9 @@ const KEYS: [(&str, &str); 17] = [
     ("/", "search the list; in other panes: all names and values"),
     ("n, N", "next, previous match"),
     ("f", "filter: expression (latency > 1s), or options (--errors)"),
+    ("=", "filter by the selected field and its value"),
+    ("c, e", "only this connection, only errors; again: all"),
+    ("s", "sort by latency, by size, by time, or not at all"),
     ("y", "copy the path of the field"),
     ("Y", "copy the bytes of the field as hex"),
     ("i", "notes about the input"),

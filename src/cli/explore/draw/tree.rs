@@ -15,6 +15,7 @@ use kdissect::protocol::tree::Severity;
 use kdissect::questions::query::Search;
 use kdissect::render::View;
 use kdissect::render::message::emphasis::Emphasis;
+use kdissect::render::message::fold_label::{FoldLabel, FoldLabels};
 use kdissect::render::message::tree::parts::Line as TreeLine;
 use kdissect::render::message::value_roles::{excerpt, value_spans};
 use kdissect::render::theme::Role;
@@ -38,9 +39,14 @@ pub fn draw(frame: &mut Frame<'_>, area: Rect, explorer: &mut Explorer, palette:
     let lines = explorer.opener.lines(opened, shown);
     let search = explorer.grep.clone().or_else(|| explorer.list.search());
     let view = explorer.opener.view(opened);
+    let labels = FoldLabels::new(view);
     let lines: Vec<Line<'_>> = lines
         .into_iter()
-        .map(|shown| line(shown, opened, view, search.as_ref(), inside.width.into(), palette))
+        .map(|shown| {
+            let is_folded = opened.fold_of(shown.node) == Some(true);
+            let label = if is_folded { labels.of(shown.node) } else { FoldLabel::default() };
+            line(shown, label, opened, view, search.as_ref(), inside.width.into(), palette)
+        })
         .collect();
     draw_lines(frame, inside, lines);
     if !opened.nodes.is_empty() {
@@ -50,6 +56,7 @@ pub fn draw(frame: &mut Frame<'_>, area: Rect, explorer: &mut Explorer, palette:
 
 fn line(
     line: TreeLine,
+    label: FoldLabel,
     opened: &Opened,
     view: View<'_>,
     search: Option<&Search>,
@@ -96,11 +103,22 @@ fn line(
     {
         parts = excerpt(&found.without_start()).into();
     }
-    for part in parts {
-        value.push(Span::styled(part.text, part.role.map_or(Style::new(), |role| palette.style(role))));
+    let has_key = !label.key.is_empty();
+    if has_key {
+        value.push(Span::styled(label.key, palette.style(Role::Value)));
+    } else {
+        for part in parts {
+            value.push(Span::styled(part.text, part.role.map_or(Style::new(), |role| palette.style(role))));
+        }
+    }
+    if !label.errors.is_empty() {
+        let errors = Span::styled(format!(" {}", label.errors), palette.style(Role::Diagnostic));
+        // A long key must not push the errors out of view.
+        let fits = used(&spans) + used(&value) + errors.width() <= width;
+        value.insert(if fits { value.len() } else { 0 }, errors);
     }
     // The type gives way to the value. The details have both.
-    let type_name = if type_name.is_empty() { String::new() } else { format!(" {type_name}") };
+    let type_name = if type_name.is_empty() || has_key { String::new() } else { format!(" {type_name}") };
     let type_name = Span::styled(type_name, palette.style(Role::Doc));
     if line.value.is_empty() || used(&spans) + type_name.width() + used(&value) <= width {
         spans.push(type_name);

@@ -129,6 +129,26 @@ pub(super) fn accept_value(
 ) -> bool {
     let node = &tree.nodes[index];
     let value_type = Type::of_node(field, node.kind());
+    match datum_of(tree, data, index, value_type, shows_secrets) {
+        Some(Datum::Bytes(id)) if stands_for_name && node.kind() == Kind::Uuid => {
+            let name = row.context.names.name_or_id(id);
+            accept(Value { datum: Datum::text(&name), value_type: Type::Topic })
+        }
+        Some(datum) => accept(Value { datum, value_type }),
+        None => false,
+    }
+}
+
+/// The value of a node. `None` if only a user's schema says how to read it.
+#[inline]
+pub(super) fn datum_of<'d>(
+    tree: &Tree,
+    data: Data<'d>,
+    index: usize,
+    value_type: Type,
+    shows_secrets: bool,
+) -> Option<Datum<'d>> {
+    let node = &tree.nodes[index];
     let is_hidden = || node.is_secret() || !matches!(value_type, Type::Container) && tree.holds_secret(index);
     let datum = match node.kind() {
         Kind::NullStruct | Kind::NullArray | Kind::NullRecords => Datum::Null,
@@ -140,10 +160,6 @@ pub(super) fn accept_value(
         _ if !shows_secrets && (is_hidden() || tree.may_hide_secret(index, data, usize::MAX)) => {
             Datum::Hidden { len: node.secret_content(data).len(), before: &[] }
         }
-        Kind::Uuid if stands_for_name => {
-            let name = row.context.names.name_or_id(node.bytes(data));
-            return accept(Value { datum: Datum::text(&name), value_type: Type::Topic });
-        }
         Kind::Bool => Datum::Bool(node.int(data) != 0),
         Kind::Float | Kind::LittleFloat => Datum::Float(node.float(data)),
         Kind::Uuid | Kind::Text | Kind::Raw => Datum::Bytes(node.bytes(data)),
@@ -151,11 +167,11 @@ pub(super) fn accept_value(
             Datum::Bytes(tree.content(index, data).unwrap_or_default())
         }
         Kind::Uvarint => Datum::Integer(node.uvarint(data).into()),
-        Kind::Protobuf | Kind::Scalar => return false,
+        Kind::Protobuf | Kind::Scalar => return None,
         kind if kind.is_container() => Datum::Structure(""),
         _ => Datum::Integer(node.int(data)),
     };
-    accept(Value { datum, value_type })
+    Some(datum)
 }
 
 /// Passes the values that a path leads to in a key or a value with one of Kafka's own definitions. Their type is

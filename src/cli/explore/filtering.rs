@@ -1,0 +1,112 @@
+//! The keys that set the filter, and the text that shows it.
+
+use super::opened::Opened;
+use super::prompt::{Purpose, is_expression, parse_filter};
+use super::state::Explorer;
+use crate::cli::arguments::given_filters::GivenOption;
+use crate::cli::exit::Error;
+use kdissect::questions::query::{NoCondition, conditions_for};
+use kdissect::render::message::element_key::ElementKey;
+
+/// The text of a filter; empty if there is none.
+#[derive(Default)]
+pub struct FilterText {
+    /// For the prompt.
+    pub typed: String,
+    /// As the options of a command line, which people learn by seeing them.
+    pub options: String,
+}
+
+impl FilterText {
+    /// The text of the filter on the command line.
+    pub fn of_options(given: &[GivenOption]) -> FilterText {
+        let filters = given.iter().filter(|given| given.long != "time");
+        let options =
+            Vec::from_iter(filters.map(|given| option(&given.long, given.value.as_deref()))).join(" ");
+        FilterText { typed: options.clone(), options }
+    }
+}
+
+/// An option, quoted for the prompt and for a POSIX shell.
+fn option(long: &str, value: Option<&str>) -> String {
+    let Some(value) = value else { return format!("--{long}") };
+    let separator = if value.starts_with('-') { '=' } else { ' ' };
+    if shlex::try_quote(value).is_ok_and(|quoted| quoted == value) {
+        return format!("--{long}{separator}{value}");
+    }
+    // shlex would switch between both kinds of quotes within an expression, which is hard to read.
+    format!("--{long}{separator}'{}'", value.replace('\'', r"'\''"))
+}
+
+impl Explorer {
+    /// Replaces the filter with one as it is typed in the prompt.
+    pub(super) fn apply_filter(&mut self, typed: &str) {
+        let typed = typed.trim();
+        let (filter, first) = match parse_filter(typed, self.catalogue) {
+            Ok(parsed) => parsed,
+            Err(Error(reason)) => {
+                self.status = reason;
+                return;
+            }
+        };
+        let options = if typed.is_empty() || typed.starts_with('-') {
+            typed.to_owned()
+        } else if is_expression(typed, self.catalogue) {
+            option("where", Some(typed))
+        } else {
+            format!("--{typed}")
+        };
+        self.search = None;
+        self.list.set_filter(filter, first, FilterText { typed: typed.to_owned(), options });
+    }
+
+    /// Applies a filter, or removes it if it is the active one.
+    pub(super) fn toggle_filter(&mut self, typed: &str) {
+        self.apply_filter(if self.list.filter_text.typed == typed { "" } else { typed });
+    }
+
+    /// Shows only the connection of the selected message.
+    pub(super) fn filter_by_connection(&mut self) {
+        self.open();
+        match self.opened.as_ref().map(|opened| opened.entry.message.connection) {
+            None => {}
+            Some(0) => self.status = "only the messages of a capture have a connection".to_owned(),
+            Some(connection) => self.toggle_filter(&format!("connection == {connection}")),
+        }
+    }
+
+    /// Opens the prompt with an expression for the selected field.
+    pub(super) fn filter_by_field(&mut self) {
+        self.open();
+        let Some(opened) = self.opened.take() else { return };
+        let expression = self.expression(&opened);
+        self.opened = Some(opened);
+        let reason = match expression {
+            Ok(text) => return self.prompt(Purpose::Filter, text),
+            Err(NoCondition::Secret) => "a secret never becomes a filter",
+            Err(NoCondition::TooLong) => {
+                "this value is too long for a filter; press f and use --grep with a part of it"
+            }
+            Err(NoCondition::NotComparable) => "a filter cannot compare this line; select another field",
+        };
+        self.status = reason.to_owned();
+    }
+
+    /// The expression for the selected field, or for the key of the selected element. It matches the message.
+    fn expression(&mut self, opened: &Opened) -> Result<String, NoCondition> {
+        let node = opened.node().ok_or(NoCondition::NotComparable)?;
+        let view = self.opener.view(opened);
+        let fields = ElementKey::of(view, node).map_or_else(|| vec![node], |key| key.fields);
+        let mut conditions = Vec::new();
+        for field in fields {
+            let path = view.explainer().path(field);
+            let proposals = conditions_for(view.tree, view.data(), &opened.names, field, &path)?;
+            let matching = proposals.into_iter().find(|text| {
+                parse_filter(text, self.catalogue)
+                    .is_ok_and(|(filter, _)| self.list.would_match(filter, opened.index))
+            });
+            conditions.push(matching.ok_or(NoCondition::NotComparable)?);
+        }
+        Ok(conditions.join(" && "))
+    }
+}

@@ -1,0 +1,153 @@
+//! Labels, sorting, and filters from the selection.
+
+use std::time::Instant;
+
+use super::super::sorting::SortKey;
+use super::super::state::{Explorer, Mode};
+use super::{NARROW, WIDE, explorer};
+
+const ERRORS: &str = "captures/java_errors.pcap";
+
+impl Explorer {
+    fn listed(&self) -> Vec<usize> {
+        (0..self.list.len().0).map(|place| self.list.index_at(place).unwrap()).collect()
+    }
+
+    fn selected(&self) -> Option<usize> {
+        self.list.index_at(self.list.selected)
+    }
+
+    /// The expression that `=` offers for each node of the selected message that has one.
+    fn offers(&mut self) -> Vec<String> {
+        self.open();
+        let mut offers = Vec::new();
+        for node in 0..self.opened.as_ref().unwrap().tree.nodes.len() {
+            self.select_node(node);
+            self.filter_by_field();
+            if let Mode::Prompt(prompt) = std::mem::replace(&mut self.mode, Mode::Browse) {
+                offers.push(prompt.text);
+            }
+        }
+        offers
+    }
+}
+
+/// After any keys, the list has the same messages as without sorting, in order.
+#[test]
+fn sorting_changes_only_the_order() {
+    let mut explorer = explorer(ERRORS);
+    let mut random = fastrand::Rng::with_seed(1);
+    for _ in 0..80 {
+        let keys =
+            random.choice(["s", "s", "e", "c", "r", "<page>", "<end>", "<home>", "f<clear><enter>"]).unwrap();
+        let before = explorer.selected();
+        explorer.press(keys, NARROW);
+        assert!(!["s", "c"].contains(&keys) || explorer.selected() == before, "{keys}");
+        let key = explorer.list.sort_key();
+        let sorted = explorer.listed();
+        explorer.list.sort_by(None);
+        let mut expected = explorer.listed();
+        assert!(expected.is_sorted());
+        expected.sort_by_cached_key(|index| {
+            let message = explorer.shared.lock().entry(*index).unwrap().message;
+            match key {
+                Some(SortKey::Latency) => message.latency.map_or(1, |latency| -latency.last),
+                Some(SortKey::Size) => -(message.size as i64),
+                Some(SortKey::Time) => message.first.time.unwrap().0,
+                None => 0,
+            }
+        });
+        assert_eq!(sorted, expected);
+        explorer.list.sort_by(key);
+    }
+}
+
+#[test]
+fn messages_that_arrive_later_are_sorted_in() {
+    let mut explorer = explorer(ERRORS);
+    explorer.press("ss<home>", NARROW);
+    let largest = explorer.selected();
+    let mut index = explorer.shared.lock();
+    let mut entry = index.entry(0).unwrap();
+    let bytes = index.bytes(entry.place).unwrap();
+    for more in 0..1000 {
+        entry.message.size = 1_000_000_000 + more;
+        index.add(&mut entry, &bytes, None).unwrap();
+    }
+    drop(index);
+    while !explorer.work(Instant::now()) {
+        assert_eq!(explorer.selected(), largest);
+    }
+    assert_eq!((explorer.list.selected, explorer.listed()[0]), (1000, 1141));
+}
+
+#[test]
+fn sorting_shows_its_column_and_keeps_to_the_budget() {
+    let mut explorer = explorer(ERRORS);
+    explorer.list.max_sorted = 100;
+    let screen = explorer.press("s", NARROW);
+    assert!(screen.contains("--max-memory") && !screen.contains("latency"), "{screen}");
+    assert!(explorer.listed().is_sorted());
+    let screen = explorer.press("es<home>", NARROW);
+    assert!(screen.contains("slowest first") && screen.contains("latency"), "{screen}");
+}
+
+#[test]
+fn a_folded_element_shows_its_key_and_its_errors() {
+    let mut explorer = explorer(ERRORS);
+    let screen = explorer.press("fnumber == 32<enter><left><left>", WIDE);
+    assert!(screen.contains("[0] = partition 0 MESSAGE_TOO_LARGE"), "{screen}");
+    let screen = explorer.press("<left><left><left><left>", WIDE);
+    assert!(screen.contains("[0] = \"countries\" MESSAGE_TOO_LARGE"), "{screen}");
+    assert!(explorer.press("=", WIDE).contains("filter: topic == \"countries\""));
+    let screen = explorer.press("<esc>r<tab>/TopicId<enter><left><left>", WIDE);
+    assert!(screen.contains("[0] = \"countries\"  "), "{screen}");
+}
+
+#[test]
+fn the_active_filter_is_visible_and_can_be_edited() {
+    let mut explorer = explorer(ERRORS);
+    let screen = explorer.press("fnumber == 32<enter>=<enter>", NARROW);
+    assert!(screen.contains("└ --where 'error == MESSAGE_TOO_LARGE' ─"), "{screen}");
+    assert!(explorer.press("c", NARROW).contains("└ --where 'connection == 4' ─"));
+    let screen = explorer.press("f<left><left><left><back>!<enter>", NARROW);
+    assert!(screen.contains("--where 'connection != 4'"), "{screen}");
+    assert!(explorer.press("f<clear>errors<enter>", NARROW).contains("└ --errors ─"));
+    // The request has no error, so the filter is removed.
+    assert!(!explorer.press("rf", NARROW).contains("errors"));
+}
+
+#[test]
+fn fields_become_expressions() {
+    let offers = explorer("fetch_response_v11_records.bin").offers();
+    for expected in [
+        "size_field == 491",
+        "correlation_id == 102",
+        "topic == \"orders\"",
+        "partition == 0",
+        "Responses.Partitions.HighWatermark == 46",
+        "Responses.Partitions.Records.producerId == 4000",
+        "batch.compression == none",
+        "record.key == \"order-1\"",
+        "record.value == null",
+    ] {
+        assert!(offers.iter().any(|offer| offer == expected), "{expected}: {offers:#?}");
+    }
+    assert!(
+        offers.iter().all(|offer| !offer.contains("tagged_fields") && !offer.contains("[0]")),
+        "{offers:#?}"
+    );
+}
+
+#[test]
+fn a_secret_never_becomes_a_filter() {
+    for show_secrets in [false, true] {
+        let mut explorer = explorer("captures/java_sasl_plain.pcap");
+        explorer.opener.show_secrets = show_secrets;
+        let screen =
+            explorer.press("fapi == SaslAuthenticate && request<enter><tab>/AuthBytes<enter>=", WIDE);
+        assert!(screen.contains("a secret never becomes a filter"), "{screen}");
+        let offers = explorer.offers().join("\n");
+        assert!(offers.contains("client_id == ") && !offers.contains("-secret"), "{offers}");
+    }
+}
