@@ -37,6 +37,9 @@ const UNRELATED: &[&str] = &[
     "Failed to fetch metadata v2 from https://api.example.com",
     "ERROR consumer: GET https://api.example.com: connection reset",
     "ERROR kafka consumer: redis.exceptions.ConnectionError: Connection refused",
+    "kafka.common.errors.SerializationException: no Avro\nCaused by: java.net.UnknownHostException: schemas",
+    "KafkaError{code=_VALUE_SERIALIZATION,str=[Errno 111] Connection refused}",
+    "kafka producer: Schema Registry: connect ECONNREFUSED 192.0.2.1:443",
     "ERROR smtp: SSL handshake failed",
     "kafka.common.errors.SerializationException: connection refused\n\tat kafka.schemaregistry.client.A.b(A.java:1)",
     "java.net.UnknownHostException: db, in the Postgres driver",
@@ -418,6 +421,8 @@ const EVERYDAY: &[(&str, &str)] = &[
     ("[thrd:b:9092/bootstrap]: Disconnected (after 600000ms in state UP)", "an idle connection"),
     ("kafka: error while consuming NAME/0: read: connection reset", "was closed"),
     ("[Producer clientId=NAME] metadata: {NAME=LEADER_NOT_AVAILABLE}", "LEADER_NOT_AVAILABLE"),
+    ("metadata: {NAME=UNKNOWN_TOPIC_OR_PARTITION, NAME=UNKNOWN_TOPIC_OR_PARTITION}", "UNKNOWN_TOPIC_OR_PARTITION"),
+    ("kafka: topic NAME NOT_ENOUGH_REPLICAS", "NOT_ENOUGH_REPLICAS"),
     ("Not authorized to access topics: [NAME, NAME]", "TOPIC_AUTHORIZATION_FAILED"),
     ("Not authorized to access group: NAME", "GROUP_AUTHORIZATION_FAILED"),
     ("TopicPartition(topic='NAME', partition=0) failed with error code 6", "NOT_LEADER_OR_FOLLOWER, error code 6"),
@@ -466,7 +471,8 @@ fn everyday_errors_are_explained_by_their_stage() {
 #[test]
 fn renaming_the_client_topic_or_group_changes_no_explanation() {
     const WORDS: &str = "jdbc rest redis zookeeper kafka sarama broker ssl disconnected enotfound invalid_record \
-                         NOT_COORDINATOR policy-violation FetchRequest serialized replica-fetcher bootstrap job";
+                         NOT_COORDINATOR policy-violation FetchRequest serialized replica-fetcher bootstrap job \
+                         my-topic my.topics a_group the-client my-group-id a-member a-partition a-topic-name";
     const UNEXPLAINED: [&str; 3] = [
         "clientId=NAME: connection refused",
         "batch job for topic NAME failed with error code 1",
@@ -493,6 +499,24 @@ fn renaming_the_client_topic_or_group_changes_no_explanation() {
 }
 
 #[test]
+fn a_disconnect_beside_a_failed_connect_is_the_same_event() {
+    let failed = "[Producer clientId=a] Connection to node -2 (b/192.0.2.1:9092) could not be established";
+    for (disconnect, lines_between, count) in [
+        ("Node -2 disconnected.", 0, 1),
+        ("Bootstrap broker b:9092 (id: -2 rack: null) disconnected", 3, 1),
+        ("Node 2 disconnected.", 0, 2),
+        ("Node -2 disconnected.", 50, 2),
+        ("Cancelled in-flight METADATA request due to node -2 being disconnected", 0, 2),
+    ] {
+        let disconnect = format!("[Producer clientId=a] {disconnect}");
+        let between = "\nINFO all is well".repeat(lines_between) + "\n";
+        for text in [[failed, &disconnect].join(&between), [&disconnect, failed].join(&between)] {
+            assert_eq!(titles(&text).len(), count, "{text}");
+        }
+    }
+}
+
+#[test]
 fn a_bare_number_is_only_a_guess() {
     assert!(!everything("the broker responded with error code 1").contains("guess"));
     let bare = everything("the call failed with error code 1");
@@ -509,6 +533,13 @@ fn a_detail_overrides_the_usual_explanation() {
         ("kafka: NETWORK_EXCEPTION", "[ReplicaFetcher replicaId=2]", "written twice", "fetches again"),
         ("NOT_ENOUGH_REPLICAS", "cannot verify the partition of a transaction", "min.insync", "coordinator"),
         ("INVALID_TXN_STATE", "not added to the transaction", "transaction calls", "verification failed"),
+        ("kafka: UNSUPPORTED_VERSION", "in ApiVersionsResponse", "Use a version", "normal negotiation"),
+        (
+            "Failed authentication with b (SSL handshake failed)",
+            "[SocketServer id=1]",
+            "both sides",
+            "Find the client",
+        ),
         ("FENCED_MEMBER_EPOCH", "a greater member epoch", "is older", "is greater"),
         ("9000 bytes when serialized, larger than", "buffer.memory", "max.request.size", "buffer.memory"),
         (&format!("Invalid receive, size {large}"), "524288", "socket.request.max.bytes", "uses SASL"),
@@ -530,6 +561,12 @@ fn an_unsupported_api_has_its_reason() {
         ("api key VOTE with version 0 is not enabled", "The listener does not serve Vote", "do not know"),
         ("api key PRODUCE with version 2 is not enabled", "One side does not", "removed in Kafka 4.0"),
         ("api key METADATA with version 99 is not enabled", "One side does not", "Version 99 is unknown"),
+        ("the broker does not support PRODUCE (ours: 0..2, theirs: 3..9)", "One side does not", "Produce"),
+        (
+            "IncompatibleBrokerVersion: MetadataRequest has nothing between 0 and 3",
+            "One side does not",
+            "Metadata",
+        ),
         ("the node does not support INIT_PRODUCER_ID", "One side does not", "Kafka 0.11"),
         ("the node does not support METADATA with version 12", "One side does not", "Metadata v12"),
         (
@@ -560,6 +597,9 @@ fn the_next_step_fits_the_earliest_stage_and_has_the_port() {
         ("kafka: read tcp 192.0.2.1:50000->192.0.2.2:31000: connection reset", "tcp port 31000"),
         ("Connection to node -1 (b/192.0.2.1:6667) could not be established", "tcp port 6667"),
         ("aiokafka: Connect call failed ('192.0.2.1', 443)", "tcp port 443"),
+        ("b:9092/1: 9000 bytes when serialized, larger than the limit", "application.log"),
+        ("Local: Invalid argument", "application.log"),
+        ("Local: Queue full\nkafka: connection refused", "tcp port 9092"),
         ("bootstrap.servers = [b:19094]\nNOT_COORDINATOR", "tcp port 19094"),
         ("NOT_COORDINATOR\n\tat a.B.c(B.java:9094)", "tcp port 9092"),
         ("NOT_COORDINATOR for ssl://me:9094,opensesame@b", "tcp port 9092"),

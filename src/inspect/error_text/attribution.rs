@@ -36,6 +36,9 @@ const SERVICES_OF_CLIENTS: Signs = Signs {
     keywords: &[
         "registering|retrieving * schema",
         "serialization|deserialization exception & schemaregistry client",
+        // A serializer never connects to a broker.
+        "serialization|deserialization|serializing|deserializing & refused|econnrefused|enotfound|pkix",
+        "serialization|deserialization|serializing|deserializing & net connect|unknown|socket|no|ssl * exception",
         "oidc|jwks",
         "token endpoint",
     ],
@@ -75,6 +78,7 @@ const OTHER_SOFTWARE: Signs = Signs {
         "mqtt|amqp|rabbitmq|rabbit|pika|kombu|activemq|jms|pulsar|nats|celery",
         "grpc|thrift|smtp|imap|ldap|ftp|sftp|curl|urllib|schemaregistry",
         "g rpc",
+        "schema registry & refused|econnrefused",
         "kafka schemaregistry client",
         "rest|http client|service|connection",
         "adjusted frame length",

@@ -17,6 +17,7 @@
 
 mod attribution;
 mod code;
+mod disconnects;
 mod entry;
 mod failure;
 mod keywords;
@@ -28,11 +29,15 @@ mod size;
 mod unsupported;
 mod variant;
 
+use std::collections::BTreeSet;
+
 use serde::Serialize;
 
 use crate::protocol::schema::Definitions;
+use crate::support::sort::IndexSort;
 use attribution::Attribution;
 use code::CodeEvidence;
+use disconnects::NodeEntry;
 use entry::LogEntry;
 use failure::{FoundFailure, Stage};
 use mention::{Mention, Vocabulary};
@@ -119,39 +124,72 @@ impl CountedClue {
     }
 }
 
+/// The different clues of a text.
+#[derive(Default)]
+struct ClueList {
+    found: Vec<CountedClue>,
+    omitted: usize,
+}
+
+impl ClueList {
+    fn add(&mut self, mut new: CountedClue) {
+        if new.clue.is_excess_size(&self.found) {
+            new.clue = Clue::MoreSizes;
+        }
+        if let Some(known) = self.found.iter_mut().find(|known| known.clue == new.clue) {
+            known.count += 1;
+            known.line = known.line.min(new.line);
+            if let (Clue::Code(known), Clue::Code(new)) = (&mut known.clue, new.clue) {
+                known.evidence = known.evidence.max(new.evidence);
+            }
+        } else if self.found.len() < MAX_CLUES {
+            self.found.push(new);
+        } else {
+            self.omitted += 1;
+        }
+    }
+}
+
 impl ErrorText {
     /// Reads a text, in linear time. Never panics.
     pub fn read(definitions: &Definitions, text: &str) -> ErrorText {
         let vocabulary = Vocabulary::new(definitions);
-        let mut found: Vec<CountedClue> = Vec::new();
-        let mut omitted = 0;
+        let mut list = ClueList::default();
         let mut first_failure = FirstFailure::default();
         let mut has_complaint = false;
-        for (line, text) in entry::split(text).filter(|(_, text)| !entry::is_python_frame(text)) {
+        let mut failed_connects = BTreeSet::new();
+        let mut bare_disconnects = Vec::new();
+        let entries = entry::split(text).filter(|(_, text)| !entry::is_python_frame(text));
+        for (number, (line, text)) in entries.enumerate() {
             let entry = LogEntry::new(text);
             has_complaint |= entry.complains;
             let clues = clues(&entry, &vocabulary);
-            first_failure.add(&entry, clues.iter().filter_map(Clue::stage).min());
-            for (position, mut clue) in clues.into_iter().enumerate() {
-                if clue.is_excess_size(&found) {
-                    clue = Clue::MoreSizes;
-                }
-                if let Some(known) = found.iter_mut().find(|known| known.clue == clue) {
-                    known.count += 1;
-                    if let (Clue::Code(known), Clue::Code(new)) = (&mut known.clue, clue) {
-                        known.evidence = known.evidence.max(new.evidence);
-                    }
-                } else if found.len() < MAX_CLUES {
-                    let is_wording =
-                        matches!(clue, Clue::Failure(_) | Clue::Unsupported(_) | Clue::Mention(_));
-                    let assumes_kafka =
-                        position == 0 && is_wording && entry.attribution() != Attribution::Kafka;
-                    found.push(CountedClue { clue, line, count: 1, assumes_kafka });
+            let stage = clues.iter().filter_map(Clue::stage).min();
+            first_failure.add(&entry, stage);
+            if matches!(stage, Some(Stage::Lookup | Stage::Connect)) {
+                failed_connects.extend(NodeEntry::of(&entry, number));
+            }
+            for (position, clue) in clues.into_iter().enumerate() {
+                let is_wording = matches!(clue, Clue::Failure(_) | Clue::Unsupported(_) | Clue::Mention(_));
+                let assumes_kafka = position == 0 && is_wording && entry.attribution() != Attribution::Kafka;
+                let counted = CountedClue { clue, line, count: 1, assumes_kafka };
+                if counted.clue.stage() == Some(Stage::Connection)
+                    && disconnects::is_bare(&entry)
+                    && let Some(place) = NodeEntry::of(&entry, number)
+                {
+                    bare_disconnects.push((place, counted));
                 } else {
-                    omitted += 1;
+                    list.add(counted);
                 }
             }
         }
+        for (place, counted) in bare_disconnects {
+            if !place.is_beside(&failed_connects) {
+                list.add(counted);
+            }
+        }
+        let ClueList { mut found, omitted } = list;
+        found.index_sort_by_key(|each| each.line);
         let next_step = first_failure.next_step(!found.is_empty());
         let explain = |each: &CountedClue| each.explain(definitions);
         ErrorText {

@@ -21,6 +21,8 @@ const PROSE: &str = "a already and are assignment authorization before but by ca
     nxdomain of offset offsets on or partition partitions protocol protocols rebalance rebalancing request required \
     response session since state subscribed that the timed timeout to type was when which while will with";
 
+const OWNERS_OF_IDS: [&str; 5] = ["client", "group", "transactional", "member", "instance"];
+
 /// The words before a host name, which can look like a partition: `lookup kafka-0`.
 const BEFORE_HOST: [&str; 9] = [
     "lookup",
@@ -41,7 +43,11 @@ pub(super) fn hide(text: &str) -> String {
     let mut copied = 0;
     let mut end = 0;
     let mut is_in_list = false;
-    while let Some(token) = Token::after(text, &lower_case, end) {
+    while let Some(mut token) = Token::after(text, &lower_case, end) {
+        // A name says nothing about the next word, even if it ends like a label, as `my-topic` does.
+        if copied == end {
+            token.before = "";
+        }
         let start = end + token.gap.len();
         let length = token.name_length(is_in_list);
         end = start + length.unwrap_or(token.text.len());
@@ -68,7 +74,7 @@ struct Token<'t> {
 enum Label {
     /// "Topic", "group" or "client id": even a plain word after it is a name.
     OfName,
-    /// "Client" or "JoinGroup": a plain word after it continues the sentence.
+    /// "Client", "JoinGroup" or "my-topic": a plain word after it continues the sentence.
     Vague,
 }
 
@@ -102,13 +108,13 @@ impl<'t> Token<'t> {
     fn label(&self) -> Option<Label> {
         let without = |suffix| Some(self.before.strip_suffix(suffix)?.trim_end_matches([' ', '.', '_', '-']));
         if let Some(owner) = without("id") {
-            let owners = ["client", "group", "transactional", "member", "instance"];
-            return owners.iter().any(|known| owner.ends_with(known)).then_some(Label::OfName);
+            return OWNERS_OF_IDS.iter().any(|known| owner.ends_with(known)).then_some(Label::OfName);
         }
         // Java prints a topic in a request as `MetadataRequestTopic(name='a')`.
         let noun =
             without("(name").or_else(|| without("name")).or_else(|| without("s")).unwrap_or(self.before);
         if let Some(start) = noun.strip_suffix("topic").or_else(|| noun.strip_suffix("group")) {
+            let start = start.strip_suffix(['-', '.']).unwrap_or(start);
             let is_word = !start.ends_with(|last: char| last.is_ascii_alphanumeric() || last == '_');
             return Some(if is_word { Label::OfName } else { Label::Vague });
         }
@@ -132,7 +138,8 @@ impl<'t> Token<'t> {
         // The value may be empty or a structure, so that this token is the next key.
         let is_key = self.after.starts_with(['=', '('])
             || (self.after.starts_with(QUOTES) && self.after.trim_start_matches(QUOTES).starts_with(':'));
-        is_field && !is_key && (label == Label::OfName || self.has_letter())
+        let is_code = || ErrorCode::find(self.text).is_some_and(|error| error.name == self.text);
+        is_field && !is_key && (label == Label::OfName || self.has_letter() && !is_code())
     }
 
     /// A client id can have any characters.
@@ -216,6 +223,7 @@ impl<'t> Token<'t> {
         (self.gap.ends_with('{') || self.gap == ", ")
             && ErrorCode::by_bare_name(&bare(&value[..length])).is_some()
             && !self.is_prose()
+            && !bare(self.text).strip_suffix("id").is_some_and(|owner| OWNERS_OF_IDS.contains(&owner))
     }
 
     /// `orders-0`. Most threads have such names too, which often include a client id.

@@ -80,6 +80,11 @@ impl FirstFailure {
             (Some(Stage::Lookup), address) => {
                 NextStep::test_name(self.name.or(address.map(|address| address.host)), port)
             }
+            (Some(Stage::Local | Stage::Librdkafka), _) => NextStep {
+                about: "The program raised this error itself. If the reason is still unclear, look for earlier errors \
+                        in its whole log:",
+                command: "kdissect errors - < application.log".to_owned(),
+            },
             // A proxy makes its own connections, which could hide the problem.
             (Some(stage), Some(address)) if stage > Stage::Connection => {
                 NextStep::proxy(&address).unwrap_or_else(|| NextStep::capture(port))

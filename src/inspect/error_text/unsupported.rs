@@ -91,7 +91,7 @@ impl Unsupported {
                     keywords::has(entry, "is not enabled") || keywords::has(entry, "disabled api");
                 is_disabled && versions.contains(version) && !is_removed
             }
-            None => !keywords::has(entry, "in range") && !keywords::has(entry, "non default"),
+            None => lacks_whole_api(entry),
         };
         let reason =
             if api == "JoinGroup" && matches!(mention.version, Some(0 | 1)) && !is_client_newer(entry) {
@@ -180,6 +180,26 @@ impl Unsupported {
             }
         }
     }
+}
+
+/// Whether an entry says that an API is not supported, and does not go on about versions in any wording.
+fn lacks_whole_api(entry: &LogEntry) -> bool {
+    const LONGEST_SEQUEL: usize = 12;
+    let is_denial = |at: &usize| {
+        matches!(
+            (entry.before(*at, 1), entry.word(*at)),
+            ("not", "support" | "enabled") | ("disabled", "api")
+        )
+    };
+    let Some(denial) = entry.prose().find(is_denial) else { return false };
+    let mut sequel = (denial..denial + LONGEST_SEQUEL).take_while(|at| {
+        entry.words.get(*at).is_some_and(|word| !word.is_in_frame) && !entry.gap(*at).contains('\n')
+    });
+    let is_about_versions = |at: usize| {
+        entry.words[at].starts_name && matches!(entry.word(at), "version" | "versions" | "range")
+            || entry.number(at).is_some() && entry.number(at + 1).is_some()
+    };
+    !sequel.any(is_about_versions)
 }
 
 /// Whether the client needs more than the broker has, in which case nothing was removed.

@@ -82,7 +82,7 @@ pub(super) fn uses_tls(entry: &LogEntry) -> bool {
 
 /// The id of the peer: `node 1` and `host:9092 (id: 1` in Java, `host:9092/1` in librdkafka, or `broker -1`
 /// in Sarama.
-fn node_id(entry: &LogEntry) -> Option<i64> {
+pub(super) fn node_id(entry: &LogEntry) -> Option<i64> {
     entry.prose().find_map(|at| {
         let id = entry.number(at)?;
         let is_id = match entry.before(at, 1) {
