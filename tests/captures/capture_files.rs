@@ -589,15 +589,13 @@ fn an_unreadable_file_does_not_change_the_order_of_the_others() {
 }
 
 /// Corrupted files do not cause a panic, and reading them byte by byte gives the same result.
-#[test]
-#[ignore = "slow"]
-fn random_files_do_not_panic() {
-    let mut random = fastrand::Rng::with_seed(common::seed());
+fn random_files_do_not_panic(sweep: &Sweep) {
+    let mut random = sweep.generator();
     let mut files = files(&packets());
     for compression in Compression::ALL {
         files.push(compress(&files[3], compression));
     }
-    for round in 0..1000 {
+    for round in sweep.of(0..1000) {
         let index = random.usize(..files.len());
         let mut file = files[index].clone();
         for _ in 0..random.usize(1..5) {
@@ -616,3 +614,4 @@ fn random_files_do_not_panic() {
         }
     }
 }
+sweep_tests!(random_files_do_not_panic);

@@ -144,8 +144,17 @@ fn poke(input: &[u8]) {
 }
 
 #[test]
+fn garbage_does_not_panic_in_a_sample() {
+    read_garbage(600);
+}
+
+#[test]
 #[ignore = "slow"]
 fn garbage_does_not_panic() {
+    read_garbage(6_000);
+}
+
+fn read_garbage(rounds: usize) {
     const SCRAPS: [&str; 58] = [
         "0",
         "1",
@@ -207,7 +216,7 @@ fn garbage_does_not_panic() {
         "...",
     ];
     let mut random = Random::new("garbage");
-    for _ in 0..6_000 {
+    for _ in 0..rounds {
         let length = random.below(24);
         let text: String = (0..length).map(|_| *random.pick(&SCRAPS)).collect();
         poke(text.as_bytes());

@@ -129,10 +129,19 @@ fn gaps_lose_only_the_frames_that_they_touch() {
 }
 
 #[test]
+fn random_bytes_do_not_panic_in_a_sample() {
+    frame_random_bytes(50);
+}
+
+#[test]
 #[ignore = "slow"]
 fn random_bytes_do_not_panic() {
+    frame_random_bytes(500);
+}
+
+fn frame_random_bytes(rounds: usize) {
     let mut rng = Rng::with_seed(seed());
-    for _ in 0..500 {
+    for _ in 0..rounds {
         let mut out = if rng.bool() { Recorder::requests() } else { Recorder::responses() };
         out.expected = if rng.u8(..) < 60 { Expected::Sizes } else { Expected::Messages };
         let limits =

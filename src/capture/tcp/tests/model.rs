@@ -172,10 +172,19 @@ fn check(rng: &mut Rng, conditions: Conditions) {
 }
 
 #[test]
+fn reassembly_matches_the_model_in_a_sample() {
+    compare_with_the_model(60);
+}
+
+#[test]
 #[ignore = "slow"]
 fn reassembly_matches_the_model() {
+    compare_with_the_model(600);
+}
+
+fn compare_with_the_model(rounds: usize) {
     let mut rng = Rng::with_seed(seed());
-    for _ in 0..600 {
+    for _ in 0..rounds {
         let conditions = Conditions {
             handshake: rng.u8(..) < 160,
             reordered: rng.bool(),
