@@ -37,9 +37,7 @@ impl<'v> FoldLabels<'v> {
 
     /// The label of a node.
     pub fn of(&self, node: usize) -> FoldLabel {
-        let is_element = self.view.tree.nodes[node].flags().contains(Flags::ELEMENT);
-        let key = if is_element { ElementKey::of(self.view, node) } else { None };
-        FoldLabel { key: key.map(|key| key.text).unwrap_or_default(), errors: self.errors_below(node) }
+        FoldLabel { key: key(self.view, node).unwrap_or_default(), errors: self.errors_below(node) }
     }
 
     fn errors_below(&self, node: usize) -> String {
@@ -68,4 +66,17 @@ impl<'v> FoldLabels<'v> {
         let name = tree.field_of(node).meaning.and_then(|meaning| meaning.name(code));
         name.map_or_else(|| format!("error {code}"), str::to_owned)
     }
+}
+
+/// The keys of the elements around a node, outermost first.
+pub fn keys_around(view: View<'_>, node: usize) -> Vec<String> {
+    let ancestors = (0..node).filter(|above| view.tree.end(*above) > node);
+    ancestors.filter_map(|ancestor| key(view, ancestor)).collect()
+}
+
+fn key(view: View<'_>, node: usize) -> Option<String> {
+    if !view.tree.nodes[node].flags().contains(Flags::ELEMENT) {
+        return None;
+    }
+    ElementKey::of(view, node).map(|key| key.text)
 }

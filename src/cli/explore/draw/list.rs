@@ -70,6 +70,8 @@ pub fn draw(frame: &mut Frame<'_>, area: Rect, explorer: &mut Explorer, palette:
     }
     if !is_complete {
         title.push_str(", reading…");
+    } else if explorer.list.is_filtering() {
+        title.push_str(", filtering…");
     }
     if !crate::cli::budget::get().incomplete().is_empty() {
         title.push_str(", INCOMPLETE (i)");
@@ -154,13 +156,14 @@ fn line(row: &Row, columns: &[Column], width: usize, palette: Palette) -> Line<'
         spans.extend([Span::raw(" "), Span::styled(padded(column, cell), style)]);
     }
     spans.reverse();
-    let details =
-        match row.error.as_ref().and_then(|name| Some((name, row.details.rsplit_once(name.as_str())?.0))) {
-            Some((name, before)) if used + before.len() + name.len() >= width => {
-                format!("{name}  {}", before.trim_end_matches(", "))
-            }
-            _ => row.details.clone(),
-        };
+    // The error moves to the front together with its place, or it would seem to be that of the first topic.
+    let error_start = row.error.as_ref().and_then(|name| row.details.rfind(name.as_str()));
+    let details = match error_start.map(|start| row.details.split_at(start)) {
+        Some((before, error)) if !before.is_empty() && used + row.details.len() > width => {
+            format!("{error}; {}", before.trim_end_matches(", "))
+        }
+        _ => row.details.clone(),
+    };
     let style = if row.is_bad { palette.style(Role::Diagnostic) } else { Style::new() };
     spans.push(Span::styled(details, style));
     Line::from(spans)

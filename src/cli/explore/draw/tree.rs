@@ -15,7 +15,7 @@ use kdissect::protocol::tree::Severity;
 use kdissect::questions::query::Search;
 use kdissect::render::View;
 use kdissect::render::message::emphasis::Emphasis;
-use kdissect::render::message::fold_label::{FoldLabel, FoldLabels};
+use kdissect::render::message::fold_label::{FoldLabel, FoldLabels, keys_around};
 use kdissect::render::message::tree::parts::Line as TreeLine;
 use kdissect::render::message::value_roles::{excerpt, value_spans};
 use kdissect::render::theme::Role;
@@ -26,7 +26,14 @@ const LEAST_DOC: usize = 12;
 /// Draws the lines of the object tree.
 pub fn draw(frame: &mut Frame<'_>, area: Rect, explorer: &mut Explorer, palette: Palette) {
     let packet = explorer.opened.as_ref().and_then(|opened| explorer.list.packet(opened.index));
-    let title = packet.map_or_else(|| "fields".to_owned(), |packet| format!("fields, {packet}"));
+    let mut title = packet.map_or_else(|| "fields".to_owned(), |packet| format!("fields, {packet}"));
+    // The topic of a field can be hundreds of lines above it.
+    if let Some(opened) = &explorer.opened
+        && let Some(node) = opened.node()
+        && let keys @ [_, ..] = &keys_around(explorer.opener.view(opened), node)[..]
+    {
+        title += &format!(", in {}", keys.join(" "));
+    }
     let inside = begin(frame, area, Pane::Tree, title, explorer, palette);
     if let Some((_, reason)) = &explorer.unreadable {
         let text = format!("cannot read the message: {}", kdissect::support::escape::line(reason));

@@ -95,7 +95,9 @@ fn sorting_shows_its_column_and_keeps_to_the_budget() {
 #[test]
 fn a_folded_element_shows_its_key_and_its_errors() {
     let mut explorer = explorer(ERRORS);
-    let screen = explorer.press("fnumber == 32<enter><left><left>", WIDE);
+    let screen = explorer.press("fnumber == 32<enter>", NARROW);
+    assert!(screen.contains(", in \"countries\" partition 0 ─"), "{screen}");
+    let screen = explorer.press("<left><left>", WIDE);
     assert!(screen.contains("[0] = partition 0 MESSAGE_TOO_LARGE"), "{screen}");
     let screen = explorer.press("<left><left><left><left>", WIDE);
     assert!(screen.contains("[0] = \"countries\" MESSAGE_TOO_LARGE"), "{screen}");

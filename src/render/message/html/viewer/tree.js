@@ -86,7 +86,9 @@ class Tree {
       return made;
     }
     const { key = "", errors = "" } = (this.folded.has(index) && message.labels.get(index)) || {};
-    text.append(element("span.field", {}, element(`code.name.${message.region(index)}`, {}, message.name(index)),
+    // The type only repeats the name of an element, and the key needs the room.
+    const name = key ? message.name(index).split(" ")[0] : message.name(index);
+    text.append(element("span.field", {}, element(`code.name.${message.region(index)}`, {}, name),
       value && " ", value && element("code.value", {}, `= ${key || value}`),
       errors && " ", errors && element("code.error", {}, errors), " ", element("code.location", {}, message.location(index))));
     if (message.doc(index)) text.append(" ", element("span.doc", {}, message.doc(index)));
