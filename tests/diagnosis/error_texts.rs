@@ -40,6 +40,7 @@ const UNRELATED: &[&str] = &[
     "kafka.common.errors.SerializationException: no Avro\nCaused by: java.net.UnknownHostException: schemas",
     "KafkaError{code=_VALUE_SERIALIZATION,str=[Errno 111] Connection refused}",
     "kafka producer: Schema Registry: connect ECONNREFUSED 192.0.2.1:443",
+    "kafka.connect.errors.DataException: Failed to serialize data\nCaused by: Connection refused",
     "ERROR smtp: SSL handshake failed",
     "kafka.common.errors.SerializationException: connection refused\n\tat kafka.schemaregistry.client.A.b(A.java:1)",
     "java.net.UnknownHostException: db, in the Postgres driver",
@@ -129,6 +130,7 @@ fn unrelated_lines_are_not_explained() {
 #[test]
 fn errors_that_resemble_unrelated_lines_are_explained() {
     for (line, title) in [
+        ("serialization-worker | kafka: connection refused", "The connection was refused"),
         ("Broker: Group rebalance in progress", "REBALANCE_IN_PROGRESS"),
         ("kafka server: a rebalance of this group is in progress", "REBALANCE_IN_PROGRESS"),
         ("kafka: {\"error\":\"INVALID_REQUEST\"}", "INVALID_REQUEST"),
@@ -501,6 +503,7 @@ fn renaming_the_client_topic_or_group_changes_no_explanation() {
 #[test]
 fn a_disconnect_beside_a_failed_connect_is_the_same_event() {
     let failed = "[Producer clientId=a] Connection to node -2 (b/192.0.2.1:9092) could not be established";
+    assert_eq!(titles(&format!("{failed}\n[Producer clientId=b] Node -2 disconnected.")).len(), 2);
     for (disconnect, lines_between, count) in [
         ("Node -2 disconnected.", 0, 1),
         ("Bootstrap broker b:9092 (id: -2 rack: null) disconnected", 3, 1),
@@ -540,6 +543,18 @@ fn a_detail_overrides_the_usual_explanation() {
             "both sides",
             "Find the client",
         ),
+        (
+            "kafka: UNSUPPORTED_VERSION for ApiVersionsRequest",
+            "Disconnecting",
+            "normal negotiation",
+            "gave up",
+        ),
+        (
+            "SSL handshake failed",
+            "(channelId=192.0.2.1:9093-192.0.2.2:50000-3)",
+            "both sides",
+            "Find the client",
+        ),
         ("FENCED_MEMBER_EPOCH", "a greater member epoch", "is older", "is greater"),
         ("9000 bytes when serialized, larger than", "buffer.memory", "max.request.size", "buffer.memory"),
         (&format!("Invalid receive, size {large}"), "524288", "socket.request.max.bytes", "uses SASL"),
@@ -557,6 +572,11 @@ fn a_detail_overrides_the_usual_explanation() {
 fn an_unsupported_api_has_its_reason() {
     for (text, first_title, part) in [
         ("the node does not support METADATA", "The listener does not serve Metadata", "KRaft controller"),
+        (
+            r#"{"a":"node does not support METADATA","b":"2026-01-05"}"#,
+            "The listener does not",
+            "KRaft controller",
+        ),
         ("the node does not support VOTE", "The listener does not serve Vote", "a broker's listener"),
         ("api key VOTE with version 0 is not enabled", "The listener does not serve Vote", "do not know"),
         ("api key PRODUCE with version 2 is not enabled", "One side does not", "removed in Kafka 4.0"),
@@ -598,6 +618,7 @@ fn the_next_step_fits_the_earliest_stage_and_has_the_port() {
         ("Connection to node -1 (b/192.0.2.1:6667) could not be established", "tcp port 6667"),
         ("aiokafka: Connect call failed ('192.0.2.1', 443)", "tcp port 443"),
         ("b:9092/1: 9000 bytes when serialized, larger than the limit", "application.log"),
+        ("Local: Bad message format", "tcp port 9092"),
         ("Local: Invalid argument", "application.log"),
         ("Local: Queue full\nkafka: connection refused", "tcp port 9092"),
         ("bootstrap.servers = [b:19094]\nNOT_COORDINATOR", "tcp port 19094"),

@@ -37,8 +37,11 @@ const SERVICES_OF_CLIENTS: Signs = Signs {
         "registering|retrieving * schema",
         "serialization|deserialization exception & schemaregistry client",
         // A serializer never connects to a broker.
-        "serialization|deserialization|serializing|deserializing & refused|econnrefused|enotfound|pkix",
-        "serialization|deserialization|serializing|deserializing & net connect|unknown|socket|no|ssl * exception",
+        "serialization|deserialization exception|error & refused|econnrefused|enotfound|pkix",
+        "serialization|deserialization exception|error & net connect|unknown|socket|no|ssl * exception",
+        "to|error|key|value serialize|deserialize|serializing|deserializing|serialization|deserialization & \
+         refused|econnrefused|enotfound|pkix",
+        "to serialize|deserialize & net connect|unknown|socket|no|ssl * exception",
         "oidc|jwks",
         "token endpoint",
     ],

@@ -116,7 +116,7 @@ impl FoundFailure {
     }
 
     pub fn stage(self) -> Stage {
-        self.failure.stage
+        self.variant.and_then(|variant| variant.stage).unwrap_or(self.failure.stage)
     }
 
     pub fn replaces(self, code: &FoundCode) -> bool {

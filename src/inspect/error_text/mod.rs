@@ -166,8 +166,8 @@ impl ErrorText {
             let clues = clues(&entry, &vocabulary);
             let stage = clues.iter().filter_map(Clue::stage).min();
             first_failure.add(&entry, stage);
-            if matches!(stage, Some(Stage::Lookup | Stage::Connect)) {
-                failed_connects.extend(NodeEntry::of(&entry, number));
+            if stage.is_some_and(|stage| disconnects::is_failed_connect(&entry, stage)) {
+                failed_connects.extend(NodeEntry::of(&entry, text, number));
             }
             for (position, clue) in clues.into_iter().enumerate() {
                 let is_wording = matches!(clue, Clue::Failure(_) | Clue::Unsupported(_) | Clue::Mention(_));
@@ -175,7 +175,7 @@ impl ErrorText {
                 let counted = CountedClue { clue, line, count: 1, assumes_kafka };
                 if counted.clue.stage() == Some(Stage::Connection)
                     && disconnects::is_bare(&entry)
-                    && let Some(place) = NodeEntry::of(&entry, number)
+                    && let Some(place) = NodeEntry::of(&entry, text, number)
                 {
                     bare_disconnects.push((place, counted));
                 } else {

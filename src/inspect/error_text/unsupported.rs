@@ -184,6 +184,8 @@ impl Unsupported {
 
 /// Whether an entry says that an API is not supported, and does not go on about versions in any wording.
 fn lacks_whole_api(entry: &LogEntry) -> bool {
+    /// The end of a line, or of a string in JSON.
+    const ENDS: [&str; 3] = ["\n", "\",", "\"}"];
     const LONGEST_SEQUEL: usize = 12;
     let is_denial = |at: &usize| {
         matches!(
@@ -193,7 +195,8 @@ fn lacks_whole_api(entry: &LogEntry) -> bool {
     };
     let Some(denial) = entry.prose().find(is_denial) else { return false };
     let mut sequel = (denial..denial + LONGEST_SEQUEL).take_while(|at| {
-        entry.words.get(*at).is_some_and(|word| !word.is_in_frame) && !entry.gap(*at).contains('\n')
+        entry.words.get(*at).is_some_and(|word| !word.is_in_frame)
+            && !ENDS.iter().any(|end| entry.gap(*at).contains(end))
     });
     let is_about_versions = |at: usize| {
         entry.words[at].starts_name && matches!(entry.word(at), "version" | "versions" | "range")

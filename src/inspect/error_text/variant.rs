@@ -4,6 +4,7 @@
 use serde::Deserialize;
 
 use super::entry::LogEntry;
+use super::failure::Stage;
 use super::{ClueExplanation, keywords};
 
 /// The conditions of a detail, and the texts that it replaces.
@@ -14,6 +15,8 @@ pub(super) struct Variant {
     /// If not empty, one of these patterns is needed. It may be in a stack frame.
     #[serde(default)]
     pub with: Vec<String>,
+    /// The stage of a failure, if it is not the usual one.
+    pub stage: Option<Stage>,
     about: Option<String>,
     likely_cause: Option<String>,
     action: Option<String>,
@@ -31,6 +34,8 @@ enum Circumstance {
     Bootstrap,
     /// The connection ended too soon to have been idle.
     Brief,
+    /// A broker logged it about a connection that it had accepted.
+    Accepted,
 }
 
 impl Variant {
@@ -61,6 +66,11 @@ impl Circumstance {
                 Some(id) => id < 0,
                 None => keywords::has(entry, "bootstrap|seed"),
             },
+            // A client names a channel by its node, and a broker by the addresses of both ends.
+            Circumstance::Accepted => {
+                let is_address = |at| follows_channel_id(entry, at) && matches!(entry.gap(at + 1), "." | ":");
+                keywords::has(entry, "socket server") || entry.prose().any(is_address)
+            }
             Circumstance::Brief => {
                 const SHORTEST_IDLE_TIMEOUT_MS: i64 = 5000;
                 // librdkafka writes "after 179ms".
@@ -80,7 +90,11 @@ pub(super) fn uses_tls(entry: &LogEntry) -> bool {
         || SETTINGS.iter().any(|pattern| keywords::has(entry, pattern))
 }
 
-/// The id of the peer: `node 1` and `host:9092 (id: 1` in Java, `host:9092/1` in librdkafka, or `broker -1`
+fn follows_channel_id(entry: &LogEntry, at: usize) -> bool {
+    (entry.before(at, 2), entry.before(at, 1)) == ("channel", "id")
+}
+
+/// The id of the peer: `node 1`, `(channelId=1)` and `host:9092 (id: 1` in Java, `host:9092/1` in librdkafka, or `broker -1`
 /// in Sarama.
 pub(super) fn node_id(entry: &LogEntry) -> Option<i64> {
     entry.prose().find_map(|at| {
@@ -88,7 +102,10 @@ pub(super) fn node_id(entry: &LogEntry) -> Option<i64> {
         let is_id = match entry.before(at, 1) {
             "node" => matches!(entry.gap(at), " " | " -"),
             "broker" => id < 0,
-            "id" => entry.gap(at - 1) == " (",
+            "id" => {
+                entry.gap(at - 1) == " ("
+                    || follows_channel_id(entry, at) && entry.gap(at + 1).starts_with(')')
+            }
             _ => at > 0 && entry.gap(at) == "/" && entry.gap(at - 1) == ":" && entry.number(at - 1).is_some(),
         };
         is_id.then_some(id)
