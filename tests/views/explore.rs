@@ -50,6 +50,8 @@ fn a_capture_on_standard_input() {
     terminal.press("f\x15--topic nobody\r");
     terminal.wait_for("no message matches the filter");
     terminal.press("f\x15\r");
+    terminal.wait_for(" of 142");
+    terminal.press("g");
     terminal.wait_for("message 1 of 142");
     // A click on the third row.
     terminal.press("\x1b[<0;10;5M");

@@ -1,5 +1,7 @@
 //! The keys that set the filter, and the text that shows it.
 
+use super::entry::Form;
+use super::list::LOGS_ARE_NOT_SEARCHED;
 use super::opened::Opened;
 use super::prompt::{Purpose, is_expression, parse_filter};
 use super::state::Explorer;
@@ -39,6 +41,12 @@ fn option(long: &str, value: Option<&str>) -> String {
 }
 
 impl Explorer {
+    /// Opens the prompt with the active filter, or with the text whose mistake is to be corrected.
+    pub(super) fn edit_filter(&mut self) {
+        let text = self.rejected_filter.take().unwrap_or_else(|| self.list.filter_text.typed.clone());
+        self.prompt(Purpose::Filter, text);
+    }
+
     /// Replaces the filter with one as it is typed in the prompt.
     pub(super) fn apply_filter(&mut self, typed: &str) {
         let typed = typed.trim();
@@ -46,6 +54,7 @@ impl Explorer {
             Ok(parsed) => parsed,
             Err(Error(reason)) => {
                 self.status = reason;
+                self.rejected_filter = Some(typed.to_owned());
                 return;
             }
         };
@@ -56,6 +65,7 @@ impl Explorer {
         } else {
             format!("--{typed}")
         };
+        self.rejected_filter = None;
         self.search = None;
         self.list.set_filter(filter, first, FilterText { typed: typed.to_owned(), options });
     }
@@ -80,8 +90,10 @@ impl Explorer {
         self.open();
         let Some(opened) = self.opened.take() else { return };
         let expression = self.expression(&opened);
+        let is_of_log = matches!(opened.entry.form, Form::Part { .. });
         self.opened = Some(opened);
         let reason = match expression {
+            _ if is_of_log => LOGS_ARE_NOT_SEARCHED,
             Ok(text) => return self.prompt(Purpose::Filter, text),
             Err(NoCondition::Secret) => "a secret never becomes a filter",
             Err(NoCondition::TooLong) => {
@@ -99,14 +111,28 @@ impl Explorer {
         let fields = ElementKey::of(view, node).map_or_else(|| vec![node], |key| key.fields);
         let mut conditions = Vec::new();
         for field in fields {
-            let path = view.explainer().path(field);
-            let proposals = conditions_for(view.tree, view.data(), &opened.names, field, &path)?;
-            let matching = proposals.into_iter().find(|text| {
-                parse_filter(text, self.catalogue)
-                    .is_ok_and(|(filter, _)| self.list.would_match(filter, opened.index))
-            });
-            conditions.push(matching.ok_or(NoCondition::NotComparable)?);
+            conditions.push(self.condition(opened, field)?);
+        }
+        // Most topics have a partition with this number.
+        if matches!(&conditions[..], [only] if only.starts_with("partition == ")) {
+            let around = (0..node).rev().filter(|above| view.tree.end(*above) > node);
+            let keys = around.filter_map(|element| ElementKey::of(view, element)).flat_map(|key| key.fields);
+            let mut of_keys = keys.filter_map(|field| self.condition(opened, field).ok());
+            if let Some(topic) = of_keys.find(|condition| condition.starts_with("topic == ")) {
+                conditions.insert(0, topic);
+            }
         }
         Ok(conditions.join(" && "))
+    }
+
+    fn condition(&mut self, opened: &Opened, field: usize) -> Result<String, NoCondition> {
+        let view = self.opener.view(opened);
+        let path = view.explainer().path(field);
+        let proposals = conditions_for(view.tree, view.data(), &opened.names, field, &path)?;
+        let matching = proposals.into_iter().find(|text| {
+            parse_filter(text, self.catalogue)
+                .is_ok_and(|(filter, _)| self.list.would_match(filter, opened.index))
+        });
+        matching.ok_or(NoCondition::NotComparable)
     }
 }

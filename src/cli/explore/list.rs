@@ -27,6 +27,10 @@ const STEP: usize = 256;
 /// The same if each message is decoded.
 const FIELDS_STEP: usize = 1;
 
+/// Filters do not see the fields of log files.
+pub const LOGS_ARE_NOT_SEARCHED: &str =
+    "records of log files are not searched here; use kdissect list --where";
+
 /// The messages that are shown.
 pub struct List {
     shared: Shared,
@@ -51,6 +55,8 @@ pub struct List {
     pub selected: usize,
     /// The index of the message to select as soon as the filter has been applied to it.
     wanted: Option<usize>,
+    /// The message that was selected when the filter was set. It is selected again after a filter without matches.
+    last_selected: Option<usize>,
     ranking: Ranking,
     /// The number of messages whose ranks fit into the memory budget.
     pub max_sorted: usize,
@@ -90,6 +96,7 @@ impl List {
             is_filtering: false,
             selected,
             wanted,
+            last_selected: None,
             filter_text: FilterText::default(),
             ranking: Ranking::default(),
             max_sorted: budget::get().limit(Share::Tables) / RANK_MEMORY,
@@ -98,7 +105,8 @@ impl List {
 
     /// Shows only messages that match a filter, and at most `first`.
     pub fn set_filter(&mut self, mut filter: Filter, first: Option<u64>, text: FilterText) {
-        self.wanted = self.index_at(self.selected);
+        self.last_selected = self.wanted.or(self.index_at(self.selected)).or(self.last_selected);
+        self.wanted = self.last_selected;
         self.filter_text = text;
         self.ranking = Ranking::new(self.ranking.key);
         self.first = first.map_or(usize::MAX, |first| first as usize);
@@ -187,7 +195,7 @@ impl List {
         }
         let mut lines = vec!["no message matches the filter".to_owned()];
         if self.fields.is_some() && self.shared.lock().files.iter().any(|file| file.log.is_some()) {
-            lines.push("records of log files are not searched here; use kdissect list --where".to_owned());
+            lines.push(LOGS_ARE_NOT_SEARCHED.to_owned());
         }
         lines.extend([&self.filter].into_iter().chain(&self.fields).flat_map(Sieve::notes));
         lines

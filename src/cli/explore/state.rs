@@ -79,6 +79,8 @@ pub struct Explorer {
     pub(super) grep: Option<kdissect::questions::query::Search>,
     /// The search, until it ends.
     pub search: Option<Search>,
+    /// The last text of a filter, if it had a mistake.
+    pub(super) rejected_filter: Option<String>,
     /// The selected byte, if it was selected in the bytes pane.
     pub byte: Option<u32>,
     /// The number of bytes in a row.
@@ -112,6 +114,7 @@ impl Explorer {
             searched: String::new(),
             grep: None,
             search: None,
+            rejected_filter: None,
             byte: None,
             columns: 16,
             visible: [Visible::default(); 4],
@@ -216,7 +219,7 @@ impl Explorer {
             KeyCode::Char('?') | KeyCode::F(1) => self.mode = Mode::Help,
             KeyCode::Char('i') => self.mode = Mode::Notes,
             KeyCode::Char('/') => self.prompt(Purpose::Search, String::new()),
-            KeyCode::Char('f') => self.prompt(Purpose::Filter, self.list.filter_text.typed.clone()),
+            KeyCode::Char('f') => self.edit_filter(),
             KeyCode::Char('=') => self.filter_by_field(),
             KeyCode::Char('c') => self.filter_by_connection(),
             KeyCode::Char('e') => self.toggle_filter("--errors"),

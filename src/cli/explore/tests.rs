@@ -134,9 +134,9 @@ fn requests_and_responses_of_a_capture() {
     assert!(screen.contains("column 8: unknown field partiton"), "{screen}");
     let screen = explorer.press("f<clear>--topic nobody<enter>", WIDE);
     assert!(screen.contains("no message matches the filter"), "{screen}");
-    // Without a filter, all messages are back.
+    // Without a filter, all messages are back, and so is the last selection.
     let screen = explorer.press("f<clear><enter>", WIDE);
-    assert!(screen.contains(&format!("message 1 of {all}")), "{screen}");
+    assert!(screen.contains(&format!("message 52 of {all}")), "{screen}");
 }
 
 #[test]

@@ -40,6 +40,10 @@ pub fn conditions_for(
     index: usize,
     path: &str,
 ) -> Result<Vec<String>, NoCondition> {
+    // A header and its key stand for the header's value, which expressions reach by that key.
+    let is_key = |key: &usize| tree.nodes[*key].is_builtin(builtin::HEADER_KEY);
+    let key = (index..tree.end(index)).take(2).find(is_key);
+    let index = key.map(|key| tree.end(key)).filter(|value| *value < tree.nodes.len()).unwrap_or(index);
     let values = literals(tree, data, topics, index)?;
     let names = names(tree, data, index, path);
     Ok(names.iter().flat_map(|name| values.iter().map(move |value| format!("{name} == {value}"))).collect())
@@ -71,6 +75,7 @@ fn property(tree: &Tree, data: Data<'_>, index: usize) -> Option<String> {
         (builtin::KEY, "record.key"),
         (builtin::VALUE, "record.value"),
         (builtin::COMPRESSION, "batch.compression"),
+        (builtin::PRODUCER_ID, "batch.producer_id"),
     ];
     if let Some((_, name)) = built_in.into_iter().find(|(field, _)| node.is_builtin(*field)) {
         return Some(name.to_owned());

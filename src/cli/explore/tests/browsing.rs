@@ -120,15 +120,37 @@ fn the_active_filter_is_visible_and_can_be_edited() {
 }
 
 #[test]
+fn a_failed_filter_loses_neither_the_selection_nor_its_text() {
+    let mut explorer = explorer(ERRORS);
+    explorer.press("s<home>", NARROW);
+    let slowest = explorer.selected();
+    explorer.press("fsize == 1<enter>f<clear><enter>", NARROW);
+    assert_eq!(explorer.selected(), slowest);
+    assert!(explorer.press("fsise == 1<enter>f", NARROW).contains("filter: sise == 1"));
+    assert!(!explorer.press("<esc>f", NARROW).contains("sise"));
+}
+
+#[test]
+fn a_header_goes_by_its_key() {
+    let mut offers = explorer("produce_request_v11.bin").offers();
+    offers.retain(|offer| offer.contains("headers."));
+    assert!(
+        offers.len() >= 3 && offers.iter().all(|offer| offer.starts_with("record.headers.\"")),
+        "{offers:#?}"
+    );
+}
+
+#[test]
 fn fields_become_expressions() {
     let offers = explorer("fetch_response_v11_records.bin").offers();
     for expected in [
         "size_field == 491",
         "correlation_id == 102",
         "topic == \"orders\"",
-        "partition == 0",
+        "topic == \"orders\" && partition == 0",
         "Responses.Partitions.HighWatermark == 46",
-        "Responses.Partitions.Records.producerId == 4000",
+        "Responses.Partitions.Records.baseSequence == 12",
+        "batch.producer_id == 4000",
         "batch.compression == none",
         "record.key == \"order-1\"",
         "record.value == null",
