@@ -74,7 +74,7 @@ def main(program: Path) -> None:
         # All recordings in one command would come near the 32,767 characters that Windows allows.
         parts = [Path(folder, f"{number}.pcapng") for number in range(len(by_directory))]
         for part, captures in zip(parts, by_directory.values()):
-            run(program, ["cut", "-o", part, *captures])
+            run(program, ["cut", "-o", part, *workload.with_secrets(captures)])
         run(program, ["cut", "-o", merged, *parts])
         commands += workload.main_commands([merged])
         for packed in workload.REPOSITORY.glob("tests/kafka/logs/recorded/*.log.gz"):

@@ -4,6 +4,7 @@ from pathlib import Path
 
 REPOSITORY = Path(__file__).resolve().parents[2]
 SAMPLES = REPOSITORY / "samples"
+INCIDENTS = REPOSITORY / "tests/kafka/incidents"
 # With a key, `scrub` gives the same names in each run.
 SCRUB_KEY = REPOSITORY / "tests/compatibility/stored/scrub.key"
 TABLES = (
@@ -21,10 +22,12 @@ def recordings() -> list[Path]:
 
 
 def with_secrets(captures: list[Path]) -> Command:
-    """The arguments that read captures, with the key logs beside them."""
+    """The arguments that read captures, with their key logs. Those of incidents have a directory of their own."""
     arguments: Command = []
     for capture in captures:
         key_log = capture.with_name(capture.name.split(".pcap")[0] + ".keys")
+        if key_log.is_relative_to(INCIDENTS / "captures"):
+            key_log = INCIDENTS / "keylogs" / key_log.relative_to(INCIDENTS / "captures")
         if key_log.exists():
             arguments += ["--keylog", key_log]
     return [*arguments, *captures]
