@@ -88,12 +88,14 @@ impl Explorer {
     /// Opens the prompt with an expression for the selected field.
     pub(super) fn filter_by_field(&mut self) {
         self.open();
+        if self.opened.as_ref().is_some_and(|opened| matches!(opened.entry.form, Form::Part { .. })) {
+            self.status = LOGS_ARE_NOT_SEARCHED.to_owned();
+            return;
+        }
         let Some(opened) = self.opened.take() else { return };
         let expression = self.expression(&opened);
-        let is_of_log = matches!(opened.entry.form, Form::Part { .. });
         self.opened = Some(opened);
         let reason = match expression {
-            _ if is_of_log => LOGS_ARE_NOT_SEARCHED,
             Ok(text) => return self.prompt(Purpose::Filter, text),
             Err(NoCondition::Secret) => "a secret never becomes a filter",
             Err(NoCondition::TooLong) => {
@@ -115,7 +117,7 @@ impl Explorer {
         }
         // Most topics have a partition with this number.
         if matches!(&conditions[..], [only] if only.starts_with("partition == ")) {
-            let around = (0..node).rev().filter(|above| view.tree.end(*above) > node);
+            let around = view.tree.ancestors(node);
             let keys = around.filter_map(|element| ElementKey::of(view, element)).flat_map(|key| key.fields);
             let mut of_keys = keys.filter_map(|field| self.condition(opened, field).ok());
             if let Some(topic) = of_keys.find(|condition| condition.starts_with("topic == ")) {

@@ -357,7 +357,7 @@ impl Opened {
             self.folded.insert(node);
             return self.arrange();
         }
-        let parent = (self.first..node).rev().find(|above| self.tree.end(*above) > node);
+        let parent = self.tree.ancestors(node).next().filter(|parent| *parent >= self.first);
         if let Some(parent) = parent {
             self.select(parent);
         }

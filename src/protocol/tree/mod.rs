@@ -319,6 +319,12 @@ impl Tree {
         })
     }
 
+    /// Returns the nodes around the node at `index`, innermost first. Nodes have no links to their parents, so this
+    /// scans all earlier nodes.
+    pub fn ancestors(&self, index: usize) -> impl DoubleEndedIterator<Item = usize> {
+        (0..index).rev().filter(move |above| self.end(*above) > index)
+    }
+
     /// Whether the node at `index` covers bytes that none of its children covers.
     pub fn is_leaf(&self, index: usize) -> bool {
         self.nodes[index].kind().covers_bytes() && self.parts(index).next().is_none()

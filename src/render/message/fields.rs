@@ -67,7 +67,7 @@ pub fn for_each_row<E>(
 /// The node after the subtree of the parent of a node.
 fn parent_end(view: View<'_>, node: usize) -> usize {
     let tree = view.tree;
-    let parent = (0..node).rev().find(|parent| tree.end(*parent) > node);
+    let parent = tree.ancestors(node).next();
     parent.map_or(tree.nodes.len(), |parent| tree.end(parent))
 }
 

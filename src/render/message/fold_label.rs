@@ -70,8 +70,7 @@ impl<'v> FoldLabels<'v> {
 
 /// The keys of the elements around a node, outermost first.
 pub fn keys_around(view: View<'_>, node: usize) -> Vec<String> {
-    let ancestors = (0..node).filter(|above| view.tree.end(*above) > node);
-    ancestors.filter_map(|ancestor| key(view, ancestor)).collect()
+    view.tree.ancestors(node).rev().filter_map(|ancestor| key(view, ancestor)).collect()
 }
 
 fn key(view: View<'_>, node: usize) -> Option<String> {

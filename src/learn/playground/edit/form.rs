@@ -158,7 +158,7 @@ pub fn step_of<'t>(tree: &'t Tree, node: &Node) -> Option<(&'t Layout, &'t Step)
 }
 
 pub fn parent_of(tree: &Tree, index: usize) -> Option<usize> {
-    (0..index).rfind(|before| tree.end(*before) > index)
+    tree.ancestors(index).next()
 }
 
 /// The child of the node at `index` that is a builtin field.
