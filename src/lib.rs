@@ -112,7 +112,7 @@ pub mod network;
 #[doc(hidden)]
 pub mod protocol;
 #[doc(hidden)]
-pub mod questions;
+pub mod query;
 #[doc(hidden)]
 pub mod render;
 #[doc(hidden)]
@@ -134,7 +134,7 @@ pub use {
     protocol::encode::message::EncodeError,
     protocol::schema::{Direction, SchemaError},
     protocol::tree::Severity,
-    questions::reader::{Connection, Outcome, Reader},
+    query::reader::{Connection, Outcome, Reader},
     support::budget::Incomplete,
 };
 

@@ -8,7 +8,7 @@ use super::rows::Counts;
 use super::{Row, Table, TableKind};
 use crate::protocol::layout::Catalogue;
 use crate::protocol::schema::spelling::bare;
-use crate::questions::query::Column;
+use crate::query::expression::Column;
 use crate::support::sort::IndexSort;
 
 /// The tables of `kdissect stats`.

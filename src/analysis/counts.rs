@@ -43,8 +43,8 @@ use super::events::{Event, Sent};
 use super::ledger::{Ledger, LedgerEntry, Recount};
 use super::{Table, TableChoice, TableKind};
 use crate::protocol::layout::Catalogue;
-use crate::questions::Filter;
-use crate::questions::query::Row;
+use crate::query::Filter;
+use crate::query::expression::Row;
 use crate::support::budget::Budget;
 
 /// Collects one table.

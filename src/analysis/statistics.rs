@@ -11,8 +11,8 @@ use super::timeline::{OverTime, Timeline};
 use super::{Table, TableChoice, TableKind, Tables};
 use crate::capture::{CaptureNote, Message, Note, SessionSink, Sink, TopicNames};
 use crate::protocol::layout::Catalogue;
-use crate::questions::Filter;
-use crate::questions::query::Basis;
+use crate::query::Filter;
+use crate::query::expression::Basis;
 use crate::support::budget::Budget;
 use crate::support::escape;
 

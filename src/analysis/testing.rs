@@ -16,7 +16,7 @@ use crate::protocol::layout::value::{Struct, Value};
 use crate::protocol::layout::{Catalogue, Layout};
 use crate::protocol::schema::Direction;
 use crate::protocol::tree::{Limits, Tree};
-use crate::questions::Filter;
+use crate::query::Filter;
 use crate::support::budget::Budget;
 
 /// The embedded definitions.

@@ -7,7 +7,7 @@ use crate::analysis::render::findings::WORDING;
 use crate::analysis::{Statistics, TableChoice, TableKind};
 use crate::capture::Note;
 use crate::capture::reader::CaptureInput;
-use crate::questions::reader::Reader;
+use crate::query::reader::Reader;
 
 impl<'d> Reader<'d> {
     /// Reads captures and returns what `kdissect check` finds in them, causes first. `on_note` receives the notes

@@ -4,7 +4,7 @@ use super::message::Message;
 use crate::analysis::findings::{Check, Severity};
 use crate::analysis::render::findings::WORDING;
 use crate::input::frames::Identified;
-use crate::questions::Filter;
+use crate::query::Filter;
 use crate::support::budget::Budget;
 
 impl Message {

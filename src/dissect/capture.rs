@@ -13,7 +13,7 @@ use super::reader::Collector;
 use crate::capture::Note;
 use crate::capture::file::Merged;
 use crate::capture::reader::{Item, Items, Other};
-use crate::questions::reader::{Reader, Reading};
+use crate::query::reader::{Reader, Reading};
 
 /// The messages of a packet capture (pcap or pcapng, optionally compressed) in chronological order. Responses
 /// are matched with their requests.

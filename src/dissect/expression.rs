@@ -1,8 +1,8 @@
 //! Expressions that select messages.
 
 use super::{Definitions, Error, Result};
-use crate::questions::query::Query;
-use crate::questions::reader::Reader;
+use crate::query::expression::Query;
+use crate::query::reader::Reader;
 
 /// A condition for messages or records, as the program takes it with `--where`. See [`Reader`] for an example.
 #[derive(Clone, Debug)]

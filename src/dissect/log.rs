@@ -10,7 +10,7 @@ use crate::capture::TopicNames;
 use crate::input::log::{EntryFacts, LogFile, LogFileKind, PartKind, Segment};
 use crate::protocol::decode::{Decoder, Frame};
 use crate::protocol::tree::Tree;
-use crate::questions::query::{Context, LoggedBatch};
+use crate::query::expression::{Context, LoggedBatch};
 use crate::render::log::text::HEADING;
 use crate::support::budget::Budget;
 

@@ -8,7 +8,7 @@ use std::time::Duration;
 use super::{CapturedMessage, Definitions, Message};
 use crate::capture::{self, Note, Sink, TopicNames};
 use crate::inspect::matching::repair::Circumstances;
-use crate::questions::reader::Reader;
+use crate::query::reader::Reader;
 
 impl<'d> Reader<'d> {
     /// Creates a reader for all messages, with these definitions and their schemas for records.

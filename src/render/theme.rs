@@ -7,7 +7,7 @@ use owo_colors::Style;
 use super::message::region::Region;
 use super::message::value_roles::value_spans;
 use super::{View, fit};
-use crate::questions::query::Search;
+use crate::query::expression::Search;
 use crate::support::escape;
 
 pub use looks::Look;

@@ -16,7 +16,7 @@ use kdissect::protocol::decode::Decoder;
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::schema::Direction;
 use kdissect::protocol::tree::Limits;
-use kdissect::questions::Filter;
+use kdissect::query::Filter;
 use kdissect::render::Theme;
 use kdissect::render::capture::clock::{Clock, TimeForm};
 use kdissect::render::capture::list::List;

@@ -3,7 +3,7 @@
 use std::sync::LazyLock;
 
 use kdissect::capture::TopicNames;
-use kdissect::questions::query::{Context, LoggedBatch};
+use kdissect::query::expression::{Context, LoggedBatch};
 use kdissect::support::budget::Budget;
 
 /// The built-in definitions and the default budget, with these names.

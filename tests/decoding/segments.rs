@@ -16,7 +16,7 @@ use kdissect::protocol::encode::record_values::{Batch, Record, Records, RecordsE
 use kdissect::protocol::encode::records::encode;
 use kdissect::protocol::schema::Direction;
 use kdissect::protocol::tree::Tree;
-use kdissect::questions::query::Query;
+use kdissect::query::expression::Query;
 use kdissect::render::log::LogPrinter;
 use kdissect::render::log::text::HEADING;
 use kdissect::render::message::diagnostics::malformed_texts;

@@ -11,7 +11,7 @@ use kdissect::protocol::encode::record_values::{self, Batch, Header, Record};
 use kdissect::protocol::encode::records::encode;
 use kdissect::protocol::schema::Direction;
 use kdissect::protocol::tree::{Limits, Tree};
-use kdissect::questions::query::{Query, Row, Search};
+use kdissect::query::expression::{Query, Row, Search};
 
 use crate::common::batches::{batch, produce_body};
 use crate::common::program::{Run, kdissect};

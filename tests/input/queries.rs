@@ -7,8 +7,8 @@ use kdissect::capture::{
     KeptSummaries, Message, PacketReader, Session, SessionSink, Settings, Sink, TopicNames,
 };
 use kdissect::protocol::tree::Limits;
-use kdissect::questions::Filter;
-use kdissect::questions::query::Query;
+use kdissect::query::Filter;
+use kdissect::query::expression::Query;
 use serde_json::Value as Json;
 
 use crate::common;

@@ -1,7 +1,7 @@
 //! Expressions, options and JSON as people type them.
 
 use base64::Engine;
-use kdissect::questions::query::{Moment, Query, TypedTime};
+use kdissect::query::expression::{Moment, Query, TypedTime};
 use serde_json::json;
 
 use crate::common;

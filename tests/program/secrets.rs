@@ -24,7 +24,7 @@ use kdissect::protocol::decode::{Decoder, Frame};
 use kdissect::protocol::encode::sample;
 use kdissect::protocol::schema::Direction;
 use kdissect::protocol::tree::Tree;
-use kdissect::questions::query::Search;
+use kdissect::query::expression::Search;
 use messages::{Leaks, Planted, cuts, framing, oldest_and_newest, planted};
 use needles::Needles;
 use plant::Planter;

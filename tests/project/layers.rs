@@ -6,16 +6,7 @@ use std::path::{Path, PathBuf};
 
 /// The parts of the library in order, and its public API. They are described in `docs/architecture.md`.
 const PARTS: &[&str] = &[
-    "support",
-    "protocol",
-    "inspect",
-    "input",
-    "capture",
-    "questions",
-    "render",
-    "analysis",
-    "learn",
-    "network",
+    "support", "protocol", "inspect", "input", "capture", "query", "render", "analysis", "learn", "network",
     "dissect",
 ];
 

@@ -132,7 +132,7 @@ fn json_has_the_names_of_topic_ids_and_encode_ignores_them() {
 
 #[test]
 fn the_documentation_has_the_vocabulary() {
-    let (path, table) = ("docs/reference/names.md", kdissect::questions::query::vocabulary::markdown());
+    let (path, table) = ("docs/reference/names.md", kdissect::query::expression::vocabulary::markdown());
     let text = std::fs::read_to_string(path).unwrap();
     let start = text.find("| Name | Also | Value |").unwrap();
     let end = start + text[start..].find("\n\n").unwrap() + 1;

@@ -8,7 +8,7 @@ use base64::engine::general_purpose::STANDARD;
 use kdissect::protocol::encode::frame::{HeaderValues, assemble};
 use kdissect::protocol::encode::{realistic, sample};
 use kdissect::protocol::schema::{Api, Direction};
-use kdissect::questions::query::{Query, Row};
+use kdissect::query::expression::{Query, Row};
 use kdissect::{MessageRef, Reader, Sink, TopicNames};
 use serde_json::Value;
 

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 
 use fastrand::Rng;
 use kdissect::capture::{NeededNames, Reach, SessionSink};
-use kdissect::questions::Filter;
+use kdissect::query::Filter;
 use kdissect::{CaptureInput, MessageRef, Reader, Sink, TopicNames};
 use serde_json::json;
 

@@ -3,7 +3,7 @@
 use crate::analysis::testing::{CATALOGUE, Conversation, counted, records};
 use crate::analysis::{Statistics, Table, TableChoice, TableKind};
 use crate::protocol::layout::value::Value;
-use crate::questions::Filter;
+use crate::query::Filter;
 use crate::support::budget::Budget;
 
 /// An exchange with the broker at a host. Each cluster has ten hosts and a client of its own.

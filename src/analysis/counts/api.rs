@@ -9,7 +9,7 @@ use crate::analysis::ledger::Ledger;
 use crate::analysis::rows::{Counts, Rows, account};
 use crate::analysis::{Api, ResponseLatencies, Table};
 use crate::protocol::schema::Direction;
-use crate::questions::Filter;
+use crate::query::Filter;
 use crate::support::budget::{self, Account, Budget};
 use crate::support::sort::IndexSort;
 

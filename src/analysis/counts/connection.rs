@@ -10,7 +10,7 @@ use crate::analysis::ledger::Ledger;
 use crate::analysis::rows::{Counts, Rows, account};
 use crate::analysis::{Table, TlsParameters};
 use crate::capture::{ConnectionEnd, Duration, Endpoint};
-use crate::questions::Filter;
+use crate::query::Filter;
 use crate::support::budget::{self, Budget};
 
 /// The counts of a connection.

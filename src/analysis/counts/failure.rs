@@ -9,7 +9,7 @@ use crate::analysis::events::Event;
 use crate::analysis::ledger::Ledger;
 use crate::analysis::rows::Rows;
 use crate::capture::Endpoint;
-use crate::questions::Filter;
+use crate::query::Filter;
 use crate::support::budget::{Budget, HeapSize};
 
 /// Connections from a host to a broker that failed in the same way.

@@ -6,7 +6,7 @@ use crate::analysis::events::{Details, Event, Exchange, MemberAction, Outcome, S
 use crate::analysis::ledger::Ledger;
 use crate::analysis::rows::{Counts, Rows, account};
 use crate::analysis::{Protocol, Rebalances, Row, Table, is_selected};
-use crate::questions::Filter;
+use crate::query::Filter;
 use crate::support::budget::{self, Budget};
 use crate::support::sort::IndexSort;
 

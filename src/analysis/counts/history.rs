@@ -7,7 +7,7 @@ use crate::analysis::ledger::Ledger;
 use crate::analysis::rows::{Counts, Top};
 use crate::analysis::{OffsetRanges, Row, Table};
 use crate::capture::{Duration, Time, elapsed};
-use crate::questions::Filter;
+use crate::query::Filter;
 
 /// A time in which the leader, the replicas and the ISR of a partition were the same.
 #[derive(Default, Debug)]

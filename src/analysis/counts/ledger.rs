@@ -5,7 +5,7 @@ use crate::analysis::Table;
 use crate::analysis::cluster::{ClientKey, Cluster, PartitionHistory, PartitionKey, TopicKey};
 use crate::analysis::ledger::{Delays, Ledger, OffsetRanges, Reader, ReaderAccount, StartReason, Tally};
 use crate::analysis::rows::{Counts, Top};
-use crate::questions::Filter;
+use crate::query::Filter;
 
 /// A partition and one of its readers.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]

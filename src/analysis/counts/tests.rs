@@ -5,7 +5,7 @@ use crate::analysis::{GroupCounts, PartitionCounts, Statistics, Table, TableChoi
 use crate::protocol::encode::record_values::{Batch, Record, Records};
 use crate::protocol::layout::value::Value::{self, Int};
 use crate::protocol::schema::Direction;
-use crate::questions::Filter;
+use crate::query::Filter;
 use crate::support::budget::Budget;
 
 type Talk = Conversation<Statistics<'static>>;

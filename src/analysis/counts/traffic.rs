@@ -10,7 +10,7 @@ use crate::analysis::ledger::{Ledger, Recount};
 use crate::analysis::rows::{Counts, Rows};
 use crate::analysis::users::UserSets;
 use crate::protocol::api_keys::SHARE_ACKNOWLEDGE;
-use crate::questions::Filter;
+use crate::query::Filter;
 use crate::support::budget::{Budget, HeapSize};
 
 /// A row of the table of topics or of partitions.

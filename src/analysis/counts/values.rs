@@ -9,8 +9,8 @@ use crate::analysis::rows::{Counts, Rows, account};
 use crate::analysis::{Latencies, Row as TableRow};
 use crate::capture::TopicNames;
 use crate::protocol::schema::Direction;
-use crate::questions::query::vocabulary::Level;
-use crate::questions::query::{Column, Row, Type};
+use crate::query::expression::vocabulary::Level;
+use crate::query::expression::{Column, Row, Type};
 use crate::support::budget::{self, Account, Budget};
 use half::{Half, HalfReader, named};
 

@@ -28,7 +28,7 @@ use crate::analysis::pipeline::{EventReceiver, EventSink, Patience};
 use crate::analysis::profiles::{Profiles, Purpose};
 use crate::capture::{CaptureNote, Message, Note, SessionSink, Sink, TopicNames};
 use crate::protocol::layout::Catalogue;
-use crate::questions::Filter;
+use crate::query::Filter;
 use crate::support::budget::Budget;
 
 /// The number of notes about captures from several hosts that a report repeats. The busiest paths come first.

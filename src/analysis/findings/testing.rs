@@ -6,7 +6,7 @@ pub(super) use crate::analysis::testing::records;
 use crate::analysis::testing::{CATALOGUE, Conversation, Set};
 pub(super) use crate::protocol::layout::value::Value;
 use crate::protocol::schema::Direction;
-use crate::questions::Filter;
+use crate::query::Filter;
 use crate::support::budget::Budget;
 
 pub(super) type Talk = Conversation<Check<'static>>;

@@ -36,8 +36,8 @@ use crate::capture::{
 use crate::protocol::api_keys::{FETCH, JOIN_GROUP, SASL_AUTHENTICATE};
 use crate::protocol::layout::Catalogue;
 use crate::protocol::schema::Direction;
-use crate::questions::Filter;
-use crate::questions::query::Basis;
+use crate::query::Filter;
+use crate::query::expression::Basis;
 use crate::support::budget::{Budget, HeapSize, Table};
 use answers::KnownTopic;
 pub use event::Event;

@@ -4,7 +4,7 @@ use super::{Audience, Event, Selection, Story};
 use crate::analysis::testing::{CATALOGUE, Conversation, records};
 use crate::capture::Time;
 use crate::protocol::layout::value::Value;
-use crate::questions::Filter;
+use crate::query::Filter;
 
 /// The client and the text of each event.
 type Told = Vec<(String, String)>;

@@ -10,7 +10,7 @@ use super::filter::invalid_name;
 use crate::cli::exit::Error;
 use crate::cli::inputs::capture_reader::say_notes;
 use kdissect::capture::{NeededNames, Reach};
-use kdissect::questions::query::{Column, Names, Order};
+use kdissect::query::expression::{Column, Names, Order};
 use kdissect::render::capture::list;
 use kdissect::render::lists::{ListFormat, RowKind};
 use kdissect::render::printer::Form;

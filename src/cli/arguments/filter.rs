@@ -13,8 +13,8 @@ use super::{api_versions, settings};
 use crate::cli::exit::Error;
 use crate::cli::terminal::streams::{say, say_lines};
 use kdissect::protocol::schema::Direction;
-use kdissect::questions::query::{Moment, Names, Query, QueryError, Search, TypedTime};
-use kdissect::questions::{Filter, Host};
+use kdissect::query::expression::{Moment, Names, Query, QueryError, Search, TypedTime};
+use kdissect::query::{Filter, Host};
 use kdissect::render::capture::clock::TimeForm;
 use kdissect::support::escape;
 

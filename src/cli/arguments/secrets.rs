@@ -12,7 +12,7 @@ use kdissect::input::text::{self, Content};
 use kdissect::protocol::decode::text_has_secret;
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::tree::Limits;
-use kdissect::questions::frames::{FrameReader, Next, Preview};
+use kdissect::query::frames::{FrameReader, Next, Preview};
 use kdissect::support::budget::Budget;
 use kdissect::support::escape;
 

@@ -18,8 +18,8 @@ use kdissect::capture::tcp::{ConnectionId, Flow, Opening, PacketRef};
 use kdissect::capture::tls::{PlainReceiver, SyntheticPackets, TlsStreams};
 use kdissect::capture::{ClosedConnection, Message, SelectedConnections, SessionSink, TopicNames};
 use kdissect::protocol::layout::Catalogue;
-use kdissect::questions::Filter;
-use kdissect::questions::reader::PacketItem;
+use kdissect::query::Filter;
+use kdissect::query::reader::PacketItem;
 use kdissect::{Note, Sink};
 
 const EXAMPLES: &str = "\

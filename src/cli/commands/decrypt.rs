@@ -10,7 +10,7 @@ use crate::cli::inputs::packet_files::{Failure, OutputFile, decrypt_item, read_p
 use crate::cli::terminal::streams::{Output, say};
 use kdissect::capture::file::PacketWriter;
 use kdissect::capture::tls::{NoReceiver, SyntheticPackets, TlsCounts, TlsStreams};
-use kdissect::questions::reader::PacketItem;
+use kdissect::query::reader::PacketItem;
 
 const EXAMPLES: &str = "\
 Anyone who has the output can read its traffic, including passwords.

@@ -29,7 +29,7 @@ use kdissect::protocol::layout::{Catalogue, Flags, Kind};
 use kdissect::protocol::schema::Direction;
 use kdissect::protocol::schema::spelling::bare;
 use kdissect::protocol::tree::Tree;
-use kdissect::questions::frames::{FrameReader, InputEnd, Next};
+use kdissect::query::frames::{FrameReader, InputEnd, Next};
 use kdissect::render::diff::text::{Side as Shown, label};
 use kdissect::render::message::diagnostics::malformed_texts;
 use kdissect::render::message::page::title;

@@ -15,7 +15,7 @@ use crate::cli::output::output_files;
 use crate::cli::terminal::streams::{Output, print, say, written};
 use crate::cli::{budget, signals};
 use kdissect::capture::{NeededNames, Reach};
-use kdissect::questions::query::Names;
+use kdissect::query::expression::Names;
 use kdissect::render::export::{
     DataSet, FileFormat, RowSelection, Shape, Table, TextFormat, TextRows, Written,
 };

@@ -23,7 +23,7 @@ use kdissect::capture::{
 use kdissect::inspect::scrub::{Losses, Scrubber};
 use kdissect::protocol::layout::{Catalogue, Node};
 use kdissect::protocol::tree::Limits;
-use kdissect::questions::Filter;
+use kdissect::query::Filter;
 use kdissect::support::budget::Share;
 use kdissect::support::output_file::{self, Access};
 use kdissect::support::{escape, text_file};

@@ -16,8 +16,8 @@ use kdissect::inspect::matching::Part;
 use kdissect::inspect::matching::repair::{Batches, Suspect, is_flawed};
 use kdissect::protocol::decode::fragment::whole_entries;
 use kdissect::protocol::schema::Topic;
-use kdissect::questions::Filter;
-use kdissect::questions::frames::FrameReader;
+use kdissect::query::Filter;
+use kdissect::query::frames::FrameReader;
 use kdissect::render::log::FileFlaw;
 
 /// The maximum size of a file of batches in which a mistake is searched.

@@ -10,8 +10,8 @@ use kdissect::input::frame_stream::FrameStream;
 use kdissect::input::frames::{Identified, LOST, NO_SIZE};
 use kdissect::inspect::matching::names::alternatives;
 use kdissect::inspect::matching::repair::{Asked, Suspect};
-use kdissect::questions::frames::{FrameReader, InputEnd, Next, NumberedFrame};
-use kdissect::questions::query::Context;
+use kdissect::query::expression::Context;
+use kdissect::query::frames::{FrameReader, InputEnd, Next, NumberedFrame};
 use kdissect::render::printer::AboutFrame;
 
 /// What is known about the sender of frames, apart from their bytes.

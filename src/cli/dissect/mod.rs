@@ -43,9 +43,9 @@ use kdissect::capture::TopicNames;
 use kdissect::input::frame_stream::FrameStream;
 use kdissect::input::frames::Stated;
 use kdissect::protocol::layout::Catalogue;
-use kdissect::questions::Filter;
-use kdissect::questions::frames::FrameReader;
-use kdissect::questions::query::{Names, Query};
+use kdissect::query::Filter;
+use kdissect::query::expression::{Names, Query};
+use kdissect::query::frames::FrameReader;
 use kdissect::render::message::repair::{Hints, Repeats};
 use kdissect::support::escape;
 

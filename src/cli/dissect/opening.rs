@@ -7,7 +7,7 @@ use crate::cli::inputs::sources::{SHORT, Source};
 use kdissect::input::frames::Identified;
 use kdissect::protocol::decode::Frame;
 use kdissect::protocol::tree::Tree;
-use kdissect::questions::frames::{FrameReader, Next, NumberedFrame};
+use kdissect::query::frames::{FrameReader, Next, NumberedFrame};
 use kdissect::render::message::repair::Hints;
 
 /// What a first pass over the frames has found.

@@ -14,7 +14,7 @@ use kdissect::capture::TopicNames;
 use kdissect::inspect::paths::Path;
 use kdissect::protocol::decode::{Decoder, Frame, Heading};
 use kdissect::protocol::tree::{Limits, Tree};
-use kdissect::questions::query::{Names, Query};
+use kdissect::query::expression::{Names, Query};
 use kdissect::render::View;
 use kdissect::render::message::repair::{Hints, Repeats};
 use kdissect::render::printer::{AboutFrame, Printer};

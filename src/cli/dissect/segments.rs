@@ -17,7 +17,7 @@ use kdissect::input::log::{LogFile, PartKind, RawPart, Segment};
 use kdissect::protocol::decode::{Decoder, Frame};
 use kdissect::protocol::schema::Topic;
 use kdissect::protocol::tree::{Limits, Tree};
-use kdissect::questions::reader::workers::{Work, Workers};
+use kdissect::query::reader::workers::{Work, Workers};
 use kdissect::render::log::LogPrinter;
 use kdissect::render::log::text::{HEADING, Progress};
 use kdissect::render::message::diagnostics::malformed_texts;

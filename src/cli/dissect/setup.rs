@@ -11,7 +11,7 @@ use crate::cli::output::output_files;
 use crate::cli::terminal::streams::{Output, written};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::tree::Limits;
-use kdissect::questions::query::Query;
+use kdissect::query::expression::Query;
 use kdissect::render::Theme;
 use kdissect::render::printer::Printer;
 use kdissect::support::escape;

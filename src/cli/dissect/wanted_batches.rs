@@ -7,7 +7,7 @@ use kdissect::protocol::decode::Decoder;
 use kdissect::protocol::decode::records::Ending;
 use kdissect::protocol::schema::Topic;
 use kdissect::protocol::tree::Tree;
-use kdissect::questions::query::{Context, LoggedBatch, Query};
+use kdissect::query::expression::{Context, LoggedBatch, Query};
 
 /// The batches of a segment that match an expression.
 pub struct WantedBatches {

@@ -7,7 +7,7 @@ use super::prompt::{ParsedFilter, Purpose, parse_filter};
 use super::state::Explorer;
 use crate::cli::arguments::given_filters::GivenOption;
 use crate::cli::exit::Error;
-use kdissect::questions::query::{NoCondition, conditions_for};
+use kdissect::query::expression::{NoCondition, conditions_for};
 use kdissect::render::message::element_key::ElementKey;
 use kdissect::support::escape;
 

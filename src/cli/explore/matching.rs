@@ -4,9 +4,9 @@ use super::entry::{EntryDecoder, IndexedMessage};
 use super::index::Index;
 use crate::cli::budget;
 use kdissect::capture::{Message, OtherHalf, Unanswered};
-use kdissect::questions::Filter;
-use kdissect::questions::query::{Context, Row};
-use kdissect::questions::reader::Sieve;
+use kdissect::query::Filter;
+use kdissect::query::expression::{Context, Row};
+use kdissect::query::reader::Sieve;
 
 /// Whether it is known what has become of the message at `at`, if it is a request.
 pub fn can_be_judged(index: &mut Index, at: usize) -> bool {

@@ -43,7 +43,7 @@ use crate::cli::arguments::given_filters::GivenOption;
 use crate::cli::inputs::capture_reader::NODES;
 use kdissect::protocol::decode::Decoder;
 use kdissect::protocol::layout::Catalogue;
-use kdissect::questions::Filter;
+use kdissect::query::Filter;
 use kdissect::render::Theme;
 use kdissect::render::capture::clock::TimeForm;
 

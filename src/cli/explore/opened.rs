@@ -16,7 +16,7 @@ use kdissect::protocol::decode::records::DecodedRecord;
 use kdissect::protocol::decode::{Decoder, Frame, Heading};
 use kdissect::protocol::layout::{Flags, Kind};
 use kdissect::protocol::tree::{Severity, Tree};
-use kdissect::questions::query::Search;
+use kdissect::query::expression::Search;
 use kdissect::render::View;
 use kdissect::render::log::text::HEADING;
 use kdissect::render::message::marks::ByteMarks;

@@ -7,7 +7,7 @@ use clap::{CommandFactory, Parser};
 use crate::cli::arguments::filter::{FilterArgs, MessageArgs};
 use crate::cli::exit::Error;
 use kdissect::protocol::layout::Catalogue;
-use kdissect::questions::Filter;
+use kdissect::query::Filter;
 use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
 /// The purpose of a text.

@@ -76,7 +76,7 @@ pub struct Explorer {
     /// The text that was searched last, in lower case.
     pub(super) searched: String,
     /// The same text as `--grep` finds it in values.
-    pub(super) grep: Option<kdissect::questions::query::Search>,
+    pub(super) grep: Option<kdissect::query::expression::Search>,
     /// The search, until it ends.
     pub search: Option<Search>,
     /// The last text of a filter, if it had a mistake.
@@ -203,7 +203,7 @@ impl Explorer {
             Purpose::Search if text.is_empty() => self.search(true),
             Purpose::Search => {
                 self.searched = text.to_lowercase();
-                self.grep = kdissect::questions::query::Search::of_text(&text);
+                self.grep = kdissect::query::expression::Search::of_text(&text);
                 self.search(true);
             }
             Purpose::Filter => self.apply_filter(&text),

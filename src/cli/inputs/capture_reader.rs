@@ -14,8 +14,8 @@ use crate::cli::{budget, signals};
 use kdissect::capture::tls::KeyLog;
 use kdissect::input::frames::Stated;
 use kdissect::protocol::layout::Catalogue;
-use kdissect::questions::frames::FrameInput;
-pub use kdissect::questions::reader::NODES;
+use kdissect::query::frames::FrameInput;
+pub use kdissect::query::reader::NODES;
 use kdissect::{CaptureInput, Outcome, Reader, Sink};
 
 /// A reader with the ports and key logs of the options.

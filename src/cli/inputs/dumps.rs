@@ -10,7 +10,7 @@ use crate::cli::arguments::options::{InputArg, InputArgs};
 use crate::cli::exit::Error;
 use kdissect::capture::file::is_capture;
 use kdissect::input::titles::Title;
-use kdissect::questions::frames::FrameInput;
+use kdissect::query::frames::FrameInput;
 
 /// The dumps of one file or argument. A binary file is one dump.
 pub struct Dumps {

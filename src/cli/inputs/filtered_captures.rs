@@ -22,10 +22,10 @@ use kdissect::capture::{CaptureFile, KeptSummaries, NeededNames};
 use kdissect::input::frames::Stated;
 use kdissect::protocol::decode::frame::{MIN_RESPONSE_SIZE, bad_size, other_format};
 use kdissect::protocol::layout::Catalogue;
-use kdissect::questions::Filter;
-use kdissect::questions::frames::{FrameInput, begins_with_messages};
-use kdissect::questions::query::Column;
-use kdissect::questions::reader::WHOLE_MESSAGES;
+use kdissect::query::Filter;
+use kdissect::query::expression::Column;
+use kdissect::query::frames::{FrameInput, begins_with_messages};
+use kdissect::query::reader::WHOLE_MESSAGES;
 
 /// The definitions and the filter that the arguments name.
 ///

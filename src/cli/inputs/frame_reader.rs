@@ -7,8 +7,8 @@ use super::sources::Source;
 use crate::cli::budget;
 use crate::cli::exit::Error;
 use crate::cli::terminal::streams::say;
-use kdissect::questions::Filter;
-use kdissect::questions::frames::{FrameReader, Preview};
+use kdissect::query::Filter;
+use kdissect::query::frames::{FrameReader, Preview};
 use kdissect::support::budget::Share;
 
 /// Lets a reader select up to `first` frames of the inputs.

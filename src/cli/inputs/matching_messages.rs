@@ -13,8 +13,8 @@ use crate::cli::exit::Error;
 use kdissect::capture::tcp::Opening;
 use kdissect::capture::{Message, SelectedConnections, Selection, SessionSink, TopicNames};
 use kdissect::protocol::layout::Catalogue;
-use kdissect::questions::Filter;
-use kdissect::questions::reader::WHOLE_MESSAGES;
+use kdissect::query::Filter;
+use kdissect::query::reader::WHOLE_MESSAGES;
 use kdissect::support::budget::{Account, Share};
 use kdissect::{Note, Outcome, Sink};
 

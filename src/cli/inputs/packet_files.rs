@@ -10,7 +10,7 @@ use crate::cli::output::output_files;
 use crate::cli::terminal::streams::{Output, say, written};
 use kdissect::Reader;
 use kdissect::capture::tls::{PlainReceiver, TlsStreams};
-use kdissect::questions::reader::PacketItem;
+use kdissect::query::reader::PacketItem;
 use kdissect::support::escape;
 
 /// Where to write a capture.

@@ -14,7 +14,7 @@ use crate::cli::budget;
 use crate::cli::exit::Error;
 use kdissect::capture::{CaptureNote, Identity, Message, SessionSink, TopicNames};
 use kdissect::protocol::layout::Catalogue;
-use kdissect::questions::Filter;
+use kdissect::query::Filter;
 use kdissect::support::budget::{Share, Table};
 use kdissect::support::escape;
 use kdissect::{CaptureInput, Sink};

@@ -7,8 +7,8 @@ use crate::cli::arguments::filter::{CaptureArgs, FilterArgs, MessageArgs};
 use crate::cli::exit::Error;
 use crate::cli::terminal::streams::say;
 use kdissect::input::log::LogFile;
-use kdissect::questions::Filter;
-use kdissect::questions::query::Query;
+use kdissect::query::Filter;
+use kdissect::query::expression::Query;
 
 /// What an input has.
 #[derive(Clone, Copy, PartialEq, Eq)]

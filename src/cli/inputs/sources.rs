@@ -24,7 +24,7 @@ use kdissect::input::titles::{Extent, Title, titles};
 use kdissect::inspect::matching::ranking::as_segment;
 use kdissect::protocol::decode::{Frame, payload};
 use kdissect::protocol::layout::Catalogue;
-use kdissect::questions::frames::{FrameInput, Preview};
+use kdissect::query::frames::{FrameInput, Preview};
 use kdissect::support::escape;
 
 /// The bytes of one input.

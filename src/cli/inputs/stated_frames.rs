@@ -12,8 +12,8 @@ use kdissect::input::frames::Stated;
 use kdissect::protocol::layout::{Catalogue, Kind};
 use kdissect::protocol::schema::Direction;
 use kdissect::protocol::tree::Limits;
-use kdissect::questions::Filter;
-use kdissect::questions::frames::{FrameReader, Next, NumberedFrame, Preview};
+use kdissect::query::Filter;
+use kdissect::query::frames::{FrameReader, Next, NumberedFrame, Preview};
 use kdissect::support::budget::Budget;
 
 /// The number of guessed frames after which a look at an input ends. Each takes about a millisecond.

@@ -27,8 +27,8 @@ use kdissect::capture::{CaptureNote, Identity, Message, NeededNames, Reach, Sess
 use kdissect::protocol::decode::{Decoder, Heading, Interpretation};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::tree::{Limits, Tree};
-use kdissect::questions::Filter;
-use kdissect::questions::query::Basis;
+use kdissect::query::Filter;
+use kdissect::query::expression::Basis;
 use kdissect::render::capture::clock::{Clock, TimeForm};
 use kdissect::render::capture::html::entry;
 use kdissect::render::printer::{Form, Printer};

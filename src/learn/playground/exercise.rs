@@ -14,7 +14,7 @@ use super::{Decoded, Draft, Edit, catalogue};
 use crate::capture::{DetachedMessage, Identity, Summary, TopicNames};
 use crate::learn::tour::BuiltinTour;
 use crate::protocol::layout::builtin;
-use crate::questions::query::{Context, Query, Row};
+use crate::query::expression::{Context, Query, Row};
 use crate::support::budget::Budget;
 
 macro_rules! files {

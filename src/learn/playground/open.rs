@@ -8,7 +8,7 @@ use crate::capture::file::is_capture;
 use crate::input::frame_stream::FrameStream;
 use crate::input::frames::Stated;
 use crate::input::text::{self, Content, join};
-use crate::questions::frames::{FrameReader, Next, NumberedFrame};
+use crate::query::frames::{FrameReader, Next, NumberedFrame};
 use crate::support::budget::Budget;
 
 /// The maximum size of an input in bytes. A hex dump takes about five times as many as its frame.

@@ -7,7 +7,7 @@ use crate::protocol::decode::{Frame, Heading};
 use crate::protocol::layout::Catalogue;
 use crate::protocol::schema::Direction;
 use crate::protocol::tree::Tree;
-use crate::questions::reader::Reader;
+use crate::query::reader::Reader;
 
 /// A message of a conversation.
 pub struct Message {

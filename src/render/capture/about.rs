@@ -8,7 +8,7 @@ use serde_json::json;
 use super::clock::Clock;
 use super::heading::{write_endpoint, write_heading_line};
 use crate::capture::{Endpoint, Identity, Message, NumberedPacket, OtherHalf, Side, Time};
-use crate::questions::query::Row;
+use crate::query::expression::Row;
 use crate::render::View;
 use crate::render::json_writer::JsonText;
 use crate::render::lists::Chosen;

@@ -4,8 +4,8 @@ use std::borrow::Cow;
 use std::cell::OnceCell;
 
 use super::table::{COMMON, Cell, Column, ColumnType, Header, Table};
-use crate::questions::query::vocabulary::Property;
-use crate::questions::query::{Datum, Row, Type, Unit};
+use crate::query::expression::vocabulary::Property;
+use crate::query::expression::{Datum, Row, Type, Unit};
 
 /// The greatest number of columns that are read together.
 const MAX_COLUMNS: usize = 23;

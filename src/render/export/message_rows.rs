@@ -14,9 +14,9 @@ use crate::protocol::decode::records::DecodedRecord;
 use crate::protocol::decode::{Decoder, Interpretation};
 use crate::protocol::layout::{Catalogue, Marks};
 use crate::protocol::tree::{Limits, Tree};
-use crate::questions::RowFilter;
-use crate::questions::query::row::RowPlace;
-use crate::questions::query::{Context, Query, Row};
+use crate::query::RowFilter;
+use crate::query::expression::row::RowPlace;
+use crate::query::expression::{Context, Query, Row};
 use crate::support::budget::Budget;
 
 /// The maximum number of tree nodes in memory for the records of a message, 16 bytes each. Larger messages are

@@ -6,7 +6,7 @@ use crate::capture::TopicNames;
 use crate::inspect::walk::{Place, Places, Walk};
 use crate::protocol::layout::Marks;
 use crate::protocol::tree::{Data, Tree};
-use crate::questions::query::row::Outcome;
+use crate::query::expression::row::Outcome;
 
 /// The outcomes for all partitions of a message.
 pub(super) struct Outcomes {

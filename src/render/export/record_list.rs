@@ -6,7 +6,7 @@ use super::lines::RecordLines;
 use super::rows::{Origin, RowReceiver};
 use super::table::{Cell, Table};
 use super::text::members;
-use crate::questions::query::Order;
+use crate::query::expression::Order;
 use crate::render::Theme;
 use crate::render::dates::Dates;
 use crate::render::json_writer::JsonText;

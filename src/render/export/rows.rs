@@ -13,8 +13,8 @@ use crate::capture::{Message, Time, TopicNames};
 use crate::protocol::api_keys::PRODUCE;
 use crate::protocol::layout::Catalogue;
 use crate::protocol::schema::Direction;
-use crate::questions::query::row::Outcome;
-use crate::questions::query::{Context, Row};
+use crate::query::expression::row::Outcome;
+use crate::query::expression::{Context, Row};
 use crate::support::budget::{Budget, Share};
 
 /// What is incomplete if records exceed the budget.

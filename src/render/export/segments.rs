@@ -11,7 +11,7 @@ use crate::input::log::{LogFile, PartKind};
 use crate::protocol::decode::Decoder;
 use crate::protocol::layout::Node;
 use crate::protocol::tree::{Limits, Tree};
-use crate::questions::query::{Context, LoggedBatch, Row};
+use crate::query::expression::{Context, LoggedBatch, Row};
 use crate::render::message::diagnostics::malformed_texts;
 use crate::support::budget::Share;
 

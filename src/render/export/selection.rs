@@ -2,8 +2,8 @@
 
 use super::table::Table;
 use crate::capture::Message;
-use crate::questions::query::Query;
-use crate::questions::{Filter, RowFilter};
+use crate::query::expression::Query;
+use crate::query::{Filter, RowFilter};
 
 /// Options that select rows.
 #[derive(Clone, Default, Debug)]

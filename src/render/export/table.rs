@@ -1,6 +1,6 @@
 //! The tables and their columns.
 
-use crate::questions::query::TableNames;
+use crate::query::expression::TableNames;
 
 /// A table. The order is that of [`Table::ALL`].
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]

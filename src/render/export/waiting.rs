@@ -5,7 +5,7 @@ use std::collections::{BTreeSet, VecDeque};
 
 use super::outcome::Outcomes;
 use crate::capture::{Duration, HeldMessage, Message, Time, TopicNames, elapsed};
-use crate::questions::query::row::Outcome;
+use crate::query::expression::row::Outcome;
 
 /// The maximum wait for a response, in the time of the capture. Clients give up after 30 seconds by default.
 const MAX_WAIT: Duration = Duration::from_secs(60);

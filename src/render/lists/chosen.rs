@@ -8,7 +8,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use super::{Aligned, Heading, ListOutput, SEPARATOR};
 use crate::capture::Time;
 use crate::protocol::layout::Catalogue;
-use crate::questions::query::{Column, Datum, Row, Type, Unit, Value, Values};
+use crate::query::expression::{Column, Datum, Row, Type, Unit, Value, Values};
 use crate::render::capture::clock::{Clock, TimeForm, write_duration};
 use crate::render::csv;
 use crate::render::dates::Dates;

@@ -3,7 +3,7 @@
 use std::io::{self, Write};
 
 use super::Aligned;
-use crate::questions::query::{Order, Row, Sorter};
+use crate::query::expression::{Order, Row, Sorter};
 use crate::support::budget::Budget;
 
 /// The text is written when it exceeds this number of bytes.

@@ -2,7 +2,7 @@
 
 use super::value::split_encoding;
 use crate::protocol::layout::Kind;
-use crate::questions::query::{Search, TextMatch};
+use crate::query::expression::{Search, TextMatch};
 use crate::render::View;
 use crate::render::quoted::escaped_text;
 use crate::render::theme::{Role, Span};

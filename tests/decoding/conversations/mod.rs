@@ -12,7 +12,7 @@ use std::io;
 use kdissect::input::frames::Stated;
 use kdissect::input::text::{self, Content};
 use kdissect::protocol::schema::Direction;
-use kdissect::questions::frames::FrameInput;
+use kdissect::query::frames::FrameInput;
 use kdissect::render::message::repair::Hints;
 use kdissect::{MessageRef, Note, Reader, Sink, TopicNames};
 

@@ -7,7 +7,7 @@ use std::io::Cursor;
 use kdissect::analysis::findings::Check;
 use kdissect::analysis::render::findings::WORDING;
 use kdissect::findings::{Finding, Findings};
-use kdissect::questions::Filter;
+use kdissect::query::Filter;
 use kdissect::statistics::TableKind;
 use kdissect::support::budget::Budget;
 use kdissect::{CaptureInput, Reader};

@@ -7,7 +7,7 @@ use kdissect::capture::{
     CaptureNote, Endpoint, Layers, Message, Packet, PacketReader, Segment, Session, Settings, Sink, Time,
     TopicNames,
 };
-use kdissect::questions::query::{Context, Row};
+use kdissect::query::expression::{Context, Row};
 use kdissect::render::Theme;
 use kdissect::render::capture::clock::{Clock, TimeForm};
 use kdissect::render::capture::list::List;

@@ -2,7 +2,7 @@
 
 use std::io;
 
-use kdissect::questions::query::Order;
+use kdissect::query::expression::Order;
 use kdissect::render::Theme;
 use kdissect::render::capture::clock::TimeForm;
 use kdissect::render::export::{

@@ -9,7 +9,7 @@ use kdissect::input::log::text::Lines;
 use kdissect::input::log::{Index, LogFile, LogFileKind, Part, PartKind, Segment, TextKind};
 use kdissect::protocol::decode::Frame;
 use kdissect::protocol::tree::Tree;
-use kdissect::questions::query::{Context, LoggedBatch, Query};
+use kdissect::query::expression::{Context, LoggedBatch, Query};
 use kdissect::render::log::json::{write_index_part, write_lines, write_segment_part};
 use kdissect::render::log::text::{HEADING, LogWriter};
 use kdissect::render::{Options, Theme, View};

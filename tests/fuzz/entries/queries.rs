@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 
 use kdissect::Message;
 use kdissect::inspect::paths::Path;
-use kdissect::questions::query::{Names, Query};
+use kdissect::query::expression::{Names, Query};
 use kdissect::render::message::outline::Selection;
 
 use super::CATALOGUE;

@@ -5,7 +5,7 @@ use std::io::{self, Cursor};
 use kdissect::capture::SessionSink;
 use kdissect::capture::{CaptureNote, Message, PacketReader, Session, Settings, Sink, TopicNames};
 use kdissect::protocol::layout::Catalogue;
-use kdissect::questions::query::Row;
+use kdissect::query::expression::Row;
 use kdissect::render::capture::clock::{Clock, TimeForm};
 use kdissect::render::capture::heading::heading_line;
 use kdissect::render::capture::list::List;

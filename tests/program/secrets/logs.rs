@@ -9,7 +9,7 @@ use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::layout::compile::compile;
 use kdissect::protocol::schema::{Direction, Topic};
 use kdissect::protocol::tree::Tree;
-use kdissect::questions::query::Query;
+use kdissect::query::expression::Query;
 use kdissect::render::log::json::write_segment_part;
 use kdissect::render::log::text::{HEADING, LogWriter};
 use kdissect::render::message::diagnostics::malformed_texts;

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use crate::analysis::testing::{CATALOGUE, Conversation, records};
 use crate::analysis::{Statistics, Table, TableChoice, TableKind};
 use crate::protocol::layout::value::Value;
-use crate::questions::Filter;
+use crate::query::Filter;
 use crate::support::budget::{Budget, Share};
 
 /// A batch in a log. Its number tells it from all others.

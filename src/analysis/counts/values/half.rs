@@ -7,8 +7,8 @@ use crate::capture::{Message, TopicNames};
 use crate::inspect::walk::Place;
 use crate::protocol::layout::Marks;
 use crate::protocol::schema::Direction;
-use crate::questions::query::vocabulary::Level;
-use crate::questions::query::{Column, Datum, Portion, Row, Values, shared_name};
+use crate::query::expression::vocabulary::Level;
+use crate::query::expression::{Column, Datum, Portion, Row, Values, shared_name};
 use crate::render::lists::value_as_json;
 use crate::support::budget::HeapSize;
 

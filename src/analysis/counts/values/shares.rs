@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::half::{Half, Location, Part};
-use crate::questions::query::vocabulary::Level;
+use crate::query::expression::vocabulary::Level;
 
 /// The key of what has no value.
 const NO_VALUE: &str = "null";

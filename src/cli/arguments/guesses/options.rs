@@ -13,7 +13,7 @@ use crate::cli::arguments::output_names::is_capture_name;
 use crate::cli::arguments::similar_names::nearest;
 use crate::cli::arguments::word_roles::{Role, option};
 use kdissect::protocol::layout::Catalogue;
-use kdissect::questions::query::Query;
+use kdissect::query::expression::Query;
 
 /// The names that other programs have for an option. The empty name stands for a file, which needs no option.
 const SYNONYMS: [(&str, &[&str]); 11] = [

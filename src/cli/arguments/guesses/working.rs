@@ -12,7 +12,7 @@ use crate::cli::arguments::secrets::hide;
 use crate::cli::arguments::word_roles::{CommandLine, Role, Word, option};
 use crate::cli::commands::stats;
 use kdissect::protocol::layout::Catalogue;
-use kdissect::questions::query::Query;
+use kdissect::query::expression::Query;
 
 /// The options that stand in for a file.
 const INPUTS: [&str; 3] = ["--hex", "--base64", "--explain"];

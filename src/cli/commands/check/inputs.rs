@@ -23,8 +23,8 @@ use kdissect::protocol::codec::hex;
 use kdissect::protocol::decode::frame::other_format;
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::tree::Limits;
-use kdissect::questions::Filter;
-use kdissect::questions::frames::{FrameInput, FrameReader, InputEnd, Next, NumberedFrame};
+use kdissect::query::Filter;
+use kdissect::query::frames::{FrameInput, FrameReader, InputEnd, Next, NumberedFrame};
 use kdissect::render::capture::clock::TimeForm;
 
 /// Inputs that are open.

@@ -12,7 +12,7 @@ use crate::cli::explore::opened::Opened;
 use crate::cli::explore::state::{Explorer, Pane};
 use kdissect::protocol::layout::Kind;
 use kdissect::protocol::tree::Severity;
-use kdissect::questions::query::Search;
+use kdissect::query::expression::Search;
 use kdissect::render::View;
 use kdissect::render::message::emphasis::Emphasis;
 use kdissect::render::message::fold_label::{FoldLabel, FoldLabels, keys_around};

@@ -14,7 +14,7 @@ use kdissect::input::frames::LOST;
 use kdissect::inspect::matching::repair::Circumstances;
 use kdissect::protocol::decode::Heading;
 use kdissect::protocol::schema::Direction;
-use kdissect::questions::frames::{FrameInput, InputEnd, Next};
+use kdissect::query::frames::{FrameInput, InputEnd, Next};
 
 impl Reader<'_> {
     /// Adds the frames of an input that is in memory.

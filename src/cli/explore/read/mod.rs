@@ -22,7 +22,7 @@ use kdissect::input::frames::Stated;
 use kdissect::protocol::decode::Decoder;
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::tree::{Limits, Tree};
-use kdissect::questions::frames::FrameReader;
+use kdissect::query::frames::FrameReader;
 
 /// The inputs to read.
 pub struct Inputs {

@@ -11,8 +11,8 @@ use crate::cli::output::html_report::ReportArgs;
 use crate::cli::output::output_files;
 use crate::cli::terminal::streams::{Output, say, written};
 use kdissect::protocol::layout::Catalogue;
-use kdissect::questions::Filter;
-use kdissect::questions::query::{Column, Query};
+use kdissect::query::Filter;
+use kdissect::query::expression::{Column, Query};
 use kdissect::render::export::{
     RecordForm, RecordFormat, RecordLines, RecordList, RowCounts, RowReceiver, RowSelection, Table,
 };

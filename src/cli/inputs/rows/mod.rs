@@ -20,8 +20,8 @@ use crate::cli::exit::{Error, Outcome};
 use crate::cli::terminal::streams::say;
 use kdissect::capture::{ClosedConnection, LegUse, Message, NeededNames, SessionSink, TopicNames};
 use kdissect::protocol::layout::Catalogue;
-use kdissect::questions::Filter;
-use kdissect::questions::query::Query;
+use kdissect::query::Filter;
+use kdissect::query::expression::Query;
 use kdissect::render::export::{RowCounts, RowReceiver, RowSelection, Rows, Table};
 use kdissect::{Note, Sink};
 

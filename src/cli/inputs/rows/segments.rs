@@ -12,7 +12,7 @@ use crate::cli::terminal::streams::say;
 use kdissect::capture::file::is_capture;
 use kdissect::input::log::content::{HEAD, is_segment};
 use kdissect::input::log::{LogFile, LogFileKind};
-use kdissect::questions::Filter;
+use kdissect::query::Filter;
 use kdissect::render::export::{RowReceiver, Rows};
 use kdissect::support::escape;
 

@@ -8,7 +8,7 @@ use std::iter::Peekable;
 
 use crate::protocol::decode::records::DecodedRecord;
 use crate::protocol::layout::Kind;
-use crate::questions::query::{any_in_node, has_offsets, position};
+use crate::query::expression::{any_in_node, has_offsets, position};
 use crate::render::View;
 use crate::render::message::tree::parts::Line;
 use crate::support::escape::write_json;

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 use crate::inspect::paths::{Part, Path};
 use crate::protocol::layout::{Field, Marks};
-use crate::questions::query::vocabulary::marks_of;
+use crate::query::expression::vocabulary::marks_of;
 use crate::support::escape;
 
 /// Names of fields, and conditions for the structures that have them.

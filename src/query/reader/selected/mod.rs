@@ -18,8 +18,8 @@ use crate::capture::{
     CaptureFile, CaptureNote, CaptureNoteKind, ClosedConnection, Gap, Message, Note, Segment, SessionSink,
     Sink, TopicNames, Unanswered,
 };
-use crate::questions::Filter;
-use crate::questions::query::{Basis, Column, Row};
+use crate::query::Filter;
+use crate::query::expression::{Basis, Column, Row};
 use legs::{Arrival, Legs};
 
 /// The number of notes of one kind that are passed on as text. A capture may cause one for each packet. The others
@@ -27,7 +27,7 @@ use legs::{Arrival, Legs};
 const MAX_NOTES_PER_KIND: u64 = 10;
 
 /// The filter, and what has passed it so far.
-pub(in crate::questions) struct Selection<'c> {
+pub(in crate::query) struct Selection<'c> {
     filter: Filter,
     context: Basis<'c>,
     /// `None` if it has no conditions.
@@ -256,7 +256,7 @@ fn describe(note: &CaptureNote) -> Note {
 }
 
 /// Passes what matches the filter to a sink.
-pub(in crate::questions) struct Selected<'s, 'c> {
+pub(in crate::query) struct Selected<'s, 'c> {
     state: &'s mut Selection<'c>,
     sink: &'s mut (dyn Sink + Send),
 }

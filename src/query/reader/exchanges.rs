@@ -11,7 +11,7 @@ use crate::capture::{
     CaptureNote, ClosedConnection, Gap, HeldMessage, Message, OtherHalf, TopicNames, Unanswered,
 };
 use crate::protocol::schema::Direction;
-use crate::questions::query::{Column, Row};
+use crate::query::expression::{Column, Row};
 use crate::support::budget::{Budget, Share};
 
 /// An estimate of the memory for the small allocations of an event, in bytes.

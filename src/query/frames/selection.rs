@@ -5,10 +5,10 @@ use std::io;
 
 use super::NumberedFrame;
 use crate::capture::{Message, Sink, TopicNames};
-use crate::questions::Filter;
-use crate::questions::query::Basis;
-use crate::questions::reader::Outcome;
-use crate::questions::reader::selected::Selection;
+use crate::query::Filter;
+use crate::query::expression::Basis;
+use crate::query::reader::Outcome;
+use crate::query::reader::selected::Selection;
 
 /// Selects frames as a reader does. A request that [needs its response](Filter::needs_responses) is only selected once
 /// that has been added, or at the end.

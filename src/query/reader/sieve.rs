@@ -8,8 +8,8 @@ use crate::capture::{Message, duration};
 use crate::protocol::codec::dates::nanoseconds;
 use crate::protocol::layout::Catalogue;
 use crate::protocol::schema::Direction;
-use crate::questions::Filter;
-use crate::questions::query::{Query, Row};
+use crate::query::Filter;
+use crate::query::expression::{Query, Row};
 use crate::support::escape;
 
 /// The number of names that a note gives as examples, and the maximum length of one in bytes.

@@ -7,7 +7,7 @@ use crate::inspect::values::Datum;
 use crate::inspect::walk::Walk;
 use crate::protocol::layout::Marks;
 use crate::protocol::schema::Direction::{self, Request};
-use crate::questions::query::row::{Record, Row, RowPlace};
+use crate::query::expression::row::{Record, Row, RowPlace};
 
 pub(super) fn flag<'d>(value: bool) -> Option<Datum<'d>> {
     Some(Datum::Bool(value))

@@ -9,7 +9,7 @@ use crate::capture::{CaptureNote, ClosedConnection, Endpoint, Message, Time};
 use crate::inspect::topic_names::{TopicId, parse_topic_id};
 use crate::protocol::decode::Heading;
 use crate::protocol::schema::Direction;
-use crate::questions::query::{Column, Context, Moment, Query, Row};
+use crate::query::expression::{Column, Context, Moment, Query, Row};
 
 /// Conditions for messages. Empty fields match any message. A field with several values matches each of them.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]

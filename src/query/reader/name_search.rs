@@ -14,9 +14,9 @@ use crate::capture::{Message, NeededNames, Reach, SessionSink, Settings, Sink, T
 use crate::inspect::topic_names::{LaterNames, TopicId};
 use crate::protocol::decode::Frame;
 use crate::protocol::tree::{Limits, Tree};
-use crate::questions::Filter;
-use crate::questions::frames::{FrameReader, Preview};
-use crate::questions::query::{Context, Row};
+use crate::query::Filter;
+use crate::query::expression::{Context, Row};
+use crate::query::frames::{FrameReader, Preview};
 use crate::support::budget::Budget;
 
 /// The bytes of packets that are searched at a time. Every copy of the reader's names has to take the result, which is too

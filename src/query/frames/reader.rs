@@ -12,9 +12,9 @@ use crate::input::frames::{Frames, Identified, Stated};
 use crate::protocol::decode::Decoder;
 use crate::protocol::layout::Catalogue;
 use crate::protocol::tree::{Limits, Tree};
-use crate::questions::Filter;
-use crate::questions::query::Basis;
-use crate::questions::reader::{NODES, Outcome};
+use crate::query::Filter;
+use crate::query::expression::Basis;
+use crate::query::reader::{NODES, Outcome};
 use crate::support::budget::Budget;
 
 /// Numbers and selects the frames of one conversation. A response can be in another input than its request.

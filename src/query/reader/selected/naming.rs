@@ -4,11 +4,11 @@ use super::{Selected, Selection};
 use crate::capture::{Message, TopicNames};
 use crate::protocol::decode::{Decoder, Interpretation};
 use crate::protocol::layout::Catalogue;
-use crate::questions::reader::name_search::NameSearch;
+use crate::query::reader::name_search::NameSearch;
 
 impl<'c> Selection<'c> {
     /// Looks ahead for names with a search, if there is one.
-    pub(in crate::questions::reader) fn search_names(&mut self, search: Option<NameSearch<'c>>) {
+    pub(in crate::query::reader) fn search_names(&mut self, search: Option<NameSearch<'c>>) {
         if let Some(missed_topics) = &mut self.missed_topics {
             missed_topics.is_searched = search.is_some();
         }

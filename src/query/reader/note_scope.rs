@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 
 use crate::capture::{CaptureNote, Message};
-use crate::questions::Filter;
+use crate::query::Filter;
 
 /// Decides which notes belong to the selected messages, and counts the others.
 pub(super) struct NoteScope {

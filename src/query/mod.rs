@@ -1,17 +1,17 @@
 //! Questions about the messages of captures and frames, and about the records of log segments.
 //!
 //! ```text
-//! inputs --reader--> numbered messages --filter--> sink --query--> the values of columns
+//! inputs --reader--> numbered messages --filter--> sink --expression--> the values of columns
 //! ```
 //!
-//! - [`query`]: the names by which users ask about messages, and the expressions of `--where`.
+//! - [`expression`]: the names by which users ask about messages, and the expressions of `--where`.
 //! - [`Filter`]: an expression together with the options that select messages.
 //! - [`frames`]: numbers the messages of inputs that are not captures.
 //! - [`Reader`](reader::Reader): the one way from an input through a filter to a sink.
 
+pub mod expression;
 mod filter;
 pub mod frames;
-pub mod query;
 pub mod reader;
 mod row_filter;
 

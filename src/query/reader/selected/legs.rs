@@ -12,7 +12,7 @@ use crate::capture::{
     CaptureNote, ClosedConnection, Gap, HeldMessage, LegUse, Message, Note, PointsNote, Segment, SessionSink,
     TopicNames,
 };
-use crate::questions::reader::exchanges::OVERHEAD;
+use crate::query::reader::exchanges::OVERHEAD;
 use crate::support::budget::{Budget, Share};
 
 /// The legs of the connections, and what waits for them.

@@ -9,8 +9,8 @@ use crate::capture::{Note, SessionSink, Sink};
 use crate::input::conversation::Reason;
 use crate::input::frame_stream::FrameStream;
 use crate::input::frames::{LOST, NO_SIZE, Stated};
-use crate::questions::frames::{FrameInput, FrameReader, InputEnd, Next};
-use crate::questions::query::Basis;
+use crate::query::expression::Basis;
+use crate::query::frames::{FrameInput, FrameReader, InputEnd, Next};
 
 #[doc(hidden)]
 impl<'d> Reader<'d> {

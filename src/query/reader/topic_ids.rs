@@ -7,8 +7,8 @@ use std::collections::BTreeSet;
 use super::name_search::NEAR_STEPS;
 use crate::capture::{Message, TopicNames};
 use crate::inspect::topic_names::{TopicId, parse_topic_id, topic_id_text};
-use crate::questions::Filter;
-use crate::questions::query::{Context, Query, Row};
+use crate::query::Filter;
+use crate::query::expression::{Context, Query, Row};
 use crate::support::escape;
 
 /// The maximum number of ids without a name that are watched. With more, a filter cannot tell whether it

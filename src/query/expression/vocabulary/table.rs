@@ -11,7 +11,7 @@ use crate::capture::Message;
 use crate::inspect::values::{Datum, Symbols, Type, Unit};
 use crate::protocol::layout::{Marks, builtin};
 use crate::protocol::schema::Direction::{self, Request, Response};
-use crate::questions::query::types::MILLISECOND;
+use crate::query::expression::types::MILLISECOND;
 
 const NUMBER: Type = Type::Integer(Unit::Plain, None);
 const NANOSECONDS: Type = Type::Integer(Unit::Nanoseconds, None);

@@ -40,8 +40,8 @@ use crate::capture::tls::KeyLog;
 use crate::capture::{KeptSummaries, Missing, Settings, Sink};
 use crate::protocol::layout::Catalogue;
 use crate::protocol::tree::Limits;
-use crate::questions::Filter;
-use crate::questions::query::Column;
+use crate::query::Filter;
+use crate::query::expression::Column;
 use crate::support::budget::{Budget, Incomplete};
 
 /// The number of tree nodes in memory, at 16 bytes each, if records are not decoded. Larger messages are decoded

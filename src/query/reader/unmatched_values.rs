@@ -4,8 +4,8 @@
 use std::ops::RangeInclusive;
 
 use crate::protocol::layout::Catalogue;
-use crate::questions::query::Row;
-use crate::questions::{Filter, Host};
+use crate::query::expression::Row;
+use crate::query::{Filter, Host};
 use crate::support::escape;
 
 /// A value of an option.

@@ -2,7 +2,7 @@
 
 use super::Selected;
 use crate::capture::{CaptureNote, HeldMessage, Message, TopicNames, Unanswered};
-use crate::questions::reader::exchanges::{Event, RequestId};
+use crate::query::reader::exchanges::{Event, RequestId};
 
 impl Selected<'_, '_> {
     /// Adds the other half to a message, and selects it now or later.

@@ -13,7 +13,7 @@ use super::selected::Selection;
 use super::{Outcome, Reader};
 use crate::capture::reader::{CaptureDecoder, CaptureInput, Item, Items, Live, Other, Watcher};
 use crate::capture::{CaptureFile, KeptSummaries, Note, PointsNote, SessionSink, Sink};
-use crate::questions::query::{Basis, Column};
+use crate::query::expression::{Basis, Column};
 
 /// The state of reading. The sink is passed to each step, so that its owner can use it in between.
 pub(crate) struct Reading<'d> {

@@ -1,7 +1,7 @@
 //! Filtering the rows of a selected message: its partitions, error codes and records.
 
 use super::Filter;
-use super::query::{Query, Row, RowQuery};
+use super::expression::{Query, Row, RowQuery};
 use crate::capture::Message;
 
 /// A filter for the rows of one message.
