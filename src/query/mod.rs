@@ -8,12 +8,12 @@
 //! - [`Filter`]: an expression together with the options that select messages.
 //! - [`frames`]: numbers the messages of inputs that are not captures.
 //! - [`Reader`](reader::Reader): the one way from an input through a filter to a sink.
+//! - [`rows`]: the partitions, records and errors of the selected messages, for lists, exports and statistics.
 
 pub mod expression;
 mod filter;
 pub mod frames;
 pub mod reader;
-mod row_filter;
+pub mod rows;
 
 pub use filter::{Filter, Host};
-pub(crate) use row_filter::RowFilter;

@@ -5,7 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use kdissect::render::export::{ColumnType, Table};
+use kdissect::query::rows::{ColumnType, Table};
 use serde_json::{Value as Json, json};
 
 use crate::common;

@@ -16,9 +16,9 @@ use crate::cli::terminal::streams::{Output, print, say, written};
 use crate::cli::{budget, signals};
 use kdissect::capture::{NeededNames, Reach};
 use kdissect::query::expression::Names;
-use kdissect::render::export::{
-    DataSet, FileFormat, RowSelection, Shape, Table, TextFormat, TextRows, Written,
-};
+use kdissect::query::rows::{RowSelection, Table};
+use kdissect::render::export::{CellRows, DataSet, FileFormat, Shape, TextFormat, TextRows, Written};
+use kdissect::render::lists::record_as_json;
 
 const EXAMPLES: &str = "\
 The files are in folders by table, hour and host: DIR/messages/date=2026-12-17/hour=13/host=broker-1/NAME.parquet. \
@@ -151,7 +151,13 @@ pub fn run(args: &ExportArgs, account: &RunAccount) -> Result<Outcome, Error> {
         }
         tables = vec![Table::Records];
     }
-    let selection = RowSelection { filter, is_strict: args.matching_rows, ..RowSelection::default() };
+    let selection = RowSelection {
+        filter,
+        is_strict: args.matching_rows,
+        shows_secrets: args.show_secrets,
+        to_json: Some(record_as_json),
+        ..RowSelection::default()
+    };
     match (output_files::named(&args.output), format) {
         (Some(folder), _) => {
             let tables = if tables.is_empty() { Table::ALL.to_vec() } else { tables };
@@ -168,8 +174,7 @@ pub fn run(args: &ExportArgs, account: &RunAccount) -> Result<Outcome, Error> {
                 &args.capture,
                 (catalogue, &selection),
                 &tables,
-                args.show_secrets,
-                &mut files,
+                &mut CellRows::new(&mut files, args.show_secrets, args.capture.selection()),
                 account,
             )?;
             let finished = result.and_then(|_| files.finish()).map_err(|error| Error(error.to_string()))?;
@@ -201,8 +206,7 @@ pub fn run(args: &ExportArgs, account: &RunAccount) -> Result<Outcome, Error> {
                 &args.capture,
                 (catalogue, &selection),
                 &[table],
-                args.show_secrets,
-                &mut rows,
+                &mut CellRows::new(&mut rows, args.show_secrets, args.capture.selection()),
                 account,
             )?;
             written(result.and_then(|_| rows.flush())).map(|()| outcome)

@@ -3,8 +3,9 @@
 use super::heading::{UNASKED, UNFINISHED, broken_off, error_text};
 use crate::capture::{FirstError, Identity, Message, OtherHalf, Summary};
 use crate::protocol::layout::{Catalogue, Marks};
+use crate::query::Filter;
 use crate::query::expression::Row;
-use crate::query::{Filter, RowFilter};
+use crate::query::rows::RowFilter;
 use crate::render::quoted::quoted;
 use crate::render::text::{CommaList, bytes_counted, count, decimal, string};
 use crate::render::theme::{Canvas, Role, Theme};

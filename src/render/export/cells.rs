@@ -3,12 +3,38 @@
 use std::borrow::Cow;
 use std::cell::OnceCell;
 
-use super::table::{COMMON, Cell, Column, ColumnType, Header, Table};
 use crate::query::expression::vocabulary::Property;
 use crate::query::expression::{Datum, Row, Type, Unit};
+use crate::query::rows::{COMMON, Column, ColumnType, Table};
 
 /// The greatest number of columns that are read together.
 const MAX_COLUMNS: usize = 23;
+
+/// A value.
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub enum Cell<'c> {
+    /// No value.
+    Null,
+    /// For [`ColumnType::Bool`].
+    Bool(bool),
+    /// For the types of integers, and for [`ColumnType::Time`].
+    Int(i64),
+    /// For [`ColumnType::Text`].
+    Text(&'c str),
+    /// For [`ColumnType::Bytes`].
+    Bytes(&'c [u8]),
+    /// For [`ColumnType::Headers`].
+    Headers(&'c [Header<'c>]),
+}
+
+/// A header of a record.
+#[derive(Clone, PartialEq, Debug)]
+pub struct Header<'c> {
+    /// The key. Invalid UTF-8 is replaced.
+    pub key: std::borrow::Cow<'c, str>,
+    /// The value; `None` if it is null or hidden.
+    pub value: Option<&'c [u8]>,
+}
 
 /// Reads the cells of all tables.
 pub(super) struct Cells {

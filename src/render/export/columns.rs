@@ -6,7 +6,8 @@ use parquet::data_type::{BoolType, ByteArray, ByteArrayType, Int32Type, Int64Typ
 use parquet::errors::Result;
 use parquet::file::writer::{SerializedColumnWriter, SerializedRowGroupWriter};
 
-use super::table::{Cell, ColumnType, Header};
+use super::cells::{Cell, Header};
+use crate::query::rows::ColumnType;
 
 /// The values of a column, in the form of Parquet's Dremel encoding.
 pub(super) struct ColumnBuffer {

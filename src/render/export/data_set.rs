@@ -12,13 +12,14 @@ use std::fs::{self, File};
 use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
 
+use super::cell_rows::{CellReceiver, Origin};
+use super::cells::Cell;
 use super::overlap::{NewFile, Overlap};
 use super::parquet::ParquetFile;
-use super::rows::{Origin, RowReceiver};
-use super::table::{Cell, Table};
 use super::text::{Shape, TextFormat, TextRows};
 use crate::capture::TopicNames;
 use crate::protocol::codec::dates::nanoseconds;
+use crate::query::rows::Table;
 use crate::support::budget::{Budget, Share};
 use crate::support::output_file::{self, Access};
 use crate::support::sort::IndexSort;
@@ -252,7 +253,7 @@ impl DataSet {
     }
 }
 
-impl RowReceiver for DataSet {
+impl CellReceiver for DataSet {
     fn row(
         &mut self,
         origin: &Origin<'_>,

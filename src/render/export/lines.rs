@@ -2,8 +2,9 @@
 
 use std::str::{Chars, FromStr};
 
-use super::table::{Cell, Table};
+use super::cells::Cell;
 use crate::capture::Time;
+use crate::query::rows::Table;
 use crate::render::capture::clock::{Clock, TimeForm};
 use crate::render::dates::Dates;
 use crate::render::lists::{Heading, SEPARATOR};

@@ -8,8 +8,9 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use super::data_set::about;
-use super::{FileFormat, Table, stored};
+use super::{FileFormat, stored};
 use crate::capture::TopicNames;
+use crate::query::rows::Table;
 use crate::support::output_file::PendingFile;
 
 /// The columns that identify a message, the place of a record, and its content, in the order of the files.

@@ -12,8 +12,9 @@ use parquet::schema::parser::parse_message_type;
 use parquet::schema::types::ColumnPath;
 
 use super::SCHEMA_VERSION;
+use super::cells::Cell;
 use super::columns::ColumnBuffer;
-use super::table::{Cell, ColumnType, Table};
+use crate::query::rows::{ColumnType, Table};
 
 /// A row group ends after this number of rows, or of bytes in memory.
 const GROUP_ROWS: usize = 128 << 10;

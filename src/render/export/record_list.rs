@@ -2,11 +2,12 @@
 
 use std::io::{self, Write};
 
+use super::cell_rows::{CellReceiver, Origin};
+use super::cells::Cell;
 use super::lines::RecordLines;
-use super::rows::{Origin, RowReceiver};
-use super::table::{Cell, Table};
 use super::text::members;
 use crate::query::expression::Order;
+use crate::query::rows::Table;
 use crate::render::Theme;
 use crate::render::dates::Dates;
 use crate::render::json_writer::JsonText;
@@ -64,7 +65,7 @@ impl<W: Write> RecordList<W> {
     }
 }
 
-impl<W: Write> RowReceiver for RecordList<W> {
+impl<W: Write> CellReceiver for RecordList<W> {
     fn row(
         &mut self,
         origin: &Origin<'_>,
@@ -99,7 +100,7 @@ impl<W: Write> RowReceiver for RecordList<W> {
     }
 }
 
-impl<R: RowReceiver> RowReceiver for &mut R {
+impl<R: CellReceiver + ?Sized> CellReceiver for &mut R {
     fn row(
         &mut self,
         origin: &Origin<'_>,

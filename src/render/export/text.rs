@@ -2,8 +2,9 @@
 
 use std::io::{self, Write};
 
-use super::rows::{Origin, RowReceiver};
-use super::table::{Cell, Column, ColumnType, Table};
+use super::cell_rows::{CellReceiver, Origin};
+use super::cells::Cell;
+use crate::query::rows::{Column, ColumnType, Table};
 use crate::render::csv;
 use crate::render::dates::Dates;
 use crate::render::json_writer::JsonText;
@@ -143,7 +144,7 @@ pub(super) fn members<'c>(
     Ok(())
 }
 
-impl<W: Write> RowReceiver for TextRows<W> {
+impl<W: Write> CellReceiver for TextRows<W> {
     fn row(&mut self, _: &Origin<'_>, table: Table, common: &[Cell<'_>], own: &[Cell<'_>]) -> io::Result<()> {
         if table == self.table { self.write(common.iter().chain(own)) } else { Ok(()) }
     }

@@ -7,8 +7,10 @@
 mod aligned;
 mod chosen;
 mod output;
+mod record_json;
 
 pub(crate) use aligned::{Aligned, Heading, SEPARATOR};
 pub(crate) use chosen::value_as_json;
 pub use chosen::{Chosen, ListFormat, RowKind};
 pub use output::ListOutput;
+pub use record_json::record_as_json;

@@ -2,14 +2,15 @@
 
 use std::io;
 
-use kdissect::query::expression::Order;
+use kdissect::query::expression::{Basis, Order};
+use kdissect::query::rows::{RowSelection, Rows, Table};
 use kdissect::render::Theme;
 use kdissect::render::capture::clock::TimeForm;
 use kdissect::render::export::{
-    RecordForm, RecordFormat, RecordLines, RecordList, RowReceiver, Rows, Shape, Table, TextFormat, TextRows,
+    CellReceiver, CellRows, RecordForm, RecordFormat, RecordLines, RecordList, Shape, TextFormat, TextRows,
     read_csv,
 };
-use kdissect::render::lists::{Chosen, ListFormat};
+use kdissect::render::lists::{Chosen, ListFormat, record_as_json};
 use kdissect::support::budget::Budget;
 use kdissect::{Direction, MessageRef, Reader, Sink, TopicNames};
 
@@ -62,8 +63,10 @@ pub fn table(requests: &[u8], format: TextFormat) -> Vec<u8> {
     rows.into_inner()
 }
 
-fn write_records(requests: &[u8], out: &mut (dyn RowReceiver + Send)) {
-    let sink = Records { rows: Rows::new(&CATALOGUE, &[Table::Records], false, String::new()), out };
+fn write_records(requests: &[u8], out: &mut (dyn CellReceiver + Send)) {
+    let selection = RowSelection { to_json: Some(record_as_json), ..RowSelection::default() };
+    let rows = Rows::new(Basis::new(&CATALOGUE, &Budget::default()), &[Table::Records], selection);
+    let sink = Records { rows, out: CellRows::new(out, false, String::new()) };
     let [client, broker] = [50_000, 9092].map(|port| std::net::SocketAddr::from(([127, 0, 0, 1], port)));
     let reader = Reader::with_catalogue(&CATALOGUE).max_decompressed(MAX_DECOMPRESSED).threads(false);
     let mut connection = reader.connection(client, broker, sink);
@@ -73,11 +76,11 @@ fn write_records(requests: &[u8], out: &mut (dyn RowReceiver + Send)) {
 
 struct Records<'o> {
     rows: Rows<'static>,
-    out: &'o mut (dyn RowReceiver + Send),
+    out: CellRows<&'o mut (dyn CellReceiver + Send)>,
 }
 
 impl Sink for Records<'_> {
     fn message(&mut self, message: &mut MessageRef<'_>, names: &TopicNames) -> io::Result<()> {
-        self.rows.message(message, names, self.out)
+        self.rows.message(message, names, &mut self.out)
     }
 }

@@ -5,11 +5,13 @@ use std::io::{self, Cursor};
 use kdissect::capture::SessionSink;
 use kdissect::capture::{CaptureNote, Message, PacketReader, Session, Settings, Sink, TopicNames};
 use kdissect::protocol::layout::Catalogue;
-use kdissect::query::expression::Row;
+use kdissect::query::expression::{Basis, Row};
+use kdissect::query::rows::{RowSelection, Rows, Table};
 use kdissect::render::capture::clock::{Clock, TimeForm};
 use kdissect::render::capture::heading::heading_line;
 use kdissect::render::capture::list::List;
-use kdissect::render::export::{Cell, Origin, RowReceiver, Rows, Table};
+use kdissect::render::export::{Cell, CellReceiver, CellRows, Origin};
+use kdissect::render::lists::record_as_json;
 use kdissect::render::{Theme, View};
 
 use super::views;
@@ -57,11 +59,12 @@ pub fn capture(sent: &[Sent<'_>], opening: bool) -> Vec<u8> {
 
 /// Returns all output about a capture.
 pub fn all(catalogue: &Catalogue, capture: &[u8]) -> Vec<u8> {
+    let selection = RowSelection { to_json: Some(record_as_json), ..RowSelection::default() };
     let mut shown = Shown {
         catalogue,
         clock: Clock::new(TimeForm::default()),
         list: List::new(catalogue, Clock::new(TimeForm::default()), Theme::plain()),
-        rows: Rows::new(catalogue, &Table::ALL, false, String::new()),
+        rows: Rows::new(Basis::new(catalogue, &Default::default()), &Table::ALL, selection),
         out: Vec::new(),
         messages: 0,
     };
@@ -86,7 +89,7 @@ struct Shown<'s> {
 /// Writes the texts and bytes of exported rows.
 struct Cells<'c>(&'c mut Vec<u8>);
 
-impl RowReceiver for Cells<'_> {
+impl CellReceiver for Cells<'_> {
     fn row(&mut self, _: &Origin<'_>, _: Table, common: &[Cell<'_>], own: &[Cell<'_>]) -> io::Result<()> {
         for cell in common.iter().chain(own) {
             match cell {
@@ -114,7 +117,9 @@ impl Sink for Shown<'_> {
         let view = View::new(message.tree, message.frame, message.heading, self.catalogue);
         views::message(view, &[], &mut self.out);
         self.out.extend(format!("{:?}", message.summary).into_bytes());
-        self.rows.message(message, names, &mut Cells(&mut self.out)).unwrap();
+        self.rows
+            .message(message, names, &mut CellRows::new(Cells(&mut self.out), false, String::new()))
+            .unwrap();
         Ok(())
     }
 

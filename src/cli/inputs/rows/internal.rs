@@ -7,7 +7,8 @@ use kdissect::protocol::decode::{Decoder, Frame};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::schema::{Payload, Topic};
 use kdissect::protocol::tree::Tree;
-use kdissect::render::export::{Cell, Origin, RowReceiver, Table};
+use kdissect::query::rows::Table;
+use kdissect::render::export::{Cell, CellReceiver, Origin};
 use kdissect::render::message::json::payload::write_payload;
 
 /// Passes on rows of records. Keys and values with a definition get its name and their fields as their JSON.
@@ -71,7 +72,7 @@ impl<'c, R> InternalTopics<'c, R> {
     }
 }
 
-impl<R: RowReceiver> RowReceiver for InternalTopics<'_, R> {
+impl<R: CellReceiver> CellReceiver for InternalTopics<'_, R> {
     fn row(
         &mut self,
         origin: &Origin<'_>,

@@ -13,10 +13,9 @@ use crate::cli::terminal::streams::{Output, say, written};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::query::Filter;
 use kdissect::query::expression::{Column, Query};
-use kdissect::render::export::{
-    RecordForm, RecordFormat, RecordLines, RecordList, RowCounts, RowReceiver, RowSelection, Table,
-};
-use kdissect::render::lists::{Chosen, ListFormat, RowKind};
+use kdissect::query::rows::{RowCounts, RowSelection, Table};
+use kdissect::render::export::{CellReceiver, CellRows, RecordForm, RecordFormat, RecordLines, RecordList};
+use kdissect::render::lists::{Chosen, ListFormat, RowKind, record_as_json};
 use kdissect::support::escape;
 
 /// Options for lists of partitions and of records.
@@ -110,7 +109,7 @@ impl RecordListArgs {
         let is_default = matches!(form, RecordForm::Lines(..)) && self.record_format.is_none();
         let theme = report.theme(args).marking(filter.query.as_ref().and_then(Query::search));
         let mut list = RecordList::new(form, out, theme, layout.order.clone(), budget::get());
-        let mut lines: Box<dyn RowReceiver + Send + '_> = match is_default {
+        let mut lines: Box<dyn CellReceiver + Send + '_> = match is_default {
             true => Box::new(InternalTopics::new(&mut list, catalogue, self.show_secrets)),
             false => Box::new(&mut list),
         };
@@ -123,9 +122,11 @@ impl RecordListArgs {
             is_strict: true,
             skips_aborted: self.skip_aborted,
             has_records_in_partitions: layout.columns().iter().any(Column::is_in_batches),
+            shows_secrets: self.show_secrets,
+            to_json: Some(record_as_json),
         };
-        let (outcome, result) =
-            source.read(args, (catalogue, &selection), &[table], self.show_secrets, &mut *lines, account)?;
+        let mut cells = CellRows::new(&mut *lines, self.show_secrets, args.selection());
+        let (outcome, result) = source.read(args, (catalogue, &selection), &[table], &mut cells, account)?;
         drop(lines);
         let result = result.and_then(|counts| list.finish().map(|()| counts)).map(|counts| {
             self.note_transactions(counts, layout);

@@ -21,8 +21,8 @@ use crate::cli::terminal::streams::say;
 use kdissect::capture::{ClosedConnection, LegUse, Message, NeededNames, SessionSink, TopicNames};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::query::Filter;
-use kdissect::query::expression::Query;
-use kdissect::render::export::{RowCounts, RowReceiver, RowSelection, Rows, Table};
+use kdissect::query::expression::{Basis, Query};
+use kdissect::query::rows::{RowCounts, RowReceiver, RowSelection, Rows, Table};
 use kdissect::{Note, Sink};
 
 /// The inputs.
@@ -84,12 +84,12 @@ impl RowSource {
         args: &CaptureArgs,
         (catalogue, selection): (&Catalogue, &RowSelection),
         tables: &[Table],
-        show_secrets: bool,
+
         out: &mut (dyn RowReceiver + Send),
         account: &RunAccount,
     ) -> Result<(Outcome, io::Result<RowCounts>), Error> {
-        let rows = Rows::new(catalogue, tables, show_secrets, args.selection());
-        let rows = rows.with_selection(selection.clone()).with_budget(budget::get()).with_responses();
+        let rows =
+            Rows::new(Basis::new(catalogue, budget::get()), tables, selection.clone()).with_responses();
         let mut exported = Exported { rows, out, account, needed_names: None, error: None };
         let query = selection.filter.query.as_ref();
         let is_log = matches!(self, RowSource::Segments(_));
@@ -107,24 +107,22 @@ impl RowSource {
             RowSource::Segments(segments) => segments.read(&mut exported.rows, exported.out)?,
         };
         let result = result.and_then(|()| exported.finish());
-        let rows = exported.rows;
-        let result = result.map(|()| rows.counts);
+        let counts = exported.rows.counts();
+        let result = result.map(|()| counts);
         if result.is_ok() {
-            if let given_up @ 1.. = rows.counts.given_up {
+            if let given_up @ 1.. = counts.given_up {
                 say(format!(
                     "note: the outcome of some Produce requests ({given_up}) is unknown, since records wait for a response \
                      for at most 60 s, and only as long as --max-memory allows"
                 ));
             }
             if is_log {
-                explain_segments(rows.counts, query);
-            } else if rows.damaged == 0
-                || rows.counts.written + rows.counts.unmatched + rows.counts.rejected > 0
-            {
-                explain_captures(rows.counts, selection, tables, args.filter.first);
+                explain_segments(counts, query);
+            } else if counts.damaged == 0 || counts.written + counts.unmatched + counts.rejected > 0 {
+                explain_captures(counts, selection, tables, args.filter.first);
             }
         }
-        if let damaged @ 1.. = rows.damaged {
+        if let damaged @ 1.. = counts.damaged {
             say(format!(
                 "the records of some messages are malformed ({damaged}), so rows can be missing or wrong"
             ));

@@ -13,7 +13,8 @@ use kdissect::capture::file::is_capture;
 use kdissect::input::log::content::{HEAD, is_segment};
 use kdissect::input::log::{LogFile, LogFileKind};
 use kdissect::query::Filter;
-use kdissect::render::export::{RowReceiver, Rows};
+use kdissect::query::rows::{RowReceiver, Rows, SegmentDamage};
+use kdissect::render::message::diagnostics::malformed_texts;
 use kdissect::support::escape;
 
 /// Log segments.
@@ -83,9 +84,15 @@ impl Segments {
                 LogBytes::File(path) => Box::new(File::open(&path).map_err(|error| named(&path, error))?),
                 LogBytes::Open(read) => read,
             };
-            let mut complain = |text: &str| {
-                outcome = Outcome::Malformed;
-                say(format!("{name}: {text}"));
+            let mut complain = |damage: SegmentDamage<'_>| {
+                let texts = match damage {
+                    SegmentDamage::Unreadable(error) => vec![error.to_string()],
+                    SegmentDamage::Malformed(tree) => malformed_texts(tree),
+                };
+                for text in texts {
+                    outcome = Outcome::Malformed;
+                    say(format!("{name}: {text}"));
+                }
             };
             if let Err(error) = rows.segment(&file, &mut bytes, &mut complain, out) {
                 return Ok((outcome, Err(error)));

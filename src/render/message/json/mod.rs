@@ -92,7 +92,6 @@ mod records;
 mod schema_value;
 mod suggestions;
 
-#[cfg(feature = "export")]
 pub(crate) use schema_value::value_as_json;
 
 use std::collections::BTreeMap;

@@ -9,7 +9,6 @@ use crate::render::json_writer::JsonText;
 
 /// Returns a key or value as JSON: decoded with a user's schema, or as it is if it is a JSON object or array, also
 /// after a schema id. Returns `None` for others, and for those that do not match their schema.
-#[cfg(feature = "export")]
 pub(crate) fn value_as_json(tree: &Tree, data: Data<'_>, index: usize) -> Option<String> {
     if let Some(root) = tree.schema_value(index) {
         // Notes before it are about the schema.

@@ -1,8 +1,8 @@
 //! Filtering the rows of a selected message: its partitions, error codes and records.
 
-use super::Filter;
-use super::expression::{Query, Row, RowQuery};
 use crate::capture::Message;
+use crate::query::Filter;
+use crate::query::expression::{Query, Row, RowQuery};
 
 /// A filter for the rows of one message.
 pub(crate) struct RowFilter<'f> {

@@ -1,25 +1,37 @@
 //! The key and the value of a record as JSON, for the columns that tables have if there are schemas.
 
-use super::rows::NOT_DECODED;
 use crate::protocol::decode::Decoder;
-use crate::protocol::decode::records::Ending;
+use crate::protocol::decode::records::{DecodedRecord, Ending};
 use crate::protocol::layout::{Catalogue, Kind, Node, builtin};
 use crate::protocol::schema::Payload;
 use crate::protocol::tree::{Data, Tree};
+use crate::query::expression::Context;
+use crate::query::rows::NOT_DECODED;
 use crate::render::message::json::value_as_json;
 use crate::support::budget::{Budget, Share};
 
+/// The key and the value of a record as JSON, if there are schemas.
+pub fn record_as_json(
+    context: Context<'_>,
+    record: &DecodedRecord<'_>,
+    topic: Option<&str>,
+    show_secrets: bool,
+) -> [Option<String>; 2] {
+    let json = RecordJson { catalogue: context.catalogue, show_secrets, budget: context.budget };
+    json.of(record.tree, record.data, record.index, topic)
+}
+
 /// Converts keys and values.
 #[derive(Clone, Copy)]
-pub(super) struct RecordJson<'c> {
-    pub catalogue: &'c Catalogue,
-    pub show_secrets: bool,
-    pub budget: &'c Budget,
+struct RecordJson<'c> {
+    catalogue: &'c Catalogue,
+    show_secrets: bool,
+    budget: &'c Budget,
 }
 
 impl RecordJson<'_> {
     /// The key and the value of the record or message at a node, if there are schemas.
-    pub fn of(self, tree: &Tree, data: Data<'_>, entry: usize, topic: Option<&str>) -> [Option<String>; 2] {
+    fn of(self, tree: &Tree, data: Data<'_>, entry: usize, topic: Option<&str>) -> [Option<String>; 2] {
         if self.catalogue.record_schemas().is_none() {
             return [None, None];
         }

@@ -25,7 +25,7 @@ pub struct Column {
     /// Its meaning, with the unit.
     pub about: &'static str,
     /// The name of its values in the vocabulary of expressions. Empty for the id of the export, which has none.
-    pub(super) property: &'static str,
+    pub(crate) property: &'static str,
 }
 
 /// The type of a column.
@@ -49,32 +49,6 @@ pub enum ColumnType {
     Headers,
 }
 
-/// A value.
-#[derive(Clone, Copy, PartialEq, Debug)]
-pub enum Cell<'c> {
-    /// No value.
-    Null,
-    /// For [`ColumnType::Bool`].
-    Bool(bool),
-    /// For the types of integers, and for [`ColumnType::Time`].
-    Int(i64),
-    /// For [`ColumnType::Text`].
-    Text(&'c str),
-    /// For [`ColumnType::Bytes`].
-    Bytes(&'c [u8]),
-    /// For [`ColumnType::Headers`].
-    Headers(&'c [Header<'c>]),
-}
-
-/// A header of a record.
-#[derive(Clone, PartialEq, Debug)]
-pub struct Header<'c> {
-    /// The key. Invalid UTF-8 is replaced.
-    pub key: std::borrow::Cow<'c, str>,
-    /// The value; `None` if it is null or hidden.
-    pub value: Option<&'c [u8]>,
-}
-
 const fn column(name: &'static str, column_type: ColumnType, about: &'static str) -> Column {
     Column { name, column_type, about, property: name }
 }
@@ -89,7 +63,7 @@ impl Column {
 use ColumnType::{Bool, Bytes, Counter, Headers, Int32, Int64, Text, Time};
 
 /// The first columns of every table. They describe the message.
-pub(super) const COMMON: [Column; 16] = [
+pub(crate) const COMMON: [Column; 16] = [
     column("capture_id", Text, "id of the export, derived from its first message and the filters").of(""),
     column(
         "message_number",
@@ -243,7 +217,7 @@ impl Table {
     }
 
     /// The columns that only this table has. They follow those that all tables have.
-    pub(super) fn own_columns(self) -> &'static [Column] {
+    pub(crate) fn own_columns(self) -> &'static [Column] {
         match self {
             Table::Messages => &MESSAGES,
             Table::Partitions => &PARTITIONS,
@@ -279,7 +253,7 @@ impl Table {
     }
 
     /// Of the cells of a row, or other items for all possible columns, those for [`Table::columns`].
-    pub(super) fn present<T>(
+    pub(crate) fn present<T>(
         self,
         has_schemas: bool,
         all: impl Iterator<Item = T>,

@@ -2,14 +2,15 @@
 
 use std::collections::HashMap;
 
-use crate::capture::TopicNames;
+use crate::capture::{Message, TopicNames};
 use crate::inspect::walk::{Place, Places, Walk};
 use crate::protocol::layout::Marks;
+use crate::protocol::schema::Direction;
 use crate::protocol::tree::{Data, Tree};
-use crate::query::expression::row::Outcome;
+use crate::query::expression::row::{Outcome, Row};
 
 /// The outcomes for all partitions of a message.
-pub(super) struct Outcomes {
+pub(crate) struct Outcomes {
     errors: HashMap<PartitionKey, i16>,
     /// The outcome for the partitions without an error.
     others: Outcome,
@@ -34,8 +35,32 @@ impl Outcomes {
         Outcomes { errors: HashMap::new(), others: outcome }
     }
 
+    /// The outcomes as far as a message itself shows them.
+    pub fn without_response(message: &Message<'_>) -> Outcomes {
+        Outcomes::all(if message.direction == Direction::Request {
+            Outcome::Unknown
+        } else {
+            Outcome::Stored
+        })
+    }
+
+    /// What a Produce response says about the records of its request.
+    pub fn in_response(response: &Row<'_>) -> Outcomes {
+        let Some(message) = response.message else { return Outcomes::all(Outcome::Unknown) };
+        let is_whole = message.missing + message.not_kept == 0 && message.tree.is_sound();
+        let mut outcomes = Outcomes::all(if is_whole { Outcome::Stored } else { Outcome::Unknown });
+        // The error codes of a malformed response can be any bytes.
+        if message.summary.error.is_some() && !message.is_malformed() {
+            response.any_section(false, &mut |tree, data| {
+                outcomes.add_errors(tree, data, response.context.names);
+                false
+            });
+        }
+        outcomes
+    }
+
     /// Adds the error codes in a Produce response, or in a section of one.
-    pub fn add_errors(&mut self, tree: &Tree, data: Data<'_>, names: &TopicNames) {
+    fn add_errors(&mut self, tree: &Tree, data: Data<'_>, names: &TopicNames) {
         let mut places = Places::new(tree, data, names);
         for error in Walk::new(tree, data, Marks::ERROR_CODE) {
             let key = PartitionKey::of(&places.of(&error));

@@ -1,9 +1,15 @@
 //! The rows of a selected message that match the filter themselves.
 
+use super::filter::RowFilter;
 use super::table::Table;
 use crate::capture::Message;
-use crate::query::expression::Query;
-use crate::query::{Filter, RowFilter};
+use crate::protocol::decode::records::DecodedRecord;
+use crate::query::Filter;
+use crate::query::expression::row::RowPlace;
+use crate::query::expression::{Context, Query, Row};
+
+/// Converts the key and the value of a record of a topic to JSON, with or without secrets.
+type RecordToJson = fn(Context<'_>, &DecodedRecord<'_>, Option<&str>, bool) -> [Option<String>; 2];
 
 /// Options that select rows.
 #[derive(Clone, Default, Debug)]
@@ -16,9 +22,24 @@ pub struct RowSelection {
     pub skips_aborted: bool,
     /// Whether the receiver reads the records of a partition from its row.
     pub has_records_in_partitions: bool,
+    /// Whether keys and values as JSON can have secrets.
+    pub shows_secrets: bool,
+    /// Without it, records have no values as JSON.
+    pub to_json: Option<RecordToJson>,
 }
 
 impl RowSelection {
+    /// What converts the records at a place to JSON.
+    pub(super) fn json_of_records(
+        &self,
+        context: Context<'_>,
+    ) -> impl Fn(&RowPlace<'_>, &DecodedRecord<'_>) -> [Option<String>; 2] {
+        move |at, record| match self.to_json {
+            Some(convert) => convert(context, record, at.place.topic.as_deref(), self.shows_secrets),
+            None => [None, None],
+        }
+    }
+
     /// The expression as a table understands it.
     pub(super) fn query(&self, table: Table) -> Option<&Query> {
         self.filter.query.as_ref().map(|query| query.in_table(table.name()))
@@ -49,20 +70,18 @@ pub struct RowCounts {
     pub refused: u64,
     /// The Produce requests whose responses were not waited for any longer, because of a limit.
     pub given_up: u64,
+    /// The messages whose records are malformed, so that rows can be missing.
+    pub damaged: u64,
 }
 
 impl RowCounts {
     /// Counts a row, and returns whether it is to be passed on.
-    pub(super) fn admit(
-        &mut self,
-        selection: &RowSelection,
-        matches: bool,
-        is_aborted: Option<bool>,
-    ) -> bool {
+    pub(super) fn admit(&mut self, selection: &RowSelection, row: &Row<'_>, matches: bool) -> bool {
         self.unmatched += u64::from(!matches);
         if !matches && selection.is_strict {
             return false;
         }
+        let is_aborted = row.record.map_or(Some(false), |record| record.batch.is_aborted());
         self.aborted += u64::from(is_aborted == Some(true));
         self.undecided += u64::from(is_aborted.is_none());
         let is_written = !(selection.skips_aborted && is_aborted == Some(true));

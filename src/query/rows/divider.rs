@@ -1,0 +1,188 @@
+//! The rows of one message.
+
+use std::collections::BTreeMap;
+use std::io;
+
+use super::NOT_DECODED;
+use super::filter::RowFilter;
+use super::outcome::Outcomes;
+use super::sections::Sections;
+use super::selection::{RowCounts, RowSelection};
+use super::table::Table;
+use crate::capture::Message;
+use crate::protocol::layout::Marks;
+use crate::protocol::tree::Tree;
+use crate::query::expression::row::RowPlace;
+use crate::query::expression::{Basis, Query, Row};
+
+/// Receives rows, until it fails.
+pub(crate) type Receive<'r> = &'r mut dyn FnMut(&Row<'_>) -> io::Result<()>;
+
+/// Divides messages into the rows that a selection wants.
+pub(crate) struct Divider<'c> {
+    pub selection: RowSelection,
+    pub counts: RowCounts,
+    sections: Sections<'c>,
+}
+
+impl<'c> Divider<'c> {
+    pub fn new(basis: &Basis<'c>, selection: RowSelection) -> Divider<'c> {
+        Divider {
+            selection,
+            counts: RowCounts::default(),
+            sections: Sections::new(basis.catalogue, &basis.budget),
+        }
+    }
+
+    /// Passes on the rows that a whole message has in a table.
+    pub fn divide(
+        &mut self,
+        whole: &Row<'_>,
+        table: Table,
+        outcomes: &Outcomes,
+        receive: Receive<'_>,
+    ) -> io::Result<()> {
+        match whole.message {
+            Some(message) if has_rows(message, table) => match table {
+                Table::Messages => self.message(whole, receive),
+                Table::Partitions | Table::Errors => self.places(message, whole, table, receive),
+                Table::Records => self.records(message, whole, outcomes, receive),
+            },
+            _ => Ok(()),
+        }
+    }
+
+    fn message(&mut self, whole: &Row<'_>, receive: Receive<'_>) -> io::Result<()> {
+        // A strict selection also gets messages of which only some rows match.
+        let query = self.selection.query(Table::Messages);
+        let matches = !self.selection.is_strict || query.is_none_or(|query| query.matches(whole));
+        if self.counts.admit(&self.selection, whole, matches) { receive(whole) } else { Ok(()) }
+    }
+
+    fn places(
+        &mut self,
+        message: &Message<'_>,
+        whole: &Row<'_>,
+        table: Table,
+        receive: Receive<'_>,
+    ) -> io::Result<()> {
+        let Divider { selection, counts, sections } = self;
+        let filter = selection.rows_of(table, message);
+        let has_records = message.summary.record_bytes > 0;
+        let mut by_records = BTreeMap::new();
+        if has_records && selection.query(table).is_some_and(Query::compares_records) {
+            sections.each(message, true, |tree| match_by_records(whole, tree, &filter, &mut by_records))?;
+        }
+        let marks = if table == Table::Errors {
+            Marks::ERROR_CODE
+        } else {
+            Marks::PARTITION | Marks::LISTED_PARTITION
+        };
+        let mut add_rows = |tree: &Tree| {
+            each_place(whole, tree, marks, &mut |place| {
+                let row = whole.at(&place);
+                let start = tree.nodes[place.place.structure].start();
+                let matches = by_records.get(&start).copied().unwrap_or_else(|| filter.wants(&row));
+                if counts.admit(selection, &row, matches) { receive(&row) } else { Ok(()) }
+            })
+        };
+        if has_records && selection.has_records_in_partitions {
+            add_rows(sections.undivided(message))
+        } else {
+            sections.each(message, false, add_rows)
+        }
+    }
+
+    fn records(
+        &mut self,
+        message: &Message<'_>,
+        whole: &Row<'_>,
+        outcomes: &Outcomes,
+        receive: Receive<'_>,
+    ) -> io::Result<()> {
+        let Divider { selection, counts, sections } = self;
+        let filter = selection.rows_of(Table::Records, message);
+        let json = selection.json_of_records(whole.context);
+        // Conditions for the parts of records always apply to each of them.
+        let query = if selection.is_strict { None } else { selection.filter.query.as_ref() };
+        sections.each(message, true, |tree| {
+            each_place(whole, tree, Marks::RECORDS, &mut |place| {
+                let mut place = place;
+                place.outcome = outcomes.at(&place.place);
+                place.json = Some(&json);
+                let written = counts.written;
+                each_record(&whole.at(&place), &mut |record| {
+                    if query.is_some_and(|query| !query.shows(record)) {
+                        counts.rejected += 1;
+                    } else if counts.admit(selection, record, filter.wants(record)) {
+                        receive(record)?;
+                    }
+                    Ok(())
+                })?;
+                if place.outcome.is_refused() == Some(true) {
+                    counts.refused += counts.written - written;
+                }
+                Ok(())
+            })
+        })?;
+        if sections.last().is_limited() {
+            whole.context.budget.report(NOT_DECODED);
+        } else if !sections.last().is_sound() && message.tree.is_sound() {
+            counts.damaged += 1;
+        }
+        Ok(())
+    }
+}
+
+/// Whether a message can have rows in a table. Most have only their own.
+pub(super) fn has_rows(message: &Message<'_>, table: Table) -> bool {
+    match table {
+        Table::Messages => true,
+        Table::Partitions => !message.summary.topics.is_empty(),
+        Table::Records => message.summary.record_bytes > 0,
+        Table::Errors => message.summary.error.is_some(),
+    }
+}
+
+/// Notes whether any record of each partition matches, by the offset of the partition in the frame.
+fn match_by_records(
+    whole: &Row<'_>,
+    tree: &Tree,
+    filter: &RowFilter<'_>,
+    found: &mut BTreeMap<u32, bool>,
+) -> io::Result<()> {
+    each_place(whole, tree, Marks::RECORDS, &mut |place| {
+        whole.at(&place).any_record(&mut |record| {
+            let has_match = found.entry(tree.nodes[place.place.structure].start()).or_default();
+            *has_match = *has_match || filter.wants(record);
+            *has_match
+        });
+        Ok(())
+    })
+}
+
+/// Visits the nodes with some marks in a section of a message, until that fails.
+fn each_place(
+    whole: &Row<'_>,
+    tree: &Tree,
+    marks: Marks,
+    visit: &mut dyn FnMut(RowPlace<'_>) -> io::Result<()>,
+) -> io::Result<()> {
+    let Some(Message { frame, direction, .. }) = whole.message else { return Ok(()) };
+    let mut result = Ok(());
+    whole.any_place_in(tree, frame.bytes, *direction, marks, &mut |place| {
+        result = visit(place);
+        result.is_err()
+    });
+    result
+}
+
+/// Visits the records in a row, until that fails.
+pub(super) fn each_record(row: &Row<'_>, visit: Receive<'_>) -> io::Result<()> {
+    let mut result = Ok(());
+    row.any_record(&mut |record| {
+        result = visit(record);
+        result.is_err()
+    });
+    result
+}

@@ -1,0 +1,28 @@
+//! The one source of rows. `list` prints them, `export` writes them, and `stats` counts them.
+//!
+//! ```text
+//! message --divider--> partitions, records, errors --filter--> receiver
+//! ```
+//!
+//! The `divider` makes the rows of one message. [`Rows`] does so for all messages or segments of an input in their order,
+//! and lets produced records wait for their `outcome`.
+
+mod divider;
+mod filter;
+mod outcome;
+mod sections;
+mod segments;
+mod selection;
+mod stream;
+mod table;
+mod waiting;
+
+pub(crate) use filter::RowFilter;
+pub use segments::SegmentDamage;
+pub use selection::{RowCounts, RowSelection};
+pub use stream::{EachRow, RowReceiver, Rows};
+pub(crate) use table::COMMON;
+pub use table::{Column, ColumnType, Table};
+
+/// What is incomplete if records exceed the budget.
+pub(crate) const NOT_DECODED: &str = "some records are too large to be decoded";

@@ -1,0 +1,232 @@
+//! The rows of all messages of an input, in their order.
+
+use std::io;
+
+use super::divider::{Divider, has_rows};
+use super::outcome::Outcomes;
+use super::selection::{RowCounts, RowSelection};
+use super::table::Table;
+use super::waiting::{Waiting, WaitingMessage};
+use crate::capture::{Message, Time, TopicNames};
+use crate::input::log::LogFile;
+use crate::protocol::api_keys::PRODUCE;
+use crate::protocol::schema::Direction;
+use crate::query::expression::row::Outcome;
+use crate::query::expression::{Basis, Row};
+use crate::support::budget::Share;
+
+/// Passes some rows, each with its table, to a function.
+pub type EachRow<'e> = &'e mut dyn FnMut(&mut dyn FnMut(Table, &Row<'_>) -> io::Result<()>) -> io::Result<()>;
+
+/// Receives rows.
+pub trait RowReceiver {
+    /// Sees each selected message, whether it has rows or not.
+    fn see_message(&mut self, _message: &Message<'_>) {}
+
+    /// Sees each log segment with its first batch.
+    fn see_segment(&mut self, _file: &LogFile, _batch: &[u8]) {}
+
+    /// Receives the rows of a whole message, or of a batch of a log segment.
+    ///
+    /// # Errors
+    /// If they cannot be written.
+    fn rows(&mut self, whole: &Row<'_>, each: EachRow<'_>) -> io::Result<()>;
+
+    /// Called when a live capture pauses.
+    ///
+    /// # Errors
+    /// If the output cannot be written to.
+    fn pause(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+/// Converts messages to rows.
+pub struct Rows<'c> {
+    pub(super) basis: Basis<'c>,
+    pub(super) divider: Divider<'c>,
+    tables: Vec<Table>,
+    /// `None` if records do not wait for responses.
+    waiting: Option<Waiting>,
+}
+
+impl<'c> Rows<'c> {
+    /// Creates the rows of some tables.
+    pub fn new(basis: Basis<'c>, tables: &[Table], selection: RowSelection) -> Rows<'c> {
+        let mut ordered = vec![Table::Messages, Table::Errors, Table::Partitions, Table::Records];
+        ordered.retain(|table| tables.contains(table));
+        Rows { divider: Divider::new(&basis, selection), basis, tables: ordered, waiting: None }
+    }
+
+    /// What has become of the rows so far.
+    pub fn counts(&self) -> RowCounts {
+        self.divider.counts
+    }
+
+    /// Lets the records of Produce requests wait for the responses, which say whether they were refused. The caller
+    /// must then also call [`Rows::see`], [`Rows::close`] and [`Rows::finish`].
+    pub fn with_responses(self) -> Rows<'c> {
+        Rows { waiting: Some(Waiting::default()), ..self }
+    }
+
+    /// Whether records wait for a response.
+    pub fn is_waiting(&self) -> bool {
+        self.waiting.as_ref().is_some_and(|waiting| !waiting.is_empty())
+    }
+
+    /// Passes on the rows of a message.
+    ///
+    /// # Errors
+    /// If `out` fails.
+    pub fn message(
+        &mut self,
+        message: &Message<'_>,
+        names: &TopicNames,
+        out: &mut dyn RowReceiver,
+    ) -> io::Result<()> {
+        self.divider.counts.messages += 1;
+        out.see_message(message);
+        let has_records = message.summary.record_bytes > 0 && self.tables.contains(&Table::Records);
+        let is_request = message.direction == Direction::Request;
+        let outcomes = Outcomes::without_response(message);
+        let expects_response =
+            is_request && message.heading.api_key == Some(PRODUCE) && message.heading.answered;
+        let must_wait = has_records && self.waiting.is_some() && (expects_response || self.is_waiting());
+        if !must_wait {
+            return self.convert(message, names, Step::All, &outcomes, out);
+        }
+        let Some(room) = self.basis.budget.limit(Share::Buffers).checked_sub(Waiting::memory_for(message))
+        else {
+            self.make_room(0, out)?;
+            self.divider.counts.given_up += u64::from(expects_response);
+            return self.convert(message, names, Step::All, &outcomes, out);
+        };
+        self.make_room(room, out)?;
+        self.convert(message, names, Step::WithoutRecords, &outcomes, out)?;
+        if let Some(waiting) = &mut self.waiting {
+            waiting.push(message, names, if expects_response { None } else { Some(outcomes) });
+        }
+        self.release(None, out)
+    }
+
+    /// Looks at a message, whether it is selected or not, and passes on the records that have waited for it.
+    ///
+    /// # Errors
+    /// If `out` fails.
+    pub fn see(
+        &mut self,
+        message: &Message<'_>,
+        names: &TopicNames,
+        out: &mut dyn RowReceiver,
+    ) -> io::Result<()> {
+        if let Some(waiting) = &mut self.waiting {
+            waiting.see(message, names);
+        }
+        if let Some(request) = message.response_to
+            && self.waiting.as_ref().is_some_and(|waiting| waiting.awaits(message.connection, request))
+        {
+            let outcomes = Outcomes::in_response(&Row::of(message, self.basis.with(names)));
+            if let Some(waiting) = &mut self.waiting {
+                waiting.decide(message.connection, request, outcomes);
+            }
+        }
+        self.release(message.last.time, out)
+    }
+
+    /// Passes on the records that have waited for a connection which has ended.
+    ///
+    /// # Errors
+    /// If `out` fails.
+    pub fn close(&mut self, connection: u64, out: &mut dyn RowReceiver) -> io::Result<()> {
+        if let Some(waiting) = &mut self.waiting {
+            waiting.close(connection);
+        }
+        self.release(None, out)
+    }
+
+    /// Passes on the records that still wait at the end of the input.
+    ///
+    /// # Errors
+    /// If `out` fails.
+    pub fn finish(&mut self, out: &mut dyn RowReceiver) -> io::Result<()> {
+        while let Some(mut message) = self.waiting.as_mut().and_then(Waiting::pop) {
+            message.outcomes.get_or_insert_with(|| Outcomes::all(Outcome::Unknown));
+            self.pass_on(message, out)?;
+        }
+        Ok(())
+    }
+
+    /// Passes on the first messages, as far as they need not wait any longer.
+    fn release(&mut self, now: Option<Time>, out: &mut dyn RowReceiver) -> io::Result<()> {
+        while let Some(message) = self.waiting.as_mut().and_then(|waiting| waiting.pop_ready(now)) {
+            self.pass_on(message, out)?;
+        }
+        Ok(())
+    }
+
+    /// Passes on the first messages, until the others take at most this number of bytes.
+    fn make_room(&mut self, bytes: usize, out: &mut dyn RowReceiver) -> io::Result<()> {
+        while let Some(message) =
+            self.waiting.as_mut().filter(|waiting| waiting.memory() > bytes).and_then(Waiting::pop)
+        {
+            self.pass_on(message, out)?;
+        }
+        Ok(())
+    }
+
+    /// Passes on the records of a message that has waited.
+    fn pass_on(&mut self, mut waited: WaitingMessage, out: &mut dyn RowReceiver) -> io::Result<()> {
+        self.divider.counts.given_up += u64::from(waited.outcomes.is_none());
+        let outcomes = waited.outcomes.unwrap_or_else(|| Outcomes::all(Outcome::Unknown));
+        let Some(names) = self.waiting.as_mut().and_then(|waiting| waiting.names.take()) else {
+            return Ok(());
+        };
+        let result = self.convert(&waited.held.message(), &names, Step::Records, &outcomes, out);
+        if let Some(waiting) = &mut self.waiting {
+            waiting.names = Some(names);
+        }
+        result
+    }
+
+    /// Passes on some of the rows of a message.
+    fn convert(
+        &mut self,
+        message: &Message<'_>,
+        names: &TopicNames,
+        step: Step,
+        outcomes: &Outcomes,
+        out: &mut dyn RowReceiver,
+    ) -> io::Result<()> {
+        let is_due = |table: &&Table| step.includes(**table) && has_rows(message, **table);
+        let mut tables = self.tables.iter().filter(is_due).peekable();
+        if tables.peek().is_none() {
+            return Ok(());
+        }
+        let whole = self.divider.selection.filter.row(message, self.basis.with(names));
+        out.rows(&whole, &mut |receive| {
+            tables.try_for_each(|&table| {
+                self.divider.divide(&whole, table, outcomes, &mut |row| receive(table, row))
+            })
+        })
+    }
+}
+
+/// The rows of a message that are made at one time.
+#[derive(Clone, Copy)]
+enum Step {
+    All,
+    /// The records have to wait.
+    WithoutRecords,
+    /// The records have waited.
+    Records,
+}
+
+impl Step {
+    fn includes(self, table: Table) -> bool {
+        match self {
+            Step::All => true,
+            Step::WithoutRecords => table != Table::Records,
+            Step::Records => table == Table::Records,
+        }
+    }
+}
