@@ -124,17 +124,22 @@ impl Explorer {
                 conditions.insert(0, topic);
             }
         }
-        Ok(conditions.join(" && "))
+        let all = conditions.join(" && ");
+        let of_one_partition = format!("any({all})");
+        let has_partition = conditions.iter().any(|condition| condition.starts_with("partition == "));
+        let is_joined = conditions.len() > 1 && has_partition && self.would_match(opened, &of_one_partition);
+        Ok(if is_joined { of_one_partition } else { all })
     }
 
     fn condition(&mut self, opened: &Opened, field: usize) -> Result<String, NoCondition> {
         let view = self.opener.view(opened);
         let path = view.explainer().path(field);
         let proposals = conditions_for(view.tree, view.data(), &opened.names, field, &path)?;
-        let matching = proposals.into_iter().find(|text| {
-            parse_filter(text, self.catalogue)
-                .is_ok_and(|parsed| self.list.would_match(parsed.filter, opened.index))
-        });
-        matching.ok_or(NoCondition::NotComparable)
+        proposals.into_iter().find(|text| self.would_match(opened, text)).ok_or(NoCondition::NotComparable)
+    }
+
+    fn would_match(&mut self, opened: &Opened, expression: &str) -> bool {
+        parse_filter(expression, self.catalogue)
+            .is_ok_and(|parsed| self.list.would_match(parsed.filter, opened.index))
     }
 }

@@ -42,6 +42,14 @@ impl<'t> Search<'t> {
         {
             return self.topics_below(0, first, rest, receive);
         }
+        // The forgotten topics of a Fetch request are beside its `Topics`, and must not get their values.
+        let is_beside = |level: &walk::Level| {
+            let around = self.field(level.container);
+            first.is_alias_of(around) && !first.is(&around.name)
+        };
+        if first.is(other_names::TOPICS) && self.levels.iter().any(is_beside) {
+            return false;
+        }
         self.below(0, parts, receive)
     }
 

@@ -21,6 +21,7 @@ struct ValuePlace {
     /// The index of the value.
     index: usize,
     group: Option<Arc<[u8]>>,
+    transaction: Option<Arc<[u8]>>,
 }
 
 impl PlacedValues {
@@ -33,7 +34,14 @@ impl PlacedValues {
             let topic = shared_name(place.topic_key(), last.and_then(|last| last.topic.as_ref()));
             let group = place.group.as_deref().map(str::as_bytes);
             let group = shared_name(group, last.and_then(|last| last.group.as_ref()));
-            places.push(ValuePlace { topic, partition: place.partition, index: places.len(), group });
+            let transaction = shared_name(place.transaction, last.and_then(|last| last.transaction.as_ref()));
+            places.push(ValuePlace {
+                topic,
+                partition: place.partition,
+                index: places.len(),
+                group,
+                transaction,
+            });
             values.push(value);
         });
         places.sort_unstable();
@@ -52,12 +60,14 @@ impl PlacedValues {
                 [self.of_topic(None), of_partition(of_topic, None), of_partition(of_topic, partition)]
             }
         };
-        // Several groups of one message can have the same partition.
-        let is_of_group = |place: &&ValuePlace| match (&place.group, &row.group) {
-            (Some(group), Some(own)) => **group == *own.as_bytes(),
-            _ => true,
+        // Several groups or transactions of one message can have the same partition.
+        let agree =
+            |other: Option<&[u8]>, own: Option<&[u8]>| other.is_none() || own.is_none() || other == own;
+        let is_of_row = |place: &&ValuePlace| {
+            agree(place.group.as_deref(), row.group.as_deref().map(str::as_bytes))
+                && agree(place.transaction.as_deref(), row.transaction)
         };
-        applicable.into_iter().flatten().filter(is_of_group).any(|place| accept(self.values.get(place.index)))
+        applicable.into_iter().flatten().filter(is_of_row).any(|place| accept(self.values.get(place.index)))
     }
 
     fn of_topic(&self, topic: Option<&[u8]>) -> &[ValuePlace] {

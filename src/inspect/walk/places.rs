@@ -19,6 +19,8 @@ pub(crate) struct Place<'t> {
     pub topic_id: Option<[u8; 16]>,
     pub partition: Option<i64>,
     pub group: Option<Cow<'t, str>>,
+    /// The bytes of the transactional id or the producer id, in a message that can have several.
+    pub transaction: Option<&'t [u8]>,
     /// Whether one of the structures around it has an error code other than 0.
     pub has_error: bool,
     /// The index of the innermost of those structures.
@@ -115,6 +117,7 @@ impl<'t> Places<'t> {
                 Marks::TOPIC_ID if !found.is_zero() => id = <[u8; 16]>::try_from(found.bytes).ok(),
                 Marks::PARTITION => partition = Some(self.int(&found)),
                 Marks::GROUP => place.group = Some(found.text()),
+                Marks::TRANSACTION => place.transaction = Some(found.bytes),
                 Marks::ERROR_CODE => place.has_error = true,
                 _ => {}
             }

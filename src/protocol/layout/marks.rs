@@ -27,6 +27,8 @@ bitflags! {
         /// A secret value, or folded elements. No field has this mark.
         const HIDDEN = 1 << 9;
         const THROTTLE_TIME = 1 << 10;
+        /// A field with [`Role::Transaction`].
+        const TRANSACTION = 1 << 11;
     }
 }
 
@@ -69,6 +71,7 @@ fn mark_step(layout: &Layout, step: &Step, array: Option<&Field>, marks: &mut [M
         (Op::String, Some(Entity::Other(_)), _) => Marks::RESOURCE,
         (Op::String, _, Some(Role::ErrorMessage)) => Marks::ERROR_MESSAGE,
         (Op::Uuid, Some(Entity::TopicId), _) => Marks::TOPIC_ID,
+        (_, _, Some(Role::Transaction)) => Marks::TRANSACTION,
         _ if !is_int => Marks::empty(),
         (_, _, Some(Role::Partition)) => Marks::PARTITION,
         (_, _, Some(Role::ThrottleTime)) => Marks::THROTTLE_TIME,

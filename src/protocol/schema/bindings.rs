@@ -85,6 +85,8 @@ pub enum Role {
     Partition,
     /// An array whose elements, if they are integers, are the indices of partitions.
     Partitions,
+    /// The transactional id or producer id of a structure, in a message whose transactions can share a partition.
+    Transaction,
     /// The offset that a message states for a partition: the one to fetch, a committed one, or that of the first
     /// appended record.
     Offset,

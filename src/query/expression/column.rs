@@ -36,6 +36,8 @@ pub(super) struct Definition {
     /// Whether a 0 that stands for "none" is a value. Only comparisons with numbers need it.
     pub keeps_zero: bool,
     pub shows_secrets: bool,
+    /// Whether it was looked up for the rows of a table, as within `any(…)`.
+    pub is_of_rows: bool,
     pub observed: Observed,
 }
 
@@ -90,6 +92,11 @@ impl Column {
         if in_record && self.0.half.is_none() { self.0.has_several_in_record } else { self.0.has_several }
     }
 
+    /// Whether it leads through an array other than those that enclose partitions and records.
+    pub(super) fn has_several_in_row(&self) -> bool {
+        self.0.has_several_in_record
+    }
+
     /// Whether one partition can have several values.
     pub(crate) fn has_several_in_partition(&self) -> bool {
         self.0.has_several_in_record || self.is_in_batches()
@@ -135,6 +142,10 @@ impl Column {
         self.0.half
     }
 
+    pub(super) fn is_of_rows(&self) -> bool {
+        self.0.is_of_rows
+    }
+
     pub(super) fn observed(&self) -> &Observed {
         &self.0.observed
     }
@@ -161,7 +172,7 @@ impl Column {
             _ if self.own_group(row).is_some() => true,
             _ if !self.differs_by_partition() => false,
             _ if self.0.half.is_some() => row.place.is_some(),
-            Source::Property(..) if self.is_text() => row.record.is_some(),
+
             Source::Property(property, _) if property.marks.intersects(Marks::PARTITION) => {
                 row.place.is_some_and(|at| at.place.partition.is_some())
             }
@@ -172,7 +183,12 @@ impl Column {
 
     /// For the column of groups, that of a row. A few messages, such as OffsetFetch, have the partitions of several.
     fn own_group<'r>(&self, row: &Row<'r>) -> Option<&'r str> {
-        row.place?.place.group.as_deref().filter(|_| self.is_property_named("group"))
+        if self.names_groups() { row.place?.place.group.as_deref() } else { None }
+    }
+
+    /// Whether its values are the groups of rows.
+    pub(super) fn names_groups(&self) -> bool {
+        self.property().is_some_and(|property| property.marks == Marks::GROUP)
     }
 
     /// Whether only the rows of a table have its values, and not their message.
@@ -317,10 +333,20 @@ impl Column {
         }
     }
 
+    fn read_field(&self, path: &FieldPath, row: &Row<'_>, accept: Accept<'_>) -> bool {
+        let read = |accept: Accept<'_>| path.read(row, self.0.shows_secrets, accept);
+        match row.shared {
+            Some(shared) if path.in_records.is_none() && !path.leads_towards(row) => {
+                shared.get_or_read(self.key(), read).iter().any(accept)
+            }
+            _ => read(accept),
+        }
+    }
+
     fn read_own(&self, row: &Row<'_>, accept: Accept<'_>) -> bool {
         let Definition { source, value_type, keeps_zero, shows_secrets, .. } = &*self.0;
         let (property, rest) = match source {
-            Source::Field(path) => return path.read(row, *shows_secrets, accept),
+            Source::Field(path) => return self.read_field(path, row, accept),
             Source::Property(property, rest) => (*property, rest),
         };
         let is_none = |datum: Datum<'_>| property.zero_is_none && !keeps_zero && datum == Datum::Integer(0);

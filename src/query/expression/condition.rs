@@ -19,6 +19,8 @@ pub(super) enum Condition {
     Not(Box<Condition>),
     /// All of them must be true for one record.
     SameRecord(Vec<Condition>),
+    /// It must be true for one partition or record.
+    SameRow(Box<Condition>),
     Check(Arc<Check>),
 }
 
@@ -60,6 +62,7 @@ impl Condition {
             }
             Condition::Not(part) => allows_negations && part.is_for_one_record(true),
             Condition::SameRecord(_) => true,
+            Condition::SameRow(_) => false,
             Condition::Check(check) => check.is_for_records() && !check.column.is_text(),
         }
     }
@@ -70,7 +73,7 @@ impl Condition {
             Condition::Or(parts) | Condition::And(parts) | Condition::SameRecord(parts) => {
                 parts.iter().flat_map(Condition::checks).collect()
             }
-            Condition::Not(part) => part.checks(),
+            Condition::Not(part) | Condition::SameRow(part) => part.checks(),
             Condition::Check(check) => vec![check],
         }
     }
@@ -93,6 +96,7 @@ impl Condition {
             Condition::SameRecord(parts) => {
                 row.any_record(&mut |record| parts.iter().all(|part| part.holds(record, decide)))
             }
+            Condition::SameRow(part) => part.is_true_for_a_part(row),
             Condition::Check(check) => decide(check, row),
         }
     }
@@ -108,7 +112,7 @@ impl Condition {
                 parts.iter().all(|part| part.can_be(wanted, row, is_open))
             }
             (Condition::Not(part), _) => part.can_be(!wanted, row, is_open),
-            (Condition::SameRecord(_) | Condition::Check(_), _) => {
+            (Condition::SameRecord(_) | Condition::SameRow(_) | Condition::Check(_), _) => {
                 self.checks().into_iter().any(|check| is_open(check, wanted)) || self.is_true(row) == wanted
             }
         }

@@ -177,7 +177,7 @@ impl Query {
     /// Whether a message matches.
     pub fn matches(&self, row: &Row<'_>) -> bool {
         self.noted(match self.is_for_rows {
-            true => self.condition.can_be(true, row, &Check::can_differ_in_rows),
+            true => self.condition.can_be(true, row, &|check, result| check.can_differ_in_rows(result, row)),
             false => self.condition.is_true(row),
         })
     }
@@ -205,7 +205,7 @@ impl Query {
 
     fn may_match_despite(&self, row: &Row<'_>, is_undecided: fn(&Check) -> bool) -> bool {
         self.condition.can_be(true, row, &|check, result| {
-            is_undecided(check) || self.is_for_rows && check.can_differ_in_rows(result)
+            is_undecided(check) || self.is_for_rows && check.can_differ_in_rows(result, row)
         })
     }
 
@@ -237,7 +237,7 @@ impl Query {
     /// Whether a request can match, whatever becomes of it.
     pub(crate) fn may_match(&self, row: &Row<'_>) -> bool {
         self.condition.can_be(true, row, &|check, result| {
-            check.column.waits_for_response() || self.is_for_rows && check.can_differ_in_rows(result)
+            check.column.waits_for_response() || self.is_for_rows && check.can_differ_in_rows(result, row)
         })
     }
 }

@@ -56,6 +56,10 @@ impl<'c> Names<'c> {
         Names { tables, ..self }
     }
 
+    pub(super) fn are_of_rows(self) -> bool {
+        !self.tables.is_empty()
+    }
+
     /// The columns of the first table.
     fn columns(self) -> impl Iterator<Item = &'c (&'static str, &'static str)> {
         self.tables.first().into_iter().flat_map(|table| &table.columns)
@@ -349,6 +353,7 @@ impl<'c> Scope<'c> {
             has_several_in_record: found.has_several_in_row,
             keeps_zero: matches!(wanted.purpose, Purpose::Compare | Purpose::CompareWithNothing),
             shows_secrets: self.names.shows_secrets,
+            is_of_rows: self.names.are_of_rows(),
             observed: Default::default(),
         })
     }

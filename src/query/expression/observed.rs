@@ -222,7 +222,7 @@ impl Condition {
                     }
                 }
             }
-            Condition::Not(_) => {}
+            Condition::Not(_) | Condition::SameRow(_) => {}
             Condition::Check(_) => found.extend(equality(self).filter(|check| check.matchers.len() > 1)),
         }
     }

@@ -1,17 +1,33 @@
 //! From the comparisons in an expression to conditions, with notes on those that may not mean what they seem to.
 
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use super::condition::{Check, Condition};
 use super::moment::{Moment, TypedTime, epoch_unit};
-use super::names::{Purpose, Scope, Wanted, direction_named};
+use super::names::{Purpose, Scope, TableNames, Wanted, direction_named};
 use super::syntax::{Comparison, Expr, Literal, Operator, Test, Value};
 use super::types::{bare, regex};
-use super::vocabulary::{Level, Property};
+use super::vocabulary::{Level, Need, Property};
 use super::{QueryError, is_null};
 use crate::inspect::paths::Path;
 use crate::inspect::values::{Type, Unit};
+use crate::query::rows::Table;
 use crate::support::sort::IndexSort;
+
+/// The names of both partitions and records: once with precedence for the former, and once for the latter.
+static NAMES_IN_ANY: LazyLock<[TableNames; 2]> = LazyLock::new(|| {
+    [[Table::Partitions, Table::Records], [Table::Records, Table::Partitions]].map(|[first, second]| {
+        let mut names = first.names_in_list();
+        if first == Table::Records {
+            names.columns.push(("offset", "record.offset"));
+        }
+        names.columns.extend(second.names_in_list().columns);
+        names.columns.retain(|(_, name)| {
+            Property::named(name).is_some_and(|found| found.needs != Need::TableOfRecords)
+        });
+        names
+    })
+});
 
 /// Resolves the names of an expression, and puts the conditions that are quickly evaluated first.
 ///
@@ -20,7 +36,7 @@ use crate::support::sort::IndexSort;
 pub(super) fn resolve(scope: Scope<'_>, expr: Expr<Test>) -> Result<Condition, QueryError> {
     let comparisons = expr.tests().into_iter().filter_map(|test| test.comparison.as_ref());
     let regexes = comparisons.filter(|comparison| comparison.operator.takes_regex()).count();
-    Resolver { scope, regexes }.expr(expr)
+    Resolver { scope, regexes, is_in_any: false }.expr(expr)
 }
 
 #[derive(Clone, Copy)]
@@ -28,6 +44,8 @@ struct Resolver<'c> {
     scope: Scope<'c>,
     /// The number of regular expressions in the whole expression.
     regexes: usize,
+    /// Whether the conditions are within `any(…)`.
+    is_in_any: bool,
 }
 
 impl Resolver<'_> {
@@ -46,8 +64,31 @@ impl Resolver<'_> {
                 Condition::all_of(parts)
             }
             Expr::Not(part) => Condition::Not(Box::new(self.expr(*part)?)),
+            Expr::Any(part) => Resolver { is_in_any: true, ..self }.any(*part)?,
             Expr::Test(test) => Condition::Check(Arc::new(self.check(test)?)),
         })
+    }
+
+    /// The content of `any(…)`. Its names are those of the lists of partitions and records.
+    fn any(self, expr: Expr<Test>) -> Result<Condition, QueryError> {
+        let with = |table: &'static TableNames| {
+            let mut resolver = self;
+            if !self.scope.names.are_of_rows() {
+                resolver.scope.names = self.scope.names.in_tables(std::slice::from_ref(table));
+            }
+            Ok(Condition::SameRow(Box::new(resolver.expr(expr.clone())?)))
+        };
+        let [of_partitions, of_records] = &*NAMES_IN_ANY;
+        // Only these names mean different things in the two lists.
+        let is_offset = |test: &Test| matches!(&test.path.parts[..], [name] if name.is("offset") || name.is("log_offset"));
+        let usual = with(of_partitions)?;
+        if !expr.tests().into_iter().any(is_offset) {
+            Ok(usual)
+        } else if usual.checks().into_iter().any(Check::is_for_records) {
+            with(of_records)
+        } else {
+            Ok(Condition::Or(vec![usual, with(of_records)?]))
+        }
     }
 
     /// The scope of the conditions beside one that must be true.
@@ -86,6 +127,12 @@ impl Resolver<'_> {
         let column = self.scope.column(&path.parts, wanted)?;
         if all && column.is_text() {
             return Err(QueryError::new("all(…) does not apply to text", path.place()));
+        }
+        if self.is_in_any && !all && !column.is_property() && column.has_several_in_row() {
+            let message = format!(
+                "any(…) joins conditions on one partition or record, but {name} is in another array; compare it outside of any(…)"
+            );
+            return Err(QueryError::new(message, path.place()));
         }
         if column.is("is_answered") {
             self.scope.note(

@@ -6,14 +6,24 @@
 use std::cell::RefCell;
 
 use super::Query;
-use super::condition::Check;
+use super::condition::{Check, Condition};
 use super::row::Row;
+use super::text;
+use crate::inspect::values::{Datum, Value};
+use crate::protocol::layout::Marks;
 
 /// An expression for the rows of one message.
 pub(crate) struct RowQuery<'q> {
-    query: &'q Query,
-    /// The results of the checks that have been evaluated for the whole message.
-    of_message: RefCell<Vec<(*const Check, bool)>>,
+    condition: &'q Condition,
+    known: RefCell<Vec<KnownResult>>,
+}
+
+/// The last result of a check that several rows share.
+struct KnownResult {
+    check: *const Check,
+    /// The offset of the batch that it holds for; `None` for the whole message.
+    batch: Option<u32>,
+    result: bool,
 }
 
 impl Query {
@@ -31,39 +41,81 @@ impl Query {
 
     /// Whether its result can differ between the records of a partition.
     pub(crate) fn compares_records(&self) -> bool {
-        let checks = self.condition.checks();
-        checks.into_iter().any(|check| check.depends_on_row() && check.column.is_in_batches())
+        self.condition.compares_records()
     }
 
     /// Starts on the rows of a message.
     pub(crate) fn for_one_message(&self) -> RowQuery<'_> {
-        RowQuery { query: self, of_message: RefCell::default() }
+        RowQuery { condition: &self.condition, known: RefCell::default() }
     }
 }
 
 impl RowQuery<'_> {
     pub fn is_true(&self, row: &Row<'_>) -> bool {
-        self.query.condition.holds(row, &|check, row| {
-            if !check.all && check.column.differs_in(row) {
-                return check.is_true(row);
+        self.condition.holds(row, &|check, row| {
+            if check.all || !check.column.differs_in(row) {
+                return self.once(check, None, || check.is_true(&row.whole()));
             }
-            let known =
-                self.of_message.borrow().iter().find(|(known, _)| std::ptr::eq(*known, check)).copied();
-            known.map(|(_, result)| result).unwrap_or_else(|| {
-                let result = check.is_true(&row.whole());
-                self.of_message.borrow_mut().push((check, result));
-                result
-            })
+            match row.batch {
+                _ if !check.column.is_text() => check.is_true(row),
+                Some(batch) => {
+                    self.once(check, Some(batch.start()), || text::any_around(check, row))
+                        || check.is_true(row)
+                }
+                None => text::any_around(check, row),
+            }
         })
+    }
+
+    fn once(&self, check: &Check, batch: Option<u32>, evaluate: impl FnOnce() -> bool) -> bool {
+        let mut all = self.known.borrow_mut();
+        if let Some(known) = all.iter().find(|known| std::ptr::eq(known.check, check) && known.batch == batch)
+        {
+            return known.result;
+        }
+        let result = evaluate();
+        all.retain(|known| !std::ptr::eq(known.check, check));
+        all.push(KnownResult { check, batch, result });
+        result
+    }
+}
+
+impl Condition {
+    fn compares_records(&self) -> bool {
+        self.checks().into_iter().any(|check| check.depends_on_row() && check.column.is_in_batches())
+    }
+
+    /// Whether it is true for a record in a row, or for a partition. One with records matches only through them.
+    pub(super) fn is_true_for_a_part(&self, row: &Row<'_>) -> bool {
+        let query = RowQuery { condition: self, known: RefCell::default() };
+        if row.batch.is_some() {
+            return query.is_true(row);
+        }
+        let compares_records = self.compares_records();
+        let mut is_matching_partition = |row: &Row<'_>| {
+            let Some(at) = row.place else { return false };
+            let has_records = || row.message.is_none() || at.partition().has_records();
+            at.place.partition.is_some() && !(compares_records && has_records()) && query.is_true(row)
+        };
+        row.any_place(Marks::PARTITION | Marks::LISTED_PARTITION, &mut is_matching_partition)
+            || compares_records && row.any_record(&mut |record| query.is_true(record))
     }
 }
 
 impl Check {
     /// Whether it can have a result for some row, although it has the other one for the whole message. Mostly, what is
     /// false for a message is false for each row.
-    pub(super) fn can_differ_in_rows(&self, result: bool) -> bool {
-        let has_values_of_rows = self.depends_on_row() || !self.all && self.column.is("group");
-        let can_become_true = self.has_null() || self.excludes_errors();
-        has_values_of_rows && (!result || can_become_true) || self.column.is_only_in_rows()
+    pub(super) fn can_differ_in_rows(&self, result: bool, message: &Row<'_>) -> bool {
+        let no_error = Value { datum: Datum::Integer(0), value_type: self.column.value_type() };
+        let can_become_true = || {
+            self.has_null()
+                || self.excludes_errors() && self.accepts(no_error, message)
+                || self.column.is_property_named("own_group")
+        };
+        self.has_values_of_rows() && (!result || can_become_true()) || self.column.is_only_in_rows()
+    }
+
+    fn has_values_of_rows(&self) -> bool {
+        self.depends_on_row() || !self.all && self.column.names_groups()
     }
 }

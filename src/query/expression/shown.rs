@@ -157,6 +157,7 @@ pub(super) fn records(condition: &Condition) -> Option<Condition> {
         }
         Condition::Or(parts) => parts.iter().map(records).collect::<Option<_>>().map(Condition::Or),
         Condition::SameRecord(_) => Some(condition.clone()),
+        Condition::SameRow(part) => records(part),
         Condition::Check(check) if check.is_for_records() => Some(condition.clone()),
         Condition::Not(_) | Condition::Check(_) => None,
     }

@@ -5,7 +5,7 @@ use std::ops::Range;
 use nom::branch::alt;
 use nom::bytes::complete::{tag, tag_no_case, take_while, take_while_m_n, take_while1};
 use nom::character::complete::{char, digit1, one_of};
-use nom::combinator::{cut, map, map_opt, not, opt, peek, recognize, value};
+use nom::combinator::{cut, map, map_opt, not, opt, peek, recognize};
 use nom::error::{ContextError, ErrorKind, ParseError, context};
 use nom::multi::{many0, many1, separated_list1};
 use nom::sequence::{delimited, pair, preceded, terminated};
@@ -28,6 +28,8 @@ pub(super) enum Expr<T> {
     And(Vec<Expr<T>>),
     /// It must be false.
     Not(Box<Expr<T>>),
+    /// It must be true for one partition or record.
+    Any(Box<Expr<T>>),
     /// A condition.
     Test(T),
 }
@@ -38,7 +40,7 @@ impl<T> Expr<T> {
     pub fn tests(&self) -> Vec<&T> {
         match self {
             Expr::Or(parts) | Expr::And(parts) => parts.iter().flat_map(Expr::tests).collect(),
-            Expr::Not(part) => part.tests(),
+            Expr::Not(part) | Expr::Any(part) => part.tests(),
             Expr::Test(test) => vec![test],
         }
     }
@@ -344,13 +346,21 @@ impl Syntax {
         let Some(inner) = depth.checked_sub(1) else {
             return Err(nom::Err::Failure(Unexpected { left: input.len(), expected: TOO_DEEP }));
         };
-        let close = context("a closing parenthesis", sign(")"));
+        let enclosed = || {
+            let close = context("a closing parenthesis", sign(")"));
+            preceded(sign("("), cut(terminated(move |input| self.alternatives(input, inner), close)))
+        };
         alt((
             map(
                 preceded(alt((sign("!"), keyword("not"))), cut(|input| self.factor(input, inner))),
                 |negated| Expr::Not(Box::new(negated)),
             ),
-            preceded(sign("("), cut(terminated(|input| self.alternatives(input, inner), close))),
+            enclosed(),
+            map(preceded(keyword("any"), enclosed()), |enclosed| match enclosed {
+                // One value is enough for any comparison.
+                Expr::Test(_) => enclosed,
+                _ => Expr::Any(Box::new(enclosed)),
+            }),
             |input| self.between(input),
             map(|input| self.test(input), Expr::Test),
         ))
@@ -370,19 +380,10 @@ impl Syntax {
     }
 
     fn test<'i>(&self, input: &'i str) -> Parsed<'i, Test> {
-        let quantifier = alt((value(false, keyword("any")), value(true, keyword("all"))));
-        let close = context("a closing parenthesis (any and all take one comparison)", sign(")"));
-        alt((
-            map(
-                pair(
-                    terminated(quantifier, sign("(")),
-                    cut(terminated(|input| self.comparison(input), close)),
-                ),
-                |(all, test)| Test { all, ..test },
-            ),
-            |input| self.comparison(input),
-        ))
-        .parse(input)
+        let close = context("a closing parenthesis (all takes one comparison)", sign(")"));
+        let of_all =
+            preceded((keyword("all"), sign("(")), cut(terminated(|input| self.comparison(input), close)));
+        alt((map(of_all, |test| Test { all: true, ..test }), |input| self.comparison(input))).parse(input)
     }
 
     fn comparison<'i>(&self, input: &'i str) -> Parsed<'i, Test> {

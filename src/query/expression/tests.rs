@@ -23,6 +23,7 @@ fn shape(expr: &Expr<Test>) -> String {
         Expr::Or(parts) => list(parts, "|"),
         Expr::And(parts) => list(parts, "&"),
         Expr::Not(part) => format!("!{}", shape(part)),
+        Expr::Any(part) => format!("any{}", shape(part)),
         Expr::Test(test) => test.path.text(),
     }
 }
@@ -40,6 +41,7 @@ fn not_binds_tighter_than_and_and_and_tighter_than_or() {
         // Keywords can begin the names of fields.
         ("order || android && notes && anything", "(order|(android&notes&anything))"),
         ("any(a.b == 1) && all ( c in (1, 2) )", "(a.b&c)"),
+        ("any(a == 1 && !b) || any((c))", "(any(a&!b)|c)"),
     ] {
         assert_eq!(parse(text).map(|expr| shape(&expr)), Ok(expected.to_owned()), "{text}");
     }

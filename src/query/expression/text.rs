@@ -11,13 +11,13 @@ use super::Query;
 use super::condition::{Check, Condition};
 use super::matcher::Matcher;
 use super::observed::{Fact, Observed};
-use super::row::Row;
+use super::row::{Row, RowPlace};
 use crate::inspect::values::{Datum, Type, Value};
 use crate::protocol::codec::scalar::Scalar;
 use crate::protocol::compression::Codec;
 use crate::protocol::decode::Heading;
 use crate::protocol::decode::records::DecodedRecord;
-use crate::protocol::layout::{Kind, LayoutId, builtin};
+use crate::protocol::layout::{Kind, LayoutId, Node, builtin};
 use crate::protocol::schema::Direction;
 use crate::protocol::tree::{Data, Tree};
 
@@ -34,6 +34,10 @@ const UNSEARCHED: [u16; 9] = [
     builtin::TIMESTAMP_DELTA,
     builtin::OFFSET_DELTA,
 ];
+
+/// The fields in the header of a batch that repeat a value of one of its records.
+const OF_SINGLE_RECORDS: [u16; 4] =
+    [builtin::BASE_OFFSET, builtin::LAST_OFFSET_DELTA, builtin::BASE_TIMESTAMP, builtin::MAX_TIMESTAMP];
 
 /// The texts that an expression looks for, so that they can be marked.
 #[derive(Clone, Debug)]
@@ -174,6 +178,7 @@ fn wanted_texts(condition: &Condition, regexes: &mut Vec<Regex>) {
         Condition::Or(parts) | Condition::And(parts) => {
             parts.iter().for_each(|part| wanted_texts(part, regexes))
         }
+        Condition::SameRow(part) => wanted_texts(part, regexes),
         Condition::Check(check) if check.column.is_text() => {
             for matcher in &check.matchers {
                 if let Matcher::Regex(true, regex) = matcher {
@@ -243,6 +248,39 @@ pub(super) fn any_in_row(row: &Row<'_>, observed: &Observed, accept: &mut dyn Fn
         (None, Some(batch)) => in_tree(batch.tree, batch.data),
         _ => row.any_section(true, &mut in_tree),
     }
+}
+
+/// Whether a check for a text is true for a row apart from its records, or for what encloses the row: the header of its
+/// batch, its topic, its group and so on. Their other arrays are left out, since those have the row's neighbors.
+pub(super) fn any_around(check: &Check, row: &Row<'_>) -> bool {
+    let Some(&RowPlace { tree, data, ref place, levels, .. }) = row.place else { return false };
+    let accepts =
+        |text: &[u8]| check.accepts(Value { datum: Datum::Bytes(text), value_type: Type::String }, row);
+    let any_in = |Range { start: mut next, end }, is_skipped: &dyn Fn(&Node) -> bool| {
+        while next < end {
+            if is_skipped(&tree.nodes[next]) {
+                next = tree.end(next).max(next + 1);
+            } else if any_in_node(tree, data, next, &mut &accepts) {
+                return true;
+            } else {
+                next += 1;
+            }
+        }
+        false
+    };
+    let has_other_rows = |node: &Node| matches!(node.kind(), Kind::Array | Kind::Payload | Kind::Records);
+    let is_of_records = |node: &Node| OF_SINGLE_RECORDS.iter().any(|field| node.is_builtin(*field));
+    let mut outer =
+        levels.iter().filter(|level| level.container < place.structure && level.is_structure(tree));
+    // A message can have only the id of a topic.
+    place.topic.as_ref().is_some_and(|name| accepts(name.as_bytes()))
+        || any_in(place.structure..tree.end(place.structure), &|node| node.kind() == Kind::Records)
+        || outer.any(|level| any_in(level.container + 1..tree.end(level.container), &has_other_rows))
+        || row.batch.is_some_and(|batch| {
+            let count = (batch.node..tree.end(batch.node))
+                .find(|index| tree.nodes[*index].is_builtin(builtin::RECORD_COUNT));
+            count.is_some_and(|count| any_in(batch.node..count + 1, &is_of_records))
+        })
 }
 
 /// Whether a check for a text is true for all that comes before the first record of a batch.

@@ -22,7 +22,7 @@ const SEPARATE: &str = "a request and its response are separate messages; to com
 /// The note for a result in which whole messages can mislead.
 pub const WHOLE_MESSAGES: &str = "some messages name several topics or partitions, and are taken as a whole: each \
                                   condition can be true for a different one, and values can be those of other topics or \
-                                  partitions; list --partitions has a row for each";
+                                  partitions; any(…) joins conditions, and list --partitions has a row for each";
 
 /// What the matching messages have besides the topics and partitions that a filter asks for.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]

@@ -12,7 +12,7 @@ use super::table::Table;
 use crate::capture::Message;
 use crate::protocol::layout::Marks;
 use crate::protocol::tree::Tree;
-use crate::query::expression::row::RowPlace;
+use crate::query::expression::row::{RowPlace, SharedValues};
 use crate::query::expression::{Basis, Query, Row};
 
 /// Receives rows, until it fails.
@@ -42,6 +42,8 @@ impl<'c> Divider<'c> {
         outcomes: &Outcomes,
         receive: Receive<'_>,
     ) -> io::Result<()> {
+        let shared = SharedValues::default();
+        let whole = &Row { shared: Some(&shared), ..*whole };
         match whole.message {
             Some(message) if has_rows(message, table) => match table {
                 Table::Messages => self.message(whole, receive),
@@ -50,6 +52,18 @@ impl<'c> Divider<'c> {
             },
             _ => Ok(()),
         }
+    }
+
+    /// Whether a message has any record that the selection wants. If not, its records count as left out.
+    pub(super) fn has_wanted_record(&mut self, whole: &Row<'_>, outcomes: &Outcomes) -> bool {
+        let before = self.counts;
+        // This receiver does not fail.
+        _ = self.divide(whole, Table::Records, outcomes, &mut |_| Ok(()));
+        let has_any = self.counts.written > before.written;
+        if has_any {
+            self.counts = before;
+        }
+        has_any
     }
 
     fn message(&mut self, whole: &Row<'_>, receive: Receive<'_>) -> io::Result<()> {

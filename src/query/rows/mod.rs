@@ -21,7 +21,7 @@ pub(crate) use filter::RowFilter;
 pub use segments::SegmentDamage;
 pub use selection::{RowCounts, RowSelection};
 pub use stream::{EachRow, RowReceiver, Rows};
-pub(crate) use table::COMMON;
+pub(crate) use table::{COMMON, GROUP_ID};
 pub use table::{Column, ColumnType, Table};
 
 /// What is incomplete if records exceed the budget.

@@ -166,6 +166,17 @@ impl<'c> Rows<'c> {
 
     /// Passes on the first messages, until the others take at most this number of bytes.
     fn make_room(&mut self, bytes: usize, out: &mut dyn RowReceiver) -> io::Result<()> {
+        // A filter on outcomes lets all writes in, and usually wants few of them.
+        if let Some(waiting) = &mut self.waiting
+            && waiting.memory() > bytes
+            && self.divider.selection.filter.query.is_some()
+        {
+            waiting.drop_unwanted(|message, outcomes, names| {
+                let whole = self.divider.selection.filter.row(message, self.basis.with(names));
+                self.divider.has_wanted_record(&whole, outcomes)
+            });
+        }
+
         while let Some(message) =
             self.waiting.as_mut().filter(|waiting| waiting.memory() > bytes).and_then(Waiting::pop)
         {

@@ -83,9 +83,13 @@ pub(crate) const COMMON: [Column; 16] = [
     column("api_version", Int32, "version of the API").of("version"),
     column("correlation_id", Int32, "correlation id"),
     column("client_id", Text, "client id; a response has that of its request"),
-    column("group_id", Text, "first group that the message or its request names").of("first_group"),
+    column("group_id", Text, "group of the row, or else the first that the message or its request names")
+        .of("own_group"),
     column("request_number", Int64, "`message_number` of the request, for a response"),
 ];
+
+/// The place of the only one among them in which the rows of a message can differ.
+pub(crate) const GROUP_ID: usize = 14;
 
 /// The other columns of `messages`.
 const MESSAGES: [Column; 13] = [
@@ -128,8 +132,8 @@ const PARTITIONS: [Column; 12] = [
     column("last_stable_offset", Int64, "offset up to which all transactions are complete").of("partition.last_stable_offset"),
     column("log_start_offset", Int64, "first offset of the partition").of("partition.log_start_offset"),
     column("first_record_offset", Int64, "offset of the first record batch; null for a request").of("partition.first_record_offset"),
-    column("batches", Int64, "number of record batches; null if the message has no field for records").of("partition.batches"),
-    column("records", Int64, "number of records").of("partition.records"),
+    column("batches", Int64, "number of record batches; null if the message has no field for records, or all were cut off").of("partition.batches"),
+    column("records", Int64, "number of records; null if all were cut off").of("partition.records"),
     column("record_bytes", Int64, "size of the record batches, in bytes").of("partition.record_bytes"),
 ];
 

@@ -20,6 +20,8 @@ pub(super) struct Waiting {
     unanswered: BTreeSet<Request>,
     /// The memory that they take, in bytes.
     memory: usize,
+    /// The number of the last message that [`Waiting::drop_unwanted`] has kept.
+    last_kept: u64,
     /// The names of topic ids so far, once a message has had to wait.
     pub names: Option<TopicNames>,
 }
@@ -90,6 +92,22 @@ impl Waiting {
         let all = Request { connection, number: 0 }..=Request { connection, number: u64::MAX };
         while let Some(request) = self.unanswered.range(all.clone()).next().copied() {
             self.decide(connection, request.number, Outcomes::all(Outcome::Unknown));
+        }
+    }
+
+    /// Removes the messages with known outcomes that are not wanted. None is asked about twice.
+    pub fn drop_unwanted(&mut self, mut is_wanted: impl FnMut(&Message<'_>, &Outcomes, &TopicNames) -> bool) {
+        let Some(names) = &self.names else { return };
+        let start = self.messages.partition_point(|waiting| waiting.held.facts.number <= self.last_kept);
+        for mut waiting in self.messages.split_off(start) {
+            if let Some(outcomes) = &waiting.outcomes
+                && !is_wanted(&waiting.held.message(), outcomes, names)
+            {
+                self.memory -= waiting.memory;
+                continue;
+            }
+            self.last_kept = waiting.held.facts.number;
+            self.messages.push_back(waiting);
         }
     }
 

@@ -1,5 +1,6 @@
 //! From rows to their cells, with the ids by which a data set knows them.
 
+use std::borrow::Cow;
 use std::io;
 
 use super::cells::{Cell, Cells};
@@ -7,7 +8,7 @@ use super::identity::{id_of, id_of_segment};
 use crate::capture::{Message, Time};
 use crate::input::log::LogFile;
 use crate::query::expression::Row;
-use crate::query::rows::{EachRow, RowReceiver, Table};
+use crate::query::rows::{EachRow, GROUP_ID, RowReceiver, Table};
 
 /// The message of a capture, or the batch of a log segment, that a row comes from.
 #[derive(Clone, Copy)]
@@ -37,6 +38,11 @@ pub trait CellReceiver {
         common: &[Cell<'_>],
         own: &[Cell<'_>],
     ) -> io::Result<()>;
+
+    /// Whether it uses the cells. Otherwise it gets none, and reads its own columns from the origin.
+    fn needs_cells(&self) -> bool {
+        true
+    }
 
     /// Called when a live capture pauses.
     ///
@@ -96,10 +102,18 @@ impl<R: CellReceiver> RowReceiver for CellRows<R> {
             },
             row: whole,
         };
+        if !self.out.needs_cells() {
+            return each(&mut |table, row| self.out.row(&Origin { row, ..origin }, table, &[], &[]));
+        }
+        let has_several_groups = whole.message.is_some_and(|message| message.summary.groups.len() > 1);
         self.cells.with_common(&self.capture_id, whole, |common| {
             each(&mut |table, row| {
+                let mut common = Cow::Borrowed(common);
+                if has_several_groups && let Some(group) = row.group() {
+                    common.to_mut()[GROUP_ID] = Cell::Text(group);
+                }
                 self.cells
-                    .with_own(table, row, |own| self.out.row(&Origin { row, ..origin }, table, common, own))
+                    .with_own(table, row, |own| self.out.row(&Origin { row, ..origin }, table, &common, own))
             })
         })
     }

@@ -114,6 +114,8 @@ impl Cells {
             (Datum::Bytes(bytes), _) if source.column_type == ColumnType::Bytes => Cell::Bytes(bytes),
             (Datum::Bytes(bytes), _) => kept(String::from_utf8_lossy(bytes)),
             (Datum::Endpoint(end), _) => kept(end.ip().to_string().into()),
+            // Programs rely on a number in this column.
+            (Datum::Absent, _) if source.property.name() == "records" => Cell::Int(0),
             _ => Cell::Null,
         }
     }

@@ -95,6 +95,10 @@ impl<W: Write> CellReceiver for RecordList<W> {
         })
     }
 
+    fn needs_cells(&self) -> bool {
+        !matches!(self.form, RecordForm::Fields(_))
+    }
+
     fn pause(&mut self) -> io::Result<()> {
         self.out.flush()
     }
@@ -109,6 +113,10 @@ impl<R: CellReceiver + ?Sized> CellReceiver for &mut R {
         own: &[Cell<'_>],
     ) -> io::Result<()> {
         (**self).row(origin, table, common, own)
+    }
+
+    fn needs_cells(&self) -> bool {
+        (**self).needs_cells()
     }
 
     fn pause(&mut self) -> io::Result<()> {

@@ -4,9 +4,11 @@
 
 mod place;
 mod record;
+mod shared;
 
 pub(crate) use place::{Aborts, Outcome, RowPlace};
 pub(crate) use record::{Batch, Record};
+pub(crate) use shared::SharedValues;
 
 use crate::capture::{Identity, Message, Summary, TopicNames};
 use crate::inspect::matching::Part;
@@ -66,6 +68,8 @@ pub struct Row<'r> {
     pub(crate) origin: Option<i64>,
     /// Whether it is only read to find out if it could match. The notes on an empty result are not about such rows.
     pub(crate) is_on_trial: bool,
+    /// `None` unless many rows of the message are read.
+    pub(crate) shared: Option<&'r SharedValues>,
     pub(crate) place: Option<&'r RowPlace<'r>>,
     pub(crate) batch: Option<&'r Batch<'r>>,
     pub(crate) record: Option<&'r Record<'r>>,
@@ -98,6 +102,7 @@ impl<'r> Row<'r> {
             number: None,
             origin: None,
             is_on_trial: false,
+            shared: None,
             place: None,
             batch: None,
             record: None,
@@ -297,7 +302,16 @@ impl<'r> Row<'r> {
         })
     }
 
-    /// The same for the groups.
+    /// Its own group, or else the first that its message or the request names.
+    pub(crate) fn group(&self) -> Option<&'r str> {
+        if let Some(own) = self.place.and_then(|at| at.place.group.as_deref()) {
+            return Some(own);
+        }
+        let first = self.message?.summary.groups.first();
+        first.or_else(|| self.request?.groups.first()).map(String::as_str)
+    }
+
+    /// Calls `accept` for the groups of the message and of its request, until it returns `true`.
     pub(crate) fn any_group(&self, accept: &mut dyn FnMut(&str) -> bool) -> bool {
         self.any_name(|summary| &summary.groups, &str::to_owned, accept)
     }

@@ -66,6 +66,8 @@ pub(crate) struct Partition {
     pub last_stable_offset: Option<i64>,
     pub log_start_offset: Option<i64>,
     pub batches: Option<Batches>,
+    /// Whether the bytes of the message end before the header of its first batch is complete.
+    is_cut_off: bool,
     /// The offset of the first batch. The broker replaces those in requests.
     pub first_offset: Option<i64>,
 }
@@ -137,6 +139,8 @@ impl<'p> RowPlace<'p> {
                     if all.count > 0 && self.direction == Direction::Response {
                         partition.first_offset = batches(content).next().map(|(batch, _)| batch.base_offset);
                     }
+                    partition.is_cut_off =
+                        all.count == 0 && !tree.is_sound() && node.stop() >= tree.nodes[0].stop();
                     partition.batches = Some(all);
                 }
                 Kind::NullRecords => partition.batches = Some(Batches::default()),
@@ -246,6 +250,17 @@ impl<'p> RowPlace<'p> {
             // Batches that are given alone say nothing about the end of their transaction.
             None => TransactionalBatch::of(bytes).is_none_or(|batch| batch.marker.is_some()).then_some(false),
         }
+    }
+}
+
+impl Partition {
+    pub fn has_records(&self) -> bool {
+        self.batches.is_some_and(|batches| batches.records > 0)
+    }
+
+    /// Its batches, if their number is known.
+    pub fn counted(&self) -> Option<Batches> {
+        if self.is_cut_off { None } else { self.batches }
     }
 }
 

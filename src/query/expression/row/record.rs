@@ -86,6 +86,11 @@ impl<'b> Batch<'b> {
         batch
     }
 
+    /// Its offset in the frame, which is the same in each section.
+    pub fn start(&self) -> u32 {
+        self.place.tree.nodes[self.node].start()
+    }
+
     /// Whether its checksum is wrong or a part of it is malformed, so that the values of its records can be wrong.
     pub fn is_damaged(&self) -> bool {
         let tree = self.place.tree;

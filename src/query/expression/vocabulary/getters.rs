@@ -59,6 +59,23 @@ pub(super) fn groups(row: &Row<'_>, accept: &mut dyn FnMut(Datum<'_>) -> bool) -
     }
 }
 
+pub(super) fn first_group<'r>(row: &Row<'r>) -> Option<Datum<'r>> {
+    row.whole().group().map(Datum::text)
+}
+
+pub(super) fn own_group<'r>(row: &Row<'r>) -> Option<Datum<'r>> {
+    row.group().map(Datum::text)
+}
+
+pub(super) fn record_count<'r>(message: &'r Message<'r>) -> Option<Datum<'r>> {
+    let is_whole = message.missing + message.not_kept == 0 && message.tree.is_sound();
+    let can_have_records = || message.tree.root_layout().is_none_or(|layout| layout.has_records);
+    if message.summary.records == 0 && !is_whole && can_have_records() {
+        return None;
+    }
+    Datum::integer(message.summary.records)
+}
+
 pub(super) fn partition_numbers(row: &Row<'_>, accept: &mut dyn FnMut(Datum<'_>) -> bool) -> bool {
     match row.place.and_then(own_partition) {
         Some(own) => accept(own),

@@ -2,9 +2,9 @@
 
 use super::Getter::{self, Batch, Content, Error, InInput, Json, Partition, Record, Several};
 use super::getters::{
-    both_ends, broker, captured, client, destination, effective_error, error_codes, first_error, flag,
-    groups, is_unanswered, key, latency, own_error, own_partition, own_topic, packets, partition_error,
-    partition_numbers, port, produce_error, sent, source, topics, version,
+    both_ends, broker, captured, client, destination, effective_error, error_codes, first_error, first_group,
+    flag, groups, is_unanswered, key, latency, own_error, own_group, own_partition, own_topic, packets,
+    partition_error, partition_numbers, port, produce_error, record_count, sent, source, topics, version,
 };
 use super::{Level, Need, Property};
 use crate::capture::Message;
@@ -113,16 +113,16 @@ fn subjects() -> Vec<Property> {
         .or(&["group_id"])
         .needs(Need::Request)
         .marked(Marks::GROUP),
+        Property::new(&["first_group"], Type::String, "the first of them", InInput(first_group))
+            .needs(Need::Request),
         Property::new(
-            &["first_group"],
+            &["own_group"],
             Type::String,
-            "the first of them",
-            InInput(|row| {
-                let first = row.message?.summary.groups.first();
-                first.or_else(|| row.request?.groups.first()).map(|group| Datum::text(group))
-            }),
+            "group of a row, or else `first_group`",
+            InInput(own_group),
         )
-        .needs(Need::Request),
+        .needs(Need::Request)
+        .marked(Marks::GROUP),
         Property::new(
             &["error", "kafka.error_code"],
             symbol("error"),
@@ -198,8 +198,7 @@ fn sizes_and_times() -> Vec<Property> {
             Datum::integer(one.missing)
         })
         .quantity(),
-        message(&["records"], NUMBER, "number of records", |one| Datum::integer(one.summary.records))
-            .quantity(),
+        message(&["records"], NUMBER, "number of records; none if all were cut off", record_count).quantity(),
         message(&["record_bytes"], NUMBER, "size of the record batches", |one| {
             Datum::integer(one.summary.record_bytes)
         })
@@ -317,12 +316,12 @@ fn partitions() -> Vec<Property> {
             |at| Datum::integer(at.partition().offset.or(at.partition().first_offset)?),
         ),
         number(&["partition.batches"], "number of its batches", |at| {
-            Datum::integer(at.partition().batches?.count)
+            Datum::integer(at.partition().counted()?.count)
         })
         .or(&["batches"])
         .quantity(),
         number(&["partition.records"], "number of its records", |at| {
-            Datum::integer(at.partition().batches.filter(|batches| batches.uncounted == 0)?.records)
+            Datum::integer(at.partition().counted().filter(|batches| batches.uncounted == 0)?.records)
         })
         .quantity(),
         number(&["partition.record_bytes"], "size of its batches", |at| {
