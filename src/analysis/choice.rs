@@ -1,5 +1,6 @@
 //! Which tables are wanted, and in which order their rows are to be.
 
+use std::borrow::Cow;
 use std::cmp::Ordering;
 
 use super::counts::{ValueTable, merge_error_codes};
@@ -8,7 +9,7 @@ use super::rows::Counts;
 use super::{Row, Table, TableKind};
 use crate::protocol::layout::Catalogue;
 use crate::protocol::schema::spelling::bare;
-use crate::query::expression::Column;
+use crate::query::rows::Grouping;
 use crate::support::sort::IndexSort;
 
 /// The tables of `kdissect stats`.
@@ -17,7 +18,7 @@ pub struct TableChoice {
     /// The tables with a name of their own.
     pub kinds: Vec<TableKind>,
     /// The names and paths whose values get a table.
-    pub columns: Vec<Column>,
+    pub groupings: Vec<Grouping>,
     /// The maximum number of rows in each table. One more sums up the rest.
     pub top: usize,
     /// The heading to sort by. Numbers descend, and texts ascend. Tables without it keep their usual order.
@@ -32,9 +33,21 @@ impl TableChoice {
         TableChoice { kinds: kinds.to_vec(), top, ..TableChoice::default() }
     }
 
+    /// Whether a table counts parts of messages. The reader's expression must then be one
+    /// [for rows](crate::query::expression::Query::for_rows).
+    pub fn counts_parts(&self) -> bool {
+        self.groupings.iter().any(Grouping::is_of_parts)
+    }
+
+    /// Whether a table counts whole messages.
+    pub fn counts_messages(&self) -> bool {
+        !self.kinds.is_empty() || !self.groupings.iter().all(Grouping::is_of_parts)
+    }
+
     /// The headings that the tables can have, without duplicates.
-    pub fn headings(&self, catalogue: &Catalogue) -> Vec<&'static str> {
-        let of_values = self.columns.iter().map(|column| Table::Values(ValueTable::new(column, blank())));
+    pub fn headings(&self, catalogue: &Catalogue) -> Vec<Cow<'static, str>> {
+        let of_values =
+            self.groupings.iter().map(|grouping| Table::Values(ValueTable::new(grouping, blank())));
         let mut headings = Vec::new();
         for table in self.kinds.iter().map(|kind| blank_table(*kind)).chain(of_values) {
             for title in Described::of(&table, catalogue).rows.flat_map(|row| row.sortable_titles()) {

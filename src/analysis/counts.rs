@@ -35,8 +35,9 @@ pub use records::{Codecs, RecordCounts};
 pub use topic::TopicCounts;
 use traffic::TrafficCounter;
 pub use transaction::TransactionCounts;
-use values::ValueCounter;
-pub use values::{ValueCounts, ValueTable};
+pub(super) use values::KEY_SEPARATOR;
+use values::ValueTables;
+pub use values::{MessageCounts, SegmentTables, ValueCounts, ValueTable};
 
 use super::cluster::Cluster;
 use super::events::{Event, Sent};
@@ -44,11 +45,13 @@ use super::ledger::{Ledger, LedgerEntry, Recount};
 use super::{Table, TableChoice, TableKind};
 use crate::protocol::layout::Catalogue;
 use crate::query::Filter;
-use crate::query::expression::Row;
-use crate::support::budget::Budget;
+use crate::query::expression::{Basis, Row};
 
 /// Collects one table.
 trait Counter: Send {
+    /// Receives each message that names groups and topics, whether it matches the filter or not.
+    fn see_groups(&mut self, _message: &Row<'_>) {}
+
     /// Receives a message that matches the filter.
     fn sent(&mut self, _sent: &Sent) {}
 
@@ -67,16 +70,17 @@ trait Counter: Send {
 }
 
 /// Collects tables from events.
-pub struct Tables {
+pub struct Tables<'c> {
     choice: TableChoice,
     /// One for each kind, and possibly one for failed connections.
     counters: Vec<Box<dyn Counter>>,
-    values: Vec<ValueCounter>,
+    values: ValueTables<'c>,
 }
 
-impl Tables {
+impl<'c> Tables<'c> {
     /// Creates the tables. Those of topics and groups only have the ones that the filter names, if it names any.
-    pub fn new(filter: &Filter, choice: &TableChoice, budget: &Budget) -> Tables {
+    pub fn new(filter: &Filter, choice: &TableChoice, basis: &Basis<'c>) -> Tables<'c> {
+        let budget = &basis.budget;
         let kinds = &choice.kinds;
         let top = choice.collected();
         let counter = |kind: &TableKind| -> Box<dyn Counter> {
@@ -107,12 +111,13 @@ impl Tables {
         Tables {
             choice: choice.clone(),
             counters: kinds.iter().chain(&implied).map(counter).collect(),
-            values: choice
-                .columns
-                .iter()
-                .map(|column| ValueCounter::new(column.clone(), &filter.topics, budget))
-                .collect(),
+            values: ValueTables::new(filter, choice, basis),
         }
+    }
+
+    /// Whether there are tables other than those by names.
+    pub(super) fn has_kinds(&self) -> bool {
+        !self.counters.is_empty()
     }
 
     /// Whether a table has things that belong to a cluster.
@@ -135,7 +140,10 @@ impl Tables {
     /// Adds a message to the tables of values, whether it is selected or not.
     #[inline]
     pub fn message(&mut self, row: &Row<'_>, is_selected: bool) {
-        self.values.iter_mut().for_each(|counter| counter.message(row, is_selected));
+        self.values.message(row, is_selected);
+        if row.message.is_some_and(|message| !message.summary.topics.is_empty()) && row.group().is_some() {
+            self.counters.iter_mut().for_each(|counter| counter.see_groups(row));
+        }
     }
 
     /// Adds an event.
@@ -177,7 +185,7 @@ impl Tables {
         if tables.get(choice.kinds.len()).is_some_and(Table::is_empty) {
             tables.pop();
         }
-        tables.extend(values.into_iter().map(|counter| Table::Values(counter.finish(top))));
-        tables.into_iter().map(|table| choice.arrange(table, catalogue)).collect()
+        let arranged = tables.into_iter().map(|table| choice.arrange(table, catalogue));
+        arranged.chain(values.finish(&choice)).collect()
     }
 }

@@ -53,7 +53,7 @@ pub use counts::{
 };
 pub use counts::{FlowCounts, LedgerCounts, Reading, RecordFlow};
 pub use counts::{FollowerCounts, LeaderCounts, Replica};
-pub use counts::{ValueCounts, ValueTable};
+pub use counts::{MessageCounts, SegmentTables, ValueCounts, ValueTable};
 pub use events::ClientCertificate;
 pub use latencies::{Latencies, ResponseLatencies};
 pub use ledger::{Delays, OffsetRanges, StartReason, Tally};

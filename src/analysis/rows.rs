@@ -59,6 +59,11 @@ impl<K: Clone + Hash + Eq + HeapSize, C: Counts> Rows<K, C> {
         self.table.get_or_default(key).unwrap_or_else(|| self.others.get_or_insert_default())
     }
 
+    /// The counts that the keys without a row share.
+    pub fn others(&mut self) -> &mut C {
+        self.others.get_or_insert_default()
+    }
+
     /// Merges the rows whose keys have turned out to be the same.
     pub(crate) fn rename(&mut self, rename: impl Fn(&K) -> K) {
         let keys = self.table.iter().map(|(key, _)| key);

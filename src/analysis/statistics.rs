@@ -24,7 +24,7 @@ pub struct Statistics<'d> {
 }
 
 struct Collected<'d> {
-    tables: Tables,
+    tables: Tables<'d>,
     timeline: Option<Timeline>,
     omissions: Option<Omissions>,
     /// The filter without its earliest time.
@@ -48,6 +48,11 @@ impl EventReceiver for Collected<'_> {
         self.tables.message(&self.filter.row(message, self.basis.with(names)), is_selected);
         // Members and lag are those at the end of the selected time.
         is_selected || self.filter.wants_time(message.first.time)
+    }
+
+    fn selects_whole(&self, message: &Message<'_>, names: &TopicNames) -> bool {
+        let is_counted = self.tables.has_kinds() || self.timeline.is_some();
+        !is_counted || self.filter.also_wants_whole(&self.filter.row(message, self.basis.with(names)))
     }
 
     fn shows(&mut self, _: &CaptureNote, is_waiting: bool) -> bool {
@@ -88,7 +93,7 @@ impl<'d> Statistics<'d> {
         let TableChoice { kinds, top, .. } = choice;
         let has_topics = kinds.contains(&TableKind::Topic) || kinds.contains(&TableKind::Partition);
         let omissions = (has_topics || !filter.topics.is_empty()).then(|| Omissions::new(budget));
-        let tables = Tables::new(filter, choice, budget);
+        let tables = Tables::new(filter, choice, &Basis::new(catalogue, budget));
         let patience = if !tables.are_scoped() {
             Patience::None
         } else if filter.topics.is_empty() {

@@ -5,6 +5,7 @@
 
 mod ancestry;
 mod places;
+mod subjects;
 #[cfg(test)]
 mod tests;
 
@@ -13,6 +14,7 @@ use std::ops::Range;
 
 pub(crate) use ancestry::Level;
 pub(crate) use places::{Place, Places, explanation, fields_with, named_ids};
+pub(crate) use subjects::subjects;
 
 use crate::protocol::codec::text;
 use crate::protocol::layout::compiled::Entity;

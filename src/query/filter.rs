@@ -144,6 +144,12 @@ impl Filter {
         self.options_want(row) && self.query.as_ref().is_none_or(|query| query.matches(row))
     }
 
+    /// Whether a message that it [wants](Filter::wants), possibly for a single row, also matches as a whole.
+    #[inline]
+    pub fn also_wants_whole(&self, row: &Row<'_>) -> bool {
+        self.query.as_ref().is_none_or(|query| query.also_matches_whole(row))
+    }
+
     /// Whether a request can match, whatever becomes of it.
     pub(crate) fn may_want(&self, row: &Row<'_>) -> bool {
         self.options_want(row) && self.query.as_ref().is_none_or(|query| query.may_match(row))

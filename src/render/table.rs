@@ -15,7 +15,9 @@ const ERRORS: &str = "errors";
 
 /// Cells in columns that are as wide as they need to be.
 pub struct Table {
-    titles: Vec<&'static str>,
+    titles: Vec<Cow<'static, str>>,
+    /// The number of columns at the start that say what a row is about.
+    keys: usize,
     rows: Vec<Vec<Cell>>,
     /// Whether the last column names the errors of some rows, which can stand below these.
     has_remarks: bool,
@@ -100,7 +102,12 @@ pub fn shortened(text: &str, width: usize) -> Cow<'_, str> {
 impl Table {
     /// Creates a table without rows.
     pub fn new(titles: impl Into<Vec<&'static str>>) -> Self {
-        Table { titles: titles.into(), rows: Vec::new(), has_remarks: false }
+        Table::with_keys(titles.into().into_iter().map(Cow::Borrowed).collect(), 1)
+    }
+
+    /// Creates a table whose first `keys` columns are repeated in each part, if it is too wide.
+    pub(crate) fn with_keys(titles: Vec<Cow<'static, str>>, keys: usize) -> Self {
+        Table { titles, keys, rows: Vec::new(), has_remarks: false }
     }
 
     /// Makes the cells of the last column stand below their rows if the table is too wide.
@@ -121,7 +128,7 @@ impl Table {
     }
 
     /// The titles of the columns.
-    pub fn titles(&self) -> &[&'static str] {
+    pub fn titles(&self) -> &[Cow<'static, str>] {
         &self.titles
     }
 
@@ -172,24 +179,30 @@ impl Table {
     /// Divides columns, given by their indexes and widths, into parts that fit `width`.
     fn parts(&self, mut columns: Vec<(usize, usize)>, width: usize) -> Vec<Vec<(usize, usize)>> {
         let used = |part: &[(usize, usize)]| part.iter().map(|(_, width)| width + 2).sum::<usize>();
-        let Some(&first) = columns.first() else { return Vec::new() };
+        if columns.is_empty() {
+            return Vec::new();
+        }
+        let keys = columns[..self.keys.min(columns.len())].to_vec();
         let errors = columns.iter().position(|(column, _)| self.titles[*column] == ERRORS);
-        let is_moved =
-            |at: &usize| used(&columns[..=*at]) - 2 > width && first.1 + 2 + columns[*at].1 <= width;
+        let is_moved = |at: &usize| {
+            *at >= keys.len() && used(&columns[..=*at]) - 2 > width && used(&keys) + columns[*at].1 <= width
+        };
         let mut moved = errors.filter(is_moved).map(|at| columns.remove(at));
-        let repeated = (first.0, first.1.min((width / 3).max(LEAST)));
+        let widest = (width / 3 / keys.len()).max(LEAST);
+        let repeated = Vec::from_iter(keys.iter().map(|&(column, own)| (column, own.min(widest))));
         let mut parts = Vec::new();
-        let mut part = vec![first];
-        for &column in &columns[1..] {
+        let mut part = keys.clone();
+        for &column in &columns[keys.len()..] {
             // A column that is too wide for any line follows the first one.
-            let may_end = part.len() > 1 || first.1 > repeated.1 || moved.is_some();
+            let may_end = part.len() > keys.len() || keys != repeated || moved.is_some();
             if used(&part) + used(moved.as_slice()) + column.1 > width && may_end {
                 // A title that is there twice, such as `bytes`, depends on the text before it, such as `fetched by`.
                 let is_second = self.titles[..column.0].contains(&self.titles[column.0]);
                 let name = part.iter().rposition(|(column, _)| !self.is_right(*column));
-                let next = part.split_off(name.filter(|name| is_second && *name > 1).unwrap_or(part.len()));
+                let next =
+                    part.split_off(name.filter(|name| is_second && *name > keys.len()).unwrap_or(part.len()));
                 part.extend(moved.take());
-                parts.push(std::mem::replace(&mut part, [vec![repeated], next].concat()));
+                parts.push(std::mem::replace(&mut part, [repeated.clone(), next].concat()));
             }
             part.push(column);
         }
@@ -205,7 +218,7 @@ impl Table {
     /// Writes some columns, given by their indexes and widths.
     fn write_part(&self, text: &mut Text, theme: &Theme, columns: &[(usize, usize)], has_remarks: bool) {
         let title = |(column, width): &(usize, usize)| {
-            let title = self.titles[*column].to_owned();
+            let title = self.titles[*column].to_string();
             Cell { right: self.is_right(*column), ..Cell::plain(title) }.padded(*width)
         };
         let titles: Vec<String> = columns.iter().map(title).collect();

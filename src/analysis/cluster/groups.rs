@@ -223,9 +223,11 @@ impl Cluster {
         members.filter(move |(id, member)| !member.is_expired(self.now) && !self.has_lost_member(key, id))
     }
 
-    /// The lag of a group. `None` if no partition has both a committed offset and a high watermark.
-    pub fn lag(&self, group: GroupKey) -> Option<Lag> {
+    /// The lag of a group in some topics, or in all if none is given. `None` if no partition has both a committed offset
+    /// and a high watermark.
+    pub fn lag(&self, group: GroupKey, topics: &[String]) -> Option<Lag> {
         let commits = self.group(group)?.commits.iter();
+        let commits = commits.filter(|(partition, _)| self.is_topic_selected(topics, partition.topic));
         let mut lags = commits.clone().map(|(partition, offset)| self.lag_at(*partition, offset.value));
         let sum = lags.clone().flatten().reduce(|sum, lag| Lag {
             records: sum.records.saturating_add(lag.records),

@@ -6,7 +6,9 @@ use crate::analysis::events::{Details, Event, Exchange, MemberAction, Outcome, S
 use crate::analysis::ledger::Ledger;
 use crate::analysis::rows::{Counts, Rows, account};
 use crate::analysis::{Protocol, Rebalances, Row, Table, is_selected};
-use crate::query::Filter;
+use crate::protocol::api_keys::OFFSET_FETCH;
+use crate::protocol::layout::Marks;
+use crate::query::{Filter, expression};
 use crate::support::budget::{self, Budget};
 use crate::support::sort::IndexSort;
 
@@ -76,6 +78,9 @@ impl Counts for GroupCounts {
 pub(super) struct Groups {
     rows: Rows<GroupKey, GroupCounts>,
     wanted: Vec<String>,
+    /// The topics of the filter, and the groups that messages name together with one of them.
+    topics: Vec<String>,
+    of_topics: budget::Table<String, ()>,
     /// The groups of the commits in open transactions, with the number of requests.
     uncommitted: budget::Table<TransactionKey, budget::Table<GroupKey, u64>>,
     budget: Budget,
@@ -84,7 +89,14 @@ pub(super) struct Groups {
 impl Groups {
     pub fn new(filter: &Filter, budget: &Budget) -> Groups {
         let uncommitted = budget::Table::new(account(budget));
-        Groups { rows: Rows::new(budget), wanted: filter.groups.clone(), uncommitted, budget: budget.clone() }
+        Groups {
+            rows: Rows::new(budget),
+            wanted: filter.groups.clone(),
+            topics: filter.topics.clone(),
+            of_topics: budget::Table::new(account(budget)),
+            uncommitted,
+            budget: budget.clone(),
+        }
     }
 
     fn add(&mut self, group: GroupKey, exchange: &Exchange) {
@@ -124,6 +136,26 @@ impl Groups {
 }
 
 impl Counter for Groups {
+    fn see_groups(&mut self, message: &expression::Row<'_>) {
+        let names = message.context.names;
+        if self.topics.is_empty() || !message.any_topic(&mut |topic| names.is_among(topic, &self.topics)) {
+            return;
+        }
+        // A monitor asks each group about each topic. Only the answer shows whether the group uses it.
+        let is_question =
+            message.message.is_some_and(|message| message.heading.api_key == Some(OFFSET_FETCH));
+        message.any_place(Marks::TOPIC | Marks::TOPIC_ID | Marks::PARTITION, &mut |row| {
+            if let (Some(at), Some(group)) = (row.place, row.group())
+                && at.place.topic.is_some()
+                && at.place.is_among(&self.topics, names)
+                && (!is_question || at.partition().offset >= Some(0) || at.place.has_error)
+            {
+                self.of_topics.get_or_default(group);
+            }
+            false
+        });
+    }
+
     fn event(&mut self, event: &Event<'_>, cluster: &Cluster) {
         let Event::Completed(exchange, _) = event else { return };
         for ended in cluster.ended() {
@@ -141,6 +173,9 @@ impl Counter for Groups {
     }
 
     fn finish(&mut self, top: usize, cluster: &Cluster, _: &Ledger) -> Table {
+        if !self.topics.is_empty() {
+            self.rows.table.retain(|key, _| self.of_topics.get(cluster.group_name(*key)).is_some());
+        }
         let rows = self.rows.take(top, |key, counts| {
             let group = cluster.group(*key)?;
             counts.cluster = cluster.cluster_label(cluster.cluster_of_group(*key));
@@ -149,11 +184,12 @@ impl Counter for Groups {
             Some((cluster.group_name(*key), *key))
         });
         let complete = |Row { key, mut counts }: Row<(&str, GroupKey), GroupCounts>| {
-            counts.lag = key.and_then(|(_, key)| cluster.lag(key));
+            counts.lag = key.and_then(|(_, key)| cluster.lag(key, &self.topics));
             let commits = key
                 .and_then(|(_, key)| cluster.group(key))
                 .into_iter()
-                .flat_map(|group| group.commits.iter());
+                .flat_map(|group| group.commits.iter())
+                .filter(|(partition, _)| cluster.is_topic_selected(&self.topics, partition.topic));
             counts.offsets.extend(commits.map(|(partition, known)| CommittedOffset {
                 partition: Partition::of(*partition, cluster),
                 offset: known.value,

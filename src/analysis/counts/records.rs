@@ -19,7 +19,8 @@ pub struct RecordCounts {
     pub transferred: u64,
     /// The number of produced records that the broker refused.
     pub refused: u64,
-    /// The number of records for which the capture lacks the Produce response or the Fetch request.
+    /// The number of records for which the capture lacks the Produce response or the Fetch request, or that can have
+    /// been written despite their error.
     pub unconfirmed: u64,
     /// The number of records that a consumer got again.
     pub repeated: u64,

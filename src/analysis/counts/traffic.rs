@@ -10,6 +10,7 @@ use crate::analysis::ledger::{Ledger, Recount};
 use crate::analysis::rows::{Counts, Rows};
 use crate::analysis::users::UserSets;
 use crate::protocol::api_keys::SHARE_ACKNOWLEDGE;
+use crate::protocol::schema::error_codes::Appended;
 use crate::query::Filter;
 use crate::support::budget::{Budget, HeapSize};
 
@@ -126,7 +127,10 @@ impl<R: TrafficRow> TrafficCounter<R> {
             let counts = self.rows.counts(&key).traffic();
             counts.add_status(row.status, exchange);
             match row.status {
-                Status::Refused(_) => counts.produced.refused += row.sent.records,
+                Status::Refused(code) if Appended::despite(code) == Appended::Never => {
+                    counts.produced.refused += row.sent.records
+                }
+                Status::Refused(_) => counts.produced.unconfirmed += row.sent.records,
                 Status::Unknown if exchange.lacks_outcome() => {
                     counts.produced.unconfirmed += row.sent.records
                 }

@@ -1,161 +1,102 @@
-//! The counts of each value of a name or a path, such as `acks`. An exchange counts under the values of both halves.
+//! Tables by names or paths, such as `acks` or `client_id+topic`: GROUP BY over the rows of [`crate::query::rows`].
 //!
-//! Each message is read into a `half`. When an exchange is complete, each of its values gets its `shares`.
+//! | File | Question |
+//! |---|---|
+//! | `pairing` | Which request and response make an exchange? |
+//! | `exchanges`, `parts` | What does an exchange add to a table of whole messages, and to a table of rows? |
+//! | `segments` | What do the records of a log segment add? |
+//! | `keys` | Under which keys does a row count? |
+//! | `sums` | What has each key got so far? |
+//! | `overlaps` | Which messages do the rows beyond the top have together? |
 
-mod half;
-mod shares;
+mod exchanges;
+mod keys;
+mod overlaps;
+mod pairing;
+mod parts;
+mod segments;
+mod sums;
 
-use crate::analysis::rows::{Counts, Rows, account};
-use crate::analysis::{Latencies, Row as TableRow};
-use crate::capture::TopicNames;
-use crate::protocol::schema::Direction;
-use crate::query::expression::vocabulary::Level;
-use crate::query::expression::{Column, Row, Type};
-use crate::support::budget::{self, Account, Budget};
-use half::{Half, HalfReader, named};
+pub(in crate::analysis) use keys::SEPARATOR as KEY_SEPARATOR;
+pub(super) use pairing::ValueTables;
+pub use segments::SegmentTables;
 
-/// The table of a name or a path.
+use crate::analysis::rows::Counts;
+use crate::analysis::{Latencies, Row};
+use crate::query::rows::Grouping;
+
+/// The table of one or more names.
 #[derive(Debug)]
 pub struct ValueTable {
-    /// The name as it was written.
-    pub name: String,
-    /// Whether the values belong to parts of messages, such as partitions, batches or records.
-    pub is_of_parts: bool,
-    /// The keys are values as JSON text. That of what has no value is `null`.
-    pub rows: Vec<TableRow<String, ValueCounts>>,
+    /// The names, and what is counted.
+    pub grouping: Grouping,
+    /// A key has a line of JSON for each name, which is `null` if there is no value.
+    pub rows: Vec<Row<String, ValueCounts>>,
+    /// Whether the sum of the other rows can have a message more than once.
+    pub is_sum_upper_bound: bool,
+    /// The number of messages whose records are malformed, so that rows can be missing.
+    pub damaged: u64,
 }
 
 impl ValueTable {
-    pub(in crate::analysis) fn new(column: &Column, rows: Vec<TableRow<String, ValueCounts>>) -> ValueTable {
-        let is_of_parts = column.portion_level() != Level::Message;
-        ValueTable { name: column.name().to_owned(), is_of_parts, rows }
+    pub(in crate::analysis) fn new(grouping: &Grouping, rows: Vec<Row<String, ValueCounts>>) -> ValueTable {
+        ValueTable { grouping: grouping.clone(), rows, is_sum_upper_bound: false, damaged: 0 }
     }
 }
 
-/// The counts of a value.
+/// The counts of a key.
 #[derive(Default, Debug)]
 pub struct ValueCounts {
+    /// The number of rows in a list of partitions.
+    pub rows: u64,
+    /// The number of records in the partitions, batches or records with the key.
+    pub records: u64,
+    /// The size of their batches, or of single records without compression, in bytes.
+    pub record_bytes: u64,
+    /// The messages that they belong to.
+    pub messages: MessageCounts,
+    /// The number by which the key is known while it is counted.
+    id: sums::KeyId,
+}
+
+/// Whole messages. Unlike a record, a message can count under several keys.
+#[derive(Default, Debug)]
+pub struct MessageCounts {
     /// The number of requests.
     pub requests: u64,
     /// The number of responses.
     pub responses: u64,
-    /// The size of these whole messages, in bytes.
+    /// Their size, in bytes.
     pub bytes: u64,
-    /// The number of records in the partitions, batches or records with the value.
-    pub records: u64,
-    /// The size of their batches, or of single records without compression, in bytes.
-    pub record_bytes: u64,
-    /// The number of malformed messages and of messages with an error code for what has the value.
+    /// The number of malformed messages and of messages with an error code for what has the key.
     pub errors: u64,
     /// The latencies of responses.
     pub latencies: Latencies,
 }
 
-impl Counts for ValueCounts {
-    fn merge(&mut self, other: &ValueCounts) {
+impl Counts for MessageCounts {
+    fn merge(&mut self, other: &MessageCounts) {
         self.requests += other.requests;
         self.responses += other.responses;
         self.bytes += other.bytes;
-        self.records += other.records;
-        self.record_bytes += other.record_bytes;
         self.errors += other.errors;
         self.latencies.merge(&other.latencies);
     }
+}
+
+impl Counts for ValueCounts {
+    fn merge(&mut self, other: &ValueCounts) {
+        self.rows += other.rows;
+        self.records += other.records;
+        self.record_bytes += other.record_bytes;
+        self.messages.merge(&other.messages);
+    }
 
     fn rank(&self) -> impl Ord {
-        [self.records, self.record_bytes, self.requests, self.responses]
+        [self.records, self.record_bytes, self.rows, self.messages.requests, self.messages.responses]
     }
 
     fn errors(&self) -> u64 {
-        self.errors
-    }
-}
-
-pub(super) struct ValueCounter {
-    column: Column,
-    /// The topics of the filter.
-    topics: Vec<String>,
-    rows: Rows<Box<str>, ValueCounts>,
-    /// The requests whose responses can still come, by their numbers.
-    requests: budget::Table<u64, Half>,
-    /// The names of topic ids, if the values are topics. They can become known after an id was counted.
-    names: Option<TopicNames>,
-    latencies: Account,
-}
-
-impl ValueCounter {
-    pub fn new(column: Column, topics: &[String], budget: &Budget) -> ValueCounter {
-        ValueCounter {
-            column,
-            topics: topics.to_vec(),
-            rows: Rows::new(budget),
-            requests: budget::Table::new(account(budget)),
-            names: None,
-            latencies: account(budget),
-        }
-    }
-
-    /// Receives every message. One that is not selected still gives its values to its other half.
-    pub fn message(&mut self, row: &Row<'_>, is_selected: bool) {
-        let Some(message) = row.message else { return };
-        if self.column.value_type() == Type::Topic {
-            let known = self.names.get_or_insert_with(|| row.context.names.clone());
-            known.follow(row.context.names, message.tree, message.tree.data(message.frame.bytes));
-        }
-        let request = message.response_to.and_then(|number| self.take_request(number)).unwrap_or_default();
-        if !is_selected && request.counted.is_none() && !message.expects_response() {
-            return;
-        }
-        let own = HalfReader { column: &self.column, row, topics: &self.topics }.read(message, is_selected);
-        if message.expects_response()
-            && self.requests.account().take(own.memory())
-            && let Some(waiting) = self.requests.get_or_default(&message.number)
-        {
-            *waiting = own;
-            return;
-        }
-        self.add([request, own]);
-    }
-
-    fn take_request(&mut self, number: u64) -> Option<Half> {
-        let request = self.requests.remove(&number)?;
-        self.requests.account().release(request.memory());
-        Some(request)
-    }
-
-    fn add(&mut self, mut halves: [Half; 2]) {
-        if halves.iter().all(|half| half.counted.is_none()) {
-            return;
-        }
-        if let Some(names) = &self.names {
-            halves.iter_mut().for_each(|half| half.name_topics(names));
-        }
-        for (value, share) in shares::shares(&halves, self.column.portion_level()) {
-            let counts = self.rows.counts(&value.into());
-            counts.records += share.records;
-            counts.record_bytes += share.bytes;
-            for (half, has_error) in halves.iter().zip(share.has_error) {
-                let Some(counted) = half.counted else { continue };
-                match counted.direction {
-                    Direction::Request => counts.requests += 1,
-                    Direction::Response => counts.responses += 1,
-                }
-                counts.bytes += counted.bytes;
-                counts.errors += u64::from(has_error);
-                if let Some(latency) = counted.latency {
-                    counts.latencies.add_within(latency, &mut self.latencies);
-                }
-            }
-        }
-    }
-
-    pub fn finish(mut self, top: usize) -> ValueTable {
-        for (_, request) in self.requests.take() {
-            self.add([request, Half::default()]);
-        }
-        if let Some(names) = &self.names {
-            self.rows.rename(|value| named(value, names).into());
-        }
-        ValueTable::new(&self.column, self.rows.take(top, |value, _| Some(value.to_string())))
+        self.messages.errors
     }
 }

@@ -48,6 +48,11 @@ pub trait Listener {
     /// Receives each message, whether it is selected or not.
     fn message(&mut self, _message: &Message<'_>, _names: &TopicNames, _is_selected: bool) {}
 
+    /// Whether a selected message is selected as a whole. A table of rows also gets those of which only a row matches.
+    fn selects_whole(&self, _message: &Message<'_>, _names: &TopicNames) -> bool {
+        true
+    }
+
     /// Receives each event.
     fn event(&mut self, _event: &Event<'_>, _cluster: &Cluster, _ledger: &Ledger) {}
 
@@ -218,6 +223,10 @@ impl<L: Listener> EventReceiver for Checked<'_, L> {
     fn admits(&mut self, message: &Message<'_>, names: &TopicNames, is_selected: bool) -> bool {
         self.listener.message(message, names, is_selected);
         true
+    }
+
+    fn selects_whole(&self, message: &Message<'_>, names: &TopicNames) -> bool {
+        self.listener.selects_whole(message, names)
     }
 
     fn read(&mut self, message: &Message<'_>, client: ClientKey, is_selected: bool) -> io::Result<()> {

@@ -29,6 +29,11 @@ pub(in crate::analysis) trait EventReceiver {
         true
     }
 
+    /// Whether a selected message is selected as a whole. A table of rows also gets those of which only a row matches.
+    fn selects_whole(&self, _message: &Message<'_>, _names: &TopicNames) -> bool {
+        true
+    }
+
     /// Sees an admitted message once it has been read. Its events can still be waiting.
     fn read(&mut self, _message: &Message<'_>, _client: ClientKey, _is_selected: bool) -> io::Result<()> {
         Ok(())
@@ -94,13 +99,14 @@ impl<'c, R: EventReceiver> EventSink<'c, R> {
     }
 
     fn add(&mut self, message: &Message<'_>, names: &TopicNames, is_selected: bool) -> io::Result<()> {
-        let counting = self.events.counting(message, is_selected);
+        let mut counting = self.events.counting(message, is_selected);
         let is_counted = is_selected && !counting.is_repeated;
         if !self.receiver.admits(message, names, is_counted) {
             return Ok(());
         }
+        counting.is_selected = is_selected && self.receiver.selects_whole(message, names);
         let client = self.events.message(message, names, counting, &mut self.receiver);
-        self.receiver.read(message, client, is_counted)
+        self.receiver.read(message, client, is_counted && counting.is_selected)
     }
 }
 

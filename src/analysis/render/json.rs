@@ -55,8 +55,8 @@ pub(crate) fn write_statistics(
         json.key(VALUES)?;
         json.open(b'{')?;
         for table in tables {
-            let Table::Values(ValueTable { name, .. }) = table else { continue };
-            json.key(name)?;
+            let Table::Values(ValueTable { grouping, .. }) = table else { continue };
+            json.key(&grouping.name)?;
             write_rows(&mut json, Described::of(table, catalogue))?;
         }
         json.close(b'}')?;

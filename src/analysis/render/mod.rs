@@ -5,6 +5,7 @@ pub mod findings;
 pub mod json;
 mod printer;
 pub mod report;
+pub mod separated;
 pub mod story;
 pub mod text;
 pub mod timeline;

@@ -6,7 +6,7 @@ use clap::parser::ValueSource;
 use clap::{ArgMatches, Args as _, CommandFactory};
 
 use super::api_versions;
-use super::filter::{FilterArgs, MessageArgs};
+use super::filter::{CaptureArgs, FilterArgs, MessageArgs};
 use super::options::Args;
 
 /// An option with one of its values.
@@ -27,11 +27,37 @@ pub fn arguments_of(command: &str) -> Option<ArgMatches> {
 /// The filter options among some arguments, without those that say how to read a capture.
 pub fn filter_options(given: &ArgMatches) -> Vec<GivenOption> {
     let filters = FilterArgs::augment_args(MessageArgs::augment_args(clap::Command::new("filters")));
+    let mut options = options_of(&filters, given);
+    options.retain(|option| !matches!(&*option.long, "port" | "keylog"));
+    options
+}
+
+/// The words with which another command reads the same messages: the options and the files.
+pub fn capture_words(given: &ArgMatches) -> Vec<String> {
+    let options = options_of(&CaptureArgs::augment_args(clap::Command::new("captures")), given);
+    let mut words = Vec::new();
+    for GivenOption { long, value } in options {
+        match value {
+            Some(value) if value.starts_with('-') => words.push(format!("--{long}={value}")),
+            value => words.extend([format!("--{long}")].into_iter().chain(value)),
+        }
+    }
+    let files = Vec::from_iter(
+        given.get_raw("files").into_iter().flatten().map(|file| file.to_string_lossy().into_owned()),
+    );
+    if files.iter().any(|file| file.starts_with('-') && file != "-") {
+        words.push("--".to_owned());
+    }
+    [words, files].concat()
+}
+
+/// The options among some arguments that a command has.
+fn options_of(command: &clap::Command, given: &ArgMatches) -> Vec<GivenOption> {
     let mut options = Vec::new();
-    for option in filters.get_arguments() {
+    for option in command.get_arguments() {
         let id = option.get_id().as_str();
         let Some(long) = option.get_long() else { continue };
-        if given.value_source(id) != Some(ValueSource::CommandLine) || matches!(long, "port" | "keylog") {
+        if given.value_source(id) != Some(ValueSource::CommandLine) {
             continue;
         }
         let with = |value| GivenOption { long: long.to_owned(), value };

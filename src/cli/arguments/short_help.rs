@@ -56,7 +56,10 @@ const COMMAND_OPTIONS: [(&str, &[&str]); 11] = [
             "records",
         ],
     ),
-    ("stats", &["by", "sort", "interval", "top", "format", "output", "topic", "where"]),
+    (
+        "stats",
+        &["by", "partitions", "records", "sort", "interval", "top", "format", "output", "topic", "where"],
+    ),
     ("follow", &["connection", "group", "client-id", "topic", "transactional-id", "producer-id", "format"]),
     ("explore", &["api", "topic", "errors", "grep", "where", "keylog"]),
     ("proxy", &["write", "quiet", "listen", "advertise", "fail-on", "tls", "errors", "view"]),

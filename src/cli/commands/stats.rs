@@ -1,32 +1,36 @@
 //! `kdissect stats`: requests, errors and latencies of captures, in tables.
 
-use clap::ValueEnum;
-use clap::builder::PossibleValue;
+mod tables;
 
+use clap::ValueEnum;
+
+pub use tables::{has_table, usual_tables};
+
+use self::tables::table_names;
 use super::check::inputs::Inputs;
 use crate::cli::account::RunAccount;
 use crate::cli::arguments::columns::AnyWord;
-use crate::cli::arguments::filter::{CaptureArgs, duration, invalid_name};
-use crate::cli::arguments::options::format;
+use crate::cli::arguments::filter::{CaptureArgs, duration};
 use crate::cli::arguments::settings;
-use crate::cli::arguments::similar_names::nearest;
 use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::inputs::capture_reader::say_notes;
-use crate::cli::inputs::filtered_captures::{Source, definitions};
+use crate::cli::inputs::filtered_captures::{Product, Source};
+use crate::cli::inputs::rows::{RowSource, with_damage};
 use crate::cli::output::html_report::{self, Contents, ReportArgs};
 use crate::cli::terminal::streams::{say_wrapped, terminal, written};
+use kdissect::analysis::render::separated::write_separated;
 use kdissect::analysis::render::timeline::length;
 use kdissect::analysis::timeline::{OverTime, Timeline};
-use kdissect::analysis::{Statistics, TableChoice, TableKind};
+use kdissect::analysis::{SegmentTables, Statistics, Table, TableChoice};
 use kdissect::protocol::layout::Catalogue;
-use kdissect::protocol::schema::spelling::bare;
 use kdissect::query::Filter;
-use kdissect::query::expression::{Column, Names};
+use kdissect::query::expression::{Basis, Column, Names, Query};
+use kdissect::query::rows::{self, RowSelection};
 use kdissect::render::Options;
-use kdissect::render::printer::{Form, Printer, REPORT_FORMATS, ReportForm};
+use kdissect::render::lists::{ListFormat, record_as_json};
+use kdissect::render::printer::{Form, Printer};
 use kdissect::support::budget::Share;
-use kdissect::support::escape;
 
 const EXAMPLES: &str = "\
 Errors are malformed messages and messages with an error code. Latencies are from the last byte of a request \
@@ -37,6 +41,8 @@ Examples:
   kdissect stats --by client,connection --top 5 capture.pcap
   kdissect stats --by partition --topic orders capture.pcap
   kdissect stats --by acks,compression --api Produce capture.pcap
+  kdissect stats --records --api Produce --by client_id+topic --format csv capture.pcap
+  kdissect stats --by key /var/lib/kafka/orders-0
   kdissect stats --by api --sort p99 capture.pcap
   kdissect stats --api Fetch --topic orders capture.pcap
   kdissect stats --interval 1s capture.pcap
@@ -53,10 +59,18 @@ pub struct StatsArgs {
     /// Tables to show, separated by commas [default: api,client,topic,group; none with --interval]
     ///
     /// Any other name or path as in --where, such as acks, compression or error, gives a table with a row for each of
-    /// its values. An exchange counts under the values of both its request and its response. A name of partitions,
-    /// batches or records gets only their records, record bytes and errors.
+    /// its values, and client_id+compression one with a row for each combination. Names of messages count exchanges.
+    /// Names of partitions, batches or records count those, and filters then apply to each of them.
     #[arg(long, value_parser = AnyWord(table_names), value_delimiter = ',', value_name = "TABLES")]
     pub by: Vec<String>,
+
+    /// Count the rows of list --partitions; all words of --by are then names [default table: topic+partition]
+    #[arg(long, conflicts_with = "records")]
+    pub partitions: bool,
+
+    /// Count the rows of list --records, as for log segments; all words of --by are then names [default table: topic]
+    #[arg(long)]
+    pub records: bool,
 
     /// Sort the tables by this heading, such as p99 or bytes; numbers sort largest first
     #[arg(long, value_name = "HEADING", overrides_with = "sort")]
@@ -70,15 +84,15 @@ pub struct StatsArgs {
     #[arg(long, value_name = "TIME", value_parser = interval)]
     pub interval: Option<i64>,
 
-    /// Maximum number of rows in each table; one more row sums up the rest
+    /// Maximum number of rows in each table; one more row sums up the rest [default: 20; all in CSV and TSV]
     ///
     /// Without --sort and --reverse, about a quarter of them can go to rows with errors that would be left out.
-    #[arg(long, value_name = "N", default_value_t = MAX_ROWS)]
-    pub top: usize,
+    #[arg(long, value_name = "N")]
+    pub top: Option<usize>,
 
-    /// Output format: text, JSON (an object with an array for each table), or a report with charts as HTML
-    #[arg(long, value_parser = format(REPORT_FORMATS), default_value = "text", help_heading = "Output")]
-    pub format: Form,
+    /// Output format
+    #[arg(long, value_enum, default_value_t = FormatArg::Text, help_heading = "Output")]
+    pub format: FormatArg,
 
     #[command(flatten)]
     pub report: ReportArgs,
@@ -87,105 +101,41 @@ pub struct StatsArgs {
     pub capture: CaptureArgs,
 }
 
-/// A table.
+/// The format of statistics.
 #[derive(ValueEnum, Clone, Copy, PartialEq, Eq, Debug)]
-enum TableArg {
-    /// API and version
-    Api,
-    /// Client id and address
-    Client,
-    /// Clients with their settings, keys, wait times and how they ended
-    Profile,
-    /// Address and port of the broker
-    Broker,
-    /// Topics of produce and fetch requests
-    Topic,
-    /// Partitions of produce and fetch requests
-    Partition,
-    /// Leaders, replicas, the ISR and lost records of each partition over time
-    Leader,
-    /// Position and rate of each follower, in a capture at a broker
-    Follower,
-    /// Groups
-    Group,
-    /// Offsets of each partition and consumer: written, delivered, repeated, skipped, committed, left
-    Ledger,
-    /// End-to-end latency from each producer to each consumer
-    Flow,
-    /// Transactional ids
-    TransactionalId,
-    /// Producer ids
-    ProducerId,
-    /// Connections with their phases, identities and how they were closed
-    Connection,
-    /// Failed connection attempts; also shown with client, broker and connection
-    FailedConnection,
+pub enum FormatArg {
+    /// Text for the terminal
+    Text,
+    /// An object with an array for each table
+    Json,
+    /// A self-contained report with charts
+    Html,
+    /// One table by names as comma-separated values
+    Csv,
+    /// One table by names as tab-separated values
+    Tsv,
 }
 
-/// The tables that are shown unless others are selected.
-const TABLES: [TableArg; 4] = [TableArg::Api, TableArg::Client, TableArg::Topic, TableArg::Group];
-
-/// The default of `--top`.
-const MAX_ROWS: usize = 20;
-
-/// The tables of a report that no option has chosen.
-pub fn usual_tables() -> TableChoice {
-    TableChoice::new(&TABLES.map(TableArg::kind), MAX_ROWS)
-}
-
-/// The tables with a name of their own.
-fn table_names() -> Vec<PossibleValue> {
-    TableArg::value_variants().iter().filter_map(ValueEnum::to_possible_value).collect()
-}
-
-/// Whether `--by` takes this name.
-pub fn has_table(name: &str, catalogue: &Catalogue) -> bool {
-    TableArg::named(name).is_some() || Names::new(catalogue).column(name, &mut Vec::new()).is_ok()
-}
-
-impl StatsArgs {
-    /// Looks up the tables and the heading.
-    fn choice(&self, catalogue: &Catalogue) -> Result<TableChoice, Error> {
-        let mut choice = TableChoice { top: self.top, is_reversed: self.reverse, ..TableChoice::default() };
-        // A report has no timeline.
-        if self.by.is_empty() && (self.interval.is_none() || matches!(self.format, Form::Html)) {
-            choice.kinds = usual_tables().kinds;
-        }
-        for name in &self.by {
-            match TableArg::named(name) {
-                Some(table) if choice.kinds.contains(&table.kind()) => {}
-                Some(table) => choice.kinds.push(table.kind()),
-                None if choice.columns.iter().any(|column| column.name() == name) => {}
-                None => {
-                    let mut notes = Vec::new();
-                    let column = Names::new(catalogue).column(name, &mut notes).map_err(|error| {
-                        let tables = table_names();
-                        match nearest(name, tables.iter().map(PossibleValue::get_name)) {
-                            Some(table) => Error(format!(
-                                "--by {}: no such table or field; did you mean {table}?",
-                                escape::line(name)
-                            )),
-                            None => invalid_name("--by", name, &error),
-                        }
-                    })?;
-                    say_notes(notes.iter().map(|note| format!("--by: {note}")));
-                    choice.columns.push(column.in_own_half());
-                }
-            }
-        }
-        if let Some(heading) = &self.sort {
-            let known = choice.headings(catalogue);
-            if !known.iter().any(|known| bare(known) == bare(heading)) {
-                let known = if known.is_empty() {
-                    "there is no table".to_owned()
-                } else {
-                    format!("the tables have {}", known.join(", "))
-                };
-                return Err(Error(format!("--sort {}: no such heading; {known}", escape::line(heading))));
-            }
-        }
-        Ok(TableChoice { sort: self.sort.clone(), ..choice })
+impl FormatArg {
+    fn is_report(self) -> bool {
+        self == FormatArg::Html
     }
+
+    fn separated(self) -> Option<ListFormat> {
+        match self {
+            FormatArg::Csv => Some(ListFormat::Csv),
+            FormatArg::Tsv => Some(ListFormat::Tsv),
+            FormatArg::Text | FormatArg::Json | FormatArg::Html => None,
+        }
+    }
+}
+
+/// What has been counted.
+struct Counted {
+    tables: Vec<Table>,
+    over_time: Option<OverTime>,
+    is_lower_bound: bool,
+    outcome: Outcome,
 }
 
 /// Parses the length of an interval. Returns nanoseconds.
@@ -196,69 +146,83 @@ fn interval(text: &str) -> Result<i64, String> {
     }
 }
 
-impl TableArg {
-    /// The table with this name, in any spelling.
-    fn named(name: &str) -> Option<TableArg> {
-        TableArg::value_variants()
-            .iter()
-            .copied()
-            .find(|table| table.to_possible_value().is_some_and(|value| bare(value.get_name()) == bare(name)))
-    }
-
-    fn kind(self) -> TableKind {
-        match self {
-            TableArg::Api => TableKind::Api,
-            TableArg::Client => TableKind::Client,
-            TableArg::Profile => TableKind::Profile,
-            TableArg::Broker => TableKind::Broker,
-            TableArg::Topic => TableKind::Topic,
-            TableArg::Partition => TableKind::Partition,
-            TableArg::Leader => TableKind::Leader,
-            TableArg::Follower => TableKind::Follower,
-            TableArg::Ledger => TableKind::Ledger,
-            TableArg::Flow => TableKind::Flow,
-            TableArg::Group => TableKind::Group,
-            TableArg::TransactionalId => TableKind::TransactionalId,
-            TableArg::ProducerId => TableKind::ProducerId,
-            TableArg::Connection => TableKind::Connection,
-            TableArg::FailedConnection => TableKind::FailedConnection,
-        }
-    }
-}
-
 /// Runs `kdissect stats`.
 ///
 /// # Errors
 /// If an input cannot be read or is not a capture, or an argument is invalid.
 pub fn run(args: &StatsArgs, account: &RunAccount) -> Result<Outcome, Error> {
-    let (catalogue, filter) = definitions(&args.capture, account)?;
-    let choice = args.choice(catalogue)?;
+    let catalogue = settings::catalogue_with_records(&args.capture.schemas, &args.capture.values, account)?;
+    let are_segments = RowSource::are_segments(&args.capture);
+    let list = if args.partitions {
+        Some(rows::Table::Partitions)
+    } else if args.records || are_segments && !args.by.is_empty() {
+        Some(rows::Table::Records)
+    } else {
+        None
+    };
+    let tables = Vec::from_iter(list.map(rows::Table::names_in_list));
+    let names = Names::new(catalogue).in_tables(&tables).in_segments(are_segments);
+    let filter = args.capture.messages.filter(&args.capture.filter, names)?;
+    let choice = args.choice(names, list, &filter)?;
+    let keys = Vec::from_iter(choice.groupings.iter().flat_map(|grouping| grouping.keys.clone()));
     let result = account.with_notes_after(|| {
-        let mut source = Source::open(&args.capture, (catalogue, &filter), account)?;
-        source.columns.clone_from(&choice.columns);
-        match args.format.for_reports() {
-            ReportForm::Html => {
-                let inputs = Inputs::Captures(Box::new(source));
-                let definitions = (catalogue, filter);
-                let contents = Contents { ignored: &[], tables: &choice, interval: args.interval };
-                let written =
-                    html_report::write(inputs, definitions, &args.capture, &args.report, contents, account);
-                written.map(|(_, outcome)| outcome)
-            }
-            ReportForm::List(_) => write_tables(args, source, (catalogue, &filter), &choice, account),
-        }
-    });
-    say_notes(choice.columns.iter().filter_map(Column::note));
+let mut source = match RowSource::open(&args.capture, (catalogue, &filter), account)? {
+RowSource::Captures(source) => source,
+_ if list != Some(rows::Table::Records) || args.interval.is_some() || args.format.is_report() => {
+return Err(Error("log files have records but no messages; count the records with --records or by a name, as in \
+                     --by key, and without --partitions, --interval or --format html".to_owned()));
+}
+segments => return write(args, catalogue, count_records(args, segments, (catalogue, filter), &choice, account)?),
+};
+source.columns.clone_from(&keys);
+if choice.counts_messages() || args.interval.is_some() {
+source.command_for_rows = filter.query.is_some().then(|| args.command_for_rows(catalogue, &filter));
+} else {
+source.product = Product::Rows;
+}
+let mut filter = filter;
+if choice.counts_parts() {
+filter.query = filter.query.map(Query::for_rows);
+}
+if !args.format.is_report() {
+return write(args, catalogue, count_messages(args, *source, (catalogue, &filter), &choice, account)?);
+}
+let contents = Contents { ignored: &[], tables: &choice, interval: args.interval };
+html_report::write(Inputs::Captures(source), (catalogue, filter), &args.capture, &args.report, contents, account).map(|(_, outcome)| outcome)
+});
+    say_notes(keys.iter().filter_map(Column::note));
     result
 }
 
-fn write_tables(
+fn count_records(
+    args: &StatsArgs,
+    segments: RowSource,
+    (catalogue, filter): (&Catalogue, Filter),
+    choice: &TableChoice,
+    account: &RunAccount,
+) -> Result<Counted, Error> {
+    let selection =
+        RowSelection { filter, is_strict: true, to_json: Some(record_as_json), ..RowSelection::default() };
+    let mut tables = SegmentTables::new(choice, budget::get());
+    let (outcome, result) = segments.read(
+        &args.capture,
+        (catalogue, &selection),
+        &[rows::Table::Records],
+        &mut tables,
+        account,
+    )?;
+    written(result.map(drop))?;
+    let tables = tables.finish(choice, &Basis::new(catalogue, budget::get()));
+    Ok(Counted { tables, over_time: None, is_lower_bound: false, outcome })
+}
+
+fn count_messages(
     args: &StatsArgs,
     source: Source,
     (catalogue, filter): (&Catalogue, &Filter),
     choice: &TableChoice,
     account: &RunAccount,
-) -> Result<Outcome, Error> {
+) -> Result<Counted, Error> {
     if args.interval.is_some() && !source.has_packets() {
         return Err(Error("--interval is for packet captures, and the input has none".to_owned()));
     }
@@ -269,12 +233,6 @@ fn write_tables(
         .on_note(|note| account.note(note));
     let (outcome, result) = source.read((catalogue, filter), false, &mut statistics);
     written(result)?;
-    let fit = args.report.file().is_none() && terminal().is_some();
-    let options = Options { width: settings::width(), fit, ..Options::default() };
-    let printer = Printer {
-        budget: budget.clone(),
-        ..Printer::new(catalogue, args.format, options, args.report.theme(&args.capture))
-    };
     let is_lower_bound = statistics.is_lower_bound();
     let (tables, over_time) = statistics.finish_with_timeline();
     if let Some(OverTime { interval, wanted, .. }) = over_time
@@ -286,8 +244,28 @@ fn write_tables(
         ));
         budget.report("the intervals are longer than requested");
     }
-    let has_pager = !args.capture.color.no_pager;
-    args.report
-        .write(has_pager, |out| printer.statistics(out, &tables, over_time.as_ref(), is_lower_bound))?;
+    let damaged = tables.iter().map(|table| if let Table::Values(table) = table { table.damaged } else { 0 });
+    let outcome = with_damage(outcome, damaged.max().unwrap_or(0));
+    Ok(Counted { tables, over_time, is_lower_bound, outcome })
+}
+
+fn write(args: &StatsArgs, catalogue: &Catalogue, counted: Counted) -> Result<Outcome, Error> {
+    let Counted { tables, over_time, is_lower_bound, outcome } = counted;
+    let is_terminal = args.report.file().is_none() && terminal().is_some();
+    let options = Options { width: settings::width(), fit: is_terminal, ..Options::default() };
+    let form = if args.format == FormatArg::Json { Form::Json } else { Form::Page };
+    let printer = Printer {
+        budget: budget::get().clone(),
+        ..Printer::new(catalogue, form, options, args.report.theme(&args.capture))
+    };
+    args.report.write(!args.capture.color.no_pager, |out| match (args.format.separated(), &tables[..]) {
+        (Some(format), [Table::Values(table)]) => write_separated(out, table, format, is_terminal),
+        _ => printer.statistics(out, &tables, over_time.as_ref(), is_lower_bound),
+    })?;
+    if tables.iter().any(|table| matches!(table, Table::Values(table) if table.is_sum_upper_bound)) {
+        say_notes([
+            "the numbers of messages in the row for others are upper bounds; raise --max-memory for exact ones",
+        ]);
+    }
     Ok(outcome)
 }

@@ -23,7 +23,7 @@ use kdissect::input::frames::Stated;
 use kdissect::protocol::decode::frame::{MIN_RESPONSE_SIZE, bad_size, other_format};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::query::Filter;
-use kdissect::query::expression::Column;
+use kdissect::query::expression::{Column, Query};
 use kdissect::query::frames::{FrameInput, begins_with_messages};
 use kdissect::query::reader::WHOLE_MESSAGES;
 
@@ -145,6 +145,8 @@ pub struct Source {
     pub row_names: Option<NeededNames>,
     /// What the sink makes of the messages.
     pub product: Product,
+    /// The command that counts only the matching rows, for the note on whole messages.
+    pub command_for_rows: Option<String>,
     /// Whether the first signal ends the reading of a stream. Otherwise the writer of the stream must end it.
     pub stops_on_signal: bool,
 }
@@ -201,6 +203,7 @@ impl Source {
             columns: Vec::new(),
             row_names: None,
             product: Product::Summary,
+            command_for_rows: None,
             stops_on_signal: true,
         })
     }
@@ -259,8 +262,16 @@ impl Source {
             Product::Summary => is_loose || read.surplus.has_rows,
             Product::Findings => is_loose || read.surplus.has_rows || read.surplus.has_topics,
         };
-        if can_mislead && result.is_ok() {
-            say_notes([WHOLE_MESSAGES]);
+        let has_other_records =
+            read.surplus.has_several_records && filter.query.as_ref().is_some_and(Query::compares_records);
+        match self.command_for_rows {
+            _ if result.is_err() => {}
+            Some(command) if can_mislead || has_other_records => say(format!(
+                "note: matching messages are counted as a whole, with their other topics, partitions and records; \
+                 to count only what matches, run: {command}"
+            )),
+            _ if can_mislead => say_notes([WHOLE_MESSAGES]),
+            _ => {}
         }
         (if read.is_malformed { Outcome::Malformed } else { Outcome::Fine }, result)
     }

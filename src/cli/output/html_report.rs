@@ -118,7 +118,7 @@ pub fn write(
     let names: Vec<String> = args.files.iter().map(name).collect();
     let is_kept = if let Inputs::Captures(source) = &inputs { Some(source.is_files()) } else { None };
     let collected = Collected {
-        tables: Tables::new(&filter, choice, budget::get()),
+        tables: Tables::new(&filter, choice, &Basis::new(catalogue, budget::get())),
         filter: filter.clone(),
         basis: Basis::new(catalogue, budget::get()),
         charts: Charts::new(interval.unwrap_or(INTERVAL), budget::get()),
@@ -161,7 +161,7 @@ pub fn write(
 
 /// Collects everything that a report has, except for the messages.
 struct Collected {
-    tables: Tables,
+    tables: Tables<'static>,
     filter: Filter,
     basis: Basis<'static>,
     charts: Charts,
@@ -173,6 +173,10 @@ struct Collected {
 impl Listener for Collected {
     fn message(&mut self, message: &Message<'_>, names: &TopicNames, is_selected: bool) {
         self.tables.message(&self.filter.row(message, self.basis.with(names)), is_selected);
+    }
+
+    fn selects_whole(&self, message: &Message<'_>, names: &TopicNames) -> bool {
+        self.filter.also_wants_whole(&self.filter.row(message, self.basis.with(names)))
     }
 
     fn note(&mut self, note: &Note) -> io::Result<()> {

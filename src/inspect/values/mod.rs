@@ -6,7 +6,7 @@ mod types;
 use std::net::SocketAddr;
 use std::ops::Range;
 
-pub(crate) use placed::{PlacedValues, shared_name};
+pub(crate) use placed::PlacedValues;
 pub(crate) use types::{Symbols, Type, Unit};
 
 /// A number of a message or of an expression.

@@ -51,6 +51,10 @@ impl PlacedValues {
     /// Passes the values of the top level, of a row's topic, and of its partition, until `accept` returns `true`. A row
     /// without a partition has all those of its topic, and one without a topic has all.
     pub fn any_for(&self, row: &Place<'_>, accept: Accept<'_>) -> bool {
+        self.places_for(row).any(|place| accept(self.values.get(place.index)))
+    }
+
+    fn places_for(&self, row: &Place<'_>) -> impl Iterator<Item = &ValuePlace> {
         let topic = row.topic_key();
         let applicable: [&[ValuePlace]; 3] = match (topic, row.partition) {
             (None, _) => [&self.places, &[], &[]],
@@ -63,11 +67,21 @@ impl PlacedValues {
         // Several groups or transactions of one message can have the same partition.
         let agree =
             |other: Option<&[u8]>, own: Option<&[u8]>| other.is_none() || own.is_none() || other == own;
-        let is_of_row = |place: &&ValuePlace| {
+        let is_of_row = move |place: &&ValuePlace| {
             agree(place.group.as_deref(), row.group.as_deref().map(str::as_bytes))
                 && agree(place.transaction.as_deref(), row.transaction)
         };
-        applicable.into_iter().flatten().filter(is_of_row).any(|place| accept(self.values.get(place.index)))
+        applicable.into_iter().flatten().filter(is_of_row)
+    }
+
+    /// Passes only the values of a row's own place and of what encloses it. `group` is that of the row or its message.
+    pub fn any_around(&self, row: &Place<'_>, group: Option<&str>, accept: Accept<'_>) -> bool {
+        let encloses = |place: &&ValuePlace| {
+            place.topic.as_deref().is_none_or(|topic| Some(topic) == row.topic_key())
+                && place.partition.is_none_or(|partition| Some(partition) == row.partition)
+                && place.group.as_deref().is_none_or(|other| Some(other) == group.map(str::as_bytes))
+        };
+        self.places_for(row).filter(encloses).any(|place| accept(self.values.get(place.index)))
     }
 
     fn of_topic(&self, topic: Option<&[u8]>) -> &[ValuePlace] {
@@ -89,7 +103,7 @@ fn of_partition(of_topic: &[ValuePlace], partition: Option<i64>) -> &[ValuePlace
 }
 
 /// A copy of a name, which is shared with the value before if that has the same.
-pub(crate) fn shared_name(name: Option<&[u8]>, before: Option<&Arc<[u8]>>) -> Option<Arc<[u8]>> {
+fn shared_name(name: Option<&[u8]>, before: Option<&Arc<[u8]>>) -> Option<Arc<[u8]>> {
     match (name?, before) {
         (name, Some(before)) if *name == **before => Some(Arc::clone(before)),
         (name, _) => Some(name.into()),

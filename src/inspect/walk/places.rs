@@ -7,7 +7,7 @@ use super::ancestry::{Ancestry, Level};
 use super::{Found, Walk};
 use crate::inspect::topic_names::TopicNames;
 use crate::protocol::codec::text;
-use crate::protocol::layout::{Kind, Marks};
+use crate::protocol::layout::{Flags, Kind, Marks};
 use crate::protocol::tree::{Data, FieldPath, Tree};
 
 /// What a field is about.
@@ -59,8 +59,8 @@ impl<'t> Places<'t> {
         Places { tree, names, fields, ancestry: Ancestry::default(), places: Vec::new() }
     }
 
-    /// What a node is about. The index of a partition in an array of numbers is its own structure.
-    pub fn of(&mut self, found: &Found<'_>) -> Place<'t> {
+    /// What a node is about. A partition, a topic or a group in an array of plain values is its own structure.
+    pub fn of(&mut self, found: &Found<'t>) -> Place<'t> {
         self.descend(found.index);
         for depth in self.places.len()..self.levels().len() {
             let outer = self.places.last().cloned().unwrap_or_default();
@@ -68,9 +68,16 @@ impl<'t> Places<'t> {
             self.places.push(place);
         }
         let place = self.places.last().cloned().unwrap_or_default();
+        let is_element = || self.tree.nodes[found.index].flags().contains(Flags::ELEMENT);
         match found.mark {
             Marks::LISTED_PARTITION => {
                 Place { partition: Some(self.int(found)), structure: found.index, ..place }
+            }
+            Marks::TOPIC if is_element() => {
+                Place { topic: Some(found.text()), topic_id: None, structure: found.index, ..place }
+            }
+            Marks::GROUP if is_element() => {
+                Place { group: Some(found.text()), structure: found.index, ..place }
             }
             _ => place,
         }

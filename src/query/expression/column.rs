@@ -79,7 +79,7 @@ impl Column {
     }
 
     /// Whether a row is in the other half than that of a column from [`Column::in_own_half`].
-    pub(super) fn excludes(&self, row: &Row<'_>) -> bool {
+    pub(crate) fn excludes(&self, row: &Row<'_>) -> bool {
         self.0.only.zip(row.message).is_some_and(|(only, message)| only != message.direction)
     }
 
@@ -174,7 +174,7 @@ impl Column {
             _ if self.0.half.is_some() => row.place.is_some(),
 
             Source::Property(property, _) if property.marks.intersects(Marks::PARTITION) => {
-                row.place.is_some_and(|at| at.place.partition.is_some())
+                row.place.is_some_and(|at| at.place.partition.is_some() || at.lacks_partitions())
             }
             Source::Property(..) => row.place.is_some(),
             Source::Field(path) => path.leads_towards(row),
@@ -304,6 +304,15 @@ impl Column {
         });
         let absent = Value { datum: Datum::Absent, value_type: self.0.value_type };
         is_accepted || !has_value && self.is_property() && accept(absent)
+    }
+
+    /// Passes the values that the other half of an exchange has for the place of a row or around it, but not within it.
+    pub(crate) fn read_joined(&self, kept: &KeptColumn, row: &Row<'_>, accept: Accept<'_>) -> bool {
+        match (&kept.by_place, row.place) {
+            (None, _) => self.read_kept(kept, row, accept),
+            (Some(by_place), Some(at)) => by_place.any_around(&at.place, row.group(), accept),
+            (Some(by_place), None) => by_place.any_around(&Place::default(), row.group(), accept),
+        }
     }
 
     /// Passes each value of a whole message with what it is about.

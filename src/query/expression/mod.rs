@@ -23,7 +23,6 @@ mod of_field;
 mod order;
 mod other_half;
 mod path;
-mod portions;
 #[cfg(test)]
 mod record_tests;
 mod resolve;
@@ -42,14 +41,14 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 pub use crate::inspect::values::Values;
-pub(crate) use crate::inspect::values::{Datum, Type, Unit, Value, shared_name};
+pub(crate) use crate::inspect::values::{Datum, Type, Unit, Value};
 pub use column::Column;
 pub use error::QueryError;
 pub use moment::{Moment, TypedTime};
 pub use names::{Names, TableNames};
 pub use of_field::{NoCondition, conditions_for};
+pub(crate) use order::SortKey;
 pub use order::{Order, Rank, Sorter};
-pub(crate) use portions::Portion;
 pub use row::{Basis, Context, Row};
 pub(crate) use rows::RowQuery;
 pub use shown::LoggedBatch;

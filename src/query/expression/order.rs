@@ -25,7 +25,7 @@ pub struct Order {
 
 /// A value as it is sorted. Numbers come before texts.
 #[derive(Clone, Debug)]
-enum SortKey {
+pub(crate) enum SortKey {
     Number(Number),
     Address(std::net::SocketAddr),
     Text(Box<[u8]>),

@@ -9,6 +9,7 @@ use super::Query;
 use super::condition::{Check, Condition};
 use super::row::Row;
 use super::text;
+use super::vocabulary::Level;
 use crate::inspect::values::{Datum, Value};
 use crate::protocol::layout::Marks;
 
@@ -34,13 +35,37 @@ impl Query {
         Query { is_for_rows: true, ..self }
     }
 
+    /// Whether it comes from [`Query::for_rows`].
+    pub(crate) fn is_for_rows(&self) -> bool {
+        self.is_for_rows
+    }
+
+    /// Whether a message that [matches](Query::matches) also does so as a whole.
+    pub(crate) fn also_matches_whole(&self, message: &Row<'_>) -> bool {
+        !self.is_for_rows || self.condition.is_true(message)
+    }
+
+    /// Whether the conditions on single messages allow a message, given that the other half of its exchange has a matching
+    /// row.
+    pub(crate) fn allows_other_half(&self, message: &Row<'_>) -> bool {
+        let is_decided_there = |check: &Check, _| check.has_values_of_rows() || check.column.is_of_a_half();
+        self.condition.can_be(true, &message.on_trial(), &is_decided_there)
+    }
+
+    /// The finest level among its conditions on rows. A text can be at any level, and does not count.
+    pub(crate) fn level(&self) -> Level {
+        let checks =
+            self.condition.checks().into_iter().filter(|check| !check.all && !check.column.is_text());
+        checks.map(|check| check.column.level()).max().unwrap_or(Level::Message)
+    }
+
     /// Whether it can be true for one row of a message and false for another.
     pub(crate) fn depends_on_row(&self) -> bool {
         self.condition.checks().into_iter().any(Check::depends_on_row)
     }
 
     /// Whether its result can differ between the records of a partition.
-    pub(crate) fn compares_records(&self) -> bool {
+    pub fn compares_records(&self) -> bool {
         self.condition.compares_records()
     }
 

@@ -31,6 +31,8 @@ pub struct Surplus {
     pub has_topics: bool,
     /// Whether they have topics or partitions for which a condition of the expression is false.
     pub has_rows: bool,
+    /// Whether one has several records.
+    pub has_several_records: bool,
 }
 
 /// Applies a filter to messages.
@@ -184,6 +186,7 @@ impl Sieve {
             is_divided = (self.has_loose_partitions || !self.surplus.has_rows) && query.divides(row);
         }
         self.surplus.has_rows |= is_divided;
+        self.surplus.has_several_records |= message.summary.records > 1;
         self.surplus.has_topics |=
             !wanted.is_empty() && topics.iter().any(|topic| !row.context.names.is_among(topic, wanted));
         self.is_mixed |=

@@ -5,11 +5,13 @@ use std::io;
 
 use super::NOT_DECODED;
 use super::filter::RowFilter;
+use super::grouping::Grain;
 use super::outcome::Outcomes;
 use super::sections::Sections;
 use super::selection::{RowCounts, RowSelection};
 use super::table::Table;
 use crate::capture::Message;
+use crate::inspect::walk::subjects;
 use crate::protocol::layout::Marks;
 use crate::protocol::tree::Tree;
 use crate::query::expression::row::{RowPlace, SharedValues};
@@ -34,23 +36,24 @@ impl<'c> Divider<'c> {
         }
     }
 
-    /// Passes on the rows that a whole message has in a table.
+    /// Passes on the rows that a whole message has at a grain.
     pub fn divide(
         &mut self,
         whole: &Row<'_>,
-        table: Table,
+        grain: Grain,
         outcomes: &Outcomes,
         receive: Receive<'_>,
     ) -> io::Result<()> {
         let shared = SharedValues::default();
         let whole = &Row { shared: Some(&shared), ..*whole };
-        match whole.message {
-            Some(message) if has_rows(message, table) => match table {
-                Table::Messages => self.message(whole, receive),
-                Table::Partitions | Table::Errors => self.places(message, whole, table, receive),
-                Table::Records => self.records(message, whole, outcomes, receive),
-            },
-            _ => Ok(()),
+        let Some(message) = whole.message.filter(|message| has_rows(message, grain)) else { return Ok(()) };
+        match grain {
+            Grain::Messages => self.message(whole, receive),
+            Grain::Errors | Grain::Subjects | Grain::Partitions => {
+                self.places(message, whole, grain, receive)
+            }
+            Grain::Batches => self.batches(message, whole, outcomes, receive),
+            Grain::Records => self.records(message, whole, outcomes, receive),
         }
     }
 
@@ -58,7 +61,7 @@ impl<'c> Divider<'c> {
     pub(super) fn has_wanted_record(&mut self, whole: &Row<'_>, outcomes: &Outcomes) -> bool {
         let before = self.counts;
         // This receiver does not fail.
-        _ = self.divide(whole, Table::Records, outcomes, &mut |_| Ok(()));
+        _ = self.divide(whole, Grain::Records, outcomes, &mut |_| Ok(()));
         let has_any = self.counts.written > before.written;
         if has_any {
             self.counts = before;
@@ -77,23 +80,21 @@ impl<'c> Divider<'c> {
         &mut self,
         message: &Message<'_>,
         whole: &Row<'_>,
-        table: Table,
+        grain: Grain,
         receive: Receive<'_>,
     ) -> io::Result<()> {
         let Divider { selection, counts, sections } = self;
+        let table = if grain == Grain::Errors { Table::Errors } else { Table::Partitions };
         let filter = selection.rows_of(table, message);
         let has_records = message.summary.record_bytes > 0;
         let mut by_records = BTreeMap::new();
         if has_records && selection.query(table).is_some_and(Query::compares_records) {
             sections.each(message, true, |tree| match_by_records(whole, tree, &filter, &mut by_records))?;
         }
-        let marks = if table == Table::Errors {
-            Marks::ERROR_CODE
-        } else {
-            Marks::PARTITION | Marks::LISTED_PARTITION
-        };
+        let mut has_places = false;
         let mut add_rows = |tree: &Tree| {
-            each_place(whole, tree, marks, &mut |place| {
+            each_place(whole, tree, grain, &mut |place| {
+                has_places = true;
                 let row = whole.at(&place);
                 let start = tree.nodes[place.place.structure].start();
                 let matches = by_records.get(&start).copied().unwrap_or_else(|| filter.wants(&row));
@@ -101,10 +102,38 @@ impl<'c> Divider<'c> {
             })
         };
         if has_records && selection.has_records_in_partitions {
-            add_rows(sections.undivided(message))
+            add_rows(sections.undivided(message))?;
         } else {
-            sections.each(message, false, add_rows)
+            sections.each(message, false, add_rows)?;
         }
+        if grain == Grain::Subjects && !has_places && counts.admit(selection, whole, filter.wants(whole)) {
+            receive(whole)?;
+        }
+        Ok(())
+    }
+
+    fn batches(
+        &mut self,
+        message: &Message<'_>,
+        whole: &Row<'_>,
+        outcomes: &Outcomes,
+        receive: Receive<'_>,
+    ) -> io::Result<()> {
+        let Divider { selection, counts, sections } = self;
+        let filter = selection.rows_of(Table::Records, message);
+        sections.each(message, selection.has_records_in_partitions, |tree| {
+            each_place(whole, tree, Grain::Batches, &mut |mut place| {
+                place.outcome = outcomes.at(&place.place);
+                let mut result = Ok(());
+                whole.at(&place).any_batch(false, &mut |batch| {
+                    if counts.admit(selection, batch, filter.wants(batch)) {
+                        result = receive(batch);
+                    }
+                    result.is_err()
+                });
+                result
+            })
+        })
     }
 
     fn records(
@@ -120,7 +149,7 @@ impl<'c> Divider<'c> {
         // Conditions for the parts of records always apply to each of them.
         let query = if selection.is_strict { None } else { selection.filter.query.as_ref() };
         sections.each(message, true, |tree| {
-            each_place(whole, tree, Marks::RECORDS, &mut |place| {
+            each_place(whole, tree, Grain::Records, &mut |place| {
                 let mut place = place;
                 place.outcome = outcomes.at(&place.place);
                 place.json = Some(&json);
@@ -148,13 +177,13 @@ impl<'c> Divider<'c> {
     }
 }
 
-/// Whether a message can have rows in a table. Most have only their own.
-pub(super) fn has_rows(message: &Message<'_>, table: Table) -> bool {
-    match table {
-        Table::Messages => true,
-        Table::Partitions => !message.summary.topics.is_empty(),
-        Table::Records => message.summary.record_bytes > 0,
-        Table::Errors => message.summary.error.is_some(),
+/// Whether a message can have rows at a grain.
+pub(super) fn has_rows(message: &Message<'_>, grain: Grain) -> bool {
+    match grain {
+        Grain::Messages | Grain::Subjects => true,
+        Grain::Errors => message.summary.error.is_some(),
+        Grain::Partitions => !message.summary.topics.is_empty(),
+        Grain::Batches | Grain::Records => message.summary.record_bytes > 0,
     }
 }
 
@@ -165,7 +194,7 @@ fn match_by_records(
     filter: &RowFilter<'_>,
     found: &mut BTreeMap<u32, bool>,
 ) -> io::Result<()> {
-    each_place(whole, tree, Marks::RECORDS, &mut |place| {
+    each_place(whole, tree, Grain::Records, &mut |place| {
         whole.at(&place).any_record(&mut |record| {
             let has_match = found.entry(tree.nodes[place.place.structure].start()).or_default();
             *has_match = *has_match || filter.wants(record);
@@ -175,19 +204,35 @@ fn match_by_records(
     })
 }
 
-/// Visits the nodes with some marks in a section of a message, until that fails.
+/// Visits the places that are or have the rows of a grain in a section of a message, until that fails.
 fn each_place(
     whole: &Row<'_>,
     tree: &Tree,
-    marks: Marks,
+    grain: Grain,
     visit: &mut dyn FnMut(RowPlace<'_>) -> io::Result<()>,
 ) -> io::Result<()> {
-    let Some(Message { frame, direction, .. }) = whole.message else { return Ok(()) };
+    let Some(&Message { frame, direction, identity, .. }) = whole.message else { return Ok(()) };
     let mut result = Ok(());
-    whole.any_place_in(tree, frame.bytes, *direction, marks, &mut |place| {
+    let mut fails = |place: RowPlace<'_>| {
         result = visit(place);
         result.is_err()
-    });
+    };
+    let mut marked = |marks| whole.any_place_in(tree, frame.bytes, direction, marks, &mut fails);
+    match grain {
+        Grain::Messages => false,
+        Grain::Errors => marked(Marks::ERROR_CODE),
+        // The subjects would have an error code that is only a guess.
+        Grain::Subjects if identity.has_doubtful_error() => false,
+        Grain::Subjects => whole.any_found_in(
+            tree,
+            frame.bytes,
+            direction,
+            subjects(tree, tree.data(frame.bytes)),
+            &mut fails,
+        ),
+        Grain::Partitions => marked(Marks::PARTITION | Marks::LISTED_PARTITION),
+        Grain::Batches | Grain::Records => marked(Marks::RECORDS),
+    };
     result
 }
 

@@ -27,9 +27,12 @@ impl<'f> RowFilter<'f> {
     pub fn wants(&self, row: &Row<'_>) -> bool {
         let place = row.place.map(|at| &at.place);
         // An error without a topic applies to all topics of the message.
-        let topic = place.and_then(|place| place.topic.as_deref());
+        let has_topic = || match place.and_then(|place| place.topic.as_deref()) {
+            Some(own) => row.context.names.is_among(own, self.topics),
+            None => !row.place.is_some_and(|at| at.lacks_partitions()),
+        };
         let group = place.and_then(|place| place.group.as_deref());
-        (self.topics.is_empty() || topic.is_none_or(|own| row.context.names.is_among(own, self.topics)))
+        (self.topics.is_empty() || has_topic())
             && (self.groups.is_empty()
                 || group.is_none_or(|own| self.groups.iter().any(|wanted| wanted == own)))
             && (!self.needs_error || place.is_none_or(|place| place.has_error))

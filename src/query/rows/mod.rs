@@ -9,6 +9,7 @@
 
 mod divider;
 mod filter;
+mod grouping;
 mod outcome;
 mod sections;
 mod segments;
@@ -17,7 +18,11 @@ mod stream;
 mod table;
 mod waiting;
 
+pub(crate) use divider::Divider;
 pub(crate) use filter::RowFilter;
+pub(crate) use grouping::Grain;
+pub use grouping::Grouping;
+pub(crate) use outcome::Outcomes;
 pub use segments::SegmentDamage;
 pub use selection::{RowCounts, RowSelection};
 pub use stream::{EachRow, RowReceiver, Rows};

@@ -3,6 +3,7 @@
 use std::io;
 
 use super::divider::{Divider, has_rows};
+use super::grouping::Grain;
 use super::outcome::Outcomes;
 use super::selection::{RowCounts, RowSelection};
 use super::table::Table;
@@ -208,7 +209,7 @@ impl<'c> Rows<'c> {
         outcomes: &Outcomes,
         out: &mut dyn RowReceiver,
     ) -> io::Result<()> {
-        let is_due = |table: &&Table| step.includes(**table) && has_rows(message, **table);
+        let is_due = |table: &&Table| step.includes(**table) && has_rows(message, Grain::of(**table));
         let mut tables = self.tables.iter().filter(is_due).peekable();
         if tables.peek().is_none() {
             return Ok(());
@@ -216,7 +217,7 @@ impl<'c> Rows<'c> {
         let whole = self.divider.selection.filter.row(message, self.basis.with(names));
         out.rows(&whole, &mut |receive| {
             tables.try_for_each(|&table| {
-                self.divider.divide(&whole, table, outcomes, &mut |row| receive(table, row))
+                self.divider.divide(&whole, Grain::of(table), outcomes, &mut |row| receive(table, row))
             })
         })
     }

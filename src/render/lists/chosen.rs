@@ -161,10 +161,7 @@ impl Chosen {
             (true, false) => {}
             (true, true) if is_text => out.extend_from_slice(b"\"\""),
             _ if is_text => out.extend_from_slice(cell),
-            (_, true) if writer.format == ListFormat::Tsv => {
-                out.extend_from_slice(&csv::guarded_without_quoting(cell));
-            }
-            (_, true) => writer.field(out, &csv::guarded(cell)),
+            (_, true) => writer.guarded_field(out, cell),
             (_, false) => writer.field(out, cell),
         }
         self.count_values(place, count);
@@ -232,6 +229,15 @@ impl ValueWriter {
     fn separate(&self, out: &mut Vec<u8>, place: usize) {
         if place > 0 {
             out.push(if self.format == ListFormat::Csv { b',' } else { SEPARATOR });
+        }
+    }
+
+    /// Writes text from the input, which a spreadsheet must not run.
+    fn guarded_field(&self, out: &mut Vec<u8>, text: &[u8]) {
+        if self.format == ListFormat::Tsv {
+            out.extend_from_slice(&csv::guarded_without_quoting(text));
+        } else {
+            self.field(out, &csv::guarded(text));
         }
     }
 
@@ -331,9 +337,30 @@ fn is_date(column: &Column, number: i64) -> bool {
         && number >= 0
 }
 
-/// One value as the text that a list has for it in JSON.
-pub(crate) fn value_as_json(value: Value<'_>, column: &Column, catalogue: &Catalogue) -> String {
-    let mut writer = ValueWriter::new(ListFormat::Json, TimeForm::Absolute, false);
-    // Memory can be written to.
-    string(|out| _ = writer.json(&mut JsonText::new(out), value, column, catalogue))
+/// Writes single values as a list does.
+pub(crate) struct ListValues(ValueWriter);
+
+impl ListValues {
+    pub fn new(format: ListFormat, is_terminal: bool) -> ListValues {
+        ListValues(ValueWriter::new(format, TimeForm::Absolute, is_terminal))
+    }
+
+    /// Appends a value as JSON.
+    pub fn json(&mut self, out: &mut Vec<u8>, value: Value<'_>, column: &Column, catalogue: &Catalogue) {
+        // Memory can be written to.
+        _ = self.0.json(&mut JsonText::new(out), value, column, catalogue);
+    }
+
+    /// Appends a line of CSV or TSV. A cell without a value stays empty.
+    pub fn line(&self, out: &mut Vec<u8>, cells: &[Option<Vec<u8>>]) {
+        for (place, cell) in cells.iter().enumerate() {
+            self.0.separate(out, place);
+            if let Some(bytes) = cell {
+                let mut text = Vec::new();
+                self.0.bytes(&mut text, bytes);
+                self.0.guarded_field(out, &text);
+            }
+        }
+        out.push(b'\n');
+    }
 }

@@ -10,7 +10,7 @@ mod output;
 mod record_json;
 
 pub(crate) use aligned::{Aligned, Heading, SEPARATOR};
-pub(crate) use chosen::value_as_json;
+pub(crate) use chosen::ListValues;
 pub use chosen::{Chosen, ListFormat, RowKind};
 pub use output::ListOutput;
 pub use record_json::record_as_json;

@@ -101,16 +101,18 @@ pub(super) fn codecs(codecs: Codecs) -> Datum {
 }
 
 /// The average number of something in each of `count`.
-pub(super) fn average(sum: u64, count: u64) -> Cell {
-    Cell::right(match count {
+pub(super) fn average(sum: u64, count: u64) -> Datum {
+    let mean = sum as f64 / count as f64;
+    let cell = Cell::right(match count {
         0 => String::new(),
-        _ if sum >= 10 * count => format!("{:.0}", sum as f64 / count as f64),
-        _ => format!("{:.1}", sum as f64 / count as f64),
-    })
+        _ if sum >= 10 * count => format!("{mean:.0}"),
+        _ => format!("{mean:.1}"),
+    });
+    Datum { cell, json: mean.into() }
 }
 
 /// The figures that describe latencies. Their names are both titles and keys.
-pub(super) fn percentiles(latencies: &Latencies) -> [(&'static str, Option<u64>); 4] {
+pub fn percentiles(latencies: &Latencies) -> [(&'static str, Option<u64>); 4] {
     [
         ("p50", latencies.percentile(50.0)),
         ("p95", latencies.percentile(95.0)),

@@ -90,7 +90,10 @@ pub(super) fn connection(row: &mut Columns, counts: &ConnectionCounts) {
 fn phase(phase: Option<Phase>) -> Datum {
     let Some(phase) = phase else { return text(None) };
     let length = elapsed(Some(phase.length)).cell;
-    let failed = Cell::right(format!("{} (failed)", crate::capture::duration(phase.length)));
+    let failed = Cell::measured(
+        format!("{} (failed)", crate::capture::duration(phase.length)),
+        phase.length.unsigned_abs(),
+    );
     Datum {
         cell: if phase.is_complete { length } else { failed },
         json: json!({

@@ -53,7 +53,7 @@ pub(super) fn flow(row: &mut Columns, flow: Option<&RecordFlow>, counts: &FlowCo
     row.single("reader", "reader", party(flow.and_then(|flow| flow.reader.as_deref())));
     row.single("delivered", "deliveredRecords", known(counts.delivered));
     row.add("to delivery", "deliveryNanoseconds", delays(counts.until_delivery));
-    row.text("longest", time(counts.until_delivery.max()).cell);
+    row.shown("longest", time(counts.until_delivery.max()));
     row.add("to commit", "commitNanoseconds", delays(counts.until_commit));
     row.add("age when delivered", "ageWhenDeliveredNanoseconds", delays(counts.age_when_delivered));
     row.cluster(flow.and_then(|flow| flow.cluster.as_deref()));
@@ -82,7 +82,7 @@ fn aborted(counts: &LedgerCounts) -> Datum {
     let aborted = nonzero(counts.tally.aborted);
     match counts.tally.aborted_delivered {
         0 => aborted,
-        delivered => aborted.shown_as(Cell::right(format!("{delivered} delivered"))),
+        delivered => aborted.shown_as(Cell::measured(format!("{delivered} delivered"), delivered)),
     }
 }
 

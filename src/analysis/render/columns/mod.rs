@@ -4,6 +4,7 @@
 //! key for JSON, and a [`Datum`], which knows how it is written in both.
 
 mod datum;
+mod figure;
 mod groups;
 mod history;
 mod ledger;
@@ -11,10 +12,12 @@ mod profiles;
 mod records;
 mod row;
 mod traffic;
+mod values;
 
-pub(super) use datum::{count, nonzero, time};
-pub(in crate::analysis) use row::Figure;
+pub(super) use datum::{count, nonzero, percentiles, time};
+pub(in crate::analysis) use figure::Figure;
 pub(super) use row::{Columns, Member};
+pub(super) use values::{bytes_in, values_in};
 
 use crate::analysis::{Row, Table as Statistics};
 use crate::protocol::layout::Catalogue;
@@ -77,8 +80,10 @@ impl<'t> Described<'t> {
                 Self::new("Failed connections", "failedConnections", rows, traffic::failed_connection)
             }
             Statistics::Values(table) => {
-                let describe = if table.is_of_parts { traffic::value_of_parts } else { traffic::value };
-                Self::new(&format!("By {}", escape::line(&table.name)), VALUES, &table.rows, describe)
+                let heading = format!("By {}", escape::line(&table.grouping.name));
+                Self::new(&heading, VALUES, &table.rows, move |row, key, counts| {
+                    values::value(row, key, counts, table)
+                })
             }
         }
     }
@@ -86,7 +91,8 @@ impl<'t> Described<'t> {
     /// The cells of all rows, for text and HTML.
     pub fn into_table(self) -> Table {
         let mut rows = self.rows.peekable();
-        let mut table = Table::new(rows.peek().map(Columns::titles).unwrap_or_default());
+        let mut table =
+            rows.peek().map_or_else(|| Table::new([]), |first| Table::with_keys(first.titles(), first.keys));
         for row in rows {
             row.add_to(&mut table);
         }

@@ -2,8 +2,8 @@
 
 use serde_json::Value;
 
-use super::Columns;
 use super::datum::{Datum, average, codecs, count, elapsed, known, name, nonzero, short};
+use super::{Columns, Figure};
 use crate::analysis::{
     Partition, PartitionCounts, ProducerCounts, RecordCounts, TopicCounts, TransactionCounts,
 };
@@ -20,7 +20,7 @@ pub(super) fn topic(row: &mut Columns, topic: Option<&String>, counts: &TopicCou
     row.add("records", "producedRecords", nonzero(produced.records));
     unwritten_records(row, produced);
     row.json("producedBatches", produced.batches);
-    row.text("per batch", average(produced.transferred, produced.batches));
+    row.shown("per batch", average(produced.transferred, produced.batches));
     row.add("bytes", "producedBytes", nonzero(produced.bytes));
     row.text("compression", codecs(as_sent(produced, fetched).codecs).cell);
     row.json("producedCompression", codecs(produced.codecs).json);
@@ -47,7 +47,7 @@ pub(super) fn partition(row: &mut Columns, partition: Option<&Partition>, counts
     row.add("acks", "acks", acks(counts));
     row.add("records", "produced.records", nonzero(produced.records));
     unwritten_records(row, produced);
-    row.text("per batch", average(sent.transferred, sent.batches));
+    row.shown("per batch", average(sent.transferred, sent.batches));
     row.add("bytes", "produced.bytes", nonzero(produced.bytes));
     row.text("compression", Cell::plain(format!("{}{ratio}", codecs(sent.codecs).cell.text())));
     describe_batches(row.object("produced"), produced);
@@ -89,7 +89,7 @@ pub(super) fn producer_id(row: &mut Columns, id: Option<&i64>, counts: &Producer
     row.single("transactional id", "transactionalId", name(counts.transactional_id.as_deref()));
     row.add("batches", "batches", count(counts.batches));
     row.add("records", "records", count(counts.records));
-    row.text("per batch", average(counts.records, counts.batches));
+    row.shown("per batch", average(counts.records, counts.batches));
     row.add("bytes", "bytes", count(counts.bytes));
     row.add("errors", "errors", nonzero(counts.errors));
     row.cluster(counts.cluster.as_deref());
@@ -98,6 +98,9 @@ pub(super) fn producer_id(row: &mut Columns, id: Option<&i64>, counts: &Producer
 /// Adds the first column of a row about a partition.
 pub(super) fn partition_name(row: &mut Columns, partition: Option<&Partition>) {
     row.name("partition", partition.map(|Partition { topic, index }| format!("{}-{index}", short(topic))));
+    if let Some(Partition { topic, index }) = partition {
+        row.sort_by(Figure::numbered(topic, *index));
+    }
     row.single_json("topic", partition.map(|partition| partition.topic.as_str()));
     row.single_json("partition", partition.map(|partition| partition.index));
 }

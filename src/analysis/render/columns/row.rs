@@ -1,9 +1,10 @@
 //! The columns of one row.
 
-use std::cmp::Ordering;
+use std::borrow::Cow;
 
 use serde_json::Value;
 
+use super::Figure;
 use super::datum::{self, Datum, short};
 use crate::analysis::{Lag, Latencies, Users};
 use crate::protocol::schema::spelling::bare;
@@ -16,10 +17,12 @@ use crate::render::theme::Role;
 /// no key, and none of the columns that describe a single thing.
 pub struct Columns {
     is_sum: bool,
-    titles: Vec<&'static str>,
+    titles: Vec<Cow<'static, str>>,
     cells: Vec<Cell>,
-    /// The numbers of those cells that do not show them, such as a count of 0, by their places.
-    unshown: Vec<(usize, f64)>,
+    /// What each cell is sorted by.
+    figures: Vec<Figure>,
+    /// The number of columns at the start that say what the row is about.
+    pub(super) keys: usize,
     /// If there are any, the row takes a line for each.
     aspects: Vec<Aspect>,
     members: Vec<Member>,
@@ -29,46 +32,6 @@ pub struct Columns {
 pub struct Member {
     pub key: &'static str,
     pub value: Value,
-}
-
-/// What a cell is sorted by.
-pub enum Figure {
-    /// A size, a duration or a count.
-    Quantity(f64),
-    /// A name, with the number that it ends with, such as that of a partition.
-    Name(String, Option<i64>),
-    Missing,
-}
-
-impl Figure {
-    /// Quantities descend, and names ascend.
-    pub fn usual_order(&self, other: &Figure) -> Ordering {
-        match (self, other) {
-            (Figure::Quantity(own), Figure::Quantity(other)) => other.total_cmp(own),
-            (Figure::Name(own, own_number), Figure::Name(other, number)) => {
-                (own, own_number).cmp(&(other, number))
-            }
-            _ => matches!(other, Figure::Quantity(_)).cmp(&matches!(self, Figure::Quantity(_))),
-        }
-    }
-
-    fn of(cell: &Cell) -> Figure {
-        let text = cell.text();
-        if cell.is_number() {
-            // Such as `>=12` and `35 %`.
-            let digits =
-                text.trim_start_matches(['>', '<', '=']).split([' ', '%']).next().unwrap_or_default();
-            if let Some(number) = cell.value().map(|value| value as f64).or(digits.parse().ok()) {
-                return Figure::Quantity(number);
-            }
-        }
-        let name = text.trim_end_matches(|letter: char| letter.is_ascii_digit());
-        match text.parse() {
-            _ if text.is_empty() || text == "-" => Figure::Missing,
-            Ok(number) => Figure::Name(String::new(), Some(number)),
-            Err(_) => Figure::Name(name.to_owned(), text[name.len()..].parse().ok()),
-        }
-    }
 }
 
 /// A line of a row that has too much text for columns.
@@ -83,7 +46,8 @@ impl Columns {
             is_sum,
             titles: Vec::new(),
             cells: Vec::new(),
-            unshown: Vec::new(),
+            figures: Vec::new(),
+            keys: 0,
             aspects: Vec::new(),
             members: Vec::new(),
         };
@@ -97,21 +61,20 @@ impl Columns {
     }
 
     /// The titles by which rows can be sorted.
-    pub fn sortable_titles(self) -> Vec<&'static str> {
+    pub fn sortable_titles(self) -> Vec<Cow<'static, str>> {
         self.titles
     }
 
     /// The figure in the column with a title, which is given in its [bare] form. `None` without such a column.
-    pub fn figure(&self, title: &str) -> Option<Figure> {
+    pub(in crate::analysis) fn figure(mut self, title: &str) -> Option<Figure> {
         let place = self.titles.iter().position(|own| bare(own) == title)?;
-        let unshown = self.unshown.iter().find(|(own, _)| *own == place);
-        Some(unshown.map_or_else(|| Figure::of(&self.cells[place]), |(_, number)| Figure::Quantity(*number)))
+        Some(self.figures.swap_remove(place))
     }
 
-    pub(super) fn titles(&self) -> Vec<&'static str> {
+    pub(super) fn titles(&self) -> Vec<Cow<'static, str>> {
         let mut titles = self.titles.clone();
         if !self.aspects.is_empty() {
-            titles.extend(["aspect", "value"]);
+            titles.extend(["aspect", "value"].map(Cow::Borrowed));
         }
         titles
     }
@@ -127,40 +90,53 @@ impl Columns {
         }
     }
 
-    /// Adds the first column, which says what the row is about. JSON has the parts of that name as members.
-    pub(super) fn name(&mut self, title: &'static str, name: Option<String>) {
-        self.text(title, name.map_or_else(|| Cell::of(Role::Note, "others"), Cell::plain));
+    /// Adds a column at the start, which says what the row is about. JSON has the parts of that name as members.
+    pub(super) fn name(&mut self, title: impl Into<Cow<'static, str>>, name: Option<String>) {
+        let others = if self.keys == 0 { "others" } else { "" };
+        self.keys += 1;
+        self.text(title, name.map_or_else(|| Cell::of(Role::Note, others), Cell::plain));
     }
 
     /// Adds a column.
     pub(super) fn add(&mut self, title: &'static str, key: &'static str, datum: Datum) {
-        self.keep_unshown(&datum);
-        self.text(title, datum.cell);
+        self.push(title.into(), Figure::of(&datum), datum.cell);
         self.json(key, datum.json);
     }
 
     /// Adds a column that has no meaning for the sum of several rows.
     pub(super) fn single(&mut self, title: &'static str, key: &'static str, datum: Datum) {
-        self.keep_unshown(&datum);
-        self.single_text(title, datum.cell);
-        self.single_json(key, datum.json);
+        if self.is_sum {
+            self.single_text(title, datum.cell);
+        } else {
+            self.add(title, key, datum);
+        }
     }
 
     /// Adds a heading that only `--sort` knows.
-    pub(super) fn sort_key(&mut self, title: &'static str, number: u64) {
-        self.unshown.push((self.cells.len(), number as f64));
-        self.text(title, Cell::right(String::new()));
+    pub(super) fn sort_key(&mut self, title: &'static str, figure: Figure) {
+        self.push(title.into(), figure, Cell::right(String::new()));
     }
 
-    fn keep_unshown(&mut self, next: &Datum) {
-        if let (Some(number), "") = (next.json.as_f64(), next.cell.text()) {
-            self.unshown.push((self.cells.len(), number));
+    /// Sets what the last column is sorted by.
+    pub(super) fn sort_by(&mut self, figure: Figure) {
+        if let Some(last) = self.figures.last_mut() {
+            *last = figure;
         }
     }
 
     /// Adds a column that JSON does not need, because it follows from other members.
-    pub(super) fn text(&mut self, title: &'static str, cell: Cell) {
+    pub(super) fn shown(&mut self, title: &'static str, datum: Datum) {
+        self.push(title.into(), Figure::of(&datum), datum.cell);
+    }
+
+    /// Adds a column as [`Columns::shown`] does, for words.
+    pub(super) fn text(&mut self, title: impl Into<Cow<'static, str>>, cell: Cell) {
+        self.push(title.into(), Figure::name(cell.text()), cell);
+    }
+
+    fn push(&mut self, title: Cow<'static, str>, figure: Figure, cell: Cell) {
         self.titles.push(title);
+        self.figures.push(figure);
         self.cells.push(cell);
     }
 
@@ -224,6 +200,9 @@ impl Columns {
             (_, count) => format!("{count} clients"),
         };
         self.single_text(title, Cell::plain(text));
+        if users.count > 1 {
+            self.sort_by(Figure::Quantity(users.count as f64));
+        }
         self.single_json(count, users.count);
         self.single_json(first, users.first.as_deref());
     }
@@ -231,14 +210,14 @@ impl Columns {
     /// Adds the percentiles and the maximum of latencies.
     pub(super) fn latencies(&mut self, latencies: &Latencies) {
         for (name, nanoseconds) in datum::percentiles(latencies) {
-            self.text(name, datum::time(nanoseconds).cell);
+            self.shown(name, datum::time(nanoseconds));
         }
         self.json("latencyNanoseconds", datum::latencies(latencies));
     }
 
     /// Adds a lag.
     pub(super) fn lag(&mut self, lag: Option<Lag>) {
-        self.text("lag", datum::lag_cell(lag));
+        self.shown("lag", datum::known(lag.map(|lag| lag.records)).shown_as(datum::lag_cell(lag)));
         for (key, value) in datum::lag_members(lag) {
             self.single_json(key, value);
         }

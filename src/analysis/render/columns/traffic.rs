@@ -2,24 +2,20 @@
 
 use std::net::SocketAddr;
 
-use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
 use serde_json::{Map, Value, json};
 
-use super::Columns;
 use super::datum::{Datum, count, elapsed, known, latencies, name, nonzero, short, text, time};
+use super::{Columns, Figure};
 use crate::analysis::render::{address_text, end_text};
 use crate::analysis::{
     Api, ApiCounts, BrokerCounts, Client, ClientCounts, ConnectionCounts, ErrorCount, FailedConnection,
-    Latencies, ValueCounts,
+    Latencies,
 };
 use crate::capture::duration;
 use crate::capture::tcp::EndFlag;
 use crate::capture::tls::version_name;
 use crate::protocol::layout::Catalogue;
-use crate::render::quoted::quoted;
 use crate::render::table::Cell;
-use crate::render::text::string;
 
 /// Shorter times for the transfer of a response are left out, in nanoseconds. Most are in a single packet.
 const MIN_TRANSFER: u64 = 100_000;
@@ -45,6 +41,9 @@ pub(super) fn api(
         _ => (None, None),
     };
     row.name("API", api.map(title));
+    if let (Some(key), Some(version)) = (key, version) {
+        row.sort_by(Figure::numbered(&catalogue.api_name(key), version.into()));
+    }
     row.single_json("apiKey", key);
     row.single_json("apiName", key.map(|key| catalogue.api_name(key).to_string()));
     row.single_json("apiVersion", version);
@@ -67,10 +66,12 @@ pub(super) fn client(
     catalogue: &Catalogue,
 ) {
     row.name("client id", client.map(|client| client.id.as_deref().map_or_else(|| "-".to_owned(), short)));
+    row.sort_by(client.and_then(|client| client.id.as_deref()).map_or(Figure::Missing, Figure::name));
     row.single_json("clientId", client.and_then(|client| client.id.as_deref()));
     let address = client.map(|client| client.address);
     let shown = Cell::plain(address.map(address_text).unwrap_or_default());
     row.single("address", "address", text(address.map(|address| address.to_string())).shown_as(shown));
+    row.sort_by(Figure::address(address.map(|address| SocketAddr::new(address, 0))));
 
     let software = counts.software.as_ref();
     let release = software.map(|known| format!("{} {}", short(&known.name), short(&known.version)));
@@ -88,51 +89,9 @@ pub(super) fn client(
     row.single_json("removedApiVersions", versions(&mut counts.versions.removed(), catalogue));
 }
 
-/// A value of whole messages.
-pub(super) fn value(row: &mut Columns, value: Option<&String>, counts: &ValueCounts) {
-    value_name(row, value);
-    row.add("requests", "requests", count(counts.requests));
-    row.add("responses", "responses", count(counts.responses));
-    row.add("bytes", "bytes", count(counts.bytes));
-    row.latencies(&counts.latencies);
-    row.add("errors", "errors", nonzero(counts.errors));
-}
-
-/// A value of partitions, batches or records.
-pub(super) fn value_of_parts(row: &mut Columns, value: Option<&String>, counts: &ValueCounts) {
-    value_name(row, value);
-    row.add("records", "records", nonzero(counts.records));
-    row.add("record bytes", "recordBytes", nonzero(counts.record_bytes));
-    row.add("errors", "errors", nonzero(counts.errors));
-    row.add("requests", "requests", count(counts.requests));
-    row.add("responses", "responses", count(counts.responses));
-    // The size of the whole messages says little about one of their many values.
-    row.json("bytes", counts.bytes);
-    row.sort_key("bytes", counts.record_bytes);
-    row.latencies(&counts.latencies);
-}
-
-/// `value` is JSON text.
-fn value_name(row: &mut Columns, value: Option<&String>) {
-    let value = value.map(|text| serde_json::from_str(text).unwrap_or(Value::Null));
-    let shown = |value: &Value| match value {
-        Value::Null => "-".to_owned(),
-        Value::String(text) => short(text),
-        other => match (
-            other["hidden"].as_u64(),
-            other["base64"].as_str().and_then(|text| STANDARD.decode(text).ok()),
-        ) {
-            (Some(len), _) => format!("(hidden, {len} bytes)"),
-            (_, Some(bytes)) => string(|out| quoted(out, &bytes, false)),
-            _ => other.to_string(),
-        },
-    };
-    row.name("value", value.as_ref().map(shown));
-    row.single_json("value", value);
-}
-
 pub(super) fn broker(row: &mut Columns, broker: Option<&SocketAddr>, counts: &BrokerCounts) {
     row.name("broker", broker.map(end_text));
+    row.sort_by(Figure::address(broker.copied()));
     row.single_json("broker", broker.map(end_text));
     row.single("node id", "nodeId", known(counts.node_id));
     row.add("connections", "connections", count(counts.connections));
@@ -147,7 +106,9 @@ pub(super) fn connection(row: &mut Columns, connection: Option<&u64>, counts: &C
     row.name("conn", connection.map(u64::to_string));
     row.single_json("connection", connection.copied());
     row.single("client", "client", end(counts, 0));
+    row.sort_by(Figure::address(counts.ends.map(|[client, _]| client)));
     row.single("broker", "broker", end(counts, 1));
+    row.sort_by(Figure::address(counts.ends.map(|[_, broker]| broker)));
     // The messages of an encrypted connection are unknown.
     let json = if counts.is_encrypted { Value::Null } else { counts.messages.into() };
     row.add("messages", "messages", Datum { json, ..nonzero(counts.messages) });
@@ -156,7 +117,7 @@ pub(super) fn connection(row: &mut Columns, connection: Option<&u64>, counts: &C
     row.single("round trip", "roundTripNanoseconds", round_trip(counts));
     row.mark("isRoundTripUpperBound", connection.is_some() && counts.is_round_trip_upper_bound);
 
-    row.text("resent", nonzero(counts.retransmissions.iter().sum()).cell);
+    row.shown("resent", nonzero(counts.retransmissions.iter().sum()));
     row.json("clientRetransmissions", counts.retransmissions[0]);
     row.json("brokerRetransmissions", counts.retransmissions[1]);
     row.json("spuriousRetransmissions", counts.spurious_retransmissions);

@@ -93,7 +93,7 @@ impl RowSource {
         let mut exported = Exported { rows, out, account, needed_names: None, error: None };
         let query = selection.filter.query.as_ref();
         let is_log = matches!(self, RowSource::Segments(_));
-        let (mut outcome, result) = match self {
+        let (outcome, result) = match self {
             RowSource::Captures(mut source) => {
                 source.product = if tables == [Table::Messages] { Product::Messages } else { Product::Rows };
                 exported.needed_names = source.row_names;
@@ -122,14 +122,17 @@ impl RowSource {
                 explain_captures(counts, selection, tables, args.filter.first);
             }
         }
-        if let damaged @ 1.. = counts.damaged {
-            say(format!(
-                "the records of some messages are malformed ({damaged}), so rows can be missing or wrong"
-            ));
-            outcome = Outcome::Malformed;
-        }
-        Ok((outcome, result))
+        Ok((with_damage(outcome, counts.damaged), result))
     }
+}
+
+/// Says so if the records of some messages were malformed, which only shows in their rows.
+pub fn with_damage(outcome: Outcome, damaged: u64) -> Outcome {
+    if damaged == 0 {
+        return outcome;
+    }
+    say(format!("the records of some messages are malformed ({damaged}), so rows can be missing or wrong"));
+    Outcome::Malformed
 }
 
 fn explain_segments(counts: RowCounts, query: Option<&Query>) {

@@ -12,7 +12,7 @@ pub(crate) use shared::SharedValues;
 
 use crate::capture::{Identity, Message, Summary, TopicNames};
 use crate::inspect::matching::Part;
-use crate::inspect::walk::{Places, Walk};
+use crate::inspect::walk::{Found, Places, Walk};
 use crate::protocol::decode::{Decoder, Interpretation};
 use crate::protocol::layout::{Catalogue, Marks};
 use crate::protocol::schema::{Direction, Payload};
@@ -191,12 +191,13 @@ impl<'r> Row<'r> {
         self.any_found_in(tree, bytes, direction, Walk::new(tree, tree.data(bytes), marks), visit)
     }
 
-    fn any_found_in<'t>(
+    /// Calls `visit` for some nodes of a section, until it returns `true`.
+    pub(crate) fn any_found_in<'t>(
         &self,
         tree: &'t Tree,
         bytes: &'t [u8],
         direction: Direction,
-        walk: Walk<'t>,
+        walk: impl IntoIterator<Item = Found<'t>>,
         visit: &mut dyn FnMut(RowPlace<'_>) -> bool,
     ) -> bool {
         let data = tree.data(bytes);

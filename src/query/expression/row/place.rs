@@ -103,6 +103,12 @@ impl<'p> RowPlace<'p> {
         RowPlace { node: found.index, mark: found.mark, place, levels, cut_at, ..self }
     }
 
+    /// Whether it is a topic, a group or another subject without partitions. It has no topic but its own, whereas an error
+    /// code without a topic applies to all topics of its message.
+    pub fn lacks_partitions(&self) -> bool {
+        Marks::RESOURCE.contains(self.mark)
+    }
+
     /// The fields of its partition. One that is only a number in an array has none.
     pub fn partition(&self) -> &Partition {
         self.partition.get_or_init(|| {

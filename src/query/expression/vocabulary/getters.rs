@@ -48,6 +48,7 @@ pub(super) fn topics(row: &Row<'_>, accept: &mut dyn FnMut(Datum<'_>) -> bool) -
     // An error without a topic applies to all topics of its message.
     match row.place.and_then(own_topic) {
         Some(own) => accept(own),
+        None if row.place.is_some_and(RowPlace::lacks_partitions) => false,
         None => row.any_topic(&mut |topic| accept(Datum::text(topic))),
     }
 }
@@ -79,6 +80,7 @@ pub(super) fn record_count<'r>(message: &'r Message<'r>) -> Option<Datum<'r>> {
 pub(super) fn partition_numbers(row: &Row<'_>, accept: &mut dyn FnMut(Datum<'_>) -> bool) -> bool {
     match row.place.and_then(own_partition) {
         Some(own) => accept(own),
+        None if row.place.is_some_and(RowPlace::lacks_partitions) => false,
         None => marked_numbers(row, Marks::PARTITION | Marks::LISTED_PARTITION, accept),
     }
 }

@@ -19,7 +19,7 @@ use crate::capture::{
     Sink, TopicNames, Unanswered,
 };
 use crate::query::Filter;
-use crate::query::expression::{Basis, Column, Row};
+use crate::query::expression::{Basis, Column, Query, Row};
 use legs::{Arrival, Legs};
 
 /// The number of notes of one kind that are passed on as text. A capture may cause one for each packet. The others
@@ -132,7 +132,8 @@ impl<'c> Selection<'c> {
             self.shown_ids = Some(ShownIds::new(&self.filter));
         }
         if let Some(exchanges) = &mut self.exchanges {
-            exchanges.is_for_rows = sink.needs_rows();
+            exchanges.is_for_rows =
+                sink.needs_rows() || self.filter.query.as_ref().is_some_and(Query::is_for_rows);
         }
         if !sink.needs_rest() {
             self.last_wanted = self.filter.numbers.iter().map(|range| *range.end()).max();

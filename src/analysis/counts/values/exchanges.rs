@@ -1,0 +1,96 @@
+//! A table by names of whole messages. An exchange counts under the values of both of its halves.
+
+use super::sums::{Addition, Sums};
+use crate::analysis::rows::account;
+use crate::capture::Message;
+use crate::protocol::layout::Marks;
+use crate::query::Filter;
+use crate::query::expression::{Context, Row, Values};
+use crate::support::budget::{self, Budget};
+
+/// What is needed of a request or a response.
+#[derive(Default)]
+struct Half {
+    /// The values of each name.
+    values: Vec<Values>,
+    /// `None` if the filter leaves it out.
+    counted: Option<Addition>,
+    has_error: bool,
+}
+
+impl Half {
+    fn memory(&self) -> usize {
+        self.values.iter().map(Values::memory).sum()
+    }
+}
+
+pub(super) struct ExchangeCounter {
+    sums: Sums,
+    /// The requests whose responses can still come, by their numbers.
+    requests: budget::Table<u64, Half>,
+}
+
+impl ExchangeCounter {
+    pub fn new(sums: Sums, budget: &Budget) -> ExchangeCounter {
+        ExchangeCounter { sums, requests: budget::Table::new(account(budget)) }
+    }
+
+    /// Receives every message. One that is not selected still gives its values to its other half.
+    pub fn message(&mut self, row: &Row<'_>, is_selected: bool, filter: &Filter) {
+        let Some(message) = row.message else { return };
+        let request =
+            message.response_to.and_then(|number| self.requests.remove(&number)).unwrap_or_default();
+        self.requests.account().release(request.memory());
+        let mut own = Half::default();
+        if is_selected && filter.also_wants_whole(row) {
+            own.counted = Some(Addition::of(message));
+            own.has_error = has_error(message, row, &filter.topics);
+        } else if request.counted.is_none() && !message.expects_response() {
+            return;
+        }
+        own.values = Vec::from_iter(self.sums.grouping.keys.iter().map(|key| row.keep(key, false).all));
+        if message.expects_response()
+            && self.requests.account().take(own.memory())
+            && let Some(waiting) = self.requests.get_or_default(&message.number)
+        {
+            *waiting = own;
+            return;
+        }
+        self.add(&[request, own], row.context);
+    }
+
+    fn add(&mut self, halves: &[Half], context: Context<'_>) {
+        if halves.iter().all(|half| half.counted.is_none()) {
+            return;
+        }
+        let sums = &mut self.sums;
+        for (place, values) in halves.iter().flat_map(|half| half.values.iter().enumerate()) {
+            sums.values.add(place, &sums.grouping.keys[place], context, |accept| values.iter().any(accept));
+        }
+        sums.find_keys(context);
+        let mut keys = sums.keys.clone();
+        for half in halves {
+            if let Some(message) = half.counted {
+                sums.add(&mut keys, message);
+            }
+            if half.has_error {
+                sums.add(&mut keys, Addition::Error);
+            }
+        }
+    }
+
+    pub fn finish(mut self, context: Context<'_>) -> Sums {
+        for (_, request) in self.requests.take() {
+            self.add(&[request], context);
+        }
+        self.sums
+    }
+}
+
+/// Whether a message is malformed, or has an error that is not only about other topics than those of the filter.
+fn has_error(message: &Message<'_>, row: &Row<'_>, topics: &[String]) -> bool {
+    let mut is_wanted =
+        |error: &Row<'_>| error.place.is_some_and(|at| at.place.is_among(topics, row.context.names));
+    message.is_malformed()
+        || message.summary.error.is_some() && row.any_place(Marks::ERROR_CODE, &mut is_wanted)
+}

@@ -1,0 +1,141 @@
+//! All tables by names of a capture. For those that count rows, a request is kept until its response arrives.
+
+use std::collections::BTreeMap;
+
+use super::exchanges::ExchangeCounter;
+use super::parts::{Half, PartCounter};
+use super::sums::Sums;
+use crate::analysis::{Table, TableChoice};
+use crate::capture::{HeldMessage, Message, TopicNames};
+use crate::query::Filter;
+use crate::query::expression::{Basis, Row};
+use crate::support::budget::Share;
+
+/// An estimate of the memory for the small allocations of a request, in bytes.
+const OVERHEAD: usize = 512;
+
+enum ValueCounter<'c> {
+    Exchanges(Box<ExchangeCounter>),
+    Parts(Box<PartCounter<'c>>),
+}
+
+struct OpenRequest {
+    held: Box<HeldMessage>,
+    is_selected: bool,
+    memory: usize,
+}
+
+pub(in crate::analysis::counts) struct ValueTables<'c> {
+    counters: Vec<ValueCounter<'c>>,
+    filter: Filter,
+    /// The exchanges that can have matching rows; `None` if no table counts rows.
+    of_exchanges: Option<Filter>,
+    basis: Basis<'c>,
+    /// The requests whose responses can still come, by their numbers, and their memory in bytes.
+    requests: BTreeMap<u64, OpenRequest>,
+    memory: usize,
+    /// The highest number of a request that was counted alone for lack of memory.
+    last_given_up: u64,
+    /// The names of topic ids, for the end of the capture.
+    names: Option<TopicNames>,
+}
+
+impl<'c> ValueTables<'c> {
+    pub fn new(filter: &Filter, choice: &TableChoice, basis: &Basis<'c>) -> ValueTables<'c> {
+        let counters = choice.groupings.iter().map(|grouping| {
+            let sums = Sums::new(grouping, choice, &basis.budget);
+            if grouping.is_of_parts() {
+                ValueCounter::Parts(Box::new(PartCounter::new(sums, filter, basis)))
+            } else {
+                ValueCounter::Exchanges(Box::new(ExchangeCounter::new(sums, &basis.budget)))
+            }
+        });
+        ValueTables {
+            counters: counters.collect(),
+            filter: filter.clone(),
+            of_exchanges: choice.counts_parts().then(|| filter.for_exchanges()),
+            basis: basis.clone(),
+            requests: BTreeMap::new(),
+            memory: 0,
+            last_given_up: 0,
+            names: None,
+        }
+    }
+
+    /// Receives every message. One that is not selected still completes its exchange.
+    #[inline]
+    pub fn message(&mut self, row: &Row<'_>, is_selected: bool) {
+        let (Some(message), false) = (row.message, self.counters.is_empty()) else { return };
+        let names = row.context.names;
+        self.names.get_or_insert_with(|| names.clone()).follow(
+            names,
+            message.tree,
+            message.tree.data(message.frame.bytes),
+        );
+        for counter in &mut self.counters {
+            if let ValueCounter::Exchanges(counter) = counter {
+                counter.message(row, is_selected, &self.filter);
+            }
+        }
+        if self.of_exchanges.as_ref().is_some_and(|filter| filter.options_want(row)) {
+            self.pair(message, is_selected, names);
+        }
+    }
+
+    fn pair(&mut self, message: &Message<'_>, is_selected: bool, names: &TopicNames) {
+        let half = Half { message, is_selected };
+        if message.expects_response() {
+            let memory = HeldMessage::memory_for(message) + OVERHEAD;
+            self.memory += memory;
+            self.requests.insert(
+                message.number,
+                OpenRequest { held: Box::new(HeldMessage::of(message)), is_selected, memory },
+            );
+            self.give_up_beyond(self.basis.budget.limit(Share::Buffers), names);
+        } else if let Some(mut request) = message.response_to.and_then(|number| self.requests.remove(&number))
+        {
+            self.memory -= request.memory;
+            self.count(
+                [Half { message: &request.held.message(), is_selected: request.is_selected }, half],
+                names,
+            );
+        } else {
+            if message.response_to.is_some_and(|number| number <= self.last_given_up) {
+                self.basis.budget.report("some requests were counted without their responses");
+            }
+            self.count([half], names);
+        }
+    }
+
+    /// Counts the oldest requests alone, until the others take at most this number of bytes. They are the least likely to
+    /// get a response.
+    fn give_up_beyond(&mut self, limit: usize, names: &TopicNames) {
+        while self.memory > limit
+            && let Some((number, mut request)) = self.requests.pop_first()
+        {
+            self.memory -= request.memory;
+            self.last_given_up = self.last_given_up.max(number);
+            self.count([Half { message: &request.held.message(), is_selected: request.is_selected }], names);
+        }
+    }
+
+    fn count<const N: usize>(&mut self, halves: [Half<'_>; N], names: &TopicNames) {
+        let rows = halves.map(|half| self.filter.row(half.message, self.basis.with(names)));
+        for counter in &mut self.counters {
+            if let ValueCounter::Parts(counter) = counter {
+                counter.exchange(&halves, &rows);
+            }
+        }
+    }
+
+    pub fn finish(mut self, choice: &TableChoice) -> Vec<Table> {
+        let names = self.names.take().unwrap_or_default();
+        self.give_up_beyond(0, &names);
+        let context = self.basis.with(&names);
+        let sums = self.counters.into_iter().map(|counter| match counter {
+            ValueCounter::Exchanges(counter) => counter.finish(context),
+            ValueCounter::Parts(counter) => counter.finish(),
+        });
+        sums.map(|sums| sums.finish(choice, context)).collect()
+    }
+}

@@ -1,0 +1,190 @@
+//! The counts of all keys of a table.
+
+use foldhash::HashSet;
+
+use super::keys::{self, RowKeys};
+use super::overlaps::Overlaps;
+use super::{MessageCounts, ValueCounts, ValueTable};
+use crate::analysis::rows::{Counts, Rows, account};
+use crate::analysis::{Table, TableChoice};
+use crate::capture::Message;
+use crate::protocol::schema::Direction;
+use crate::query::expression::{Column, Context, Row};
+use crate::query::rows::Grouping;
+use crate::support::budget::{Account, Budget};
+
+/// The index of a key's row.
+pub(super) type KeyId = u32;
+/// Stands for all keys that the budget has no room for.
+const NO_ROOM: KeyId = KeyId::MAX;
+
+/// What a message adds to its keys. Its error counts under fewer keys than the message itself.
+#[derive(Clone, Copy)]
+pub(super) enum Addition {
+    Message { direction: Direction, bytes: u64, latency: Option<i64> },
+    Error,
+}
+
+impl Addition {
+    pub fn of(message: &Message<'_>) -> Addition {
+        Addition::Message {
+            direction: message.direction,
+            bytes: message.size,
+            latency: message.latency.map(|latency| latency.last),
+        }
+    }
+
+    pub fn apply(self, counts: &mut MessageCounts, account: &mut Account) {
+        match self {
+            Addition::Message { direction, bytes, latency } => {
+                match direction {
+                    Direction::Request => counts.requests += 1,
+                    Direction::Response => counts.responses += 1,
+                }
+                counts.bytes += bytes;
+                if let Some(latency) = latency {
+                    counts.latencies.add_within(latency, account);
+                }
+            }
+            Addition::Error => counts.errors += 1,
+        }
+    }
+}
+
+pub(super) struct Sums {
+    pub grouping: Grouping,
+    /// The values of the row that is being read.
+    pub values: RowKeys,
+    /// The keys of the row that was read last.
+    pub keys: Vec<KeyId>,
+    pub damaged: u64,
+    rows: Rows<Box<str>, ValueCounts>,
+    overlaps: Overlaps,
+    latencies: Account,
+}
+
+impl Sums {
+    pub fn new(grouping: &Grouping, choice: &TableChoice, budget: &Budget) -> Sums {
+        Sums {
+            grouping: grouping.clone(),
+            values: RowKeys::new(grouping.keys.len()),
+            keys: Vec::new(),
+            damaged: 0,
+            rows: Rows::new(budget),
+            overlaps: Overlaps::new(choice.top, Budget::new(budget.bytes() / 4 / choice.groupings.len())),
+            latencies: account(budget),
+        }
+    }
+
+    /// Turns the values of a row into its keys.
+    pub fn find_keys(&mut self, context: Context<'_>) {
+        self.keys.clear();
+        self.values.drain(context, |key| self.keys.push(id_of(&mut self.rows, key)));
+    }
+
+    /// The key of the rows without any value.
+    pub fn key_without_values(&mut self) -> KeyId {
+        id_of(&mut self.rows, &keys::without_values(self.grouping.keys.len()))
+    }
+
+    /// Adds a record, or the records of a batch or a partition, to the current keys. Returns their size in bytes.
+    pub fn add_records(&mut self, row: &Row<'_>) -> u64 {
+        let batches = match (row.record, row.batch) {
+            (Some(record), _) => {
+                return self.add_amount(1, record.decoded.tree.nodes[record.decoded.index].len().into());
+            }
+            (None, Some(batch)) => batch.place.batches_in(batch.node),
+            (None, None) => row.place.and_then(|at| at.partition().batches).unwrap_or_default(),
+        };
+        self.add_amount(batches.records, batches.bytes)
+    }
+
+    fn add_amount(&mut self, records: u64, bytes: u64) -> u64 {
+        for key in &self.keys {
+            let counts = counts_of(&mut self.rows, *key);
+            counts.records += records;
+            counts.record_bytes += bytes;
+        }
+        bytes
+    }
+
+    /// Counts a row of a list under each of these keys, which can repeat.
+    pub fn add_listed_row(&mut self, keys: &mut [KeyId]) {
+        keys.sort_unstable();
+        for same in keys.chunk_by(KeyId::eq) {
+            counts_of(&mut self.rows, same[0]).rows += 1;
+        }
+    }
+
+    /// Adds something once to each of these keys, which can repeat.
+    pub fn add(&mut self, keys: &mut Vec<KeyId>, addition: Addition) {
+        if keys.is_empty() {
+            return;
+        }
+        keys.sort_unstable();
+        keys.dedup();
+        for key in keys.iter() {
+            addition.apply(&mut counts_of(&mut self.rows, *key).messages, &mut self.latencies);
+        }
+        self.overlaps.add(keys, addition);
+    }
+
+    pub fn finish(mut self, choice: &TableChoice, context: Context<'_>) -> Table {
+        let renamed = self.name_topics(context);
+        self.rows.table.retain(|_, counts| {
+            counts.records > 0 || counts.messages.requests + counts.messages.responses > 0
+        });
+        let rows = self.rows.take(choice.collected(), |key, _| Some(key.to_string()));
+        let table = ValueTable { damaged: self.damaged, ..ValueTable::new(&self.grouping, rows) };
+        let mut table = choice.arrange(Table::Values(table), context.catalogue);
+        if let Table::Values(ValueTable { rows, is_sum_upper_bound, .. }) = &mut table
+            && let Some((sum, rows)) = rows.split_last_mut()
+            && sum.key.is_none()
+        {
+            let mut shown = HashSet::from_iter(rows.iter().map(|row| row.counts.id));
+            for Renamed { old, new } in renamed {
+                if shown.contains(&new) {
+                    shown.insert(old);
+                }
+            }
+            *is_sum_upper_bound = !self.overlaps.correct(&mut sum.counts.messages, &shown);
+        }
+        table
+    }
+
+    /// Moves the counts of topic ids to their names. In a pipe, those can come after the ids were counted.
+    fn name_topics(&mut self, context: Context<'_>) -> Vec<Renamed> {
+        let mut renamed = Vec::new();
+        if !self.grouping.keys.iter().any(Column::names_topics) {
+            return renamed;
+        }
+        for index in 0..self.rows.table.len() {
+            let (key, _) = self.rows.table.at(index);
+            let named = keys::named(key, &self.grouping.keys, context.names);
+            if *named != **key {
+                let counts = std::mem::take(self.rows.table.at_mut(index));
+                let new = id_of(&mut self.rows, &named);
+                counts_of(&mut self.rows, new).merge(&counts);
+                renamed.push(Renamed { old: counts.id, new });
+            }
+        }
+        renamed
+    }
+}
+
+/// A key that has become a part of another one.
+struct Renamed {
+    old: KeyId,
+    new: KeyId,
+}
+
+fn id_of(rows: &mut Rows<Box<str>, ValueCounts>, key: &str) -> KeyId {
+    let id = rows.table.len() as KeyId;
+    let index =
+        rows.table.index_or_insert_with(key, || (key.into(), ValueCounts { id, ..ValueCounts::default() }));
+    index.map_or(NO_ROOM, |index| index as KeyId)
+}
+
+fn counts_of(rows: &mut Rows<Box<str>, ValueCounts>, key: KeyId) -> &mut ValueCounts {
+    if key == NO_ROOM { rows.others() } else { rows.table.at_mut(key as usize) }
+}

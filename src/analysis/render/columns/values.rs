@@ -1,0 +1,86 @@
+//! Tables by names.
+
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use serde_json::Value;
+
+use super::datum::{Datum, count, nonzero, short};
+use super::{Columns, Figure};
+use crate::analysis::counts::KEY_SEPARATOR;
+use crate::analysis::{ValueCounts, ValueTable};
+use crate::render::quoted::quoted;
+use crate::render::table::Cell;
+use crate::render::text::string;
+use crate::support::escape;
+
+pub(super) fn value(row: &mut Columns, key: Option<&String>, counts: &ValueCounts, table: &ValueTable) {
+    key_columns(row, key, table);
+    let grouping = &table.grouping;
+    let messages = &counts.messages;
+    let is_upper_bound = key.is_none() && table.is_sum_upper_bound;
+    // Log segments have no messages.
+    let of_messages = |number: u64| -> Datum {
+        if is_upper_bound {
+            return count(number).shown_as(Cell::measured(format!("<={number}"), number));
+        }
+        count(number).hidden_if(messages.requests + messages.responses == 0)
+    };
+    let errors = of_messages(messages.errors).hidden_if(messages.errors == 0);
+    row.mark("isUpperBound", is_upper_bound);
+    if !grouping.is_of_parts() {
+        row.add("requests", "requests", of_messages(messages.requests));
+        row.add("responses", "responses", of_messages(messages.responses));
+        row.add("bytes", "bytes", of_messages(messages.bytes));
+        row.latencies(&messages.latencies);
+        row.add("errors", "errors", errors);
+        return;
+    }
+    row.add("records", "records", nonzero(counts.records));
+    row.add("record bytes", "recordBytes", nonzero(counts.record_bytes));
+    row.add("errors", "errors", errors);
+    row.add("requests", "requests", of_messages(messages.requests));
+    row.add("responses", "responses", of_messages(messages.responses));
+    if grouping.lists_partitions() {
+        row.add("rows", "rows", count(counts.rows));
+    }
+    // The size of the whole messages says little about one of their many values.
+    row.json("bytes", messages.bytes);
+    row.sort_key("bytes", Figure::Quantity(counts.record_bytes as f64));
+    row.latencies(&messages.latencies);
+}
+
+/// The value of each name in a key.
+pub(in crate::analysis::render) fn values_in(key: &str) -> Vec<Value> {
+    key.split(KEY_SEPARATOR).map(|text| serde_json::from_str(text).unwrap_or(Value::Null)).collect()
+}
+
+/// The bytes that a value stands for, if they are not UTF-8.
+pub(in crate::analysis::render) fn bytes_in(value: &Value) -> Option<Vec<u8>> {
+    STANDARD.decode(value["base64"].as_str()?).ok()
+}
+
+fn key_columns(row: &mut Columns, key: Option<&String>, table: &ValueTable) {
+    let mut values = key.map(|key| values_in(key)).unwrap_or_default();
+    if table.grouping.keys.len() == 1 {
+        row.name("value", values.first().map(shown));
+        row.sort_by(Figure::of_values(&values));
+        row.single_json("value", values.pop());
+        return;
+    }
+    for (place, column) in table.grouping.keys.iter().enumerate() {
+        row.name(escape::line(column.name()).into_owned(), values.get(place).map(shown));
+        row.sort_by(Figure::of_values(values.get(place..=place).unwrap_or_default()));
+    }
+    row.sort_key("value", Figure::of_values(&values));
+    row.single_json("value", values);
+}
+
+fn shown(value: &Value) -> String {
+    match (value, value["hidden"].as_u64(), bytes_in(value)) {
+        (Value::Null, ..) => "-".to_owned(),
+        (Value::String(text), ..) => short(text),
+        (_, Some(len), _) => format!("(hidden, {len} bytes)"),
+        (_, _, Some(bytes)) => string(|out| quoted(out, &bytes, false)),
+        (other, ..) => other.to_string(),
+    }
+}

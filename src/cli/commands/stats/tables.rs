@@ -1,0 +1,217 @@
+//! From the words of `--by` to tables.
+
+use clap::ValueEnum;
+use clap::builder::PossibleValue;
+
+use super::StatsArgs;
+use crate::cli::arguments::filter::invalid_name;
+use crate::cli::arguments::given_filters::{arguments_of, capture_words};
+use crate::cli::arguments::similar_names::nearest;
+use crate::cli::exit::Error;
+use crate::cli::inputs::capture_reader::say_notes;
+use kdissect::analysis::{TableChoice, TableKind};
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::schema::spelling::bare;
+use kdissect::query::Filter;
+use kdissect::query::expression::{Column, Names, Query};
+use kdissect::query::rows::{Grouping, Table};
+use kdissect::support::escape;
+
+/// A table.
+#[derive(ValueEnum, Clone, Copy, PartialEq, Eq, Debug)]
+enum TableArg {
+    /// API and version
+    Api,
+    /// Client id and address
+    Client,
+    /// Clients with their settings, keys, wait times and how they ended
+    Profile,
+    /// Address and port of the broker
+    Broker,
+    /// Topics of produce and fetch requests
+    Topic,
+    /// Partitions of produce and fetch requests
+    Partition,
+    /// Leaders, replicas, the ISR and lost records of each partition over time
+    Leader,
+    /// Position and rate of each follower, in a capture at a broker
+    Follower,
+    /// Groups
+    Group,
+    /// Offsets of each partition and consumer: written, delivered, repeated, skipped, committed, left
+    Ledger,
+    /// End-to-end latency from each producer to each consumer
+    Flow,
+    /// Transactional ids
+    TransactionalId,
+    /// Producer ids
+    ProducerId,
+    /// Connections with their phases, identities and how they were closed
+    Connection,
+    /// Failed connection attempts; also shown with client, broker and connection
+    FailedConnection,
+}
+
+/// The tables that are shown unless others are selected.
+const TABLES: [TableArg; 4] = [TableArg::Api, TableArg::Client, TableArg::Topic, TableArg::Group];
+
+/// The default of `--top`.
+const MAX_ROWS: usize = 20;
+
+/// The tables of a report that no option has chosen.
+pub fn usual_tables() -> TableChoice {
+    TableChoice::new(&TABLES.map(TableArg::kind), MAX_ROWS)
+}
+
+/// The tables with a name of their own.
+pub(super) fn table_names() -> Vec<PossibleValue> {
+    TableArg::value_variants().iter().filter_map(ValueEnum::to_possible_value).collect()
+}
+
+/// Whether `--by` takes this name.
+pub fn has_table(name: &str, catalogue: &Catalogue) -> bool {
+    TableArg::named(name).is_some() || are_names(name, Names::new(catalogue))
+}
+
+fn are_names(table: &str, names: Names<'_>) -> bool {
+    keys_in(table).all(|key| names.column(key, &mut Vec::new()).is_ok())
+}
+
+/// The names that `+` joins. The quoted name of a header can have one too.
+fn keys_in(table: &str) -> impl Iterator<Item = &str> {
+    let mut quote = None;
+    table.split(move |letter| {
+        if quote == Some(letter) {
+            quote = None;
+        } else if quote.is_none() && matches!(letter, '"' | '\'') {
+            quote = Some(letter);
+        }
+        letter == '+' && quote.is_none()
+    })
+}
+
+fn key(name: &str, names: Names<'_>) -> Result<Column, Error> {
+    let mut notes = Vec::new();
+    let column = names.column(name, &mut notes).map_err(|error| {
+        let tables = table_names();
+        let reason = match nearest(name, tables.iter().map(PossibleValue::get_name)) {
+            _ if TableArg::named(name).is_some() => {
+                "this table is no name, so it does not work with +, --partitions, --records or log segments"
+                    .to_owned()
+            }
+            Some(table) => format!("no such table or field; did you mean {table}?"),
+            None => return invalid_name("--by", name, &error),
+        };
+        Error(format!("--by {}: {reason}", escape::line(name)))
+    })?;
+    say_notes(notes.iter().map(|note| format!("--by: {note}")));
+    Ok(column)
+}
+
+impl StatsArgs {
+    /// The command that counts the rows that match the filter, where this one counts their whole messages.
+    pub(super) fn command_for_rows(&self, catalogue: &Catalogue, filter: &Filter) -> String {
+        let list = if filter.query.as_ref().is_some_and(Query::compares_records) {
+            "--records"
+        } else {
+            "--partitions"
+        };
+        let mut tables = Vec::new();
+        for table in &self.by {
+            if TableArg::named(table) == Some(TableArg::Partition) {
+                tables.push("topic+partition");
+            } else if are_names(table, Names::new(catalogue)) {
+                tables.push(table);
+            }
+        }
+        let tables = if tables.is_empty() { "topic".to_owned() } else { tables.join(",") };
+        let mut words = Vec::from(["kdissect", "stats", list, "--by", &tables].map(str::to_owned));
+        words.extend(arguments_of("stats").iter().flat_map(capture_words));
+        let quoted: Option<Vec<_>> = words.iter().map(|word| escape::posix_word(word)).collect();
+        quoted
+            .map_or_else(|| format!("kdissect stats {list}, with the same filters"), |words| words.join(" "))
+    }
+
+    /// Looks up the tables and the heading. `list` has the rows to count, if the user or the input says so.
+    pub(super) fn choice(
+        &self,
+        names: Names<'_>,
+        list: Option<Table>,
+        filter: &Filter,
+    ) -> Result<TableChoice, Error> {
+        let is_separated = self.format.separated().is_some();
+        let top = self.top.unwrap_or(if is_separated { usize::MAX } else { MAX_ROWS });
+        let mut choice = TableChoice { top, is_reversed: self.reverse, ..TableChoice::default() };
+        let mut tables = Vec::from_iter(self.by.iter().map(String::as_str));
+        match list {
+            _ if !tables.is_empty() => {}
+            Some(Table::Records) => tables.push("topic"),
+            Some(_) => tables.push("topic+partition"),
+            // A report has no timeline.
+            None if self.interval.is_none() || self.format.is_report() => choice.kinds = usual_tables().kinds,
+            None => {}
+        }
+        for name in tables {
+            match (TableArg::named(name), list) {
+                (Some(table), None) if choice.kinds.contains(&table.kind()) => {}
+                (Some(table), None) => choice.kinds.push(table.kind()),
+                _ if choice.groupings.iter().any(|grouping| grouping.name == name.trim()) => {}
+                _ => {
+                    let keys = keys_in(name).map(|name| key(name, names)).collect::<Result<Vec<_>, _>>()?;
+                    choice.groupings.push(Grouping::new(name.trim(), &keys, list, filter));
+                }
+            }
+        }
+        if is_separated
+            && (choice.groupings.len() != 1 || !choice.kinds.is_empty() || self.interval.is_some())
+        {
+            return Err(Error(
+                "CSV and TSV take one table by names, such as --by client_id+api or --records --by topic; \
+                 for other tables, use --format json"
+                    .to_owned(),
+            ));
+        }
+        if let Some(heading) = &self.sort {
+            let known = choice.headings(names.catalogue());
+            if !known.iter().any(|known| bare(known) == bare(heading)) {
+                let known = if known.is_empty() {
+                    "there is no table".to_owned()
+                } else {
+                    format!("the tables have {}", known.join(", "))
+                };
+                return Err(Error(format!("--sort {}: no such heading; {known}", escape::line(heading))));
+            }
+        }
+        Ok(TableChoice { sort: self.sort.clone(), ..choice })
+    }
+}
+
+impl TableArg {
+    /// The table with this name, in any spelling.
+    fn named(name: &str) -> Option<TableArg> {
+        TableArg::value_variants()
+            .iter()
+            .copied()
+            .find(|table| table.to_possible_value().is_some_and(|value| bare(value.get_name()) == bare(name)))
+    }
+
+    fn kind(self) -> TableKind {
+        match self {
+            TableArg::Api => TableKind::Api,
+            TableArg::Client => TableKind::Client,
+            TableArg::Profile => TableKind::Profile,
+            TableArg::Broker => TableKind::Broker,
+            TableArg::Topic => TableKind::Topic,
+            TableArg::Partition => TableKind::Partition,
+            TableArg::Leader => TableKind::Leader,
+            TableArg::Follower => TableKind::Follower,
+            TableArg::Ledger => TableKind::Ledger,
+            TableArg::Flow => TableKind::Flow,
+            TableArg::Group => TableKind::Group,
+            TableArg::TransactionalId => TableKind::TransactionalId,
+            TableArg::ProducerId => TableKind::ProducerId,
+            TableArg::Connection => TableKind::Connection,
+            TableArg::FailedConnection => TableKind::FailedConnection,
+        }
+    }
+}
