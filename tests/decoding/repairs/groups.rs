@@ -77,10 +77,6 @@ impl Faulty {
     }
 }
 
-/// With this case, 9 of 400 repairs are wrong, which misses the goal of 2 % by one. The broker epoch 5120 ends in a zero
-/// byte, which gives the faulty BrokerRegistration response a second explanation.
-const BEYOND_THE_GOAL: &str = "(Response, 62, 2) with [Wider(1), SizeUnset, ThrottleTimeLast]: wrong repair";
-
 /// The results for some messages.
 #[derive(Default)]
 struct Score {
@@ -117,20 +113,18 @@ impl Score {
         self.misses.push(format!("{name}: undecidable"));
     }
 
-    fn assert_goals(&self, list: &str) {
+    fn assert_goals(&self, list: &str, max_wrong: usize) {
         let Score { messages, guessed, right, wrong, .. } = *self;
         common::report(format_args!(
             "{list}: of {messages} messages, {guessed} guessed, {right} repaired, {wrong} wrongly"
         ));
         assert!(guessed * 100 >= messages * 70 && right * 100 >= messages * 45);
-        let beyond = self.misses.iter().filter(|miss| *miss == BEYOND_THE_GOAL).count();
-        // A sample is too small for a share.
-        assert!((wrong - beyond) * 100 <= messages.max(50) * 2);
+        assert!(wrong <= max_wrong, "{wrong} wrong repairs");
         common::misses::assert_known_for_default_seed(list, &self.misses);
     }
 }
 
-fn bugs_in_fields_are_repaired(messages: usize, list: &str) {
+fn bugs_in_fields_are_repaired(messages: usize, max_wrong: usize, list: &str) {
     let mut rng = Rng::with_seed(common::seed());
     let mut score = Score::default();
     while score.messages < messages {
@@ -144,18 +138,20 @@ fn bugs_in_fields_are_repaired(messages: usize, list: &str) {
             &faulty.sound,
         );
     }
-    score.assert_goals(list);
+    score.assert_goals(list, max_wrong);
 }
 
 #[test]
 fn a_sample_of_groups_of_bugs_is_repaired() {
-    bugs_in_fields_are_repaired(2 * MAX_BUGS, "repairs/groups_sample");
+    bugs_in_fields_are_repaired(2 * MAX_BUGS, 1, "repairs/groups_sample");
 }
 
 #[test]
 #[ignore = "slow"]
 fn groups_of_bugs_are_repaired_in_all_apis() {
-    bugs_in_fields_are_repaired(400, "repairs/groups");
+    // This misses the goal of 2 % by one. The broker epoch 5120 ends in a zero byte, which gives a faulty
+    // BrokerRegistration response a second explanation.
+    bugs_in_fields_are_repaired(400, 9, "repairs/groups");
 }
 
 #[test]
@@ -188,5 +184,5 @@ fn groups_of_bugs_are_repaired_inside() {
             }
         }
     }
-    score.assert_goals("repairs/groups_inside");
+    score.assert_goals("repairs/groups_inside", 2);
 }
