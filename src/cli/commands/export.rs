@@ -169,6 +169,7 @@ pub fn run(args: &ExportArgs, account: &RunAccount) -> Result<Outcome, Error> {
             let mut files = DataSet::new(folder, &host, format, shape, budget::get());
             files.is_live = matches!(&input, RowSource::Captures(source) if !source.is_files());
             files.has_selected_rows = args.matching_rows;
+            files.has_searched_rows = args.matching_rows && selection.filter.searches_text();
             signals::watch();
             let (outcome, result) = input.read(
                 &args.capture,

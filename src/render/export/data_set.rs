@@ -63,6 +63,8 @@ pub struct DataSet {
     pub is_live: bool,
     /// Whether the rows can be only some of those of their messages.
     pub has_selected_rows: bool,
+    /// Whether those rows are selected by a search for a text.
+    pub has_searched_rows: bool,
     /// The names of the topic ids in such rows. Earlier exports can have the ids instead.
     topic_names: TopicNames,
     complete: Vec<NewFile>,
@@ -126,6 +128,7 @@ impl DataSet {
             access: Access::Usual,
             is_live: false,
             has_selected_rows: false,
+            has_searched_rows: false,
             topic_names: TopicNames::within(budget),
             complete: Vec::new(),
             open: Vec::new(),
@@ -165,12 +168,17 @@ impl DataSet {
         // Two exports at once would not see each other's files. Not every system can lock a folder.
         let _lock = File::open(&self.folder).inspect(|folder| _ = folder.lock());
         let mut files = std::mem::take(&mut self.complete);
-        let mut overlap = Overlap { has_selected_rows: self.has_selected_rows, ..Overlap::default() };
+        let mut overlap = Overlap {
+            has_selected_rows: self.has_selected_rows,
+            has_searched_rows: self.has_searched_rows,
+            ..Overlap::default()
+        };
         files.index_sort_by(|a, b| a.pending.target().cmp(b.pending.target()));
         for folder in files.chunk_by(|a, b| a.pending.target().parent() == b.pending.target().parent()) {
             let is_own = |path: &Path| self.names.get(path) == Some(&true);
             overlap.add(folder, self.format, is_own, &self.topic_names, self.memory)?;
         }
+        overlap.finish();
         if let Some(path) = &overlap.partial {
             let reason = "has some rows of this export and others, so rows would be lost or doubled; export all \
                           inputs together, or use another directory";
