@@ -116,6 +116,32 @@ impl Traffic {
     }
 }
 
+/// Two partitions of `orders` with the keys a, a, b and =b, whose second write times out, and one of `stock` with the key
+/// a, whose write is rejected.
+pub fn three_writes() -> Traffic {
+    let data = |index: i32, keys: &[&str]| {
+        let records =
+            keys.iter().map(|key| json!({"timestamp": 1_700_000_000_000_i64, "key": key, "value": "x"}));
+        json!({"index": index, "records": [{"records": Vec::from_iter(records)}]})
+    };
+    let sent = json!([
+        {"name": "orders", "partitionData": [data(0, &["a", "a", "b"]), data(1, &["=b"])]},
+        {"name": "stock", "partitionData": [data(2, &["a"])]},
+    ]);
+    let results = json!([
+        {"name": "stock", "partitionResponses": [{"index": 2, "errorCode": 10}]},
+        {"name": "orders", "partitionResponses": [{"index": 0}, {"index": 1, "errorCode": 7}]},
+    ]);
+    let mut traffic = Traffic::new();
+    traffic.exchange(
+        "Produce",
+        9,
+        json!({"acks": -1, "timeoutMs": 1, "topicData": sent}),
+        json!({"responses": results}),
+    );
+    traffic
+}
+
 /// An input in a file, which can be searched for names.
 pub fn in_file(bytes: &[u8]) -> tempfile::NamedTempFile {
     let file = tempfile::NamedTempFile::new().unwrap();

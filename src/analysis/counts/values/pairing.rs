@@ -120,7 +120,11 @@ impl<'c> ValueTables<'c> {
     }
 
     fn count<const N: usize>(&mut self, halves: [Half<'_>; N], names: &TopicNames) {
-        let rows = halves.map(|half| self.filter.row(half.message, self.basis.with(names)));
+        let mut rows = halves.map(|half| self.filter.row(half.message, self.basis.with(names)));
+        // The halves are joined by group too, which often only the request names.
+        if let [_, response] = &mut rows[..] {
+            response.request = Some(halves[0].message.summary);
+        }
         for counter in &mut self.counters {
             if let ValueCounter::Parts(counter) = counter {
                 counter.exchange(&halves, &rows);

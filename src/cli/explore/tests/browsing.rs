@@ -147,7 +147,7 @@ fn fields_become_expressions() {
         "size_field == 491",
         "correlation_id == 102",
         "topic == \"orders\"",
-        "topic == \"orders\" && partition == 0",
+        "any(topic == \"orders\" && partition == 0)",
         "Responses.Partitions.HighWatermark == 46",
         "Responses.Partitions.Records.baseSequence == 12",
         "batch.producer_id == 4000",

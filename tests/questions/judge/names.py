@@ -1,0 +1,143 @@
+"""What each name means for each kind of row, in SQL. `m`, `p` and `r` are the row's message, partition and record."""
+
+import json
+import random
+from collections.abc import Sequence
+from dataclasses import dataclass
+from enum import IntEnum
+
+from traffic import CLIENTS, ERRORS, GROUPS, KEYS, MEMBERS, TOPICS, TRANSACTIONS
+
+
+class Level(IntEnum):
+    MESSAGE = 0
+    PARTITION = 1
+    RECORD = 2
+
+
+SAME_PLACE = " AND ".join(f"o.{column} IS p.{column}" for column in ["topic", "partition", "grp", "txn"])
+OTHER_HALF = "iif(m.direction = 'request', m.response, m.request)"
+APIS = ["Produce", "Fetch", "OffsetFetch", "OffsetCommit", "AddPartitionsToTxn", "LeaveGroup"]
+WORDS = [*TOPICS, *GROUPS, *TRANSACTIONS, *KEYS, *ERRORS, "traced", CLIENTS[0], MEMBERS[0]]
+
+
+@dataclass(frozen=True)
+class Name:
+    text: str
+    level: Level
+    column: str
+    examples: Sequence[str | int]
+    # The condition for its value `v` that the name alone stands for, if any.
+    alone: str | None = None
+    # The message of the exchange that it is read from, if that is not the row's own.
+    half: str | None = None
+
+    def values(self, row: Level, half: str | None = None) -> str:
+        """A query for its values in a row, as the column `v`."""
+        half = self.half or half
+        if self.level == Level.MESSAGE:
+            source = f"messages o WHERE o.number = {half or 'm.number'}"
+        elif self.level == Level.PARTITION:
+            source = f"parts o WHERE o.message = {half or 'm.number'}" + (f" AND {SAME_PLACE}" if row else "")
+        else:
+            source = "records o WHERE " + ["o.message = m.number", "o.part = p.id", "o.id = r.id"][row]
+        return f"SELECT o.{self.column} AS v FROM {source} AND v IS NOT NULL"
+
+
+NAMES = [
+    Name("api", Level.MESSAGE, "api", APIS),
+    Name("client_id", Level.MESSAGE, "client_id", CLIENTS),
+    Name("direction", Level.MESSAGE, "direction", ["request", "response"]),
+    Name("acks", Level.MESSAGE, "acks", [-1, 0, 1]),
+    Name("request.acks", Level.MESSAGE, "acks", [-1, 0, 1], half="m.request"),
+    Name("topic", Level.PARTITION, "topic", TOPICS),
+    Name("partition", Level.PARTITION, "partition", range(3)),
+    Name("group", Level.PARTITION, "grp", GROUPS),
+    Name("error", Level.PARTITION, "error", list(ERRORS), alone="1"),
+    Name("response.error", Level.PARTITION, "error", list(ERRORS), alone="1", half="m.response"),
+    Name("partition.records", Level.PARTITION, "records", range(4)),
+    Name("partition.position", Level.PARTITION, "offset", range(5)),
+    Name("request.partition.position", Level.PARTITION, "offset", range(5), half="m.request"),
+    Name("topics.partitions.fetchOffset", Level.PARTITION, "fetch_offset", range(5)),
+    Name("batch.compression", Level.RECORD, "compression", ["none", "gzip"]),
+    Name("record.key", Level.RECORD, "key", KEYS),
+    Name("record.offset", Level.RECORD, "offset", range(5)),
+    Name("record.value.amount", Level.RECORD, "amount", [0, 1, 200]),
+    Name("record.headers.trace", Level.RECORD, "trace", ["traced"]),
+]
+BY_TEXT = {name.text: name for name in NAMES}
+
+
+@dataclass(frozen=True)
+class Condition:
+    text: str
+    # For a whole message, and for a record or a partition without records.
+    of_message: str
+    of_row: str
+    # For a message whose other half has a matching row. It is null if that row has decided it.
+    of_other_half: str
+    records_compared: int
+
+
+def of_partition(of_row: str) -> str:
+    """A partition with records matches if one of them does."""
+    return f"EXISTS (SELECT 1 FROM (SELECT 1) LEFT JOIN records r ON r.part = p.id WHERE {of_row})"
+
+
+def tested(name: Name, text: str, test: str) -> Condition:
+    """The condition that a value of a name passes a test. An option such as `--topic` has no `text`."""
+    of_message, of_row = (
+        f"EXISTS (SELECT 1 FROM ({name.values(row)}) WHERE {test})" for row in (Level.MESSAGE, Level.RECORD)
+    )
+    is_decided_by_row = text and (name.level or name.half)
+    return Condition(text, of_message, of_row, "NULL" if is_decided_by_row else of_message, name.level == Level.RECORD)
+
+
+def searched(word: str) -> Condition:
+    texts = "SELECT message, text FROM parts UNION ALL SELECT message, text FROM records"
+    of_message = f"EXISTS (SELECT 1 FROM ({texts}) WHERE message = m.number AND instr(text, '{word}'))"
+    return Condition(word, of_message, f"instr(p.text || ' ' || coalesce(r.text, ''), '{word}') > 0", "NULL", 0)
+
+
+def comparison(rng: random.Random) -> Condition:
+    name = rng.choice(NAMES)
+    if name.alone and rng.random() < 0.5:
+        return tested(name, name.text, name.alone)
+    value = rng.choice(name.examples)
+    if isinstance(value, int):
+        operator = rng.choice(["==", "!=", "<", ">="])
+    else:
+        # A null key and a code of 0 differ from any example, and SQL has neither.
+        operator = "==" if name.column in ("key", "error") else rng.choice(["==", "==", "!="])
+    return tested(name, f"{name.text} {operator} {json.dumps(value)}", f"v {operator} {value!r}")
+
+
+def combined(pattern: str, sql: str, *parts: Condition) -> Condition:
+    return Condition(
+        pattern.format(*(part.text for part in parts)),
+        sql.format(*(part.of_message for part in parts)),
+        sql.format(*(part.of_row for part in parts)),
+        sql.format(*(part.of_other_half for part in parts)),
+        sum(part.records_compared for part in parts),
+    )
+
+
+def both(left: Condition, right: Condition) -> Condition:
+    return combined("({} && {})", "({} AND {})", left, right)
+
+
+def expression(rng: random.Random, depth: int, has_any: bool) -> Condition:
+    """`has_any` allows `any(…)`, in expressions that are only applied to messages."""
+    if depth == 0:
+        return comparison(rng)
+    choice = rng.randrange(4 if has_any else 3)
+    left, right = (expression(rng, rng.randrange(depth), has_any and choice < 3) for _ in range(2))
+    if choice == 0:
+        return combined("!({})", "(NOT {})", left)
+    if choice == 1:
+        return combined("({} || {})", "({} OR {})", left, right)
+    inner = both(left, right)
+    if choice == 2:
+        return inner
+    partitions = "parts p WHERE p.message = m.number AND p.partition IS NOT NULL"
+    return Condition(f"any{inner.text}", f"EXISTS (SELECT 1 FROM {partitions} AND {of_partition(inner.of_row)})", "", "", 0)
