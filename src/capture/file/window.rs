@@ -61,8 +61,13 @@ impl<R: Read> Window<R> {
                 // The buffer only grows as bytes arrive, since a requested length can be invalid. Reserving
                 // twice the length avoids moving the bytes after every small read, as a search makes them.
                 let len = (2 * self.end).min(2 * wanted).max(CHUNK);
-                self.buffer.reserve_exact(len - self.end);
-                self.buffer.resize(len, 0);
+                if self.buffer.is_empty() {
+                    // The allocator has zeroed pages, of which a small input touches few.
+                    self.buffer = vec![0; len];
+                } else {
+                    self.buffer.reserve_exact(len - self.end);
+                    self.buffer.resize(len, 0);
+                }
             }
             match self.read.read(&mut self.buffer[self.end..]) {
                 Ok(0) => self.is_over = true,

@@ -231,7 +231,7 @@ pub enum DecompressError {
 /// The output size of a step when decompressing corrupt input, in bytes.
 const SHORT_STEP: usize = 64;
 /// The minimum growth of the output in bytes.
-const GROWTH: usize = 64 << 10;
+const GROWTH: usize = 4 << 10;
 
 /// Reads all data into `out` up to a limit, in steps of a maximum length.
 fn read_up_to(
