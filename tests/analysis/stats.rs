@@ -104,7 +104,7 @@ pub fn number(row: &Json, name: &str) -> u64 {
 /// The records of a topic or partition that were transferred, but not produced or consumed.
 pub fn uncounted(row: &Json, is_produced: bool) -> u64 {
     let names = if is_produced {
-        &["refusedRecords"][..]
+        &["refusedRecords", "unconfirmedProducedRecords"][..]
     } else {
         &["repeatedRecords", "replicatedRecords", "skippedRecords"]
     };

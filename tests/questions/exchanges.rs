@@ -183,8 +183,8 @@ fn statistics_count_stuck_requests_however_much_follows_them() {
             ran.json()
         };
         let tables = stats("32M");
-        let found =
-            ["produceRequests", "producedRecords", "refusedRecords"].map(|key| &tables["topics"][0][key]);
+        let found = ["produceRequests", "producedRecords", "unconfirmedProducedRecords"]
+            .map(|key| &tables["topics"][0][key]);
         assert_eq!(found, counts.map(Value::from).each_ref(), "{options:?}");
         assert_eq!(tables, stats("1G"), "{options:?}");
     }

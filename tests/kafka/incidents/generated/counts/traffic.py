@@ -7,6 +7,9 @@ from ledger import Ledger, is_certain
 from truth import APIS, Bounds
 from verdict import Verdict
 
+# The error codes with which a leader can answer after it has appended the records.
+POSSIBLY_WRITTEN = {-1, 6, 7, 13, 20, 56}
+
 
 class Traffic(Tables):
     def judge(self) -> Iterator[Verdict]:
@@ -45,11 +48,12 @@ class Traffic(Tables):
                 for row, produced, fetched in sides
             ]
         sent = [each for each in self.ledger.writes if each.partition in partitions and each.call.has_request]
-        refused = sum(bool(each.error) and each.call.has_response for each in sent)
+        errors = [each.error for each in sent if each.error and each.call.has_response]
         delivered = [self.delivered(group, partitions) for group in self.truth.group_ids()]
         true = {
-            "producedRecords": exactly(len(sent) - refused),
-            "refusedRecords": exactly(refused),
+            "producedRecords": exactly(len(sent) - len(errors)),
+            "refusedRecords": exactly(sum(error not in POSSIBLY_WRITTEN for error in errors)),
+            "unconfirmedProducedRecords": exactly(sum(error in POSSIBLY_WRITTEN for error in errors)),
             "fetchedRecords": sum((first for first, _ in delivered), exactly(0)),
             "repeatedRecords": sum((again for _, again in delivered), exactly(0)),
             "replicatedRecords": self.replicated(partitions),
