@@ -4,6 +4,7 @@ use super::cluster::{Cluster, TopicKey};
 use super::events::{Batches, Details, Event};
 use super::names::short;
 use super::rows::account;
+use crate::inspect::topic_names::GIVE_NAMES;
 use crate::support::budget::{Budget, Table};
 use crate::support::escape;
 
@@ -70,8 +71,9 @@ impl Omissions {
                 }
                 _ => format!("are left out; add --topic={id} to include the records with this id"),
             };
-            notes
-                .push(format!("the capture has no name for topic id {id}{more}: {records} records {effect}"));
+            notes.push(format!(
+                "the capture has no name for topic id {id}{more}: {records} records {effect}; {GIVE_NAMES}"
+            ));
         }
         if self.has_uncounted {
             self.budget.report_limit(

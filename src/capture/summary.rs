@@ -23,6 +23,8 @@ pub struct Summary {
     pub more_topics: bool,
     /// The ids among the topics. A name can look like an id.
     pub unnamed_ids: Vec<TopicId>,
+    /// All topic ids, named or not. A name can have several: a recreated topic, or one in another cluster.
+    pub ids: Vec<TopicId>,
     /// The groups in order, without duplicates.
     pub groups: Names,
     /// Whether there are more groups than fit in the budget.
@@ -73,6 +75,7 @@ impl Summary {
                 topics,
                 more_topics: false,
                 unnamed_ids: _,
+                ids: _,
                 groups,
                 more_groups: false,
                 records: 0,
@@ -108,6 +111,7 @@ impl Summary {
             topics,
             more_topics,
             unnamed_ids,
+            ids,
             groups,
             more_groups,
             records,
@@ -118,6 +122,7 @@ impl Summary {
         } = self;
         topics.clear();
         unnamed_ids.clear();
+        ids.clear();
         groups.clear();
         (*more_topics, *more_groups) = (false, false);
         (*records, *sets, *record_bytes) = (0, 0, 0);
@@ -130,7 +135,7 @@ impl Summary {
         let names = self.topics.iter().chain(self.groups.iter());
         let names: usize = names.map(|name| name.capacity() + size_of::<String>() + 16).sum();
         let error = self.error.as_ref().map_or(0, FirstError::memory);
-        size_of::<Summary>() + names + size_of_val(&self.unnamed_ids[..]) + error
+        size_of::<Summary>() + names + size_of_val(&self.unnamed_ids[..]) + size_of_val(&self.ids[..]) + error
     }
 
     /// Summarizes a message, or its first section.
@@ -172,6 +177,12 @@ impl Summary {
     }
 
     fn add_topic_id(&mut self, id: &[u8], names: &TopicNames) {
+        if let Ok(id) = id.try_into()
+            && !self.more_topics
+            && self.ids.last() != Some(&id)
+        {
+            self.ids.push(id);
+        }
         if let Some(name) = names.name(id) {
             return add(&mut self.topics, &mut self.more_topics, name, names);
         }
@@ -186,14 +197,27 @@ impl Summary {
 
     /// The summary with the names that have become known since it was made.
     pub(crate) fn renamed(&self, names: &TopicNames) -> Summary {
+        let overridden = Vec::from_iter(
+            self.ids
+                .iter()
+                .filter_map(|id| names.overridden(id))
+                .filter(|(_, stated)| !self.topics.iter().any(|topic| topic == stated)),
+        );
+        let name_of = |topic: &str| {
+            overridden
+                .iter()
+                .find(|(given, _)| *given == topic)
+                .map_or_else(|| names.resolve(topic), |(_, stated)| stated)
+                .to_owned()
+        };
         let mut renamed = self.clone();
         renamed.topics.clear();
         for topic in self.topics.iter() {
-            add(&mut renamed.topics, &mut renamed.more_topics, names.resolve(topic), names);
+            add(&mut renamed.topics, &mut renamed.more_topics, &name_of(topic), names);
         }
         renamed.unnamed_ids.retain(|id| names.name(id).is_none());
         if let Some(FirstError { topic: Some(topic), .. }) = &mut renamed.error {
-            *topic = names.resolve(topic).to_owned();
+            *topic = name_of(topic);
         }
         renamed
     }

@@ -4,8 +4,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 use super::{Definitions, Error, Result};
-use crate::protocol::layout::Catalogue;
 use crate::protocol::layout::record_schemas::{GivenSchema, RecordSchema, RecordSchemas};
+use crate::protocol::layout::{Catalogue, GivenTopicNames};
 use crate::protocol::schema::registry::Registry;
 use crate::protocol::schema::source::definition_files;
 
@@ -110,7 +110,17 @@ impl DefinitionsBuilder {
                 RecordSchemas::default().with_registry(registry.unwrap_or_default()).with_given(given),
             );
         }
+        if let (Some(schemas), Some(names)) = (catalogue.record_schemas(), &catalogue.topic_names) {
+            names.iter().for_each(|(id, name)| schemas.add_topic(*id, name));
+        }
         Definitions { catalogue: Arc::new(catalogue) }
+    }
+
+    /// Names topic ids that an input does not name itself.
+    #[doc(hidden)]
+    pub fn topic_names(mut self, names: GivenTopicNames) -> Self {
+        self.catalogue.topic_names = Some(Arc::new(names));
+        self
     }
 
     fn given(

@@ -23,3 +23,4 @@ mod recent_requests;
 pub mod same_api;
 pub mod text;
 pub mod titles;
+pub mod topic_list;

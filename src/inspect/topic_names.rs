@@ -11,10 +11,14 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use foldhash::fast::RandomState;
 
 use super::walk::{Walk, named_ids};
-use crate::protocol::layout::{Catalogue, Marks};
+use crate::protocol::layout::{Catalogue, GivenTopicNames, Marks};
 use crate::protocol::schema::Topic;
 use crate::protocol::tree::{Data, ReadAs, Tree};
 use crate::support::budget::{Budget, Share};
+
+/// The end of a note on ids without a name.
+pub(crate) const GIVE_NAMES: &str =
+    "--topic-names reads the names from the output of kafka-topics.sh --describe";
 
 /// The UUID of a topic.
 pub(crate) type TopicId = [u8; 16];
@@ -49,6 +53,9 @@ pub struct TopicNames {
     /// The names that later messages have, if the input is searched for them, and the edition that was taken last.
     later: Option<Arc<LaterNames>>,
     edition: usize,
+    /// The names that the user has given. Those in the input override them.
+    given: Option<Arc<GivenTopicNames>>,
+    has_overridden: bool,
 }
 
 /// The names that a search ahead of the reader has found. All copies of the reader's [`TopicNames`] share it, and take its
@@ -97,6 +104,8 @@ impl TopicNames {
             budget: None,
             later: None,
             edition: 0,
+            given: None,
+            has_overridden: false,
         }
     }
 
@@ -104,6 +113,31 @@ impl TopicNames {
     #[doc(hidden)]
     pub fn within(budget: &Budget) -> TopicNames {
         TopicNames { budget: Some(budget.clone()), ..TopicNames::with_memory(budget.limit(Share::Names) / 2) }
+    }
+
+    /// Also uses the names that the user has given.
+    #[doc(hidden)]
+    pub fn use_given(&mut self, catalogue: &Catalogue) {
+        self.given.clone_from(&catalogue.topic_names);
+    }
+
+    /// Whether the user has given any names.
+    pub(crate) fn has_given(&self) -> bool {
+        self.given.is_some()
+    }
+
+    /// Whether the input has another name for an id than the user.
+    pub(crate) fn has_overridden(&self) -> bool {
+        self.has_overridden
+    }
+
+    /// The given and the stated name of an id, if they differ.
+    pub(crate) fn overridden(&self, id: &TopicId) -> Option<(&str, &str)> {
+        Some((self.given_name(id)?, self.stated_name(id)?)).filter(|(given, stated)| given != stated)
+    }
+
+    fn given_name(&self, id: &[u8]) -> Option<&str> {
+        self.given.as_ref()?.get(id).map(String::as_str)
     }
 
     /// Also gets the names that a search finds.
@@ -150,6 +184,11 @@ impl TopicNames {
 
     /// The name of a topic, if it is known or the same in every cluster.
     pub fn name(&self, id: &[u8]) -> Option<&str> {
+        self.stated_name(id).or_else(|| self.given_name(id))
+    }
+
+    /// The name of a topic without the user's help.
+    pub(crate) fn stated_name(&self, id: &[u8]) -> Option<&str> {
         let id: [u8; 16] = id.try_into().ok()?;
         let name = self.names.by_id.get(&id).or_else(|| self.older.by_id.get(&id));
         name.map(|name| &**name).or_else(|| Topic::of_id(&id).map(Topic::name))
@@ -169,7 +208,7 @@ impl TopicNames {
 
     /// Whether no names are known.
     pub fn is_empty(&self) -> bool {
-        self.len() == 0
+        self.len() == 0 && self.given.is_none()
     }
 
     /// The number of names dropped to stay within the memory limit.
@@ -257,6 +296,7 @@ impl TopicNames {
         }
         // The first name found is kept.
         let name = older.unwrap_or_else(|| name.into());
+        self.has_overridden |= self.given_name(&id).is_some_and(|given| *given != *name);
         self.names.memory += NAME_COST + name.len();
         self.names.by_id.insert(id, name);
         if self.names.memory > self.max_memory / 2 {

@@ -104,6 +104,15 @@ impl Filter {
         ids
     }
 
+    /// The APIs that its options or its expression limit it to. Empty for all.
+    pub fn selected_apis(&self) -> Vec<i16> {
+        if self.apis.is_empty() {
+            self.query.iter().flat_map(Query::apis).collect()
+        } else {
+            self.apis.clone()
+        }
+    }
+
     /// Whether a request can match or not, depending on what becomes of it.
     pub fn needs_responses(&self) -> bool {
         self.columns().iter().any(Column::waits_for_response)
@@ -158,12 +167,12 @@ impl Filter {
     /// Whether a message meets the conditions other than the expression.
     pub(crate) fn options_want(&self, row: &Row<'_>) -> bool {
         let Some(message) = row.message else { return false };
-        let names = row.context.names;
+
         self.wants_kind(message.direction, message.heading)
             && is_one_of(&self.correlation_ids, message.heading.correlation_id)
             && is_one_of(&self.connections, Some(message.connection))
             && self.wants_number(message.number)
-            && (self.topics.is_empty() || row.any_topic(&mut |topic| names.is_among(topic, &self.topics)))
+            && (self.topics.is_empty() || row.any_topic(&mut |topic| row.is_among(topic, &self.topics)))
             && (self.groups.is_empty()
                 || row.any_group(&mut |group| self.groups.iter().any(|name| name == group)))
             && self.wants_client_id(message.client_id)

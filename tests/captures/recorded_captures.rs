@@ -180,7 +180,7 @@ impl Replays {
         read(catalogue, &settings, capture, &mut expected);
         let mut replayed = Replayed {
             recorder: Recorder::new(omits_records),
-            replay: Replay::new(settings.topic_names()),
+            replay: Replay::new(settings.topic_names(crate::common::catalogue())),
             received: Received { texts: Vec::new(), omits_records },
             messages: [0; 2],
         };

@@ -117,6 +117,7 @@ pub fn of(entry: &str, random: &mut Rng) -> Vec<Vec<u8>> {
         }
         "analysis" | "captures" => [samples(&["pcap", "pcapng"]), refused_tunnels()].concat(),
         "tls" => tls(),
+        "topic_lists" => vec![b"Topic: orders\tTopicId: AQEBAQEBAQEBAQEBAQEBAQ\tPartitionCount: 1\n".repeat(2)],
         "log_files" | "structures" => {
             samples(&["log", "index", "timeindex", "txnindex", "snapshot", "checkpoint", "metadata"])
         }

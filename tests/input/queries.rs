@@ -173,7 +173,15 @@ const EXPRESSIONS: &[(&str, IsSelected)] = &[
             && message["connection"] != 1
             && message["message"]["correlationId"].as_i64() >= Some(5)
     }),
-    ("transactionalId != null", |message| any(message, &["transactionalId"], |id| !id.is_null())),
+    ("transactionalId != null", |message| {
+        let paths: [&[&str]; 4] = [
+            &["transactionalId"],
+            &["v3AndBelowTransactionalId"],
+            &["transactions", "transactionalId"],
+            &["resultsByTransaction", "transactionalId"],
+        ];
+        paths.iter().any(|path| any(message, path, |id| !id.is_null()))
+    }),
     (r#"clientSoftwareName == "apache-kafka-java""#, |message| {
         any(message, &["clientSoftwareName"], |name| *name == "apache-kafka-java")
     }),

@@ -7,8 +7,9 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use kdissect::protocol::encode::frame::{HeaderValues, assemble};
 use kdissect::protocol::encode::{realistic, sample};
+use kdissect::protocol::schema::spelling::bare;
 use kdissect::protocol::schema::{Api, Direction};
-use kdissect::query::expression::{Query, Row};
+use kdissect::query::expression::{Query, Row, vocabulary};
 use kdissect::{MessageRef, Reader, Sink, TopicNames};
 use serde_json::Value;
 
@@ -203,6 +204,7 @@ fn each_value_selects_the_messages_that_have_it_and_is_printed(sweep: &Sweep) {
         let values = shown_values(&capture);
         check_conditions(api, &values, &capture);
         check_columns(&values, &capture);
+        check_names(api, &values, &capture);
     }
 }
 
@@ -237,6 +239,63 @@ fn check_conditions(api: &Api, values: &[Shown], capture: &[u8]) {
                 values.iter().filter(is_in_exchange).any(|other| other.is(&shown.value)),
                 "{expression}: {number}"
             );
+        }
+    }
+}
+
+/// The name of a field finds its message without a path, unless it is a property or a shallower field has it too.
+fn check_names(api: &Api, values: &[Shown], capture: &[u8]) {
+    let properties = BTreeSet::from_iter(vocabulary::names().chain(["topics"]).map(bare));
+    let nodes = run(&["--format", "nodes"], capture).json_lines();
+    let depth = |path: &str| path.split('.').count();
+    // Each version has two exchanges. An empty array in one of them hides the fields of its elements.
+    let layout_of = |message: u64| ((message - 1) / 4, message % 2);
+    let mut embedded = BTreeSet::new();
+    let mut least_depths = BTreeMap::new();
+    for node in &nodes {
+        let (Some(message), Some(path), Some(kind)) =
+            (node["message"].as_u64(), node["path"].as_str(), node["type"].as_str())
+        else {
+            continue;
+        };
+        if kind.contains("bytes") || kind.contains("records") {
+            embedded.insert((message, path));
+        }
+
+        let name = path.rsplit('.').next().unwrap().split('[').next().unwrap();
+        let least = least_depths.entry((layout_of(message), name.to_owned())).or_insert(usize::MAX);
+        *least = depth(path).min(*least);
+    }
+    let mut expected = BTreeMap::<String, Vec<&Shown>>::new();
+    for shown in values.iter().filter(|shown| shown.literal().len() < 9000) {
+        let is_embedded = shown
+            .path
+            .match_indices('.')
+            .any(|(end, _)| embedded.contains(&(shown.message, &shown.path[..end])));
+        if !is_embedded
+            && !properties.contains(&bare(&shown.name()))
+            && depth(&shown.path) == least_depths[&(layout_of(shown.message), shown.name())]
+        {
+            expected
+                .entry(format!("api == {} && {} == {}", api.key, shown.name(), shown.literal()))
+                .or_default()
+                .push(shown);
+        }
+    }
+    assert!(!expected.is_empty());
+    let found = selected(&Vec::from_iter(expected.keys().cloned()), capture);
+    for ((expression, with_value), selected) in expected.iter().zip(found) {
+        for shown in with_value {
+            assert!(
+                selected.contains(&shown.message),
+                "{expression} misses {} in {}",
+                shown.path,
+                shown.message
+            );
+        }
+        for number in selected {
+            let has_it = |other: &Shown| other.message == number && other.is(&with_value[0].value);
+            assert!(has_alias(&with_value[0].name()) || values.iter().any(has_it), "{expression}: {number}");
         }
     }
 }

@@ -14,7 +14,7 @@ fn mistakes_are_reported_with_what_to_write() {
             "--fields lateny: unknown field lateny; did you mean latency?",
         ),
         (&["list", "--columns", "topics"], 2, "topics has fields; name one of them"),
-        (&["list", "--sort", "fetchOffset"], 2, "did you mean topics.partitions.fetchOffset"),
+        (&["list", "--sort", "baseSequence"], 2, "did you mean topics.partitions.records.baseSequence"),
         (&["list", "--where", "response && acks == 0"], 2, "did you mean request.acks?"),
         (&["list", "--where", "is_refused"], 2, "only known in list --records"),
         (&["list", "--where", "compression == gzp"], 2, "has no value gzp; did you mean gzip?"),

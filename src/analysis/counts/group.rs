@@ -138,7 +138,7 @@ impl Groups {
 impl Counter for Groups {
     fn see_groups(&mut self, message: &expression::Row<'_>) {
         let names = message.context.names;
-        if self.topics.is_empty() || !message.any_topic(&mut |topic| names.is_among(topic, &self.topics)) {
+        if self.topics.is_empty() || !message.any_topic(&mut |topic| message.is_among(topic, &self.topics)) {
             return;
         }
         // A monitor asks each group about each topic. Only the answer shows whether the group uses it.

@@ -53,7 +53,7 @@ impl<'c> MessageDecoder<'c> {
             decoder,
             tree: Tree::new(),
             summary: Summary::default(),
-            names: settings.topic_names(),
+            names: settings.topic_names(catalogue),
             count: 0,
         }
     }

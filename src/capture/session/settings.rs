@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use crate::capture::TopicNames;
 use crate::inspect::topic_names::LaterNames;
+use crate::protocol::layout::Catalogue;
 use crate::protocol::tree::Limits;
 use crate::support::budget::Budget;
 
@@ -56,7 +57,9 @@ impl Default for Settings {
 
 impl Settings {
     /// The topic names with which a session begins.
-    pub fn topic_names(&self) -> TopicNames {
-        TopicNames::within(&self.budget).with_later(self.later_names.clone())
+    pub fn topic_names(&self, catalogue: &Catalogue) -> TopicNames {
+        let mut names = TopicNames::within(&self.budget).with_later(self.later_names.clone());
+        names.use_given(catalogue);
+        names
     }
 }

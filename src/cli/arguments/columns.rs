@@ -90,13 +90,6 @@ impl Layout {
         }
         Some(NeededNames::of_rows(if self.order.holds_rows() { Reach::Whole } else { Reach::Near }))
     }
-
-    /// Says which columns had no values, after a list that is not empty.
-    pub fn explain(&self) {
-        let mut notes = Vec::from_iter(self.columns().iter().filter_map(Column::note));
-        notes.dedup();
-        say_notes(notes);
-    }
 }
 
 impl ColumnArgs {

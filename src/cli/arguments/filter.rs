@@ -7,8 +7,8 @@ use std::sync::Once;
 
 use unicode_width::UnicodeWidthStr;
 
+use super::name_tips::suggestion;
 use super::options::{ColorArgs, InputArgs, RecordSchemaArgs, SchemaArgs, TimeArg};
-use super::similar_names::did_you_mean;
 use super::{api_versions, settings};
 use crate::cli::exit::Error;
 use crate::cli::terminal::streams::{say, say_lines};
@@ -252,8 +252,9 @@ impl FilterArgs {
                 "assuming UTC for --from and --to; for another time zone, add it to a date and time (+01:00)",
             );
         }
+        let keys = Vec::from_iter(apis.iter().map(|(key, _)| *key));
         Ok(Filter {
-            apis: apis.iter().map(|(key, _)| *key).collect(),
+            apis: keys.clone(),
             api_versions: api_versions.to_vec(),
             topics: listed(topics),
             numbers: self.message.clone(),
@@ -267,7 +268,7 @@ impl FilterArgs {
             direction,
             from: self.from.last().map(|time| time.first),
             to: self.to.last().map(|time| time.last),
-            query: self.query_with_versions(&apis, names)?,
+            query: self.query_with_versions(&apis, names.in_apis(&keys))?,
             origin: Default::default(),
         })
     }
@@ -375,12 +376,6 @@ fn note(text: &str) {
 /// The error for a name that an option has been given.
 pub fn invalid_name(option: &str, name: &str, error: &QueryError) -> Error {
     Error(escape::line(&format!("{option} {name}: {}{}", error.message, suggestion(error))).into_owned())
-}
-
-/// The known name that an unknown one resembles, as the end of a sentence.
-pub fn suggestion(error: &QueryError) -> String {
-    let Some((name, known)) = &error.unknown else { return String::new() };
-    did_you_mean(name, known.iter().map(String::as_str))
 }
 
 /// The lines of the error for an invalid expression.

@@ -9,6 +9,7 @@ pub mod filter;
 pub mod given_filters;
 mod guesses;
 pub mod message_parts;
+pub mod name_tips;
 pub mod options;
 mod output_names;
 pub mod secrets;

@@ -78,10 +78,14 @@ pub struct SchemaArgs {
     pub schemas: Vec<PathBuf>,
 }
 
-/// Options for the keys and values of records.
+/// Options for what an input does not say about its records: their schemas, and the names of their topics.
 #[derive(clap::Args, Clone, Debug)]
 #[command(next_help_heading = "Keys and values")]
 pub struct RecordSchemaArgs {
+    /// Name the topic ids that the input does not name, from the output of kafka-topics.sh --describe
+    #[arg(long, value_name = "FILE", help_heading = "Definitions")]
+    pub topic_names: Vec<PathBuf>,
+
     /// Decode keys and values that have a schema id with these schemas: a directory with files such as 7.avsc and
     /// 8.proto, or a file with the registry's response to GET /schemas. Repeat the option for each page of the response
     #[arg(long, value_name = "DIR-OR-FILE")]

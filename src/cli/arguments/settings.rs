@@ -11,6 +11,7 @@ use super::similar_names::did_you_mean;
 use crate::cli::account::RunAccount;
 use crate::cli::budget;
 use crate::cli::exit::Error;
+use crate::cli::inputs::topic_names;
 use crate::cli::terminal::background::background;
 use crate::cli::terminal::streams::{say, terminal};
 use kdissect::input::conversation::Wanted;
@@ -57,6 +58,9 @@ pub fn catalogue_with_records(
     }
     for (topic, file, message) in records.value_schema.iter().map(|text| given_schema(text)) {
         builder = builder.value_schema(topic, file, message).map_err(about("--value-schema"))?;
+    }
+    if !records.topic_names.is_empty() {
+        builder = builder.topic_names(topic_names::read(&records.topic_names)?);
     }
     let catalogue = finish(builder);
     if let Some(schemas) = catalogue.record_schemas() {

@@ -12,7 +12,7 @@ use glob::MatchOptions;
 use super::word_roles::{CommandLine, Role};
 
 /// The ids of the options that name an input file and can be repeated.
-const FILE_OPTIONS: [&str; 3] = ["keylog", "schemas", "schema_registry"];
+const FILE_OPTIONS: [&str; 4] = ["keylog", "schemas", "schema_registry", "topic_names"];
 
 /// Replaces each pattern with its files, in alphabetical order. A pattern without a match stays, so that the error
 /// names it.

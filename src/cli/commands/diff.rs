@@ -58,6 +58,7 @@ Exit status: 0 if the frames are equal, 1 if they differ or are malformed, 2 on 
 #[command(after_help = EXAMPLES)]
 // The shared options also describe log files and filter captures, which `diff` does not do.
 #[command(mut_arg("input", |input| input.hide(true)), mut_arg("topic", |topic| topic.hide(true)))]
+#[command(mut_arg("topic_names", |names| names.hide(true)))]
 #[command(mut_arg("request", |request| request.help("Treat both frames as requests")))]
 #[command(mut_arg("response", |response| response.help("Treat both frames as responses")))]
 #[command(mut_arg("api", |api| api.help("API of the responses, by name or key")))]

@@ -6,7 +6,7 @@ use crate::cli::account::RunAccount;
 use crate::cli::arguments::columns::{ColumnArgs, Layout};
 use crate::cli::arguments::filter::CaptureArgs;
 use crate::cli::arguments::message_parts::ExtentArgs;
-use crate::cli::arguments::settings;
+use crate::cli::arguments::{name_tips, settings};
 use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::inputs::filtered_captures::Product;
@@ -98,7 +98,9 @@ impl LineArgs {
         };
         let names = Names::new(catalogue).in_tables(&tables).in_segments(are_segments);
         let filter = capture.messages.filter(&capture.filter, names)?;
-        let layout = self.columns.layout(names.with_secrets(self.records.show_secrets), rows)?;
+        let apis = filter.selected_apis();
+        let layout =
+            self.columns.layout(names.in_apis(&apis).with_secrets(self.records.show_secrets), rows)?;
         if layout.order.holds_rows() && capture.filter.time_form() == TimeForm::Delta {
             return Err(Error("--time delta needs the order of the input; use --time relative".to_owned()));
         }
@@ -168,7 +170,9 @@ pub fn show(
     let basis = Basis::new(catalogue, budget::get());
     let mut lines = Lines { out, account, basis, filter, form, needed_names: layout.needed_names(), hints };
     let (outcome, result) = source.read((catalogue, filter), false, &mut lines);
-    let result = result.and_then(|()| lines.out.finish()).map(|()| layout.explain());
+    let result = result
+        .and_then(|()| lines.out.finish())
+        .map(|()| name_tips::explain(&layout.columns(), catalogue, filter));
     match report.file() {
         Some(path) => result.map_err(|error| failed(path, error))?,
         None => written(result)?,

@@ -4,14 +4,14 @@ mod tables;
 
 use clap::ValueEnum;
 
-pub use tables::{has_table, usual_tables};
+pub use tables::{has_table, tables_with_heading, usual_tables};
 
 use self::tables::table_names;
 use super::check::inputs::Inputs;
 use crate::cli::account::RunAccount;
 use crate::cli::arguments::columns::AnyWord;
 use crate::cli::arguments::filter::{CaptureArgs, duration};
-use crate::cli::arguments::settings;
+use crate::cli::arguments::{name_tips, settings};
 use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::inputs::capture_reader::say_notes;
@@ -25,7 +25,7 @@ use kdissect::analysis::timeline::{OverTime, Timeline};
 use kdissect::analysis::{SegmentTables, Statistics, Table, TableChoice};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::query::Filter;
-use kdissect::query::expression::{Basis, Column, Names, Query};
+use kdissect::query::expression::{Basis, Names, Query};
 use kdissect::query::rows::{self, RowSelection};
 use kdissect::render::Options;
 use kdissect::render::lists::{ListFormat, record_as_json};
@@ -163,7 +163,7 @@ pub fn run(args: &StatsArgs, account: &RunAccount) -> Result<Outcome, Error> {
     let tables = Vec::from_iter(list.map(rows::Table::names_in_list));
     let names = Names::new(catalogue).in_tables(&tables).in_segments(are_segments);
     let filter = args.capture.messages.filter(&args.capture.filter, names)?;
-    let choice = args.choice(names, list, &filter)?;
+    let choice = args.choice(names.in_apis(&filter.selected_apis()), list, &filter)?;
     let keys = Vec::from_iter(choice.groupings.iter().flat_map(|grouping| grouping.keys.clone()));
     let result = account.with_notes_after(|| {
 let mut source = match RowSource::open(&args.capture, (catalogue, &filter), account)? {
@@ -172,7 +172,7 @@ _ if list != Some(rows::Table::Records) || args.interval.is_some() || args.forma
 return Err(Error("log files have records but no messages; count the records with --records or by a name, as in \
                      --by key, and without --partitions, --interval or --format html".to_owned()));
 }
-segments => return write(args, catalogue, count_records(args, segments, (catalogue, filter), &choice, account)?),
+segments => return write(args, catalogue, count_records(args, segments, (catalogue, filter.clone()), &choice, account)?),
 };
 source.columns.clone_from(&keys);
 if choice.counts_messages() || args.interval.is_some() {
@@ -180,7 +180,7 @@ source.command_for_rows = filter.query.is_some().then(|| args.command_for_rows(c
 } else {
 source.product = Product::Rows;
 }
-let mut filter = filter;
+let mut filter = filter.clone();
 if choice.counts_parts() {
 filter.query = filter.query.map(Query::for_rows);
 }
@@ -190,7 +190,7 @@ return write(args, catalogue, count_messages(args, *source, (catalogue, &filter)
 let contents = Contents { ignored: &[], tables: &choice, interval: args.interval };
 html_report::write(Inputs::Captures(source), (catalogue, filter), &args.capture, &args.report, contents, account).map(|(_, outcome)| outcome)
 });
-    say_notes(keys.iter().filter_map(Column::note));
+    name_tips::explain(&keys, catalogue, &filter);
     result
 }
 

@@ -155,6 +155,7 @@ fn print(
     let is_one_of_several = inputs.len() > 1;
     let has_logs = inputs.iter().any(|input| matches!(input, Source::Log(_)));
     let mut history = LogHistory { names: TopicNames::within(budget::get()), transactions: None };
+    history.names.use_given(presenter.printer.catalogue);
     let mut captures = Vec::new();
     for input in inputs {
         let name = &input.name().to_owned();

@@ -43,6 +43,7 @@ pub struct List {
     pub filter_text: FilterText,
     /// The part of the filter that needs the fields of messages, which are decoded for it.
     fields: Option<Sieve>,
+    has_noted_topics: bool,
     /// The maximum number of messages to show.
     first: usize,
     /// The indices of the messages that match the filter, unless all do.
@@ -93,6 +94,7 @@ impl List {
             first,
             matching,
             filtered,
+            has_noted_topics: false,
             is_filtering: false,
             selected,
             wanted,
@@ -108,6 +110,7 @@ impl List {
         self.last_selected = self.wanted.or(self.index_at(self.selected)).or(self.last_selected);
         self.wanted = self.last_selected;
         self.filter_text = text;
+        self.has_noted_topics = false;
         self.ranking = Ranking::new(self.ranking.key);
         self.first = first.map_or(usize::MAX, |first| first as usize);
         let is_active = filter != Filter::default() || first.is_some();
@@ -198,7 +201,23 @@ impl List {
             lines.push(LOGS_ARE_NOT_SEARCHED.to_owned());
         }
         lines.extend([&self.filter].into_iter().chain(&self.fields).flat_map(Sieve::notes));
+        lines.extend(self.topic_notes());
         lines
+    }
+
+    /// Notes on messages that the filter may have missed for lack of a topic's name.
+    pub fn topic_notes(&self) -> Vec<String> {
+        [&self.filter].into_iter().chain(&self.fields).flat_map(Sieve::topic_notes).collect()
+    }
+
+    /// The first of those notes, once for each filter. An empty list shows it anyway.
+    pub fn take_topic_note(&mut self) -> Option<String> {
+        if self.has_noted_topics || self.len().0 == 0 {
+            return None;
+        }
+        let note = self.topic_notes().into_iter().next();
+        self.has_noted_topics = note.is_some();
+        note
     }
 
     /// Applies the filter to further messages until `end`. Returns whether that was all.

@@ -128,6 +128,9 @@ impl Explorer {
     pub fn work(&mut self, end: Instant) -> bool {
         let is_filtered = self.list.update(end);
         if is_filtered {
+            if let Some(note) = self.list.take_topic_note() {
+                self.status = note;
+            }
             self.continue_search(end);
         }
         if self.list.is_too_long_to_sort() {

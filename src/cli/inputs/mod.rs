@@ -17,3 +17,4 @@ pub mod rows;
 pub mod selectors;
 pub mod sources;
 pub mod stated_frames;
+pub mod topic_names;

@@ -32,7 +32,12 @@ pub struct Catalogue {
     sensitive_apis: OnceLock<Vec<i16>>,
     /// The user's schemas for keys and values, if there are any.
     record_schemas: Option<Box<RecordSchemas>>,
+    /// The user's names for topic ids, if there are any.
+    pub(crate) topic_names: Option<Arc<GivenTopicNames>>,
 }
+
+/// The names of topics by their ids.
+pub type GivenTopicNames = foldhash::HashMap<[u8; 16], String>;
 
 impl Deref for Catalogue {
     type Target = Definitions;
@@ -46,7 +51,15 @@ impl From<Definitions> for Catalogue {
     fn from(definitions: Definitions) -> Catalogue {
         let layouts = definitions.definitions().iter().map(|_| OnceLock::new()).collect();
         let (record_types, responses, sensitive_apis) = Default::default();
-        Catalogue { definitions, layouts, record_types, responses, sensitive_apis, record_schemas: None }
+        Catalogue {
+            definitions,
+            layouts,
+            record_types,
+            responses,
+            sensitive_apis,
+            record_schemas: None,
+            topic_names: None,
+        }
     }
 }
 

@@ -300,6 +300,7 @@ impl Compiler<'_> {
             });
         let bindings = Bindings::get();
         field.role = bindings.role(message, &definition.name);
+        field.other_names.extend(bindings.plain_names(&definition.name).iter().map(Into::into));
         field.slot = bindings.slot(message, &definition.name);
         field.format = bindings.format(message, &definition.name);
         field.secrecy = bindings.secrecy(message, &definition.name);

@@ -437,6 +437,11 @@ pub struct Foreign {
 }
 
 impl Layout {
+    /// The step for the elements of an array, or else the step itself.
+    pub(crate) fn value_step(&self, step: &Step) -> Step {
+        if step.op == Op::Array { self.arrays[usize::from(step.target)].element } else { *step }
+    }
+
     /// The steps of a structure.
     #[inline]
     pub fn steps_of(&self, body: &Body) -> &[Step] {

@@ -16,6 +16,7 @@ pub(crate) mod responses;
 pub mod value;
 
 pub use catalogue::Catalogue;
+pub use catalogue::GivenTopicNames;
 pub use compiled::{Field, Layout};
 pub(crate) use marks::Marks;
 pub use node::{Flags, Kind, Node, NodeType};

@@ -1,5 +1,6 @@
 //! The purposes, formats and secrecy of fields, read from `bindings.json`.
 
+use std::collections::BTreeMap;
 use std::sync::OnceLock;
 
 use serde::Deserialize;
@@ -12,6 +13,8 @@ use super::secret_text::{ShapeTexts, Shapes, matches};
 pub(crate) struct Bindings {
     /// Fields with a known purpose. A binding without messages applies to all messages.
     roles: Vec<Binding<Role>>,
+    /// The names that fields had before Kafka renamed them, or that other messages use for the same value.
+    plain_names: BTreeMap<String, Vec<String>>,
     context: Vec<Binding<Slot>>,
     payloads: Vec<Binding<Format>>,
     secrets: Vec<Secret>,
@@ -177,6 +180,11 @@ impl Bindings {
             has(&role.fields, field) && (role.messages.is_empty() || has(&role.messages, message))
         };
         self.roles.iter().find(is_it).map(|role| role.is)
+    }
+
+    /// Returns the names that a renamed field also answers to.
+    pub fn plain_names(&self, field: &str) -> &[String] {
+        self.plain_names.get(field).map_or(&[], Vec::as_slice)
     }
 
     /// Returns which information for later payloads a field provides.

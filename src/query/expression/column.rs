@@ -4,8 +4,8 @@ use std::fmt;
 use std::sync::Arc;
 
 use super::decoded::any_in_content;
-use super::observed::Observed;
-use super::path::FieldPath;
+use super::observed::{Fact, Observed};
+use super::path::{FieldPath, NestedName};
 use super::row::Row;
 use super::text;
 use super::vocabulary::{Getter, Level, Need, Property};
@@ -166,10 +166,29 @@ impl Column {
         self.0.source.level() >= Level::Batch
     }
 
+    /// Its look-up below the top level, if it is the name of a field without a path.
+    pub(super) fn nested(&self) -> Option<&NestedName> {
+        if let Source::Field(path) = &self.0.source { path.nested.as_deref() } else { None }
+    }
+
+    /// Whether it is such a name, and is found below the top level of a row's message. In the other half, it may be.
+    pub(super) fn can_be_nested_in(&self, row: &Row<'_>) -> bool {
+        let is_in_other_half =
+            self.0.half.is_some() && self.0.half != row.message.map(|message| message.direction);
+        self.nested().is_some_and(|nested| is_in_other_half || nested.in_message(row).is_some())
+    }
+
+    /// Whether a row can have it at a greater depth than its whole message, and so with other values.
+    pub(super) fn can_be_deeper_in_rows(&self, message: &Row<'_>) -> bool {
+        let all = self.nested().and_then(|nested| nested.in_message(message));
+        all.is_some_and(|all| all.iter().any(|field| field.depth() > all[0].depth()))
+    }
+
     /// Whether a row has other values for it than its whole message.
     pub(super) fn differs_in(&self, row: &Row<'_>) -> bool {
         match &self.0.source {
             _ if self.own_group(row).is_some() => true,
+            _ if row.place.is_some() && self.can_be_nested_in(row) => true,
             _ if !self.differs_by_partition() => false,
             _ if self.0.half.is_some() => row.place.is_some(),
 
@@ -278,7 +297,9 @@ impl Column {
             (None, _) if self.excludes(row) => false,
             (None, _) => self.read_own(row, accept),
             (Some(half), Some(message)) if message.direction == half => {
-                let differs = self.differs_by_partition() || self.own_group(row).is_some();
+                let differs = self.differs_by_partition()
+                    || self.can_be_nested_in(row)
+                    || self.own_group(row).is_some();
                 let part = if differs { row.partition() } else { row.whole() };
                 self.read_own(&part, accept)
             }
@@ -375,13 +396,24 @@ impl Column {
             Getter::Json(_) if rest.is_empty() && row.place.is_some_and(|place| place.json.is_some()) => {
                 row.any_record(&mut single)
             }
-            Getter::Content(field) | Getter::Json(field) => row.any_record(&mut |row| {
-                let part = row.record.and_then(|record| record.part(field));
-                part.is_some_and(|index| any_in_content(row, index, rest, *shows_secrets, &mut pass))
+            Getter::Content(_) | Getter::Json(_) | Getter::Headers => row.any_record(&mut |row| {
+                let mut has_value = false;
+                let mut pass = |datum: Datum<'_>| {
+                    has_value = true;
+                    pass(datum)
+                };
+                let is_accepted = match property.getter {
+                    Getter::Content(field) | Getter::Json(field) => {
+                        let part = row.record.and_then(|record| record.part(field));
+                        part.is_some_and(|index| any_in_content(row, index, rest, *shows_secrets, &mut pass))
+                    }
+                    _ => any_header(row, rest.first(), *shows_secrets, &mut pass),
+                };
+                if !has_value {
+                    self.0.observed.add(Fact::WasNotInRecord);
+                }
+                is_accepted
             }),
-            Getter::Headers => {
-                row.any_record(&mut |row| any_header(row, rest.first(), *shows_secrets, &mut pass))
-            }
             Getter::Text => text::any_in_row(row, &self.0.observed, &mut |text| pass(Datum::Bytes(text))),
             Getter::Several(_, get) => {
                 let mut has_value = false;

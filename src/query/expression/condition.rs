@@ -1,5 +1,6 @@
 //! Conditions: comparisons whose names have been resolved, and their combinations.
 
+use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Arc, PoisonError, RwLock};
 
@@ -27,6 +28,8 @@ pub(super) enum Condition {
 /// A comparison of a column with values, of which one must match.
 pub(super) struct Check {
     pub column: Column,
+    /// Where the expression names it.
+    pub place: Range<usize>,
     /// Whether all values of the column must match, instead of any.
     pub all: bool,
     pub comparison: Comparison,
@@ -120,9 +123,15 @@ impl Condition {
 }
 
 impl Check {
-    pub fn new(column: Column, all: bool, comparison: Comparison, matchers: Vec<Matcher>) -> Check {
+    pub fn new(
+        column: Column,
+        place: Range<usize>,
+        all: bool,
+        comparison: Comparison,
+        matchers: Vec<Matcher>,
+    ) -> Check {
         let was_found = matchers.iter().map(|_| AtomicBool::new(false)).collect();
-        Check { column, all, comparison, matchers, other_matchers: RwLock::default(), was_found }
+        Check { column, place, all, comparison, matchers, other_matchers: RwLock::default(), was_found }
     }
 
     fn cost(&self) -> u8 {
@@ -147,6 +156,11 @@ impl Check {
     /// Whether it compares topics with a name or a pattern, and not only with ids.
     pub fn compares_topic_names(&self) -> bool {
         self.column.names_topics() && self.matchers.iter().any(Matcher::is_for_topic_name)
+    }
+
+    /// Whether it does so, or compares them with what looks like an id, which can be a name too.
+    pub fn may_compare_topic_names(&self) -> bool {
+        self.compares_topic_names() || self.topic_ids().next().is_some()
     }
 
     /// The ids with which it compares the names of topics.
@@ -200,8 +214,7 @@ impl Check {
 
     /// Whether one value of the column matches.
     pub fn accepts(&self, Value { datum, value_type }: Value<'_>, row: &Row<'_>) -> bool {
-        let any =
-            |matchers: &[Matcher]| matchers.iter().any(|matcher| matcher.accepts(datum, row.context.names));
+        let any = |matchers: &[Matcher]| matchers.iter().any(|matcher| matcher.accepts(datum, row));
         if value_type == self.column.value_type() {
             return any(&self.matchers);
         }
@@ -226,7 +239,7 @@ impl Check {
             for (matcher, was_found) in self.matchers.iter().zip(&self.was_found) {
                 // Which value of the comparison it is cannot be told for a value of another type.
                 let is_found = match value.value_type == self.column.value_type() {
-                    true => matcher.accepts(value.datum, row.context.names),
+                    true => matcher.accepts(value.datum, row),
                     false => self.accepts(value, row),
                 };
                 was_found.fetch_or(is_found, Relaxed);

@@ -14,16 +14,23 @@ pub struct QueryError {
     pub place: Range<usize>,
     /// An unknown name, and the names that are known in its place.
     pub unknown: Option<(String, Vec<String>)>,
+    /// Whether that name stands alone for a field, and is not a value or a part of a path.
+    pub is_lone_field: bool,
 }
 
 impl QueryError {
     pub(super) fn new(message: impl Into<String>, place: Range<usize>) -> QueryError {
-        QueryError { message: message.into(), place, unknown: None }
+        QueryError { message: message.into(), place, unknown: None, is_lone_field: false }
     }
 
     /// An unknown name, with the names that are known in its place.
     pub(super) fn unknown(message: String, part: &Part, known: Vec<String>) -> QueryError {
-        QueryError { message, place: part.place.clone(), unknown: Some((part.name.clone(), known)) }
+        QueryError {
+            message,
+            place: part.place.clone(),
+            unknown: Some((part.name.clone(), known)),
+            is_lone_field: false,
+        }
     }
 
     /// The first success among several attempts, or else the error that is furthest along in the expression. Of unknown

@@ -8,8 +8,8 @@ use jiff::civil::DateTime;
 use jiff::tz::Offset;
 use regex::bytes::Regex;
 
+use super::row::Row;
 use super::syntax::Operator;
-use crate::capture::TopicNames;
 use crate::inspect::topic_names::parse_topic_id;
 use crate::inspect::values::{Datum, Number};
 
@@ -18,6 +18,10 @@ use crate::inspect::values::{Datum, Number};
 pub(super) enum Matcher {
     /// Whether the value is null.
     Null(bool),
+    /// The value is not false, 0 or null.
+    Anything {
+        accepts_hidden: bool,
+    },
     Number(Operator, Number),
     /// The value has the notation of a time.
     Time(Operator, DateTime),
@@ -68,25 +72,37 @@ impl Network {
 }
 
 impl Matcher {
-    pub fn accepts(&self, datum: Datum<'_>, names: &TopicNames) -> bool {
+    pub fn accepts(&self, datum: Datum<'_>, row: &Row<'_>) -> bool {
         match (self, datum) {
-            (Matcher::All(matchers), _) => matchers.iter().all(|matcher| matcher.accepts(datum, names)),
+            (Matcher::All(matchers), _) => matchers.iter().all(|matcher| matcher.accepts(datum, row)),
+            (Matcher::Anything { accepts_hidden }, _) => match datum {
+                Datum::Absent
+                | Datum::Null
+                | Datum::Undecoded { .. }
+                | Datum::Bool(false)
+                | Datum::Integer(0)
+                | Datum::Float(0.0) => false,
+                Datum::Hidden { .. } => *accepts_hidden,
+                // The first value of an enum is a name, whatever its number.
+                Datum::Logical(_, text) => text.parse() != Ok(0.0),
+                _ => true,
+            },
             (Matcher::Null(wanted), Datum::Absent) => *wanted,
             (_, Datum::Absent | Datum::Undecoded { .. } | Datum::Hidden { before: [], .. }) => false,
-            (_, Datum::Hidden { before, .. }) => self.accepts(Datum::Bytes(before), names),
-            (_, Datum::Bool(value)) => self.accepts(Datum::Integer(value.into()), names),
-            (_, Datum::Structure(_)) => self.accepts(Datum::Bytes(&[]), names),
+            (_, Datum::Hidden { before, .. }) => self.accepts(Datum::Bytes(before), row),
+            (_, Datum::Bool(value)) => self.accepts(Datum::Integer(value.into()), row),
+            (_, Datum::Structure(_)) => self.accepts(Datum::Bytes(&[]), row),
             (Matcher::Network(wanted, network), _) => {
                 matches!(datum, Datum::Endpoint(end) if network.has(&end) == *wanted)
             }
             (Matcher::Null(wanted), datum) => (datum == Datum::Null) == *wanted,
             (Matcher::Number(..), Datum::Logical(Number::Integer(value), _)) => {
-                self.accepts(Datum::Integer(value), names)
+                self.accepts(Datum::Integer(value), row)
             }
             (Matcher::Number(..), Datum::Logical(Number::Float(value), _)) => {
-                self.accepts(Datum::Float(value), names)
+                self.accepts(Datum::Float(value), row)
             }
-            (_, Datum::Logical(_, text)) => self.accepts(Datum::Bytes(text.as_bytes()), names),
+            (_, Datum::Logical(_, text)) => self.accepts(Datum::Bytes(text.as_bytes()), row),
             (Matcher::Time(operator, wanted), datum) => {
                 let text = if let Datum::Bytes(text) = datum { std::str::from_utf8(text).ok() } else { None };
                 let time = text.and_then(in_utc);
@@ -104,11 +120,9 @@ impl Matcher {
                 _ => *operator == Operator::NotEqual,
             },
             (Matcher::Bytes(equal, wanted), Datum::Bytes(bytes)) => (bytes == wanted) == *equal,
-            (Matcher::Topic(equal, wanted), Datum::Bytes(topic)) => {
-                (topic == wanted.as_bytes() || topic == names.resolve(wanted).as_bytes()) == *equal
-            }
+            (Matcher::Topic(equal, wanted), Datum::Bytes(topic)) => row.is_topic(topic, wanted) == *equal,
             (Matcher::NameOfId(equal, wanted), Datum::Bytes(id)) => {
-                (names.name(id) == Some(wanted)) == *equal
+                (row.context.names.name(id) == Some(wanted)) == *equal
             }
             (Matcher::Bytes(equal, _) | Matcher::Topic(equal, _) | Matcher::NameOfId(equal, _), _) => !equal,
             (Matcher::Regex(wanted, regex), Datum::Bytes(bytes)) => regex.is_match(bytes) == *wanted,
@@ -132,6 +146,15 @@ impl Matcher {
             Matcher::All(matchers) => matchers.iter().flat_map(Matcher::topic_ids).collect(),
             Matcher::Topic(_, topic) => Vec::from_iter(parse_topic_id(topic)),
             _ => Vec::new(),
+        }
+    }
+
+    /// The integer that it asks for, if it accepts no other.
+    pub fn only_integer(&self) -> Option<i64> {
+        if let Matcher::Number(Operator::Equal, Number::Integer(number)) = self {
+            Some(*number)
+        } else {
+            None
         }
     }
 

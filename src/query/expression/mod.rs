@@ -10,6 +10,7 @@
 //! (`syntax`), and its comparisons become conditions on columns (`resolve`, `condition`). These also say which
 //! records to show (`shown`). Tables apply an expression to each row (`rows`).
 
+mod advice;
 mod breadth;
 mod column;
 mod condition;
@@ -139,6 +140,17 @@ impl Query {
         self.condition.checks().into_iter().map(|check| check.column.clone()).collect()
     }
 
+    /// The APIs that it requires of a message. Empty if it does not say.
+    pub(crate) fn apis(&self) -> Vec<i16> {
+        let is_on_api = |part: &Query| match &part.condition {
+            Condition::Check(check) if check.column.is("api") || check.column.is("api_key") => {
+                check.matchers.iter().map(|matcher| i16::try_from(matcher.only_integer()?).ok()).collect()
+            }
+            _ => None,
+        };
+        self.parts().iter().find_map(is_on_api).unwrap_or_default()
+    }
+
     /// Whether all conditions are about records or their batches.
     pub fn is_about_records(&self) -> bool {
         self.columns().iter().all(|column| column.level() >= Level::Batch)
@@ -188,7 +200,7 @@ impl Query {
 
     /// Whether a message can match, whatever the names of its topics are.
     pub(crate) fn may_match_by_topic(&self, row: &Row<'_>) -> bool {
-        self.may_match_despite(row, Check::compares_topic_names)
+        self.may_match_despite(row, Check::may_compare_topic_names)
     }
 
     /// Whether a message can match, whatever the ids of its topics are.
@@ -224,7 +236,7 @@ impl Query {
         };
         let mut checks = self.condition.checks().into_iter();
         checks.any(|check| {
-            check.compares_topic_names() && accepts(check, context.names) != accepts(check, &unnamed)
+            check.may_compare_topic_names() && accepts(check, context.names) != accepts(check, &unnamed)
         })
     }
 

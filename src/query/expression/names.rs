@@ -4,13 +4,13 @@ use std::cell::RefCell;
 use std::sync::Arc;
 
 use super::column::{Column, Definition, Source};
-use super::path::{self, FieldPath, Found, InRecords};
+use super::path::{self, FieldPath, Found, InRecords, NestedName};
 use super::syntax;
 use super::vocabulary::{self, Getter, Level, Need, Property};
 use super::{Query, QueryError, resolve};
 use crate::inspect::paths::{Part, Path};
 use crate::inspect::values::Type;
-use crate::protocol::layout::{Catalogue, Layout};
+use crate::protocol::layout::{Catalogue, Layout, other_names};
 use crate::protocol::schema::{Api, Direction};
 
 /// Looks up the names in expressions and columns. Their meaning can depend on what the question is about.
@@ -22,6 +22,10 @@ pub struct Names<'c> {
     /// Whether the inputs are log segments, which have no fields outside of batches.
     has_only_batches: bool,
     shows_secrets: bool,
+    /// The APIs that the filter selects; empty for all.
+    pub(super) apis: &'c [i16],
+    /// Whether a name without a path is also looked up below the top level.
+    finds_nested: bool,
 }
 
 /// The names that a table gives to its columns.
@@ -42,7 +46,14 @@ impl<'c> From<&'c Catalogue> for Names<'c> {
 impl<'c> Names<'c> {
     /// For questions about messages.
     pub fn new(catalogue: &'c Catalogue) -> Names<'c> {
-        Names { catalogue, tables: &[], has_only_batches: false, shows_secrets: false }
+        Names {
+            catalogue,
+            tables: &[],
+            has_only_batches: false,
+            shows_secrets: false,
+            apis: &[],
+            finds_nested: true,
+        }
     }
 
     /// The definitions.
@@ -69,6 +80,16 @@ impl<'c> Names<'c> {
     #[must_use]
     pub fn in_segments(self, has_only_batches: bool) -> Names<'c> {
         Names { has_only_batches, ..self }
+    }
+
+    /// For messages of these APIs, or of all if there are none. Tips and nested names are then limited to their fields.
+    #[must_use]
+    pub fn in_apis(self, apis: &'c [i16]) -> Names<'c> {
+        Names { apis, ..self }
+    }
+
+    pub(super) fn without_nested(self) -> Names<'c> {
+        Names { finds_nested: false, ..self }
     }
 
     /// Lets columns print secrets. Expressions never compare them.
@@ -116,7 +137,7 @@ impl<'c> Names<'c> {
 
     /// The names of the fields of all messages at any depth, with duplicates, for suggestions.
     pub fn of_all_fields(self) -> impl Iterator<Item = &'c str> {
-        layouts(self.catalogue, None, None).flat_map(|layout| &layout.fields).map(|field| &*field.name)
+        layouts(self.catalogue, None, &[], None).flat_map(|layout| &layout.fields).map(|field| &*field.name)
     }
 
     fn scope(self, notes: &'c RefCell<Vec<String>>) -> Scope<'c> {
@@ -130,8 +151,8 @@ pub(super) struct Scope<'c> {
     pub names: Names<'c>,
     pub api: Option<&'c Api>,
     pub direction: Option<Direction>,
-    half: Option<Direction>,
-    notes: &'c RefCell<Vec<String>>,
+    pub half: Option<Direction>,
+    pub notes: &'c RefCell<Vec<String>>,
 }
 
 /// The column that is looked for.
@@ -239,7 +260,7 @@ impl<'c> Scope<'c> {
             }
             return meant;
         }
-        match (self.field(parts, wanted), meant) {
+        match (Scope { names: self.names.without_nested(), ..self }.field(parts, wanted), meant) {
             (Ok(written), Ok(_)) => {
                 // Who names the API knows its fields, but error codes are at several levels.
                 if self.api.is_none() || other == "error" {
@@ -302,6 +323,15 @@ impl<'c> Scope<'c> {
             let only = only.word();
             self.note(format!("only {only}s have {name}; for that of the {only}, use {only}.{name}"));
         }
+        if property.name() == "size"
+            && self.half.is_none()
+            && let Some((own, _)) = self
+                .names
+                .columns()
+                .find(|(_, name)| matches!(*name, "partition.record_bytes" | "record.value_size"))
+        {
+            self.note(format!("size is that of the whole message; for the row's own size, use {own}"));
+        }
         let has_several_in_record = match property.getter {
             Getter::Several(level, _) => level == Level::Message || property.zero_is_none,
             _ => matches!(property.getter, Getter::Headers) && rest.is_empty(),
@@ -319,14 +349,28 @@ impl<'c> Scope<'c> {
             found.and_then(|found| (wanted.fits)(found.value_type).map(|()| found))
         };
         let in_batch = if self.names.has_only_batches { Found::in_records(parts).ok() } else { None };
-        let attempts =
-            self.layouts().map(|layout| checked(path::check(self.names.catalogue, layout, parts, is_whole)));
+        let attempt =
+            |layout: &Arc<Layout>| checked(path::check(self.names.catalogue, layout, parts, is_whole));
+        // `topics` has a look-up of its own.
+        let is_name = parts.len() == 1 && !parts[0].is(other_names::TOPICS);
+        let mut nested = (is_name && self.names.finds_nested && !self.names.has_only_batches)
+            .then(|| NestedName::new(&parts[0], is_whole));
         let mut found = match in_batch {
             Some(found) => checked(Ok(found))?,
-            None => match QueryError::first_success(attempts) {
+            None => match QueryError::first_success(self.layouts().map(attempt)) {
                 Some(Ok(found)) => found,
                 _ if InRecords::begins(parts) => checked(Found::in_records(parts))?,
-                Some(Err(error)) => return Err(self.with_advice(error, parts)),
+                Some(Err(error)) => {
+                    match nested.as_mut().and_then(|nested| self.nested_field(nested, is_whole, wanted)) {
+                        Some(found) => found?,
+                        None => {
+                            let of_selected = QueryError::first_success(self.selected_layouts().map(attempt));
+                            return Err(
+                                self.with_advice(of_selected.and_then(Result::err).unwrap_or(error), parts)
+                            );
+                        }
+                    }
+                }
                 None => return Err(QueryError::new("there is no such message", 0..0)),
             },
         };
@@ -339,7 +383,31 @@ impl<'c> Scope<'c> {
         }
         let (inner, in_records) = found.in_records.take().unzip();
         let outer = parts[..parts.len() - inner.unwrap_or(0)].to_vec();
-        Ok(self.define(Source::Field(FieldPath { parts: outer, in_records, is_whole }), &found, wanted))
+        Ok(self.define(
+            Source::Field(FieldPath { parts: outer, in_records, is_whole, nested: nested.map(Arc::new) }),
+            &found,
+            wanted,
+        ))
+    }
+
+    /// What a name leads to below the top level. `None` if no selected message has it there.
+    fn nested_field(
+        self,
+        nested: &mut NestedName,
+        is_whole: bool,
+        wanted: Wanted<'_>,
+    ) -> Option<Result<Found, QueryError>> {
+        nested.is_only_nested = true;
+        let mut attempts = Vec::new();
+        for layout in self.selected_layouts() {
+            for field in nested.in_layout(layout).iter().take_while(|field| field.depth() > 1) {
+                let found = path::check(self.names.catalogue, layout, &field.path.parts, is_whole);
+                attempts.push(found.and_then(|found| (wanted.fits)(found.value_type).map(|()| found)));
+            }
+        }
+        let has_several_in_row = attempts.iter().flatten().all(|found| found.has_several_in_row);
+        let first = QueryError::first_success(attempts.into_iter())?;
+        Some(first.map(|found| Found { has_several: true, has_several_in_row, ..found }))
     }
 
     fn define(self, source: Source, found: &Found, wanted: Wanted<'_>) -> Column {
@@ -358,61 +426,31 @@ impl<'c> Scope<'c> {
         })
     }
 
-    /// Adds to the error for an unknown field what the user can write instead.
-    fn with_advice(self, mut error: QueryError, parts: &[Part]) -> QueryError {
-        let Some((name, known)) = &mut error.unknown else { return error };
-        let path = Path { parts: parts.to_vec() };
-        let catalogue = self.names.catalogue;
-        if let Some(other) = instead(&path.text()) {
-            return QueryError::new(format!("unknown field {}; use {other}", path.text()), path.place());
-        }
-        let api = self.api.map_or_else(String::new, |api| format!("{} ", api.name));
-        if !api.is_empty() || self.direction.is_some() {
-            let messages = self.direction.map_or("message", Direction::word);
-            error.message.push_str(&format!(" in {api}{messages}s"));
-        }
-        let prefix = self.half.map_or_else(String::new, |half| format!("{}.", half.word()));
-        let mut paths = Vec::new();
-        if *name == parts[0].name {
-            self.layouts().for_each(|layout| path::paths_to(catalogue, layout, &parts[0], &mut paths));
-        }
-        // Paths that work in every API are the best.
-        paths.sort_by_key(|path| !path.starts_with("topics."));
-        paths.truncate(3);
-        let rest = String::from_iter(parts[1..].iter().map(|part| format!(".{}", part.name)));
-        let mut paths = Vec::from_iter(paths.iter().map(|path| format!("{prefix}{path}{rest}")));
-        if let Some(other) = self.direction.map(Direction::other) {
-            let mut layouts = Scope { direction: Some(other), ..self }.layouts();
-            if paths.is_empty() && layouts.any(|layout| path::check(catalogue, layout, parts, false).is_ok())
-            {
-                paths.push(format!("{}.{}", other.word(), path.text()));
-            }
-        }
-        if !paths.is_empty() {
-            return QueryError::new(
-                format!("{}; did you mean {}?", error.message, paths.join(" or ")),
-                error.place,
-            );
-        }
-        if *name == parts[0].name && parts.len() == 1 {
-            known.extend(vocabulary::names().map(str::to_owned));
-        }
-        error
-    }
-
     /// The layouts of the messages in the scope, newest versions first.
     fn layouts(self) -> impl Iterator<Item = &'c Arc<Layout>> {
-        layouts(self.names.catalogue, self.api, self.direction)
+        layouts(self.names.catalogue, self.api, &[], self.direction)
+    }
+
+    /// Those among them whose APIs the filter selects.
+    pub fn selected_layouts(self) -> impl Iterator<Item = &'c Arc<Layout>> {
+        layouts(
+            self.names.catalogue,
+            self.api,
+            if self.api.is_some() { &[] } else { self.names.apis },
+            self.direction,
+        )
     }
 }
 
 /// The layouts of the messages of an API and a direction, or of all. The newest versions are first.
-fn layouts<'c>(
+pub(super) fn layouts<'c>(
     catalogue: &'c Catalogue,
     api: Option<&'c Api>,
+    among: &'c [i16],
     direction: Option<Direction>,
 ) -> impl Iterator<Item = &'c Arc<Layout>> {
     let apis = catalogue.apis().filter(move |one| api.is_none_or(|wanted| wanted.key == one.key));
+    let apis = apis.filter(move |one| among.is_empty() || among.contains(&one.key));
     let directions = [Direction::Request, Direction::Response].into_iter();
     let directions = directions.filter(move |one| direction.is_none_or(|wanted| wanted == *one));
     apis.flat_map(move |api| {
@@ -455,15 +493,4 @@ fn no_array(part: &Part) -> QueryError {
 
 fn no_fields(part: &Part, field: &Part) -> QueryError {
     QueryError::new(format!("{} has no fields", part.name), field.place.clone())
-}
-
-/// What to use instead of a name of Wireshark that has no exact equivalent.
-fn instead(name: &str) -> Option<&'static str> {
-    Some(match name {
-        "tcp.stream" => "connection, which has the numbers of kdissect list",
-        "frame.time_relative" => "elapsed, which starts at the first message",
-        "frame.len" | "tcp.len" => "size, which is the message size",
-        "kafka" => "no expression, since all messages are Kafka's",
-        _ => return None,
-    })
 }

@@ -1,6 +1,6 @@
 //! What the columns of a question found in the input. It explains an empty or incomplete result.
 
-use std::sync::atomic::{AtomicU8, Ordering::Relaxed};
+use std::sync::atomic::{AtomicU16, Ordering::Relaxed};
 
 use super::Query;
 use super::column::Column;
@@ -25,11 +25,15 @@ pub(super) enum Fact {
     IsUsual,
     /// A message had a list of values that does not line up with that of another column.
     WasMisaligned,
+    /// A record lacked the header or the field.
+    WasNotInRecord,
+    /// A cell for one value was left empty, since it had several.
+    HadTooMany,
 }
 
 /// The facts about a column, which threads share.
 #[derive(Default)]
-pub(super) struct Observed(AtomicU8);
+pub(super) struct Observed(AtomicU16);
 
 impl Observed {
     pub fn begin(&self) {
@@ -106,11 +110,51 @@ impl Column {
                 "some records have a schema id but no usable schema, so {name} is unknown for them; {GIVE_SCHEMAS}"
             ));
         }
-        if observed.is_absent() && !observed.has(Fact::IsUsual) {
-            Some(format!("no value was found for {name}"))
-        } else {
-            None
+        if self.lacks_values() {
+            return Some(format!("no value was found for {name}"));
         }
+        if let Some(nested) = self.nested()
+            && observed.has(Fact::HadTooMany)
+        {
+            let paths = self.listed(&nested.with_several_values());
+            return Some(format!(
+                "{name} is left empty where it has several values; to print them, use {paths}"
+            ));
+        }
+        self.note_on_other_paths()
+    }
+
+    /// Whether the user has asked for it, and no row has had a value.
+    pub fn lacks_values(&self) -> bool {
+        self.observed().is_absent() && !self.observed().has(Fact::IsUsual)
+    }
+
+    /// Whether a cell cannot have this number of values. Programs rely on a single one for a top-level field, also where
+    /// its name is found in an array.
+    pub(crate) fn has_too_many(&self, count: usize) -> bool {
+        let has_too_many = count > 1 && self.nested().is_some() && !self.has_several(false);
+        if has_too_many {
+            self.observed().add(Fact::HadTooMany);
+        }
+        has_too_many
+    }
+
+    fn note_on_other_paths(&self) -> Option<String> {
+        let paths = self.nested()?.shadowed();
+        if paths.is_empty() {
+            return None;
+        }
+        Some(format!(
+            "{} is the shallowest field of that name; some messages also have {}",
+            self.name(),
+            self.listed(&paths)
+        ))
+    }
+
+    /// Paths as the user would write them in its place.
+    fn listed(&self, paths: &[String]) -> String {
+        let half = self.half().map_or_else(String::new, |half| format!("{}.", half.word()));
+        Vec::from_iter(paths.iter().map(|path| format!("{half}{path}"))).join(", ")
     }
 }
 
@@ -128,6 +172,13 @@ impl Query {
         ))
     }
 
+    /// Notes on the fields that have one of its names, but were not compared.
+    pub(crate) fn other_paths(&self) -> Vec<String> {
+        let mut notes = Vec::from_iter(self.columns().iter().filter_map(Column::note_on_other_paths));
+        notes.dedup();
+        notes
+    }
+
     /// Notes on conditions that had nothing to compare, for an empty result.
     pub fn absences(&self) -> Vec<String> {
         let with = |fact| self.names(|check| check.column.observed().has(fact));
@@ -136,7 +187,17 @@ impl Query {
         let absent = self.names(|check| check.column.observed().is_absent() && !is_answered(check));
         let lacked_offset = self
             .names(|check| check.column.is("record.offset") && check.column.observed().has(Fact::WasAbsent));
+        let not_null = self.condition.checks().into_iter().find(|check| {
+            check.has_null()
+                && check.comparison.operator == Operator::Equal
+                && check.column.observed().has(Fact::WasNotInRecord)
+        });
         let notes = [
+not_null.map(|check| {
+let name = &self.text[check.place.clone()];
+format!("{name} is absent from some records, which is not the same as null; !{name} selects them, and also the \
+                     values null, 0 and false")
+}),
             absent.map(|names| format!("no value was found for {names}, so any comparison with it is false")),
             with(Fact::WasOpaque).map(|names| {
                 format!(

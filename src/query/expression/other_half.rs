@@ -20,7 +20,7 @@ impl Row<'_> {
     pub(crate) fn keep(&self, column: &Column, is_for_rows: bool) -> KeptColumn {
         let mut kept = KeptColumn { key: column.key(), all: Values::default(), by_place: None };
         column.collect(self, &mut kept.all);
-        if is_for_rows && column.differs_by_partition() {
+        if is_for_rows && (column.differs_by_partition() || column.can_be_nested_in(self)) {
             kept.by_place = Some(PlacedValues::collect(|add| column.read_with_places(self, add)));
         }
         kept

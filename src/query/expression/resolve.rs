@@ -125,6 +125,9 @@ impl Resolver<'_> {
         let fits = |value_type| matchers_for(value_type).map(drop);
         let wanted = Wanted { name: &name, purpose: purpose(comparison.as_ref()), fits: &fits };
         let column = self.scope.column(&path.parts, wanted)?;
+        if comparison.is_none() && column.value_type() == Type::Bytes && !column.is_in_batches() {
+            return Err(lacks_operator(&path));
+        }
         if all && column.is_text() {
             return Err(QueryError::new("all(…) does not apply to text", path.place()));
         }
@@ -148,14 +151,14 @@ impl Resolver<'_> {
         let has_differing_values = column.property().is_some_and(|property| property.has_differing_values);
         let all = all || has_differing_values && comparison.operator == Operator::NotEqual;
         let matchers = matchers_for(column.value_type())?;
-        Ok(Check::new(column, all, comparison, matchers))
+        Ok(Check::new(column, path.place(), all, comparison, matchers))
     }
 
     /// Rejects a string without quotes that is also a name. In tshark, it would compare two fields.
     fn check_unquoted(self, value_type: Type, comparison: &Comparison) -> Result<(), QueryError> {
         for value in &comparison.values {
             if let Some(word) = value_type.unquoted_text(comparison.operator, value)
-                && self.scope.names.column(word, &mut Vec::new()).is_ok()
+                && self.scope.names.without_nested().column(word, &mut Vec::new()).is_ok()
             {
                 let message = format!(
                     "{word} is a name, and two names cannot be compared; put a string in quotes: \"{word}\""
@@ -241,22 +244,21 @@ fn purpose(comparison: Option<&Comparison>) -> Purpose {
     }
 }
 
-/// The comparison that a name alone stands for: a flag is set, or there is an error.
+/// The comparison that a name alone stands for: a flag is set, there is an error, or a record has a value there.
 fn alone(path: &Path, value_type: Type) -> Result<Comparison, QueryError> {
     let end = path.place().end;
     let is_error =
         path.parts.last().is_some_and(|last| last.bare.ends_with("error") || last.is("error_code"));
     let (operator, literal) = match value_type {
         Type::Symbol(_) if is_error => (Operator::NotEqual, Literal::Number("0".to_owned())),
-        _ if value_type.is_flag() || value_type == Type::Any => {
-            (Operator::Equal, Literal::Word("true".to_owned()))
-        }
-        _ => {
-            return Err(QueryError::new(
-                format!("expected an operator such as == after {}", path.text()),
-                end..end,
-            ));
-        }
+        Type::Any | Type::Bytes => (Operator::Equal, Literal::Anything),
+        _ if value_type.is_flag() => (Operator::Equal, Literal::Word("true".to_owned())),
+        _ => return Err(lacks_operator(path)),
     };
     Ok(Comparison { operator, place: end..end, values: vec![Value { literal, place: end..end }] })
+}
+
+fn lacks_operator(path: &Path) -> QueryError {
+    let end = path.place().end;
+    QueryError::new(format!("expected an operator such as == after {}", path.text()), end..end)
 }

@@ -48,7 +48,8 @@ impl Query {
     /// Whether the conditions on single messages allow a message, given that the other half of its exchange has a matching
     /// row.
     pub(crate) fn allows_other_half(&self, message: &Row<'_>) -> bool {
-        let is_decided_there = |check: &Check, _| check.has_values_of_rows() || check.column.is_of_a_half();
+        let is_decided_there =
+            |check: &Check, _| check.has_values_of_rows(message) || check.column.is_of_a_half();
         self.condition.can_be(true, &message.on_trial(), &is_decided_there)
     }
 
@@ -136,11 +137,13 @@ impl Check {
             self.has_null()
                 || self.excludes_errors() && self.accepts(no_error, message)
                 || self.column.is_property_named("own_group")
+                || self.column.can_be_deeper_in_rows(message)
         };
-        self.has_values_of_rows() && (!result || can_become_true()) || self.column.is_only_in_rows()
+        self.has_values_of_rows(message) && (!result || can_become_true()) || self.column.is_only_in_rows()
     }
 
-    fn has_values_of_rows(&self) -> bool {
-        self.depends_on_row() || !self.all && self.column.names_groups()
+    fn has_values_of_rows(&self, message: &Row<'_>) -> bool {
+        self.depends_on_row()
+            || !self.all && (self.column.names_groups() || self.column.can_be_nested_in(message))
     }
 }

@@ -107,6 +107,8 @@ pub(super) enum Literal {
     Word(String),
     /// A string after `~`. It is compiled only once.
     Regex(Regex),
+    /// Any value other than false, 0 and null. A path into a record stands for this comparison.
+    Anything,
 }
 
 /// The place at which parsing failed, as the length of the remaining text, and what was expected there.

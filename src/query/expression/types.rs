@@ -174,6 +174,8 @@ impl Type {
             return self.matcher(catalogue, name, operator, &quoted);
         }
         match (self, &value.literal) {
+            // A hidden value exists, but its fields are unknown.
+            (_, Literal::Anything) => Ok(Matcher::Anything { accepts_hidden: self == Type::Bytes }),
             (Type::Integer(unit, _), Literal::Number(text)) => {
                 unit.number(text).map(|number| Matcher::Number(operator, number)).ok_or_else(mismatch)
             }

@@ -36,14 +36,16 @@ pub(super) struct FrameMessages {
 
 impl FrameMessages {
     /// Starts before the first frame.
-    pub fn new(budget: &Budget) -> FrameMessages {
+    pub fn new(catalogue: &Catalogue, budget: &Budget) -> FrameMessages {
+        let mut names = TopicNames::within(budget);
+        names.use_given(catalogue);
         FrameMessages {
             number: 0,
             requests: BTreeMap::new(),
             max_requests: budget.limit(Share::Tables) / 4 / REQUEST,
             dropped_until: 0,
             budget: budget.clone(),
-            names: TopicNames::within(budget),
+            names,
             summary: Summary::default(),
             identity: Identity::Unidentified,
             client_id: None,

@@ -81,7 +81,7 @@ impl<'d> FrameReader<'d> {
             frames: Frames::of(stated.clone()).within(budget),
             stated,
             budget: budget.clone(),
-            messages: FrameMessages::new(budget),
+            messages: FrameMessages::new(catalogue, budget),
             selection: None,
             tree: Tree::new(),
         }

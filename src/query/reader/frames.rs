@@ -26,7 +26,7 @@ impl<'d> Reader<'d> {
             let previews = inputs.iter().map(FrameInput::preview).collect();
             self.name_search(NameSource::Frames(Box::new(reader.for_preview()), previews), needed)
         });
-        *reader.topic_names() = self.settings.topic_names();
+        *reader.topic_names() = self.settings.topic_names(self.catalogue);
         let Reader { catalogue, settings, filter, columns, first, .. } = self;
         let mut selection = Selection::new(filter, &columns, first, Basis::new(catalogue, &settings.budget));
         selection.prepare_for(sink);

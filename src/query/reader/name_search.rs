@@ -119,8 +119,10 @@ impl NameSearch<'_> {
         let row = self.filter.row(message, context);
         let of_request = row.request.map_or(&[][..], |request| &request.unnamed_ids);
         let of_filter = if message.summary.topics.is_empty() { &[][..] } else { &self.ids_in_filter };
-        let ids = message.summary.unnamed_ids.iter().chain(of_request).chain(of_filter);
-        let unknown = Vec::from_iter(ids.filter(|id| context.names.name(*id).is_none()).copied());
+        // The input can override a name that the user has given.
+        let own = if context.names.has_given() { &message.summary.ids } else { &message.summary.unnamed_ids };
+        let ids = own.iter().chain(of_request).chain(of_filter);
+        let unknown = Vec::from_iter(ids.filter(|id| context.names.stated_name(*id).is_none()).copied());
         if unknown.is_empty() || !self.may_be_selected(&row) {
             return true;
         }
@@ -142,7 +144,7 @@ impl NameSearch<'_> {
             }
         };
         loop {
-            unknown.retain(|id| reading.names().name(id).is_none());
+            unknown.retain(|id| reading.names().stated_name(id).is_none());
             while reading.steps_ahead.front().is_some_and(|last| *last <= packet) {
                 reading.steps_ahead.pop_front();
             }

@@ -3,6 +3,7 @@
 //! Until a message matches, the conditions are applied one after the other. The last condition that any message
 //! reaches is the one to explain.
 
+use super::topic_ids::MissedTopics;
 use super::unmatched_values::UnmatchedValues;
 use crate::capture::{Message, duration};
 use crate::protocol::codec::dates::nanoseconds;
@@ -54,6 +55,8 @@ pub struct Sieve {
     /// The stages that all matching messages have passed only for lack of a field, if these have one direction.
     vacuous: Vec<usize>,
     unmatched: UnmatchedValues,
+    /// `None` if the filter is not about topics.
+    pub(super) missed_topics: Option<MissedTopics>,
 }
 
 /// One condition.
@@ -102,6 +105,7 @@ impl Sieve {
         let vacuous = Vec::from_iter(0..stages.len());
         Sieve {
             unmatched: UnmatchedValues::of(&filter),
+            missed_topics: MissedTopics::of(&filter),
             filter,
             stages,
             reached: 0,
@@ -123,6 +127,9 @@ impl Sieve {
     /// Whether a message matches.
     pub fn wants(&mut self, row: &Row<'_>) -> bool {
         let Some(message) = row.message else { return false };
+        if let Some(missed_topics) = &mut self.missed_topics {
+            missed_topics.see(message, row);
+        }
         let has_matched = self.reached == self.stages.len();
         let is_wanted = (has_matched || self.sift(message, row)) && self.filter.wants(row);
         if is_wanted {
@@ -135,6 +142,7 @@ impl Sieve {
     pub fn notes(&self) -> Vec<String> {
         let mut notes = self.reasons();
         notes.extend(self.filter.query.as_ref().and_then(Query::unsearched));
+        notes.extend(self.filter.query.iter().flat_map(Query::other_paths));
         if self.direction.is_some() {
             let queries = self.vacuous.iter().filter_map(|stage| self.stages[*stage].filter.query.as_ref());
             notes.extend(queries.map(|query| {
@@ -145,6 +153,11 @@ impl Sieve {
             }));
         }
         notes
+    }
+
+    /// Notes on messages that were missed or included because they have only the id or only the name of a topic.
+    pub fn topic_notes(&self) -> Vec<String> {
+        self.missed_topics.iter().flat_map(MissedTopics::notes).collect()
     }
 
     /// A note if some messages have matched, but a number is beyond the `last` one.

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use super::name_search::NEAR_STEPS;
 use crate::capture::{Message, TopicNames};
-use crate::inspect::topic_names::{TopicId, parse_topic_id, topic_id_text};
+use crate::inspect::topic_names::{GIVE_NAMES, TopicId, parse_topic_id, topic_id_text};
 use crate::query::Filter;
 use crate::query::expression::{Context, Query, Row};
 use crate::support::escape;
@@ -26,6 +26,10 @@ pub(super) struct MissedTopics {
     others: Filter,
     /// Whether the filter has the name of a topic.
     has_names: bool,
+    /// What looks like an id in the filter, but has not been seen as one. It can be a name.
+    unconfirmed: Vec<TopicId>,
+    /// The names of the ids in the filter.
+    namesakes: Vec<Namesake>,
     /// The ids without a name in the messages that could match if they had one.
     unnamed: BTreeSet<TopicId>,
     /// The ids in the filter that have no name yet.
@@ -36,6 +40,15 @@ pub(super) struct MissedTopics {
     late: Vec<String>,
     /// Whether the inputs are searched for names, so that none can come too late.
     pub is_searched: bool,
+}
+
+/// The name of an id in the filter, which other topics can have too.
+struct Namesake {
+    id: TopicId,
+    name: String,
+    has_other_id: bool,
+    /// Whether a message that could match has the name without any id.
+    was_without_id: bool,
 }
 
 impl MissedTopics {
@@ -51,6 +64,8 @@ impl MissedTopics {
             wanted: filter.topics.clone(),
             others: Filter { topics: Vec::new(), ..filter.clone() },
             has_names,
+            unconfirmed: wanted_ids.clone(),
+            namesakes: Vec::new(),
             unnamed: BTreeSet::new(),
             wanted_ids,
             earlier_names: BTreeSet::new(),
@@ -69,6 +84,17 @@ impl MissedTopics {
         let may_match = |despite: fn(&Query, &Row<'_>) -> bool| {
             self.others.options_want(row) && query.is_none_or(|query| despite(query, &row.on_trial()))
         };
+        let names = row.context.names;
+        self.unconfirmed.retain(|id| !message.summary.ids.contains(id) && names.name(id).is_none());
+        for namesake in
+            self.namesakes.iter_mut().filter(|namesake| message.summary.topics.contains(&namesake.name))
+        {
+            let mut ids =
+                message.summary.ids.iter().filter(|id| names.name(*id) == Some(&namesake.name)).peekable();
+            namesake.was_without_id =
+                namesake.was_without_id || ids.peek().is_none() && may_match(Query::may_match_by_topic_id);
+            namesake.has_other_id |= ids.any(|id| *id != namesake.id);
+        }
         for topic in message.summary.topics.iter().filter(|topic| !self.wanted.contains(topic)) {
             if !self.wanted_ids.is_empty()
                 && self.earlier_names.len() < MAX_UNNAMED
@@ -77,7 +103,7 @@ impl MissedTopics {
             {
                 self.earlier_names.insert(topic.clone());
             }
-            if self.has_names
+            if self.may_have_names()
                 && let Some(id) = parse_topic_id(topic)
                 && !self.unnamed.contains(&id)
                 && message.summary.unnamed_ids.contains(&id)
@@ -105,14 +131,24 @@ impl MissedTopics {
             let is_all = self.unnamed.len() < MAX_UNNAMED;
             ids.push(format!("and {}{more} more", if is_all { "" } else { "at least " }));
         }
-        if !ids.is_empty() {
+        for Namesake { name, .. } in
+            self.namesakes.iter().filter(|one| one.has_other_id && one.was_without_id)
+        {
+            notes.push(format!("topic {} has several ids, since it was recreated or is in several clusters; messages that have only its \
+                 name match each of them, so narrow those with --from, --to or --host", escape::quoted(name)));
+        }
+        if !ids.is_empty() && self.may_have_names() {
             notes.push(format!(
                 "the input has no name for some topic ids, so messages with them could match but are compared by the \
-                 id, which works as a name: {}",
+                 id, which works as a name: {}; {GIVE_NAMES}",
                 ids.join(", ")
             ));
         }
         notes
+    }
+
+    fn may_have_names(&self) -> bool {
+        self.has_names || !self.unconfirmed.is_empty()
     }
 
     fn resolve_unnamed(&mut self, context: Context<'_>) {
@@ -137,7 +173,7 @@ impl MissedTopics {
     fn resolve_wanted(&mut self, names: &TopicNames) {
         self.wanted_ids.retain(|id| {
             let Some(name) = names.name(id) else { return true };
-            if self.earlier_names.contains(name) || self.earlier_names.len() == MAX_UNNAMED {
+            self.namesakes.push(Namesake { id: *id, name: name.to_owned(), has_other_id: false, was_without_id: false });if self.earlier_names.contains(name) || self.earlier_names.len() == MAX_UNNAMED {
                 self.late.push(format!(
                     "earlier messages have only the name of topic {}, and were read before it was known as {}; filter \
                      by the name, or read the capture from a file, which is searched for names first",

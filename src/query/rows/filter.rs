@@ -28,7 +28,7 @@ impl<'f> RowFilter<'f> {
         let place = row.place.map(|at| &at.place);
         // An error without a topic applies to all topics of the message.
         let has_topic = || match place.and_then(|place| place.topic.as_deref()) {
-            Some(own) => row.context.names.is_among(own, self.topics),
+            Some(own) => row.is_among(own, self.topics),
             None => !row.place.is_some_and(|at| at.lacks_partitions()),
         };
         let group = place.and_then(|place| place.group.as_deref());

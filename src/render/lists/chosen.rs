@@ -156,6 +156,10 @@ impl Chosen {
             }
             false
         });
+        if column.has_too_many(count) {
+            cell.clear();
+            has_text = false;
+        }
         match (cell.is_empty(), has_text) {
             (true, false) if is_text => out.push(b'-'),
             (true, false) => {}
@@ -191,6 +195,9 @@ impl Chosen {
             let column = &self.columns[place];
             json.key(column.name())?;
             column.collect(row, &mut self.values);
+            if column.has_too_many(self.values.present().count()) {
+                self.values.clear();
+            }
             let count = self.values.present().count();
             let is_array = count > 1
                 || match self.rows {

@@ -29,6 +29,7 @@ mod structures;
 pub mod system;
 mod text;
 mod tls;
+mod topic_lists;
 
 use std::sync::LazyLock;
 
@@ -74,6 +75,7 @@ pub const ENTRIES: &[(&str, FuzzedFunction)] = &[
     ("structures", structures::check),
     ("text", text::check),
     ("tls", tls::check),
+    ("topic_lists", topic_lists::check),
 ];
 
 static CATALOGUE: LazyLock<Catalogue> = LazyLock::new(Catalogue::embedded);

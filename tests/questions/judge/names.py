@@ -60,10 +60,14 @@ NAMES = [
     Name("request.partition.position", Level.PARTITION, "offset", range(5), half="m.request"),
     Name("topics.partitions.fetchOffset", Level.PARTITION, "fetch_offset", range(5)),
     Name("batch.compression", Level.RECORD, "compression", ["none", "gzip"]),
-    Name("record.key", Level.RECORD, "key", KEYS),
+    Name("record.key", Level.RECORD, "key", KEYS, alone="1"),
     Name("record.offset", Level.RECORD, "offset", range(5)),
-    Name("record.value.amount", Level.RECORD, "amount", [0, 1, 200]),
-    Name("record.headers.trace", Level.RECORD, "trace", ["traced"]),
+    Name("record.value.amount", Level.RECORD, "amount", [0, 1, 200], alone="v != 0"),
+    Name("record.headers.trace", Level.RECORD, "trace", ["traced"], alone="1"),
+    Name("FetchOffset", Level.PARTITION, "fetch_offset", range(5)),
+    Name("request.fetchOffset", Level.PARTITION, "fetch_offset", range(5), half="m.request"),
+    # It is at the top level of OffsetCommit, and in an array of LeaveGroup.
+    Name("member_id", Level.MESSAGE, "member_id", MEMBERS),
 ]
 BY_TEXT = {name.text: name for name in NAMES}
 

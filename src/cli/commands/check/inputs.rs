@@ -162,9 +162,11 @@ fn frame_reader<'c>(
 /// The options for definitions and for the schemas of records.
 fn schema_options(args: &CaptureArgs) -> Vec<String> {
     let mut words = Vec::new();
-    for (name, paths) in
-        [("--schemas", &args.schemas.schemas), ("--schema-registry", &args.values.schema_registry)]
-    {
+    for (name, paths) in [
+        ("--schemas", &args.schemas.schemas),
+        ("--schema-registry", &args.values.schema_registry),
+        ("--topic-names", &args.values.topic_names),
+    ] {
         words.extend(paths.iter().filter_map(|path| word(path)).flat_map(|path| [name.to_owned(), path]));
     }
     for (name, values) in

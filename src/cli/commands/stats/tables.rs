@@ -68,6 +68,19 @@ pub(super) fn table_names() -> Vec<PossibleValue> {
     TableArg::value_variants().iter().filter_map(ValueEnum::to_possible_value).collect()
 }
 
+/// The names of the tables that have a column with this heading.
+pub fn tables_with_heading(heading: &str) -> Vec<String> {
+    let catalogue = Catalogue::embedded();
+    let has_it = |table: &&TableArg| {
+        TableChoice::new(&[table.kind()], MAX_ROWS)
+            .headings(&catalogue)
+            .iter()
+            .any(|own| bare(own) == bare(heading))
+    };
+    let tables = TableArg::value_variants().iter().filter(has_it).filter_map(ValueEnum::to_possible_value);
+    tables.map(|table| table.get_name().to_owned()).collect()
+}
+
 /// Whether `--by` takes this name.
 pub fn has_table(name: &str, catalogue: &Catalogue) -> bool {
     TableArg::named(name).is_some() || are_names(name, Names::new(catalogue))
@@ -99,8 +112,10 @@ fn key(name: &str, names: Names<'_>) -> Result<Column, Error> {
                 "this table is no name, so it does not work with +, --partitions, --records or log segments"
                     .to_owned()
             }
-            Some(table) => format!("no such table or field; did you mean {table}?"),
-            None => return invalid_name("--by", name, &error),
+            Some(table) if tables_with_heading(name).is_empty() => {
+                format!("no such table or field; did you mean {table}?")
+            }
+            _ => return invalid_name("--by", name, &error),
         };
         Error(format!("--by {}: {reason}", escape::line(name)))
     })?;

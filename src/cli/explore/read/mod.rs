@@ -57,6 +57,7 @@ pub fn read(inputs: &Inputs, catalogue: &'static Catalogue, shared: &Shared) -> 
     let mut decoder = Decoder::new(catalogue);
     decoder.limits =
         Limits { records: false, nodes: NODES, decompressed: budget::decompressed(), ..Limits::default() };
+    shared.lock().names.use_given(catalogue);
     let mut reader = Reader {
         shared,
         decoder,

@@ -5,6 +5,7 @@ use super::internal::InternalTopics;
 use crate::cli::account::RunAccount;
 use crate::cli::arguments::columns::Layout;
 use crate::cli::arguments::filter::CaptureArgs;
+use crate::cli::arguments::name_tips;
 use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::output::html_report::ReportArgs;
@@ -131,7 +132,7 @@ impl RecordListArgs {
         let result = result.and_then(|counts| list.finish().map(|()| counts)).map(|counts| {
             self.note_transactions(counts, layout);
             self.note_refusals(counts, layout);
-            layout.explain();
+            name_tips::explain(&layout.columns(), catalogue, filter);
         });
         match file {
             Some(path) => result.map_err(|error| failed(path, error))?,

@@ -111,7 +111,7 @@ impl<'l> Lookup<'l> {
         if self.is_whole && rest.is_empty() && part.index.is_none() {
             return Ok(Found::single(Type::of(field, step.op)));
         }
-        let value = self.value(step);
+        let value = self.layout.value_step(step);
         let found = match (value.op, rest, field.format) {
             (_, [], _) if is_other_name && field.entity == Some(Entity::TopicId) => {
                 Found::single(Type::Topic)
@@ -237,13 +237,8 @@ impl<'l> Lookup<'l> {
         &self.layout.fields[usize::from(step.field)]
     }
 
-    /// The step for the elements of an array, or else the step itself.
-    fn value(self, step: &Step) -> Step {
-        if step.op == Op::Array { self.layout.arrays[usize::from(step.target)].element } else { *step }
-    }
-
     fn structure(self, step: &Step) -> Option<&'l Body> {
-        let value = self.value(step);
+        let value = self.layout.value_step(step);
         (value.op == Op::Struct).then(|| &self.layout.bodies[usize::from(value.target)])
     }
 }

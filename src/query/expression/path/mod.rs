@@ -5,9 +5,13 @@
 
 mod check;
 mod in_records;
+mod nested;
 
 pub(super) use check::{Found, check, paths_to};
 pub(super) use in_records::InRecords;
+pub(super) use nested::NestedName;
+
+use std::sync::Arc;
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -29,6 +33,8 @@ pub(super) struct FieldPath {
     pub in_records: Option<InRecords>,
     /// Whether an array at its end stands for itself instead of its elements.
     pub is_whole: bool,
+    /// For a single name, the look-up below the top level.
+    pub nested: Option<Arc<NestedName>>,
 }
 
 impl FieldPath {
@@ -41,13 +47,22 @@ impl FieldPath {
         match &self.in_records {
             Some(in_records) => in_records.level(),
             None if self.parts.len() > 1 => Level::Partition,
+            None if self.nested.as_ref().is_some_and(|nested| nested.is_only_nested) => Level::Partition,
             None => Level::Message,
         }
+    }
+
+    /// The fields that it stands for, if it is a name that a row's message has only below its top level.
+    pub fn nested_in(&self, row: &Row<'_>) -> Option<nested::Namesakes> {
+        self.nested.as_ref()?.in_message(row)
     }
 
     /// Whether it leads through a container of a row, so that the row can have fewer values than its message.
     pub fn leads_towards(&self, row: &Row<'_>) -> bool {
         let (Some(place), Some(first)) = (row.place, self.parts.first()) else { return row.place.is_some() };
+        if let Some(all) = self.nested_in(row) {
+            return all.iter().any(nested::Namesake::is_in_array);
+        }
         let is_first = |level: &walk::Level| {
             let field = place.tree.field_of(&place.tree.nodes[level.container]);
             first.is(&field.name) || first.is_alias_of(field)
@@ -61,6 +76,9 @@ impl FieldPath {
     pub fn read(&self, row: &Row<'_>, shows_secrets: bool, accept: Accept<'_>) -> bool {
         if let Some(in_records) = &self.in_records {
             return in_records.read(row, &|row| self.leads_to_batches(row), shows_secrets, accept);
+        }
+        if let Some(all) = self.nested_in(row) {
+            return nested::read(&all, row, shows_secrets, accept);
         }
         match row.place {
             Some(place) if self.leads_towards(row) => {
@@ -92,6 +110,10 @@ impl FieldPath {
         shows_secrets: bool,
         add: &mut dyn FnMut(&Place<'_>, Value<'_>),
     ) {
+        if let Some(all) = self.nested_in(message) {
+            return nested::shallowest(&all, message)
+                .for_each(|field| field.path.read_with_places(message, shows_secrets, add));
+        }
         message.any_section(false, &mut |tree, data| {
             let mut places = Places::new(tree, data, message.context.names);
             self.any_in_section(tree, |reached| {

@@ -12,6 +12,7 @@ pub(crate) use shared::SharedValues;
 
 use crate::capture::{Identity, Message, Summary, TopicNames};
 use crate::inspect::matching::Part;
+use crate::inspect::topic_names::parse_topic_id;
 use crate::inspect::walk::{Found, Places, Walk};
 use crate::protocol::decode::{Decoder, Interpretation};
 use crate::protocol::layout::{Catalogue, Marks};
@@ -298,9 +299,36 @@ impl<'r> Row<'r> {
     /// Calls `accept` for the topics of the message and of its request, until it returns `true`.
     pub(crate) fn any_topic(&self, accept: &mut dyn FnMut(&str) -> bool) -> bool {
         let names = self.context.names;
-        self.any_name(|summary| &summary.topics, &|topic| names.resolve(topic).to_owned(), &mut |topic| {
-            accept(names.resolve(topic))
-        })
+        // The summary of a request can be older than the name that overrides a given one.
+        let renamed =
+            if names.has_overridden() { self.request.map(|request| request.renamed(names)) } else { None };
+        self.with_request(renamed.as_ref().or(self.request)).any_name(
+            |summary| &summary.topics,
+            &|topic| names.resolve(topic).to_owned(),
+            &mut |topic| accept(names.resolve(topic)),
+        )
+    }
+
+    /// Whether one of its topics is the wanted one, which is a name or an id. An id also stands for its name, unless the row
+    /// has another id for that name.
+    pub(crate) fn is_topic(&self, topic: &[u8], wanted: &str) -> bool {
+        if topic == wanted.as_bytes() {
+            return true;
+        }
+        let names = self.context.names;
+        let Some(id) = parse_topic_id(wanted) else { return false };
+        let Some(name) = names.name(&id).filter(|name| name.as_bytes() == topic) else { return false };
+        if let Some(own) = self.place.and_then(|at| at.place.topic_id) {
+            return own == id;
+        }
+        let summaries = [self.message.map(|message| message.summary), self.request];
+        let ids = || summaries.iter().flatten().flat_map(|summary| &summary.ids);
+        ids().any(|own| *own == id) || !ids().any(|own| names.name(own) == Some(name))
+    }
+
+    /// Whether one of its topics [is](Row::is_topic) among the wanted ones.
+    pub(crate) fn is_among(&self, topic: &str, wanted: &[String]) -> bool {
+        wanted.iter().any(|wanted| self.is_topic(topic.as_bytes(), wanted))
     }
 
     /// Its own group, or else the first that its message or the request names.

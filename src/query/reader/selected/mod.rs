@@ -11,7 +11,7 @@ use std::sync::Arc;
 use super::exchanges::{Event, Exchanges, RequestId};
 use super::name_search::NameSearch;
 use super::note_scope::NoteScope;
-use super::topic_ids::{MissedTopics, ShownIds};
+use super::topic_ids::ShownIds;
 use super::{Outcome, Sieve};
 use crate::capture::tcp::Opening;
 use crate::capture::{
@@ -32,8 +32,6 @@ pub(in crate::query) struct Selection<'c> {
     context: Basis<'c>,
     /// `None` if it has no conditions.
     sieve: Option<Sieve>,
-    /// `None` if the filter is not about topics.
-    missed_topics: Option<MissedTopics>,
     /// `None` unless names of topic ids are needed, and the input has more of them to find.
     name_search: Option<NameSearch<'c>>,
     /// `None` unless the sink prints rows with topics.
@@ -94,7 +92,7 @@ impl<'c> Selection<'c> {
         let is_about_flaws = filter.is_about_flaws() || columns.iter().any(Column::is_about_flaws);
         Selection {
             sieve: (filter != Filter::default()).then(|| Sieve::new(filter.clone())),
-            missed_topics: MissedTopics::of(&filter),
+
             name_search: None,
             shown_ids: None,
             exchanges: Exchanges::of(&columns, &context.budget),
@@ -168,7 +166,7 @@ impl<'c> Selection<'c> {
             let catalogue = self.context.catalogue;
             filter_notes.extend(sieve.iter().flat_map(|sieve| sieve.unmatched_values(catalogue, messages)));
         }
-        filter_notes.extend(self.missed_topics.iter().flat_map(MissedTopics::notes));
+        filter_notes.extend(sieve.into_iter().flat_map(Sieve::topic_notes));
         filter_notes.extend(self.shown_ids.as_ref().and_then(ShownIds::note));
         filter_notes.extend(self.scope.as_ref().and_then(|scope| scope.summary()));
         Outcome {
@@ -200,9 +198,7 @@ impl<'c> Selection<'c> {
         let has_room = !self.has_enough() && self.error.is_none();
         let Some(sieve) = &mut self.sieve else { return has_room };
         let row = self.filter.row(message, self.context.with(names));
-        if let Some(missed_topics) = &mut self.missed_topics {
-            missed_topics.see(message, &row);
-        }
+
         let is_wanted = has_room && sieve.wants(&row);
         if let Some(scope) = &mut self.scope {
             scope.see(&self.filter, message, is_wanted);

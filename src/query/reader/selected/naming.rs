@@ -9,7 +9,7 @@ use crate::query::reader::name_search::NameSearch;
 impl<'c> Selection<'c> {
     /// Looks ahead for names with a search, if there is one.
     pub(in crate::query::reader) fn search_names(&mut self, search: Option<NameSearch<'c>>) {
-        if let Some(missed_topics) = &mut self.missed_topics {
+        if let Some(missed_topics) = self.sieve.as_mut().and_then(|sieve| sieve.missed_topics.as_mut()) {
             missed_topics.is_searched = search.is_some();
         }
         self.name_search = search;
