@@ -49,6 +49,8 @@ def other_commands(captures: list[Path]) -> list[Command]:
         ["list", "--grep", "order"],
         ["list", "--where", "latency > 10ms || record.value_size > 100", "--format", "json"],
         ["stats", "--by", TABLES, "--interval", "5s"],
+        ["stats", "--records", "--by", "client_id+topic"],
+        ["stats", "--partitions", "--by", "topic+error"],
         ["check", "--format", "html", "-o", "findings.html"],
         ["follow", "--connection", "1"],
         ["cut", "--first", "200", "-o", "cut.pcapng"],

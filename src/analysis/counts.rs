@@ -37,7 +37,7 @@ use traffic::TrafficCounter;
 pub use transaction::TransactionCounts;
 pub(super) use values::KEY_SEPARATOR;
 use values::ValueTables;
-pub use values::{MessageCounts, SegmentTables, ValueCounts, ValueTable};
+pub use values::{Amount, MessageCounts, SegmentTables, ValueCounts, ValueTable};
 
 use super::cluster::Cluster;
 use super::events::{Event, Sent};

@@ -46,6 +46,7 @@ pub use api_versions::UsedVersions;
 pub use choice::TableChoice;
 pub use cluster::Lag;
 pub use connections::{ConnectionIdentity, Phase};
+pub use counts::{Amount, MessageCounts, SegmentTables, ValueCounts, ValueTable};
 pub use counts::{
     ApiCounts, BrokerCounts, ClientCounts, ClientProfile, Codecs, CommittedOffset, ConnectionCounts,
     ErrorCount, FailedConnection, GroupCounts, KeySpread, Partition, PartitionCounts, ProducerCounts,
@@ -53,7 +54,6 @@ pub use counts::{
 };
 pub use counts::{FlowCounts, LedgerCounts, Reading, RecordFlow};
 pub use counts::{FollowerCounts, LeaderCounts, Replica};
-pub use counts::{MessageCounts, SegmentTables, ValueCounts, ValueTable};
 pub use events::ClientCertificate;
 pub use latencies::{Latencies, ResponseLatencies};
 pub use ledger::{Delays, OffsetRanges, StartReason, Tally};

@@ -4,6 +4,8 @@ use serde_json::{Value, json};
 
 use super::production::{TOPICS, Traffic, in_file, three_writes};
 use super::{ask, csv};
+use crate::common::conversation::produce;
+use crate::common::folded;
 use crate::common::program::{Run, kdissect};
 
 /// Some members of each row of the table at a JSON pointer.
@@ -206,4 +208,42 @@ fn tables_sort_by_value() {
         table("--by ledger --sort start", &capture, "/ledger", &["startOffset"]),
         json!([[42], [24], [20], [1]])
     );
+}
+
+#[test]
+fn a_record_with_several_values_counts_once_among_the_others() {
+    let request = produce(1, 0, &[r#"{"a":[1,2,3],"b":[4,5]}"#, r#"{"a":1}"#]);
+    let rows = table("--records --by value.a --top 1", &request, "/values/value.a", &["value", "records"]);
+    assert_eq!(rows, json!([[1, 2], [null, 1]]));
+    let is_noted = |keys| {
+        folded(&ask(&format!("stats --records --by {keys}"), &request).errors).contains("every combination")
+    };
+    assert_eq!(["value.a+value.b", "value.a+topic"].map(is_noted), [true, false]);
+}
+
+#[test]
+fn a_filter_on_responses_says_that_it_leaves_out_produced_records() {
+    let capture = three_writes().talk.file();
+    let is_noted = |filter| {
+        ask(&format!("stats --by compression {filter}"), &capture).errors.contains("belong to requests")
+    };
+    assert_eq!(
+        ["--errors", "--slower-than 1us", "--where response.error"].map(is_noted),
+        [true, true, false]
+    );
+}
+
+#[test]
+fn a_request_gets_no_combination_of_the_members_in_its_response() {
+    let members = json!([{"memberId": "a", "clientHost": "1"}, {"memberId": "b", "clientHost": "2"}]);
+    let mut traffic = Traffic::new();
+    traffic.exchange(
+        "DescribeGroups",
+        5,
+        json!({"groups": ["g"]}),
+        json!({"groups": [{"groupId": "g", "members": members}]}),
+    );
+    let rows =
+        table("--by member_id+clientHost", &traffic.talk.file(), "/values/member_id+clientHost", &["value"]);
+    assert_eq!(rows, json!([[["a", "1"]], [["b", "2"]]]));
 }

@@ -32,34 +32,49 @@ pub struct ValueTable {
     pub grouping: Grouping,
     /// A key has a line of JSON for each name, which is `null` if there is no value.
     pub rows: Vec<Row<String, ValueCounts>>,
-    /// Whether the sum of the other rows can have a message more than once.
+    /// Whether the sum of the other rows can have a message or a record more than once.
     pub is_sum_upper_bound: bool,
+    /// Whether a row had several values for more than one name, so that a key can combine values of different elements.
+    pub has_crossed_values: bool,
     /// The number of messages whose records are malformed, so that rows can be missing.
     pub damaged: u64,
 }
 
 impl ValueTable {
     pub(in crate::analysis) fn new(grouping: &Grouping, rows: Vec<Row<String, ValueCounts>>) -> ValueTable {
-        ValueTable { grouping: grouping.clone(), rows, is_sum_upper_bound: false, damaged: 0 }
+        ValueTable {
+            grouping: grouping.clone(),
+            rows,
+            is_sum_upper_bound: false,
+            has_crossed_values: false,
+            damaged: 0,
+        }
     }
 }
 
 /// The counts of a key.
 #[derive(Default, Debug)]
 pub struct ValueCounts {
-    /// The number of rows in a list of partitions.
-    pub rows: u64,
-    /// The number of records in the partitions, batches or records with the key.
-    pub records: u64,
-    /// The size of their batches, or of single records without compression, in bytes.
-    pub record_bytes: u64,
+    /// The rows with the key.
+    pub amount: Amount,
     /// The messages that they belong to.
     pub messages: MessageCounts,
     /// The number by which the key is known while it is counted.
     id: sums::KeyId,
 }
 
-/// Whole messages. Unlike a record, a message can count under several keys.
+/// Partitions, batches or records.
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
+pub struct Amount {
+    /// The number of rows in a list of partitions.
+    pub rows: u64,
+    /// The number of records.
+    pub records: u64,
+    /// The size of their batches, or of single records without compression, in bytes.
+    pub bytes: u64,
+}
+
+/// Whole messages.
 #[derive(Default, Debug)]
 pub struct MessageCounts {
     /// The number of requests.
@@ -74,6 +89,14 @@ pub struct MessageCounts {
     pub latencies: Latencies,
 }
 
+impl Counts for Amount {
+    fn merge(&mut self, other: &Amount) {
+        self.rows += other.rows;
+        self.records += other.records;
+        self.bytes += other.bytes;
+    }
+}
+
 impl Counts for MessageCounts {
     fn merge(&mut self, other: &MessageCounts) {
         self.requests += other.requests;
@@ -86,14 +109,18 @@ impl Counts for MessageCounts {
 
 impl Counts for ValueCounts {
     fn merge(&mut self, other: &ValueCounts) {
-        self.rows += other.rows;
-        self.records += other.records;
-        self.record_bytes += other.record_bytes;
+        self.amount.merge(&other.amount);
         self.messages.merge(&other.messages);
     }
 
     fn rank(&self) -> impl Ord {
-        [self.records, self.record_bytes, self.rows, self.messages.requests, self.messages.responses]
+        [
+            self.amount.records,
+            self.amount.bytes,
+            self.amount.rows,
+            self.messages.requests,
+            self.messages.responses,
+        ]
     }
 
     fn errors(&self) -> u64 {

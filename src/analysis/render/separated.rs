@@ -4,7 +4,7 @@ use std::io::{self, Write};
 
 use serde_json::Value;
 
-use super::columns::{bytes_in, percentiles, values_in};
+use super::columns::{bytes_in, key_title, percentiles, values_in};
 use crate::analysis::{ValueCounts, ValueTable};
 use crate::query::rows::Grouping;
 use crate::render::lists::{ListFormat, ListValues};
@@ -31,7 +31,7 @@ pub fn write_separated(
         out.write_all(&line)
     };
     let titles = figures(grouping, &ValueCounts::default()).into_iter().map(|(title, _)| title);
-    let titles = grouping.keys.iter().map(|key| key.name().to_owned()).chain(titles);
+    let titles = grouping.keys.iter().map(key_title).chain(titles);
     write(titles.map(|title| Some(title.into())).collect(), "others")?;
     for row in rows {
         let mut cells = match &row.key {
@@ -60,7 +60,7 @@ fn figures(grouping: &Grouping, counts: &ValueCounts) -> Vec<(String, Option<u64
     let messages = &counts.messages;
     let mut all = Vec::new();
     if grouping.is_of_parts() {
-        all.extend([("records", counts.records), ("record_bytes", counts.record_bytes)]);
+        all.extend([("records", counts.amount.records), ("record_bytes", counts.amount.bytes)]);
     }
     all.extend([
         ("requests", messages.requests),
@@ -69,7 +69,7 @@ fn figures(grouping: &Grouping, counts: &ValueCounts) -> Vec<(String, Option<u64
         ("errors", messages.errors),
     ]);
     if grouping.lists_partitions() {
-        all.push(("rows", counts.rows));
+        all.push(("rows", counts.amount.rows));
     }
     let latencies = percentiles(&messages.latencies).map(|(name, time)| (format!("{name}_ns"), time));
     all.into_iter().map(|(title, number)| (title.to_owned(), Some(number))).chain(latencies).collect()

@@ -183,6 +183,12 @@ pub fn run(args: &ExportArgs, account: &RunAccount) -> Result<Outcome, Error> {
             if finished.known > 0 {
                 say(format!("note: skipped rows that are already in the directory ({})", finished.known));
             }
+            if finished.corrected > 0 {
+                say(format!(
+                    "note: replaced old files of this export that also had rows without the text ({})",
+                    finished.corrected
+                ));
+            }
             if finished.removed > 0 {
                 say(format!(
                     "note: removed old files whose rows are all in the new files ({})",

@@ -6,6 +6,8 @@ use clap::ValueEnum;
 
 pub use tables::{has_table, tables_with_heading, usual_tables};
 
+use kdissect::support::escape;
+
 use self::tables::table_names;
 use super::check::inputs::Inputs;
 use crate::cli::account::RunAccount;
@@ -16,7 +18,7 @@ use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::inputs::capture_reader::say_notes;
 use crate::cli::inputs::filtered_captures::{Product, Source};
-use crate::cli::inputs::rows::{RowSource, with_damage};
+use crate::cli::inputs::rows::{RowSource, note_filter_on_responses, with_damage};
 use crate::cli::output::html_report::{self, Contents, ReportArgs};
 use crate::cli::terminal::streams::{say_wrapped, terminal, written};
 use kdissect::analysis::render::separated::write_separated;
@@ -26,7 +28,7 @@ use kdissect::analysis::{SegmentTables, Statistics, Table, TableChoice};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::query::Filter;
 use kdissect::query::expression::{Basis, Names, Query};
-use kdissect::query::rows::{self, RowSelection};
+use kdissect::query::rows::{self, Grouping, RowSelection};
 use kdissect::render::Options;
 use kdissect::render::lists::{ListFormat, record_as_json};
 use kdissect::render::printer::{Form, Printer};
@@ -163,7 +165,8 @@ pub fn run(args: &StatsArgs, account: &RunAccount) -> Result<Outcome, Error> {
     let tables = Vec::from_iter(list.map(rows::Table::names_in_list));
     let names = Names::new(catalogue).in_tables(&tables).in_segments(are_segments);
     let filter = args.capture.messages.filter(&args.capture.filter, names)?;
-    let choice = args.choice(names.in_apis(&filter.selected_apis()), list, &filter)?;
+    let apis = filter.selected_apis();
+    let choice = args.choice(names.in_apis(&apis), list, &filter)?;
     let keys = Vec::from_iter(choice.groupings.iter().flat_map(|grouping| grouping.keys.clone()));
     let result = account.with_notes_after(|| {
 let mut source = match RowSource::open(&args.capture, (catalogue, &filter), account)? {
@@ -175,10 +178,9 @@ return Err(Error("log files have records but no messages; count the records with
 segments => return write(args, catalogue, count_records(args, segments, (catalogue, filter.clone()), &choice, account)?),
 };
 source.columns.clone_from(&keys);
-if choice.counts_messages() || args.interval.is_some() {
+if choice.counts_messages() {
 source.command_for_rows = filter.query.is_some().then(|| args.command_for_rows(catalogue, &filter));
-} else {
-source.product = Product::Rows;
+} else if args.interval.is_none() { source.product = Product::Rows;
 }
 let mut filter = filter.clone();
 if choice.counts_parts() {
@@ -190,6 +192,11 @@ return write(args, catalogue, count_messages(args, *source, (catalogue, &filter)
 let contents = Contents { ignored: &[], tables: &choice, interval: args.interval };
 html_report::write(Inputs::Captures(source), (catalogue, filter), &args.capture, &args.report, contents, account).map(|(_, outcome)| outcome)
 });
+
+    let includes_produce = apis.is_empty() || apis.iter().any(|key| catalogue.api_name(*key) == "Produce");
+    if result.is_ok() && includes_produce && choice.groupings.iter().any(Grouping::is_of_records) {
+        note_filter_on_responses(&filter);
+    }
     name_tips::explain(&keys, catalogue, &filter);
     result
 }
@@ -244,8 +251,6 @@ fn count_messages(
         ));
         budget.report("the intervals are longer than requested");
     }
-    let damaged = tables.iter().map(|table| if let Table::Values(table) = table { table.damaged } else { 0 });
-    let outcome = with_damage(outcome, damaged.max().unwrap_or(0));
     Ok(Counted { tables, over_time, is_lower_bound, outcome })
 }
 
@@ -262,10 +267,26 @@ fn write(args: &StatsArgs, catalogue: &Catalogue, counted: Counted) -> Result<Ou
         (Some(format), [Table::Values(table)]) => write_separated(out, table, format, is_terminal),
         _ => printer.statistics(out, &tables, over_time.as_ref(), is_lower_bound),
     })?;
-    if tables.iter().any(|table| matches!(table, Table::Values(table) if table.is_sum_upper_bound)) {
-        say_notes([
-            "the numbers of messages in the row for others are upper bounds; raise --max-memory for exact ones",
-        ]);
+    Ok(explain_tables(&tables, outcome))
+}
+/// Says where tables by names are not exact. The outcome then includes the damage that their rows have shown.
+pub fn explain_tables(tables: &[Table], outcome: Outcome) -> Outcome {
+    let mut damaged = 0;
+    for table in tables {
+        let Table::Values(table) = table else { continue };
+        let name = escape::line(&table.grouping.name);
+        if table.has_crossed_values {
+            say_notes([format!(
+                "--by {name}: some rows have several values for more than one name, and count under every combination, \
+                 even if those values belong to different elements"
+            )]);
+        }
+        if table.is_sum_upper_bound {
+            say_notes([format!(
+                "--by {name}: the figures of others are upper bounds; raise --max-memory for exact ones"
+            )]);
+        }
+        damaged = damaged.max(table.damaged);
     }
-    Ok(outcome)
+    with_damage(outcome, damaged)
 }

@@ -233,6 +233,16 @@ fn a_filter_knows_which_messages_were_encrypted() {
 }
 
 #[test]
+fn a_filter_on_topics_notes_ids_without_a_name() {
+    for (file, has_only_ids) in [("fetch_request_v17.bin", true), ("fetch_request_v12_tagged.bin", false)] {
+        for filter in ["topic == stock", "topic == stock || api == Fetch"] {
+            let screen = explorer(file).press(&format!("f{filter}<enter>"), WIDE);
+            assert_eq!(screen.contains("no name for some topic ids"), has_only_ids, "{screen}");
+        }
+    }
+}
+
+#[test]
 fn a_filter_can_be_a_bare_expression() {
     let mut explorer = explorer("captures/java_errors.pcap");
     for filter in ["topic == 'orders' && error != 0", "topic orders --errors"] {

@@ -11,6 +11,7 @@ use crate::cli::arguments::filter::CaptureArgs;
 use crate::cli::arguments::{options, settings};
 use crate::cli::budget;
 use crate::cli::commands::check::inputs::Inputs;
+use crate::cli::commands::stats::explain_tables;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::inputs::capture_reader;
 use crate::cli::inputs::filtered_captures::Source;
@@ -156,7 +157,7 @@ pub fn write(
         evidence: &messages,
     };
     output.write(false, |out| printer.report(out, &report))?;
-    Ok((findings, outcome))
+    Ok((findings, explain_tables(&tables, outcome)))
 }
 
 /// Collects everything that a report has, except for the messages.

@@ -24,7 +24,7 @@ fn decode(decoder: &mut Decoder<'_>, layout: &Layout, frame: Frame<'_>, tree: &m
 fn lines(tree: &Tree, frame: &[u8], wanted: Marks) -> Vec<Line> {
     let (data, names) = (tree.data(frame), TopicNames::default());
     let mut places = Places::new(tree, data, &names);
-    let line = |found: Found<'_>| {
+    let line = |found| {
         let place = places.of(&found);
         let explanation = places.explanation(&found, &place).filter(|_| found.mark == Marks::ERROR_CODE);
         let Place { topic, partition, group, .. } = place;

@@ -53,7 +53,7 @@ impl Scope<'_> {
             );
         }
         if *name == parts[0].name && parts.len() == 1 {
-            error.is_lone_field = true;
+            error.is_lone_field = !self.names.has_only_batches;
             known.extend(vocabulary::names().map(str::to_owned));
             known.extend(
                 self.selected_layouts().flat_map(|layout| names_of_values(layout)).map(str::to_owned),

@@ -14,7 +14,7 @@ pub struct QueryError {
     pub place: Range<usize>,
     /// An unknown name, and the names that are known in its place.
     pub unknown: Option<(String, Vec<String>)>,
-    /// Whether that name stands alone for a field, and is not a value or a part of a path.
+    /// Whether that name stands alone for a field of messages, and is not a value or a part of a path.
     pub is_lone_field: bool,
 }
 

@@ -20,7 +20,7 @@ pub struct Names<'c> {
     /// The tables whose rows are asked about.
     tables: &'c [TableNames],
     /// Whether the inputs are log segments, which have no fields outside of batches.
-    has_only_batches: bool,
+    pub(super) has_only_batches: bool,
     shows_secrets: bool,
     /// The APIs that the filter selects; empty for all.
     pub(super) apis: &'c [i16],
@@ -322,6 +322,16 @@ impl<'c> Scope<'c> {
             let name = property.name();
             let only = only.word();
             self.note(format!("only {only}s have {name}; for that of the {only}, use {only}.{name}"));
+        }
+        if property.name() == "error"
+            && is_printed
+            && self.half.is_none()
+            && self.names.columns().any(|(name, _)| *name == "produce_error")
+        {
+            self.note(
+                "a produced record has no error of its own; for that of its response, use produce_error"
+                    .to_owned(),
+            );
         }
         if property.name() == "size"
             && self.half.is_none()

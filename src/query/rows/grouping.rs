@@ -53,6 +53,11 @@ impl Grouping {
         self.grain != Grain::Messages
     }
 
+    /// Whether its rows are batches or records.
+    pub fn is_of_records(&self) -> bool {
+        matches!(self.grain, Grain::Batches | Grain::Records)
+    }
+
     /// Whether its rows are those of `list --partitions`.
     pub(crate) fn lists_partitions(&self) -> bool {
         self.is_listed && self.grain == Grain::Partitions

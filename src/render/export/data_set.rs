@@ -85,6 +85,8 @@ pub struct Finished {
     pub written: Vec<Written>,
     /// The number of files that were removed, because new files with other names have their rows.
     pub removed: usize,
+    /// The number of files of the same export that were replaced, although they had rows that do not match.
+    pub corrected: usize,
     /// The number of rows that were not written, because the data set has them.
     pub known: u64,
 }
@@ -133,7 +135,7 @@ impl DataSet {
             complete: Vec::new(),
             open: Vec::new(),
             names: HashMap::new(),
-            finished: Finished { written, removed: 0, known: 0 },
+            finished: Finished { written, removed: 0, corrected: 0, known: 0 },
             message: (0, 0),
             rows: [0; Table::ALL.len()],
         }
@@ -192,10 +194,16 @@ impl DataSet {
             let written = &mut self.finished.written[table as usize];
             (written.rows, written.files) = (written.rows + rows, written.files + 1);
         }
-        for path in overlap.superseded.iter().filter(|path| self.names.get(*path) != Some(&true)) {
-            fs::remove_file(path).map_err(|error| about(path, &error))?;
-            self.finished.removed += 1;
-        }
+        let remove = |paths: &[PathBuf]| {
+            let paths = Vec::from_iter(paths.iter().filter(|path| self.names.get(*path) != Some(&true)));
+            paths
+                .iter()
+                .try_for_each(|path| fs::remove_file(path).map_err(|error| about(path, &error)))
+                .map(|()| paths.len())
+        };
+        self.finished.removed += remove(&overlap.superseded)?;
+        remove(&overlap.outdated)?;
+        self.finished.corrected += overlap.outdated.len();
         Ok(())
     }
 

@@ -141,9 +141,7 @@ impl Overlap {
 
     /// Decides about the outdated files once all folders are added. They are replaced only if they lack rows.
     pub fn finish(&mut self) {
-        if self.has_news {
-            self.superseded.append(&mut self.outdated);
-        } else if self.partial.is_none() {
+        if !self.has_news && self.partial.is_none() {
             self.partial = self.outdated.pop();
         }
     }

@@ -20,6 +20,8 @@ pub(super) struct RowKeys {
     /// The places of the values in `texts`, for each name.
     values: Vec<Vec<Range<usize>>>,
     key: String,
+    /// See [`ValueTable::has_crossed_values`](super::ValueTable::has_crossed_values).
+    pub has_crossed_values: bool,
 }
 
 impl RowKeys {
@@ -29,6 +31,7 @@ impl RowKeys {
             texts: Vec::new(),
             values: vec![Vec::new(); names],
             key: String::new(),
+            has_crossed_values: false,
         }
     }
 
@@ -51,6 +54,14 @@ impl RowKeys {
         !self.values[place].is_empty()
     }
 
+    /// Removes the values of the name at a place, unless they are all the same.
+    pub fn keep_only_one(&mut self, place: usize) {
+        let own = &mut self.values[place];
+        if own.iter().any(|range| self.texts[range.clone()] != self.texts[own[0].clone()]) {
+            own.clear();
+        }
+    }
+
     /// Passes on each key once, and starts on the next row.
     pub fn drain(&mut self, context: Context<'_>, mut receive: impl FnMut(&str)) {
         let RowKeys { texts, values, key, .. } = self;
@@ -59,6 +70,7 @@ impl RowKeys {
         for own in values.iter_mut().filter(|own| own.len() > 1) {
             own.sort_unstable_by_key(text);
             own.dedup_by_key(|range| text(range));
+            self.has_crossed_values |= combinations > 1 && own.len() > 1;
             combinations = combinations.saturating_mul(own.len());
         }
         if combinations > MAX_COMBINATIONS {

@@ -182,7 +182,7 @@ impl RowReader<'_> {
         if self.keys.halves[self.side].all.len() == start {
             self.add(partition);
         }
-        self.sums.add_listed_row(&mut self.keys.halves[self.side].all[start..]);
+        self.sums.add_listed_row(&self.keys.halves[self.side].all[start..]);
     }
 
     fn add(&mut self, row: &Row<'_>) {
@@ -220,6 +220,10 @@ impl RowReader<'_> {
             {
                 let kept = self.of_other[place].get_or_init(|| other.keep(key, true));
                 values.add(place, key, row.context, |accept| key.read_joined(kept, row, accept));
+                // Nothing says which of them go with the other values of the row.
+                if grouping.keys.len() > 1 && !key.excludes(row) {
+                    values.keep_only_one(place);
+                }
             }
         }
         self.sums.find_keys(row.context);

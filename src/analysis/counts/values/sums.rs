@@ -4,10 +4,11 @@ use foldhash::HashSet;
 
 use super::keys::{self, RowKeys};
 use super::overlaps::Overlaps;
-use super::{MessageCounts, ValueCounts, ValueTable};
+use super::{Amount, MessageCounts, ValueCounts, ValueTable};
 use crate::analysis::rows::{Counts, Rows, account};
 use crate::analysis::{Table, TableChoice};
 use crate::capture::Message;
+use crate::protocol::batches::Batches;
 use crate::protocol::schema::Direction;
 use crate::query::expression::{Column, Context, Row};
 use crate::query::rows::Grouping;
@@ -89,31 +90,36 @@ impl Sums {
 
     /// Adds a record, or the records of a batch or a partition, to the current keys. Returns their size in bytes.
     pub fn add_records(&mut self, row: &Row<'_>) -> u64 {
-        let batches = match (row.record, row.batch) {
-            (Some(record), _) => {
-                return self.add_amount(1, record.decoded.tree.nodes[record.decoded.index].len().into());
+        let of_batches =
+            |batches: Batches| Amount { rows: 0, records: batches.records, bytes: batches.bytes };
+        let amount = match (row.record, row.batch) {
+            (Some(record), _) => Amount {
+                rows: 0,
+                records: 1,
+                bytes: record.decoded.tree.nodes[record.decoded.index].len().into(),
+            },
+            (None, Some(batch)) => of_batches(batch.place.batches_in(batch.node)),
+            (None, None) => {
+                row.place.and_then(|at| at.partition().batches).map(of_batches).unwrap_or_default()
             }
-            (None, Some(batch)) => batch.place.batches_in(batch.node),
-            (None, None) => row.place.and_then(|at| at.partition().batches).unwrap_or_default(),
         };
-        self.add_amount(batches.records, batches.bytes)
+        self.add_amount(amount);
+        amount.bytes
     }
 
-    fn add_amount(&mut self, records: u64, bytes: u64) -> u64 {
+    fn add_amount(&mut self, amount: Amount) {
         for key in &self.keys {
-            let counts = counts_of(&mut self.rows, *key);
-            counts.records += records;
-            counts.record_bytes += bytes;
+            counts_of(&mut self.rows, *key).amount.merge(&amount);
         }
-        bytes
+        self.overlaps.add_amount(&self.keys, amount);
     }
 
-    /// Counts a row of a list under each of these keys, which can repeat.
-    pub fn add_listed_row(&mut self, keys: &mut [KeyId]) {
-        keys.sort_unstable();
-        for same in keys.chunk_by(KeyId::eq) {
-            counts_of(&mut self.rows, same[0]).rows += 1;
-        }
+    /// Counts a row of a list under each of these keys, which can repeat. They become the current keys.
+    pub fn add_listed_row(&mut self, keys: &[KeyId]) {
+        keys.clone_into(&mut self.keys);
+        self.keys.sort_unstable();
+        self.keys.dedup();
+        self.add_amount(Amount { rows: 1, ..Amount::default() });
     }
 
     /// Adds something once to each of these keys, which can repeat.
@@ -132,10 +138,14 @@ impl Sums {
     pub fn finish(mut self, choice: &TableChoice, context: Context<'_>) -> Table {
         let renamed = self.name_topics(context);
         self.rows.table.retain(|_, counts| {
-            counts.records > 0 || counts.messages.requests + counts.messages.responses > 0
+            counts.amount.records > 0 || counts.messages.requests + counts.messages.responses > 0
         });
         let rows = self.rows.take(choice.collected(), |key, _| Some(key.to_string()));
-        let table = ValueTable { damaged: self.damaged, ..ValueTable::new(&self.grouping, rows) };
+        let table = ValueTable {
+            damaged: self.damaged,
+            has_crossed_values: self.values.has_crossed_values,
+            ..ValueTable::new(&self.grouping, rows)
+        };
         let mut table = choice.arrange(Table::Values(table), context.catalogue);
         if let Table::Values(ValueTable { rows, is_sum_upper_bound, .. }) = &mut table
             && let Some((sum, rows)) = rows.split_last_mut()
@@ -147,7 +157,7 @@ impl Sums {
                     shown.insert(old);
                 }
             }
-            *is_sum_upper_bound = !self.overlaps.correct(&mut sum.counts.messages, &shown);
+            *is_sum_upper_bound = !self.overlaps.correct(&mut sum.counts, &shown);
         }
         table
     }

@@ -17,7 +17,7 @@ mod values;
 pub(super) use datum::{count, nonzero, percentiles, time};
 pub(in crate::analysis) use figure::Figure;
 pub(super) use row::{Columns, Member};
-pub(super) use values::{bytes_in, values_in};
+pub(super) use values::{bytes_in, key_title, values_in};
 
 use crate::analysis::{Row, Table as Statistics};
 use crate::protocol::layout::Catalogue;

@@ -8,6 +8,8 @@ use super::datum::{Datum, count, nonzero, short};
 use super::{Columns, Figure};
 use crate::analysis::counts::KEY_SEPARATOR;
 use crate::analysis::{ValueCounts, ValueTable};
+use crate::protocol::schema::spelling::bare;
+use crate::query::expression::Column;
 use crate::render::quoted::quoted;
 use crate::render::table::Cell;
 use crate::render::text::string;
@@ -35,18 +37,24 @@ pub(super) fn value(row: &mut Columns, key: Option<&String>, counts: &ValueCount
         row.add("errors", "errors", errors);
         return;
     }
-    row.add("records", "records", nonzero(counts.records));
-    row.add("record bytes", "recordBytes", nonzero(counts.record_bytes));
+    row.add("records", "records", nonzero(counts.amount.records));
+    row.add("record bytes", "recordBytes", nonzero(counts.amount.bytes));
     row.add("errors", "errors", errors);
     row.add("requests", "requests", of_messages(messages.requests));
     row.add("responses", "responses", of_messages(messages.responses));
     if grouping.lists_partitions() {
-        row.add("rows", "rows", count(counts.rows));
+        row.add("rows", "rows", count(counts.amount.rows));
     }
     // The size of the whole messages says little about one of their many values.
     row.json("bytes", messages.bytes);
-    row.sort_key("bytes", Figure::Quantity(counts.record_bytes as f64));
+    row.sort_key("bytes", Figure::Quantity(counts.amount.bytes as f64));
     row.latencies(&messages.latencies);
+}
+
+/// The heading of a key, which must differ from those of the figures.
+pub(in crate::analysis::render) fn key_title(key: &Column) -> String {
+    let name = escape::line(key.name());
+    if matches!(&*bare(&name), "records" | "recordbytes") { format!("by_{name}") } else { name.into_owned() }
 }
 
 /// The value of each name in a key.
@@ -68,7 +76,7 @@ fn key_columns(row: &mut Columns, key: Option<&String>, table: &ValueTable) {
         return;
     }
     for (place, column) in table.grouping.keys.iter().enumerate() {
-        row.name(escape::line(column.name()).into_owned(), values.get(place).map(shown));
+        row.name(key_title(column), values.get(place).map(shown));
         row.sort_by(Figure::of_values(values.get(place..=place).unwrap_or_default()));
     }
     row.sort_key("value", Figure::of_values(&values));

@@ -109,7 +109,7 @@ fn key(name: &str, names: Names<'_>) -> Result<Column, Error> {
         let tables = table_names();
         let reason = match nearest(name, tables.iter().map(PossibleValue::get_name)) {
             _ if TableArg::named(name).is_some() => {
-                "this table is no name, so it does not work with +, --partitions, --records or log segments"
+                "this built-in table cannot be used with +, --partitions, --records or log segments"
                     .to_owned()
             }
             Some(table) if tables_with_heading(name).is_empty() => {

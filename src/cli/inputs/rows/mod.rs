@@ -161,14 +161,8 @@ fn explain_captures(counts: RowCounts, selection: &RowSelection, tables: &[Table
     let left_out = unmatched + rejected;
     if left_out == 0 {
         say(format!("note: the selected messages ({messages}) have no {names}"));
-        let Filter { errors, slower_than, .. } = selection.filter;
-        let is_of_responses =
-            selection.filter.columns().iter().any(|column| column.is("error") || column.is("latency"));
-        if tables == [Table::Records] && (errors || slower_than.is_some() || is_of_responses) {
-            say(
-                "note: errors and latencies belong to responses, but produced records belong to requests; use \
-                 --where response.error or response.latency",
-            );
+        if tables == [Table::Records] {
+            note_filter_on_responses(&selection.filter);
         }
     } else {
         say(if tables == [Table::Records] { "no record matches" } else { "no row matches" });
@@ -179,6 +173,15 @@ fn explain_captures(counts: RowCounts, selection: &RowSelection, tables: &[Table
     }
     if first == Some(messages) {
         say(format!("note: --first counts messages, not {names}"));
+    }
+}
+
+/// Says so if a filter leaves out all produced records, because it asks about responses.
+pub fn note_filter_on_responses(filter: &Filter) {
+    let is_of_responses = filter.columns().iter().any(|column| column.is("error") || column.is("latency"));
+    if filter.errors || filter.slower_than.is_some() || is_of_responses {
+        say("note: errors and latencies belong to responses, but produced records belong to requests; use \
+             --where response.error or response.latency");
     }
 }
 
