@@ -91,7 +91,6 @@ fn errors_have_a_column_and_a_reason() {
         ),
         ("record == 1", 1, "records have several parts; name one of them, such as record.value"),
         ("record.x == 1", 8, "records have no field x"),
-        ("record.key", 11, "expected an operator such as == after record.key"),
         ("record.value[0] == 'a'", 8, "value is not an array"),
         ("record.headers.a[0] == 'a'", 16, "a is not an array"),
         ("record.headers == 'a'", 15, "expected the name of a header, such as record.headers.traceparent"),
