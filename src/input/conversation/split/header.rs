@@ -20,6 +20,8 @@ const NEXT_ID: i32 = 12;
 pub(super) const MAX_OF_STRANGER: i32 = 16;
 /// Many bodies begin with a count up to this one.
 const MAX_USUAL_COUNT: i32 = 3;
+/// A longer client id is no evidence for a request of an unknown API.
+const MAX_USUAL_CLIENT_ID: usize = 1024;
 
 /// An API key and a version.
 pub(crate) type Api = (i16, i16);
@@ -147,6 +149,8 @@ impl<'c> Outlook<'c> {
         let of_client = match parsed(frame::client_id(from.content())) {
             Some(Some(id @ [_, _, ..])) if known_client == Some(id) => SAME_CLIENT,
             Some(Some(id @ [_])) if known_client == Some(id) => SAME_CLIENT / 2,
+            // Two letters are the length of a very long id, so a text would be read again from each of its bytes.
+            Some(Some(id)) if !is_known && id.len() > MAX_USUAL_CLIENT_ID => -8,
             // The first name of a response is where a Produce request has its client id.
             Some(_) if names_client(from) => {
                 if api.0 == PRODUCE {
