@@ -102,16 +102,27 @@ pub fn outputs() -> Vec<Output> {
         COMMANDS.keys().filter(|name| !WITHOUT_CAPTURES.contains(&name.as_str()) && *name != "explore")
     {
         let mut plain = Output { command, arguments: command.split_whitespace().collect() };
+        let has_tables = plain.accepts("--by");
+        if has_tables {
+            for output in plain.with_each("--format") {
+                all.push(output.with(&["--partitions", "--by", "client_id+topic"]));
+                all.push(output.with(&["--records", "--by", "topic+key+value"]));
+            }
+        }
         plain.arguments.extend(plain.values("--by").flat_map(|table| ["--by", table]));
         for output in plain.with_each("--format") {
             match output.arguments.last().copied() {
                 // It needs a directory, and has the rows of the other formats.
                 Some("parquet") => {}
+                // These formats hold only one table by names.
+                Some("csv" | "tsv") if has_tables => {}
                 Some("text") => all.extend(output.with_each("--view")),
                 _ => all.extend(output.with_each("--tables")),
             }
             all.extend(output.accepts("--record-format").then(|| output.with(&["--records"])));
-            all.extend(output.accepts("--partitions").then(|| output.with(&["--partitions"])));
+            if output.accepts("--partitions") && !has_tables {
+                all.push(output.with(&["--partitions"]));
+            }
         }
         all.extend(
             plain.accepts("--record-format").then(|| plain.with(&["--record-format", "%t %c %k %s %h"])),

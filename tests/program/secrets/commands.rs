@@ -77,7 +77,9 @@ fn no_output_has_a_secret_unless_it_is_asked_for(sweep: &Sweep) {
             let out = run(&[&output.arguments[..], &["--hex", &pasted, "--hex", &pasted]].concat()).1;
             leaks.look(&needles, &out, || format!("{output:?} with --hex"));
         }
-        if output.command.is_empty() || arguments.iter().any(|word| word.contains("record")) {
+        let has_records = output.command.is_empty() || arguments.iter().any(|word| word.contains("record"));
+        // `stats` never shows secrets.
+        if has_records && output.command != "stats" {
             let out = run(&[&arguments[..], &["--show-secrets"]].concat()).1;
             assert!(needles.find(&out).is_some(), "{arguments:?}");
         }
