@@ -34,7 +34,7 @@ impl RealBroker {
 
     fn script(&self, action: &str) -> Command {
         let mut command = Command::new("tests/kafka/broker.sh");
-        command.arg(action).arg(self.folder());
+        command.arg(action).arg(self.folder()).env("SHORT_LIVED", "1");
         command
     }
 

@@ -19,6 +19,8 @@
 # BROKER_HOST is another loopback address to listen on, and CLUSTER_ID another cluster id. With process.roles=broker in
 # EXTRA_PROPERTIES, the broker joins the controller that is named there.
 #
+# SHORT_LIVED=1 turns off Java's optimizing compiler, which costs more time than it saves during a test.
+#
 # Users over SASL: alice, with password alice-secret (PLAIN and SCRAM-SHA-256), or with an unsigned token (OAUTHBEARER).
 set -euo pipefail
 
@@ -126,9 +128,11 @@ start() {
     KAFKA_CLASSPATH=$("$here/classpath.sh")
     read -r PLAINTEXT_PORT SASL_PORT CONTROLLER_PORT SSL_PORT SASL_SSL_PORT <<<"${PORTS:-$(free_ports 5)}"
     write_properties >"$dir/server.properties"
+    local quick_start=(-XX:TieredStopAtLevel=1 -XX:+UseSerialGC)
     local quorum=(--standalone --add-scram 'SCRAM-SHA-256=[name=alice,password=alice-secret]')
     grep -qx process.roles=broker "$dir/server.properties" && quorum=(--no-initial-controllers)
-    [ -e "$dir/data/meta.properties" ] || java -Xmx256m -cp "$KAFKA_CLASSPATH" kafka.tools.StorageTool format \
+    [ -e "$dir/data/meta.properties" ] || java -Xmx256m "${quick_start[@]}" -cp "$KAFKA_CLASSPATH" \
+        kafka.tools.StorageTool format \
         --config "$dir/server.properties" --cluster-id "${CLUSTER_ID:-kdissectTestCluster000}" "${quorum[@]}" \
         >"$dir/format.log" 2>&1 || {
         cat "$dir/format.log" >&2
@@ -139,6 +143,7 @@ start() {
     local detach=nohup
     command -v setsid >/dev/null && detach=setsid
     local options=()
+    [ -z "${SHORT_LIVED:-}" ] || options+=("${quick_start[@]}")
     # At trace it would also have the records, which nobody reads.
     [ -z "${REQUEST_LOG:-}" ] || options+=(-Dorg.slf4j.simpleLogger.log.kafka.request.logger=debug)
     [ -z "${TLS_AGENT:-}" ] || options+=("-javaagent:$TLS_AGENT")

@@ -14,7 +14,7 @@ finish() {
 trap finish EXIT
 
 start_broker() {
-    "$here/broker.sh" start "$scratch"
+    SHORT_LIVED=1 "$here/broker.sh" start "$scratch"
     # shellcheck disable=SC1091
     . "$scratch/ports"
 }
@@ -25,5 +25,6 @@ stop_broker() {
 
 run() { # ARGUMENT...
     # Names and values are UTF-8 whatever the locale.
-    java -Dfile.encoding=UTF-8 -Dorg.slf4j.simpleLogger.defaultLogLevel=error -cp "$KAFKA_CLASSPATH" "$@"
+    java -XX:TieredStopAtLevel=1 -Dfile.encoding=UTF-8 -Dorg.slf4j.simpleLogger.defaultLogLevel=error \
+        -cp "$KAFKA_CLASSPATH" "$@"
 }
