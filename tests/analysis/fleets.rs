@@ -7,7 +7,7 @@ use serde_json::json;
 
 use crate::common::capture_files::Captured;
 use crate::common::conversation::{file_of, frame};
-use crate::common::misses;
+
 use crate::common::packets::{Layer, TcpSegment, wrap};
 use crate::common::program::{Run, kdissect};
 use crate::common::sweep::{Sweep, sweep_tests};
@@ -232,7 +232,8 @@ fn each_of_thousands_of_copies_counts_once() {
     ));
     let mut random = Rng::with_seed(crate::common::seed());
     let mut missed = Vec::new();
-    for fleet in all {
+    let sweep = Sweep::whole().thinned_by(4);
+    for fleet in sweep.of(all) {
         let (requests, notes) = counted(&fleet.packets(&mut random), &[]);
         // Behind a relay, the messages that wait can fill their memory before the route is proven.
         if fleet.way == Way::Relay && requests > fleet.requests() && notes.contains("undecided connections") {
@@ -242,7 +243,7 @@ fn each_of_thousands_of_copies_counts_once() {
         }
     }
     assert!(missed.len() <= 4, "only the largest fleets may be missed: {missed:#?}");
-    misses::assert_known_for_default_seed("relayed_fleets", &missed);
+    sweep.assert_known_for_default_seed("relayed_fleets", &missed);
 }
 
 #[test]

@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 pub fn assert_known(list: &str, missed: &[String]) {
     let path = path_of(list);
     let found = listing(missed);
-    if std::env::var("TRYCMD").is_ok_and(|mode| mode == "overwrite") {
+    if is_overwriting() {
         overwrite(&path, &found);
     }
     let known = read(&path);
@@ -42,6 +42,10 @@ pub fn assert_listed(list: &str, missed: &[String]) {
     let path = path_of(list);
     let new = unlisted(&read(&path), missed);
     assert!(new.is_empty(), "new misses that {} lacks: {new:#?}", path.display());
+}
+
+pub fn is_overwriting() -> bool {
+    std::env::var("TRYCMD").is_ok_and(|mode| mode == "overwrite")
 }
 
 fn path_of(list: &str) -> PathBuf {

@@ -13,6 +13,12 @@ pub fn thinning(one_in: u32) -> u32 {
     if std::env::var("KDISSECT_EXHAUSTIVE").is_ok_and(|value| value == "1") { 1 } else { one_in }
 }
 
+/// Whether a case remains when its sweep is [thinned](thinning) to about one in `one_in`. Its name and the seed decide.
+pub fn remains(case: &str, one_in: u32) -> bool {
+    let seed = super::seed() ^ u64::from(crc32fast::hash(case.as_bytes()));
+    fastrand::Rng::with_seed(seed).u32(..thinning(one_in)) == 0
+}
+
 /// Which of the cases of a sweep are tried.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Portion {
@@ -28,7 +34,9 @@ pub struct Sweep {
     portion: Portion,
     one_in: u32,
     random: RefCell<fastrand::Rng>,
-    is_first: Cell<bool>,
+    /// The number of cases that were assigned.
+    cases: Cell<usize>,
+    thinned_by: u32,
 }
 
 impl Sweep {
@@ -37,7 +45,8 @@ impl Sweep {
             portion,
             one_in,
             random: RefCell::new(fastrand::Rng::with_seed(super::seed())),
-            is_first: Cell::new(true),
+            cases: Cell::new(0),
+            thinned_by: 1,
         }
     }
 
@@ -45,14 +54,35 @@ impl Sweep {
         Sweep::new(Portion::Whole, 1)
     }
 
-    /// Whether it has all cases. A sample is too small for a floor.
+    /// Keeps only about one in `factor` of the cases, unless the run is [exhaustive](thinning).
+    ///
+    /// A part of a scored sweep is judged by its miss list alone. So it stays whole with another seed, for which there
+    /// is no list, and while the list is rewritten.
+    pub fn thinned_by(self, factor: u32) -> Sweep {
+        let has_list = super::seed() == super::DEFAULT_SEED && !misses::is_overwriting();
+        let stays_whole = self.portion == Portion::Whole && !has_list;
+        Sweep { thinned_by: if stays_whole { 1 } else { thinning(factor) }, ..self }
+    }
+
+    /// Whether it has all cases. A part is too small for a floor.
     pub fn is_whole(&self) -> bool {
-        self.portion == Portion::Whole
+        self.portion == Portion::Whole && self.thinned_by == 1
     }
 
     /// Assigns the next case, and returns whether it belongs to this portion.
     pub fn takes_next(&self) -> bool {
-        let is_first = self.is_first.replace(false);
+        self.is_next_in_portion()
+            && (self.thinned_by == 1 || remains(&self.cases.get().to_string(), self.thinned_by))
+    }
+
+    /// Like [`Sweep::takes_next`], for a case that can share its name in a miss list with others. These are thinned
+    /// together, so that a new miss cannot pass for a known one that was left out.
+    pub fn takes_named(&self, case: &str) -> bool {
+        self.is_next_in_portion() && remains(case, self.thinned_by)
+    }
+
+    fn is_next_in_portion(&self) -> bool {
+        let is_first = self.cases.replace(self.cases.get() + 1) == 0;
         let is_in_sample = self.random.borrow_mut().u32(..self.one_in) == 0 || is_first;
         match self.portion {
             Portion::Sample => is_in_sample,
@@ -86,7 +116,7 @@ impl Sweep {
         }
     }
 
-    /// Checks the misses against the list of the whole sweep. A sample must have none that the list lacks.
+    /// Checks the misses against the list of the whole sweep. A part must have none that the list lacks.
     #[track_caller]
     pub fn assert_known(&self, list: &str, missed: &[String]) {
         if self.is_whole() {
@@ -111,15 +141,16 @@ impl Sweep {
     }
 }
 
-/// Makes the two tests of a function that takes a [`Sweep`]. `one_in` sets the share of the cases in the sample.
+/// Makes the two tests of a function that takes a [`Sweep`]. `one_in` sets the share of the cases in the sample, and
+/// `thinned_by` [thins](Sweep::thinned_by) the ignored test.
 macro_rules! sweep_tests {
     ($name:ident) => {
         $crate::common::sweep::sweep_tests!($name, one_in = $crate::common::sweep::ONE_IN);
     };
-    ($name:ident, one_in = $one_in:expr) => {
-        $crate::common::sweep::sweep_tests!(@tests $name, $one_in, in_the_other_cases: Rest);
+    ($name:ident, one_in = $one_in:expr $(, thinned_by = $factor:expr)?) => {
+        $crate::common::sweep::sweep_tests!(@tests $name, $one_in, in_the_other_cases: Rest $(, $factor)?);
     };
-    (@tests $name:ident, $one_in:expr, $slow_test:ident: $portion:ident) => {
+    (@tests $name:ident, $one_in:expr, $slow_test:ident: $portion:ident $(, $factor:expr)?) => {
         mod $name {
             use $crate::common::sweep::{Portion, Sweep};
 
@@ -131,17 +162,18 @@ macro_rules! sweep_tests {
             #[test]
             #[ignore = "slow"]
             fn $slow_test() {
-                super::$name(&Sweep::new(Portion::$portion, $one_in));
+                super::$name(&Sweep::new(Portion::$portion, $one_in)$(.thinned_by($factor))?);
             }
         }
     };
 }
 pub(crate) use sweep_tests;
 
-/// Like [`sweep_tests`], for a function with a floor or a miss list. These need all cases in one test.
+/// Like [`sweep_tests`], for a function with a floor or a miss list. These need all cases in one test. A sweep with a
+/// floor but no miss list must not be thinned, since nothing would judge its part.
 macro_rules! scored_sweep_tests {
-    ($name:ident, one_in = $one_in:expr) => {
-        $crate::common::sweep::sweep_tests!(@tests $name, $one_in, in_all_cases: Whole);
+    ($name:ident, one_in = $one_in:expr $(, thinned_by = $factor:expr)?) => {
+        $crate::common::sweep::sweep_tests!(@tests $name, $one_in, in_all_cases: Whole $(, $factor)?);
     };
 }
 pub(crate) use scored_sweep_tests;
@@ -165,4 +197,14 @@ fn both_portions_are_thinned_alike() {
     let count = 800 / thinning(10) as usize;
     assert_eq!(portions.concat().len(), count);
     assert_eq!(std::collections::BTreeSet::from_iter(portions.concat()).len(), count);
+}
+
+#[test]
+fn a_thinned_sweep_keeps_its_share_and_all_cases_of_a_name() {
+    let sweep = Sweep::new(Portion::Rest, u32::MAX).thinned_by(4);
+    let share = 4000 / thinning(4) as usize;
+    assert!(sweep.of(0..4000).len().abs_diff(share) < 200);
+    let taken = || Vec::from_iter((0..4000).filter(|case| sweep.takes_named(&format!("case {case}"))));
+    assert!(taken().len().abs_diff(share) < 200);
+    assert_eq!(taken(), taken());
 }

@@ -17,19 +17,19 @@ macro_rules! test_with_and_without_corpus {
             }
         }
     };
-    ($name:ident, one_in = $one_in:expr) => {
+    ($name:ident, one_in = $one_in:expr $(, thinned_by = $factor:expr)?) => {
         mod $name {
             use $crate::common::sweep::{Sweep, scored_sweep_tests};
 
             fn without_the_corpus(sweep: &Sweep) {
                 super::$name(sweep, false);
             }
-            scored_sweep_tests!(without_the_corpus, one_in = $one_in);
+            scored_sweep_tests!(without_the_corpus, one_in = $one_in $(, thinned_by = $factor)?);
 
             #[test]
             #[ignore = "needs ../shared"]
             fn in_the_corpus() {
-                super::$name(&Sweep::whole(), true);
+                super::$name(&Sweep::whole()$(.thinned_by($factor))?, true);
             }
         }
     };

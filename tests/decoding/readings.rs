@@ -205,7 +205,8 @@ fn a_flaw_lowers_a_reading_but_does_not_remove_it(sweep: &Sweep) {
         for damage in DAMAGES {
             for has_size in [true, false] {
                 let Some(bytes) = damaged(&real, damage, has_size, &mut random) else { continue };
-                if !sweep.takes_next() {
+                let case = format!("{}, {}", real.name, if has_size { "with size" } else { "without size" });
+                if !sweep.takes_named(&format!("{case}, {damage:?}")) {
                     continue;
                 }
                 let taken = take(&bytes);
@@ -217,8 +218,6 @@ fn a_flaw_lowers_a_reading_but_does_not_remove_it(sweep: &Sweep) {
                 tally.right += usize::from(is_right);
                 tally.wrong += usize::from(!is_right && !taken.is_unknown);
                 if !is_right {
-                    let case =
-                        format!("{}, {}", real.name, if has_size { "with size" } else { "without size" });
                     println!("{case}, {damage:?}: {taken:?}");
                     missed.entry(damage).or_default().push(format!("{case}: {}", taken.outcome()));
                 }
@@ -252,7 +251,7 @@ fn a_flaw_lowers_a_reading_but_does_not_remove_it(sweep: &Sweep) {
     }
     assert!(misses.is_empty() && misled <= 5, "{misses:#?}, {misled} without any warning");
 }
-scored_sweep_tests!(a_flaw_lowers_a_reading_but_does_not_remove_it, one_in = 64);
+scored_sweep_tests!(a_flaw_lowers_a_reading_but_does_not_remove_it, one_in = 64, thinned_by = 4);
 
 /// Data of other kinds, in pieces of the length of pasted text.
 fn foreign(random: &mut fastrand::Rng) -> Vec<Vec<u8>> {

@@ -316,7 +316,7 @@ fn a_log_gives_exactly_its_messages(sweep: &Sweep) {
     }
     assert_none(&failures);
 }
-sweep_tests!(a_log_gives_exactly_its_messages, one_in = 64);
+sweep_tests!(a_log_gives_exactly_its_messages, one_in = 64, thinned_by = 8);
 
 #[test]
 fn a_structured_log_has_all_pieces_in_one_field() {
@@ -374,4 +374,4 @@ fn a_log_is_listed_like_its_bytes_unless_a_piece_is_lost(sweep: &Sweep) {
     }
     assert_none(&failures);
 }
-sweep_tests!(a_log_is_listed_like_its_bytes_unless_a_piece_is_lost, one_in = 120);
+sweep_tests!(a_log_is_listed_like_its_bytes_unless_a_piece_is_lost, one_in = 120, thinned_by = 8);

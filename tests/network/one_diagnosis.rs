@@ -14,6 +14,7 @@ use crate::common::capture_files::{Captured, Order, Pcap, pcap};
 use crate::common::cut_captures::connection;
 use crate::common::packets::{Layer, link_type, wrap};
 use crate::common::program::{Ran, Run, kdissect};
+use crate::common::sweep::Sweep;
 use crate::decoding::repairs::groups::Faulty;
 
 /// A faulty request, or a request and its faulty response.
@@ -171,7 +172,8 @@ fn a_sample_of_generated_mistakes_gets_one_diagnosis() {
 #[test]
 #[ignore = "slow"]
 fn generated_mistakes_get_one_diagnosis() {
-    common::misses::assert_known_for_default_seed("one_diagnosis/generated", &misses_of(&generated(96)));
+    let sweep = Sweep::whole().thinned_by(4);
+    sweep.assert_known_for_default_seed("one_diagnosis/generated", &misses_of(&sweep.of(generated(96))));
 }
 
 /// `KDISSECT_MISTAKES` names another file with the same members.
@@ -190,8 +192,9 @@ fn the_mistakes_of_the_corpus_get_one_diagnosis() {
         let turns = ["request", "response"].map(bytes).into_iter().filter(|turn| !turn.is_empty()).collect();
         Case { name: known["id"].as_str().unwrap().to_owned(), turns }
     };
-    let misses = misses_of(&Vec::from_iter(fs::read_to_string(path).unwrap().lines().map(case)));
+    let sweep = Sweep::whole().thinned_by(if other.is_none() { 6 } else { 1 });
+    let misses = misses_of(&sweep.of(fs::read_to_string(path).unwrap().lines().map(case)));
     if other.is_none() {
-        common::misses::assert_known("one_diagnosis/corpus", &misses);
+        sweep.assert_known("one_diagnosis/corpus", &misses);
     }
 }

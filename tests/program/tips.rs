@@ -164,7 +164,7 @@ fn every_suggested_command_works(sweep: &Sweep) {
     let tips: usize = mistakes.iter().map(|mistake| desk.follow_tips(mistake).len()).sum();
     assert!(2 * tips > mistakes.len(), "{tips} tips for {} mistakes", mistakes.len());
 }
-sweep_tests!(every_suggested_command_works, one_in = 200);
+sweep_tests!(every_suggested_command_works, one_in = 200, thinned_by = 8);
 
 #[test]
 fn a_part_of_a_name_gets_the_names_that_have_it() {

@@ -50,7 +50,7 @@ fn a_truncated_message_is_repaired_only_as_a_guess(sweep: &Sweep) {
     }
     assert!(repaired.is_empty(), "{repaired:#?}");
 }
-sweep_tests!(a_truncated_message_is_repaired_only_as_a_guess, one_in = 120);
+sweep_tests!(a_truncated_message_is_repaired_only_as_a_guess, one_in = 120, thinned_by = 6);
 
 #[test]
 fn a_complete_message_with_a_wrong_size_is_not_called_truncated() {

@@ -119,17 +119,18 @@ fn generated_mistakes_are_named(sweep: &Sweep, corpus: bool) {
                 continue;
             }
             malformed += 1;
-            if !sweep.takes_next() {
+            let case = format!("{slip:?} in {} of {message:?}, {form:?}", mistake.field);
+            if !sweep.takes_named(&case) {
                 continue;
             }
             let hint = hint(&mut decoder, *message, &bytes, form, &mut tree);
             let verdict = judge(hint.as_deref(), &mistake, shift);
             if verdict == Verdict::Wrong {
-                println!("{slip:?} in {} of {message:?}, {form:?}: {hint:?}", mistake.field);
+                println!("{case}: {hint:?}");
                 println!("  {}", digits(&bytes));
             }
             if verdict != Verdict::Named {
-                misses.push(format!("{slip:?} in {} of {message:?}, {form:?}: {verdict:?}", mistake.field));
+                misses.push(format!("{case}: {verdict:?}"));
             }
             verdicts.push(verdict);
         }
@@ -145,7 +146,7 @@ fn generated_mistakes_are_named(sweep: &Sweep, corpus: bool) {
     }
     sweep.assert_known_for_default_seed(&list_name("repairs/mistakes_in_fields", corpus), &misses);
 }
-test_with_and_without_corpus!(generated_mistakes_are_named, one_in = 16);
+test_with_and_without_corpus!(generated_mistakes_are_named, one_in = 16, thinned_by = 4);
 
 fn a_frame_that_is_cut_off_has_no_mistake(sweep: &Sweep) {
     let mut rng = fastrand::Rng::with_seed(common::seed());
@@ -215,8 +216,12 @@ fn other_versions_are_named(sweep: &Sweep, corpus: bool) {
     let mut misses = Vec::new();
     for response in real_messages(corpus).1 {
         let versions = catalogue.api(response.api_key).unwrap().versions;
-        for asked in sweep.of(versions.iter().filter(|asked| *asked != response.version)) {
+        for asked in versions.iter().filter(|asked| *asked != response.version) {
             let message = (Direction::Response, response.api_key, asked);
+            let case = format!("v{} as {message:?}", response.version);
+            if !sweep.takes_named(&case) {
+                continue;
+            }
             let frame = Frame::split(&response.bytes).0;
             common::decode(&mut decoder, message, &response.bytes, &mut tree);
             if tree.is_sound() {
@@ -227,7 +232,7 @@ fn other_versions_are_named(sweep: &Sweep, corpus: bool) {
             if names_version(&found.explanations, response.version) {
                 named += 1;
             } else {
-                misses.push(format!("v{} as {message:?}", response.version));
+                misses.push(case);
             }
         }
     }
@@ -237,7 +242,7 @@ fn other_versions_are_named(sweep: &Sweep, corpus: bool) {
     }
     sweep.assert_known(&list_name("repairs/responses_of_other_versions", corpus), &misses);
 }
-test_with_and_without_corpus!(other_versions_are_named, one_in = 100);
+test_with_and_without_corpus!(other_versions_are_named, one_in = 100, thinned_by = 8);
 
 fn nothing_is_said_of_random_bytes(sweep: &Sweep) {
     let mut rng = fastrand::Rng::with_seed(common::seed());

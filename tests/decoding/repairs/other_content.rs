@@ -93,7 +93,7 @@ fn other_content_gets_no_repair_that_invents_or_drops_any(sweep: &Sweep) {
     }
     assert!(repaired.is_empty(), "{repaired:#?}");
 }
-sweep_tests!(other_content_gets_no_repair_that_invents_or_drops_any, one_in = 400);
+sweep_tests!(other_content_gets_no_repair_that_invents_or_drops_any, one_in = 400, thinned_by = 8);
 
 #[test]
 fn a_message_without_a_checksum_and_with_a_wrong_length_is_only_a_guess() {

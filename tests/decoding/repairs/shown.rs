@@ -12,7 +12,7 @@ use super::groups::Faulty;
 use super::sender::Plan;
 use crate::common;
 use crate::common::program::{Run, kdissect};
-use crate::common::sweep::{Sweep, scored_sweep_tests};
+use crate::common::sweep::{Sweep, scored_sweep_tests, thinning};
 
 /// The length of the group is 16 instead of 6.
 const HEARTBEAT: &str = "0000001d000c00000000000100026d6500106f72646572730000000700036d2d31";
@@ -80,7 +80,7 @@ fn assert_rows_are_those_of(frame: &[u8], block: &str) {
 fn edits_and_carets_fit_the_bytes(sweep: &Sweep) {
     const ROUNDS: usize = 10;
     // Even the inputs take time to generate.
-    let rounds = if sweep.is_whole() { ROUNDS } else { 1 };
+    let rounds = if sweep.is_whole() { ROUNDS / thinning(5) as usize } else { 1 };
     let mut suggestions = 0;
     for (before, frame) in sweep.of(faulty_inputs(rounds)) {
         let Some(found) = diagnosis(&before, &frame) else { continue };
@@ -97,7 +97,7 @@ fn edits_and_carets_fit_the_bytes(sweep: &Sweep) {
             suggestions += 1;
         }
     }
-    let floor = if sweep.is_whole() { ROUNDS * BUGS.len() } else { 1 };
+    let floor = if sweep.is_whole() { rounds * BUGS.len() } else { 1 };
     assert!(suggestions >= floor, "{suggestions}");
 }
 scored_sweep_tests!(edits_and_carets_fit_the_bytes, one_in = 16);

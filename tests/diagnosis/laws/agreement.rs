@@ -18,7 +18,7 @@ fn holds_for_a_sample() {
 #[test]
 #[ignore = "slow"]
 fn holds_for_all_recordings() {
-    super::hold(law, "");
+    super::hold_for_all("agreement", law, 8);
 }
 
 #[test]

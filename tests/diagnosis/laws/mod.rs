@@ -1,6 +1,7 @@
 //! Laws that hold for every recording, from any vantage point.
 //!
-//! `cargo test` tries a sample, and `cargo test --test integration laws -- --ignored` all recordings.
+//! `cargo test` tries a sample, and `cargo test --test integration laws -- --ignored` a part of all recordings, which
+//! differs from law to law. With `KDISSECT_EXHAUSTIVE=1`, it tries them all.
 //!
 //! | Variable | Effect |
 //! |---|---|
@@ -24,6 +25,7 @@ mod withheld_keys;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
 
+use crate::common::sweep::remains;
 use recording::{Packet, Recording};
 
 /// The recordings that `cargo test` tries.
@@ -41,15 +43,22 @@ struct Violation {
 /// Receives the name of a variant, its packets and its violations.
 type Verdicts<'v> = &'v mut dyn FnMut(&str, &[Packet], Vec<Violation>);
 
+/// Tries a law on all recordings, thinned by `factor`. Its name gives each law another part of them.
+fn hold_for_all(name: &str, law: fn(&Recording, Verdicts<'_>), factor: u32) {
+    let all = Recording::files("").map(|(recording, _)| recording);
+    let part = Vec::from_iter(all.filter(|recording| remains(&format!("{name} {recording}"), factor)));
+    hold(law, &part.join(","));
+}
+
 /// Tries a law on the selected recordings, and reports all violations together.
 fn hold(law: fn(&Recording, Verdicts<'_>), selection: &str) {
     let selection = std::env::var("LAWS_ONLY").unwrap_or_else(|_| selection.to_owned());
-    let recordings: Vec<_> = Recording::selected(&selection).collect();
-    assert!(!recordings.is_empty(), "no recording matches {selection}");
+    let files: Vec<_> = Recording::files(&selection).collect();
+    assert!(!files.is_empty(), "no recording matches {selection}");
     let next = AtomicUsize::new(0);
     let work = || {
-        let own = std::iter::from_fn(|| recordings.get(next.fetch_add(1, Ordering::Relaxed)));
-        own.flat_map(|recording| violations(law, recording)).collect::<Vec<_>>()
+        let own = std::iter::from_fn(|| files.get(next.fetch_add(1, Ordering::Relaxed)));
+        own.flat_map(|(name, path)| violations(law, &Recording::read(name.clone(), path))).collect::<Vec<_>>()
     };
     let mut lines: Vec<String> = thread::scope(|scope| {
         let count = thread::available_parallelism().map_or(1, usize::from);

@@ -46,7 +46,7 @@ fn a_file_and_a_pipe_give_the_same() {
 #[test]
 #[ignore = "slow: reads each recording 12 times"]
 fn a_file_and_a_pipe_give_the_same_for_all() {
-    hold(delivery, "");
+    super::hold_for_all("delivery", delivery, 8);
 }
 
 #[test]
@@ -59,7 +59,7 @@ fn a_full_backlog_adds_no_finding() {
 #[test]
 #[ignore = "slow: reads each recording 6 times"]
 fn a_full_backlog_adds_no_finding_to_any() {
-    hold(impatience, "");
+    super::hold_for_all("impatience", impatience, 8);
 }
 
 #[test]

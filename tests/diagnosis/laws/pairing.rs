@@ -19,7 +19,7 @@ fn holds_for_a_sample() {
 #[test]
 #[ignore = "slow"]
 fn holds_for_all_recordings() {
-    super::hold(law, "");
+    super::hold_for_all("pairing", law, 8);
 }
 
 /// Identifies a message in all variants. Packets are given by their places in the recording.

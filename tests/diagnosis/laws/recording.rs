@@ -2,7 +2,7 @@
 
 use std::fs::{self, File};
 use std::net::SocketAddr;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use kdissect::capture::{Layers, PacketReader};
 use kdissect::findings::{Finding, Severity};
@@ -45,6 +45,11 @@ impl Packet {
 impl Recording {
     /// The recordings whose names contain one of some comma-separated texts.
     pub fn selected(selection: &str) -> impl Iterator<Item = Recording> {
+        Recording::files(selection).map(|(name, path)| Recording::read(name, &path))
+    }
+
+    /// The names and paths of those recordings.
+    pub fn files(selection: &str) -> impl Iterator<Item = (String, PathBuf)> {
         let incidents = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/kafka/incidents/captures");
         [incidents, samples().join("captures")]
             .into_iter()
@@ -52,11 +57,11 @@ impl Recording {
             .filter_map(|path| {
                 let (stem, _) = path.file_name()?.to_str()?.split_once(".pcap")?;
                 let name = format!("{}/{stem}", path.parent()?.file_name()?.to_str()?);
-                selection.split(',').any(|part| name.contains(part)).then(|| Recording::read(name, &path))
+                selection.split(',').any(|part| name.contains(part)).then_some((name, path))
             })
     }
 
-    fn read(name: String, path: &Path) -> Recording {
+    pub fn read(name: String, path: &Path) -> Recording {
         let (mut reader, mut layers) = (PacketReader::new(File::open(path).unwrap()), Layers::new());
         let mut packets = Vec::new();
         while let Some(packet) = reader.next_packet().transpose().unwrap() {

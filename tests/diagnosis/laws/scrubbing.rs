@@ -22,7 +22,7 @@ fn holds_for_a_sample() {
 #[test]
 #[ignore = "slow"]
 fn holds_for_all_recordings() {
-    super::hold(law, "");
+    super::hold_for_all("scrubbing", law, 8);
 }
 
 fn law(recording: &Recording, verdicts: Verdicts<'_>) {

@@ -20,7 +20,7 @@ const OUTAGES: [&str; 4] = ["broker-down", "broker-frozen", "broker-unreachable"
 #[test]
 #[ignore = "slow"]
 fn holds_for_all_recordings() {
-    super::hold(law, "");
+    super::hold_for_all("withheld keys", law, 4);
 }
 
 fn law(recording: &Recording, verdicts: Verdicts<'_>) {
