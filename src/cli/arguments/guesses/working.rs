@@ -91,6 +91,8 @@ impl Guess<'_> {
                 }
             }
             "diff" if files(line) < 2 && !has(line, &["--message", "--frame", "--hex"]) => return None,
+            // These formats need one table by names, which only the user can choose.
+            "stats" if has(line, &["csv", "tsv"]) => return None,
             "follow" if !has(line, &FOLLOWED) => return None,
             "export" if !has_output && !has(line, &["csv", "ndjson"]) => missing.extend(["-o", "DIR"]),
             "cut" | "scrub" if !has_output => missing.extend(["-o", "OUTPUT"]),
