@@ -267,7 +267,7 @@ impl Source {
         match self.command_for_rows {
             _ if result.is_err() => {}
             Some(command) if can_mislead || has_other_records => say(format!(
-                "note: matching messages are counted as a whole, with their other topics, partitions and records; \
+                "note: matching messages are counted as a whole, with any other topics or partitions and all records; \
                  to count only what matches, run: {command}"
             )),
             _ if can_mislead => say_notes([WHOLE_MESSAGES]),
