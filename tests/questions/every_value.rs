@@ -110,6 +110,12 @@ impl Shown {
         self.any_element().rsplit('.').next().unwrap().to_owned()
     }
 
+    /// Whether it stands in for a field that its message lacks: it is further down, or Kafka has renamed it.
+    fn stands_in_for(&self, path: &str) -> bool {
+        let own = self.any_element();
+        own.ends_with(&format!(".{path}")) || own == format!("{path}Legacy")
+    }
+
     fn is(&self, value: &Value) -> bool {
         self.value == *value || self.meaning.as_deref().is_some_and(|meaning| value == meaning)
     }
@@ -224,7 +230,15 @@ fn check_conditions(api: &Api, values: &[Shown], capture: &[u8]) {
         expected.keys().map(|(path, value)| format!("api == {} && {path} == {value}", api.key)),
     );
     let all = expected.iter().zip(selected(&expressions, capture)).zip(&expressions);
-    for ((((path, _), (shown, with_value)), selected), expression) in all {
+    for ((((path, _), (shown, with_value)), mut selected), expression) in all {
+        // Only a message without the field may match by another one.
+        selected.retain(|number| {
+            let own = || values.iter().filter(|other| other.message == *number);
+            let field = shown.any_element();
+            with_value.contains(number)
+                || own().any(|other| other.any_element() == field)
+                || !own().any(|other| other.stands_in_for(&field) && other.is(&shown.value))
+        });
         // Without an index, a name is any element. The tree has none for the only batch of a field either.
         let has_any_batch = path.contains("RecordBatch.") || path.contains("Message.");
         if !has_alias(path) && !has_any_batch {
@@ -245,7 +259,7 @@ fn check_conditions(api: &Api, values: &[Shown], capture: &[u8]) {
 
 /// The name of a field finds its message without a path, unless it is a property or a shallower field has it too.
 fn check_names(api: &Api, values: &[Shown], capture: &[u8]) {
-    let properties = BTreeSet::from_iter(vocabulary::names().chain(["topics"]).map(bare));
+    let properties = BTreeSet::from_iter(vocabulary::names().chain(["topics", "partitions"]).map(bare));
     let nodes = run(&["--format", "nodes"], capture).json_lines();
     let depth = |path: &str| path.split('.').count();
     // Each version has two exchanges. An empty array in one of them hides the fields of its elements.
@@ -315,11 +329,17 @@ fn check_columns(values: &[Shown], capture: &[u8]) {
         for path in paths.iter().filter(|path| !has_fields(path)) {
             let at_path = own.iter().filter(|shown| shown.any_element() == *path);
             let mut expected = Vec::from_iter(at_path.map(|shown| shown.as_cell()));
+            let lacks_field = expected.is_empty();
             let mut printed = row[path].as_array().cloned().unwrap_or_else(|| vec![row[path].clone()]);
             [&mut expected, &mut printed]
                 .into_iter()
                 .for_each(|values| values.retain(|value| !value.is_null()));
             printed.retain(|value| value.get("hidden").is_none() && value != "(structure)");
+            if lacks_field {
+                printed.retain(|value| {
+                    !own.iter().any(|shown| shown.stands_in_for(path) && shown.as_cell() == *value)
+                });
+            }
             if has_alias(path) {
                 assert!(
                     expected.iter().all(|value| value == "" || printed.contains(value)),

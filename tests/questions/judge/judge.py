@@ -4,6 +4,7 @@
 import argparse
 import json
 import random
+import re
 import shlex
 import subprocess
 import sys
@@ -23,6 +24,12 @@ SOURCES = ["messages m", f"{PARTS} AND p.partition IS NOT NULL", f"{PARTS} JOIN 
 INPUT_ORDER = ["m.number", "p.id", "r.id"]
 FLAGS = [[], ["--partitions"], ["--records"]]
 BUILT_IN_TABLES = ["api", "topic", "partition", "group"]
+APIS_WITH_FIELD = {
+    "acks": ["Produce"],
+    "fetchoffset": ["Fetch"],
+    "member_id": ["OffsetCommit", "OffsetFetch", "LeaveGroup"],
+    "topics": ["Fetch"],
+}
 
 
 @dataclass(frozen=True)
@@ -226,6 +233,19 @@ def difference(answers: Answers) -> str:
     return f"{len(answers.found)} rows for {len(answers.expected)}; only kdissect: {surplus[:3]}; only SQL: {missing[:3]}"
 
 
+def is_rightly_refused(error: subprocess.CalledProcessError) -> bool:
+    """Whether a random question asks for a field of other APIs than it selects, or joins another array in `any`."""
+    if error.returncode != 2:
+        return False
+    command = " ".join(error.cmd)
+    if "but member_id is in another array" in error.stderr:
+        return re.search(r'api == "(OffsetFetch|LeaveGroup)"|--api (OffsetFetch|LeaveGroup)', command) is not None
+    refusal = re.search(r"unknown field (\w+) in (\w+) (messages|requests)", error.stderr)
+    if not refusal or refusal[1].lower() not in APIS_WITH_FIELD:
+        return False
+    return refusal[2] in command and refusal[2] not in APIS_WITH_FIELD[refusal[1].lower()]
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("program", help="the path of kdissect")
@@ -236,6 +256,7 @@ def main() -> int:
 
     wrong = 0
     with_rows = 0
+    refused = 0
     with tempfile.TemporaryDirectory() as folder:
         for number in range(arguments.questions):
             rng = random.Random(f"{arguments.seed} {number}")
@@ -251,10 +272,13 @@ def main() -> int:
                     continue
                 reason = difference(answers)
             except subprocess.CalledProcessError as error:
+                if is_rightly_refused(error):
+                    refused += 1
+                    continue
                 reason = f"status {error.returncode}: {error.stderr.strip()[:300]!r}"
             wrong += 1
             print(f"{shlex.join(judge.command)}\n    {reason}")
-    print(f"{arguments.questions} questions, {with_rows} with rows, {wrong} wrong")
+    print(f"{arguments.questions} questions, {with_rows} with rows, {refused} rightly refused, {wrong} wrong")
     # Empty answers agree too easily.
     return 1 if wrong or 2 * with_rows < arguments.questions else 0
 
