@@ -13,12 +13,6 @@ pub fn thinning(one_in: u32) -> u32 {
     if std::env::var("KDISSECT_EXHAUSTIVE").is_ok_and(|value| value == "1") { 1 } else { one_in }
 }
 
-/// Whether a case remains when its sweep is [thinned](thinning) to about one in `one_in`. Its name and the seed decide.
-pub fn remains(case: &str, one_in: u32) -> bool {
-    let seed = super::seed() ^ u64::from(crc32fast::hash(case.as_bytes()));
-    fastrand::Rng::with_seed(seed).u32(..thinning(one_in)) == 0
-}
-
 /// Which of the cases of a sweep are tried.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Portion {
@@ -37,16 +31,19 @@ pub struct Sweep {
     /// The number of cases that were assigned.
     cases: Cell<usize>,
     thinned_by: u32,
+    seed: u64,
 }
 
 impl Sweep {
     pub fn new(portion: Portion, one_in: u32) -> Sweep {
+        let seed = super::seed();
         Sweep {
             portion,
             one_in,
-            random: RefCell::new(fastrand::Rng::with_seed(super::seed())),
+            random: RefCell::new(fastrand::Rng::with_seed(seed)),
             cases: Cell::new(0),
             thinned_by: 1,
+            seed,
         }
     }
 
@@ -59,7 +56,7 @@ impl Sweep {
     /// A part of a scored sweep is judged by its miss list alone. So it stays whole with another seed, for which there
     /// is no list, and while the list is rewritten.
     pub fn thinned_by(self, factor: u32) -> Sweep {
-        let has_list = super::seed() == super::DEFAULT_SEED && !misses::is_overwriting();
+        let has_list = self.seed == super::DEFAULT_SEED && !misses::is_overwriting();
         let stays_whole = self.portion == Portion::Whole && !has_list;
         Sweep { thinned_by: if stays_whole { 1 } else { thinning(factor) }, ..self }
     }
@@ -71,14 +68,19 @@ impl Sweep {
 
     /// Assigns the next case, and returns whether it belongs to this portion.
     pub fn takes_next(&self) -> bool {
-        self.is_next_in_portion()
-            && (self.thinned_by == 1 || remains(&self.cases.get().to_string(), self.thinned_by))
+        self.is_next_in_portion() && self.remains(&self.cases.get().to_string())
     }
 
     /// Like [`Sweep::takes_next`], for a case that can share its name in a miss list with others. These are thinned
     /// together, so that a new miss cannot pass for a known one that was left out.
     pub fn takes_named(&self, case: &str) -> bool {
-        self.is_next_in_portion() && remains(case, self.thinned_by)
+        self.is_next_in_portion() && self.remains(case)
+    }
+
+    /// Whether a case remains after the thinning. Only its name and the seed decide.
+    fn remains(&self, case: &str) -> bool {
+        let seed = self.seed ^ u64::from(crc32fast::hash(case.as_bytes()));
+        fastrand::Rng::with_seed(seed).u32(..self.thinned_by) == 0
     }
 
     fn is_next_in_portion(&self) -> bool {

@@ -25,7 +25,7 @@ mod withheld_keys;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
 
-use crate::common::sweep::remains;
+use crate::common::sweep::Sweep;
 use recording::{Packet, Recording};
 
 /// The recordings that `cargo test` tries.
@@ -46,7 +46,8 @@ type Verdicts<'v> = &'v mut dyn FnMut(&str, &[Packet], Vec<Violation>);
 /// Tries a law on all recordings, thinned by `factor`. Its name gives each law another part of them.
 fn hold_for_all(name: &str, law: fn(&Recording, Verdicts<'_>), factor: u32) {
     let all = Recording::files("").map(|(recording, _)| recording);
-    let part = Vec::from_iter(all.filter(|recording| remains(&format!("{name} {recording}"), factor)));
+    let sweep = Sweep::whole().thinned_by(factor);
+    let part = Vec::from_iter(all.filter(|recording| sweep.takes_named(&format!("{name} {recording}"))));
     hold(law, &part.join(","));
 }
 
