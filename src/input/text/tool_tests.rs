@@ -77,7 +77,11 @@ fn xxd() {
 #[test]
 #[ignore = "needs xxd"]
 fn xxd_with_the_name_of_a_file() {
-    round_trip("sh", &["-c", "f=$(mktemp) && cat >$f && xxd -i $f && rm $f"]);
+    // The second name is valid base64 of binary data.
+    for name in ["frame.bin", "_tmp_tmp.QTyRox6AAA"] {
+        let script = format!("d=$(mktemp -d) && cd $d && cat >{name} && xxd -i {name} && rm -r $d");
+        round_trip("sh", &["-c", &script]);
+    }
 }
 
 #[test]

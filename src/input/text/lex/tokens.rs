@@ -422,6 +422,11 @@ impl<'a> Tokens<'a> {
         if length < SHORTEST || !word.contains("AA") || is_hex() || word.starts_with("000") {
             return None;
         }
+        // `xxd -i` names its variables after the file, whose name can be random.
+        let is_declared = [" = ", "[] = "].iter().any(|sign| text[length..].starts_with(sign));
+        if is_declared && word.contains('_') {
+            return None;
+        }
         base64::decode_start(word).is_some_and(|bytes| is_binary_data(&bytes)).then_some(length)
     }
 
