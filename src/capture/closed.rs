@@ -23,7 +23,7 @@ pub struct ClosedConnection {
     pub is_kafka: bool,
     /// Whether it used TLS, and none of its data was decrypted.
     pub is_encrypted: bool,
-    /// Whether it began a TLS handshake, and had no application data.
+    /// Whether it had a TLS handshake or the alerts that close a connection, and no application data.
     pub has_only_tls_handshake: bool,
     /// The side that ended it, with the time since the first packet. `None` if it was open at the end of the
     /// capture.
@@ -58,6 +58,11 @@ impl ClosedConnection {
     pub(crate) fn hides_messages(&self) -> bool {
         let is_established = self.has_data == [true; 2] || !self.has_handshake;
         self.is_encrypted && is_established && self.failed_handshake.is_none() && !self.has_only_tls_handshake
+    }
+
+    /// Whether it is an idle TLS connection of which the capture has only the end.
+    pub(crate) fn only_closes_tls(&self) -> bool {
+        self.is_encrypted && self.has_only_tls_handshake && !self.has_handshake
     }
 
     /// The time of the first FIN or RST.

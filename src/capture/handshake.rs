@@ -35,7 +35,7 @@ impl fmt::Display for FailedHandshake {
 /// The length of the header of a record, in bytes.
 const HEADER: usize = 5;
 /// The lengths of an encrypted alert in TLS 1.3: without padding, and with that of Java. Finished is longer.
-const ALERT_LENGTHS: [usize; 2] = [19, 35];
+pub(super) const ALERT_LENGTHS: [usize; 2] = [19, 35];
 
 /// Follows a connection from its ClientHello to the first data of the client.
 pub(super) struct Handshake {

@@ -52,7 +52,7 @@ impl SessionConnection {
             has_data: [has_client_sent, has_broker_sent],
             is_kafka: self.has_frames,
             is_encrypted: self.encryption.is_used && !was_decrypted,
-            has_only_tls_handshake: self.encryption.has_only_handshake(),
+            has_only_tls_handshake: self.encryption.has_only_handshake() || self.only_closes_tls(),
             end: self.ended(self.opening.packet.time),
             missing: self.missing,
             may_lack_response: self.may_lack_response(),
@@ -84,6 +84,11 @@ impl SessionConnection {
             lacks.add(Lack::Encrypted);
         }
         lacks
+    }
+
+    /// Whether it was idle from the start of the capture until it was closed.
+    pub fn only_closes_tls(&self) -> bool {
+        self.encryption.has_only_alerts() && self.end.is_some() && !self.opening.client_is_known
     }
 
     /// Describes a connection without messages.

@@ -3,9 +3,9 @@
 use super::SessionConnection;
 use super::record_packets::RecordPackets;
 use crate::capture::Time;
-use crate::capture::handshake::{FailedHandshake, Handshake};
+use crate::capture::handshake::{ALERT_LENGTHS, FailedHandshake, Handshake};
 use crate::capture::tcp::{Flow, PacketRef};
-use crate::capture::tls::content_type::{APPLICATION_DATA, HANDSHAKE};
+use crate::capture::tls::content_type::{ALERT, APPLICATION_DATA, HANDSHAKE};
 use crate::capture::tls::handshake::CLIENT_HELLO;
 use crate::capture::tls::{self, Hello, HostNames, TlsConnection};
 
@@ -33,6 +33,9 @@ pub struct Encryption {
     /// The first record of each direction, while it is incomplete.
     partial_hellos: [Vec<u8>; 2],
     has_undecrypted_data: bool,
+    /// Whether each direction has had data, and whether any was more than a single alert.
+    has_sent: [bool; 2],
+    has_more_than_alerts: bool,
     /// The handshake, until it has succeeded.
     handshake: Option<Box<Handshake>>,
 }
@@ -68,6 +71,11 @@ impl Encryption {
 
     /// Passes the next bytes of a direction to the handshake, if one is in progress.
     pub(super) fn follow_handshake(&mut self, flow: Flow, bytes: &[u8]) {
+        if !self.has_more_than_alerts {
+            let is_first = !std::mem::replace(&mut self.has_sent[flow.index()], true);
+            self.has_more_than_alerts = !is_first || !may_be_alert(bytes);
+        }
+
         let Some(handshake) = &mut self.handshake else { return };
         handshake.data(flow, bytes);
         self.has_server_name = handshake.has_server_name;
@@ -79,6 +87,7 @@ impl Encryption {
 
     /// Stops following the handshake, since bytes are missing.
     pub(super) fn stop_handshake(&mut self) {
+        self.has_more_than_alerts = true;
         if let Some(handshake) = &mut self.handshake {
             handshake.stop();
         }
@@ -94,13 +103,19 @@ impl Encryption {
         }
     }
 
+    /// Whether all of its data so far can be the close_notify alerts of an idle connection.
+    pub fn has_only_alerts(&self) -> bool {
+        self.is_used && !self.has_more_than_alerts
+    }
+
     /// Returns `true` once, when there is application data that cannot be decrypted.
     #[inline]
     pub fn begins_undecrypted_data(&mut self) -> bool {
         let begins = self.is_used
             && !self.has_undecrypted_data
             && self.tls.as_deref().is_none_or(TlsConnection::lacks_secrets)
-            && !self.has_only_handshake();
+            && !self.has_only_handshake()
+            && !self.has_only_alerts();
         self.has_undecrypted_data |= begins;
         begins
     }
@@ -137,6 +152,13 @@ impl Encryption {
         self.has_hello = true;
         Some(hello)
     }
+}
+
+/// Whether bytes are one record with an alert. In TLS 1.3, only its length shows that.
+fn may_be_alert(bytes: &[u8]) -> bool {
+    let Ok((content, header)) = tls::record::header(bytes) else { return false };
+    let is_short = header.content_type == APPLICATION_DATA && ALERT_LENGTHS.contains(&header.length);
+    content.len() == header.length && (header.content_type == ALERT || is_short)
 }
 
 impl SessionConnection {

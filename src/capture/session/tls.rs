@@ -219,6 +219,8 @@ impl StreamHandler<'_, '_> {
                     Period::covering(self.state.progress.time, self.state.progress.time),
                 );
             }
+            // There was nothing to decrypt.
+            Event::Established { reason: Some(_), .. } if conn.only_closes_tls() => return,
             Event::Established { client, parameters, reason } => {
                 conn.encryption.certificate_expiry = parameters.certificate.as_ref().and_then(expiry);
                 if parameters.server_hello.is_some() {

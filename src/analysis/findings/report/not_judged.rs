@@ -51,7 +51,9 @@ impl NotJudged {
 
     pub fn closed(&mut self, closed: &Closed<'_>) {
         let connection = closed.connection;
-        self.encrypted += u64::from(connection.is_encrypted && closed.failed_handshake().is_none());
+        self.encrypted += u64::from(
+            connection.is_encrypted && closed.failed_handshake().is_none() && !connection.only_closes_tls(),
+        );
         if connection.is_kafka {
             let is_one_way =
                 !connection.has_data[0] || !connection.has_data[1] && connection.may_lack_response;
