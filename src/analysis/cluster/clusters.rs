@@ -247,6 +247,10 @@ impl Cluster {
         Some(self.clusters.ids.at((*self.clusters.described.get(&key)?)?).0)
     }
 
+    pub fn has_several_clusters(&self) -> bool {
+        self.clusters.described.len() > 1 || self.clusters.has_strangers
+    }
+
     /// A name to show, with its cluster if there are several.
     pub fn qualified(&self, name: &str, key: ClusterKey) -> String {
         self.cluster_label(key)
@@ -255,7 +259,7 @@ impl Cluster {
 
     /// What tells a cluster from the others: its id, or else the address of a broker. `None` if it is the only one.
     pub fn cluster_label(&self, key: ClusterKey) -> Option<String> {
-        if self.clusters.described.len() < 2 && !self.clusters.has_strangers {
+        if !self.has_several_clusters() {
             return None;
         }
         let mut own = self.clusters.places.iter().filter(|(_, place)| place.cluster() == Some(key));

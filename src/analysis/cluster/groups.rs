@@ -95,6 +95,14 @@ impl ListedMember {
 }
 
 impl Group {
+    /// Whether a partition can be assigned to a client. A rebalance in the capture would have shown the assignments.
+    pub fn may_assign(&self, partition: PartitionKey, client: ClientKey) -> bool {
+        let members = || self.members.iter().map(|(_, member)| member);
+        let mut own = members().filter(|member| member.client == Some(client));
+        members().all(|member| member.assignment.is_none())
+            || own.any(|member| member.assignment.iter().flatten().any(|one| *one == partition))
+    }
+
     fn remove_if(&mut self, account: &mut Account, is_gone: impl Fn(&str, &ListedMember) -> bool) {
         self.members.retain(|id, member| {
             let is_gone = is_gone(id, member);

@@ -28,14 +28,14 @@ pub(super) use clusters::Clusters;
 pub use controller::{ClusterMode, is_control_request};
 pub use groups::{Group, Lag};
 pub use history::{
-    Behind, Change, Fetcher, FetcherKey, Follower, LeaderChange, LeaderPeriod, PartitionHistory,
-    Reassignment, Sign, Truncation, Verdict, codec_name,
+    Behind, Change, FetchSilence, Fetcher, FetcherKey, Follower, LeaderChange, LeaderPeriod,
+    PartitionHistory, Reassignment, Sign, Truncation, Verdict, codec_name,
 };
 pub use members::{MemberKey, Presence, Sender, Standing};
 pub(super) use naming::NameOfId;
 use naming::Scoped;
 pub use topics::Topic;
-pub(crate) use transactions::{Fate, Transaction};
+pub(crate) use transactions::{Fate, Transaction, TransactionActivity};
 
 use super::coverage::Coverage;
 use super::events::{Closed, Details, Exchange, Stamp};

@@ -4,10 +4,12 @@ use super::{ClientKey, Cluster, ClusterKey, GroupKey, Known, PartitionKey, Trans
 use crate::analysis::events::{
     Details, Exchange, Producer, Stamp, Status, TransactionAction, TransactionStep,
 };
-use crate::capture::Time;
+use crate::capture::{Duration, Time, elapsed};
 use crate::protocol::api_keys::{END_TXN, INIT_PRODUCER_ID};
 use crate::support::budget::Table;
 
+/// The default of transaction.timeout.ms.
+const DEFAULT_TIMEOUT_MS: i32 = 60_000;
 /// From this version on, each transaction has an epoch of its own (KIP-890).
 const END_TXN_BUMPS_EPOCH: i16 = 5;
 
@@ -22,6 +24,11 @@ pub struct Transaction {
     pub first_offsets: Table<PartitionKey, i64>,
     /// The last request that belongs to a transaction.
     pub last_write: Option<Write>,
+    /// The longest time between two writes of the open transaction.
+    pause: Duration,
+    /// The number of transactions that have ended, and the longest of them.
+    ended: u64,
+    pub longest: Option<LongestTransaction>,
     /// The last transaction that is known to have been aborted after its timeout.
     timed_out: Option<Stamp>,
     /// Whether the open transaction has an EndTxn request with an unknown result.
@@ -33,6 +40,24 @@ pub struct Transaction {
     /// Whether a producer has asked to start since the last write. The abort markers precede its success.
     pub(super) is_restarting: bool,
     offsets: Table<(GroupKey, PartitionKey), i64>,
+}
+
+#[derive(Debug)]
+pub struct LongestTransaction {
+    /// The time until the capture showed its end.
+    length: Duration,
+    pub first_offsets: Table<PartitionKey, i64>,
+    pub activity: TransactionActivity,
+}
+
+/// What tells a hanging transaction from a long one.
+#[derive(Clone, Copy, Debug)]
+pub struct TransactionActivity {
+    pub last_write: Write,
+    /// The longest time between two of its writes.
+    pub pause: Duration,
+    /// The length of the producer's longest earlier transaction.
+    pub usual: Option<Duration>,
 }
 
 /// A request in a transaction, with the time of its response.
@@ -67,6 +92,42 @@ pub(in crate::analysis) struct Ended {
 }
 
 impl Transaction {
+    /// The activity of the open transaction.
+    pub fn activity(&self) -> Option<TransactionActivity> {
+        // Unless the producer starts in the capture, its first transaction can have begun long before.
+        let has_whole = self.ended > 1 || self.timeout_ms.is_some();
+        let usual = if has_whole { self.longest.as_ref().map(|longest| longest.length) } else { None };
+        Some(TransactionActivity { last_write: self.last_write?, pause: self.pause, usual })
+    }
+
+    /// The age of the open transaction when a last stable offset last showed it.
+    pub fn last_seen_age(&self, cluster: &Cluster) -> Option<Duration> {
+        let seen = self.first_offsets.iter().filter_map(|(partition, first)| {
+            cluster.last_stable_offset(*partition).filter(|stable| stable.value == *first)?.time
+        });
+        elapsed(self.open?.time, seen.max())
+    }
+
+    /// The age that the open transaction is known to have reached.
+    pub fn age(&self, cluster: &Cluster) -> Option<Duration> {
+        let began = self.open?.time;
+        let seen = self.last_seen_age(cluster);
+        // Only traffic to the coordinator shows that there was no EndTxn.
+        let has_coordinator = self.successor.is_some() || self.timeout_ms.is_some();
+        if !has_coordinator
+            || self.fate(cluster) != Some(Fate::Open)
+            || !cluster.coverage().has_all_messages(self.writer()?, began, None::<Time>)
+        {
+            return seen;
+        }
+        // The coordinator aborts it after its timeout, mostly without a trace in the capture.
+        seen.max(elapsed(began, cluster.last_packet()).min(Some(self.timeout())))
+    }
+
+    pub fn timeout(&self) -> Duration {
+        Duration::from_millis(self.timeout_ms.unwrap_or(DEFAULT_TIMEOUT_MS).into())
+    }
+
     /// The client that has last written in a transaction, if any has.
     pub fn writer(&self) -> Option<ClientKey> {
         self.last_write.map(|write| write.client)
@@ -139,6 +200,9 @@ impl Cluster {
                 open: None,
                 first_offsets,
                 last_write: None,
+                pause: Duration::ZERO,
+                ended: 0,
+                longest: None,
                 timed_out: None,
                 is_ending: false,
                 successor: None,
@@ -254,6 +318,9 @@ impl Cluster {
         self.set_producer(key, producer);
         let state = self.transactions.get_mut(key.0)?;
         state.is_restarting = false;
+        let pause = elapsed(state.last_write.and_then(|write| write.time), exchange.request.time);
+        state.pause =
+            if state.open.is_some() { state.pause.max(pause.unwrap_or_default()) } else { Duration::ZERO };
         state.last_write = Some(Write { client: exchange.client, time: exchange.last().time });
         state.open.get_or_insert(exchange.request);
         Some(state)
@@ -283,6 +350,15 @@ impl Cluster {
         self.ended.push(Ended { key, began, has_duration, is_commit, is_abandoned });
         state.timed_out = began.filter(|_| has_timed_out).or(state.timed_out);
         state.is_ending = false;
+        if let Some((length, activity)) =
+            elapsed(began.and_then(|began| began.time), now).zip(state.activity())
+        {
+            state.ended += 1;
+            if state.longest.as_ref().is_none_or(|longest| longest.length < length) {
+                let first_offsets = std::mem::replace(&mut state.first_offsets, table(&self.budget));
+                state.longest = Some(LongestTransaction { length, first_offsets, activity });
+            }
+        }
         state.first_offsets.take();
         if exchange.transactional_id.is_none() {
             state.marked = exchange.last().number;

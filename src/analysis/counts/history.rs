@@ -83,6 +83,8 @@ pub struct FollowerCounts {
     pub behind: Option<i64>,
     /// The part of that stretch in which it got nothing.
     pub stalled: Option<i64>,
+    /// The longest time for which it sent no Fetch request to that leader, in nanoseconds, if that is a second or more.
+    pub silent: Option<i64>,
 }
 
 impl Counts for LeaderCounts {
@@ -103,7 +105,7 @@ impl Counts for FollowerCounts {
     }
 
     fn rank(&self) -> impl Ord {
-        [self.lag.unwrap_or(0), self.records]
+        (self.lag.unwrap_or(0), self.silent, self.records)
     }
 }
 
@@ -260,5 +262,6 @@ fn follower_counts(key: PartitionKey, follower: &Follower, cluster: &Cluster) ->
         duration: elapsed(follower.first.time, follower.last.time).map(Duration::as_nanos),
         behind: behind.map(|behind| behind.duration().as_nanos()),
         stalled: behind.map(|behind| behind.stalled().as_nanos()),
+        silent: cluster.longest_silence(follower.fetcher).map(Duration::as_nanos),
     }
 }

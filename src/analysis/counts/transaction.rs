@@ -6,6 +6,7 @@ use crate::analysis::cluster::{Cluster, Fate, TransactionKey};
 use crate::analysis::events::{Details, Event};
 use crate::analysis::ledger::Ledger;
 use crate::analysis::rows::{Counts, Rows};
+use crate::capture::Duration;
 use crate::protocol::api_keys::INIT_PRODUCER_ID;
 use crate::support::budget::Budget;
 
@@ -28,6 +29,7 @@ pub struct TransactionCounts {
     /// The number of transactions whose outcome the capture does not show.
     pub unknown: u64,
     /// The duration of the longest transaction, in nanoseconds: from its first request to the one that ends it.
+    /// An open transaction counts with the age that it is known to have reached.
     pub longest: Option<i64>,
     /// The number of records that were not refused.
     pub records: u64,
@@ -112,7 +114,9 @@ impl Counter for Transactions {
     fn finish(&mut self, top: usize, cluster: &Cluster, _: &Ledger) -> Table {
         Table::TransactionalIds(self.0.take(top, |key, counts| {
             counts.cluster = cluster.cluster_label(cluster.cluster_of_transaction(*key));
-            match cluster.transaction(*key)?.fate(cluster) {
+            let transaction = cluster.transaction(*key)?;
+            counts.longest = counts.longest.max(transaction.age(cluster).map(Duration::as_nanos));
+            match transaction.fate(cluster) {
                 Some(Fate::Open) => counts.open += 1,
                 Some(Fate::TimedOut) => counts.aborted += 1,
                 Some(Fate::Unknown) => counts.unknown += 1,

@@ -208,6 +208,8 @@ pub struct Fetched {
     pub first_batch_size: u32,
     /// The offset of the last record of the first batch, if that is whole and has magic 2.
     pub first_batch_last_offset: Option<i64>,
+    /// The producer id of that batch.
+    pub first_batch_producer: Option<i64>,
     /// The offset after the last whole batch.
     pub next_offset: Option<i64>,
     /// The whole records of the partial batch after it.

@@ -500,6 +500,7 @@ impl<'r> Reading<'r> {
                     && first.magic == 2
                 {
                     row.first_batch_last_offset = Some(first.end_offset - 1);
+                    row.first_batch_producer = first.producer.map(|producer| producer.id);
                 }
             }
             _ => {}

@@ -2,7 +2,7 @@
 
 use crate::analysis::cluster::{ClientKey, Cluster};
 use crate::analysis::events::{Details, Exchange, Fetch, Fetched, SlowAck, Stamp, Status};
-use crate::capture::{Duration, Endpoint, Period, elapsed};
+use crate::capture::{Duration, Endpoint, Period, SECOND, Time, elapsed};
 use crate::support::budget::HeapSize;
 
 /// The number of followers that are kept of a partition. Every broker of a cluster follows its metadata log.
@@ -81,6 +81,13 @@ pub struct Fetcher {
     pub may_back_off: bool,
     /// The last long time from a response to the next request, other than for backing off.
     pub absence: Option<Period>,
+    /// The last silence of a second or more that has ended.
+    pub last_silence: Option<FetchSilence>,
+    longest_silence: Option<Duration>,
+    /// The requests since the last response.
+    requests: u32,
+    /// The last time at which it held back the high watermark of a partition, after a second without that partition.
+    awaited: Option<Time>,
     /// The last time from a request to a response with fewer bytes of records than it asks for at least.
     pub held: Option<Period>,
     responses: Responses,
@@ -88,6 +95,18 @@ pub struct Fetcher {
     endpoint: Option<Endpoint>,
     /// The longest time that a response has waited for its TCP acknowledgment.
     slowest_ack: Option<Period>,
+}
+
+/// The time from a response to a follower until its next request that is answered.
+#[derive(Clone, Copy, Debug)]
+pub struct FetchSilence {
+    pub response: Stamp,
+    pub period: Period,
+    pub has_ended: bool,
+    /// Whether it sent requests meanwhile. Then the leader or the network was silent.
+    pub has_asked: bool,
+    /// The time for which it is known to have held back a high watermark.
+    pub awaited: Duration,
 }
 
 #[derive(Clone, Copy, Default, Debug)]
@@ -98,6 +117,23 @@ struct Responses {
 }
 
 impl Fetcher {
+    /// Its silence since the last response, unless that gave it a reason to back off.
+    pub fn silence_until(&self, end: Time) -> Option<FetchSilence> {
+        let response = self.answered?;
+        let start = response.time?;
+        let awaited = elapsed(start, self.awaited).unwrap_or_default();
+        if end - start < SECOND || (self.may_back_off && awaited < SECOND) {
+            return None;
+        }
+        Some(FetchSilence {
+            response,
+            period: Period::new(start, end),
+            has_ended: false,
+            has_asked: self.requests > 0,
+            awaited,
+        })
+    }
+
     /// The longest time for which TCP left a response unacknowledged, if that was during a period. The follower
     /// has no share in it: its host acknowledges data even while the process is paused.
     pub fn network_delay(&self, during: Period) -> Option<Duration> {
@@ -120,6 +156,14 @@ impl Follower {
     /// The offsets from its position to the high watermark.
     pub fn lag(&self) -> Option<u64> {
         Some(self.high_watermark?.saturating_sub(self.position?).max(0) as u64)
+    }
+
+    /// Whether the response to another follower, which had reached `position`, shows that the leader waits for this one.
+    fn holds_back(&self, position: Option<i64>, row: &Fetched, response: Stamp) -> bool {
+        let Some((own, high_watermark)) = self.position.zip(row.high_watermark) else { return false };
+        high_watermark <= own
+            && Some(own) < position
+            && elapsed(self.last.time, response.time) >= Some(SECOND)
     }
 
     /// Adds a response with the partition. `is_observed` is whether the capture has all messages since the last one.
@@ -212,7 +256,7 @@ fn is_nearly(bytes: u64, limit: i32) -> bool {
 }
 
 impl FetcherKey {
-    fn of(exchange: &Exchange) -> Option<(FetcherKey, &Fetch)> {
+    pub(in crate::analysis) fn of(exchange: &Exchange) -> Option<(FetcherKey, &Fetch)> {
         let Details::Fetch(fetch) = &exchange.details else { return None };
         Some((FetcherKey { node: fetch.replica?, client: exchange.client, leader: exchange.broker }, fetch))
     }
@@ -239,11 +283,22 @@ impl Cluster {
         if is_certain { follower.stalled_until(response, fetcher.responses) } else { follower.behind }
     }
 
+    /// The longest time of a second or more for which a follower sent no Fetch request to its leader.
+    pub fn longest_silence(&self, key: FetcherKey) -> Option<Duration> {
+        let fetcher = self.fetcher(key)?;
+        let ongoing = fetcher.silence_until(self.last_packet()?).filter(|silence| {
+            !silence.has_asked
+                && self.coverage.has_all_messages(key.client, silence.period.start, silence.period.end)
+        });
+        fetcher.longest_silence.max(ongoing.map(|silence| silence.period.duration()))
+    }
+
     pub(in crate::analysis::cluster) fn add_follower_request(&mut self, exchange: &Exchange) {
         let Some((key, fetch)) = FetcherKey::of(exchange) else { return };
         let Some(fetcher) = self.fetchers.get_or_default(&key) else { return };
         fetcher.min_bytes = fetch.min_bytes;
         fetcher.max_wait_ms = fetch.max_wait_ms;
+        fetcher.requests = fetcher.requests.saturating_add(1);
         if !std::mem::replace(&mut fetcher.is_waiting, true)
             && let Some((from, to)) =
                 fetcher.answered.and_then(|response| response.time).zip(exchange.request.time)
@@ -268,6 +323,16 @@ impl Cluster {
         let Some(((key, fetch), response)) = FetcherKey::of(exchange).zip(exchange.response) else { return };
         let Some(fetcher) = self.fetchers.get_mut(&key) else { return };
         let bytes: u64 = fetch.partitions.iter().map(|row| row.place.len() as u64).sum();
+        if let Some(silence) = exchange.request.time.and_then(|time| fetcher.silence_until(time))
+            && self.coverage.has_all_messages(key.client, silence.period.start, silence.period.end)
+        {
+            let has_asked = fetcher.requests > 1;
+            fetcher.last_silence = Some(FetchSilence { has_ended: true, has_asked, ..silence });
+            if !has_asked {
+                fetcher.longest_silence = fetcher.longest_silence.max(Some(silence.period.duration()));
+            }
+        }
+        fetcher.requests = 0;
         fetcher.answered = Some(response);
         fetcher.is_waiting = false;
         fetcher.may_back_off =
@@ -305,6 +370,14 @@ impl Cluster {
                 }
                 None => continue,
             };
+            let position = followers[index].position;
+            for other in followers.iter().filter(|other| other.fetcher.leader == key.leader) {
+                if other.holds_back(position, row, response)
+                    && let Some(fetcher) = self.fetchers.get_mut(&other.fetcher)
+                {
+                    fetcher.awaited = response.time;
+                }
+            }
             let follower = &mut followers[index];
             if row.status != Status::Succeeded || follower.fetcher != key {
                 follower.end_stretch();

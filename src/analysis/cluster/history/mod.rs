@@ -20,7 +20,7 @@ use foldhash::HashSet;
 
 pub use codecs::codec_name;
 pub use elections::{LeaderChange, Verdict};
-pub use followers::{Behind, Fetcher, FetcherKey, Follower};
+pub use followers::{Behind, FetchSilence, Fetcher, FetcherKey, Follower};
 pub use leaders::LeaderPeriod;
 pub use reassignments::Reassignment;
 pub use truncation::{Cut, Sign, Truncation};
