@@ -26,7 +26,7 @@ use crate::analysis::events::{Details, Event, Exchange, Outcome, Undecrypted};
 use crate::analysis::ledger::{Ledger, summary};
 use crate::analysis::pipeline::{EventReceiver, EventSink, Patience};
 use crate::analysis::profiles::{Profiles, Purpose};
-use crate::capture::{CaptureNote, Message, Note, SessionSink, Sink, TopicNames};
+use crate::capture::{CaptureNote, Message, Note, Period, SessionSink, Sink, TopicNames};
 use crate::protocol::layout::Catalogue;
 use crate::query::Filter;
 use crate::support::budget::Budget;
@@ -154,6 +154,8 @@ impl<'c, L: Listener> Check<'c, L> {
         }
         let result = finish(listener, cluster, ledger);
         let applications = Applications::find(Sources { ties: &ties, profiles: &profiles, ledger, cluster });
+        let mut outages = outages::find(&silences, &drops, &availability, cluster);
+        let cut_offs = outages::cut_offs::extract(&mut outages, &drops, &availability, cluster);
         let mut report = Report {
             applications: &applications,
             catalogue: self.catalogue,
@@ -161,7 +163,8 @@ impl<'c, L: Listener> Check<'c, L> {
             cluster,
             ledger,
             availability: &availability,
-            outages: &outages::find(&silences, &drops, &availability, cluster),
+            outages: &outages,
+            cut_offs: &cut_offs,
             zookeeper_outages: &availability.zookeeper.outages(cluster.last_packet()),
             cohorts: &cohorts,
             lifetimes: &lifetimes,
@@ -172,6 +175,7 @@ impl<'c, L: Listener> Check<'c, L> {
             account: rows::report_account(&self.budget),
             dropped: None,
             application_endpoints: OnceCell::new(),
+            handovers: OnceCell::new(),
             not_judged,
         };
         conformance.report(&mut report, &self.ignored);
@@ -190,6 +194,7 @@ impl<'c, L: Listener> Check<'c, L> {
             files: conformance.files,
             is_only_padded: conformance.is_only_padded(),
             incomplete: self.budget.incomplete(),
+            duration: cluster.times().map(Period::duration),
             start: cluster.start().or(cluster.times().map(|times| times.start)),
         };
         advice::refer_to_causes(&mut findings.list);

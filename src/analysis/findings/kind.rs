@@ -47,6 +47,8 @@ pub struct Kind {
     pub(super) explains: &'static [(Link, &'static [Id])],
     /// The harm that it shows, which decides on its rank and on whether a harmless cause excuses it.
     pub(super) harm: Harm,
+    /// Its part in the outage of a broker.
+    pub(super) role: Role,
     /// The error codes that its rule judges. `request-refused` and `keeps-failing` take all others.
     pub(super) codes: Codes,
     /// The fields or tables that show a reader that it is true.
@@ -74,13 +76,20 @@ impl Kind {
 
     /// The ids of the findings that it can be the cause of.
     pub fn explains(&self) -> impl Iterator<Item = &'static str> {
-        self.explains.iter().flat_map(|(_, ids)| ids.iter().map(|id| id.kind().id))
+        let linked = self.explains.iter().flat_map(|(_, ids)| ids.iter().map(|id| id.kind()));
+        let of_outage = Kind::all().filter(|kind| self.role == Role::Outage && kind.role.follows_outages());
+        linked.chain(of_outage).map(|kind| kind.id)
     }
 
     /// Whether it reports bytes that cannot be decoded, in a message or in a log file.
     #[doc(hidden)]
     pub fn is_about_malformed_input(&self) -> bool {
         self.is_among(&[Id::MalformedMessage, Id::DamagedLog])
+    }
+
+    /// Whether it reports bytes that break the protocol. The evidence of such a finding is also its cause.
+    pub(in crate::analysis) fn is_about_conformance(&self) -> bool {
+        self.is_among(Id::CONFORMANCE)
     }
 
     /// The triggers, and the sentences on the severity.
@@ -112,6 +121,25 @@ pub enum Harm {
     Passing,
     /// It passes with its cause, and a harmless one excuses an error too.
     PassingEvenAsError,
+}
+
+/// The part that a finding can have in the outage of a broker.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub enum Role {
+    /// It can report the outage itself. Its rule says which findings do.
+    Outage,
+    /// It is a consequence if it begins during an outage, and then needs no action of its own.
+    Symptom,
+    /// It is a consequence too, but the end of the outage does not repair it. So it keeps its action.
+    Damage,
+    /// Its time alone does not link it to an outage.
+    Independent,
+}
+
+impl Role {
+    pub fn follows_outages(self) -> bool {
+        matches!(self, Role::Symptom | Role::Damage)
+    }
 }
 
 /// The error codes that a rule judges.

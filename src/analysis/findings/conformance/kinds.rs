@@ -1,7 +1,7 @@
 //! The kinds of findings about the bytes themselves.
 
 use crate::analysis::findings::diagnosis::Link;
-use crate::analysis::findings::kind::{Codes, Harm, Proof, when};
+use crate::analysis::findings::kind::{Codes, Harm, Proof, Role, when};
 use crate::analysis::findings::tools::breaches::REACTIONS;
 use crate::analysis::findings::{Id, Kind, Severity};
 use crate::capture::ConversationRule;
@@ -35,6 +35,7 @@ pub static MALFORMED: Kind = Kind {
     reference: "Kafka protocol guide",
     explains: &[(Link::Broker, DISCONNECTS), (Link::Client, &[Id::RequestRefused, Id::KeepsFailing])],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::fields("error"),
 };
@@ -79,6 +80,7 @@ pub static INVALID: Kind = Kind {
     reference: "Kafka protocol guide",
     explains: &[(Link::Client, &[Id::RequestRefused, Id::KeepsFailing, Id::NoResponse, Id::SaslExpected])],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::fields("error"),
 };
@@ -99,6 +101,7 @@ pub static DAMAGED: Kind = Kind {
     reference: "Kafka documentation, log",
     explains: &[],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::fields("error"),
 };
@@ -119,6 +122,7 @@ pub static UNFINISHED: Kind = Kind {
     reference: "KIP-664",
     explains: &[],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::fields("error"),
 };

@@ -2,12 +2,22 @@
 
 use foldhash::HashMap;
 
+use super::incidents::{OutageLink, best_outage};
 use super::links::{Involved, Key, Link};
 use super::span::can_explain;
+use crate::analysis::findings::kind::Role;
 use crate::analysis::findings::{Finding, Kind};
 
-/// The index of the root cause of each finding, which can be its own.
-pub(super) fn roots(findings: &[Finding]) -> Vec<usize> {
+/// The root cause of a finding.
+#[derive(Clone, Copy)]
+pub(super) struct Root {
+    /// Its index, which can be that of the finding itself.
+    pub index: usize,
+    /// Whether the finding is harmless if the cause is. Otherwise it shows that the cause was not.
+    pub may_excuse: bool,
+}
+
+pub(super) fn roots(findings: &[Finding]) -> Vec<Root> {
     let mut by_key: HashMap<(&str, Key), Vec<usize>> = HashMap::default();
     let mut causes: HashMap<&str, Vec<(&str, Link)>> = HashMap::default();
     for kind in Kind::all() {
@@ -21,13 +31,8 @@ pub(super) fn roots(findings: &[Finding]) -> Vec<usize> {
             by_key.entry((kind.id, key)).or_default().push(index);
         }
     }
-    let mut parents: Vec<usize> = (0..findings.len()).collect();
-    let root = |parents: &[usize], mut index: usize| {
-        while parents[index] != index {
-            index = parents[index];
-        }
-        index
-    };
+    let outages = Vec::from_iter((0..findings.len()).filter(|index| findings[*index].is_outage()));
+    let mut parents = Vec::from_iter((0..findings.len()).map(|index| Root { index, may_excuse: true }));
     for (index, finding) in findings.iter().enumerate() {
         let own = &involved[index];
         let kinds = causes.get(finding.kind.id).into_iter().flatten();
@@ -36,13 +41,37 @@ pub(super) fn roots(findings: &[Finding]) -> Vec<usize> {
             let cause = by_key.get(&(id, key))?.iter().copied().find(|cause| {
                 can_explain(&findings[*cause], finding)
                     && own.is_linked(&involved[*cause], link, key)
-                    && root(&parents, *cause) != index
+                    && root(&parents, *cause).index != index
             })?;
             // What happened to the broker itself explains more than what happened to one of its followers.
-            Some((link == Link::Replica, cause))
+            Some((findings[cause].is_outage_after(finding), link == Link::Replica, cause))
         });
-        let cause = candidates.min();
-        parents[index] = cause.map_or(index, |(_, cause)| cause);
+        let cause = candidates.min().map(|(.., cause)| cause);
+        let others = outages.iter().copied().filter(|outage| root(&parents, *outage).index != index);
+        let outage = best_outage(findings, &involved, index, others)
+            .filter(|link| cause.is_none_or(|cause| explains_better(*link, cause, findings)));
+        if let Some(link) = outage {
+            parents[index] = Root { index: link.outage, may_excuse: link.may_excuse };
+        } else if let Some(cause) = cause {
+            parents[index].index = cause;
+        }
     }
     (0..findings.len()).map(|index| root(&parents, index)).collect()
+}
+
+/// Whether an outage explains a symptom better than another finding, which has more than the time in common with it.
+fn explains_better(link: OutageLink, other: usize, findings: &[Finding]) -> bool {
+    let is_mere_symptom = findings[other].role() == Role::Symptom
+        && findings[other].likely_cause.is_none()
+        && !findings[other].is_outage();
+    is_mere_symptom || (link.is_direct() && link.outage < other)
+}
+
+fn root(parents: &[Root], index: usize) -> Root {
+    let mut root = Root { index, may_excuse: true };
+    while parents[root.index].index != root.index {
+        root.may_excuse &= parents[root.index].may_excuse;
+        root.index = parents[root.index].index;
+    }
+    root
 }

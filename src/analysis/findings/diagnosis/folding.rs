@@ -31,6 +31,11 @@ pub(super) fn fold(findings: &mut [Finding], roots: &mut [usize]) -> Vec<usize> 
         if *worst != index {
             let evidence = std::mem::take(&mut findings[index].evidence);
             findings[*worst].evidence.merge(&evidence);
+            if let Some(more) = findings[index].toll
+                && let Some(toll) = &mut findings[*worst].toll
+            {
+                toll.records = toll.records.saturating_add(more.records);
+            }
         }
     }
     for (worst, count) in groups.into_values().filter(|(_, count)| *count > 1) {

@@ -74,6 +74,8 @@ impl Finding {
                 more.extend(replicas.all.iter().map(|id| Key::Node(cluster.node_of(partition, *id))));
             }
         }
+        self.span.is_cluster_unknown =
+            cluster.has_several_clusters() && !more.iter().any(|key| matches!(key, Key::Cluster(_)));
         self.keys.extend(more);
     }
 }
@@ -116,8 +118,7 @@ impl Involved {
 
     /// Whether a key that two findings have in common is enough for a link. `other` is the cause.
     pub fn is_linked(&self, other: &Involved, link: Link, common: Key) -> bool {
-        let are_located = !self.clusters.is_empty() && !other.clusters.is_empty();
-        if are_located && !self.clusters.iter().any(|cluster| other.keys.contains(cluster)) {
+        if self.is_in_other_cluster(other) {
             return false;
         }
         match (link, common) {
@@ -127,6 +128,15 @@ impl Involved {
             (_, Key::Topic(topic)) => !self.narrowed.contains(&topic) || !other.narrowed.contains(&topic),
             _ => true,
         }
+    }
+
+    pub fn has(&self, key: Key) -> bool {
+        self.keys.contains(&key)
+    }
+
+    pub fn is_in_other_cluster(&self, other: &Involved) -> bool {
+        let are_located = !self.clusters.is_empty() && !other.clusters.is_empty();
+        are_located && !self.clusters.iter().any(|cluster| other.has(*cluster))
     }
 
     fn shares(&self, link: Link, other: &Involved) -> bool {

@@ -1,10 +1,12 @@
 //! From a list of findings to a diagnosis: causes first, each with its consequences.
 //!
 //! A finding is the cause of another one if its kind can explain it, both involve the same thing, and the
-//! consequence begins while the cause is in effect.
+//! consequence begins while the cause is in effect. For the outage of a broker, the time and the
+//! cluster are enough.
 
 mod causes;
 mod folding;
+mod incidents;
 mod links;
 mod ranking;
 mod span;
@@ -14,6 +16,7 @@ mod tests;
 use std::cmp::Reverse;
 
 use foldhash::HashMap;
+pub(super) use incidents::Reach;
 pub(super) use links::{Key, Link};
 pub(super) use span::Span;
 
@@ -29,9 +32,10 @@ pub(super) fn diagnose(mut findings: Vec<Finding>, ignored: &[String]) -> Vec<Fi
     let is_shown = |finding: &Finding| ignored.iter().all(|id| id != finding.kind.id);
     findings
         .index_sort_by_key(|found| (rank(found), Reverse(found.evidence.count), found.subject.to_string()));
-    let mut roots = causes::roots(&findings);
+    let links = causes::roots(&findings);
+    let mut roots = Vec::from_iter(links.iter().map(|root| root.index));
     for (index, root) in roots.iter_mut().enumerate() {
-        let is_harmless = is_harmless(&findings[*root]);
+        let is_harmless = is_harmless(&findings[*root]) && links[index].may_excuse;
         // What a harmless cause cannot excuse directly, it cannot excuse through its consequences either.
         let stays_serious = is_harmless && shows_harm(&findings[index]);
         findings[index].rate(Severity::Info, is_harmless && !stays_serious);
@@ -51,7 +55,14 @@ pub(super) fn diagnose(mut findings: Vec<Finding>, ignored: &[String]) -> Vec<Fi
     let mut sorted: Vec<_> = all.filter(|(index, found)| kept[*index] == *index && is_shown(found)).collect();
     sorted.index_sort_by_key(|(index, found)| {
         let is_consequence = roots[*index] != *index;
-        (ranks[roots[*index]], is_consequence, places[found.kind.id], !is_consequence && found.is_unexplained)
+        // The first of its kind stands for the others in a report.
+        let example = (
+            Reverse(found.severity),
+            !found.is_outage(),
+            !is_consequence && found.is_unexplained,
+            Reverse(found.figure),
+        );
+        (ranks[roots[*index]], is_consequence, places[found.kind.id], example)
     });
     let moved: HashMap<usize, usize> = sorted.iter().map(|(index, _)| *index).zip(0..).collect();
     let cause = |index: usize| (roots[index] != index).then(|| moved[&roots[index]]);

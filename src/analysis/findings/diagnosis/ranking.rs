@@ -83,7 +83,9 @@ pub(super) fn ranks(
 fn place(cause: &Finding, places: &HashMap<&str, usize>) -> usize {
     let own = places[cause.kind.id];
     let is_symptom = own >= places[Id::FIRST_SYMPTOM.kind().id];
-    if is_symptom && cause.span.is_disruption && cause.likely_cause.is_some() {
+    if cause.is_outage() {
+        own.min(places[Id::LAST_OUTAGE.kind().id])
+    } else if is_symptom && cause.span.is_disruption && cause.likely_cause.is_some() {
         places[Id::LAST_OUTAGE.kind().id]
     } else {
         own

@@ -2,6 +2,7 @@
 
 use std::hash::{BuildHasher, Hash};
 
+use super::incidents::IncidentPart;
 use super::{Key, is_harmless, shows_harm};
 use crate::analysis::cluster::Cluster;
 use crate::analysis::coverage::View;
@@ -26,11 +27,14 @@ pub struct Span {
     not_before: Option<Time>,
     /// Whether the capture shows no time without it.
     pub(super) was_always_so: bool,
+    pub(super) incident: IncidentPart,
+    /// Whether the capture has several clusters, and it is unknown which of them it is about.
+    pub(super) is_cluster_unknown: bool,
     /// Whether its rule has said which nodes it concerns. Otherwise, its nodes are the last known replicas of its
     /// partitions, which can be others than at its time.
     pub(super) names_nodes: bool,
     /// The time from which the capture could have shown it, if that is later than the first message.
-    observable_since: Option<Time>,
+    pub(super) observable_since: Option<Time>,
     /// Whether a broker, the network or a member failed, or kept clients waiting.
     pub(super) is_disruption: bool,
     /// Whether it is only a symptom, although others of its kind can be causes.
@@ -42,7 +46,7 @@ pub struct Span {
     /// The kinds of consequences that it can only have if they have begun by a time.
     early_effects: Option<(&'static [Id], Time)>,
     /// The API key and the error code, if it is about error responses.
-    refusal: Option<(i16, i16)>,
+    pub(in crate::analysis) refusal: Option<(i16, i16)>,
     /// The only API whose errors it can cause, and the only such error codes.
     refused_api: Option<i16>,
     refused_with: Option<Vec<i16>>,
@@ -181,6 +185,20 @@ impl Finding {
         self
     }
 
+    /// The time within which it began.
+    pub(super) fn onset(&self) -> Option<Period> {
+        let first = self.evidence.first()?;
+        Some(Period::new(
+            self.earliest_start()?,
+            self.span.latest_start.map_or(first, |latest| latest.max(first)),
+        ))
+    }
+
+    /// The time in which it can have had effects.
+    pub(super) fn time_in_effect(&self) -> Option<Period> {
+        Some(Period::new(self.earliest_start()?, self.span.end.max(self.evidence.last())?))
+    }
+
     fn earliest_start(&self) -> Option<Time> {
         self.span.earliest_start.into_iter().chain(self.evidence.first()).min()
     }
@@ -198,7 +216,7 @@ pub(super) fn can_explain(cause: &Finding, effect: &Finding) -> bool {
     {
         return false;
     }
-    if cause.kind.is_among(&effect.span.refuted_causes) || effect.kind.is_among(cause.span.excluded_effects) {
+    if is_refuted(cause, effect) {
         return false;
     }
     if let Some((api, code)) = effect.span.refusal
@@ -215,15 +233,21 @@ pub(super) fn can_explain(cause: &Finding, effect: &Finding) -> bool {
         return false;
     }
     let times = cause.earliest_start().zip(effect.evidence.times).filter(|_| !cause.span.is_standing);
-    let Some((start, Period { start: first, end: last })) = times else {
+    let Some((_, times)) = times else {
         return cause.severity > Severity::Info;
     };
-    let end = cause.span.end.max(cause.evidence.last());
-    let begins_meanwhile =
-        Some(start) <= effect.span.latest_start.max(Some(first)) && effect.earliest_start() <= end;
+    let Some((period, onset)) = cause.time_in_effect().zip(effect.onset()) else { return false };
     // A harmless disturbance does not explain something that lies mostly outside of it.
-    let before = (start - first).max(Duration::ZERO);
-    let after = elapsed(end, last).map_or(Duration::ZERO, |time| time.max(Duration::ZERO));
-    let length = elapsed(start, end).unwrap_or_default();
-    begins_meanwhile && (!is_harmless(cause) || before + after <= length)
+    period.overlaps(onset) && (!is_harmless(cause) || lies_mostly_within(times, period))
+}
+
+/// Whether the evidence of one of two findings speaks against a link between their kinds.
+pub(super) fn is_refuted(cause: &Finding, effect: &Finding) -> bool {
+    cause.kind.is_among(&effect.span.refuted_causes) || effect.kind.is_among(cause.span.excluded_effects)
+}
+
+pub(super) fn lies_mostly_within(times: Period, period: Period) -> bool {
+    let before = (period.start - times.start).max(Duration::ZERO);
+    let after = (times.end - period.end).max(Duration::ZERO);
+    before + after <= period.duration()
 }

@@ -8,6 +8,9 @@ fn finding(id: &str, port: u16, seconds: [i64; 2]) -> Finding {
     let evidence = Evidence { times: Some(Period { start, end }), ..Evidence::default() };
     let mut finding = Finding::new(Kind::find(id).unwrap(), Subject::Clients, evidence, String::new());
     finding.involves([Key::Broker(Endpoint { address: [10, 0, 0, 2].into(), port })]);
+    if ["broker-down", "broker-frozen"].contains(&id) {
+        finding.outage_of(finding.keys.clone(), Reach::Cluster);
+    }
     finding
 }
 
@@ -153,25 +156,55 @@ fn delays_with_a_known_cause_are_more_than_a_symptom() {
 }
 
 #[test]
-fn an_outage_explains_only_the_retries_to_its_own_partitions() {
-    let node = |id| Key::Node(NodeKey { cluster: ClusterKey::default(), id });
+fn an_outage_explains_only_the_retries_in_its_own_cluster_and_time() {
     for outage in ["broker-down", "broker-frozen"] {
-        let is_linked = |replica, second| {
+        let is_linked = |cluster, second| {
             let mut list =
                 vec![finding(outage, 9093, [0, 5]), finding("retry-duplicates", 9092, [second; 2])];
-            list[0].involves([node(2)]);
-            list[1].involves([node(replica)]);
+            list[0].involves([Key::Cluster(ClusterKey(1))]);
+            list[1].involves([Key::Cluster(ClusterKey(cluster))]);
             diagnose(list, &[])[1].cause.is_some()
         };
-        assert!(is_linked(2, 3) && !is_linked(3, 3) && !is_linked(2, 9), "{outage}");
+        assert!(is_linked(1, 3) && is_linked(1, 15) && !is_linked(2, 3) && !is_linked(1, 16), "{outage}");
     }
+}
+
+#[test]
+fn of_several_outages_a_symptom_follows_the_one_that_it_blames() {
+    let node = |id| Key::Node(NodeKey { cluster: ClusterKey::default(), id });
+    let cause = |blamed: i32| {
+        let mut list = vec![
+            finding("broker-frozen", 9092, [0, 9]),
+            finding("broker-down", 9093, [4, 20]),
+            finding("not-enough-replicas", 9092, [6, 20]),
+        ];
+        list[0].outage_of([node(1)], Reach::Cluster);
+        list[1].outage_of([node(3)], Reach::Cluster).severity = Severity::Info;
+        list[2].involves([node(blamed)]).span.names_nodes = true;
+        let list = diagnose(list, &[]);
+        let symptom = list.iter().find(|found| found.kind.id == "not-enough-replicas").unwrap();
+        assert_eq!((list[0].severity, symptom.severity), (Severity::Error, Severity::Error));
+        symptom.cause.map(|cause| list[cause].kind.id)
+    };
+    assert_eq!([1, 2, 3].map(cause), [Some("broker-frozen"), None, Some("broker-down")]);
+}
+
+#[test]
+fn a_broker_that_is_long_gone_explains_only_what_happens_at_its_address() {
+    let is_linked = |port, second| {
+        let list =
+            vec![finding("broker-down", 9093, [0, 600]), finding("request-timeout", port, [second; 2])];
+        diagnose(list, &[])[1].cause.is_some()
+    };
+    assert!(is_linked(9092, 30) && is_linked(9093, 300) && !is_linked(9092, 300));
 }
 
 #[test]
 fn a_shared_address_alone_links_nothing() {
     let host = Key::Host([10, 0, 0, 1].into());
     let is_linked = |shares_address, port| {
-        let mut list = vec![finding("broker-down", 9092, [0, 5]), finding("metadata-storm", port, [1, 4])];
+        let mut list =
+            vec![finding("broker-unreachable", 9092, [0, 5]), finding("metadata-storm", port, [1, 4])];
         list.iter_mut().for_each(|found| _ = found.involves([host]));
         list[1].span.shares_address = shares_address;
         diagnose(list, &[])[1].cause.is_some()

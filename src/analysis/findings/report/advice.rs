@@ -60,7 +60,8 @@ pub fn refer_to_causes(findings: &mut [Finding]) {
         }
         // A client needs no advice on its reaction to a broker that breaks the protocol.
         let is_reaction = findings[cause].kind.explains.contains(&(Link::Client, REACTIONS));
-        if findings[index].yields_to_cause || is_reaction {
+        let yields = findings[index].yields_to_cause && !findings[index].outlives(&findings[cause]);
+        if yields || is_reaction {
             let id = findings[cause].kind.id;
             findings[index].advise(format!("Fix the cause first: see {id}."));
         }

@@ -5,7 +5,7 @@ use std::net::{IpAddr, SocketAddr};
 
 use crate::analysis::findings::diagnosis::{Key, Span};
 use crate::analysis::findings::{Evidence, Kind, Severity};
-use crate::capture::Time;
+use crate::capture::{Duration, Time};
 use crate::support::budget::Incomplete;
 use crate::support::escape;
 
@@ -33,6 +33,8 @@ pub struct Findings {
     pub is_only_padded: bool,
     /// The time of the first message, or of the first packet if there is no message.
     pub(crate) start: Option<Time>,
+    /// The time from the first packet to the last.
+    pub(crate) duration: Option<Duration>,
 }
 
 impl Findings {
@@ -42,6 +44,11 @@ impl Findings {
             b.cause.is_some() || a.cause.is_none() && (a.kind.id, a.severity) == (b.kind.id, b.severity)
         };
         self.list.chunk_by(is_same).map(|all| all.split_at(all.partition_point(|one| one.cause.is_none())))
+    }
+
+    /// Whether a finding is a cause, or a consequence that does not end with its cause.
+    pub(crate) fn has_own_action(&self, finding: &Finding) -> bool {
+        finding.cause.is_none_or(|cause| finding.outlives(&self.list[cause]))
     }
 
     /// Whether no message and no file was checked, so that a lack of findings says nothing.
@@ -88,6 +95,8 @@ pub struct Finding {
     pub(in crate::analysis) brief: Option<String>,
     /// The figure in those words. Of several consequences of one kind, that with the highest is shown.
     pub(in crate::analysis) figure: i64,
+    /// The records that it has harmed. A report adds up those of similar findings.
+    pub(in crate::analysis) toll: Option<Toll>,
     /// Whether those words name its subject.
     pub(in crate::analysis) is_subject_in_brief: bool,
     /// A value over time that shows it, and the name of the value.
@@ -122,6 +131,7 @@ impl Finding {
             likely_cause: None,
             brief: None,
             figure: 0,
+            toll: None,
             clue: None,
             is_subject_in_brief: false,
             facts: Vec::new(),
@@ -186,6 +196,16 @@ impl Finding {
         self
     }
 
+    /// States what happened to a number of records, such as "rejected".
+    pub(in crate::analysis) fn with_toll(
+        &mut self,
+        records: impl TryInto<u64>,
+        fate: &'static str,
+    ) -> &mut Finding {
+        self.toll = records.try_into().ok().map(|records| Toll { records, fate });
+        self
+    }
+
     /// Sets words for a list of consequences that name the subject, so that the list does not repeat it.
     pub(in crate::analysis) fn in_brief_with_subject(&mut self, words: impl Into<String>) -> &mut Finding {
         self.is_subject_in_brief = true;
@@ -232,6 +252,13 @@ impl Finding {
         self.keys.extend(keys);
         self
     }
+}
+
+/// A number of records, and what happened to them.
+#[derive(Clone, Copy, Debug)]
+pub(in crate::analysis) struct Toll {
+    pub records: u64,
+    pub fate: &'static str,
 }
 
 /// The value of a fact.

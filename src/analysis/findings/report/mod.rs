@@ -15,16 +15,18 @@ use foldhash::HashSet;
 
 use crate::analysis::applications::Applications;
 use crate::analysis::cluster::{
-    ClientKey, Cluster, GroupKey, NodeKey, PartitionKey, TopicKey, TransactionKey,
+    AddressSource, ClientKey, Cluster, GroupKey, NodeKey, PartitionKey, TopicKey, TransactionKey,
 };
 use crate::analysis::findings::diagnosis::Key;
 use crate::analysis::findings::views::availability::{Availability, ZooKeeperOutage, address};
 use crate::analysis::findings::views::cohorts::Cohorts;
 use crate::analysis::findings::views::failures::Failure;
 use crate::analysis::findings::views::outages::Outage;
+use crate::analysis::findings::views::outages::cut_offs::CutOff;
 use crate::analysis::findings::views::relays::Relays;
 use crate::analysis::findings::views::timers::Lifetimes;
 use crate::analysis::findings::{Evidence, Finding, Id, Kind, Subject};
+use crate::analysis::intervals::Periods;
 use crate::analysis::ledger::{Ledger, Log};
 use crate::analysis::names::{listed_with_and, short};
 use crate::analysis::profiles::Profiles;
@@ -44,6 +46,7 @@ pub struct Report<'r> {
     pub ledger: &'r Ledger,
     pub availability: &'r Availability,
     pub outages: &'r [Outage],
+    pub cut_offs: &'r [CutOff],
     pub zookeeper_outages: &'r [ZooKeeperOutage],
     pub cohorts: &'r Cohorts,
     pub lifetimes: &'r Lifetimes,
@@ -58,6 +61,8 @@ pub struct Report<'r> {
     pub not_judged: NotJudged,
     /// The endpoints that have answered the hosts of applications, once a rule has asked.
     pub application_endpoints: OnceCell<HashSet<Endpoint>>,
+    /// The times at which stopping or returning brokers handed over leaders, once a rule has asked.
+    pub handovers: OnceCell<Periods>,
 }
 
 /// Something that a finding can be about.
@@ -178,10 +183,18 @@ fn qualify(finding: &mut Finding, cluster: &Cluster) {
     }
 }
 
-/// A node id with the advertised address, if that is known.
+/// A node id with the advertised address, if that is known. Only Metadata shows which listener clients use, so the port
+/// is left out unless Metadata has exactly one.
 pub fn node_name(cluster: &Cluster, key @ NodeKey { id, .. }: NodeKey) -> String {
-    let node = cluster.addresses_of(key).first().map(|known| &known.node);
-    node.map_or_else(|| format!("broker {id}"), |node| format!("broker {id} ({})", address(node)))
+    let all = cluster.addresses_of(key);
+    let listed = Vec::from_iter(all.iter().filter(|known| known.source == AddressSource::Metadata));
+    match (&listed[..], all) {
+        ([only], _) => format!("broker {id} ({})", address(&only.node)),
+        (_, [first, others @ ..]) if others.iter().all(|other| other.node.host == first.node.host) => {
+            format!("broker {id} ({})", short(&first.node.host))
+        }
+        _ => format!("broker {id}"),
+    }
 }
 
 /// The node at an endpoint. A capture does not show what a name resolves to, so for a name, only the port can tell.

@@ -8,7 +8,8 @@ use crate::analysis::coverage::View;
 use crate::analysis::findings::diagnosis::Key;
 use crate::analysis::findings::views::availability::FailedConnects;
 use crate::analysis::findings::views::outages::{Outage, may_be_one_broker};
-use crate::analysis::findings::{Finding, Severity};
+use crate::analysis::findings::{Evidence, Finding, Severity};
+use crate::analysis::intervals::Periods;
 use crate::analysis::names::listed_with_and;
 use crate::capture::{Duration, Endpoint, Period, SECOND, Time};
 
@@ -116,6 +117,16 @@ impl Silent {
 }
 
 impl<'r> Report<'r> {
+    /// Whether delays of up to `longest` are the usual price of a controlled shutdown. After a crash, writes wait for
+    /// seconds before the leaders change.
+    pub fn is_brief_handover(&self, delays: &Evidence, longest: Duration) -> bool {
+        const AROUND: Duration = Duration::from_secs(10);
+        let Some(Period { start, end }) = delays.times else { return false };
+        let handovers = self.handovers.get_or_init(|| handovers(self.cluster));
+        longest < SECOND
+            && [start, end].iter().all(|time| handovers.overlaps(Period::new(*time - AROUND, *time + AROUND)))
+    }
+
     /// The [unreachable](super::Availability::unreachable) listeners of each broker that has never worked.
     pub fn never_reached(&self) -> Vec<Vec<(Endpoint, &'r FailedConnects)>> {
         let unreachable: HashSet<Endpoint> = self.availability.unreachable().map(|(at, _)| at).collect();
@@ -127,7 +138,35 @@ impl<'r> Report<'r> {
     }
 }
 
+/// The times at which leadership moved away from a broker that left the ISR or the cluster, or back to it.
+fn handovers(cluster: &Cluster) -> Periods {
+    let mut times = Periods::default();
+    for (partition, history) in cluster.histories() {
+        let was_away = |id: i32| {
+            let node = cluster.node_of(partition, id);
+            let mut listings = history.listings().map(|period| &period.replicas);
+            cluster.has_left(node)
+                || cluster.returned_at(node).is_some()
+                || listings.any(|replicas| replicas.all.contains(&id) && !replicas.in_sync.contains(&id))
+        };
+        for change in history.leader_changes().filter(|change| !change.was_offline) {
+            if [change.old, change.new].iter().filter_map(|period| period.replicas.leader).any(was_away) {
+                times.add(change.new.first.time);
+            }
+        }
+    }
+    times
+}
+
 impl Finding {
+    /// States that its delays are those of [a brief handover](Report::is_brief_handover).
+    pub(in crate::analysis) fn excuse_by_handover(&mut self) -> &mut Finding {
+        self.and("Partition leaders changed at about that time.").rate(Severity::Info, true).because(
+            "A controlled shutdown or restart of a broker.",
+            "Unless this was a planned restart, check the broker logs for what stopped the broker.",
+        )
+    }
+
     /// States the endpoints of an outage, if there are several.
     pub(in crate::analysis) fn affects(&mut self, listeners: &[Endpoint]) -> &mut Finding {
         if listeners.len() > 1 {

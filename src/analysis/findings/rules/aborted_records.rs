@@ -20,6 +20,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "KIP-98, isolation.level",
     explains: &[],
     harm: Harm::Records,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::tables("ledger").and_fields("BaseOffset,HighWatermark,FetchOffset"),
 };

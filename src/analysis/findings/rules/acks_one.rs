@@ -18,6 +18,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "KIP-679",
     explains: &[],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::fields("Acks"),
 };

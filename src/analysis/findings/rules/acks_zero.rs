@@ -19,6 +19,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "KIP-679",
     explains: &[],
     harm: Harm::Risk,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::fields("Acks"),
 };

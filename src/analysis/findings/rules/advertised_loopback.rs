@@ -23,6 +23,7 @@ pub(super) static KIND: Kind = Kind {
         (Link::Replica, &[Id::AdvertisedUnreachable]),
     ],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::fields("Host,Port,NodeId,BrokerId"),
 };

@@ -25,6 +25,7 @@ pub(super) static KIND: Kind = Kind {
         (Link::Host, &[Id::MetadataStorm, Id::ConnectionChurn, Id::AdvertisedUnused]),
     ],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::fields("Host,Port,NodeId,BrokerId"),
 };

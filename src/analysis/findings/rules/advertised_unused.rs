@@ -20,6 +20,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "Kafka documentation, advertised.listeners",
     explains: &[(Link::Client, &[Id::MetadataStorm, Id::ConnectionChurn])],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::fields("Host,Port,NodeId,BrokerId"),
 };

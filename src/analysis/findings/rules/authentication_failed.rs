@@ -25,6 +25,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "KIP-152",
     explains: &[(Link::Client, &[Id::ConnectionChurn, Id::ReconnectLoop, Id::NoResponse])],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::All(&[UNSUPPORTED_SASL_MECHANISM, ILLEGAL_SASL_STATE, SASL_AUTHENTICATION_FAILED]),
     proof: Proof::fields("Mechanism,Mechanisms,AuthBytes").with("pair,previous:SaslHandshake"),
 };

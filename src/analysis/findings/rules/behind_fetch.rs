@@ -19,6 +19,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "Kafka protocol guide, network",
     explains: &[],
     harm: Harm::Own,
+    role: Role::Symptom,
     codes: Codes::NONE,
     proof: Proof::fields("MaxWaitMs,request_api_key").with("pair,previous:Fetch"),
 };

@@ -3,6 +3,7 @@
 use super::prelude::*;
 use crate::analysis::findings::Finding;
 use crate::analysis::findings::report::outage::{Leadership, Silent};
+use crate::analysis::findings::views::outages::cut_offs::CutOff;
 use crate::analysis::findings::views::outages::drops::DroppedData;
 use crate::analysis::findings::views::outages::{Outage, Symptom};
 
@@ -14,6 +15,8 @@ pub(super) static KIND: Kind = Kind {
         any_of: [
             "TCP retransmits data at least three times and never gets an ACK. On a lossy link, the threshold is \
              seven retransmissions.",
+            "One host loses its connections to several brokers, or loses them and cannot reconnect, while other \
+             hosts are served.",
         ],
         severity: "Warning. Error if several connections lose only large messages (1200 bytes or more), \
                    which suggests an MTU problem, or if the broker is silent for 10 s and never responds again.",
@@ -24,23 +27,34 @@ pub(super) static KIND: Kind = Kind {
     explains: &[
         (
             Link::Route,
-            &[Id::SlowResponses, Id::RequestTimeout, Id::PacketLoss, Id::ReconnectLoop, Id::NoResponse],
+            &[
+                Id::SlowResponses,
+                Id::RequestTimeout,
+                Id::PacketLoss,
+                Id::ReconnectLoop,
+                Id::NoResponse,
+                Id::SlowConnect,
+                Id::SlowFollower,
+            ],
         ),
         (Link::Broker, &[Id::BrokerFrozen]),
-        (Link::Broker, OF_SILENT_BROKER),
-        (Link::Replica, super::broker_frozen::OF_SILENT_REPLICA),
-        (Link::Host, &[Id::MetadataStorm]),
+        (Link::Host, OF_CUT_OFF_HOST),
     ],
     harm: Harm::Own,
+    role: Role::Outage,
     codes: Codes::NONE,
     proof: Proof::fields("request_api_key").with("pair").examples(3),
 };
 
 /// The consequences that need more than a few lost connections.
-const OF_SILENT_BROKER: &[Id] =
-    &[Id::WrongBroker, Id::ErrorBurst, Id::LateHeartbeats, Id::SlowConnect, Id::MetadataStorm];
+const OF_CUT_OFF_HOST: &[Id] =
+    &[Id::MetadataStorm, Id::LateHeartbeats, Id::SessionExpired, Id::RecordsLate, Id::ZeroWindow];
 
 pub(super) fn report(report: &mut Report<'_>) {
+    for cut_off in report.cut_offs {
+        describe_cut_off(cut_off, report);
+    }
+
     for outage in report.outages.iter().filter(|outage| outage.symptom() == Symptom::DroppedData) {
         let requests = Vec::from_iter(outage.dropped_from(Side::Client));
         let silent = Silent::of(outage, report);
@@ -69,6 +83,8 @@ fn describe(outage: &Outage, drops: &[&DroppedData], silent: Option<Silent>, rep
             .involves(outage.node.map(Key::Node))
             .may_begin_at(outage.period().map(|period| period.start - SECOND))
             .lasts_until(silent.back.or(end))
+            .outage_of(outage.keys(), Reach::Cluster)
+            .refutes(&[Id::SlowFollower])
             .does_not_explain(&[]);
         silent.add_context(finding);
         silent.add_outcome(finding);
@@ -77,6 +93,41 @@ fn describe(outage: &Outage, drops: &[&DroppedData], silent: Option<Silent>, rep
         leadership.state(finding);
         leadership.explain(finding);
     }
+}
+
+fn describe_cut_off(cut_off: &CutOff, report: &mut Report<'_>) {
+    let CutOff { host, listeners, drops, failed, .. } = cut_off;
+    let mut evidence = failed.attempts.clone();
+    drops.iter().for_each(|dropped| evidence.merge(&dropped.connections));
+    let until = cut_off.back.or(report.end());
+    let detail = format!("Host {host} lost contact with {}.", listed_with_and(listeners));
+    let finding = report
+        .add(&KIND, Subject::Client { id: None, address: *host }, &evidence, detail)
+        .in_brief_with_subject(format!("Host {host} was cut off"))
+        .involves([Key::Host(*host)])
+        .involves(listeners.iter().copied().map(Key::Broker))
+        .fact("listeners", Vec::from_iter(listeners.iter().map(Endpoint::to_string)))
+        .fact(
+            "retransmissions",
+            drops.iter().map(|dropped| i64::from(dropped.lost.retransmissions)).sum::<i64>(),
+        )
+        .disrupts()
+        .may_begin_at(cut_off.period.start + SECOND)
+        .lasts_until(until);
+    for sender in [Side::Client, Side::Broker] {
+        let own = drops.iter().filter(|dropped| dropped.sender == sender);
+        let connections = own.map(|dropped| dropped.connections.count).sum();
+        if connections > 0 {
+            finding.and(sentence(sender, connections));
+        }
+    }
+    if failed.attempts.count > 0 {
+        finding.and(format!("{} to connect went unanswered.", counted(failed.attempts.count, "attempt")));
+    }
+    finding.and("Other hosts kept getting responses.").because(
+        "A problem with this host or its network, not with the brokers.",
+        "Check the host, its network interface, and the firewalls and routes between it and the brokers.",
+    );
 }
 
 /// Adds a finding about what one side has sent in vain. There is at least one episode.
@@ -100,7 +151,7 @@ fn add_finding<'r>(drops: &[&DroppedData], report: &'r mut Report<'_>) -> &'r mu
         .fact("retransmissions", losses().map(|lost| i64::from(lost.retransmissions)).sum::<i64>())
         .may_begin_at(losses().filter_map(|lost| lost.certain).min())
         .lasts_until(losses().filter_map(|lost| lost.end).max())
-        .does_not_explain(OF_SILENT_BROKER)
+        .does_not_explain(OF_CUT_OFF_HOST)
         .episode((sender, smallest_if_large(drops).is_some()), evidence.duration().as_nanos())
 }
 
@@ -119,21 +170,26 @@ fn smallest_if_large(drops: &[&DroppedData]) -> Option<u32> {
 
 /// Adds the signs that the path drops only some packets. Returns whether there are any.
 fn explain(finding: &mut Finding, drops: &[&DroppedData]) -> bool {
-    let DroppedData { route, sender, is_partial, ref connections, .. } = *drops[0];
+    let DroppedData { route, sender, is_partial, passes_small, ref connections, .. } = *drops[0];
     let large = smallest_if_large(drops);
     if let Some(smallest) = large {
         finding
             .and(format!("Every affected message was {smallest} bytes or larger."))
             .fact("smallestBytes", i64::from(smallest))
-            .rate(Error, is_partial && connections.count > 1);
-        if is_partial {
+            .rate(Error, passes_small && connections.count > 1);
+        if passes_small {
             finding
-                .and("The broker answered other requests during that time.")
+                .refutes(&[Id::SlowFollower])
+                .and(if is_partial {
+                    "The broker answered other requests during that time."
+                } else {
+                    "TCP handshakes between the same hosts succeeded during that time."
+                })
                 .infer("An MTU black hole. The network path drops large packets.");
         }
         let payload = if route.0.is_ipv4() { 1472 } else { 1452 };
         let otherwise =
-            if is_partial { "" } else { " If no packets get through, check the host and the route." };
+            if passes_small { "" } else { " If no packets get through, check the host and the route." };
         finding.advise(format!(
             "Run `ping -M do -s {payload}` against the other host. If only smaller packets get through, \
              lower the interface MTU or clamp the TCP MSS.{otherwise}"
@@ -259,5 +315,22 @@ mod tests {
             talk.found().iter().any(|(id, _)| *id == "black-hole")
         };
         assert_eq!([1000, 5000].map(is_found), [true, false]);
+    }
+
+    #[test]
+    fn an_mtu_is_blamed_only_if_small_packets_pass_between_the_same_hosts() {
+        let is_mtu = |host: u8, small: fn(&mut Talk, u16)| {
+            let mut talk = checked();
+            talk.send_records(50000, &[(RECORDS, records(1, 1600, |_| {}))]);
+            talk.client_host = host;
+            let talk = talk.repeat(3, 0, |talk, number| {
+                talk.wait(800);
+                small(talk, 50001 + number);
+                talk.send_again(50000, true, 1400);
+            });
+            talk.details().iter().find(|(id, _)| *id == "black-hole").unwrap().1.contains("MTU black hole")
+        };
+        assert!(is_mtu(1, Talk::ping) && is_mtu(1, Talk::connect));
+        assert!(!is_mtu(9, Talk::ping) && !is_mtu(1, |_, _| {}));
     }
 }

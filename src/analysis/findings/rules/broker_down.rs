@@ -25,41 +25,22 @@ pub(super) static KIND: Kind = Kind {
              allow a controlled shutdown.",
     reference: "Kafka documentation, graceful shutdown",
     explains: &[
-        (Link::Topic, &[Id::RecordsLate]),
         (
             Link::Broker,
             &[
                 Id::ReconnectLoop,
                 Id::NoResponse,
-                Id::RequestTimeout,
                 Id::BlackHole,
                 Id::BrokerFrozen,
                 Id::PacketLoss,
-                Id::WrongBroker,
-                Id::ErrorBurst,
-                Id::SlowResponses,
                 Id::SlowConnect,
-                Id::ZeroWindow,
-                Id::LateHeartbeats,
             ],
         ),
-        (
-            Link::Replica,
-            &[
-                Id::WrongBroker,
-                Id::ErrorBurst,
-                Id::NoLeader,
-                Id::RequestTimeout,
-                Id::SlowFollower,
-                Id::ReplicaBehind,
-                Id::RetryDuplicates,
-                Id::RetryReordered,
-                Id::SlowResponses,
-            ],
-        ),
-        (Link::Host, &[Id::MetadataStorm, Id::NoCoordinator]),
+        // Clients ask for Metadata after each failed attempt, even if the broker was gone long before.
+        (Link::Host, &[Id::MetadataStorm]),
     ],
     harm: Harm::Own,
+    role: Role::Outage,
     codes: Codes::NONE,
     proof: Proof::EXCHANGE,
 };
@@ -157,11 +138,20 @@ fn describe(down: &Down<'_>, report: &mut Report<'_>) {
         .known("nodeId", node.map(|node| node.id))
         .fact("durationMs", length.as_millis());
     if failed.is_partial {
-        finding.and("Established connections still worked.").rate(Warning, true);
+        finding
+            .and("Established connections still worked.")
+            .rate(Warning, true)
+            .outage_of(outage.keys(), Reach::Broker);
         finding
             .advise("Check the broker's max.connections and open file limit, and firewalls along the path.");
         return;
     }
+    let was_in_service = failed.last_answer.is_some()
+        || outage.waiting().is_some()
+        || impact.leadership.kept > Duration::ZERO
+        || node.is_some_and(|node| cluster.last_listed(node, down.period.end).is_some());
+    let reach = if was_in_service { Reach::Cluster } else { Reach::Broker };
+    finding.outage_of(outage.keys().chain(node.map(Key::Node)), reach).refutes(&[Id::SlowFollower]);
     finding.involves(node.map(Key::Node)).may_begin_at(uptime.first_sign(failed)).lasts_until(until);
     finding.may_begin_at(outage.drops.iter().filter_map(|dropped| dropped.began).min());
 

@@ -31,42 +31,14 @@ pub(super) static KIND: Kind = Kind {
     action: "Check the broker and any proxy for a GC pause, swapping or a stalled disk at that time.",
     reference: "Kafka documentation, broker.session.timeout.ms (KRaft) or zookeeper.session.timeout.ms",
     explains: &[
-        (Link::Topic, &[Id::RecordsLate]),
-        (
-            Link::Broker,
-            &[
-                Id::ReconnectLoop,
-                Id::PacketLoss,
-                Id::ZeroWindow,
-                Id::NoResponse,
-                Id::SlowResponses,
-                Id::RequestTimeout,
-                Id::WrongBroker,
-                Id::ErrorBurst,
-                Id::LateHeartbeats,
-                Id::SlowConnect,
-            ],
-        ),
-        (Link::Replica, OF_SILENT_REPLICA),
-        (Link::Partition, &[Id::SlowResponses, Id::SlowFollower, Id::RequestTimeout, Id::RetryDuplicates]),
-        (Link::Client, &[Id::MetadataStorm]),
+        (Link::Broker, &[Id::ReconnectLoop, Id::PacketLoss, Id::NoResponse, Id::SlowConnect]),
+        (Link::Partition, &[Id::SlowFollower]),
     ],
     harm: Harm::Passing,
+    role: Role::Outage,
     codes: Codes::NONE,
     proof: Proof::fields("TimeoutMs,MaxWaitMs,Acks,request_api_key").with("pair").examples(3),
 };
-
-/// The consequences for the partitions that a silent broker replicates.
-pub(super) const OF_SILENT_REPLICA: &[Id] = &[
-    Id::SlowResponses,
-    Id::SlowFollower,
-    Id::RequestTimeout,
-    Id::WrongBroker,
-    Id::ErrorBurst,
-    Id::ReplicaBehind,
-    Id::RetryDuplicates,
-    Id::RetryReordered,
-];
 
 /// The silence that is a warning.
 const LONG: Duration = Duration::from_secs(3);
@@ -178,6 +150,7 @@ fn describe(outage: &Outage, pause: &Silence, context: &Context<'_>, report: &mu
     let finding = report
         .add(&KIND, broker, &evidence, silent.sentence(&name))
         .affects(&outage.listeners)
+        .outage_of(outage.keys(), Reach::Cluster)
         .in_brief(format!("No response for at least {length}"))
         .with_figure(length.as_nanos())
         .involves(outage.node.map(Key::Node))

@@ -29,6 +29,7 @@ pub(super) static KIND: Kind = Kind {
         (Link::Host, &[Id::AdvertisedUnused, Id::MetadataStorm]),
     ],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::EXCHANGE,
 };

@@ -25,6 +25,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "Kafka documentation, consumer position",
     explains: &[(Link::Group, &[Id::RecordsRepeated, Id::RecordsSkipped, Id::ManyCommits])],
     harm: Harm::Records,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::tables("ledger").and_fields("CommittedOffset,FetchOffset,HighWatermark"),
 };

@@ -24,6 +24,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "KIP-98 and KIP-447",
     explains: &[(Link::Group, &[Id::RecordsRepeated])],
     harm: Harm::Records,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::fields("CommittedOffset,FetchOffset,Committed").examples(3),
 };

@@ -18,6 +18,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "KIP-612",
     explains: &[],
     harm: Harm::Passing,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::tables("connection"),
 };

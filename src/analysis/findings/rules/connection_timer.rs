@@ -36,6 +36,7 @@ pub(super) static KIND: Kind = Kind {
         ),
     ],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::tables("connection").and_fields("SessionLifetimeMs,request_api_key"),
 };

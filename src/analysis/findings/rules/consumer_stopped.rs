@@ -1,6 +1,8 @@
 //! Consumer stops before the end of the log.
 
-use std::collections::BTreeMap;
+mod stalls;
+
+use std::collections::BTreeSet;
 
 use super::prelude::*;
 use crate::analysis::processes::REACTION;
@@ -17,9 +19,12 @@ pub(super) static KIND: Kind = Kind {
              codec, format or schema id. The consumer neither fetches nor commits in the capture's last 5 s.",
             "A consumer stops before committing the records it received, although there are more to fetch. It \
              received no error, and no other member takes over.",
+            "A consumer stays connected, but neither fetches nor commits in the capture's last 30 s. At least \
+             10 records arrive in its partitions, and no other member takes over.",
         ],
         severity: "Warning if the consumer stops at a new kind of record and had committed offsets earlier. \
-                   Otherwise info.",
+                   Also a warning if a member stays in its group for 30 s without fetching. Otherwise \
+                   info.",
     },
     why: "The remaining records are not processed. A poison pill would stop the consumer again after a \
           restart.",
@@ -28,6 +33,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "KIP-334",
     explains: &[(Link::Client, &[Id::GrowingLag, Id::MemberVanished]), (Link::Topic, &[Id::RecordsUnread])],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::tables("ledger").and_fields("BaseOffset,HighWatermark,FetchOffset"),
 };
@@ -36,17 +42,10 @@ const SILENCE: Duration = Duration::from_secs(5);
 
 pub(super) fn report(report: &mut Report<'_>) {
     let Report { cluster, profiles, .. } = *report;
-    let readers = || {
-        profiles
-            .read()
-            .filter_map(|(client, topic, read)| Some((client, topic, read, &profiles.of(client)?.life)))
-    };
-    let mut latest = BTreeMap::new();
-    for (_, topic, read, life) in readers() {
-        let time = latest.entry((life.group, topic)).or_insert(None);
-        *time = read.last.response.time.max(*time);
-    }
-    for (client, topic, read, life) in readers() {
+    let mut reported = BTreeSet::new();
+    let mut stalls = stalls::find(report);
+    for (client, _, read) in profiles.read() {
+        let Some(life) = profiles.of(client).map(|profile| &profile.life) else { continue };
         let delivered = read.last.response.time;
         let has_stopped = elapsed(life.fetched_until.max(life.advanced), report.end())
             .is_some_and(|silence| silence >= SILENCE)
@@ -59,21 +58,33 @@ pub(super) fn report(report: &mut Report<'_>) {
         {
             continue;
         }
-        let is_relieved = life.group.is_some() && latest[&(life.group, topic)] > delivered
-            || has_successor(client, read.last.partition, report.ledger);
         if let Some(novelty) = find_fatal_novelty(life, read, cluster) {
             add(client, life, read, Some(novelty), report);
-        } else if leaves_work_unfinished(client, life, read, cluster) && !is_relieved {
+            reported.insert(client);
+        } else if !stalls.contains_key(&client)
+            && leaves_work_unfinished(client, life, read, cluster)
+            && !is_relieved(client, life, read, report.ledger)
+        {
             add(client, life, read, None, report);
         }
     }
+    stalls.retain(|client, _| !reported.contains(client));
+    for (client, stall) in stalls {
+        stall.describe(client, report);
+    }
 }
 
-fn has_successor(client: ClientKey, partition: PartitionKey, ledger: &Ledger) -> bool {
-    let accounts = ledger.log(partition).into_iter().flat_map(|log| &log.accounts);
-    accounts
-        .map(|key| ledger.account(*key))
-        .any(|own| own.client == client && ledger.successor(own).is_some())
+/// Whether another consumer has taken over the partition of its last records.
+fn is_relieved(client: ClientKey, life: &Life, read: &TopicRead, ledger: &Ledger) -> bool {
+    let accounts = ledger.log(read.last.partition).into_iter().flat_map(|log| &log.accounts);
+    accounts.map(|key| ledger.account(*key)).any(|account| {
+        if account.client == client {
+            return ledger.successor(account).is_some();
+        }
+        life.group.is_some()
+            && ledger.reader_of(account).group() == life.group
+            && account.last.time > read.last.response.time
+    })
 }
 
 /// A new kind of record among the last that a consumer got, and which it has not got past.
@@ -258,5 +269,45 @@ mod tests {
         };
         assert!(may_be_busy(after(Some(b"{}"), 0, |talk| talk.list_offset(-1, 30))));
         assert!(!may_be_busy(after(None, 0, |_| {})));
+    }
+
+    #[test]
+    fn a_member_that_only_heartbeats_has_stopped_unless_another_takes_over() {
+        let found = |seconds: u16, has_records: bool, has_successor: bool| {
+            let mut talk = checked();
+            talk.client_id = "billing-1";
+            talk.heartbeat(0);
+            talk.fetch(0, 1, 1, &[]);
+            talk.commit(1);
+            let talk = talk.repeat(seconds, 1000, |talk, second| {
+                let offset = i64::from(second) + 1;
+                talk.client_id = "billing-1";
+                talk.heartbeat(0);
+                talk.client_id = "shop";
+                if has_records {
+                    let id = talk.send_records(50300, &[]);
+                    talk.confirm(50300, id, &[int("Responses.PartitionResponses.BaseOffset", offset)]);
+                }
+                // It reads the same topic in any case.
+                talk.client_id = "billing-2";
+                let partition = i64::from(!has_successor);
+                let request = [
+                    int("ReplicaId", -1),
+                    text("Topics.Topic", "orders"),
+                    int("Topics.Partitions.Partition", partition),
+                    int("Topics.Partitions.FetchOffset", offset),
+                ];
+                let response = [
+                    text("Responses.Topic", "orders"),
+                    int("Responses.Partitions.PartitionIndex", partition),
+                    int("Responses.Partitions.HighWatermark", offset + 1),
+                    ("Responses.Partitions.Records", records(1, 1, |batch| batch.base_offset = offset)),
+                ];
+                talk.exchange(50400, ("Fetch", 11), 1, &request, &response);
+            });
+            talk.causes().contains(&("consumer-stopped", Warning))
+        };
+        assert!(found(35, true, false));
+        assert!(!found(25, true, false) && !found(35, false, false) && !found(35, true, true));
     }
 }

@@ -38,6 +38,7 @@ pub(super) static KIND: Kind = Kind {
         ),
     ],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::fields("FetchOffset,HighWatermark,baseOffset,recordCount").with("pair"),
 };

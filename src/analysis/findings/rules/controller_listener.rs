@@ -29,6 +29,7 @@ pub(super) static KIND: Kind = Kind {
         ],
     )],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::fields("ApiKey"),
 };

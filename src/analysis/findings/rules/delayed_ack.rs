@@ -21,6 +21,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "RFC 1122, sections 4.2.3.2 and 4.2.3.4",
     explains: &[],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::tables("connection"),
 };

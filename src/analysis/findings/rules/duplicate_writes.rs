@@ -25,6 +25,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "Kafka documentation, enable.idempotence",
     explains: &[],
     harm: Harm::Records,
+    role: Role::Damage,
     codes: Codes::NONE,
     proof: Proof::fields("value,key").examples(2),
 };
@@ -79,6 +80,7 @@ pub(super) fn report(report: &mut Report<'_>) {
             .involves([Key::Topic(topic)])
             .fact("topic", name)
             .fact("records", copies as i64)
+            .with_toll(copies, "written again")
             .fact("sampled", written.sampled as i64);
         let others = Vec::from_iter(
             producers[&topic]

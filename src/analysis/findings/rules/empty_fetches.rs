@@ -19,6 +19,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "Kafka documentation, fetch.max.wait.ms",
     explains: &[],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::fields("MaxWaitMs,MinBytes,Records").with("pair").examples(2),
 };

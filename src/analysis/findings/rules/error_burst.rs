@@ -24,6 +24,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "Kafka protocol guide, error codes",
     explains: &[],
     harm: Harm::Passing,
+    role: Role::Symptom,
     codes: Codes::NONE,
     proof: Proof::fields("error").examples(3),
 };

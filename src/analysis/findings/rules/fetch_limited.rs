@@ -21,6 +21,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "KIP-74",
     explains: &[(Link::Client, &[Id::FetchSize])],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::tables("profile").and_fields("PartitionMaxBytes,MaxBytes"),
 };

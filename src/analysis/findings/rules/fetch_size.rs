@@ -19,6 +19,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "KIP-74",
     explains: &[],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::fields("Records,PartitionMaxBytes,MaxBytes").with("pair"),
 };

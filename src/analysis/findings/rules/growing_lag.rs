@@ -36,6 +36,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "Kafka documentation, monitoring, records-lag-max",
     explains: &[],
     harm: Harm::Passing,
+    role: Role::Symptom,
     codes: Codes::NONE,
     proof: Proof::tables("ledger").and_fields("HighWatermark,FetchOffset"),
 };
@@ -507,6 +508,7 @@ impl<'s> Lagging<'s> {
             .progress
             .offset()
             .and_then(|offset| report.profiles.novelty_at(consumer, read.partition, offset));
+        let rise = longest.late_rise();
         let series = self.series();
         let most = series.iter().map(|(_, lag)| *lag).max().unwrap_or(0);
         let (finding, measure) = match laggard {
@@ -523,8 +525,11 @@ impl<'s> Lagging<'s> {
             .and(format!("The {measure} reached about {most} records during this period."))
             .in_brief(capitalized(format!("{measure} grew to about {most} records")))
             .with_figure(most)
-            // The first position is the last healthy one. What happens once the lag shows has not caused it.
-            .may_begin_at(longest.noticeable_at().min(evidence.first().map(|first| first + TREND)))
+            // Without a later rise, the first position is the last healthy one.
+            // What happens once the lag shows has not caused it.
+            .may_begin_at(
+                longest.noticeable_at().min(rise.or(evidence.first()).map(|healthy| healthy + TREND)),
+            )
             .involves(self.0.iter().map(|(read, _)| Key::Client(read.position.client)))
             .involves(self.0.iter().map(|(read, _)| Key::Client(read.position.consumer)))
             .involves(partitions().map(Key::Partition))
@@ -536,7 +541,7 @@ impl<'s> Lagging<'s> {
             .fact("partitions", partitions().map(|partition| partition.index).collect::<Vec<_>>());
         finding.series = Some(("lag in records", series));
         // A consumer that was too slow from its first position on has not changed. One that stands still has.
-        if consumed * STALLED >= arriving {
+        if consumed * STALLED >= arriving && rise.is_none() {
             finding
                 .observable_since(self.0.iter().filter_map(|(read, _)| read.position.progress.since).min());
         }
@@ -562,10 +567,13 @@ impl<'s> Lagging<'s> {
         } else if let Some(novelty) = novelty
             && consumed * STALLED < arriving
         {
-            finding.and(format!("Offset {} holds the first {}.", novelty.offset, novelty.change)).because(
-                "A poison pill. The consumer cannot get past this record.",
-                super::consumer_stopped::remedy(novelty.change),
-            );
+            finding
+                .with_role(Role::Independent)
+                .and(format!("Offset {} holds the first {}.", novelty.offset, novelty.change))
+                .because(
+                    "A poison pill. The consumer cannot get past this record.",
+                    super::consumer_stopped::remedy(novelty.change),
+                );
         } else if let Some(cause) = cause
             && consumed > 0.0
         {

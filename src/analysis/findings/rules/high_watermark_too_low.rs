@@ -19,6 +19,7 @@ pub(super) static KIND: Kind = Kind {
     // A broker that miscounts its offsets seems to lose records.
     explains: &[(Link::Client, REACTIONS), (Link::Topic, &[Id::LogTruncated])],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::fields("HighWatermark,baseOffset,lastOffsetDelta"),
 };

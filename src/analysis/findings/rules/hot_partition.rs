@@ -24,6 +24,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "KIP-794",
     explains: &[],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::tables("partition").and_fields("recordCount"),
 };

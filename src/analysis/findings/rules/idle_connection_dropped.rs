@@ -29,6 +29,7 @@ pub(super) static KIND: Kind = Kind {
         &[Id::NoResponse, Id::RequestTimeout, Id::PacketLoss, Id::BlackHole, Id::SlowResponses],
     )],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::fields("request_api_key").with("pair").examples(3),
 };

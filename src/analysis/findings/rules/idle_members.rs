@@ -25,6 +25,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "Kafka documentation, partition.assignment.strategy",
     explains: &[],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::fields("AssignedPartitions,TopicPartitions,MemberId").with("pair").examples(2),
 };

@@ -23,6 +23,7 @@ pub(super) static KIND: Kind = Kind {
         (Link::Group, &[Id::RebalanceLoop, Id::ConsumerStuck, Id::GrowingLag, Id::RestartLoop]),
     ],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::All(&[FENCED_INSTANCE_ID, UNRELEASED_INSTANCE_ID]),
     proof: Proof::fields("GroupInstanceId,InstanceId,MemberId").with("pair"),
 };

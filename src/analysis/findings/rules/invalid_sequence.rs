@@ -21,6 +21,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "KIP-98 and KIP-360",
     explains: &[],
     harm: Harm::Own,
+    role: Role::Damage,
     codes: Codes::All(&[OUT_OF_ORDER_SEQUENCE_NUMBER, DUPLICATE_SEQUENCE_NUMBER, UNKNOWN_PRODUCER_ID]),
     proof: Proof::fields("baseSequence,producerId,producerEpoch,recordCount").with("pair,previous:Produce"),
 };

@@ -17,6 +17,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "KIP-937",
     explains: &[(Link::Client, &[Id::FutureTimestamps])],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::All(&[INVALID_TIMESTAMP]),
     proof: Proof::fields("maxTimestamp,baseTimestamp,timestamp").with("pair"),
 };

@@ -23,6 +23,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "Kafka protocol guide, error codes",
     explains: &[(Link::Client, &[Id::MetadataStorm, Id::ConnectionChurn, Id::ErrorBurst])],
     harm: Harm::Own,
+    role: Role::Symptom,
     codes: Codes::NONE,
     proof: Proof::EXCHANGE,
 };

@@ -20,6 +20,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "Kafka documentation, partitioner.class",
     explains: &[],
     harm: Harm::Records,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::fields("key").examples(2),
 };

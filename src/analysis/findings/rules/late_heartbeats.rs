@@ -20,6 +20,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "KIP-62 and KIP-735",
     explains: &[],
     harm: Harm::Own,
+    role: Role::Symptom,
     codes: Codes::NONE,
     proof: Proof::fields("SessionTimeoutMs,MemberId").with("pair,previous:Heartbeat,previous:JoinGroup"),
 };

@@ -20,6 +20,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "Kafka protocol guide",
     explains: &[(Link::Client, REACTIONS)],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::fields("NodeId,LeaderId"),
 };

@@ -23,6 +23,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "Kafka documentation, balancing leadership",
     explains: &[],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::tables("leader").and_fields("LeaderId,ReplicaNodes,IsrNodes"),
 };

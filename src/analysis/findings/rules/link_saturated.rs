@@ -53,6 +53,7 @@ pub(super) static KIND: Kind = Kind {
         ),
     ],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::tables("connection"),
 };

@@ -33,6 +33,7 @@ pub(super) static KIND: Kind = Kind {
         ),
     ],
     harm: Harm::Records,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::fields("BaseOffset,HighWatermark,EndOffset,Offset,partitionLeaderEpoch,recordCount")
         .with("pair")
@@ -214,6 +215,7 @@ fn judge(report: &mut Report<'_>, topic: TopicKey, reason: Reason, losses: &[Los
             .and(format!("{noun} {} lost {bound}{lost} (acks={acks}).", listed(&producers)))
             .in_brief_with_subject(capitalized(format!("{bound}{lost} lost in {place}")))
             .with_figure(acknowledged)
+            .with_toll(acknowledged, "lost")
             .fact("producers", Vec::from_iter(producers));
     }
     if delivered > 0 {

@@ -21,6 +21,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "Kafka documentation, auto.commit.interval.ms",
     explains: &[],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::tables("api"),
 };

@@ -36,6 +36,7 @@ pub(super) static KIND: Kind = Kind {
         (Link::Partition, &[Id::StableOffsetStuck]),
     ],
     harm: Harm::OfConsequences,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::tables("connection").and_fields("MemberId,SessionTimeoutMs"),
 };

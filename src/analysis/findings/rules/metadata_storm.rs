@@ -20,6 +20,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "KIP-580",
     explains: &[],
     harm: Harm::Passing,
+    role: Role::Symptom,
     codes: Codes::NONE,
     proof: Proof::tables("api"),
 };

@@ -137,8 +137,8 @@ mod prelude {
         Sent, SlowAck, Stamp, Status, error_name, error_text,
     };
     pub(super) use crate::analysis::findings::Severity::{Error, Info, Warning};
-    pub(super) use crate::analysis::findings::diagnosis::{Key, Link};
-    pub(super) use crate::analysis::findings::kind::{Codes, Harm, Proof, when};
+    pub(super) use crate::analysis::findings::diagnosis::{Key, Link, Reach};
+    pub(super) use crate::analysis::findings::kind::{Codes, Harm, Proof, Role, when};
     pub(super) use crate::analysis::findings::report::{Report, Route, node_name};
     pub(super) use crate::analysis::findings::tools::episodes::{End, Episode, Episodes, Threshold};
     pub(super) use crate::analysis::findings::tools::rows::Rows;
@@ -250,6 +250,9 @@ macro_rules! rules {
         impl Id {
             /// All ids, in the order of the list.
             pub const ALL: &[Id] = &[$(Id::$fault,)* $(Id::$id,)*];
+
+            /// The ids of findings about bytes that break the protocol.
+            pub const CONFORMANCE: &[Id] = &[$(Id::$fault,)*];
 
             pub fn kind(self) -> &'static Kind {
                 match self {

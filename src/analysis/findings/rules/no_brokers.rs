@@ -23,6 +23,7 @@ pub(super) static KIND: Kind = Kind {
         &[Id::MetadataStorm, Id::ConnectionChurn, Id::NoLeader, Id::UnknownTopic, Id::NoCoordinator],
     )],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::fields("Brokers"),
 };

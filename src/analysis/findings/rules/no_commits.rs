@@ -21,6 +21,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "Kafka documentation, enable.auto.commit",
     explains: &[],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::tables("ledger").and_fields("CommittedOffset,FetchOffset,HighWatermark"),
 };

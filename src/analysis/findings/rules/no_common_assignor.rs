@@ -19,6 +19,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "KIP-429",
     explains: &[(Link::Client, &[Id::ConnectionChurn, Id::MetadataStorm])],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::All(&[INCONSISTENT_GROUP_PROTOCOL, UNSUPPORTED_ASSIGNOR]),
     proof: Proof::fields("Name,ProtocolType,ServerAssignor").with("pair"),
 };

@@ -23,6 +23,7 @@ pub(super) static KIND: Kind = Kind {
         (Link::Group, &[Id::IdleMembers]),
     ],
     harm: Harm::Own,
+    role: Role::Symptom,
     codes: Codes::All(&[COORDINATOR_NOT_AVAILABLE]),
     proof: Proof::fields("Key,CoordinatorKeys,Brokers").with("pair,previous:Metadata"),
 };

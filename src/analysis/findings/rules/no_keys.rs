@@ -21,6 +21,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "KIP-794",
     explains: &[],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::fields("key").examples(2),
 };

@@ -21,6 +21,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "Kafka documentation, replication",
     explains: &[(Link::Client, &[Id::MetadataStorm, Id::ErrorBurst]), (Link::Topic, &[Id::WrongBroker])],
     harm: Harm::Own,
+    role: Role::Symptom,
     codes: Codes::All(&[LEADER_NOT_AVAILABLE]),
     proof: Proof::fields("Acks,LeaderId,ReplicaNodes,IsrNodes,OfflineReplicas")
         .with("pair,previous:Metadata"),
@@ -48,6 +49,7 @@ pub(super) fn report(report: &mut Report<'_>) {
                 replicas.all.iter().map(|id| node_name(cluster, cluster.node_of(partition, *id))),
             );
             finding.and(format!("Partition {} was hosted on {nodes}.", cluster.partition_name(partition)));
+            finding.involves(replicas.all.iter().map(|id| Key::Node(cluster.node_of(partition, *id))));
             finding.fact("replicas", replicas.all.clone()).fact("offline", replicas.offline.clone());
             let listings =
                 cluster.history(partition).into_iter().flat_map(|history| history.listings().rev());

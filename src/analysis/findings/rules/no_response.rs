@@ -29,6 +29,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "Kafka protocol guide, network",
     explains: &[(Link::Route, &[Id::ReconnectLoop, Id::ConnectionChurn])],
     harm: Harm::PassingEvenAsError,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::fields("request_api_key").with("pair").examples(3),
 };

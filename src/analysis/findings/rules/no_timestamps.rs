@@ -19,6 +19,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "KIP-32",
     explains: &[],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::fields("maxTimestamp,baseTimestamp,timestamp").with("pair"),
 };

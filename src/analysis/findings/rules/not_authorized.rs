@@ -23,6 +23,7 @@ pub(super) static KIND: Kind = Kind {
         &[Id::MetadataStorm, Id::ConnectionChurn, Id::ErrorBurst, Id::IdleMembers, Id::RestartLoop],
     )],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::All(&AUTHORIZATION_ERRORS),
     proof: Proof::EXCHANGE,
 };

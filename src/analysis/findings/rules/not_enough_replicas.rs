@@ -22,6 +22,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "Kafka documentation, min.insync.replicas",
     explains: &[(Link::Client, &[Id::MetadataStorm, Id::ErrorBurst]), (Link::Topic, &[Id::InvalidSequence])],
     harm: Harm::Own,
+    role: Role::Symptom,
     codes: Codes::All(&[NOT_ENOUGH_REPLICAS, NOT_ENOUGH_REPLICAS_AFTER_APPEND]),
     proof: Proof::fields("Acks,LeaderId,ReplicaNodes,IsrNodes,OfflineReplicas")
         .with("pair,previous:Metadata"),
@@ -80,6 +81,11 @@ pub(super) fn report(report: &mut Report<'_>) {
             ));
         }
         finding
+            .involves(
+                all.iter()
+                    .filter(|id| !in_sync.contains(id))
+                    .map(|id| Key::Node(cluster.node_of(partition, *id))),
+            )
             .fact("replicas", all.clone())
             .fact("inSync", in_sync.clone())
             .fact("offline", offline.clone());

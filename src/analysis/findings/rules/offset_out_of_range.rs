@@ -24,6 +24,7 @@ pub(super) static KIND: Kind = Kind {
         (Link::Client, &[Id::GrowingLag, Id::RestartLoop]),
     ],
     harm: Harm::Records,
+    role: Role::Independent,
     codes: Codes::Retriable(&[OFFSET_OUT_OF_RANGE]),
     proof: Proof::fields("FetchOffset,Timestamp,Offset").with("pair,next:ListOffsets"),
 };

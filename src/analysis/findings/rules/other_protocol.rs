@@ -19,6 +19,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "Kafka documentation, listeners",
     explains: &[(Link::Route, &[Id::ReconnectLoop, Id::ConnectionChurn, Id::RequestTimeout])],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::tables("connection"),
 };

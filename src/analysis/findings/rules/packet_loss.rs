@@ -26,6 +26,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "RFC 6298",
     explains: &[(Link::Route, &[Id::SlowResponses, Id::SlowFollower, Id::SlowConnect, Id::RequestTimeout])],
     harm: Harm::Passing,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::tables("connection"),
 };

@@ -19,6 +19,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "Kafka documentation, consumption flow control",
     explains: &[(Link::Partition, &[Id::GrowingLag])],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::tables("ledger").and_fields("BaseOffset,HighWatermark,FetchOffset"),
 };
@@ -36,22 +37,15 @@ pub(super) fn report(report: &mut Report<'_>) {
             let time = latest.entry(account.connection).or_insert(None);
             *time = account.last.time.max(*time);
         }
-        let members = || group.members.iter().map(|(_, member)| member);
+
         for (account, ()) in found.parts {
             let since = ledger.neglected_since(account);
             let until = latest[&account.connection];
-            // A rebalance in the capture would have shown an assignment.
-            let is_assigned = || {
-                members().all(|member| member.assignment.is_none())
-                    || members()
-                        .filter(|member| member.client == Some(account.client))
-                        .any(|member| member.assignment.iter().flatten().any(|one| *one == account.partition))
-            };
             if elapsed(since, until).is_some_and(|pause| pause >= PAUSED)
                 && account.committed == account.position
                 && ledger.left(account) >= Some(RECORDS)
                 && cluster.coverage().is_complete(account.client, account.last.time, until)
-                && is_assigned()
+                && group.may_assign(account.partition, account.client)
             {
                 let mut evidence = Evidence::of(account.last);
                 evidence.extend_to(until);

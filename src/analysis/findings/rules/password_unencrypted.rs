@@ -17,6 +17,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "Kafka documentation, SASL/PLAIN",
     explains: &[],
     harm: Harm::Risk,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::fields("Mechanism,Mechanisms,AuthBytes").with("pair,previous:SaslHandshake"),
 };

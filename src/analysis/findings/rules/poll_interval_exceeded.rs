@@ -38,6 +38,7 @@ pub(super) static KIND: Kind = Kind {
         (Link::Client, &[Id::ErrorBurst]),
     ],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::fields("Reason,RebalanceTimeoutMs,MemberId,MemberEpoch").with("previous:JoinGroup"),
 };

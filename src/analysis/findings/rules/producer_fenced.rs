@@ -29,6 +29,7 @@ pub(super) static KIND: Kind = Kind {
         &[Id::TransactionsAborted, Id::TransactionOpen, Id::RequestRefused, Id::RestartLoop],
     )],
     harm: Harm::Own,
+    role: Role::Damage,
     codes: Codes::All(&[INVALID_PRODUCER_EPOCH, PRODUCER_FENCED, INVALID_TXN_STATE, TRANSACTION_ABORTABLE]),
     proof: Proof::fields("ProducerEpoch,ProducerId,TransactionalId,TransactionTimeoutMs")
         .with("pair,previous:InitProducerId"),
@@ -188,6 +189,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         };
         let finding = if matches!(fencing, Fencing::Unknown) && AMBIGUOUS.contains(&failure.code) {
             super::request_refused::add(report, &super::request_refused::KIND, &failure)
+                .with_role(Role::Damage)
         } else {
             report.add_failure(&KIND, &failure)
         };
@@ -197,6 +199,8 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                 let other = if start.client == failure.client {
                     "Another producer".to_owned()
                 } else {
+                    // An outage can make a producer start again, but it does not start a second one.
+                    finding.with_role(Role::Independent);
                     format!("Client {}", cluster.client_name(start.client))
                 };
                 finding

@@ -20,6 +20,7 @@ pub(super) static KIND: Kind = Kind {
         &[Id::NoResponse, Id::ReconnectLoop, Id::ConnectionChurn, Id::TlsRefused, Id::SaslExpected],
     )],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::EXCHANGE,
 };

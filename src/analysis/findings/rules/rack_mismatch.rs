@@ -26,6 +26,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "KIP-392",
     explains: &[],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::fields("RackId,Rack,PreferredReadReplica").with("pair,previous:Metadata"),
 };

@@ -22,6 +22,7 @@ pub(super) static KIND: Kind = Kind {
         (Link::Group, &[Id::CommitsStopped, Id::IdleMembers, Id::UnfinishedWork]),
     ],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::fields("GenerationId,MemberEpoch,Reason").with("pair").examples(3),
 };

@@ -22,6 +22,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "Kafka documentation, reconnect.backoff.max.ms",
     explains: &[(Link::Route, &[Id::ConnectionChurn])],
     harm: Harm::Passing,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::EXCHANGE,
 };

@@ -25,6 +25,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "Kafka documentation, retention.ms",
     explains: &[(Link::Topic, &[Id::OffsetOutOfRange, Id::RecordsSkipped])],
     harm: Harm::Records,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::tables("ledger").and_fields("FetchOffset,CommittedOffset,Offset,LogStartOffset"),
 };

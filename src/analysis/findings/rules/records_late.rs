@@ -27,6 +27,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "Kafka documentation, linger.ms and fetch.min.bytes",
     explains: &[(Link::Partition, &[Id::GrowingLag])],
     harm: Harm::Own,
+    role: Role::Symptom,
     codes: Codes::NONE,
     proof: Proof::tables("flow").and_fields("MinBytes,baseTimestamp"),
 };
@@ -259,6 +260,7 @@ fn report_late_sending(state: &State, report: &mut Report<'_>) {
             Holdup::Linger => finding
                 .and("Most batches were sent a fixed time after their first record.")
                 .refutes(&[Id::LinkSaturated])
+                .with_role(Role::Independent)
                 .because("The producer lingers, waiting for each batch to fill.", "Reduce linger.ms."),
             Holdup::FullBatches => finding
                 .and("The delay grew while batches of similar size were sent back to back.")
@@ -329,7 +331,7 @@ fn report_late_delivery(state: &State, report: &mut Report<'_>) {
             finding.explains_nothing();
         }
         match stage {
-            Stage::Held => finding
+            Stage::Held => finding.with_role(Role::Independent)
                 .and(format!(
                     "The Fetch requests asked the broker to wait up to {max_wait_ms} ms for {min_bytes} bytes."
                 ))
@@ -344,7 +346,7 @@ fn report_late_delivery(state: &State, report: &mut Report<'_>) {
                 .and("The records are transactional, and the consumer uses read_committed.")
                 .infer("The broker withholds the records until their transaction commits.")
                 .advise("If the delay matters, commit the producer's transactions more often."),
-            Stage::Prefetch => finding.because(
+            Stage::Prefetch => finding.with_role(Role::Independent).because(
                 "The prefetch queue is full, so librdkafka backs off before fetching again.",
                 "If the application runs out of records during these pauses, reduce fetch.queue.backoff.ms \
                  or increase queued.min.messages and queued.max.messages.kbytes.",

@@ -29,6 +29,7 @@ pub(super) static KIND: Kind = Kind {
         (Link::Partition, &[Id::GrowingLag, Id::RecordsLate]),
     ],
     harm: Harm::Records,
+    role: Role::Damage,
     codes: Codes::NONE,
     proof: Proof::tables("ledger").and_fields("FetchOffset,CommittedOffset,Offset,LogStartOffset"),
 };
@@ -280,6 +281,8 @@ fn report_expired_locks(state: &State, report: &mut Report<'_>) {
                 .infer("The locks expired before the consumer had finished processing.")
                 .in_brief(format!("{records} redelivered"))
                 .with_figure(repeated)
+                .with_toll(repeated, "redelivered")
+                .with_role(Role::Independent)
                 // The first lock was taken at least its duration before the first record came again.
                 .may_begin_at(locks.again.first().map(|first| first - timeout).min(locks.held_since))
                 .lasts_until(locks.held_since.map(|since| since + locks.longest))
@@ -316,6 +319,7 @@ fn report_returns(state: &State, report: &mut Report<'_>) {
             .add_imbalance(&KIND, &found, &evidence, detail)
             .in_brief(format!("{amount} redelivered"))
             .with_figure(records)
+            .with_toll(records, "redelivered")
             .fact("repeated", records as i64);
         explain_return(finding, cause, &found, &evidence, cluster);
         if let Some(newcomer) = found.parts[0].1.newcomer {

@@ -22,6 +22,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "Kafka documentation, auto.offset.reset",
     explains: &[(Link::Group, &[Id::NoCommits])],
     harm: Harm::Records,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::tables("ledger").and_fields("FetchOffset,CommittedOffset,Offset,LogStartOffset"),
 };

@@ -28,6 +28,7 @@ pub(super) static KIND: Kind = Kind {
         (Link::Transaction, &[Id::TransactionsAborted, Id::RestartLoop]),
     ],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::All(&[MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE]),
     proof: Proof::fields("Records,recordCount,compression").with("pair"),
 };

@@ -25,6 +25,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "Kafka documentation, metadata.max.age.ms",
     explains: &[],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::tables("ledger").and_fields("BaseOffset,HighWatermark,FetchOffset"),
 };
@@ -104,7 +105,8 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .add_imbalance(&KIND, &found, &evidence, detail)
             .and(format!("Fetched only {}.", named(&read)))
             .fact("unreadPartitions", indexes)
-            .fact("records", records as i64);
+            .fact("records", records as i64)
+            .with_toll(records, "not fetched");
         if is_certain {
             finding.and("No member of the group is assigned the unread partitions.");
         } else {

@@ -21,6 +21,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "KIP-896",
     explains: &[(Link::Route, &[Id::NoResponse, Id::ReconnectLoop, Id::ConnectionChurn])],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::fields("request_api_version,request_api_key").with("pair"),
 };

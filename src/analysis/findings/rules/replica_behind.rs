@@ -39,6 +39,7 @@ pub(super) static KIND: Kind = Kind {
         &[Id::NotEnoughReplicas, Id::SlowFollower, Id::SlowResponses, Id::RetryDuplicates],
     )],
     harm: Harm::Own,
+    role: Role::Symptom,
     codes: Codes::NONE,
     proof: Proof::tables("follower,leader").and_fields("HighWatermark,FetchOffset,IsrNodes"),
 };
@@ -199,6 +200,11 @@ fn judge(report: &mut Report<'_>, topic: TopicKey, id: i32, cause: Cause, all: &
         .fact("partitions", Vec::from_iter(all.iter().map(|one| one.partition.index)));
     if has_figures {
         finding.fact("examplePartition", worst.partition.index).fact("durationMs", time.as_millis());
+    }
+    finding.local();
+    // These are reasons for a follower to stop fetching, and not results of that.
+    if matches!(cause, Cause::Withheld | Cause::Paused | Cause::DiskFailed | Cause::CutOff(_)) {
+        finding.refutes(&[Id::SlowFollower]);
     }
     if let Cause::CutOff(endpoint) = cause {
         return explain_cut_off(finding.lasts_until(end), node, endpoint, cluster);

@@ -31,6 +31,7 @@ pub(super) static KIND: Kind = Kind {
         (Link::Transaction, &[Id::TransactionsAborted]),
     ],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::EXCHANGE,
 };

@@ -25,6 +25,7 @@ pub(super) static KIND: Kind = Kind {
         (Link::Route, &[Id::ReconnectLoop]),
     ],
     harm: Harm::Passing,
+    role: Role::Symptom,
     codes: Codes::NONE,
     proof: Proof::fields("TimeoutMs,MaxWaitMs,Acks,request_api_key").with("pair").examples(3),
 };

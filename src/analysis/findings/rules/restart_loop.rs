@@ -33,6 +33,7 @@ pub(super) static KIND: Kind = Kind {
         (Link::Transaction, &[Id::TransactionOpen, Id::TransactionsAborted]),
     ],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::tables("connection,ledger").and_fields("MemberId,FetchOffset"),
 };

@@ -36,6 +36,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "KIP-98",
     explains: &[],
     harm: Harm::Records,
+    role: Role::Damage,
     codes: Codes::NONE,
     proof: Proof::fields("crc,producerId,recordCount,BaseOffset").with("pair").examples(2),
 };
@@ -513,6 +514,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .add(&KIND, client, &found.evidence, detail)
             .in_brief(format!("{} resent without idempotence", counted(found.records, "record")))
             .with_figure(found.records)
+            .with_toll(found.records, "resent")
             .involves(found.involved.iter().copied())
             .may_begin_at(found.onset)
             .fact("topic", name)

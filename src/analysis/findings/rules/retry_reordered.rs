@@ -22,6 +22,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "Kafka documentation, max.in.flight.requests.per.connection",
     explains: &[],
     harm: Harm::Records,
+    role: Role::Damage,
     codes: Codes::NONE,
     proof: Proof::fields("crc,BaseOffset").with("pair").examples(3),
 };

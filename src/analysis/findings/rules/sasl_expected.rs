@@ -19,6 +19,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "KIP-43",
     explains: &[(Link::Route, &[Id::NoResponse, Id::ReconnectLoop, Id::ConnectionChurn])],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::fields("request_api_key").with("pair").examples(3),
 };

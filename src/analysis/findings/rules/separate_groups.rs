@@ -22,6 +22,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "Kafka documentation, group.id",
     explains: &[],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::tables("ledger").and_fields("BaseOffset,HighWatermark,FetchOffset"),
 };

@@ -30,6 +30,7 @@ pub(super) static KIND: Kind = Kind {
         (Link::Client, &[Id::LateHeartbeats, Id::ErrorBurst]),
     ],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::fields("SessionTimeoutMs,MemberId").with("pair,previous:Heartbeat,previous:JoinGroup"),
 };

@@ -21,6 +21,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "Kafka documentation, advertised.listeners",
     explains: &[(Link::Broker, &[Id::WrongBroker, Id::MetadataStorm, Id::ConnectionChurn, Id::ErrorBurst])],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::fields("Host,Port,NodeId,BrokerId"),
 };

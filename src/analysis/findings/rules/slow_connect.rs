@@ -21,6 +21,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "KIP-601",
     explains: &[(Link::Route, &[Id::RequestTimeout, Id::ReconnectLoop, Id::ConnectionChurn, Id::TlsRefused])],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::tables("connection"),
 };

@@ -1,6 +1,10 @@
 //! A follower holds up acks=all.
 
+mod stops;
+
 use std::net::IpAddr;
+
+use stops::Stops;
 
 use super::prelude::*;
 use crate::analysis::cluster::FetcherKey;
@@ -11,14 +15,17 @@ use crate::analysis::findings::views::availability::{ZooKeeperOutage, identified
 pub(super) static KIND: Kind = Kind {
     id: "slow-follower",
     severity: Warning,
-    title: "Slow follower delays acks=all writes",
+    title: "Slow or stopped follower delays acks=all writes",
     when: when! {
         any_of: [
             "Slow writes with acks=all take at least 1 s in total. A write is slow if it takes 250 ms or more. \
              The leader spends at least half of that time waiting for a follower. The capture must include \
              replication traffic.",
+            "An in-sync follower stops fetching for 3 s while writes or the high watermark wait for it, or for \
+             5 s on an open connection. This is an outage.",
         ],
-        severity: "Warning if the slow writes take at least 3 s in total, otherwise info.",
+        severity: "Warning if the follower stops, or the slow writes take at least 3 s in total. Otherwise \
+                   info, as are delays under 1 s around a controlled shutdown.",
     },
     why: "The leader waits for all in-sync replicas, and a slow follower stays in the ISR for \
           replica.lag.time.max.ms.",
@@ -29,12 +36,17 @@ pub(super) static KIND: Kind = Kind {
         (Link::Replica, &[Id::SlowResponses]),
         (Link::Client, &[Id::ProducerWaits]),
         (Link::Topic, &[Id::KeepsFailing]),
+        (Link::Route, OF_LOST_LINK),
     ],
     harm: Harm::Passing,
+    role: Role::Outage,
     codes: Codes::NONE,
     proof: Proof::fields("Acks,LeaderId,ReplicaNodes,IsrNodes,OfflineReplicas")
         .with("pair,previous:Metadata"),
 };
+
+/// Other signs of the lost link that has stopped a follower.
+const OF_LOST_LINK: &[Id] = &[Id::BlackHole, Id::BrokerDown];
 
 /// A write with acks=all takes milliseconds while all followers fetch.
 const SLOW: Duration = Duration::from_millis(250);
@@ -45,8 +57,11 @@ const SERIOUS: Duration = Duration::from_secs(3);
 const TAKEOVER: Duration = Duration::from_secs(2);
 const WAITS: Threshold = Threshold::times(1).pause(Duration::from_secs(30));
 
-/// The slow writes by the leader and the node id of the follower.
-pub(super) struct State(EpisodeLog<(Endpoint, i32), Waits>);
+pub(super) struct State {
+    /// The slow writes by the leader and the node id of the follower.
+    writes: EpisodeLog<(Endpoint, i32), Waits>,
+    stops: Stops,
+}
 
 /// A follower for which a write has waited.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -99,10 +114,18 @@ impl Waits {
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State(EpisodeLog::keeping(budget, |episode| episode.facts.total >= NOTABLE))
+        State {
+            writes: EpisodeLog::keeping(budget, |episode| episode.facts.total >= NOTABLE),
+            stops: Stops::new(budget),
+        }
+    }
+
+    fn closed(&mut self, closed: &Closed<'_>, _: &Cluster) {
+        self.stops.closed(closed);
     }
 
     fn completed(&mut self, exchange: &Exchange, turn: &Turn, cluster: &Cluster) {
+        self.stops.completed(exchange, cluster);
         let (Details::Produce(produce), Some(times)) = (&exchange.details, turn.times) else { return };
         if produce.acks != Some(-1) || turn.delay < Some(SLOW) {
             return;
@@ -116,7 +139,10 @@ impl Observer for State {
             Some((sent.partition, late_follower(exchange.broker, sent.partition, times, cluster)?))
         });
         let Some((partition, late)) = late else { return };
-        self.0.update((exchange.broker, late.node), |episodes| {
+        if late.held.is_none() {
+            self.stops.add_wait(late.node, late.host, times);
+        }
+        self.writes.update((exchange.broker, late.node), |episodes| {
             let waits = episodes.add(exchange.last(), &WAITS);
             waits.host = Some(late.host);
             waits.start.get_or_insert(times.start);
@@ -204,15 +230,15 @@ fn was_out_of_sync(key: FetcherKey, partition: PartitionKey, since: Time, cluste
 /// Whether the broker can have lost its leadership without knowing. Its followers are right to stop fetching then.
 fn may_be_deposed(
     leader: Endpoint,
-    write: &SlowWrite,
+    partition: PartitionKey,
+    waiting: Period,
     outages: &[ZooKeeperOutage],
     cluster: &Cluster,
 ) -> bool {
-    let waiting = Period::new(write.end - write.time, write.end);
     if outages.iter().any(|outage| outage.host == leader.address && outage.period.overlaps(waiting)) {
         return true;
     }
-    let Some((own, history)) = cluster.node_at(leader).zip(cluster.history(write.partition)) else {
+    let Some((own, history)) = cluster.node_at(leader).zip(cluster.history(partition)) else {
         return false;
     };
     history.leaders_between(Some(waiting.start), Some(waiting.end)).last().is_some_and(|last| *last != own)
@@ -221,18 +247,24 @@ fn may_be_deposed(
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
     let outages = report.zookeeper_outages;
-    for ((leader, node), Episode { evidence, facts: waits, .. }) in state.0.iter() {
+    state.stops.report(report);
+    for ((leader, node), Episode { evidence, facts: waits, .. }) in state.writes.iter() {
         let is_followed = |write: &&SlowWrite| {
             cluster.has_replica(cluster.node_of(write.partition, node), write.partition) != Some(false)
-                && !may_be_deposed(leader, write, outages, cluster)
+                && !may_be_deposed(
+                    leader,
+                    write.partition,
+                    Period::new(write.end - write.time, write.end),
+                    outages,
+                    cluster,
+                )
         };
         let Some(slowest) = waits.slowest.iter().filter(is_followed).max_by_key(|write| write.time) else {
             continue;
         };
         let follower = cluster.node_of(slowest.partition, node);
-        let source = cluster
-            .node_at(leader)
-            .map_or_else(|| format!("the leader at {leader}"), |id| format!("broker {id} ({leader})"));
+        let source = leader_name(leader, cluster);
+        let is_handover = report.is_brief_handover(evidence, slowest.time);
         let detail = format!(
             "Writes to {} with acks=all waited up to {} for {} to fetch from {source}.",
             cluster.partition_name(slowest.partition),
@@ -246,7 +278,12 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .involves(waits.clients.iter().copied().map(Key::Client))
             .involves(waits.host.map(Key::Host))
             .disrupts()
+            .with_role(Role::Symptom)
+            .local()
+            .does_not_explain(OF_LOST_LINK)
             .may_begin_at(waits.start)
+            // The slowest write is what it reports.
+            .may_begin_at(slowest.end - slowest.time / 2)
             .episode((leader, node), waits.total.as_nanos())
             .rate(Info, waits.total < SERIOUS)
             .in_brief(format!("Writes waited up to {} for broker {node}", slowest.time))
@@ -266,6 +303,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         if let Some((min_bytes, max_wait_ms)) = slowest.held {
             finding
                 .refutes(&[Id::PacketLoss])
+                .with_role(Role::Independent)
                 .and(format!(
                     "The follower's Fetch requests asked the leader to wait up to {max_wait_ms} ms for \
                      {min_bytes} bytes."
@@ -275,6 +313,8 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                     "On the follower, set replica.fetch.min.bytes back to 1, or reduce \
                      replica.fetch.wait.max.ms.",
                 );
+        } else if is_handover {
+            finding.excuse_by_handover();
         } else if let Some(times) = evidence.times {
             let during = Period::new(waits.start.unwrap_or(times.start), times.end + slowest.time);
             let own = cluster
@@ -287,6 +327,12 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             }
         }
     }
+}
+
+fn leader_name(leader: Endpoint, cluster: &Cluster) -> String {
+    cluster
+        .node_at(leader)
+        .map_or_else(|| format!("the leader at {leader}"), |id| format!("broker {id} ({leader})"))
 }
 
 /// States that a follower was late because the leader's responses were slow to reach it.

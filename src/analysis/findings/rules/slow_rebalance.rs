@@ -27,6 +27,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "KIP-62 and KIP-848",
     explains: &[(Link::Group, &[Id::GrowingLag, Id::KeepsFailing, Id::IdleMembers])],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::fields("RebalanceTimeoutMs,SessionTimeoutMs,MemberId").with("pair"),
 };

@@ -4,7 +4,8 @@ use super::prelude::*;
 use crate::analysis::events::RoundTrip;
 use crate::analysis::findings::Finding;
 use crate::analysis::findings::tools::episode_log::{EpisodeLog, note};
-use crate::analysis::findings::views::outages::Outage;
+use crate::analysis::findings::views::outages::may_be_one_broker;
+
 use crate::analysis::intervals::Periods;
 
 pub(super) static KIND: Kind = Kind {
@@ -19,7 +20,8 @@ pub(super) static KIND: Kind = Kind {
              at least 3 s.",
             "When the capture ends, a response is 5 s overdue on an open connection.",
         ],
-        severity: "Warning if the delays total 5 s, otherwise info.",
+        severity: "Warning if the delays total 5 s, otherwise info. Delays under 1 s around a controlled \
+                   shutdown are info too.",
     },
     why: "Later requests on the connection also wait, and clients may time out.",
     action: "Check the load on the broker and any proxy, and the network path to the client.",
@@ -29,6 +31,7 @@ pub(super) static KIND: Kind = Kind {
         (Link::Route, &[Id::RetryDuplicates]),
     ],
     harm: Harm::Passing,
+    role: Role::Symptom,
     codes: Codes::NONE,
     proof: Proof::fields("TimeoutMs,MaxWaitMs,Acks,request_api_key").with("pair").examples(3),
 };
@@ -229,7 +232,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             _ => format!("{late} of {} {name} responses were delayed by up to {longest}.", late + others),
         };
         let clients = delays.clients.iter().copied();
-        let failed_followers = failed_followers(delays, report);
+        let is_handover = report.is_brief_handover(evidence, longest);
         let finding = report
             .add(&KIND, broker, evidence, detail)
             .involves(
@@ -256,14 +259,18 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             finding.does_not_explain(&[Id::RetryDuplicates]);
         }
         if is_network {
+            finding.local();
             continue;
         }
         // Only the time at the broker can be spent waiting for replicas.
         finding
             .involves(delays.replicated.iter().copied().map(Key::Partition))
             .involves(delays.internal.into_iter().flat_map(|scope| internal_replicas(cluster, scope)))
-            .involves(failed_followers)
             .lacks_cause(KIND.action);
+        if is_handover {
+            finding.excuse_by_handover();
+            continue;
+        }
         let Some(partition) = delays.slowest else { continue };
         let name = cluster.partition_name(partition);
         finding
@@ -282,26 +289,16 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                 finding.and(format!("The partition is replicated to {followers}.")).fact("followers", ids);
             }
         }
-        finding.lacks_cause(
+        let has_replication =
+            cluster.fetchers().any(|(key, _)| may_be_one_broker(key.leader, broker, cluster));
+        finding.lacks_cause(if has_replication {
+            "Compare the leader's LocalTimeMs and RemoteTimeMs metrics to tell a slow leader from a slow \
+             follower. `kdissect stats --by follower` shows the followers' fetches."
+        } else {
             "Check the leader's RemoteTimeMs metric, or capture its replication traffic, to \
-             tell a slow follower from a slow leader or network.",
-        );
+             tell a slow follower from a slow leader or network."
+        });
     }
-}
-
-/// The brokers that were failing the same hosts when requests began to wait for replicas, and that can be among those.
-fn failed_followers(delays: &Delays, report: &Report<'_>) -> Vec<Key> {
-    let cluster = report.cluster;
-    let may_be_awaited = |outage: &&Outage| {
-        let may_replicate = |partition: &PartitionKey| {
-            outage.node.and_then(|node| cluster.has_replica(node, *partition)) != Some(false)
-        };
-        delays.start.is_some_and(|start| outage.may_stall_replication_at(start))
-            && (delays.internal.is_some() || delays.replicated.iter().any(may_replicate))
-            && outage.has_worked(report.availability)
-            && delays.clients.iter().any(|client| outage.hosts().contains(&cluster.client(*client).address))
-    };
-    report.outages.iter().filter(may_be_awaited).map(|outage| Key::Broker(outage.listeners[0])).collect()
 }
 
 /// Returns whether the network has taken at least half of the time of `late` responses, and says so in that

@@ -21,6 +21,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "Kafka documentation, linger.ms",
     explains: &[(Link::Route, &[Id::ZeroWindow, Id::RequestTimeout, Id::SlowResponses])],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::tables("topic").and_fields("compression,recordCount"),
 };

@@ -19,6 +19,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "Kafka documentation, fetch.min.bytes",
     explains: &[],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::fields("MaxWaitMs,MinBytes,Records").with("pair").examples(2),
 };

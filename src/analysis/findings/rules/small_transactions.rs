@@ -20,6 +20,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "KIP-98",
     explains: &[(Link::Client, &[Id::SmallBatches])],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::tables("profile"),
 };

@@ -1,7 +1,7 @@
 //! An open transaction blocks consumers.
 
 use super::prelude::*;
-use crate::analysis::cluster::Transaction;
+use crate::analysis::cluster::{Transaction, TransactionActivity};
 use crate::analysis::findings::Finding;
 
 pub(super) static KIND: Kind = Kind {
@@ -15,7 +15,8 @@ pub(super) static KIND: Kind = Kind {
         ],
         severity: "Warning. Info if the blocking transaction later ends, or if an earlier transaction took about \
                    as long. Also info if the producer is still writing and half of the transaction timeout \
-                   remains.",
+                   remains. Always a warning if the producer wrote nothing for 20 s, which is four times as \
+                   long as any of its earlier transactions took.",
     },
     why: "A read_committed consumer cannot read past an open transaction, even to other producers' records.",
     action: "Find out why the producer has not committed. Abort the transaction only if \
@@ -23,6 +24,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "KIP-98 and KIP-664",
     explains: &[(Link::Topic, &[Id::GrowingLag]), (Link::Transaction, &[Id::TransactionOpen])],
     harm: Harm::Own,
+    role: Role::Symptom,
     codes: Codes::NONE,
     proof: Proof::fields("LastStableOffset,HighWatermark,IsolationLevel,FetchOffset")
         .with("pair")
@@ -33,6 +35,9 @@ const STUCK: Duration = Duration::from_secs(8);
 const WAITING: Threshold = Threshold::times(2).lasting(STUCK);
 /// The longest wait for a working producer whose timeout is unknown: the default of transaction.timeout.ms.
 const USUAL_LIMIT: Duration = Duration::from_secs(60);
+/// The time without a write after which a transaction hangs, if earlier ones took only a fraction of that.
+const HANGING: Duration = Duration::from_secs(20);
+const UNUSUAL: i64 = 4;
 const COMMIT_SOONER: &str = "If the delay matters, commit transactions more often. Do not shorten \
                              transaction.timeout.ms instead: a timeout aborts the transaction and discards \
                              its records.";
@@ -45,6 +50,8 @@ struct Wait {
     offset: i64,
     high_watermark: i64,
     held_back: Samples,
+    /// The producer id of the batch at the offset, once the consumer has received it.
+    producer: Option<i64>,
 }
 
 impl Observer for State {
@@ -63,8 +70,11 @@ impl Observer for State {
                 continue;
             };
             if let Some(waits) = self.0.get_mut(fetched.partition)
-                && waits.current().is_some_and(|wait| wait.facts.offset != offset)
+                && let Some(wait) = waits.current_facts().filter(|wait| wait.offset != offset)
             {
+                if fetched.offset == Some(wait.offset) {
+                    wait.producer = fetched.first_batch_producer;
+                }
                 waits.end(End::Recovered(response.time));
             }
             if offset < end
@@ -84,7 +94,6 @@ impl Observer for State {
 /// An open transaction in a partition.
 #[derive(Clone, Copy)]
 struct Open<'c> {
-    id: TransactionKey,
     first_offset: i64,
     state: &'c Transaction,
 }
@@ -107,14 +116,92 @@ impl Open<'_> {
     }
 }
 
+/// The transaction that begins at a last stable offset.
+#[derive(Clone, Copy)]
+struct Holder {
+    id: TransactionKey,
+    activity: Option<TransactionActivity>,
+}
+
+type Holders = foldhash::HashMap<(PartitionKey, i64), Holder>;
+
+/// The open and the longest transaction of each producer, by their first offsets.
+fn holders(report: &Report<'_>) -> Holders {
+    let mut holders = Holders::default();
+    for (id, state) in report.cluster.transactions() {
+        let longest = state.longest.iter().map(|longest| (&longest.first_offsets, Some(longest.activity)));
+        for (offsets, activity) in longest.chain([(&state.first_offsets, state.activity())]) {
+            for (partition, first) in offsets.iter() {
+                holders.insert((report.named(*partition), *first), Holder { id, activity });
+            }
+        }
+    }
+    holders
+}
+
+/// Names the producer of the blocking transaction. Returns whether the transaction hung.
+fn name_producer(
+    finding: &mut Finding,
+    partition: PartitionKey,
+    wait: &Wait,
+    holders: &Holders,
+    cluster: &Cluster,
+) -> bool {
+    let partition = cluster.canonical_partition(partition);
+    let holder = holders.get(&(partition, wait.offset));
+    let by_producer = || cluster.transaction_of(cluster.cluster_of_topic(partition.topic), wait.producer?);
+    let id = holder.map(|holder| holder.id).or_else(by_producer);
+    let Some((id, state)) = id.and_then(|id| Some((id, cluster.transaction(id)?))) else {
+        if let Some(producer) = wait.producer {
+            finding
+                .and(format!("The open transaction has producer id {producer}."))
+                .fact("producerId", producer);
+        }
+        return false;
+    };
+    let name = cluster.transactional_id(id);
+    let time = finding.evidence.duration();
+    finding
+        .and(format!("The open transaction has transactional id {name}."))
+        .in_brief_with_subject(format!("Transaction of {name} blocked reads for {time}"))
+        .with_figure(time.as_nanos())
+        .involves([Key::Transaction(id)])
+        .fact("transactionalId", name)
+        .known("timeoutMs", state.timeout_ms);
+
+    if let Some(timeout) = state.timeout_ms {
+        finding.and(format!("The transaction timeout is {timeout} ms."));
+    }
+    let Some(TransactionActivity { last_write, pause, usual: Some(usual) }) =
+        holder.and_then(|holder| holder.activity)
+    else {
+        return false;
+    };
+    let (first, last) = (finding.evidence.first(), finding.evidence.last());
+    let pause = pause.max(elapsed(last_write.time, last).unwrap_or_default());
+    let hangs = pause >= HANGING.max(usual * UNUSUAL)
+        && cluster.coverage().has_all_messages(last_write.client, first, last);
+    if hangs {
+        let client = cluster.client_name(last_write.client);
+        finding
+            .and(format!("The capture has no write by client {client} in this transaction for {pause}."))
+            .and(format!("The producer's earlier transactions took at most {usual}."))
+            .infer("A hanging transaction. The producer stalled or died before it could commit.")
+            .disrupts()
+            .fact("idleMs", pause.as_millis());
+    }
+    hangs
+}
+
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
     let mut open: foldhash::HashMap<_, Vec<_>> = Default::default();
-    for (id, state) in cluster.transactions() {
+    for (_, state) in cluster.transactions() {
         for (partition, first) in state.first_offsets.iter() {
-            open.entry(report.named(*partition)).or_default().push(Open { id, first_offset: *first, state });
+            open.entry(report.named(*partition)).or_default().push(Open { first_offset: *first, state });
         }
     }
+    let holders = holders(report);
     for (partition, waits) in state.0.iter() {
         let current = waits.current().map(|wait| (&wait.facts, confirmed(wait, partition, cluster)));
         if current.is_some() {
@@ -122,10 +209,9 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         }
         let Some((wait, evidence)) = current.filter(|(_, evidence)| evidence.duration() >= STUCK) else {
             if let Some(ended) = waits.ended() {
-                add(partition, &ended.facts, &ended.evidence, report)
-                    .and("The transaction ended later in the capture.")
-                    .rate(Info, true)
-                    .advise(COMMIT_SOONER);
+                let finding = add(partition, &ended.facts, &ended.evidence, report);
+                let hangs = name_producer(finding, partition, &ended.facts, &holders, cluster);
+                state_end(finding, hangs);
             }
             continue;
         };
@@ -133,32 +219,35 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let holder = open.iter().find(|open| open.first_offset == wait.offset);
         let candidates = holder.map_or(open, std::slice::from_ref);
         let finding = add(partition, wait, &evidence, report);
-        if let Some(Open { id, state, .. }) = holder {
-            let name = cluster.transactional_id(*id);
-            finding
-                .and(format!("The open transaction has transactional id {name}."))
-                .involves([Key::Transaction(*id)])
-                .fact("transactionalId", name)
-                .known("timeoutMs", state.timeout_ms);
-            if let Some(timeout) = state.timeout_ms {
-                finding.and(format!("The transaction timeout is {timeout} ms."));
-            }
+        let hangs = name_producer(finding, partition, wait, &holders, cluster);
+        if cluster.last_stable_offset(partition).is_some_and(|stable| stable.value > wait.offset) {
+            state_end(finding, hangs);
+            continue;
+        }
+        if hangs {
+            continue;
         }
         let is_usual = |earlier: &Episode<Wait>| {
             evidence.duration() < earlier.evidence.duration().min(USUAL_LIMIT) * 5 / 4
         };
-        let outcome =
-            if cluster.last_stable_offset(partition).is_some_and(|stable| stable.value > wait.offset) {
-                "The transaction ended later in the capture."
-            } else if candidates.iter().any(|open| open.is_at_work(wait.offset, &evidence, cluster)) {
-                "A producer was still writing to an open transaction in this partition."
-            } else if waits.ended().is_some_and(is_usual) {
-                "An earlier transaction ended after a similar or longer wait."
-            } else {
-                finding.infer("A long-running or hanging transaction.");
-                continue;
-            };
+        let outcome = if candidates.iter().any(|open| open.is_at_work(wait.offset, &evidence, cluster)) {
+            "A producer was still writing to an open transaction in this partition."
+        } else if waits.ended().is_some_and(is_usual) {
+            "An earlier transaction ended after a similar or longer wait."
+        } else {
+            finding.infer("A long-running or hanging transaction.");
+            continue;
+        };
         finding.and(outcome).rate(Info, true).advise(COMMIT_SOONER);
+    }
+}
+
+fn state_end(finding: &mut Finding, has_hung: bool) {
+    finding.and("The transaction ended later in the capture.");
+    if has_hung {
+        finding.advise("Check the producer's log for a crash or a blocked thread at that time.");
+    } else {
+        finding.rate(Info, true).advise(COMMIT_SOONER);
     }
 }
 
@@ -237,5 +326,33 @@ mod tests {
         talk(20, 20).assert_cause("stable-offset-stuck", Info, "still writing");
         talk(20, 2).assert_cause("stable-offset-stuck", Warning, "payments-1");
         talk(70, 70).assert_cause("stable-offset-stuck", Warning, "payments-1");
+    }
+
+    #[test]
+    fn an_ended_transaction_is_named_and_hung_only_if_earlier_ones_were_short() {
+        let talk = |lengths: [u16; 3]| {
+            let mut talk = checked();
+            let id = [text("TransactionalId", "payments-1")];
+            for (first, seconds) in (0..).step_by(2).zip(lengths) {
+                let write = talk.send_records(50000, &id);
+                talk.confirm(50000, write, &[int("Responses.PartitionResponses.BaseOffset", first)]);
+                talk = talk.repeat(seconds, 1000, |talk, _| {
+                    talk.fetch(first, 0, first + 1, &[int("Responses.Partitions.LastStableOffset", first)]);
+                });
+                talk.exchange(
+                    50000,
+                    ("EndTxn", 3),
+                    1,
+                    &[id[0].clone(), ("Committed", Value::Bool(true))],
+                    &[],
+                );
+                talk.fetch(first, 2, first + 2, &[]);
+            }
+            let found =
+                talk.findings().into_iter().find(|found| found.kind.id == "stable-offset-stuck").unwrap();
+            assert!(found.detail.contains("transactional id payments-1"), "{}", found.detail);
+            found.severity
+        };
+        assert_eq!([[1, 2, 25], [1, 2, 15], [1, 24, 25]].map(talk), [Warning, Info, Info]);
     }
 }

@@ -27,6 +27,7 @@ pub(super) static KIND: Kind = Kind {
         (Link::Broker, &[Id::ZeroWindow]),
     ],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::All(&[THROTTLING_QUOTA_EXCEEDED]),
     proof: Proof::fields("ThrottleTimeMs").examples(3),
 };

@@ -18,6 +18,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "Kafka documentation, security.protocol",
     explains: &[(Link::Route, &[Id::ReconnectLoop, Id::ConnectionChurn, Id::RequestTimeout])],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::EXCHANGE,
 };

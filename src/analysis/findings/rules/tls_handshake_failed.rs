@@ -23,6 +23,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "RFC 8446, section 6.2",
     explains: &[(Link::Route, &[Id::ReconnectLoop, Id::ConnectionChurn, Id::NoResponse, Id::TlsRefused])],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::EXCHANGE,
 };

@@ -19,6 +19,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "Kafka documentation, listener.security.protocol.map",
     explains: &[(Link::Route, &[Id::ReconnectLoop, Id::ConnectionChurn])],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::EXCHANGE,
 };

@@ -18,6 +18,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "Kafka documentation, subscribe() of KafkaConsumer",
     explains: &[],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::tables("ledger").and_fields("CommittedOffset,FetchOffset,HighWatermark"),
 };

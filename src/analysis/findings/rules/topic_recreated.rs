@@ -38,6 +38,7 @@ pub(super) static KIND: Kind = Kind {
         ),
     ],
     harm: Harm::Records,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::fields("TopicId,FetchOffset").with("pair,previous:Metadata").examples(3),
 };

@@ -22,12 +22,10 @@ pub(super) static KIND: Kind = Kind {
     reference: "KIP-98 and KIP-664",
     explains: &[(Link::Group, &[Id::KeepsFailing, Id::GrowingLag])],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::tables("transactional-id"),
 };
-
-/// The default of transaction.timeout.ms.
-const TIMEOUT_MS: i32 = 60_000;
 
 pub(super) struct State {
     /// The transactional ids whose coordinator is in the capture. For others, EndTxn cannot be seen.
@@ -59,9 +57,9 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for (id, transaction) in cluster.transactions().filter(|(id, _)| state.coordinated.get(*id).is_some()) {
         let timed_out = transaction.timed_out(cluster);
         let Some(first) = timed_out.or_else(|| find_overdue(transaction, cluster)) else { continue };
-        let timeout = timeout_of(transaction);
+        let timeout = transaction.timeout();
         // The coordinator aborts it soon after its timeout, mostly without a trace in the capture.
-        let age = if timed_out.is_some() { None } else { last_seen_age(transaction, cluster) };
+        let age = if timed_out.is_some() { None } else { transaction.last_seen_age(cluster) };
         let (detail, brief) = match age.filter(|age| *age > timeout) {
             Some(age) => (
                 format!("An open transaction was neither committed nor aborted for at least {age}."),
@@ -95,18 +93,6 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     }
 }
 
-fn timeout_of(transaction: &Transaction) -> Duration {
-    Duration::from_millis(transaction.timeout_ms.unwrap_or(TIMEOUT_MS).into())
-}
-
-/// The age of the open transaction when a last stable offset last showed it.
-fn last_seen_age(transaction: &Transaction, cluster: &Cluster) -> Option<Duration> {
-    let seen = transaction.first_offsets.iter().filter_map(|(partition, first)| {
-        cluster.last_stable_offset(*partition).filter(|stable| stable.value == *first)?.time
-    });
-    elapsed(transaction.open?.time, seen.max())
-}
-
 /// The first request of a transaction that its producer has not ended, although the capture outlasts its timeout.
 fn find_overdue(transaction: &Transaction, cluster: &Cluster) -> Option<Stamp> {
     let first = transaction.open?;
@@ -119,7 +105,7 @@ fn find_overdue(transaction: &Transaction, cluster: &Cluster) -> Option<Stamp> {
     let is_known = transaction.timeout_ms.is_some()
         && cluster.coverage().has_all_messages(write.client, first.time, end);
     let age = elapsed(if is_known { first.time } else { write.time }, end)?;
-    (age > timeout_of(transaction)).then_some(first)
+    (age > transaction.timeout()).then_some(first)
 }
 
 #[cfg(test)]

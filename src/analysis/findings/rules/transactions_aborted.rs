@@ -18,6 +18,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "KIP-98",
     explains: &[],
     harm: Harm::Own,
+    role: Role::Damage,
     codes: Codes::NONE,
     proof: Proof::fields("Committed,TransactionalId").examples(3),
 };

@@ -20,6 +20,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "RFC 1928, section 6; RFC 9110, section 9.3.6",
     explains: &[],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::EXCHANGE,
 };

@@ -28,6 +28,7 @@ pub(super) static KIND: Kind = Kind {
         (Link::Topic, &[Id::WrongBroker, Id::UnknownTopic, Id::LogTruncated, Id::OffsetOutOfRange]),
     ],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::fields("ClusterId").examples(3),
 };

@@ -27,6 +27,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "Kafka documentation, unclean leader election",
     explains: &[(Link::Partition, &[Id::OffsetOutOfRange, Id::InvalidSequence, Id::RecordsRepeated])],
     harm: Harm::Records,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::fields("LeaderId,LeaderEpoch,IsrNodes,Isr").examples(2),
 };

@@ -24,6 +24,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "Kafka documentation, flush() of KafkaProducer and poll() of KafkaConsumer",
     explains: &[],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::tables("profile"),
 };

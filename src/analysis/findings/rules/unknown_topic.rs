@@ -20,6 +20,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "Kafka documentation, auto.create.topics.enable",
     explains: &[(Link::Client, &[Id::MetadataStorm, Id::ErrorBurst, Id::IdleMembers, Id::ConnectionChurn])],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::Retriable(&[UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID]),
     proof: Proof::EXCHANGE,
 };

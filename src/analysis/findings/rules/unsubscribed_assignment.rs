@@ -18,6 +18,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "Kafka documentation, group.id",
     explains: &[(Link::Group, &[Id::RebalanceLoop, Id::IdleMembers, Id::UnfinishedWork])],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::fields("AssignedPartitions,Topics").with("previous:JoinGroup"),
 };

@@ -25,6 +25,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "KIP-35",
     explains: &[(Link::Client, &[Id::ConnectionChurn])],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::All(&[UNSUPPORTED_VERSION]),
     proof: Proof::fields("request_api_version,request_api_key").with("pair"),
 };

@@ -22,6 +22,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "Kafka documentation, message format",
     explains: &[],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::fields("value,key,baseTimestamp,timestampDelta"),
 };

@@ -28,6 +28,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "KIP-951",
     explains: &[(Link::Client, &[Id::MetadataStorm, Id::ConnectionChurn, Id::ErrorBurst])],
     harm: Harm::Passing,
+    role: Role::Symptom,
     codes: Codes::All(&[NOT_LEADER_OR_FOLLOWER, NOT_COORDINATOR, FENCED_LEADER_EPOCH, REBOOTSTRAP_REQUIRED]),
     proof: Proof::EXCHANGE,
 };

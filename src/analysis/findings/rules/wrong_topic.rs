@@ -21,6 +21,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "Kafka documentation, auto.create.topics.enable",
     explains: &[],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::tables("topic"),
 };

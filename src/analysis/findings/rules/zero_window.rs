@@ -18,6 +18,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "RFC 9293, section 3.8.6",
     explains: &[],
     harm: Harm::Own,
+    role: Role::Symptom,
     codes: Codes::NONE,
     proof: Proof::tables("connection"),
 };

@@ -36,6 +36,7 @@ pub(super) static KIND: Kind = Kind {
         (Link::Replica, &[Id::ReplicaBehind, Id::SlowResponses, Id::NoLeader, Id::NotEnoughReplicas]),
     ],
     harm: Harm::Own,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::EXCHANGE,
 };

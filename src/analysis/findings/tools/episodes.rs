@@ -211,6 +211,10 @@ impl<T: Default> Episodes<T> {
         self.current.as_ref().map(|current| &current.episode)
     }
 
+    pub fn current_facts(&mut self) -> Option<&mut T> {
+        self.current.as_mut().map(|current| &mut current.episode.facts)
+    }
+
     /// The episode that has not ended.
     pub fn ongoing(&self) -> Option<&Episode<T>> {
         self.current.as_ref().filter(|current| current.meets_threshold).map(|current| &current.episode)

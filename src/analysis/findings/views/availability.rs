@@ -232,7 +232,7 @@ impl Availability {
             && let Some(uptime) = self.endpoints.get_mut(endpoint)
         {
             uptime.closings.add(closed.time());
-            if connection.hides_messages()
+            if (connection.hides_messages() || connection.only_closes_tls())
                 && connection.missing == 0
                 && let Some((last_data, end)) = closed.flows[1].last_data.zip(closed.time())
                 && let Some(closings) = self.tls_closings.at((endpoint, end.as_secs()))
@@ -458,6 +458,10 @@ impl FailedConnects {
     /// Whether the host refused every attempt, which shows that it was reachable.
     pub fn is_refused(&self) -> bool {
         self.refused == self.attempts.count
+    }
+
+    pub fn is_unanswered(&self) -> bool {
+        self.refused == 0
     }
 
     /// How the attempts to connect failed.

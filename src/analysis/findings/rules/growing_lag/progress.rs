@@ -104,6 +104,19 @@ impl Trend {
         times.find(|time| *time > start && self.lags.at(*time) >= noticeable).or(self.evidence.last())
     }
 
+    /// The last position before the lag rose, if the reader first moved on and then stood still for most of the trend.
+    pub fn late_rise(&self) -> Option<Time> {
+        let trend = self.evidence.times?;
+        let steps = self
+            .offsets
+            .points()
+            .windows(2)
+            .map(|pair| Period::new(pair[0].0, pair[1].0).intersection(trend));
+        let standstill = steps.max_by_key(|step| step.duration())?;
+        (standstill.start > trend.start && standstill.duration() >= trend.duration() * 2 / 3)
+            .then_some(standstill.start)
+    }
+
     /// The records per second that were consumed in a part of it.
     pub fn consumed_in(&self, Period { start, end }: Period) -> f64 {
         rate(&self.offsets, start, end)

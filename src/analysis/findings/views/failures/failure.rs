@@ -54,6 +54,8 @@ pub(in crate::analysis::findings) struct Failure {
     pub message: Option<Explanation>,
     pub request: Request,
     pub evidence: Evidence,
+    /// The records in the rejected batches, if the error is final. Retries would count the same ones again.
+    pub records: u64,
     /// The most refusals in one episode.
     pub attempts: u64,
     pub ending: Ending,
@@ -192,6 +194,7 @@ impl Failure {
             request: Request { is_admin, ..Request::of(exchange, partition_of(error)) },
             evidence: Evidence::default(),
             attempts: 0,
+            records: 0,
             ending: Ending::Unknown,
             success: None,
             is_long: false,
@@ -249,6 +252,7 @@ impl Failure {
             return self.merge(&later);
         }
         self.responses += other.responses;
+        self.records += other.records;
         let count = self.responses.max(self.evidence.count).max(other.evidence.count);
         self.evidence.merge(&other.evidence);
         self.evidence.count = count;

@@ -10,7 +10,7 @@ mod reporting;
 #[cfg(test)]
 mod tests;
 
-use foldhash::HashSet;
+use foldhash::{HashMap, HashSet};
 
 use attempts::Attempts;
 pub(in crate::analysis::findings) use attempts::view_since;
@@ -135,6 +135,11 @@ impl Failures {
             && (cluster.sender().is_some() || !cluster.coverage().has_beginning(exchange.connection));
         let is_admin = meaning::is_admin(exchange) && !may_be_member;
         let mut counted = HashSet::default();
+        let mut records = HashMap::default();
+        if let Details::Produce(produce) = &exchange.details {
+            records.extend(produce.partitions.iter().map(|row| (row.partition, row.sent.records)));
+        }
+
         for error in &exchange.errors {
             let meaning = Meaning::of(exchange, error, is_admin);
             if meaning == Meaning::Answer {
@@ -164,6 +169,11 @@ impl Failures {
             let place = Place { client: exchange.client, code, broker: exchange.broker, topic, partition };
             if self.places.at(place).is_some() {
                 attempts.failure.note(exchange, error);
+            }
+            if meaning == Meaning::Final
+                && let Some((topic, index)) = topic.zip(partition)
+            {
+                attempts.failure.records += records.remove(&PartitionKey { topic, index }).unwrap_or(0);
             }
             // A response counts once for all partitions of a topic.
             attempts.failure.responses += u64::from(counted.insert((error.topic, error.group, error.code)));

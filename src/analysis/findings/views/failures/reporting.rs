@@ -70,6 +70,11 @@ impl<'r> Report<'r> {
             let plural = if failure.partitions.len() == 1 { "" } else { "s" };
             finding.and(format!("The count includes only partition{plural} {part}."));
         }
+        if failure.records > 0 {
+            finding
+                .with_toll(failure.records, "rejected")
+                .known("rejectedRecords", i64::try_from(failure.records).ok());
+        }
         finding.severity = failure.severity().min(kind.severity);
         match &failure.message {
             Some(Explanation::Text(text)) => {

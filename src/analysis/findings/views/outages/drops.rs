@@ -34,6 +34,8 @@ pub struct Drops {
     last: Rows<(u64, Side), Stamp, 0>,
     /// The times at which requests with full packets were sent that arrived.
     passed: Rows<Route, Periods, 256>,
+    /// The times at which packets of any size got through: those of answered requests, and of handshakes.
+    reachable: Rows<Route, Periods, 256>,
     /// The times at which a route lost packets, and retransmissions got through.
     lossy: Rows<Route, Option<Period>, 0>,
     /// The longest time that an ACK has taken, by the hosts of the sender and the receiver.
@@ -54,6 +56,8 @@ pub struct DroppedData {
     pub large: Option<u32>,
     /// Whether the listener answered other requests meanwhile.
     pub is_partial: bool,
+    /// Whether other packets of the same route got through meanwhile.
+    pub passes_small: bool,
 }
 
 #[derive(Clone, Copy, Default)]
@@ -72,6 +76,7 @@ impl Drops {
         Drops {
             last: Rows::new(budget),
             passed: Rows::new(budget),
+            reachable: Rows::new(budget),
             lossy: Rows::new(budget),
             slowest_acks: Rows::new(budget),
             found: EpisodeLog::new(budget),
@@ -79,6 +84,14 @@ impl Drops {
     }
 
     pub fn completed(&mut self, exchange: &Exchange, turn: &Turn) {
+        // A request that was answered much later can have arrived only then.
+        if elapsed(exchange.request.time, exchange.response.and_then(|response| response.time))
+            .is_some_and(|latency| latency < SECOND)
+        {
+            self.reachable
+                .update((exchange.from.address, exchange.broker), |times| times.add(exchange.request.time));
+        }
+
         if exchange.request.size >= FULL_PACKET && exchange.response.is_some() {
             self.passed
                 .update((exchange.from.address, exchange.broker), |times| times.add(exchange.request.time));
@@ -104,6 +117,11 @@ impl Drops {
         let connection = closed.connection;
         let number = connection.number;
         let route = (connection.client.address, connection.broker);
+        if let Some(time) = closed.flows[0].established
+            && (connection.is_kafka || connection.is_kafka_port)
+        {
+            self.reachable.update(route, |times| times.add(Some(time)));
+        }
         // Coverage does not have the gaps of a connection that is not decrypted.
         let is_whole = connection.missing == 0
             && (closed.flows.iter().all(|flow| flow.has_acknowledgments)
@@ -155,6 +173,11 @@ impl Drops {
         }
     }
 
+    /// The first time from `time` on at which a route is known to have worked.
+    pub(super) fn next_contact(&self, route: Route, time: Time) -> Option<Time> {
+        self.reachable.get(route)?.next(time)
+    }
+
     /// The episodes that a lossy link does not explain.
     pub(super) fn finish(&self, availability: &Availability) -> Vec<DroppedData> {
         let mut all = Vec::new();
@@ -179,6 +202,7 @@ impl Drops {
                     lost: *lost,
                     large,
                     is_partial,
+                    passes_small: self.reachable.get(route).is_some_and(is_meanwhile),
                 });
             }
         }

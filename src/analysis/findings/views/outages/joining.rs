@@ -18,7 +18,7 @@ use crate::support::sort::IndexSort;
 /// The time by which the listeners of one broker can fail apart.
 const SKEW: Duration = Duration::from_secs(2);
 /// The longest time between two signs of one outage. It is the default of `request.timeout.ms`.
-const MAX_PAUSE: Duration = Duration::from_secs(30);
+pub(super) const MAX_PAUSE: Duration = Duration::from_secs(30);
 /// The number of the latest outages at an address that a sign can belong to.
 const RECENT: usize = 16;
 

@@ -5,7 +5,10 @@
 //! | Clients wait, and get no data | `silences` | `broker-frozen` |
 //! | TCP gets no ACKs | `drops` | `black-hole` |
 //! | Attempts to connect fail | [`Availability`] | `broker-down`, or `broker-unreachable` if it has never worked |
+//!
+//! Signs that only one host has, while others are served, are not outages but `cut_offs`.
 
+pub mod cut_offs;
 pub mod drops;
 mod joining;
 pub mod silences;
@@ -16,12 +19,13 @@ use std::net::IpAddr;
 
 use drops::DroppedData;
 pub use joining::find;
-use silences::{REPLICA_LAG, Silence};
+use silences::Silence;
 
 use super::availability::{Availability, FailedConnects};
 use crate::analysis::cluster::{Cluster, NodeKey};
 use crate::analysis::coverage::View;
-use crate::capture::{Duration, Endpoint, Period, SECOND, Side, Time};
+use crate::analysis::findings::diagnosis::Key;
+use crate::capture::{Duration, Endpoint, Period, Side};
 
 pub struct Outage {
     /// The endpoints with signs, in ascending order. There is at least one.
@@ -111,12 +115,9 @@ impl Outage {
         hosts
     }
 
-    /// Whether a leader can have begun to wait for this broker at a time, as its follower.
-    pub fn may_stall_replication_at(&self, time: Time) -> bool {
-        !self.is_partial()
-            && self.period().is_some_and(|Period { start, end }| {
-                Period::new(start - SECOND, end.min(start + REPLICA_LAG)).contains(time)
-            })
+    /// The listeners and the node of the broker.
+    pub fn keys(&self) -> impl Iterator<Item = Key> {
+        self.listeners.iter().copied().map(Key::Broker).chain(self.node.map(Key::Node))
     }
 }
 

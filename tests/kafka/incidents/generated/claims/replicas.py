@@ -8,7 +8,7 @@ from claims.table import ACTIONS, PRECISION, Claim, never, remark, require, says
 from ledger import Election
 from plan import Kind
 from recording import Staged
-from truth import BROKER_FAULTS, BROKER_HALTS, BROKER_STOPS, LINKS, Bounds, Span
+from truth import BROKER_FAULTS, BROKER_HALTS, BROKER_STOPS, LINKS, Bounds, Call, Span
 
 # What a client knows of a partition can be this much older than its request.
 KNOWN_SECONDS = 5
@@ -231,6 +231,37 @@ def waits_for_follower(claim: Claim) -> None:
     require(any(follower in each.isr for each in states), "it was not in sync, so no write waited for it")
     events = follower_faults(claim, claim.span.widened(wait, 0), follower, leader)
     claim.blame(events, "nothing was wrong with that follower")
+
+
+def follower_fetches(claim: Claim, during: Span) -> list[Call]:
+    """The Fetch requests that the finding's follower sent to its leader in a period, and that were answered."""
+    calls = claim.truth.calls("Fetch", broker=node(claim.facts["leader"]), during=during)
+    thread = f"broker-{claim.facts['follower']}-fetcher-0"
+    return [
+        call for call in calls if call.connection.client_id == thread and call.has_response and call.exchange.asked in during
+    ]
+
+
+@says(
+    "slow-follower",
+    r"Follower {n:follower} stopped fetching from (?:the leader at )?{broker:leader} for {time:silenceMs}",
+)
+def stops_following(claim: Claim) -> None:
+    require(not follower_fetches(claim, claim.span.widened(-PRECISION, -PRECISION)), "it kept fetching")
+    onset = Span(claim.span.first - 1, claim.span.first + 1)
+    events = follower_faults(claim, onset, claim.facts["follower"], node(claim.facts["leader"]))
+    claim.blame(events, "nothing was wrong with that follower")
+
+
+@says("slow-follower", r"The follower did not fetch again before the capture ended")
+def never_follows_again(claim: Claim) -> None:
+    require(not follower_fetches(claim, Span(claim.span.first + PRECISION, claim.truth.capture.last)), "it did")
+
+
+@says("slow-follower", r"The high watermark stood still, although another follower had later records")
+def holds_high_watermark(claim: Claim) -> None:
+    writes = claim.truth.calls("Produce", "OffsetCommit", broker=node(claim.facts["leader"]), during=claim.around)
+    require(writes, "the leader got no records")
 
 
 @says("slow-follower replica-behind", r"TCP ACKs for the leader's Fetch responses were delayed")

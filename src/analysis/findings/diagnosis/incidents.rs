@@ -1,0 +1,195 @@
+//! Links symptoms to the outage during which they began.
+//!
+//! A failing broker reaches every client through coordinators and replicas, and a capture shows few of those paths.
+//! So the time and the cluster are enough for a link. The brokers that a symptom names only choose among outages.
+
+use std::cmp::Reverse;
+
+use super::links::{Involved, Key};
+use super::span::{is_refuted, lies_mostly_within};
+use super::{is_harmless, shows_harm};
+use crate::analysis::findings::Finding;
+use crate::analysis::findings::kind::Role;
+use crate::capture::{Duration, Period, SECOND};
+
+/// The time after an outage in which leaders move back and clients catch up.
+const AFTERMATH: Duration = Duration::from_secs(10);
+/// The time after which a cluster works without a failed broker. By default, a follower leaves the ISR within 45 s.
+const SETTLED: Duration = Duration::from_secs(60);
+
+/// What a rule knows about the part of a finding in an outage.
+#[derive(Default, Debug)]
+pub struct IncidentPart {
+    /// Set if the finding reports an outage.
+    failed: Option<FailedBroker>,
+    /// The role, if it is not that of its kind.
+    role: Option<Role>,
+    /// Whether only the outage of a broker that it names can explain it.
+    is_local: bool,
+}
+
+#[derive(Debug)]
+struct FailedBroker {
+    /// Its node and its listeners, as far as they are known.
+    keys: Vec<Key>,
+    reach: Reach,
+}
+
+/// The symptoms that the failure of a broker explains.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Reach {
+    Cluster,
+    /// Only those that name the broker, because it still works for others or was gone long before.
+    Broker,
+}
+
+/// How a symptom refers to a failed broker, from the weakest evidence to the strongest.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Mention {
+    None,
+    /// The broker has a replica of one of its partitions.
+    Replica,
+    /// Its requests went to the broker.
+    Listener,
+    /// Its evidence blames the broker.
+    Node,
+}
+
+/// An outage that explains a symptom.
+#[derive(Clone, Copy)]
+pub(super) struct OutageLink {
+    pub outage: usize,
+    /// Whether the symptom passed with the outage, and so is as harmless as that.
+    pub may_excuse: bool,
+    mention: Mention,
+    /// Whether the symptom began before the aftermath.
+    is_during: bool,
+}
+
+impl OutageLink {
+    /// Whether the symptom was seen at the failed broker, or blames it.
+    pub fn is_direct(self) -> bool {
+        self.is_during && self.mention >= Mention::Listener
+    }
+}
+
+impl Finding {
+    /// States that it reports the failure of the broker with these listeners and this node.
+    pub(crate) fn outage_of(&mut self, broker: impl IntoIterator<Item = Key>, reach: Reach) -> &mut Finding {
+        self.span.incident.failed = Some(FailedBroker { keys: Vec::from_iter(broker), reach });
+        self
+    }
+
+    /// States that it has another role than the rest of its kind.
+    pub(crate) fn with_role(&mut self, role: Role) -> &mut Finding {
+        self.span.incident.role = Some(role);
+        self
+    }
+
+    /// States that only the outage of a broker that it names can explain it.
+    pub(crate) fn local(&mut self) -> &mut Finding {
+        self.span.incident.is_local = true;
+        self
+    }
+
+    pub(crate) fn is_outage(&self) -> bool {
+        self.span.incident.failed.is_some()
+    }
+
+    /// Whether it is an outage that began after the first sign of another finding, and so explains at most its rest.
+    pub(super) fn is_outage_after(&self, effect: &Finding) -> bool {
+        self.is_outage()
+            && self.onset().zip(effect.onset()).is_some_and(|(own, other)| own.start > other.start + SECOND)
+    }
+
+    /// Whether it still needs its own action as a consequence of `cause`.
+    pub(crate) fn outlives(&self, cause: &Finding) -> bool {
+        self.role() == Role::Damage && cause.is_outage()
+    }
+
+    pub(super) fn role(&self) -> Role {
+        self.span.incident.role.unwrap_or(self.kind.role)
+    }
+}
+
+/// The one of some `outages` that explains a finding best. The most serious findings have the lowest indices.
+pub(super) fn best_outage(
+    findings: &[Finding],
+    involved: &[Involved],
+    symptom: usize,
+    outages: impl Iterator<Item = usize>,
+) -> Option<OutageLink> {
+    if !findings[symptom].role().follows_outages() {
+        return None;
+    }
+    outages.filter_map(|outage| link(findings, involved, outage, symptom)).max_by_key(|link| {
+        let came_first = !findings[link.outage].is_outage_after(&findings[symptom]);
+        (link.mention == Mention::Node, link.is_during, came_first, link.mention, Reverse(link.outage))
+    })
+}
+
+fn link(findings: &[Finding], involved: &[Involved], outage: usize, symptom: usize) -> Option<OutageLink> {
+    let (cause, effect) = (&findings[outage], &findings[symptom]);
+    let broker = cause.span.incident.failed.as_ref()?;
+    let period = cause.time_in_effect()?;
+    let onset = effect.onset()?;
+    let with_aftermath = |period: Period| Period::new(period.start, period.end + AFTERMATH);
+    if !with_aftermath(period).overlaps(onset)
+        || is_refuted(cause, effect)
+        || involved[symptom].is_in_other_cluster(&involved[outage])
+    {
+        return None;
+    }
+    let mention = mention(effect, &involved[symptom], broker)?;
+    let times = effect.evidence.times?;
+    // A harmless disturbance does not explain something that goes on long before or after it.
+    let is_within = period.start - AFTERMATH <= times.start && times.end <= period.end + AFTERMATH;
+    if is_harmless(cause) && !is_within && !lies_mostly_within(times, period) {
+        return None;
+    }
+    let period = if mention >= Mention::Listener {
+        period
+    } else if broker.reach == Reach::Cluster && can_be_remote(cause, effect, period) {
+        upheaval(cause, period, onset)
+    } else {
+        return None;
+    };
+    if !with_aftermath(period).overlaps(onset) {
+        return None;
+    }
+    let is_during = period.overlaps(onset);
+    let may_excuse =
+        is_during && lies_mostly_within(times, period) && !shows_harm(effect) && !effect.is_outage();
+    Some(OutageLink { outage, may_excuse, mention, is_during })
+}
+
+/// `None` if the symptom blames only other brokers.
+fn mention(symptom: &Finding, involved: &Involved, broker: &FailedBroker) -> Option<Mention> {
+    let node = broker.keys.iter().find(|key| matches!(key, Key::Node(_)));
+    let has_node = node.is_some_and(|node| involved.has(*node));
+    if symptom.span.names_nodes && node.is_some() {
+        has_node.then_some(Mention::Node)
+    } else if broker.keys.iter().any(|key| matches!(key, Key::Broker(_)) && involved.has(*key)) {
+        Some(Mention::Listener)
+    } else if has_node {
+        Some(Mention::Replica)
+    } else {
+        Some(Mention::None)
+    }
+}
+
+/// Whether an outage can explain a symptom that does not name its broker.
+fn can_be_remote(outage: &Finding, symptom: &Finding, period: Period) -> bool {
+    // A trend that was there from its first measurement takes some seconds to show, but has not begun then.
+    let began_earlier =
+        symptom.span.was_always_so && symptom.span.observable_since.is_some_and(|since| since < period.start);
+    let may_be_elsewhere = outage.span.is_cluster_unknown || symptom.span.is_cluster_unknown;
+    !symptom.span.incident.is_local && !began_earlier && !may_be_elsewhere
+}
+
+/// The part of an outage that can have disturbed the other brokers at the `onset` of a symptom. A long outage does so
+/// only at its start and at its end.
+fn upheaval(outage: &Finding, period: Period, onset: Period) -> Period {
+    let settled = period.start + if is_harmless(outage) { AFTERMATH } else { SETTLED };
+    if onset.start >= period.end { period } else { Period::new(period.start, period.end.min(settled)) }
+}
