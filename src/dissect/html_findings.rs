@@ -19,8 +19,8 @@ pub(super) fn section(findings: &Findings) -> Markup {
                 @let severity = causes[0].severity.name();
                 details open[place == 0] {
                     summary { b.(severity) { (severity) } " " (kind.title) " (" (kind.id) ")" }
-                    (list(causes))
-                    @if !consequences.is_empty() { p { "It led to:" } (list(consequences)) }
+                    (list(causes, findings))
+                    @if !consequences.is_empty() { p { "It led to:" } (list(consequences, findings)) }
                     p { (kind.why) }
                 }
             }
@@ -29,7 +29,7 @@ pub(super) fn section(findings: &Findings) -> Markup {
     }
 }
 
-fn list(findings: &[Finding]) -> Markup {
+fn list(findings: &[Finding], all: &Findings) -> Markup {
     html! {
         ul {
             @for (place, finding) in findings.iter().take(SHOWN).enumerate() {
@@ -39,8 +39,7 @@ fn list(findings: &[Finding]) -> Markup {
                     @for number in &finding.evidence.messages { " " a href={ "#" (number) } { "#" (number) } }
                     (evidence_and_cause(finding))
                     @let is_new = findings[..place].iter().all(|other| other.action != finding.action);
-                    // Consequences end with their cause, so only that has advice.
-                    @if finding.cause.is_none() && is_new { p { strong { "Action:" } " " (Escaped(&finding.action)) } }
+                    @if all.has_own_action(finding) && is_new { p { strong { "Action:" } " " (Escaped(&finding.action)) } }
                 }
             }
             @if findings.len() > SHOWN { li { "and " (findings.len() - SHOWN) " more" } }

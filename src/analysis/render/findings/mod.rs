@@ -1,8 +1,10 @@
 //! Findings as text and as JSON, and the explanations of their kinds.
 
+mod blocks;
 mod explanation;
 pub(crate) mod html;
 pub mod json;
+mod overview;
 pub mod proof;
 pub mod text;
 mod wrapped;
@@ -58,15 +60,15 @@ impl Origin {
         shell_command(&self.evidence(finding)?)
     }
 
-    /// The command to type for the evidence of a finding that is the first cause of its kind and severity.
+    /// The command to type for the evidence of a finding.
     fn shortest_command(&self, finding: &Finding, findings: &Findings) -> Option<String> {
         let direct = shell_command(&self.evidence(finding)?);
         let Some(options) = &self.check_options else { return direct };
         let id = finding.kind.id;
-        let name = match named(findings, id) {
-            Some(first) if std::ptr::eq(first, finding) => id.to_owned(),
-            _ => format!("{id}:{}", finding.severity.name()),
-        };
+        let is_its_name =
+            |name: &String| named(findings, name).is_some_and(|first| std::ptr::eq(first, finding));
+        let names = [id.to_owned(), format!("{id}:{}", finding.severity.name())];
+        let Some(name) = names.into_iter().find(is_its_name) else { return direct };
         let start = ["check".to_owned(), "--show".to_owned(), name];
         let by_name = shell_command(&[&start[..], options, &self.schemas, &self.arguments].concat());
         // This one has no names from the input, so it also works if one of those cannot be quoted.

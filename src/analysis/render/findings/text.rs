@@ -1,16 +1,18 @@
 //! A diagnosis as text: each cause with its evidence, its consequences and the advice.
 
 use std::io::{self, Write};
-use std::ops::Range;
 
+use super::blocks::{Block, blocks, distinct};
 use super::wrapped::Text;
-use super::{Origin, checked};
+use super::{Origin, checked, overview};
 use crate::analysis::findings::{Evidence, Finding, Findings, Subject};
 use crate::render::theme::{Role, Theme};
 use crate::support::escape;
 
-/// The maximum number of findings of a kind to show. The others are counted, and JSON has them all.
+/// The maximum number of blocks of a kind to show. The others are counted, and JSON has them all.
 const MAX_SHOWN: usize = 5;
+/// The number of blocks that need no overview.
+const FEW: usize = 2;
 const AS_ABOVE: &str = "Same as above.";
 
 /// Writes findings as text. `width` is the width of text in columns.
@@ -25,10 +27,15 @@ pub fn write(
     theme: &Theme,
 ) -> io::Result<()> {
     let mut text = Text::new(width, theme);
-    let mut start = 0;
-    for (causes, consequences) in findings.diagnoses() {
-        Diagnosis { start, causes, consequences, findings, origin }.write(&mut text);
-        start += causes.len() + consequences.len();
+    let blocks = blocks(findings);
+    let heading = |block: &Block<'_>| (block.worst().kind.id, block.worst().severity);
+    let sections = || blocks.chunk_by(|a, b| heading(a) == heading(b));
+    if blocks.len() > FEW {
+        let shown = Vec::from_iter(sections().flat_map(|section| section.iter().take(MAX_SHOWN)));
+        overview::write(&mut text, &shown, findings, origin);
+    }
+    for section in sections() {
+        write_section(&mut text, section, findings, origin);
     }
     if findings.list.is_empty() && findings.is_of_nothing() {
         writeln!(text.out, "nothing was checked: 0 messages")?;
@@ -44,88 +51,82 @@ pub fn write(
     out.write_all(&text.out)
 }
 
-/// The causes of one kind and severity, with their consequences.
-struct Diagnosis<'d> {
-    /// The index of the first cause in [`Findings::list`].
-    start: usize,
-    causes: &'d [Finding],
-    consequences: &'d [Finding],
-    findings: &'d Findings,
-    origin: &'d Origin,
-}
-
-impl Diagnosis<'_> {
-    /// The first subject is explained in full before any other, so that the action is on the first screen.
-    fn write(&self, text: &mut Text<'_>) {
-        let (shown, others) = self.causes.split_at(self.causes.len().min(MAX_SHOWN));
-        text.heading(shown[0].severity, shown[0].kind);
-        let mut previous = None;
-        let mut next = self.start;
-        for alike in shown.chunk_by(|a, b| a.detail == b.detail && a.action == b.action) {
-            if previous.is_some() {
-                text.line("");
-            }
-            self.write_alike(text, next..next + alike.len(), previous);
-            next += alike.len();
-            previous = alike.first();
-        }
-        if !others.is_empty() {
+/// Writes the blocks of one kind and severity. The first is explained in full before any other, so that the action is
+/// on the first screen.
+fn write_section(text: &mut Text<'_>, blocks: &[Block<'_>], findings: &Findings, origin: &Origin) {
+    let (shown, others) = blocks.split_at(blocks.len().min(MAX_SHOWN));
+    let first = shown[0].worst();
+    text.heading(first.severity, first.kind);
+    for (place, block) in shown.iter().enumerate() {
+        if place > 0 {
             text.line("");
-            text.paragraph(&format!("and {} more (--format json lists all)", others.len()), "  ");
-            text.column("led to", &self.consequences_of(next..next + others.len()));
         }
-    }
-
-    /// Writes findings that differ only in their subjects and times. What `previous` has said is not repeated.
-    fn write_alike(&self, text: &mut Text<'_>, indices: Range<usize>, previous: Option<&Finding>) {
-        let alike = &self.findings.list[indices.clone()];
-        for Finding { subject, evidence, .. } in alike {
-            let frequency = self.origin.frequency(evidence, self.findings.start);
-            text.paragraph(&format!("{subject}, {frequency}{}", messages(evidence)), "  ");
-        }
-        let finding = &alike[0];
-        text.label("evidence");
-        text.line("");
-        for observation in &finding.observations {
-            text.paragraph(&escape::line(observation), "    ");
-        }
-        if let Some(cause) = finding.cause_text() {
-            if previous.and_then(Finding::cause_text) == Some(cause) {
-                text.labeled("likely cause", AS_ABOVE);
-            } else {
-                text.labeled("likely cause", &escape::line(cause));
-            }
-        }
-        // Findings with the same id can matter for different reasons.
-        let earlier = &self.findings.list[self.start..indices.start];
-        if let Some(why) = why_it_matters(finding)
-            && earlier.iter().all(|other| why_it_matters(other) != Some(why))
-        {
-            text.labeled("why it matters", why);
-        }
-        text.column("led to", &self.consequences_of(indices));
-        if previous.is_some_and(|other| other.action == finding.action) {
-            text.labeled("action", AS_ABOVE);
-        } else {
-            text.labeled("action", &escape::line(&finding.action));
-        }
-        if previous.is_none()
-            && let Some(command) = self.origin.shortest_command(finding, self.findings)
+        let Finding { subject, evidence, .. } = block.worst();
+        let frequency = origin.frequency(evidence, findings.start);
+        text.paragraph(&format!("{subject}, {frequency}{}", messages(evidence)), "  ");
+        write_block(text, block, &shown[..place], findings.is_lower_bound);
+        if place == 0
+            && let Some(command) = origin.shortest_command(first, findings)
         {
             // A wrapped command could not be pasted.
             text.label("show");
             text.line(&format!(" {command}"));
         }
     }
-
-    /// A line for each kind of consequence that some neighboring causes have.
-    fn consequences_of(&self, indices: Range<usize>) -> Vec<String> {
-        let causes = &self.findings.list[indices.clone()];
-        let is_among_causes = |index: usize| indices.contains(&index);
-        let own =
-            Vec::from_iter(self.consequences.iter().filter(|one| one.cause.is_some_and(is_among_causes)));
-        own.chunk_by(|a, b| a.kind.id == b.kind.id).map(|same| consequence(same, causes)).collect()
+    if !others.is_empty() {
+        let count: usize = others.iter().map(|block| block.findings.len()).sum();
+        text.line("");
+        text.paragraph(&format!("and {count} more (--format json lists all)"), "  ");
+        text.column("led to", &consequences_of(others));
     }
+}
+
+/// What the `earlier` blocks under the same heading have said is not repeated.
+fn write_block(text: &mut Text<'_>, block: &Block<'_>, earlier: &[Block<'_>], is_lower_bound: bool) {
+    let finding = block.worst();
+    let previous = earlier.last().map(Block::worst);
+    text.label("evidence");
+    text.line("");
+    for observation in &finding.observations {
+        text.paragraph(&escape::line(observation), "    ");
+    }
+    if let Some(others) = block.others() {
+        text.labeled("also", &escape::line(&others));
+    }
+    if let Some(toll) = block.toll() {
+        text.labeled("in total", &format!("{}{toll}", if is_lower_bound { "at least " } else { "" }));
+    }
+    if let Some(outage) = block.outage {
+        text.labeled("follows from", &format!("The outage above ({}).", outage.kind.id));
+    }
+    let cause = if block.outage.is_some() { finding.likely_cause.as_deref() } else { finding.cause_text() };
+    if let Some(cause) = cause {
+        if previous.and_then(Finding::cause_text) == Some(cause) {
+            text.labeled("likely cause", AS_ABOVE);
+        } else {
+            text.labeled("likely cause", &escape::line(cause));
+        }
+    }
+    // Findings with the same id can matter for different reasons.
+    if let Some(why) = why_it_matters(finding)
+        && earlier.iter().all(|other| why_it_matters(other.worst()) != Some(why))
+    {
+        text.labeled("why it matters", why);
+    }
+    text.column("led to", &consequences_of(std::slice::from_ref(block)));
+    if previous.is_some_and(|other| other.action == finding.action) {
+        text.labeled("action", AS_ABOVE);
+    } else {
+        text.labeled("action", &escape::line(&finding.action));
+    }
+}
+
+/// A line for each kind of consequence that some blocks have.
+fn consequences_of(blocks: &[Block<'_>]) -> Vec<String> {
+    let causes = Vec::from_iter(blocks.iter().flat_map(|block| &block.findings).copied());
+    let all = || blocks.iter().flat_map(|block| &block.consequences).copied();
+    let line = |id| consequence(&Vec::from_iter(all().filter(|one| one.kind.id == id)), &causes);
+    distinct(all().map(|one| one.kind.id)).into_iter().map(line).collect()
 }
 
 /// The general explanation, for a finding that has no likely cause to explain it.
@@ -134,7 +135,7 @@ fn why_it_matters(finding: &Finding) -> Option<&'static str> {
 }
 
 /// The worst of some consequences of one kind. Its subject is named unless that is obvious.
-fn consequence(same: &[&Finding], causes: &[Finding]) -> String {
+fn consequence(same: &[&Finding], causes: &[&Finding]) -> String {
     let worst = same.iter().fold(same[0], |worst, one| if one.figure > worst.figure { one } else { worst });
     let Finding { kind, subject, brief, .. } = worst;
     let name = match subject {
@@ -228,6 +229,7 @@ mod tests {
             files: 0,
             is_only_padded: false,
             start: None,
+            duration: None,
         };
         let mut out = Vec::new();
         write(&mut out, &findings, &Origin::default(), 100, &Theme::plain()).unwrap();
@@ -260,5 +262,31 @@ mod tests {
         assert_eq!(count(vec![explained()]), 0);
         assert_eq!(count(vec![explained(), finding("b", None)]), 1);
         assert_eq!(count(vec![finding("b", None), explained(), finding("c", None)]), 1);
+    }
+
+    #[test]
+    fn findings_with_the_same_cause_and_action_are_one_block() {
+        let lost = |topic, cause| {
+            let mut found = finding(topic, Some(cause));
+            found.with_toll(4, "lost");
+            found
+        };
+        let text = report(vec![
+            lost("a", "One key."),
+            lost("b", "Two keys."),
+            lost("c", "One key."),
+            lost("d", "One key."),
+        ]);
+        assert!(text.contains("  also: 2 more, for topics c and d\n  in total: 12 records lost\n"), "{text}");
+        assert!(text.contains("Topic b is hot.") && !text.contains("Topic c is hot."), "{text}");
+        assert!(text.starts_with("info: "), "{text}");
+    }
+
+    #[test]
+    fn more_than_two_blocks_get_an_overview() {
+        let text = report(Vec::from(["a", "b", "c"].map(|topic| finding(topic, Some(topic)))));
+        let lines = Vec::from_iter(text.lines());
+        assert_eq!((lines[0], lines[4]), ("1 message: 3 info", ""));
+        assert!(lines[2].starts_with("  info  ") && lines[2].ends_with("topic b (hot-partition)"), "{text}");
     }
 }

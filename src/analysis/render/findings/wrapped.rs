@@ -21,16 +21,22 @@ impl<'t> Text<'t> {
         if !self.out.is_empty() {
             self.out.push(b'\n');
         }
-        let role = match severity {
-            Severity::Error => Role::Diagnostic,
-            Severity::Warning => Role::Note,
-            Severity::Info => Role::Doc,
-        };
-        self.theme.paint(&mut self.out, role, severity.name());
+        self.theme.paint(&mut self.out, role_of(severity), severity.name());
         self.out.extend_from_slice(b": ");
         self.theme.paint(&mut self.out, Role::Heading, kind.title);
         self.theme.paint(&mut self.out, Role::Doc, &format!(" ({})", kind.id));
         self.out.push(b'\n');
+    }
+
+    /// Appends a line of the overview. `time` is padded to its column.
+    pub fn entry(&mut self, severity: Severity, time: &str, text: &str) {
+        let name = severity.name();
+        let columns = format!("  {name:9}{time}");
+        let further = " ".repeat((columns.len() + 2).min(self.width / 3));
+        let wrapped = self.wrap(text, &columns, &further);
+        self.out.extend_from_slice(b"  ");
+        self.theme.paint(&mut self.out, role_of(severity), name);
+        self.line(wrapped.trim_start().strip_prefix(name).unwrap_or(&wrapped));
     }
 
     /// Appends a paragraph. Further lines are indented by two more columns.
@@ -78,6 +84,14 @@ impl<'t> Text<'t> {
             .word_splitter(textwrap::WordSplitter::NoHyphenation)
             .word_separator(textwrap::WordSeparator::AsciiSpace);
         textwrap::fill(text, options)
+    }
+}
+
+fn role_of(severity: Severity) -> Role {
+    match severity {
+        Severity::Error => Role::Diagnostic,
+        Severity::Warning => Role::Note,
+        Severity::Info => Role::Doc,
     }
 }
 

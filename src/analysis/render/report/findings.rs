@@ -65,6 +65,9 @@ fn item(finding: &Finding, report: &Report<'_>) -> Markup {
                 ")"
             }
             (evidence_and_cause(finding))
+            @if report.findings.has_own_action(finding) && finding.cause.is_some() {
+                p { strong { "Action:" } " " (Escaped(&finding.action)) }
+            }
         }
     }
 }
