@@ -225,6 +225,11 @@ impl TcpConnection {
             Some(next) if !segment.rst || next != 0 => other.acknowledge(next, &mut cx),
             _ => {}
         }
+        if has_data(segment)
+            && let Some(next) = segment.acknowledgment
+        {
+            other.expect_reply_at(next, packet.time);
+        }
         other.tick(&mut cx);
         cx.flow = flow;
         cx.is_ahead = is_other_captured && other.is_behind();

@@ -12,8 +12,10 @@ impl Stream {
     #[inline]
     pub fn acknowledge(&mut self, acknowledgment: u32, cx: &mut StreamContext<'_>) {
         if self.is_unknown() {
-            self.hints.acknowledgment = Some(acknowledgment);
-            return;
+            self.acknowledge_before_data(acknowledgment, cx);
+            if self.is_unknown() {
+                return;
+            }
         }
         let position = self.position(acknowledgment);
         let is_new = self.acknowledged < Some(position);

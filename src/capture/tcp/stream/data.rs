@@ -89,6 +89,9 @@ impl Stream {
     /// The sequence number of a mere acknowledgment says how much its sender has sent.
     #[inline]
     fn empty_segment(&mut self, sequence: u32, cx: &mut StreamContext<'_>) {
+        if self.is_unknown() {
+            return self.expect_data_at(sequence, cx.packet.time);
+        }
         if !self.has_started() || self.is_finished {
             return;
         }
@@ -110,7 +113,7 @@ impl Stream {
     fn irregular_segment(&mut self, sequence: u32, segment: &Segment<'_>, cx: &mut StreamContext<'_>) {
         self.is_disturbed = true;
         if self.is_unknown() {
-            self.begin_provisionally(sequence);
+            self.begin_without_syn(sequence, segment.payload, cx);
         }
         let at = self.position(sequence);
         // The length on the wire is never less than the captured payload.

@@ -1,9 +1,12 @@
 //! The first byte of a stream.
 //!
 //! A SYN says where it is. Without one, the first segment of the capture need not be the earliest, so data is buffered
-//! until there is a reason to expect nothing before it.
+//! until there is a reason to expect nothing before it. But earlier segments can have shown where the stream stood. If
+//! its first data begins later than that, the capture has missed the bytes in between.
 
+use super::window::MAX_AHEAD;
 use super::{Stream, StreamContext};
+use crate::capture::Time;
 use crate::capture::tcp::Beginning;
 
 /// How much is known about the first byte.
@@ -28,6 +31,22 @@ pub(super) struct StartHints {
     pub acknowledgment: Option<u32>,
     /// The sequence number of a SYN-ACK that is not in the capture, but was acknowledged.
     implied_syn: Option<u32>,
+    expected: Option<ExpectedStart>,
+}
+
+/// The next sequence number of a stream at some time before its first captured data.
+#[derive(Clone, Copy)]
+struct ExpectedStart {
+    sequence: u32,
+    /// Whether the sender itself has stated it. An acknowledgment lags behind the data that is in flight.
+    is_certain: bool,
+}
+
+impl ExpectedStart {
+    /// Whether data lies between it and a later sequence number. A single number can be that of a FIN or a keepalive.
+    fn is_before(self, sequence: u32) -> bool {
+        (2..=MAX_AHEAD).contains(&i64::from(sequence.wrapping_sub(self.sequence)))
+    }
 }
 
 impl Stream {
@@ -76,10 +95,57 @@ impl Stream {
         }
     }
 
+    /// Keeps the acknowledgment in the first data of the other side, at which the reply should begin.
+    #[inline]
+    pub fn expect_reply_at(&mut self, sequence: u32, time: Option<Time>) {
+        if self.is_unknown() && self.hints.expected.is_none() {
+            self.hints.expected = Some(ExpectedStart { sequence, is_certain: false });
+            self.complete_at = time;
+        }
+    }
+
+    /// Keeps the sequence number of an empty segment that precedes all data.
+    pub(super) fn expect_data_at(&mut self, sequence: u32, time: Option<Time>) {
+        if self.hints.expected.is_none_or(|known| !known.is_certain || known.sequence == sequence) {
+            self.hints.expected = Some(ExpectedStart { sequence, is_certain: true });
+            self.complete_at = time;
+        }
+    }
+
+    /// Processes an acknowledgment that precedes all data. The stream starts if that shows missed data.
+    pub(super) fn acknowledge_before_data(&mut self, acknowledgment: u32, cx: &mut StreamContext<'_>) {
+        if let Some(expected) = &mut self.hints.expected
+            && expected.is_certain
+        {
+            let sequence = expected.sequence;
+            if expected.is_before(acknowledgment) {
+                self.start_before_gap(sequence, cx);
+            } else if acknowledgment == sequence.wrapping_add(1) {
+                // A keepalive has the number before the next byte.
+                expected.sequence = acknowledgment;
+            }
+        }
+        self.hints.acknowledgment = Some(acknowledgment);
+    }
+
     /// Prepares for a first segment that is not a SYN.
-    pub(super) fn begin_provisionally(&mut self, sequence: u32) {
+    pub(super) fn begin_without_syn(&mut self, sequence: u32, payload: &[u8], cx: &mut StreamContext<'_>) {
+        // Whole messages can follow others that were in flight when the capture began.
+        if let Some(expected) = self.hints.expected
+            && expected.is_before(sequence)
+            && (expected.is_certain || !cx.receiver.is_beginning(payload))
+        {
+            return self.start_before_gap(expected.sequence, cx);
+        }
         self.count_from(sequence);
         self.start = Start::Provisional { segments: 0 };
+    }
+
+    /// Starts at a byte that the capture lacks so far.
+    fn start_before_gap(&mut self, sequence: u32, cx: &mut StreamContext<'_>) {
+        self.count_from(sequence);
+        self.gaps.sent_until = 0;
+        self.start_at(0, Beginning::Midway, cx);
     }
 
     /// Counts a segment that was buffered while the start is provisional, and ends the wait if it is time.

@@ -414,3 +414,25 @@ fn closed_connections_are_forgotten_in_the_end() {
     }
     assert_eq!(recorder.closings.len(), 999);
 }
+
+#[test]
+fn a_reply_that_begins_after_the_acknowledgment_in_its_request_follows_a_gap() {
+    let reply = |sequence| {
+        let asked = Segment { acknowledgment: Some(500), ..request(100, b"abc") };
+        reassemble(&[asked, response(sequence, b"xyz")]).text(1, Flow::Backward)
+    };
+    assert_eq!([504, 500, 497].map(reply), ["....xyz", "xyz", "xyz"]);
+}
+
+#[test]
+fn an_empty_segment_shows_where_the_first_data_must_begin() {
+    let received = |next| Segment { acknowledgment: Some(next), ..request(103, b"") };
+    let reply = |later: &[Segment<'_>]| {
+        reassemble(&[&[request(100, b"abc"), response(500, b"")], later].concat()).text(1, Flow::Backward)
+    };
+    assert_eq!(reply(&[response(504, b"xyz")]), "....xyz");
+    assert_eq!(reply(&[received(504)]), "....");
+    assert_eq!(reply(&[received(503), response(500, b"xyz")]), "xyz");
+    // Here it was a keepalive.
+    assert_eq!(reply(&[received(501), received(504), response(501, b"xyz")]), "xyz");
+}
