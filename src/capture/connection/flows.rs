@@ -21,6 +21,8 @@ pub struct FlowState {
     pub has_begun: bool,
     pub has_data: bool,
     pub has_gap: bool,
+    /// Whether TLS records are missing after the data so far. Only the next record tells how much data they had.
+    pub lacks_records: bool,
     /// Whether the other side has acknowledged segments before any was captured.
     pub has_unseen: bool,
     /// Whether it was waiting for missing data when its connection or the capture ended.

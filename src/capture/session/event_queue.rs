@@ -20,6 +20,8 @@ pub(super) enum Event {
     Data(StreamPosition, Box<[u8]>, PacketRef),
     /// Missing data.
     Gap(StreamPosition, u64, Period),
+    /// Missing TLS records. The gap in their data follows once its length is known.
+    RecordsMissed(Flow),
     /// A direction has waited for missing data since a packet.
     Waiting { flow: Flow, since: u64 },
     /// The last data of a direction, sent at this time, was neither acknowledged nor repeated.
@@ -150,7 +152,7 @@ impl Event {
             Event::Data(position, ..) | Event::Gap(position, ..) | Event::End(position) => {
                 Some(position.flow)
             }
-            Event::Joined(flow) | Event::Waiting { flow, .. } => Some(*flow),
+            Event::Joined(flow) | Event::RecordsMissed(flow) | Event::Waiting { flow, .. } => Some(*flow),
             _ => None,
         }
     }

@@ -118,6 +118,7 @@ impl StreamHandler<'_, '_> {
             },
             Event::Data(position, bytes, packet) => self.process_data(&mut conn, position, &bytes, packet),
             Event::Gap(position, length, period) => self.process_gap(&mut conn, position, length, period),
+            Event::RecordsMissed(flow) => conn.flows[flow].lacks_records = true,
             Event::Unacknowledged(flow, sent) => self.process_unacknowledged(&mut conn, flow, sent),
             Event::NotCaptured(flow, until) => {
                 conn.flows[flow].has_unseen |= !conn.is_foreign();

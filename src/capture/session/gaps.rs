@@ -123,6 +123,11 @@ impl StreamHandler<'_, '_> {
             return self.plain_gap(conn, position, length, period);
         };
         tls.gap(flow, length);
+        if self.state.waits.events.is_empty() {
+            conn.flows[flow].lacks_records = true;
+        } else {
+            self.state.waits.events.add(Queued { connection, packet: 0, event: Event::RecordsMissed(flow) });
+        }
         conn.flows[flow].has_gap = true;
         conn.doubts.lacks_response |= conn.side(flow) == Side::Broker;
         self.state.report_gap(conn, flow, GapKind::Messages, period, self.output);

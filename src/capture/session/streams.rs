@@ -3,6 +3,7 @@
 use super::event_queue::{Event, Queued, Wait};
 use super::frames::FrameHandler;
 use super::recognition::Reason;
+use super::tls::UNKNOWN_LENGTH;
 use super::{SessionSink, SessionState};
 use crate::capture::connection::SessionConnection;
 use crate::capture::framing::{FrameLimits, Framer, are_frames};
@@ -231,10 +232,9 @@ impl StreamHandler<'_, '_> {
     pub(super) fn feed(&mut self, conn: &mut SessionConnection, flow: Flow, bytes: &[u8], packet: PacketRef) {
         conn.judging.receive(bytes.len());
         self.state.progress.framed_at = packet.time;
-        let other = &conn.flows[flow.other()];
-        // Data that is late is no pause of its sender.
-        if other.may_end_with_turn() && other.waits_since.is_none() && !conn.doubts.has_late_requests {
-            self.with_framer(conn, flow.other(), |framer, frames| framer.end_turn(frames));
+        conn.flows[flow].lacks_records = false;
+        if conn.flows[flow.other()].may_end_with_turn() {
+            self.end_turn(conn, flow.other());
         }
         // After a gap, a segment that is a plausible message says more than the size fields before it.
         if conn.flows.any_has_gap()
@@ -245,6 +245,17 @@ impl StreamHandler<'_, '_> {
             self.with_framer(conn, flow, |framer, frames| framer.realign(frames));
         }
         self.with_framer(conn, flow, |framer, frames| framer.data(bytes, packet, frames));
+    }
+
+    /// Deals with the incomplete frame of a direction when the other side begins to send.
+    fn end_turn(&mut self, conn: &mut SessionConnection, flow: Flow) {
+        // Data that is missing or late is no pause of its sender.
+        if conn.flows[flow].lacks_records {
+            // A request must precede its response, so it cannot wait for the length of the gap.
+            self.with_framer(conn, flow, |framer, frames| framer.gap(UNKNOWN_LENGTH, frames));
+        } else if conn.flows[flow].waits_since.is_none() && !conn.doubts.has_late_requests {
+            self.with_framer(conn, flow, |framer, frames| framer.end_turn(frames));
+        }
     }
 
     /// Lets the framer of a direction work. The frames that it finds are processed at once.

@@ -14,7 +14,7 @@ use crate::capture::{GapKind, Period};
 
 /// The reported length of a gap whose length is unknown. It is longer than any message, so that the next one
 /// is searched for.
-const UNKNOWN_LENGTH: u64 = 1 << 33;
+pub(super) const UNKNOWN_LENGTH: u64 = 1 << 33;
 
 /// Creates the note about the end of a TLS connection whose parameters were reported.
 pub(super) fn tls_end(conn: &SessionConnection) -> Option<CaptureNote> {
