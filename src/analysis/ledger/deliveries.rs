@@ -55,9 +55,11 @@ impl Ledger {
         frame: &[u8],
         cluster: &Cluster,
     ) {
-        let fetcher = self.readers.connections.get_mut(&exchange.connection);
-        let before =
-            fetcher.and_then(|fetcher| std::mem::replace(&mut fetcher.answered, exchange.last().time));
+        let mut before = None;
+        if let Some(fetcher) = self.readers.connections.get_mut(&exchange.connection) {
+            before = std::mem::replace(&mut fetcher.answered, exchange.last().time);
+            fetcher.lacks_response &= exchange.response.is_none();
+        }
         let pause = match elapsed(before, exchange.request.time) {
             Some(pause) if cluster.coverage().has_all_messages(exchange.connection, before, None) => pause,
             _ => Duration::ZERO,

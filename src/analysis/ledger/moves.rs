@@ -131,6 +131,9 @@ impl Ledger {
                 track.state(row);
             }
         }
+        if let Some(fetcher) = self.readers.connections.get_mut(&connection) {
+            fetcher.lacks_response = true;
+        }
     }
 
     /// Puts the reader of a connection at an offset, which its request states or else its response implies.
@@ -166,14 +169,17 @@ impl Ledger {
             cut: None,
             used: track.map_or(Used::default(), |track| track.used),
         };
-        let partitions = &mut self.readers.connections.get_mut(&connection)?.partitions;
+        let fetcher = self.readers.connections.get_mut(&connection)?;
+        // A consumer waits for each response. If it fetches again, it got one, even if TCP shows no gap yet.
+        let has_missed_response = fetcher.lacks_response;
         if !self.readers.tracks.insert((connection, partition), new) {
             return None;
         }
         if track.is_none() {
-            partitions.push(partition);
+            fetcher.partitions.push(partition);
         }
 
+        let may_lack_last_response = self.readers.is_overdue(self.account(key).connection, request.time);
         let is_contested = self.readers.is_busy(self.account(key), exchange);
         let (account, coverage) = (self.accounts.at_mut(key.index()), cluster.coverage());
         let is_new_connection = account.connection != connection;
@@ -191,12 +197,15 @@ impl Ledger {
                 && match (account.position, is_new_connection) {
                     (None, _) => coverage.has_beginning(connection) && coverage.is_whole(connection),
                     (Some(_), false) => {
-                        account.is_exact && coverage.is_complete_since(connection, account.last.time)
+                        account.is_exact
+                            && !has_missed_response
+                            && coverage.is_complete_since(connection, account.last.time)
                     }
                     (Some(_), true) => {
                         // After a refusal it goes to another broker, which a capture at one broker would lack.
                         let is_followed = account.refused_by.is_some_and(|broker| broker != exchange.broker);
                         (account.is_exact || is_followed)
+                            && !may_lack_last_response
                             && [account.client, client]
                                 .iter()
                                 .all(|one| coverage.is_complete_since(*one, account.last.time))

@@ -60,6 +60,8 @@ pub(super) struct Fetcher {
     pub due: Option<Time>,
     /// The time of the last response.
     pub answered: Option<Time>,
+    /// Whether the capture has no response since its last request.
+    pub lacks_response: bool,
     pub partitions: Vec<PartitionKey>,
 }
 
@@ -133,7 +135,12 @@ impl Readers {
     /// The state of the connection of a Fetch request, if the budget has room.
     pub fn fetcher(&mut self, exchange: &Exchange) -> Option<&mut Fetcher> {
         let Exchange { connection, broker, .. } = *exchange;
-        let new = || (connection, Fetcher { broker, due: None, answered: None, partitions: Vec::new() });
+        let new = || {
+            (
+                connection,
+                Fetcher { broker, due: None, answered: None, lacks_response: false, partitions: Vec::new() },
+            )
+        };
         self.connections.get_or_insert_with(&connection, new)
     }
 
@@ -143,6 +150,11 @@ impl Readers {
 
     pub fn has_several_groups(&self, client: ClientKey) -> bool {
         self.groups.get(&client) == Some(&GroupKey::OTHERS)
+    }
+
+    /// Whether the capture has neither a response that was due by a time, nor the end of its connection.
+    pub fn is_overdue(&self, connection: u64, now: Option<Time>) -> bool {
+        self.connections.get(&connection).is_some_and(|fetcher| fetcher.lacks_response && fetcher.due < now)
     }
 
     /// Whether another connection to the same broker still fetches for an account.

@@ -288,4 +288,18 @@ mod tests {
         assert!(is_found(&[]) && is_found(&[(1, 1)]));
         assert!(!is_found(&[(2, 1), (1, 2)]) && !is_found(&[(1, 2)]));
     }
+
+    #[test]
+    fn a_request_without_a_response_explains_a_jump() {
+        let is_found = |has_lone_request| {
+            let mut talk = checked();
+            talk.fetch(0, 20, 500, &[]);
+            if has_lone_request {
+                talk.request(50100, "Fetch", 11, &[int("SessionEpoch", 1), ("Topics", Value::Array(vec![]))]);
+            }
+            (0..3).for_each(|_| talk.fetch(500, 0, 500, &[]));
+            talk.found().iter().any(|(id, _)| *id == "records-skipped")
+        };
+        assert_eq!([false, true].map(is_found), [true, false]);
+    }
 }
