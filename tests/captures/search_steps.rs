@@ -8,6 +8,7 @@ use kdissect::inspect::matching::repair::steps_taken;
 use kdissect::protocol::encode::realistic;
 use kdissect::{Direction, MessageRef, Reader, Sink, TopicNames};
 
+use crate::common::conversation::Conversation;
 use crate::common::program::Run;
 use crate::common::{catalogue, hostile};
 
@@ -52,6 +53,29 @@ fn a_fetch_response_that_lacks_its_last_zeros_is_not_searched() {
         // The group id of this Heartbeat request has an int32 length.
         let faulty = hostile::request(12, 0, "me", b"\0\0\0\x06orders\0\0\0\x07\0\x03m-1");
         assert!(kdissect::dissect(&faulty).unwrap().diagnosis().is_some());
+        assert!(steps_taken() > 0);
+    });
+}
+
+#[test]
+fn a_response_is_searched_only_if_its_client_has_waited_for_the_rest() {
+    in_own_process(|| {
+        let [request, response] = [Direction::Request, Direction::Response]
+            .map(|direction| realistic::frame(catalogue(), direction, 10, 4, 0).unwrap().unwrap());
+        let missing_after = |wait| {
+            let mut talk = Conversation::default();
+            talk.connect(50000);
+            talk.send(50000, &request);
+            talk.answer(50000, &response[..14]);
+            talk.now += wait;
+            talk.reset(50000);
+            let mut messages = Missing(Vec::new());
+            Reader::with_catalogue(catalogue()).read_bytes("", &talk.file(), &mut messages).unwrap();
+            messages.0
+        };
+        assert_eq!(missing_after(0), [0, response.len() as u64 - 14]);
+        assert_eq!(steps_taken(), 0);
+        missing_after(30_000);
         assert!(steps_taken() > 0);
     });
 }

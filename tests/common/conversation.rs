@@ -48,6 +48,11 @@ impl Conversation {
         }
     }
 
+    /// Adds the RST of a client.
+    pub fn reset(&mut self, port: u16) {
+        self.packet(port, true, TcpSegment { rst: true, ..TcpSegment::v4(b"") });
+    }
+
     fn packet(&mut self, port: u16, is_from_client: bool, mut segment: TcpSegment) {
         let client = SocketAddr::from(([10, 0, 0, 1], port));
         let broker = SocketAddr::from(([10, 0, 0, 2], 9092));

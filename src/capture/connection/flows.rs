@@ -4,6 +4,7 @@ use std::cell::Cell;
 use std::ops::{Index, IndexMut};
 
 use super::{SessionConnection, Side};
+use crate::capture::Time;
 use crate::capture::framing::{FrameLimits, Framer};
 use crate::capture::tcp::{Beginning, Flow};
 use crate::protocol::decode::frame::{MIN_REQUEST_SIZE, MIN_RESPONSE_SIZE};
@@ -27,6 +28,10 @@ pub struct FlowState {
     pub has_unseen: bool,
     /// Whether it was waiting for missing data when its connection or the capture ended.
     pub has_final_gap: bool,
+    /// The time of the last data that its framer had to examine.
+    pub fed_at: Option<Time>,
+    /// Whether its sender has ended it with FIN.
+    pub is_finished: bool,
     /// The packet since which it waits for missing data.
     pub waits_since: Option<u64>,
     /// The packet at which its last gap was skipped, or 0.

@@ -125,9 +125,12 @@ impl StreamHandler<'_, '_> {
                 let period = Period::covering(conn.opening.packet.time, until);
                 self.state.report_gap(&conn, flow, GapKind::Messages, period, self.output);
             }
-            // Responses can wait for their requests until the connection is closed.
-            Event::End(position) if conn.is_recognized() && conn.side(position.flow) == Side::Client => {
-                self.with_framer(&mut conn, position.flow, |framer, frames| framer.end(frames));
+            Event::End(StreamPosition { flow, .. }) => {
+                conn.flows[flow].is_finished = true;
+                // Responses can wait for their requests until the connection is closed.
+                if conn.is_recognized() && conn.side(flow) == Side::Client {
+                    self.with_framer(&mut conn, flow, |framer, frames| framer.end(frames));
+                }
             }
             Event::TcpNote(flow, note, packet) if !conn.is_foreign() => {
                 match note {
@@ -152,7 +155,6 @@ impl StreamHandler<'_, '_> {
             Event::Joined(_)
             | Event::Waiting { .. }
             | Event::FinOrRst(..)
-            | Event::End(_)
             | Event::TcpNote(..)
             | Event::Note(_) => {}
         }

@@ -4,7 +4,7 @@ use super::frames::FrameHandler;
 use super::state::Judge;
 use crate::capture::connection::{SessionConnection, Side};
 use crate::capture::framing::MAX_MISCOUNT;
-use crate::capture::{PendingRequest, RequestInfo};
+use crate::capture::{Duration, PendingRequest, RequestInfo, elapsed};
 use crate::input::conversation::split::{Body, Context, Outcome, Split, Window, WindowEnd};
 use crate::input::conversation::{Framing, response_id};
 use crate::inspect::matching::judge::answer_fit;
@@ -19,6 +19,8 @@ const MAX_SEARCHES: usize = 20;
 const MAX_SEARCHED_LEN: usize = 16 << 10;
 /// A sender that goes on after lacking no more bytes has miscounted them. With more, it has abandoned its message.
 const MAX_UNWRITTEN: i32 = 16;
+/// A client that disconnects later than this after the last byte of a response has waited for more.
+const MIN_WAIT: Duration = Duration::from_millis(100);
 
 impl FrameHandler<'_, '_> {
     /// Decides where the message ends that a window begins with.
@@ -86,11 +88,23 @@ impl FrameHandler<'_, '_> {
             Body::Truncated if split.placement.is_delimited => lacking <= MAX_UNWRITTEN,
             Body::Truncated => {
                 window.end == WindowEnd::Input
+                    && !self.is_cut_off_by_client()
                     && !self.lacks_only_zeros(frame, lacking)
                     && self.has_mistake(frame)
             }
             Body::Other => split.placement.is_delimited || split.len <= MAX_SEARCHED_LEN,
         }
+    }
+
+    /// Whether the client left while the broker was writing, which explains an incomplete response. A broker that still
+    /// sends FIN was able to write everything.
+    fn is_cut_off_by_client(&self) -> bool {
+        let Some(end) = self.conn.end else { return false };
+        let responses = &self.conn.flows[self.flow];
+        self.conn.side(self.flow) == Side::Broker
+            && end.flow != self.flow
+            && !responses.is_finished
+            && elapsed(responses.fed_at, end.packet.time).is_some_and(|wait| wait < MIN_WAIT)
     }
 
     /// Whether zeros up to its size would make a frame a valid message, so that it is plainly truncated.

@@ -232,6 +232,7 @@ impl StreamHandler<'_, '_> {
     pub(super) fn feed(&mut self, conn: &mut SessionConnection, flow: Flow, bytes: &[u8], packet: PacketRef) {
         conn.judging.receive(bytes.len());
         self.state.progress.framed_at = packet.time;
+        conn.flows[flow].fed_at = packet.time;
         conn.flows[flow].lacks_records = false;
         if conn.flows[flow.other()].may_end_with_turn() {
             self.end_turn(conn, flow.other());
