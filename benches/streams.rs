@@ -66,6 +66,7 @@ fn reassembly(connections: u32, length: u32) {
         window: 512,
         dsack: false,
         tls_mark: None,
+        has_invented_acks: false,
         hop: 0,
         snap_length: 0,
         payload: &payload,

@@ -61,6 +61,8 @@ pub struct Segment<'s> {
     pub dsack: bool,
     /// What a made-up packet says about the TLS of its connection.
     pub tls_mark: Option<TlsMark>,
+    /// Whether it shows that the acknowledgments of its connection are made up, so that their times are no evidence.
+    pub has_invented_acks: bool,
     /// Identifies the place on its way where the packet was captured, by its hop limit and its interface. Copies of a
     /// packet from before and after a router differ in it.
     pub hop: u16,
@@ -98,6 +100,7 @@ impl Segment<'_> {
             window: u16::MAX,
             dsack: false,
             tls_mark: None,
+            has_invented_acks: false,
             hop: 0,
             snap_length: 0,
             payload,
@@ -130,6 +133,7 @@ impl Segment<'_> {
             window,
             dsack,
             tls_mark,
+            has_invented_acks: self.has_invented_acks,
             hop,
             snap_length,
             payload,

@@ -8,6 +8,22 @@ use etherparse::{IpNumber, Ipv4Header, Ipv6Header, TcpHeader};
 /// The link type of the packets, which begin with their IP header.
 pub(crate) const LINKTYPE_RAW: u16 = 101;
 const HOP_LIMIT: u8 = 64;
+/// Says that the times of acknowledgments were not observed. This TCP option follows the [`TlsMark`], if there is one.
+const INVENTED_ACKS: &[u8; 8] = b"\xfe\x08kd:ACK";
+/// The options in the handshakes of proxy recordings that lack this mark: an MSS of 65,000 and a window scale of 14.
+const UNMARKED_SYN_OPTIONS: &[u8; 8] = &[2, 4, 0xfd, 0xe8, 1, 3, 3, 14];
+
+/// Whether a packet with these TCP options shows that the acknowledgments of its connection are made up.
+#[inline]
+pub(crate) fn has_invented_acks(options: &[u8], window: u16, link_type: u16, packet: &[u8]) -> bool {
+    let options = &options[TlsMark::find(options).map_or(0, |mark| mark.option().len())..];
+    if options != UNMARKED_SYN_OPTIONS {
+        return options.starts_with(INVENTED_ACKS);
+    }
+    // IPv4 with the id 0, or IPv6 with the flow label 0.
+    let has_fixed_id = matches!(packet, [0x45, _, _, _, 0, 0, ..] | [0x60, 0, 0, 0, ..]);
+    link_type == LINKTYPE_RAW && has_fixed_id && window == u16::MAX
+}
 
 /// Says that the plain text of a connection was not what went over the network. It is the first TCP option of each
 /// packet from the time that this is known, of the kind for experiments (RFC 6994). Unlike a comment, it stays with
@@ -43,6 +59,8 @@ pub(crate) struct Connection {
     /// The next sequence numbers.
     pub next: [u32; 2],
     pub tls_mark: Option<TlsMark>,
+    /// False if acknowledgments have the times of real ones.
+    pub has_invented_acks: bool,
     /// Whether TCP checksums are computed. Otherwise they are 0, as in captures with offloading.
     pub has_checksums: bool,
 }
@@ -84,7 +102,8 @@ impl Connection {
         (tcp.fin, tcp.rst, tcp.psh) = (flags == Flags::Fin, flags == Flags::Reset, !data.is_empty());
         tcp.acknowledgment_number = if tcp.ack { self.next[1 - side] } else { 0 };
         let mark = self.tls_mark.map_or(&[][..], |mark| mark.option());
-        tcp.set_options_raw(&[mark, options].concat()).map_err(io::Error::other)?;
+        let invented = if self.has_invented_acks { &INVENTED_ACKS[..] } else { &[] };
+        tcp.set_options_raw(&[mark, invented, options].concat()).map_err(io::Error::other)?;
         let sent = data.len() + usize::from(missing);
         self.skip(side, sent as u32 + u32::from(tcp.syn || tcp.fin));
 

@@ -11,6 +11,7 @@ mod connections;
 mod conversation_rules;
 mod expected_messages;
 mod foreign_captures;
+mod invented_packets;
 mod joined_midway;
 mod large_messages;
 mod live_decryption;

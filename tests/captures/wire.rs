@@ -83,6 +83,7 @@ impl Wire {
             window: 512,
             dsack: false,
             tls_mark: None,
+            has_invented_acks: false,
             hop: 64,
             snap_length: 0,
             payload: &[],

@@ -173,6 +173,7 @@ struct Pair {
     established: i64,
     owner: Option<Owner>,
     wakeups: WakeupWatch,
+    has_invented_acks: bool,
     rare: Option<Box<Rare>>,
 }
 
@@ -238,7 +239,16 @@ impl Flows {
             true => self.pairs.get_or_insert_with(&key, || (key.clone(), Pair::default())),
             false => self.pairs.get_mut(&key),
         };
-        let Some(Pair { senders, round_trip, established, owner, wakeups, rare }) = pair else { return };
+        let Some(Pair { senders, round_trip, established, owner, wakeups, has_invented_acks, rare }) = pair
+        else {
+            return;
+        };
+        *has_invented_acks |= segment.has_invented_acks;
+        let is_bare = length == 0 && !(segment.syn || segment.fin || segment.rst);
+        // The one that ends a handshake has the time at which the connection was established.
+        if *has_invented_acks && is_bare && !senders[side].is_opening {
+            return;
+        }
         senders[side].has_closed |= segment.fin || segment.rst;
         // A client that only answers the broker's FIN lives on.
         if (segment.fin || segment.rst)
@@ -289,6 +299,7 @@ impl Flows {
                     retransmitted = rare.flows[1 - side].retransmissions.times;
                 }
                 if was_in_flight
+                    && !*has_invented_acks
                     && let Some(slow) = other.slow_ack(segment, progress as u32, measured, retransmitted)
                 {
                     on_slow_ack(slow);
@@ -412,7 +423,7 @@ impl Flows {
     pub fn take(&mut self, client: Endpoint, broker: Endpoint) -> ([Flow; 2], Option<Duration>) {
         let (key, first) = key(client, broker);
         let by_acknowledgments = self.round_trip(client, broker).total();
-        let Pair { senders, round_trip, established, owner, wakeups, rare } =
+        let Pair { senders, round_trip, established, owner, wakeups, rare, .. } =
             self.pairs.remove(&key).unwrap_or_default();
         if let Some(Owner { client, has_hung_up: true, .. }) = owner
             && let Some(Closing { count: count @ 2.., last }) = self.closing.remove(&client)

@@ -105,6 +105,9 @@ impl<W: Write> Replica<W> {
             Original { from: opening.from, last: None, next: [None; 2], data: [None; 2], tls: None },
         );
         self.packets.open(id, &Opening { from, to, client_is_known: false, ..*opening });
+        if self.current.is_none_or(|first| !first.has_invented_acks) {
+            self.packets.use_real_acks(id);
+        }
     }
 
     /// Writes a message, which must have the new endpoints, with `bytes` in place of its own.

@@ -147,6 +147,13 @@ impl<W: Write> SyntheticPackets<W> {
         self.writer.finish()
     }
 
+    /// Notes that the acknowledgments of a connection will have the times of real ones.
+    pub(super) fn use_real_acks(&mut self, id: ConnectionId) {
+        if let Some(connection) = self.connections.get_mut(&id) {
+            connection.tcp.has_invented_acks = false;
+        }
+    }
+
     /// Whether a connection is open and has data.
     pub fn has_data(&self, id: ConnectionId) -> bool {
         self.connections.get(&id).is_some_and(|connection| connection.has_data != [false; 2])
@@ -234,7 +241,13 @@ fn sack_option(left: u32, right: u32) -> Vec<u8> {
 impl<W: Write> PlainReceiver for SyntheticPackets<W> {
     fn open(&mut self, id: ConnectionId, opening: &Opening) {
         let ends = [opening.from, opening.to].map(SocketAddr::from);
-        let tcp = made_up::Connection { ends, next: [0; 2], tls_mark: opening.tls_mark, has_checksums: true };
+        let tcp = made_up::Connection {
+            ends,
+            next: [0; 2],
+            tls_mark: opening.tls_mark,
+            has_invented_acks: true,
+            has_checksums: true,
+        };
         self.connections
             .insert(id, Connection { tcp, has_data: [false; 2], acknowledged: [0; 2], tails: [None; 2] });
         // Without SYN, it shows that the connection was joined midway.

@@ -78,7 +78,7 @@ impl Recorder {
         // With other sequence numbers, a port that is used again is a new connection.
         let (next, tls_mark) =
             ([fastrand::u32(..), fastrand::u32(..)], self.has_tls.then_some(TlsMark::Used));
-        let tcp = Connection { ends, next, tls_mark, has_checksums: false };
+        let tcp = Connection { ends, next, tls_mark, has_invented_acks: true, has_checksums: false };
         let recording = Recording { recorder: self, tcp: Mutex::new(Some(tcp)) };
         recording.add(Side::Client, Flags::Syn, &[], Some(dialed));
         recording

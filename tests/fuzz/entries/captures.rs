@@ -78,6 +78,7 @@ fn turns(mut input: &[u8], mut session: Session<'_>, checked: &mut Checked) {
             window: 1,
             dsack: false,
             tls_mark: None,
+            has_invented_acks: false,
             hop: 0,
             snap_length: 0,
             payload,

@@ -292,8 +292,13 @@ impl Traffic {
                 .filter(|end| end.is_ipv4())
                 .for_each(|end| end.set_ip(Ipv6Addr::UNSPECIFIED.into()));
         }
-        let tcp =
-            Connection { ends, next: [crc32fast::hash(&seed); 2], tls_mark: self.tls, has_checksums: true };
+        let tcp = Connection {
+            ends,
+            next: [crc32fast::hash(&seed); 2],
+            tls_mark: self.tls,
+            has_invented_acks: true,
+            has_checksums: true,
+        };
         Stream { tcp, is_closed: [false; 2], is_reset: false }
     }
 }
