@@ -30,10 +30,9 @@ use connection::{Belongs, Shared, TcpConnection, has_data};
 use early_fins::EarlyFins;
 pub(super) use key::Key;
 pub use limits::Limits;
-pub(crate) use receiver::EndFlag;
 pub use receiver::{
-    Beginning, CloseReason, ConnectFailure, ConnectionId, Flow, GapReason, Opening, PacketRef, Receiver,
-    StreamPosition, TcpNote,
+    Beginning, CloseReason, ConnectFailure, ConnectionId, EndFlag, Flow, GapReason, Opening, PacketRef,
+    Receiver, StreamPosition, TcpNote,
 };
 use recent::RecentBytes;
 

@@ -7,8 +7,10 @@ use super::content_type::HANDSHAKE;
 use super::key_log::{KeyLog, KeyLogNote};
 use super::parameters::Reason;
 use super::record::is_tls;
+use crate::capture::connection::FinOrRst;
 use crate::capture::tcp::{
-    CloseReason, ConnectionId, Flow, GapReason, Limits, Opening, PacketRef, Receiver, StreamPosition, Tcp,
+    CloseReason, ConnectionId, EndFlag, Flow, GapReason, Limits, Opening, PacketRef, Receiver,
+    StreamPosition, Tcp,
 };
 use crate::capture::{Packet, Period, Segment};
 use crate::input::made_up::TlsMark;
@@ -34,8 +36,11 @@ pub trait PlainReceiver {
     /// The next bytes of a direction are missing. Their number is `None` if it is unknown.
     fn gap(&mut self, connection: ConnectionId, flow: Flow, length: Option<u64>);
 
-    /// The connection is closed. `last` is the current packet.
-    fn close(&mut self, connection: ConnectionId, last: PacketRef);
+    /// A direction has sent more than was passed on. Its data or its gap follows later.
+    fn fall_behind(&mut self, _connection: ConnectionId, _flow: Flow) {}
+
+    /// No more data follows. `end` is the first FIN or RST, and `last` is its packet, or else the current one.
+    fn close(&mut self, connection: ConnectionId, end: Option<(Flow, EndFlag)>, last: PacketRef);
 
     /// Whether the secrets of a connection are needed.
     fn wants_secrets(&self, _opening: &Opening) -> bool {
@@ -51,7 +56,7 @@ impl PlainReceiver for NoReceiver {
     fn open(&mut self, _: ConnectionId, _: &Opening) {}
     fn data(&mut self, _: ConnectionId, _: Flow, _: &[u8], _: PacketRef, _: bool) {}
     fn gap(&mut self, _: ConnectionId, _: Flow, _: Option<u64>) {}
-    fn close(&mut self, _: ConnectionId, _: PacketRef) {}
+    fn close(&mut self, _: ConnectionId, _: Option<(Flow, EndFlag)>, _: PacketRef) {}
 }
 
 /// Decrypts the TLS connections of a capture.
@@ -79,6 +84,8 @@ pub struct TlsCounts {
     pub unreadable: u64,
     /// Why the first one was not.
     pub reason: Option<Reason>,
+    /// The remaining TCP connections: those without TLS, or without application data.
+    pub others: u64,
 }
 
 struct Connection {
@@ -87,6 +94,9 @@ struct Connection {
     has_gap: bool,
     tls: Option<Box<TlsConnection>>,
     is_decrypted: bool,
+    /// The directions that lack data from before the first decrypted record.
+    lacks_start: [bool; 2],
+    end: Option<FinOrRst>,
     /// The reason why it is not decrypted.
     reason: Option<Reason>,
 }
@@ -153,12 +163,14 @@ struct Handler<'h, O> {
 }
 
 impl<O: PlainReceiver> Handler<'_, O> {
+    /// Works with the TLS state of a connection. `behind` is a direction whose earlier data is missing so far.
     fn with(
         &mut self,
         id: ConnectionId,
+        behind: Option<Flow>,
         work: impl FnOnce(&mut TlsConnection, &mut Decryption, &mut dyn FnMut(Event<'_>)),
     ) {
-        let Some(Connection { opening, tls: Some(tls), is_decrypted, reason, .. }) =
+        let Some(Connection { opening, tls: Some(tls), is_decrypted, lacks_start, reason, .. }) =
             self.state.connections.get_mut(&id)
         else {
             return;
@@ -169,10 +181,16 @@ impl<O: PlainReceiver> Handler<'_, O> {
                 if !std::mem::replace(is_decrypted, true) {
                     self.output.open(id, &Opening { tls_mark: Some(TlsMark::Used), ..*opening });
                 }
+                if std::mem::take(&mut lacks_start[flow.index()]) {
+                    self.output.gap(id, flow, None);
+                }
+                if behind == Some(flow.other()) {
+                    self.output.fall_behind(id, flow.other());
+                }
                 self.output.data(id, flow, bytes, packet, is_aligned);
             }
             Event::Gap { flow, length } if *is_decrypted => self.output.gap(id, flow, length),
-            Event::Gap { .. } => {}
+            Event::Gap { flow, .. } => lacks_start[flow.index()] = opening.client_is_known,
             Event::Established { reason: found, .. } => *reason = found,
             Event::Unreadable { reason: found, .. } => *reason = Some(found),
         });
@@ -193,6 +211,8 @@ impl<O: PlainReceiver> Receiver for Handler<'_, O> {
             has_gap: !opening.client_is_known,
             tls: None,
             is_decrypted: false,
+            lacks_start: [false; 2],
+            end: None,
             reason: None,
         };
         self.state.connections.insert(connection, new);
@@ -207,7 +227,10 @@ impl<O: PlainReceiver> Receiver for Handler<'_, O> {
                 connection.tls = Some(Box::new(TlsConnection::new(is_joined)));
             }
         }
-        self.with(position.connection, |tls, shared, out| {
+        let other = position.flow.other();
+        let is_ahead =
+            position.is_ahead || connection.tls.as_ref().is_some_and(|tls| tls.is_incomplete(other));
+        self.with(position.connection, is_ahead.then_some(other), |tls, shared, out| {
             tls.data(position.flow, bytes, packet, position.is_ahead, shared, out);
         });
     }
@@ -223,15 +246,21 @@ impl<O: PlainReceiver> Receiver for Handler<'_, O> {
         }
     }
 
+    fn fin_or_rst(&mut self, connection: ConnectionId, flow: Flow, flag: EndFlag, packet: PacketRef) {
+        if let Some(connection) = self.state.connections.get_mut(&connection) {
+            connection.end.get_or_insert(FinOrRst { flow, flag, packet });
+        }
+    }
+
     fn end(&mut self, position: StreamPosition) {
-        self.with(position.connection, |tls, shared, out| tls.end(position.flow, shared, out));
+        self.with(position.connection, None, |tls, shared, out| tls.end(position.flow, shared, out));
     }
 
     fn close(&mut self, connection: ConnectionId, reason: CloseReason) {
         if reason == CloseReason::Dropped {
             self.state.shared.log.budget.report(NOT_DECRYPTED);
         }
-        self.with(connection, |tls, shared, out| tls.finish(shared, out));
+        self.with(connection, None, |tls, shared, out| tls.finish(shared, out));
         let Some(closed) = self.state.connections.remove(&connection) else { return };
         let is_wanted = closed.is_decrypted || closed.reason.is_none();
         if let Some(tls) = closed.tls.filter(|_| is_wanted && self.output.wants_secrets(&closed.opening)) {
@@ -239,10 +268,13 @@ impl<O: PlainReceiver> Receiver for Handler<'_, O> {
         }
         if closed.is_decrypted {
             self.state.counts.decrypted += 1;
-            self.output.close(connection, self.state.last);
+            let last = closed.end.map_or(self.state.last, |end| end.packet);
+            self.output.close(connection, closed.end.map(|end| (end.flow, end.flag)), last);
         } else if closed.reason.is_some() {
             self.state.counts.unreadable += 1;
             self.state.counts.reason = self.state.counts.reason.take().or(closed.reason);
+        } else {
+            self.state.counts.others += 1;
         }
     }
 }

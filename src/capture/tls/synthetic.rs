@@ -18,6 +18,8 @@ const MAX_FIRST: usize = 1448;
 /// The number of sequence numbers to skip for a gap of unknown length. It is longer than usual messages, so
 /// that the next one is searched for.
 const UNKNOWN_GAP: u32 = 1 << 24;
+/// The number of sequence numbers that are acknowledged in advance to show that data is missing. One could be a FIN.
+const MIN_GAP: u32 = 2;
 
 /// Writes decrypted streams as TCP packets with valid checksums and the original endpoints. The time of a
 /// packet is that of the original packet with the last byte of the TLS record.
@@ -35,6 +37,9 @@ struct Connection {
     /// Its sides are the indexes of the directions.
     tcp: made_up::Connection,
     has_data: [bool; 2],
+    has_handshake: bool,
+    /// The directions that have sent more than was written.
+    is_behind: [bool; 2],
     /// For each direction: the last acknowledgment that it has sent, and its last bytes.
     acknowledged: [u32; 2],
     tails: [Option<[u8; 2]>; 2],
@@ -214,8 +219,15 @@ impl<W: Write> SyntheticPackets<W> {
         let end = if flags == Flags::Syn { 0 } else { connection.tcp.next[1 - own] };
         connection.acknowledged[own] = end;
         let options = if flag == Flag::Dsack { sack_option(end.wrapping_sub(2), end) } else { Vec::new() };
-        let content =
-            Content { flags, data, missing, is_window_full: flag == Flag::FullWindow, options: &options };
+        let unwritten = if connection.is_behind[1 - own] { MIN_GAP } else { 0 };
+        let content = Content {
+            flags,
+            data,
+            missing,
+            unwritten,
+            is_window_full: flag == Flag::FullWindow,
+            options: &options,
+        };
         let result = connection.tcp.send(own, content, &mut self.buffer).and_then(|()| {
             let packet = Packet {
                 number: packet.number,
@@ -248,8 +260,17 @@ impl<W: Write> PlainReceiver for SyntheticPackets<W> {
             has_invented_acks: true,
             has_checksums: true,
         };
-        self.connections
-            .insert(id, Connection { tcp, has_data: [false; 2], acknowledged: [0; 2], tails: [None; 2] });
+        self.connections.insert(
+            id,
+            Connection {
+                tcp,
+                has_data: [false; 2],
+                has_handshake: opening.client_is_known,
+                is_behind: [false; 2],
+                acknowledged: [0; 2],
+                tails: [None; 2],
+            },
+        );
         // Without SYN, it shows that the connection was joined midway.
         if opening.client_is_known {
             self.segment(id, Flow::Forward, Flag::Syn, &[], opening.packet);
@@ -261,7 +282,8 @@ impl<W: Write> PlainReceiver for SyntheticPackets<W> {
     fn data(&mut self, id: ConnectionId, flow: Flow, bytes: &[u8], packet: PacketRef, is_aligned: bool) {
         let Some(connection) = self.connections.get_mut(&id) else { return };
         let is_first = !std::mem::replace(&mut connection.has_data[flow.index()], true);
-        if is_first && !is_aligned {
+        connection.is_behind[flow.index()] = false;
+        if is_first && !is_aligned && connection.has_handshake {
             self.gap(id, flow, None);
         }
         for data in bytes.chunks(MAX_DATA) {
@@ -273,12 +295,30 @@ impl<W: Write> PlainReceiver for SyntheticPackets<W> {
         if let Some(connection) = self.connections.get_mut(&id) {
             let length = length.and_then(|length| u32::try_from(length).ok()).unwrap_or(UNKNOWN_GAP);
             connection.tails[flow.index()] = None;
+            connection.is_behind[flow.index()] = false;
             connection.tcp.skip(flow.index(), length.min(UNKNOWN_GAP));
         }
     }
 
-    fn close(&mut self, id: ConnectionId, last: PacketRef) {
-        self.end(id, Some((Flow::Forward, EndFlag::Fin)), last);
+    fn fall_behind(&mut self, id: ConnectionId, flow: Flow) {
+        if let Some(connection) = self.connections.get_mut(&id) {
+            connection.is_behind[flow.index()] = true;
+        }
+    }
+
+    fn close(&mut self, id: ConnectionId, end: Option<(Flow, EndFlag)>, last: PacketRef) {
+        for flow in Flow::BOTH {
+            if self.connections.get(&id).is_some_and(|connection| connection.is_behind[flow.index()]) {
+                self.gap(id, flow, Some(MIN_GAP.into()));
+            }
+        }
+        if end.is_none_or(|(_, flag)| flag == EndFlag::Reset) {
+            // Without a FIN, only these show a final gap, and for how long the connection was observed.
+            for flow in Flow::BOTH {
+                self.control(id, flow, Flag::Acknowledgment, last);
+            }
+        }
+        self.end(id, end, last);
     }
 }
 
@@ -301,7 +341,7 @@ mod tests {
             packets.data(id, Flow::Forward, b"request", at(20), true);
             packets.gap(id, Flow::Backward, Some(100));
             packets.data(id, Flow::Backward, b"odd", at(30), true);
-            packets.close(id, at(40));
+            packets.close(id, Some((Flow::Forward, EndFlag::Fin)), at(40));
             let file = packets.finish().unwrap();
 
             let (mut reader, mut layers) = (PacketReader::new(&file[..]), Layers::new());

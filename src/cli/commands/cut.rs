@@ -14,7 +14,7 @@ use crate::cli::inputs::packet_files::{Failure, OutputFile, decrypt_item, read_p
 use crate::cli::output::output_files;
 use crate::cli::terminal::streams::{Output, say};
 use kdissect::capture::file::PacketWriter;
-use kdissect::capture::tcp::{ConnectionId, Flow, Opening, PacketRef};
+use kdissect::capture::tcp::{ConnectionId, EndFlag, Flow, Opening, PacketRef};
 use kdissect::capture::tls::{PlainReceiver, SyntheticPackets, TlsStreams};
 use kdissect::capture::{ClosedConnection, Message, SelectedConnections, SessionSink, TopicNames};
 use kdissect::protocol::layout::Catalogue;
@@ -199,7 +199,7 @@ impl PlainReceiver for Wanted<'_> {
     fn open(&mut self, _: ConnectionId, _: &Opening) {}
     fn data(&mut self, _: ConnectionId, _: Flow, _: &[u8], _: PacketRef, _: bool) {}
     fn gap(&mut self, _: ConnectionId, _: Flow, _: Option<u64>) {}
-    fn close(&mut self, _: ConnectionId, _: PacketRef) {}
+    fn close(&mut self, _: ConnectionId, _: Option<(Flow, EndFlag)>, _: PacketRef) {}
 
     fn wants_secrets(&self, opening: &Opening) -> bool {
         self.0.has_packet(&opening.from, &opening.to, opening.packet.number)

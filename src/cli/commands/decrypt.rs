@@ -73,6 +73,13 @@ fn decrypt(args: &DecryptArgs, account: &RunAccount) -> Result<Outcome, Failure>
         streams.finish(&mut packets);
         packets.finish()?;
         report(&mut streams)?;
+        let others = streams.counts().others;
+        if others > 0 {
+            let noun = if others == 1 { "connection" } else { "connections" };
+            say(format!(
+                "note: left out {others} unencrypted or empty {noun}; omit --plain to keep all packets"
+            ));
+        }
         return Ok(outcome);
     }
     // The secrets must precede the packets, so the captures are read twice.
@@ -126,7 +133,7 @@ type Writer = PacketWriter<BufWriter<Output>>;
 /// Reports malformed key logs, and connections that were not decrypted.
 fn report(streams: &mut TlsStreams) -> Result<(), Error> {
     streams.take_notes().iter().for_each(say);
-    let TlsCounts { decrypted, unreadable, reason } = streams.counts();
+    let TlsCounts { decrypted, unreadable, reason, .. } = streams.counts();
     let all = decrypted + unreadable;
     let Some(reason) = reason else {
         return if all > 0 { Ok(()) } else { Err(Error("no TLS connections found".to_owned())) };
