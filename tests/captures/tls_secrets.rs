@@ -183,7 +183,7 @@ fn long_key_logs_are_read_from_files_and_blocks_or_reported() {
     let (first, last) =
         keys.split_at(keys[..keys.len() / 2].iter().rposition(|byte| *byte == b'\n').unwrap() + 1);
     let log = [first, others.as_bytes(), last].concat();
-    let mut block = kdissect::capture::file::PacketWriter::new(Vec::new()).unwrap();
+    let mut block = kdissect::capture::file::PacketWriter::new(Vec::new());
     block.secrets(&log).unwrap();
     for (name, bytes) in [("capture", capture), ("log", log), ("block", block.finish().unwrap())] {
         fs::write(folder.path().join(name), bytes).unwrap();

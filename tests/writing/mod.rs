@@ -1,5 +1,6 @@
 //! Commands that write files.
 
+mod comments;
 mod cut;
 mod data_sets;
 mod overlapping_exports;

@@ -29,8 +29,7 @@ fn excerpts_and_rotated_files_leave_each_row_once(sweep: &Sweep) {
     for format in sweep.of(["parquet", "csv", "ndjson"]) {
         let folder = tempfile::tempdir().unwrap();
         for (name, numbers) in [("a", 1..40), ("b", 40..90), ("c", 90..u64::MAX)] {
-            let (mut reader, mut writer) =
-                (PacketReader::new(&capture[..]), PacketWriter::new(Vec::new()).unwrap());
+            let (mut reader, mut writer) = (PacketReader::new(&capture[..]), PacketWriter::new(Vec::new()));
             while let Some(Ok(packet)) = reader.next_packet() {
                 if numbers.contains(&packet.number) {
                     writer.packet(&packet).unwrap();

@@ -6,7 +6,7 @@ use std::io::{self, Read};
 use std::mem::take;
 
 use super::reader::Reached;
-use super::{CaptureError, FileNote, Packet, PacketReader};
+use super::{CaptureError, Comments, FileNote, Packet, PacketReader};
 use crate::capture::points::Clock;
 use crate::capture::{InFile, Time};
 
@@ -14,6 +14,7 @@ use crate::capture::{InFile, Time};
 pub(crate) struct FilePacket<'p> {
     pub packet: Packet<'p>,
     pub in_file: InFile,
+    pub comments: &'p Comments,
     /// Whether the file ends within the packet.
     pub is_unfinished: bool,
 }
@@ -149,6 +150,7 @@ impl<R: Read> Merge<R> {
                     ..own
                 },
                 in_file: InFile::new(file, own.number),
+                comments: reader.comments(),
                 is_unfinished: reader.is_unfinished(),
             }),
         })

@@ -17,6 +17,7 @@
 //! # Ok::<(), kdissect::capture::file::CaptureError>(())
 //! ```
 
+mod comments;
 mod compression;
 mod error;
 mod interface;
@@ -37,6 +38,7 @@ mod window;
 mod words;
 mod writer;
 
+pub use comments::{Comment, Comments};
 pub use error::CaptureError;
 pub(crate) use merge::FilePacket;
 pub(crate) use merge::MergeSource;

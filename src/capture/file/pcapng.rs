@@ -5,6 +5,7 @@ use std::io::Read;
 
 use pcap_parser::parse_sectionheaderblock;
 
+use super::comments::{self, Comments};
 use super::interface::Interface;
 use super::note::FileNoteKind;
 use super::packet_block::{PacketBlock, PacketBlockKind};
@@ -21,6 +22,8 @@ pub(super) const INTERFACE_DESCRIPTION: u32 = 1;
 pub(super) const BYTE_ORDER_MAGIC: u32 = 0x1a2b_3c4d;
 /// The length of block type, total length and the byte-order magic of a section header.
 const HEAD: usize = 12;
+/// The offset of the options in a section header.
+const SECTION_OPTIONS: usize = 24;
 /// The maximum length of a block: a packet with headers and options. Longer packets are skipped with
 /// an error.
 const MAX_BLOCK_LEN: u32 = MAX_PACKET_LEN + (1 << 20);
@@ -57,6 +60,8 @@ pub(super) struct Pcapng {
     blocks: u64,
     /// The rest of a block with secrets.
     secrets: Option<SecretsBlock>,
+    /// Those of the next packet, as far as they were read.
+    pub comments: Comments,
 }
 
 /// The next item in the file.
@@ -173,7 +178,7 @@ impl Pcapng {
         }
     }
 
-    fn packet<R: Read>(&self, window: &mut Window<R>, kind: PacketBlockKind, length: u32) -> Step {
+    fn packet<R: Read>(&mut self, window: &mut Window<R>, kind: PacketBlockKind, length: u32) -> Step {
         let block = self.blocks;
         let length = length as usize;
         let bytes = window.peek(length);
@@ -207,6 +212,10 @@ impl Pcapng {
                         },
                         original: packet.original,
                     };
+                    if is_whole && kind != PacketBlockKind::Simple {
+                        let start = kind.data_offset() + (packet.captured as usize).next_multiple_of(4);
+                        self.comments.on_packet = comments::read(bytes, start, self.big_endian);
+                    }
                     return Step::Packet { packet, at: kind.data_offset(), block: found };
                 }
                 _ => FileNoteKind::UnknownInterface { block, interface: packet.interface },
@@ -230,6 +239,7 @@ impl Pcapng {
             return skip(window, length);
         };
         let note = if is_section {
+            self.comments.on_capture = comments::read(bytes, SECTION_OPTIONS, self.big_endian);
             // The byte order is already known. This only validates the rest.
             parse_sectionheaderblock(bytes).is_err().then_some(broken).flatten()
         } else {

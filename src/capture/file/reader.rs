@@ -9,7 +9,7 @@ use super::pcap::{self, NextPacket, Pcap};
 use super::pcapng::{self, Pcapng, Step};
 use super::resume::{Resumed, next_in, resume};
 use super::window::Window;
-use super::{CaptureError, MAX_PACKET_LEN, Packet};
+use super::{CaptureError, Comments, MAX_PACKET_LEN, Packet};
 use crate::capture::Time;
 
 /// A reader for capture files. It needs slightly more memory than the longest packet.
@@ -53,6 +53,7 @@ struct Current {
     /// The number of bytes in the window including its headers.
     taken: usize,
     is_unfinished: bool,
+    comments: Comments,
 }
 
 impl<R: Read> PacketReader<R> {
@@ -136,6 +137,12 @@ impl<R: Read> PacketReader<R> {
         }
     }
 
+    /// The comments that came with the packet that was read last.
+    #[inline]
+    pub fn comments(&self) -> &Comments {
+        &self.current.comments
+    }
+
     /// Whether the file ends within the packet that was read last.
     #[inline]
     pub(super) fn is_unfinished(&self) -> bool {
@@ -154,6 +161,7 @@ impl<R: Read> PacketReader<R> {
                 }
                 Format::Pcapng(pcapng) => match pcapng.step(&mut self.window, &mut self.secrets)? {
                     Step::Packet { packet, at, block } => {
+                        self.current.comments = std::mem::take(&mut pcapng.comments);
                         self.current.number += 1;
                         let (captured, original) = (packet.captured, packet.original);
                         self.set(packet.time, packet.link_type, (captured, original), at);

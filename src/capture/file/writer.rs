@@ -2,16 +2,12 @@
 
 use std::io::{self, Write};
 
-use super::Packet;
 use super::pcapng::{
     BYTE_ORDER_MAGIC, DECRYPTION_SECRETS, INTERFACE_DESCRIPTION, SECTION_HEADER, TLS_KEY_LOG,
 };
+use super::{Comment, Packet, comments};
 
 const ENHANCED_PACKET: u32 = 6;
-/// The option with a comment.
-const OPT_COMMENT: u16 = 1;
-/// The maximum length of a comment, in bytes.
-const MAX_COMMENT: usize = 1000;
 /// The option with the timestamp resolution of an interface, in negative powers of 10.
 const IF_TSRESOL: u16 = 9;
 const NANOSECONDS: u8 = 9;
@@ -23,7 +19,7 @@ const NANOSECONDS: u8 = 9;
 ///
 /// let packet =
 ///     Packet { number: 1, time: Some(Time(1_500)), link_type: 1, data: b"abc", original_length: 9 };
-/// let mut writer = PacketWriter::new(Vec::new())?;
+/// let mut writer = PacketWriter::new(Vec::new());
 /// writer.packet(&packet)?;
 /// let file = writer.finish()?;
 ///
@@ -37,19 +33,37 @@ pub struct PacketWriter<W> {
     out: W,
     /// The link type of each interface.
     interfaces: Vec<u16>,
+    /// The start of the file, until it is written.
+    start: Option<FileStart>,
+    /// The comments for the next packet.
+    comments: Vec<Comment>,
+}
+
+/// The section header waits for the first packet, since a reader has the comments on its capture only then.
+#[derive(Default, Debug)]
+struct FileStart {
+    comments: Vec<Comment>,
+    /// The first block of secrets, which must follow the header.
+    secrets: Option<Vec<u8>>,
 }
 
 impl<W: Write> PacketWriter<W> {
-    /// Begins a file.
-    ///
-    /// # Errors
-    /// Returns an error if the output cannot be written.
-    pub fn new(out: W) -> io::Result<PacketWriter<W>> {
-        let mut writer = PacketWriter { out, interfaces: Vec::new() };
-        // Version 1.0, and a section of unknown length.
-        let version = [1, 0, 0, 0];
-        writer.block(SECTION_HEADER, &[&BYTE_ORDER_MAGIC.to_le_bytes(), &version, &[0xff; 8]])?;
-        Ok(writer)
+    /// Begins a file. Nothing is written yet.
+    pub fn new(out: W) -> PacketWriter<W> {
+        PacketWriter { out, interfaces: Vec::new(), start: Some(FileStart::default()), comments: Vec::new() }
+    }
+
+    /// Adds comments to the file. Once its header is written, the next packet gets them.
+    pub fn comment_on_capture(&mut self, comments: &[Comment]) {
+        match &mut self.start {
+            Some(start) => start.comments.extend_from_slice(comments),
+            None => self.comment_on_packet(comments),
+        }
+    }
+
+    /// Adds comments to the next packet.
+    pub fn comment_on_packet(&mut self, comments: &[Comment]) {
+        self.comments.extend_from_slice(comments);
     }
 
     /// Writes secrets for the packets after them. `key_log` has the format of NSS.
@@ -57,6 +71,10 @@ impl<W: Write> PacketWriter<W> {
     /// # Errors
     /// Returns an error if the output cannot be written, or the key log is longer than 4 GiB.
     pub fn secrets(&mut self, key_log: &[u8]) -> io::Result<()> {
+        if let Some(FileStart { secrets: first @ None, .. }) = &mut self.start {
+            *first = Some(key_log.to_vec());
+            return Ok(());
+        }
         let length = length(key_log.len())?;
         self.block(DECRYPTION_SECRETS, &[&TLS_KEY_LOG.to_le_bytes(), &length.to_le_bytes(), key_log])
     }
@@ -87,28 +105,12 @@ impl<W: Write> PacketWriter<W> {
         for (bytes, number) in bytes.chunks_mut(4).zip(head) {
             bytes.copy_from_slice(&number.to_le_bytes());
         }
-        if comment.is_empty() {
-            return self.block(ENHANCED_PACKET, &[&bytes, packet.data]);
+        let mut all = std::mem::take(&mut self.comments);
+        if !comment.is_empty() {
+            all.push(comment.into());
         }
-        let end = (0..=comment.len().min(MAX_COMMENT)).rev().find(|end| comment.is_char_boundary(*end));
-        let comment = &comment.as_bytes()[..end.unwrap_or(0)];
-        let padding = |length: usize| &[0; 3][..length.next_multiple_of(4) - length];
-        let [code, _] = OPT_COMMENT.to_le_bytes();
-        let [low, high, ..] = comment.len().to_le_bytes();
-        let option = [code, 0, low, high];
-        // The last option marks the end.
-        self.block(
-            ENHANCED_PACKET,
-            &[
-                &bytes,
-                packet.data,
-                padding(packet.data.len()),
-                &option,
-                comment,
-                padding(comment.len()),
-                &[0; 4],
-            ],
-        )
+        let padding = &[0; 3][..packet.data.len().next_multiple_of(4) - packet.data.len()];
+        self.block(ENHANCED_PACKET, &[&bytes, packet.data, padding, &comments::options(&all)])
     }
 
     /// Flushes the output and returns it.
@@ -116,6 +118,7 @@ impl<W: Write> PacketWriter<W> {
     /// # Errors
     /// Returns an error if the output cannot be written.
     pub fn finish(mut self) -> io::Result<W> {
+        self.write_start()?;
         self.out.flush()?;
         Ok(self.out)
     }
@@ -140,8 +143,18 @@ impl<W: Write> PacketWriter<W> {
         Ok(self.interfaces.len() - 1)
     }
 
+    fn write_start(&mut self) -> io::Result<()> {
+        let Some(start) = self.start.take() else { return Ok(()) };
+        // Version 1.0, and a section of unknown length.
+        let version = [1, 0, 0, 0];
+        let options = comments::options(&start.comments);
+        self.block(SECTION_HEADER, &[&BYTE_ORDER_MAGIC.to_le_bytes(), &version, &[0xff; 8], &options])?;
+        start.secrets.map_or(Ok(()), |key_log| self.secrets(&key_log))
+    }
+
     /// Writes a block, padded to a multiple of 4 bytes.
     fn block(&mut self, kind: u32, parts: &[&[u8]]) -> io::Result<()> {
+        self.write_start()?;
         let content: usize = parts.iter().map(|part| part.len()).sum();
         let padding = content.next_multiple_of(4) - content;
         let length = length(12 + content + padding)?.to_le_bytes();
@@ -172,7 +185,7 @@ mod tests {
             (None, 101, b"", 0),
             (Some(Time(7)), 1, b"abcde", 1500),
         ];
-        let mut writer = PacketWriter::new(Vec::new()).unwrap();
+        let mut writer = PacketWriter::new(Vec::new());
         writer.secrets(b"CLIENT_RANDOM 00 11\n").unwrap();
         for (time, link_type, data, original_length) in packets {
             writer.packet(&Packet { number: 9, time, link_type, data, original_length }).unwrap();

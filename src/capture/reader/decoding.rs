@@ -56,7 +56,7 @@ impl<'d> CaptureDecoder<'d> {
                 self.has_segments = true;
                 self.session.segment(&segment, output);
             }
-            Item::Packet { .. } => return true,
+            Item::Packet { .. } | Item::Comments(..) => return true,
             Item::ReadUpTo(packet) => self.session.advance_to(packet),
             Item::Other(Other::LayerNote(packet, note)) => self.session.layer_note(packet, note, output),
             Item::Other(Other::Secrets(Merged { file, item: secrets })) => {

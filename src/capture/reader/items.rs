@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::io::Read;
 
 use super::CaptureInput;
-use crate::capture::file::{CaptureError, FileNote, FilePacket, Merge, Merged};
+use crate::capture::file::{CaptureError, Comments, FileNote, FilePacket, Merge, Merged};
 use crate::capture::layers::LayerNote;
 use crate::capture::other_traffic::OtherTraffic;
 use crate::capture::points::{Comparison, EarlyEnds, FileTimes, PointsNote};
@@ -12,6 +12,8 @@ use crate::capture::{Layers, Packet, PacketReader, Period, Segment};
 
 /// Anything found in captures.
 pub enum Item<'i> {
+    /// The comments of the packet with this number, before its other items. Reading ahead leaves these out.
+    Comments(u64, &'i Comments),
     Segment(Segment<'i>),
     /// A packet, after its segment if it has one. [`ReadAhead`](super::read_ahead::ReadAhead) leaves these out.
     /// A copy of a packet in another host's capture has no items.
@@ -100,13 +102,16 @@ impl<R: Read> Items<R> {
         }
         let mut is_over = false;
         match packets.next_in_file() {
-            Some(Merged { file, item: Ok(FilePacket { packet, in_file, is_unfinished }) }) => {
+            Some(Merged { file, item: Ok(FilePacket { packet, in_file, comments, is_unfinished }) }) => {
                 *number = packet.number;
                 if let Some(&period) = interruptions.front()
                     && packet.time >= Some(period.end)
                 {
                     interruptions.pop_front();
                     receive(Item::Other(Other::Interruption(period)));
+                }
+                if !comments.is_empty() {
+                    receive(Item::Comments(packet.number, comments));
                 }
                 let mut is_copy = false;
                 match layers.tcp_segment(&packet) {

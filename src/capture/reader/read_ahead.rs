@@ -144,7 +144,7 @@ fn read(inputs: Vec<CaptureInput>, batches: &SyncSender<Batch>, spare: &Receiver
                 batch.push_segment(&segment);
                 has_segment = true;
             }
-            Item::Packet { .. } => {}
+            Item::Packet { .. } | Item::Comments(..) => {}
             Item::Other(item) => batch.push_other(item, has_segment),
             Item::ReadUpTo(packet) => {
                 (batch.last, has_segment) = (packet, false);
@@ -193,7 +193,7 @@ mod tests {
 
     fn describe(item: &Item<'_>) -> String {
         match item {
-            Item::Packet { .. } => unreachable!("packets stay in their thread"),
+            Item::Packet { .. } | Item::Comments(..) => unreachable!("packets stay in their thread"),
             Item::Segment(segment) => {
                 format!("{} {}", segment.packet, String::from_utf8_lossy(segment.payload))
             }
@@ -225,7 +225,7 @@ mod tests {
     #[test]
     fn segments_notes_secrets_and_errors_are_in_order() {
         let mut bytes = Vec::new();
-        let mut file = PacketWriter::new(&mut bytes).unwrap();
+        let mut file = PacketWriter::new(&mut bytes);
         file.secrets(b"first").unwrap();
         write(&mut file, &packet(6, "one"), 43);
         write(&mut file, &packet(17, "UDP"), 43);
@@ -276,12 +276,12 @@ mod tests {
     fn the_thread_ends_when_nothing_more_is_needed() {
         const VARIED: u64 = 3 * BATCH_ITEMS as u64;
         let mut bytes = Vec::new();
-        let mut file = PacketWriter::new(&mut bytes).unwrap();
+        let mut file = PacketWriter::new(&mut bytes);
         for number in 1..=VARIED {
             write(&mut file, &packet(6, &number.to_string()), 0);
         }
         let last = bytes.len();
-        let mut file = PacketWriter::new(&mut bytes).unwrap();
+        let mut file = PacketWriter::new(&mut bytes);
         write(&mut file, &packet(6, "same"), 44);
         let (open, is_open) = channel();
         let endless = Endless { bytes: bytes.split_off(last), at: 0, _open: open };

@@ -38,6 +38,7 @@ mod suites;
 mod synthetic;
 #[cfg(test)]
 mod tests;
+mod waiting_comments;
 
 pub(crate) use alert::Alert;
 pub(crate) use certificate::Certificate;

@@ -2,7 +2,7 @@
 //! ended, acknowledgments, retransmissions and full windows. No byte of the original packets is copied.
 
 use std::collections::VecDeque;
-use std::io::{self, Write};
+use std::io::Write;
 
 use foldhash::HashMap;
 
@@ -82,12 +82,9 @@ impl Original {
 
 impl<W: Write> Replica<W> {
     /// Begins a file.
-    ///
-    /// # Errors
-    /// Returns an error if the output cannot be written.
-    pub fn new(out: W) -> io::Result<Replica<W>> {
+    pub fn new(out: W) -> Replica<W> {
         let (ids, originals, current, waiting) = Default::default();
-        Ok(Replica { packets: SyntheticPackets::new(out)?, ids, originals, current, waiting })
+        Replica { packets: SyntheticPackets::new(out), ids, originals, current, waiting }
     }
 
     /// Sees the next segment of the capture.

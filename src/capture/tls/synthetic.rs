@@ -6,7 +6,8 @@ use std::net::SocketAddr;
 use foldhash::HashMap;
 
 use super::streams::PlainReceiver;
-use crate::capture::file::PacketWriter;
+use super::waiting_comments::WaitingComments;
+use crate::capture::file::{Comments, PacketWriter};
 use crate::capture::tcp::{ConnectionId, EndFlag, Flow, Opening, PacketRef};
 use crate::capture::{Message, Packet};
 use crate::input::made_up::{self, Content, Flags, LINKTYPE_RAW, TlsMark};
@@ -29,6 +30,7 @@ pub struct SyntheticPackets<W: Write> {
     buffer: Vec<u8>,
     /// The comment of the next packet.
     comment: String,
+    original_comments: WaitingComments,
     /// The first error.
     error: Option<io::Error>,
 }
@@ -65,18 +67,26 @@ pub(super) enum Flag {
 
 impl<W: Write> SyntheticPackets<W> {
     /// Creates a file without packets.
-    ///
-    /// # Errors
-    /// Returns an error if the output cannot be written.
-    pub fn new(out: W) -> io::Result<SyntheticPackets<W>> {
-        let writer = PacketWriter::new(out)?;
-        Ok(SyntheticPackets {
-            writer,
+    pub fn new(out: W) -> SyntheticPackets<W> {
+        SyntheticPackets {
+            writer: PacketWriter::new(out),
             connections: HashMap::default(),
             buffer: Vec::new(),
             comment: String::new(),
+            original_comments: WaitingComments::default(),
             error: None,
-        })
+        }
+    }
+
+    /// Keeps the comments of an original packet for the first packet that replaces it.
+    pub fn keep_comments(&mut self, packet: u64, comments: &Comments) {
+        self.writer.comment_on_capture(&comments.on_capture);
+        self.original_comments.add(packet, &comments.on_packet);
+    }
+
+    /// The number of those comments that no packet has got.
+    pub fn omitted_comments(&self) -> usize {
+        self.original_comments.left_over
     }
 
     /// Writes a message with `bytes` in place of its own. The packets with its first and its last byte have
@@ -236,6 +246,7 @@ impl<W: Write> SyntheticPackets<W> {
                 data: &self.buffer,
                 original_length: self.buffer.len() as u32 + u32::from(missing),
             };
+            self.writer.comment_on_packet(&self.original_comments.take(packet.number));
             self.writer.packet_with_comment(&packet, &self.comment)
         });
         if let (Err(error), None) = (result, &self.error) {
@@ -336,7 +347,7 @@ mod tests {
             let at = |time| PacketRef::new(1, Some(Time(time)));
             let (from, to) = (end(client, 40_000), end(server, 9093));
             let id = ConnectionId(7);
-            let mut packets = SyntheticPackets::new(Vec::new()).unwrap();
+            let mut packets = SyntheticPackets::new(Vec::new());
             packets.open(id, &Opening { from, to, client_is_known: true, tls_mark: None, packet: at(10) });
             packets.data(id, Flow::Forward, b"request", at(20), true);
             packets.gap(id, Flow::Backward, Some(100));

@@ -10,17 +10,20 @@ use crate::cli::arguments::settings;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::inputs::key_log::key_log;
 use crate::cli::inputs::matching_messages::{Found, read_messages};
-use crate::cli::inputs::packet_files::{Failure, OutputFile, decrypt_item, read_packets, refuse_streams};
+use crate::cli::inputs::packet_files::{
+    Failure, OutputFile, decrypt_item, finish_packets, read_packets, refuse_streams,
+};
+use crate::cli::inputs::sources::captures;
 use crate::cli::output::output_files;
 use crate::cli::terminal::streams::{Output, say};
-use kdissect::capture::file::PacketWriter;
+use kdissect::capture::file::{Comments, PacketWriter};
 use kdissect::capture::tcp::{ConnectionId, EndFlag, Flow, Opening, PacketRef};
 use kdissect::capture::tls::{PlainReceiver, SyntheticPackets, TlsStreams};
 use kdissect::capture::{ClosedConnection, Message, SelectedConnections, SessionSink, TopicNames};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::query::Filter;
 use kdissect::query::reader::PacketItem;
-use kdissect::{Note, Sink};
+use kdissect::{Note, Reader, Sink};
 
 const EXAMPLES: &str = "\
 If any message of a connection matches the filters, all packets of the connection are copied, along with its TLS \
@@ -85,11 +88,17 @@ fn cut(
         output_files::keep_private();
     }
     if args.messages {
-        let mut copy = Copy { found: &found, packets: SyntheticPackets::new(args.output.open()?)? };
+        let mut copy = Copy { found: &found, packets: SyntheticPackets::new(args.output.open()?) };
+        Reader::read_packets(captures(&args.files, account)?, |item| {
+            if let PacketItem::Comments(number, comments) = item {
+                copy.packets.keep_comments(number, &without_message_numbers(comments));
+            }
+            Ok(())
+        })?;
         read_messages(&args.files, &Filter::default(), None, &args.filter, catalogue, &mut copy, account)?;
-        copy.packets.finish()?;
+        finish_packets(copy.packets)?;
     } else {
-        let mut writer = PacketWriter::new(args.output.open()?)?;
+        let mut writer = PacketWriter::new(args.output.open()?);
         if found.has_secrets || !key_log(&args.filter.keylog, account)?.is_empty() {
             let secrets = secrets(args, &found.connections, account)?;
             if !secrets.is_empty() {
@@ -135,13 +144,19 @@ fn copy_packets(
     account: &RunAccount,
 ) -> Result<(), Failure> {
     let (mut comments, mut comment, mut is_selected) = (&found.packets[..], String::new(), false);
+    let mut original_comments = Vec::new();
     read_packets(
         &args.files,
         |item| {
+            if let PacketItem::Comments(_, comments) = item {
+                writer.comment_on_capture(&comments.on_capture);
+                original_comments.extend(without_message_numbers(comments).on_packet);
+            }
             if let PacketItem::Segment(segment) = item {
                 is_selected = found.connections.has(segment);
             }
             let PacketItem::Packet { packet, is_fragment } = item else { return Ok(()) };
+            let original_comments = std::mem::take(&mut original_comments);
             // The ports are only in the first fragment of a datagram, which can arrive last.
             if !std::mem::take(&mut is_selected) && !is_fragment {
                 return Ok(());
@@ -154,12 +169,21 @@ fn copy_packets(
                 comment.push_str(if comment.is_empty() { "kdissect: " } else { ", " });
                 comment.push_str(&format!("#{message}"));
             }
+            writer.comment_on_packet(&original_comments);
             writer.packet_with_comment(packet, &comment)
         },
         account,
     )?;
     writer.finish()?;
     Ok(())
+}
+
+/// Removes the comments of an earlier `cut`, whose numbers refer to another input.
+fn without_message_numbers(comments: &Comments) -> Comments {
+    let is_list = |text: &[u8]| text.iter().all(|byte| matches!(byte, b'0'..=b'9' | b'#' | b',' | b' '));
+    let mut kept = comments.clone();
+    kept.on_packet.retain(|comment| !comment.strip_prefix(b"kdissect: #").is_some_and(is_list));
+    kept
 }
 
 /// Writes selected messages as packets.

@@ -6,7 +6,9 @@ use std::path::PathBuf;
 use crate::cli::account::RunAccount;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::inputs::key_log::key_log;
-use crate::cli::inputs::packet_files::{Failure, OutputFile, decrypt_item, read_packets, refuse_streams};
+use crate::cli::inputs::packet_files::{
+    Failure, OutputFile, decrypt_item, finish_packets, read_packets, refuse_streams,
+};
 use crate::cli::terminal::streams::{Output, say};
 use kdissect::capture::file::PacketWriter;
 use kdissect::capture::tls::{NoReceiver, SyntheticPackets, TlsCounts, TlsStreams};
@@ -61,17 +63,20 @@ pub fn run(args: &DecryptArgs, account: &RunAccount) -> Result<Outcome, Error> {
 fn decrypt(args: &DecryptArgs, account: &RunAccount) -> Result<Outcome, Failure> {
     let mut streams = TlsStreams::new(key_log(&args.keylog, account)?);
     if args.plain {
-        let mut packets = SyntheticPackets::new(args.output.open()?)?;
+        let mut packets = SyntheticPackets::new(args.output.open()?);
         let outcome = read_packets(
             &args.files,
             |item| {
+                if let PacketItem::Comments(number, comments) = item {
+                    packets.keep_comments(number, comments);
+                }
                 decrypt_item(&mut streams, item, &mut packets);
                 packets.check()
             },
             account,
         )?;
         streams.finish(&mut packets);
-        packets.finish()?;
+        finish_packets(packets)?;
         report(&mut streams)?;
         let others = streams.counts().others;
         if others > 0 {
@@ -102,6 +107,11 @@ fn decrypt(args: &DecryptArgs, account: &RunAccount) -> Result<Outcome, Failure>
         read_packets(
             &args.files,
             |item| match item {
+                PacketItem::Comments(_, comments) => {
+                    writer.comment_on_capture(&comments.on_capture);
+                    writer.comment_on_packet(&comments.on_packet);
+                    Ok(())
+                }
                 PacketItem::Packet { packet, .. } => writer.packet(packet),
                 _ => Ok(()),
             },
@@ -120,7 +130,7 @@ impl DecryptArgs {
         }
         let mut out = match writer.take() {
             Some(writer) => writer,
-            None => PacketWriter::new(self.output.open()?)?,
+            None => PacketWriter::new(self.output.open()?),
         };
         out.secrets(std::mem::take(secrets).as_bytes())?;
         *writer = Some(out);

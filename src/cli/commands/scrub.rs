@@ -123,7 +123,7 @@ fn scrub(
         None => new_key()?,
     };
     let mut scrubbed = Scrubbed {
-        replica: Replica::new(args.output.open()?)?,
+        replica: Replica::new(args.output.open()?),
         scrubber: Scrubber::new(&key, budget::get()),
         part: match &found {
             None => Part::Whole,

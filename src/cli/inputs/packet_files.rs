@@ -9,7 +9,7 @@ use crate::cli::exit::{Error, Outcome};
 use crate::cli::output::output_files;
 use crate::cli::terminal::streams::{Output, say, written};
 use kdissect::Reader;
-use kdissect::capture::tls::{PlainReceiver, TlsStreams};
+use kdissect::capture::tls::{PlainReceiver, SyntheticPackets, TlsStreams};
 use kdissect::query::reader::PacketItem;
 use kdissect::support::escape;
 
@@ -111,7 +111,7 @@ pub fn read_packets(
                 say(note);
                 outcome = Outcome::Malformed;
             }
-            PacketItem::Segment(_) | PacketItem::Packet { .. } => {}
+            PacketItem::Comments(..) | PacketItem::Segment(_) | PacketItem::Packet { .. } => {}
         }
         receive(item)
     })?;
@@ -124,6 +124,20 @@ pub fn decrypt_item(streams: &mut TlsStreams, item: PacketItem<'_>, output: &mut
         PacketItem::Segment(segment) => streams.segment(segment, output),
         PacketItem::Packet { packet, .. } => streams.packet(packet),
         PacketItem::Secrets(secrets) => streams.add_secrets(secrets),
-        PacketItem::Damage(_) => {}
+        PacketItem::Comments(..) | PacketItem::Damage(_) => {}
     }
+}
+
+/// Ends a file of new packets, and says how many comments it lacks.
+///
+/// # Errors
+/// If the output cannot be written.
+pub fn finish_packets(packets: SyntheticPackets<impl io::Write>) -> io::Result<()> {
+    let omitted = packets.omitted_comments();
+    packets.finish()?;
+    if omitted > 0 {
+        let noun = if omitted == 1 { "comment" } else { "comments" };
+        say(format!("note: left out {omitted} packet {noun} without a corresponding packet in the output"));
+    }
+    Ok(())
 }

@@ -3,12 +3,14 @@
 use std::io;
 
 use super::Reader;
-use crate::capture::file::Merged;
+use crate::capture::file::{Comments, Merged};
 use crate::capture::reader::{CaptureInput, Item, Items, Other};
 use crate::capture::{Note, Packet, Segment};
 
 /// What [`Reader::read_packets`] finds.
 pub enum PacketItem<'i> {
+    /// The number and the comments of the next packet, if it has any.
+    Comments(u64, &'i Comments),
     /// The TCP segment that the next packet contains or completes.
     Segment(&'i Segment<'i>),
     /// A packet.
@@ -40,6 +42,7 @@ impl Reader<'_> {
         Items::of_files(inputs).for_each(|item| {
             if result.is_ok() {
                 result = match item {
+                    Item::Comments(number, comments) => receive(PacketItem::Comments(number, comments)),
                     Item::Segment(segment) => receive(PacketItem::Segment(&segment)),
                     Item::Packet { packet, is_fragment } => {
                         receive(PacketItem::Packet { packet, is_fragment })
