@@ -15,6 +15,9 @@ const EQUAL_PER_UNEQUAL: usize = 3;
 const PAIRS_PER_UNPAIRED: usize = 3;
 /// The number of different equal offsets from which a pair does not need the support of idle or ambiguous topics.
 const CONVINCING_OFFSETS: usize = 4;
+/// The number of offsets by which the commits of a single topic may trail its position. Beyond it, the id more likely
+/// belongs to another topic.
+const MAX_LAG: i64 = 100_000;
 
 /// The ids and names of a client, as far as no message ties them.
 #[derive(Default)]
@@ -28,6 +31,7 @@ pub(super) struct Consumer {
 /// Those of a partition.
 struct Commits {
     lowest: i64,
+    highest: i64,
     /// The number of those that can tell ids apart.
     telling: usize,
 }
@@ -48,8 +52,10 @@ impl Consumer {
     /// Adds a commit with the ids that were at its offset, or with `None` if that says nothing.
     pub fn add_commit(&mut self, name: TopicKey, partition: i32, offset: i64, equal: Option<&[TopicKey]>) {
         let partitions = self.committed.entry(name).or_default();
-        let commits = partitions.entry(partition).or_insert(Commits { lowest: offset, telling: 0 });
+        let commits =
+            partitions.entry(partition).or_insert(Commits { lowest: offset, highest: offset, telling: 0 });
         commits.lowest = commits.lowest.min(offset);
+        commits.highest = commits.highest.max(offset);
         let Some(equal) = equal else { return };
         commits.telling += 1;
         for id in equal {
@@ -92,7 +98,7 @@ impl Consumer {
         equal >= EQUAL_PER_UNEQUAL * compared.saturating_sub(equal)
     }
 
-    /// The pair of a consumer with a single topic. It needs no equal offsets, so the consumer may lag.
+    /// The pair of a consumer with a single topic. It needs no equal offsets, so the consumer may lag somewhat.
     fn only_topic(&self) -> Option<Tie> {
         if self.fetched.len() != 1 || self.committed.len() != 1 {
             return None;
@@ -102,7 +108,7 @@ impl Consumer {
         let mut has_common_partition = false;
         for (partition, commits) in committed {
             let Some(highest) = fetched.get(partition) else { continue };
-            if commits.lowest > *highest {
+            if commits.lowest > *highest || highest.saturating_sub(commits.highest) > MAX_LAG {
                 return None;
             }
             has_common_partition = true;

@@ -20,6 +20,8 @@ enum Habit {
     WithinBatches,
     /// Its position of some rounds ago.
     Lags,
+    /// An offset this far before its position.
+    Trails(i64),
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -83,6 +85,7 @@ impl Traffic {
                         Habit::KeepsUp => history[round - random.usize(..2)],
                         Habit::WithinBatches => history[round] - random.i64(0..self.step),
                         Habit::Lags => history[round - 5],
+                        Habit::Trails(distance) => history[round] - distance,
                     };
                     offsets.add_commit(
                         ClientKey::default(),
@@ -161,6 +164,14 @@ fn topics_in_lockstep_stay_unnamed() {
 #[test]
 fn a_consumer_of_one_topic_may_lag() {
     assert_eq!(Traffic { topics: 1, habit: Habit::Lags, ..ORDINARY }.count_named(), 1);
+}
+
+#[test]
+fn commits_far_from_the_position_do_not_name_a_single_topic() {
+    let named = |distance| {
+        Traffic { topics: 1, spread: 1 << 40, habit: Habit::Trails(distance), ..ORDINARY }.count_named()
+    };
+    assert_eq!([90_000, 110_000].map(named), [1, 0]);
 }
 
 #[test]
