@@ -281,3 +281,30 @@ fn a_copy_on_the_host_of_the_relay_still_counts() {
     packets.sort_by_key(|packet| packet.time);
     assert_eq!(counted(&packets, &[]).0, Fleet { clients: 13, ..fleet }.requests());
 }
+
+#[test]
+fn different_brokers_are_not_the_ends_of_a_relay() {
+    // One host asks two servers for the same, and the exchanges always nest.
+    let requests = |first_answers: [serde_json::Value; 2]| {
+        let mut packets = Vec::new();
+        for ((delay, server), answer) in [(0, RELAY), (100, BROKER)].into_iter().zip(first_answers) {
+            let mut leg =
+                Leg::new(([10, 0, 3, 1], 40_000 + delay as u16).into(), server, &mut Rng::with_seed(1));
+            let mut all = exchanges(11);
+            all[0][1] = frame("response", "Metadata", 0, answer);
+            for (round, [request, response]) in (0..).zip(all) {
+                leg.send(0, round * POLL + delay, &request);
+                leg.send(1, round * POLL + 1000 - delay, &response);
+            }
+            packets.extend(leg.packets);
+        }
+        packets.sort_by_key(|packet| packet.time);
+        counted(&packets, &[]).0
+    };
+    let node = |id, host| json!({"brokers": [{"nodeId": id, "host": host, "port": 9092}]});
+    assert_eq!(requests([node(1, "10.0.2.1"), node(2, "10.0.1.1")]), 24);
+    assert_eq!(requests([node(1, "10.0.2.1"), node(1, "10.0.1.1")]), 12);
+    let cluster = |id| json!({"clusterId": id});
+    assert_eq!(requests(["east", "west"].map(cluster)), 24);
+    assert_eq!(requests(["east", "east"].map(cluster)), 12);
+}

@@ -15,6 +15,7 @@
 //! |---|---|
 //! | `recent` | Which earlier messages are equal to this one? |
 //! | `routes` | What do the addresses of two legs say, and what have other connections shown about them? |
+//! | `servers` | Do two endpoints belong to different brokers? |
 //! | `comparison` | How well do the exchanges of a connection fit into those of another one? |
 //! | `suspect` | Which first legs can a connection have, and is one of them sure enough? |
 //! | `pairing` | Which leg is each connection? |
@@ -23,6 +24,7 @@ mod comparison;
 mod pairing;
 mod recent;
 mod routes;
+mod servers;
 mod suspect;
 
 pub(crate) use pairing::Pairing;

@@ -6,6 +6,7 @@ use std::net::IpAddr;
 use super::comparison::{Comparison, EXCEPTIONS, is_bootstrap};
 use super::recent::{Fingerprint, RecentMessage, RecentMessages, as_first_leg};
 use super::routes::{Caller, NO_ROOM, RelayRoute, Routes};
+use super::servers::Servers;
 use super::suspect::{MAX_COMPARISONS, Standard, Suspect};
 use super::{FirstLeg, Leg, LegUse};
 use crate::capture::{Duration, Gap, GapKind, Identity, Message, Time, elapsed};
@@ -31,6 +32,7 @@ pub struct Pairing {
     /// Each possible first leg with the connections that are compared with it.
     compared: BTreeSet<(u64, u64)>,
     routes: Routes,
+    servers: Servers,
     /// The connections that were to be forgotten while they were in doubt.
     lingering: VecDeque<u64>,
     /// The times of the first and of the latest message.
@@ -100,6 +102,7 @@ impl Pairing {
             responses: RecentMessages::new(budget),
             compared: BTreeSet::new(),
             routes: Routes::new(budget),
+            servers: Servers::new(budget),
             lingering: VecDeque::new(),
             start: None,
             now: None,
@@ -178,6 +181,7 @@ impl Pairing {
 
     /// Ends the doubt about a connection with the evidence so far.
     pub fn decide(&mut self, number: u64) -> Leg {
+        self.drop_failed(number);
         if !self.pair_if(number, Standard::Likelihood) {
             self.leave_undecided(number);
             match self.suspect(number) {
@@ -276,7 +280,9 @@ impl Pairing {
         let exceptions = occasion.earlier.min(EXCEPTIONS);
         for twin in self.requests.twins(own, fingerprint, may_be_relay || occasion.is_early_write) {
             let route = RelayRoute::new(twin.leg, caller);
-            if self.connections.get(&twin.leg.connection).is_none_or(|first| first.is_closed) {
+            if self.connections.get(&twin.leg.connection).is_none_or(|first| first.is_closed)
+                || self.servers.rule_out(&route)
+            {
                 continue;
             }
             if occasion.is_from_relay && self.routes.is_proven(&route) {
@@ -296,6 +302,7 @@ impl Pairing {
 
     fn add_response(&mut self, row: usize, response: &Message<'_>, request: u64, api: i16) {
         self.requests.close(request);
+        self.servers.add_response(response, api);
         let (&number, connection) = self.connections.at(row);
         let may_be_first_leg = connection.may_be_first_leg;
         if matches!(connection.state, State::Suspect(_)) {
@@ -459,16 +466,21 @@ impl Pairing {
 
     /// Ends the comparisons that have failed, and decides the connection if they allow it.
     fn weigh(&mut self, number: u64) {
+        self.drop_failed(number);
         let Some(suspect) = self.suspect(number) else { return };
-        let failed = suspect.drop_failed();
         let is_cleared = suspect.is_cleared();
         let has_shown_enough = suspect.has_shown_enough();
-        self.end_comparisons(number, &failed);
         let standard = if has_shown_enough { Standard::Likelihood } else { Standard::Proof };
         if !self.pair_if(number, standard) && (is_cleared || has_shown_enough) {
             self.leave_undecided(number);
             self.set_state(number, State::Original);
         }
+    }
+
+    fn drop_failed(&mut self, number: u64) {
+        let Some(suspect) = suspect_in(&mut self.connections, number) else { return };
+        let failed = suspect.drop_failed(&self.servers);
+        self.end_comparisons(number, &failed);
     }
 
     /// Pairs a connection with the best first leg that meets a standard. Returns whether there is one.

@@ -4,6 +4,7 @@ use super::FirstLeg;
 use super::comparison::{Comparison, EXCEPTIONS, FEW};
 use super::recent::{Fingerprint, RecentMessages};
 use super::routes::{Caller, Pair, RelayRoute, Routes};
+use super::servers::Servers;
 use crate::capture::{Message, Time};
 
 /// The number of first legs that a connection is compared with.
@@ -103,9 +104,13 @@ impl Suspect {
     }
 
     /// Drops the first legs that are ruled out, and returns the comparisons with them.
-    pub fn drop_failed(&mut self) -> Vec<Comparison> {
-        self.crowds.retain(|crowd| crowd.fitting > 0 && crowd.exceptions <= EXCEPTIONS);
-        self.comparisons.extract_if(.., |comparison| !comparison.is_possible()).collect()
+    pub fn drop_failed(&mut self, servers: &Servers) -> Vec<Comparison> {
+        self.crowds.retain(|crowd| {
+            crowd.fitting > 0 && crowd.exceptions <= EXCEPTIONS && !servers.rule_out(&crowd.route)
+        });
+        self.comparisons
+            .extract_if(.., |comparison| !comparison.is_possible() || servers.rule_out(&comparison.route))
+            .collect()
     }
 
     pub fn comparison(&mut self, first: u64) -> Option<&mut Comparison> {
