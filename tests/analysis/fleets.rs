@@ -265,6 +265,7 @@ fn the_note_has_the_number_of_connections_that_were_undecided() {
     assert!(requests > fleet.requests() && requests < 2 * fleet.requests(), "{requests}: {notes}");
     assert!(notes.contains("forwards 12 connections"), "{notes}");
     assert!(notes.contains("except on 12 undecided connections"), "{notes}");
+    assert!(notes.contains("incomplete: relayed exchanges"), "{notes}");
 }
 
 #[test]
@@ -307,4 +308,24 @@ fn different_brokers_are_not_the_ends_of_a_relay() {
     let cluster = |id| json!({"clusterId": id});
     assert_eq!(requests(["east", "west"].map(cluster)), 24);
     assert_eq!(requests(["east", "east"].map(cluster)), 12);
+}
+
+sweep_tests!(with_any_memory_a_count_is_exact_or_incomplete, one_in = 24);
+fn with_any_memory_a_count_is_exact_or_incomplete(sweep: &Sweep) {
+    let ways = [Way::Relay, Way::RelayWithTwoAddresses, Way::Sidecar, Way::Direct, Way::TwoListeners];
+    let all = fleets(&[40], 14, &ways, &BY_CHANCE);
+    let cases = all.iter().flat_map(|fleet| ["16M", "24M", "48M", "80M"].map(|memory| (fleet, memory)));
+    let mut random = sweep.generator();
+    for (fleet, memory) in sweep.thinned(4, cases) {
+        let (requests, notes) = counted(&fleet.packets(&mut random), &["--max-memory", memory]);
+        let is_incomplete = notes.contains("incomplete: relayed exchanges may have been counted twice");
+        if matches!(fleet.way, Way::Direct | Way::TwoListeners) {
+            assert_exact(*fleet, requests, &notes);
+        } else {
+            assert!(
+                requests == fleet.requests() || is_incomplete,
+                "{fleet:?} in {memory}: {requests}, {notes}"
+            );
+        }
+    }
 }

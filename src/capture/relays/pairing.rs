@@ -193,12 +193,23 @@ impl Pairing {
         self.leg(number)
     }
 
+    /// Like [`Pairing::decide`], for a connection whose messages have no more memory to wait in.
+    pub fn decide_early(&mut self, number: u64) -> Leg {
+        if let Some(suspect) = suspect_in(&mut self.connections, number) {
+            self.routes.add_early_decision(suspect.caller);
+        }
+        self.decide(number)
+    }
+
     /// Decides the remaining doubts. Returns the note that names the relays, if there are any.
     pub fn finish(&mut self, purpose: LegUse) -> Option<String> {
         for number in Vec::from_iter(self.connections.iter().map(|(number, _)| *number)) {
             if self.leg(number) == Leg::InDoubt {
                 self.decide(number);
             }
+        }
+        if self.routes.is_incomplete() {
+            self.connections.account().budget().report(NO_ROOM);
         }
         match purpose {
             LegUse::CountOnce => self.routes.note_on_counts(),

@@ -106,6 +106,9 @@ struct Calls {
     paired_in_time: u64,
     /// Those with messages that counted although they may be repeated.
     undecided: u64,
+    has_pair: bool,
+    /// Whether one was decided early for lack of memory. Its evidence is then lost for the others too.
+    has_early_decision: bool,
     proven: Vec<RelayRoute>,
 }
 
@@ -153,6 +156,7 @@ impl Routes {
             *count = count.saturating_sub(1);
         }
         let Some(calls) = self.callers.get_mut(&route.caller) else { return };
+        calls.has_pair = true;
         calls.paired_in_time += u64::from(is_in_time);
         if pair.proves_route && !calls.proven.iter().any(|proven| proven.is_beside(&route)) {
             calls.proven.push(route);
@@ -163,6 +167,17 @@ impl Routes {
         if let Some(calls) = self.callers.get_mut(&caller) {
             calls.undecided += 1;
         }
+    }
+
+    pub fn add_early_decision(&mut self, caller: Caller) {
+        if let Some(calls) = self.callers.get_mut(&caller) {
+            calls.has_early_decision = true;
+        }
+    }
+
+    /// Whether exchanges of a relay may have counted twice for lack of memory.
+    pub fn is_incomplete(&self) -> bool {
+        self.callers.iter().any(|(_, calls)| calls.has_early_decision && calls.undecided() > 0)
     }
 
     /// Notes that an address is probably that of a relay.
@@ -289,8 +304,9 @@ impl Routes {
 impl Calls {
     /// The number of connections of a relay whose exchanges may have been counted twice.
     fn undecided(&self) -> u64 {
-        if self.proven.iter().any(RelayRoute::is_like_replicas) {
-            // Before the proof, nothing was a reason to compare them.
+        // Before the proof of such a route, nothing was a reason to compare its connections.
+        let is_like_replicas = self.proven.iter().any(RelayRoute::is_like_replicas);
+        if is_like_replicas || self.has_pair && self.has_early_decision {
             self.connections.saturating_sub(self.paired_in_time)
         } else if self.proven.is_empty() {
             0

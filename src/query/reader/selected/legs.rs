@@ -68,7 +68,8 @@ impl Legs {
         if let Arrival::Message(held, leg @ Leg::InDoubt) = &mut self.queue.front_mut()?.arrival {
             let connection = held.facts.connection;
             *leg = match self.pairing.leg(connection) {
-                Leg::InDoubt if is_at_end || self.memory > self.limit => self.pairing.decide(connection),
+                Leg::InDoubt if is_at_end => self.pairing.decide(connection),
+                Leg::InDoubt if self.memory > self.limit => self.pairing.decide_early(connection),
                 Leg::InDoubt => return None,
                 decided => decided,
             };
