@@ -4,7 +4,7 @@ use super::{Login, OpenConnection, Unanswered, is_greeting};
 use crate::analysis::api_versions::is_removed;
 use crate::analysis::cluster::Cluster;
 use crate::analysis::events::{ClientCertificate, Closed, Details, Exchange, ForeignAnswer, WrongNonce};
-use crate::capture::{Duration, Side, Time, elapsed};
+use crate::capture::{Duration, SECOND, Side, Time, elapsed};
 use crate::protocol::api_keys::{FETCH, PRODUCE};
 use crate::support::budget::HeapSize;
 
@@ -75,6 +75,8 @@ pub(in crate::analysis) enum Fate {
     },
     /// The broker closed it at some other request, before it had served any.
     ClosedAtRequest,
+    /// The broker closed it right after its ApiVersions response, before any further request.
+    ClosedAfterVersions,
     Unknown,
 }
 
@@ -273,6 +275,17 @@ impl<'e> ConnectionHistory<'e> {
         }
         if open.served.is_some() {
             return if open.is_denied { Fate::Denied } else { Fate::Worked };
+        }
+        let was_answered = open.requests > self.unanswered.map_or(0, |lost| lost.count);
+        let has_asked_more = (open.work.is_some() || self.unanswered.is_some()) && !self.is_written_late;
+        if was_answered
+            && !has_asked_more
+            && login.is_none()
+            && self.is_observed
+            && self.is_ended_by(Side::Broker)
+            && self.final_silence.is_some_and(|silence| silence < SECOND)
+        {
+            return Fate::ClosedAfterVersions;
         }
         let Some(lost) = self.unanswered.filter(|_| self.is_ended_by(Side::Broker)) else {
             return Fate::Unknown;

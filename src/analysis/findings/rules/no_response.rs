@@ -43,6 +43,8 @@ const CLOSED: Threshold = Threshold::times(1).pause(Duration::from_secs(5));
 const RECURRING: Duration = Duration::from_secs(120);
 /// The time within which a request and the end of its connection can cross each other.
 const CROSSING: Duration = Duration::from_millis(100);
+/// The number of connections that must end right after a response. Fewer can have met a broker that was stopping.
+const HABIT: u64 = 3;
 /// No broker limits requests to less than this size.
 const SMALL: u32 = 4096;
 
@@ -215,9 +217,10 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         }
         is_one_event
     });
+    let unprompted = report.cohorts.closed_after_versions();
     for mut closing in closings {
         closing.parts.index_sort_by_key(|part| part.evidence.first());
-        judge(report, &closing);
+        judge(report, &closing, &unprompted);
     }
 }
 
@@ -232,7 +235,12 @@ fn joint_ending(episode: &[Part<'_>], all: &[JointEnding]) -> Option<JointEnding
     (joint.address == address && is_within).then_some(*joint)
 }
 
-fn judge(report: &mut Report<'_>, &Closing { ref parts, is_once, joint }: &Closing<'_>) {
+/// `unprompted` has the number of connections that each listener closed right after its ApiVersions response.
+fn judge(
+    report: &mut Report<'_>,
+    &Closing { ref parts, is_once, joint }: &Closing<'_>,
+    unprompted: &foldhash::HashMap<Endpoint, u64>,
+) {
     let Report { cluster, availability, relays, .. } = *report;
     let Some(main) = parts.iter().copied().rev().max_by_key(|part| part.evidence.count) else { return };
     let route @ (host, broker) = main.route;
@@ -315,6 +323,17 @@ fn judge(report: &mut Report<'_>, &Closing { ref parts, is_once, joint }: &Closi
             "A network device between the two capture points sent the reset.",
             "Check the NAT gateways, firewalls and load balancers between the two capture points.",
         );
+    } else if let Some(&count) = unprompted.get(&broker)
+        && count >= evidence.count.max(HABIT)
+        && main.answered.is_none()
+        && joint.is_none()
+    {
+        finding
+            .and(format!("The broker side closed {count} connections right after its ApiVersions response, before any further request."))
+            .because(
+                "The broker or a proxy closes each connection after one response.",
+                "Fix the broker or proxy: it must keep the connection open and read the next request.",
+            );
     } else {
         explain(finding, main, joint.is_some(), cluster);
         if has_handed_over && is_once && finding.is_unexplained {

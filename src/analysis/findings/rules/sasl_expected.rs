@@ -9,7 +9,8 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "A client skips the SASL handshake, and the broker disconnects at the first request after \
-             ApiVersions. This happens at least twice. No connection works without SASL.",
+             ApiVersions. This happens at least twice, and more often than a disconnect before that request. No \
+             connection works without SASL.",
         ],
         severity: "Always an error.",
     },
@@ -33,6 +34,8 @@ pub(super) fn report(report: &mut Report<'_>) {
         .iter()
         .filter(|(traits, cohort)| cohort.needs_no_login || matches!(traits.fate, Fate::Foreign(_)));
     let open: foldhash::HashSet<Endpoint> = open.map(|(traits, _)| traits.route.1).collect();
+    // A SASL listener waits for the next request.
+    let unprompted = cohorts.closed_after_versions();
     for found in
         cohorts.gather(|traits| matches!(traits.fate, Fate::ClosedBeforeLogin { .. }).then_some(traits.route))
     {
@@ -42,6 +45,7 @@ pub(super) fn report(report: &mut Report<'_>) {
         if let Fate::ClosedBeforeLogin { api } = first.fate
             && let Some(client) = first.client
             && evidence.count >= CLOSED
+            && unprompted.get(&route.1).is_none_or(|count| *count < evidence.count)
             && !open.contains(&route.1)
             && !report.relays.is_cut_off(route.1, report.availability)
         {
@@ -97,5 +101,21 @@ mod tests {
         };
         closed().assert_cause("sasl-expected", Error, "Metadata without a SaslHandshake");
         assert_eq!(closed().repeat(1, 0, |talk, _| talk.produce(50100, 1, 0)).found(), [("no-response", 3)]);
+    }
+
+    #[test]
+    fn most_connections_must_end_at_a_request() {
+        let talk = |with_request: u16| {
+            checked().repeat(8, 100, |talk, number| {
+                talk.ping(50000 + number);
+                if number < with_request {
+                    talk.request(50000 + number, "Metadata", 9, &[]);
+                }
+                talk.close(50000 + number, false);
+            })
+        };
+        talk(7).assert_cause("sasl-expected", Error, "closed 7 such connections");
+        talk(3).assert_cause("no-response", Error, "closed 5 connections right after");
+        assert_eq!(talk(3).found(), [("no-response", 3)]);
     }
 }

@@ -8,7 +8,7 @@ use crate::analysis::findings::report::Route;
 use crate::analysis::findings::tools::rows::Rows;
 use crate::analysis::intervals::Periods;
 use crate::capture::tls::HostNames;
-use crate::capture::{Duration, Side, Time};
+use crate::capture::{Duration, Endpoint, Side, Time};
 use crate::support::budget::{Budget, HeapSize, Table};
 
 /// The length from which on a phase is slow. Each has a few round trips and little work.
@@ -136,6 +136,15 @@ impl Cohorts {
 
     pub fn iter(&self) -> impl Iterator<Item = (&Traits, &Cohort)> + Clone {
         self.all.iter()
+    }
+
+    /// For each listener, the number of connections that it closed right after its ApiVersions response.
+    pub fn closed_after_versions(&self) -> foldhash::HashMap<Endpoint, u64> {
+        let mut counts = foldhash::HashMap::default();
+        for (traits, cohort) in self.iter().filter(|(traits, _)| traits.fate == Fate::ClosedAfterVersions) {
+            *counts.entry(traits.route.1).or_default() += cohort.evidence.count;
+        }
+        counts
     }
 
     pub fn slow_phases(&self) -> impl Iterator<Item = ((Route, PhaseKind), &SlowPhases)> {
