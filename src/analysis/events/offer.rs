@@ -1,6 +1,6 @@
 //! The versions in an ApiVersions response that decide whether clients can work at all.
 
-use crate::protocol::api_keys::{API_VERSIONS, FETCH, LIST_OFFSETS, PRODUCE};
+use crate::protocol::api_keys::{API_VERSIONS, FETCH, FIND_COORDINATOR, LIST_OFFSETS, PRODUCE};
 use crate::support::budget::HeapSize;
 
 /// The lowest and the highest version of an API.
@@ -10,12 +10,13 @@ pub struct OfferedVersions {
     pub max: i16,
 }
 
-/// What a broker offers of the APIs for records. `None` for one that it does not list.
+/// What a broker offers of the APIs for records and groups. `None` for one that it does not list.
 #[derive(Clone, Copy, Default, Debug)]
 pub struct BrokerOffer {
     pub produce: Option<OfferedVersions>,
     pub fetch: Option<OfferedVersions>,
     pub list_offsets: Option<OfferedVersions>,
+    pub find_coordinator: Option<OfferedVersions>,
     /// Only read if the list lacks one of the others before it, as that of a rejection does.
     pub api_versions: Option<OfferedVersions>,
 }
@@ -35,14 +36,18 @@ impl BrokerOffer {
             PRODUCE => &mut self.produce,
             FETCH => &mut self.fetch,
             LIST_OFFSETS => &mut self.list_offsets,
+            FIND_COORDINATOR => &mut self.find_coordinator,
             API_VERSIONS => &mut self.api_versions,
             _ => return None,
         };
         Some(entry.get_or_insert_default())
     }
 
-    pub(super) fn has_all_for_records(&self) -> bool {
-        self.produce.is_some() && self.fetch.is_some() && self.list_offsets.is_some()
+    pub(super) fn has_all_for_clients(&self) -> bool {
+        self.produce.is_some()
+            && self.fetch.is_some()
+            && self.list_offsets.is_some()
+            && self.find_coordinator.is_some()
     }
 
     /// Whether Produce or Fetch begins at a later version than in any release of Kafka.

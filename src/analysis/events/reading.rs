@@ -203,10 +203,10 @@ impl<'r> Reading<'r> {
             ) => self.statements(&mut exchange.statements, fact, value),
             (_, Details::Versions(versions)) => {
                 self.versions(versions, fact, value);
-                // The APIs for records are the first of about 70, and settle what kind of listener it is.
-                // LeaderAndIsr follows soon.
+                // The APIs for clients are among the first of about 70, and settle what kind of listener it is.
+                // LeaderAndIsr lies between them.
                 if fact == Fact::ApiKey
-                    && versions.offer.has_all_for_records()
+                    && versions.offer.has_all_for_clients()
                     && value.int() >= api::LEADER_AND_ISR.into()
                 {
                     return Elements::Enough;

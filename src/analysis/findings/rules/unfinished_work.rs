@@ -114,6 +114,17 @@ fn obstacle(client: ClientKey, life: &Life, report: &Report<'_>) -> Option<Offer
             cause: "The client may support none of the offered versions.",
             action: "Check the client's log for an unsupported version, and let the broker offer Produce v3 and Fetch v4.",
         })
+    } else if !life.has_producer_id
+        && !life.has_asked_to_join
+        && life.coordinator.is_none()
+        && offers.iter().all(|offer| offer.find_coordinator.is_none())
+    {
+        Some(OfferObstacle {
+            observation: "The broker does not offer FindCoordinator.",
+            cause: "If this client is a consumer with a group, it could not find the group's coordinator.",
+            action: "Implement FindCoordinator and the group APIs in the broker, or assign partitions to the \
+                     consumer manually, without a group.",
+        })
     } else {
         None
     }
@@ -281,6 +292,7 @@ mod tests {
             let offer = [
                 int("ApiKeys.ApiKey", 3),
                 int("ApiKeys.1.ApiKey", second_api),
+                int("ApiKeys.2.ApiKey", 10),
                 int("ApiKeys.MaxVersion", 12),
             ];
             let mut talk = checked();
@@ -295,6 +307,23 @@ mod tests {
     }
 
     #[test]
+    fn a_group_cannot_start_without_find_coordinator() {
+        let action = |last_api| {
+            let offer = [
+                int("ApiKeys.ApiKey", 0),
+                int("ApiKeys.1.ApiKey", 1),
+                int("ApiKeys.2.ApiKey", 2),
+                int("ApiKeys.3.ApiKey", 8),
+                int("ApiKeys.4.ApiKey", last_api),
+            ];
+            short_lived(|talk| talk.exchange(50000, ("ApiVersions", 3), 1, &[], &offer))
+                .action("unfinished-work")
+        };
+        assert!(action(18).contains("FindCoordinator") && !action(18).contains("flush()"));
+        assert!(!action(10).contains("FindCoordinator") && action(10).contains("flush()"));
+    }
+
+    #[test]
     fn a_producer_cannot_start_if_all_versions_are_too_new() {
         let action = |lowest| {
             let offer = [
@@ -302,6 +331,7 @@ mod tests {
                 int("ApiKeys.MinVersion", lowest),
                 int("ApiKeys.MaxVersion", 12),
                 int("ApiKeys.1.ApiKey", 2),
+                int("ApiKeys.2.ApiKey", 10),
             ];
             let mut talk = checked();
             talk.connect(50000);
