@@ -89,6 +89,8 @@ pub struct Node {
 pub struct Metadata {
     /// Whether the request asks for all topics.
     pub is_for_all_topics: bool,
+    /// Whether the request forbids the broker to create missing topics.
+    pub forbids_creation: bool,
     pub cluster_id: Option<String>,
     pub brokers: Vec<Node>,
     /// The racks of the brokers that have one.

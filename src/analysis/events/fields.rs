@@ -14,6 +14,7 @@ pub(in crate::analysis) enum Fact {
     Acknowledgment,
     Acks,
     AddingReplica,
+    AllowsCreation,
     ApiKey,
     AskedEpoch,
     AskedPartition,
@@ -132,6 +133,7 @@ pub(super) static FIELDS: &[(&str, &[Use])] = &[
     ("MetadataRequest", &[
         ("Topics", "0+", Fact::AskedTopics),
         ("Topics[]", "0+", Fact::AskedTopic),
+        ("AllowAutoTopicCreation", "4+", Fact::AllowsCreation),
     ]),
     ("MetadataResponse", &[
         ("Brokers.NodeId", "0+", Fact::NodeId),

@@ -333,6 +333,7 @@ impl<'r> Reading<'r> {
 
     fn metadata(&mut self, metadata: &mut Metadata, fact: Fact, value: Value<'_>) {
         match (fact, metadata.topics.last_mut()) {
+            (Fact::AllowsCreation, _) => metadata.forbids_creation = value.int() == 0,
             (Fact::ClusterId, ..) => metadata.cluster_id = Some(self.text(value)),
             (Fact::NodeId | Fact::Host | Fact::Port, _) => self.nodes(&mut metadata.brokers, fact, value),
             (Fact::Rack, _) => {

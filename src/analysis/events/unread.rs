@@ -65,7 +65,6 @@ static UNREAD: &[(&str, &[&str])] = &[
         "ListOffsetsRequest.TimeoutMs",
         "ListPartitionReassignmentsRequest.TimeoutMs",
         "ListOffsetsRequest.Topics.Partitions.CurrentLeaderEpoch",
-        "MetadataRequest.AllowAutoTopicCreation",
         "OffsetCommitRequest.GenerationIdOrMemberEpoch",
         "OffsetCommitRequest.GroupInstanceId",
         "OffsetFetchRequest.Groups.MemberEpoch",

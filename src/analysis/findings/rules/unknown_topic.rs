@@ -74,8 +74,16 @@ pub(super) fn report(report: &mut Report<'_>) {
             finding.and(format!("The client asked for partition {}.", listed(indexes()))).advise(
                 "Check with kafka-topics.sh --describe that the topic exists and has this partition.",
             );
-        } else if may_be_older {
-            finding.standing();
+        } else {
+            if failure.request.forbids_creation {
+                finding.and("The Metadata request had AllowAutoTopicCreation=false.").advise(
+                    "Create the topic or correct its name. The client does not allow brokers to create it \
+                     automatically.",
+                );
+            }
+            if may_be_older {
+                finding.standing();
+            }
         }
     }
 }
@@ -105,5 +113,18 @@ mod tests {
         };
         talk(3).assert_cause("unknown-topic", Warning, "partition 3, but the topic has only 1 partition.");
         talk(0).assert_cause("unknown-topic", Warning, "does list the topic");
+    }
+
+    #[test]
+    fn the_setting_of_the_broker_matters_only_if_the_client_allows_creation() {
+        let action = |is_allowed| {
+            let asked = [("AllowAutoTopicCreation", Value::Bool(is_allowed))];
+            let talk = checked().repeat(10, 500, |talk, _| {
+                talk.exchange(50000, ("Metadata", 9), 1, &asked, &[int("Topics.ErrorCode", 3)]);
+            });
+            talk.action("unknown-topic")
+        };
+        assert!(action(true).contains("auto.create.topics.enable"));
+        assert!(action(false).contains("does not allow") && !action(false).contains("auto.create"));
     }
 }

@@ -109,6 +109,8 @@ pub(in crate::analysis::findings) struct Request {
     pub timeout_ms: Option<i32>,
     /// The key type of FindCoordinator.
     pub key_type: Option<i8>,
+    /// Whether it is a Metadata request that forbids the creation of topics.
+    pub forbids_creation: bool,
     size: u32,
 }
 
@@ -290,6 +292,7 @@ impl Request {
                 request.timeout_ms = steps.first().and_then(|step| step.timeout_ms)
             }
             Details::Fetch(fetch) => request.is_follower = fetch.replica.is_some(),
+            Details::Metadata(metadata) => request.forbids_creation = metadata.forbids_creation,
             Details::Coordinators(all) => request.key_type = all.first().map(|one| one.key_type),
             _ => {}
         }
