@@ -56,11 +56,18 @@ impl BrokerOffer {
             || self.fetch.is_some_and(|versions| versions.min > 4)
     }
 
+    /// Whether Produce or Fetch begins after the highest version of librdkafka 2.11.
+    pub fn may_be_too_new_for_librdkafka(&self) -> bool {
+        self.produce.is_some_and(|versions| versions.min > 10)
+            || self.fetch.is_some_and(|versions| versions.min > 16)
+    }
+
     /// Which of the first versions with record batches it lacks. librdkafka writes magic 2 only if both are offered,
-    /// whichever versions it then uses.
-    pub fn lacks_for_batches(&self) -> Option<&'static str> {
-        let has =
-            |api: Option<OfferedVersions>, version| api.is_some_and(|versions| versions.contains(version));
+    /// whichever versions it then uses. If the client `accepts_later` versions, those count too.
+    pub fn lacks_for_batches(&self, accepts_later: bool) -> Option<&'static str> {
+        let has = |api: Option<OfferedVersions>, version| {
+            api.is_some_and(|versions| versions.contains(version) || accepts_later && versions.max > version)
+        };
         match (has(self.produce, 3), has(self.fetch, 4)) {
             (true, true) => None,
             (false, true) => Some("Produce v3"),

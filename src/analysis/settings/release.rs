@@ -16,6 +16,9 @@ pub struct Release {
 }
 
 impl Release {
+    /// The first release of librdkafka that writes record batches without an offer of Produce v3 and Fetch v4.
+    pub const LIBRDKAFKA_ACCEPTS_LATER_VERSIONS: Release = Release { major: 2, minor: 11, patch: 1 };
+
     /// Reads `3.0`, `v1.62.0` or `4.4.0-SNAPSHOT` at the start of a text.
     pub fn parse(text: &str) -> Option<Release> {
         let text = text.strip_prefix('v').unwrap_or(text);

@@ -184,7 +184,7 @@ impl Conformance<'_> {
                 FaultSender::Client(client, broker) => {
                     let lacking = match report.cluster.offer(broker) {
                         Some(offer) if report.library(client) == Library::Librdkafka => {
-                            offer.lacks_for_batches()
+                            offer.lacks_for_batches(report.accepts_later_versions(client))
                         }
                         _ => None,
                     };
@@ -197,7 +197,8 @@ impl Conformance<'_> {
                         && rule == Some("magic")
                     {
                         finding.and(format!("The broker does not offer {lacking}.")).because(
-                            "Unless both Produce v3 and Fetch v4 are offered, librdkafka falls back to an old message format.",
+                            "Unless both Produce v3 and Fetch v4 are offered, librdkafka falls back to an old message format. \
+                             Since 2.11.1, it also accepts later versions.",
                             "Fix the broker: its ApiVersions response must include Produce v3 and Fetch v4.",
                         );
                     }

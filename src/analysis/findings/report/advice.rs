@@ -84,6 +84,14 @@ impl Report<'_> {
         library_of(self.cluster, client).release
     }
 
+    /// Whether a client is known to work with a broker whose versions begin after Produce v3 and Fetch v4.
+    pub fn accepts_later_versions(&self, client: ClientKey) -> bool {
+        self.library(client) == Library::Librdkafka
+            && self
+                .release(client)
+                .is_some_and(|release| release >= Release::LIBRDKAFKA_ACCEPTS_LATER_VERSIONS)
+    }
+
     /// The library that several clients have in common.
     pub fn common_library(&self, clients: &[ClientKey]) -> Library {
         let mut libraries = clients.iter().map(|client| self.library(*client));

@@ -66,7 +66,7 @@ impl Observer for State {
                     (api, offer.produce, offer.fetch)
                 && is_removed(api, offered.max)
             {
-                found.lacking = offer.lacks_for_batches();
+                found.lacking = offer.lacks_for_batches(false);
             }
             found.is_answered |= exchange.response.is_some();
             if matches!(exchange.outcome, Outcome::Unanswered(Some(end)) if end.by == Side::Broker)
@@ -157,7 +157,7 @@ mod tests {
 
     #[test]
     fn an_offer_can_make_librdkafka_write_an_old_format() {
-        let action = |software, lowest_produce| {
+        let action = |software, release, lowest_produce| {
             let offer = [
                 int("ApiKeys.ApiKey", 0),
                 int("ApiKeys.MinVersion", lowest_produce),
@@ -165,7 +165,7 @@ mod tests {
                 int("ApiKeys.1.ApiKey", 1),
                 int("ApiKeys.1.MinVersion", 4),
             ];
-            let client = [text("ClientSoftwareName", software), text("ClientSoftwareVersion", "2.8.0")];
+            let client = [text("ClientSoftwareName", software), text("ClientSoftwareVersion", release)];
             // An offset, a size and a CRC, then magic 0 with a null key and a null value.
             let message = [&[0; 11][..], b"\x0e\xa7\xec\x68\x03\0\0", &[0xff; 8]].concat();
             let mut talk = checked_with_rules();
@@ -174,9 +174,11 @@ mod tests {
             talk.confirm(50000, id, &[]);
             talk.action("invalid-message")
         };
-        assert!(action("librdkafka", 9).starts_with("Fix the broker"));
-        assert!(!action("librdkafka", 3).contains("broker"));
-        assert!(!action("sarama", 9).contains("broker"));
+        assert!(action("librdkafka", "2.8.0", 9).starts_with("Fix the broker"));
+        assert!(!action("librdkafka", "2.8.0", 3).contains("broker"));
+        assert!(!action("sarama", "2.8.0", 9).contains("broker"));
+        assert!(action("librdkafka", "2.11.0", 9).starts_with("Fix the broker"));
+        assert!(!action("librdkafka", "2.11.1", 9).contains("broker"));
     }
 
     #[test]

@@ -100,6 +100,11 @@ fn obstacle(client: ClientKey, life: &Life, report: &Report<'_>) -> Option<Offer
     }
     let brokers = report.availability.reached_by(report.cluster.client(client).address);
     let offers = Vec::from_iter(brokers.filter_map(|broker| report.cluster.offer(broker)));
+    let are_too_new = if report.accepts_later_versions(client) {
+        offers.iter().all(|offer| offer.may_be_too_new_for_librdkafka())
+    } else {
+        offers.iter().all(|offer| offer.skips_first_batch_versions())
+    };
     if offers.is_empty() {
         None
     } else if !life.has_producer_id && offers.iter().all(|offer| offer.list_offsets.is_none()) {
@@ -108,7 +113,7 @@ fn obstacle(client: ClientKey, life: &Life, report: &Report<'_>) -> Option<Offer
             cause: "If this client is a consumer, it could not look up the beginning or the end of its partitions.",
             action: "Implement ListOffsets in the broker, or let the consumer start at an explicit offset.",
         })
-    } else if offers.iter().all(|offer| offer.skips_first_batch_versions()) {
+    } else if are_too_new {
         Some(OfferObstacle {
             observation: "The broker's versions of Produce or Fetch begin after Produce v3 or Fetch v4.",
             cause: "The client may support none of the offered versions.",
