@@ -74,7 +74,10 @@ impl Cluster {
             // A full request replaces the session.
             let is_replaced = !fetch.is_incremental && session.confirmed.take().is_some();
             let ended = if is_replaced { &session.partitions.clone() } else { &fetch.forgotten };
-            if fetch.is_incremental && exchange.succeeded() {
+            // A broker that throttles a consumer omits all partitions, whether or not they have changed.
+            let is_withheld =
+                exchange.throttle_ms > 0 && fetch.partitions.iter().all(|row| row.high_watermark.is_none());
+            if fetch.is_incremental && exchange.succeeded() && !is_withheld {
                 session.confirmed = exchange.last().time;
             }
             ended.iter().for_each(|partition| self.unwatch(*partition, connection, before));

@@ -226,17 +226,18 @@ fn transactions_end_by_a_response_or_by_a_marker() {
 
 #[test]
 fn a_high_watermark_is_old_unless_its_session_confirms_it() {
-    let is_old = |epoch| {
+    let is_old = |epoch, throttle| {
         let counts = group(|talk| {
             commit(talk, "OffsetCommit", 10, 0);
             fetch(talk, 50001, 10, &[]);
             talk.wait(30_000);
             let request = [("SessionEpoch", Int(epoch)), ("Topics", Value::Array(vec![]))];
-            talk.exchange(50001, ("Fetch", 11), 1, &request, &[("Responses", Value::Array(vec![]))]);
+            let response = [("ThrottleTimeMs", Int(throttle)), ("Responses", Value::Array(vec![]))];
+            talk.exchange(50001, ("Fetch", 11), 1, &request, &response);
         });
         counts.lag.unwrap().is_old
     };
-    assert_eq!([is_old(1), is_old(0)], [false, true]);
+    assert_eq!([is_old(1, 0), is_old(0, 0), is_old(1, 500)], [false, true, true]);
 }
 
 #[test]
