@@ -6,17 +6,20 @@
 //!   its listeners.
 //! - The warnings and errors with one id do not count more occurrences than those of the whole recording.
 //! - No total of messages, errors, records, commits, members, transactions or failed connections is higher.
+//!
+//! Missed packets also add no accusation of a sender and no `records-skipped`, even if only the last packet of each
+//! message is left.
 
 use std::collections::BTreeMap;
 
 use kdissect::findings::{Fact, Finding, Subject};
 use kdissect::statistics::{Row, Table, TableKind};
 
-use super::recording::{Packet, Recording, describe, input};
+use super::recording::{Packet, Recording, describe, file, input};
 use super::vantage::Vantage::{
     self, Blackout, Drops, OneBroker, OtherBrokers, Requests, Responses, SnapLength,
 };
-use super::{Verdicts, Violation, exceptions};
+use super::{Verdicts, Violation, added, exceptions, missed_packets};
 
 pub const VANTAGES: [Vantage; 9] = [
     Drops(1),
@@ -39,6 +42,24 @@ fn holds_for_a_sample() {
 #[ignore = "slow"]
 fn holds_for_all_recordings() {
     super::hold_for_all("less evidence", law, 8);
+}
+
+#[test]
+fn missed_packets_accuse_nobody_in_a_sample() {
+    super::hold(accuse_nobody, "kafkajs_codecs,java_mutual_tls");
+}
+
+#[test]
+#[ignore = "slow"]
+fn missed_packets_accuse_nobody_in_any_recording() {
+    super::hold_for_all("missed packets", accuse_nobody, 24);
+}
+
+fn accuse_nobody(recording: &Recording, verdicts: Verdicts<'_>) {
+    let truth = recording.accusations(file(&recording.packets));
+    for (name, packets) in missed_packets::variants(recording) {
+        verdicts(&name, &packets, added(&truth, recording.accusations(file(&packets))));
+    }
 }
 
 fn law(recording: &Recording, verdicts: Verdicts<'_>) {

@@ -13,6 +13,7 @@ mod agreement;
 mod bystanders;
 mod exceptions;
 mod less_evidence;
+mod missed_packets;
 mod one_reading;
 mod pairing;
 mod recording;
@@ -24,6 +25,8 @@ mod withheld_keys;
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
+
+use kdissect::findings::Finding;
 
 use crate::common::sweep::Sweep;
 use recording::{Packet, Recording};
@@ -38,6 +41,18 @@ struct Violation {
     /// The id of the finding, or the name of the count.
     id: String,
     text: String,
+}
+
+/// A violation for each finding whose id the truth lacks, or has only with a lower severity.
+fn added(truth: &[Finding], mut found: Vec<Finding>) -> Vec<Violation> {
+    found.retain(|found| {
+        !truth.iter().any(|known| known.kind.id == found.kind.id && known.severity >= found.severity)
+    });
+    let violation = |found: &Finding| Violation {
+        id: found.kind.id.to_owned(),
+        text: format!("new {}", recording::describe(found)),
+    };
+    found.iter().map(violation).collect()
 }
 
 /// Receives the name of a variant, its packets and its violations.

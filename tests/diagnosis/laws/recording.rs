@@ -4,7 +4,7 @@ use std::fs::{self, File};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
-use kdissect::capture::{Layers, PacketReader};
+use kdissect::capture::{ConversationRule, Layers, PacketReader};
 use kdissect::findings::{Finding, Severity};
 use kdissect::{CaptureInput, Definitions, Reader};
 
@@ -14,6 +14,16 @@ use crate::common::{files_below, samples};
 
 pub const SECOND: i64 = 1_000_000_000;
 const ETHERNET: u16 = 1;
+/// The findings about the mistakes of senders, besides the rules of a conversation.
+const ABOUT_SENDERS: [&str; 7] = [
+    "malformed-message",
+    "invalid-message",
+    "batch-before-offset",
+    "high-watermark-too-low",
+    "wrong-topic",
+    "other-protocol",
+    "tls-expected",
+];
 
 pub struct Recording {
     /// Its folder and its file name, without extensions.
@@ -93,6 +103,19 @@ impl Recording {
     pub fn alarms(&self, packets: &[Packet]) -> Vec<Finding> {
         let mut findings = self.reader().check(input(packets), |_| {}).list;
         findings.retain(|finding| finding.severity >= Severity::Warning);
+        findings
+    }
+
+    /// The findings that blame a sender for what it wrote, or a consumer for skipping records.
+    pub fn accusations(&self, capture: Vec<u8>) -> Vec<Finding> {
+        let mut findings =
+            self.reader().check(vec![CaptureInput::from_bytes("variant", capture)], |_| {}).list;
+        findings.retain(|finding| {
+            let id = finding.kind.id;
+            let is_about_sender =
+                ABOUT_SENDERS.contains(&id) || ConversationRule::ALL.iter().any(|rule| rule.id() == id);
+            id == "records-skipped" || is_about_sender && finding.severity >= Severity::Warning
+        });
         findings
     }
 }

@@ -1,14 +1,21 @@
 //! Scrubbing adds no finding: for each one in a scrubbed recording, the original has one with the same id that is at least
 //! as severe. Findings that need keys or values can be missing.
+//!
+//! No copy adds an accusation of a sender or `records-skipped`, whether it is made by `cut`, `decrypt --plain` or
+//! `scrub`, and even if packets are missing.
 
 use std::fs;
 
 use kdissect::CaptureInput;
-use kdissect::findings::Finding;
+use kdissect::capture::{Layers, PacketReader};
 
-use super::recording::{Recording, describe, file, input, reader};
-use super::{Verdicts, Violation};
-use crate::common::program::{Run, kdissect};
+use super::recording::{Packet, Recording, file, input, reader};
+use super::{Verdicts, added, missed_packets};
+use crate::common::program::{Ran, Run, kdissect};
+
+/// Without a key, each run has other names.
+const SCRUB: &[&str] = &["scrub", "--key", "key"];
+const DECRYPT: &[&str] = &["decrypt", "--plain"];
 
 #[test]
 fn holds_for_a_sample() {
@@ -25,29 +32,84 @@ fn holds_for_all_recordings() {
     super::hold_for_all("scrubbing", law, 8);
 }
 
-fn law(recording: &Recording, verdicts: Verdicts<'_>) {
-    let folder = tempfile::tempdir().unwrap();
-    let keys = folder.path().join("keys");
-    fs::write(&keys, recording.keys.as_deref().unwrap_or_default()).unwrap();
-    // Without a key, each run has other names.
-    let key = folder.path().join("key");
-    fs::write(&key, "a key that is always the same").unwrap();
-    let mut command = kdissect(["scrub", "-", "--key"]);
-    command.arg(key);
-    if recording.keys.is_some() {
-        command.arg("--keylog").arg(keys);
-    }
-    let scrubbed = command.run_with(&file(&recording.packets));
-    assert!(!scrubbed.bytes.is_empty(), "{}: {}", recording.name, scrubbed.errors);
+#[test]
+fn copies_accuse_nobody_in_a_sample() {
+    super::hold(accuse_nobody, "kafkajs_tls");
+}
 
-    let truth = recording.reader().check(input(&recording.packets), |_| {}).list;
-    let mut added = reader().check(vec![CaptureInput::from_bytes("scrubbed", scrubbed.bytes)], |_| {}).list;
-    added.retain(|found| {
-        !truth.iter().any(|known| known.kind.id == found.kind.id && known.severity >= found.severity)
-    });
-    let violation = |found: Finding| Violation {
-        text: format!("new {}", describe(&found)),
-        id: found.kind.id.to_owned(),
+#[test]
+#[ignore = "slow"]
+fn copies_accuse_nobody_in_any_recording() {
+    super::hold(accuse_nobody, "java_mutual_tls,librdkafka_sasl_tls");
+    super::hold_for_all("copies", accuse_nobody, 48);
+}
+
+#[test]
+fn decryption_ends_only_the_connections_that_ended() {
+    let recording = Recording::selected("kafkajs_tls").next().unwrap();
+    let has_end = |capture: &[u8]| {
+        let (mut reader, mut layers) = (PacketReader::new(capture), Layers::new());
+        let mut has_end = false;
+        while let Some(packet) = reader.next_packet().transpose().unwrap() {
+            has_end |= layers.segment(&packet).unwrap().is_some_and(|segment| segment.fin || segment.rst);
+        }
+        has_end
     };
-    verdicts("scrubbed", &recording.packets, added.into_iter().map(violation).collect());
+    let mut open = recording.packets.clone();
+    open.retain(|packet| !has_end(&file(std::slice::from_ref(packet))));
+    open.truncate(open.len() / 3);
+    assert!(has_end(&copy(DECRYPT, &recording, &recording.packets).bytes));
+    let decrypted = copy(DECRYPT, &recording, &open);
+    assert!(decrypted.status == 0 && !has_end(&decrypted.bytes), "{}", decrypted.errors);
+}
+
+#[test]
+fn decryption_says_that_it_omits_unencrypted_connections() {
+    let [encrypted, plain] =
+        ["kafkajs_tls", "java_transactions"].map(|name| Recording::selected(name).next().unwrap());
+    assert_eq!(copy(DECRYPT, &encrypted, &encrypted.packets).errors, "");
+    let notes = copy(DECRYPT, &encrypted, &[&encrypted.packets[..], &plain.packets[..6]].concat()).errors;
+    assert!(notes.contains("left out 1 unencrypted or empty connection;"), "{notes}");
+}
+
+fn law(recording: &Recording, verdicts: Verdicts<'_>) {
+    let scrubbed = copy(SCRUB, recording, &recording.packets);
+    assert!(!scrubbed.bytes.is_empty(), "{}: {}", recording.name, scrubbed.errors);
+    let truth = recording.reader().check(input(&recording.packets), |_| {}).list;
+    let found = reader().check(vec![CaptureInput::from_bytes("scrubbed", scrubbed.bytes)], |_| {}).list;
+    verdicts("scrubbed", &recording.packets, added(&truth, found));
+}
+
+fn accuse_nobody(recording: &Recording, verdicts: Verdicts<'_>) {
+    let truth = recording.accusations(file(&recording.packets));
+    let mut judge = |command: &[&str], name: &str, packets: &[Packet]| {
+        let ran = copy(command, recording, packets);
+        let is_empty =
+            ["no message matches", "not decrypted", "no TLS"].iter().any(|text| ran.errors.contains(text));
+        assert!(ran.status < 2 || is_empty, "{}: {}", recording.name, ran.errors);
+        verdicts(&format!("{name}.{}", command[0]), packets, added(&truth, recording.accusations(ran.bytes)));
+    };
+    judge(&["cut"], "whole", &recording.packets);
+    let mut variants = missed_packets::variants(recording);
+    variants.push(("whole".to_owned(), recording.packets.clone()));
+    for (name, packets) in variants {
+        judge(SCRUB, &name, &packets);
+        if recording.keys.is_some() {
+            judge(DECRYPT, &name, &packets);
+        }
+    }
+}
+
+/// Runs a command on a variant of a recording.
+fn copy(arguments: &[&str], recording: &Recording, packets: &[Packet]) -> Ran {
+    let folder = tempfile::tempdir().unwrap();
+    fs::write(folder.path().join("capture"), file(packets)).unwrap();
+    fs::write(folder.path().join("key"), "a key that is always the same").unwrap();
+    let mut command = kdissect(arguments);
+    command.current_dir(&folder).arg("capture");
+    if let Some(keys) = &recording.keys {
+        fs::write(folder.path().join("keys"), keys).unwrap();
+        command.args(["--keylog", "keys"]);
+    }
+    command.run()
 }
