@@ -297,8 +297,10 @@ impl TlsConnection {
     pub fn end(&mut self, flow: Flow, shared: &mut Decryption, out: Out<'_>) {
         self.catch_up(shared, out);
         self.look_again(true, shared, out);
+        // The missing records can have had all the data of this direction.
+        let has_data = self.has_data();
         let side = &mut self.sides[flow.index()];
-        if side.missing.take().is_some() && side.has_data {
+        if side.missing.take().is_some() && has_data {
             out(Event::Gap { flow, length: None });
         }
         if let Some((record, _)) = side.failed {

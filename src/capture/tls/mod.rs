@@ -19,6 +19,7 @@ pub(super) mod content_type;
 mod der;
 mod derive;
 pub(super) mod handshake;
+mod held_data;
 mod hello;
 mod host_names;
 mod identify;

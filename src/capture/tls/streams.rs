@@ -4,6 +4,7 @@ use std::collections::HashMap;
 
 use super::connection::{Decryption, Event, TlsConnection};
 use super::content_type::HANDSHAKE;
+use super::held_data::{HeldData, PlainPiece};
 use super::key_log::{KeyLog, KeyLogNote};
 use super::parameters::Reason;
 use super::record::is_tls;
@@ -17,6 +18,8 @@ use crate::input::made_up::TlsMark;
 use crate::support::budget::Share;
 
 const NOT_DECRYPTED: &str = "parts of connections were not decrypted";
+/// The memory for data that waits for gaps, in bytes. Beyond it, data is passed on out of order, but none is lost.
+const MAX_HELD: usize = 4 << 20;
 
 /// Receives decrypted streams.
 pub trait PlainReceiver {
@@ -35,9 +38,6 @@ pub trait PlainReceiver {
 
     /// The next bytes of a direction are missing. Their number is `None` if it is unknown.
     fn gap(&mut self, connection: ConnectionId, flow: Flow, length: Option<u64>);
-
-    /// A direction has sent more than was passed on. Its data or its gap follows later.
-    fn fall_behind(&mut self, _connection: ConnectionId, _flow: Flow) {}
 
     /// No more data follows. `end` is the first FIN or RST, and `last` is its packet, or else the current one.
     fn close(&mut self, connection: ConnectionId, end: Option<(Flow, EndFlag)>, last: PacketRef);
@@ -72,6 +72,8 @@ struct State {
     counts: TlsCounts,
     /// The secrets of closed connections.
     secrets: String,
+    /// The memory for the held data of all connections, in bytes.
+    held: usize,
     last: PacketRef,
 }
 
@@ -94,11 +96,20 @@ struct Connection {
     has_gap: bool,
     tls: Option<Box<TlsConnection>>,
     is_decrypted: bool,
-    /// The directions that lack data from before the first decrypted record.
-    lacks_start: [bool; 2],
+    /// The directions in which TCP waits for missing data.
+    is_waiting: [bool; 2],
+    held: HeldData,
     end: Option<FinOrRst>,
     /// The reason why it is not decrypted.
     reason: Option<Reason>,
+}
+
+impl Connection {
+    /// Whether data is missing whose length is not known yet.
+    fn has_open_gap(&self) -> bool {
+        let lacks_records = |flow| self.tls.as_ref().is_some_and(|tls| tls.is_incomplete(flow));
+        self.is_waiting.contains(&true) || Flow::BOTH.into_iter().any(lacks_records)
+    }
 }
 
 impl TlsStreams {
@@ -115,6 +126,7 @@ impl TlsStreams {
             connections: HashMap::new(),
             counts: TlsCounts::default(),
             secrets: String::new(),
+            held: 0,
             last,
         };
         TlsStreams { tcp: Tcp::new(limits), state }
@@ -163,42 +175,54 @@ struct Handler<'h, O> {
 }
 
 impl<O: PlainReceiver> Handler<'_, O> {
-    /// Works with the TLS state of a connection. `behind` is a direction whose earlier data is missing so far.
     fn with(
         &mut self,
         id: ConnectionId,
-        behind: Option<Flow>,
         work: impl FnOnce(&mut TlsConnection, &mut Decryption, &mut dyn FnMut(Event<'_>)),
     ) {
-        let Some(Connection { opening, tls: Some(tls), is_decrypted, lacks_start, reason, .. }) =
-            self.state.connections.get_mut(&id)
-        else {
+        let Some(connection) = self.state.connections.get_mut(&id) else { return };
+        let has_open_gap = connection.has_open_gap();
+        let Connection { opening, tls: Some(tls), is_decrypted, held, reason, .. } = connection else {
             return;
         };
         let session = tls.client_random().copied();
+        self.state.held -= held.memory;
         work(tls, &mut self.state.shared, &mut |event| match event {
             Event::Data { flow, bytes, packet, is_aligned, .. } => {
                 if !std::mem::replace(is_decrypted, true) {
                     self.output.open(id, &Opening { tls_mark: Some(TlsMark::Used), ..*opening });
                 }
-                if std::mem::take(&mut lacks_start[flow.index()]) {
-                    self.output.gap(id, flow, None);
+                if has_open_gap || !held.is_empty() {
+                    held.push(flow, PlainPiece::Data { bytes: bytes.to_vec(), packet, is_aligned });
+                } else {
+                    self.output.data(id, flow, bytes, packet, is_aligned);
                 }
-                if behind == Some(flow.other()) {
-                    self.output.fall_behind(id, flow.other());
-                }
-                self.output.data(id, flow, bytes, packet, is_aligned);
             }
-            Event::Gap { flow, length } if *is_decrypted => self.output.gap(id, flow, length),
-            Event::Gap { flow, .. } => lacks_start[flow.index()] = opening.client_is_known,
+            Event::Gap { flow, length } if *is_decrypted || opening.client_is_known => {
+                held.push(flow, PlainPiece::Gap(length));
+            }
+            Event::Gap { .. } => {}
             Event::Established { reason: found, .. } => *reason = found,
             Event::Unreadable { reason: found, .. } => *reason = Some(found),
         });
+        self.state.held += held.memory;
         if let Some(session) = session.filter(|session| tls.client_random() != Some(session))
             && self.output.wants_secrets(opening)
         {
             // Renegotiated.
             self.state.secrets.push_str(&self.state.shared.log.session(&session));
+        }
+        self.release(id);
+    }
+
+    /// Passes on the held data of a connection, unless it has to wait longer.
+    fn release(&mut self, id: ConnectionId) {
+        if let Some(connection) = self.state.connections.get_mut(&id)
+            && connection.is_decrypted
+            && (!connection.has_open_gap() || self.state.held > MAX_HELD)
+        {
+            self.state.held -= connection.held.memory;
+            std::mem::take(&mut connection.held).release(id, self.output);
         }
     }
 }
@@ -211,7 +235,8 @@ impl<O: PlainReceiver> Receiver for Handler<'_, O> {
             has_gap: !opening.client_is_known,
             tls: None,
             is_decrypted: false,
-            lacks_start: [false; 2],
+            is_waiting: [false; 2],
+            held: HeldData::default(),
             end: None,
             reason: None,
         };
@@ -227,10 +252,7 @@ impl<O: PlainReceiver> Receiver for Handler<'_, O> {
                 connection.tls = Some(Box::new(TlsConnection::new(is_joined)));
             }
         }
-        let other = position.flow.other();
-        let is_ahead =
-            position.is_ahead || connection.tls.as_ref().is_some_and(|tls| tls.is_incomplete(other));
-        self.with(position.connection, is_ahead.then_some(other), |tls, shared, out| {
+        self.with(position.connection, |tls, shared, out| {
             tls.data(position.flow, bytes, packet, position.is_ahead, shared, out);
         });
     }
@@ -246,6 +268,13 @@ impl<O: PlainReceiver> Receiver for Handler<'_, O> {
         }
     }
 
+    fn waiting(&mut self, id: ConnectionId, flow: Flow, is_waiting: bool) {
+        if let Some(connection) = self.state.connections.get_mut(&id) {
+            connection.is_waiting[flow.index()] = is_waiting;
+        }
+        self.release(id);
+    }
+
     fn fin_or_rst(&mut self, connection: ConnectionId, flow: Flow, flag: EndFlag, packet: PacketRef) {
         if let Some(connection) = self.state.connections.get_mut(&connection) {
             connection.end.get_or_insert(FinOrRst { flow, flag, packet });
@@ -253,21 +282,23 @@ impl<O: PlainReceiver> Receiver for Handler<'_, O> {
     }
 
     fn end(&mut self, position: StreamPosition) {
-        self.with(position.connection, None, |tls, shared, out| tls.end(position.flow, shared, out));
+        self.with(position.connection, |tls, shared, out| tls.end(position.flow, shared, out));
     }
 
     fn close(&mut self, connection: ConnectionId, reason: CloseReason) {
         if reason == CloseReason::Dropped {
             self.state.shared.log.budget.report(NOT_DECRYPTED);
         }
-        self.with(connection, None, |tls, shared, out| tls.finish(shared, out));
+        self.with(connection, |tls, shared, out| tls.finish(shared, out));
         let Some(closed) = self.state.connections.remove(&connection) else { return };
+        self.state.held -= closed.held.memory;
         let is_wanted = closed.is_decrypted || closed.reason.is_none();
         if let Some(tls) = closed.tls.filter(|_| is_wanted && self.output.wants_secrets(&closed.opening)) {
             self.state.secrets.push_str(&tls.secrets(&self.state.shared.log));
         }
         if closed.is_decrypted {
             self.state.counts.decrypted += 1;
+            closed.held.release(connection, self.output);
             let last = closed.end.map_or(self.state.last, |end| end.packet);
             self.output.close(connection, closed.end.map(|end| (end.flow, end.flag)), last);
         } else if closed.reason.is_some() {

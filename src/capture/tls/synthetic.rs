@@ -19,8 +19,6 @@ const MAX_FIRST: usize = 1448;
 /// The number of sequence numbers to skip for a gap of unknown length. It is longer than usual messages, so
 /// that the next one is searched for.
 const UNKNOWN_GAP: u32 = 1 << 24;
-/// The number of sequence numbers that are acknowledged in advance to show that data is missing. One could be a FIN.
-const MIN_GAP: u32 = 2;
 
 /// Writes decrypted streams as TCP packets with valid checksums and the original endpoints. The time of a
 /// packet is that of the original packet with the last byte of the TLS record.
@@ -40,8 +38,6 @@ struct Connection {
     tcp: made_up::Connection,
     has_data: [bool; 2],
     has_handshake: bool,
-    /// The directions that have sent more than was written.
-    is_behind: [bool; 2],
     /// For each direction: the last acknowledgment that it has sent, and its last bytes.
     acknowledged: [u32; 2],
     tails: [Option<[u8; 2]>; 2],
@@ -229,15 +225,8 @@ impl<W: Write> SyntheticPackets<W> {
         let end = if flags == Flags::Syn { 0 } else { connection.tcp.next[1 - own] };
         connection.acknowledged[own] = end;
         let options = if flag == Flag::Dsack { sack_option(end.wrapping_sub(2), end) } else { Vec::new() };
-        let unwritten = if connection.is_behind[1 - own] { MIN_GAP } else { 0 };
-        let content = Content {
-            flags,
-            data,
-            missing,
-            unwritten,
-            is_window_full: flag == Flag::FullWindow,
-            options: &options,
-        };
+        let content =
+            Content { flags, data, missing, is_window_full: flag == Flag::FullWindow, options: &options };
         let result = connection.tcp.send(own, content, &mut self.buffer).and_then(|()| {
             let packet = Packet {
                 number: packet.number,
@@ -277,7 +266,6 @@ impl<W: Write> PlainReceiver for SyntheticPackets<W> {
                 tcp,
                 has_data: [false; 2],
                 has_handshake: opening.client_is_known,
-                is_behind: [false; 2],
                 acknowledged: [0; 2],
                 tails: [None; 2],
             },
@@ -293,7 +281,6 @@ impl<W: Write> PlainReceiver for SyntheticPackets<W> {
     fn data(&mut self, id: ConnectionId, flow: Flow, bytes: &[u8], packet: PacketRef, is_aligned: bool) {
         let Some(connection) = self.connections.get_mut(&id) else { return };
         let is_first = !std::mem::replace(&mut connection.has_data[flow.index()], true);
-        connection.is_behind[flow.index()] = false;
         if is_first && !is_aligned && connection.has_handshake {
             self.gap(id, flow, None);
         }
@@ -306,23 +293,11 @@ impl<W: Write> PlainReceiver for SyntheticPackets<W> {
         if let Some(connection) = self.connections.get_mut(&id) {
             let length = length.and_then(|length| u32::try_from(length).ok()).unwrap_or(UNKNOWN_GAP);
             connection.tails[flow.index()] = None;
-            connection.is_behind[flow.index()] = false;
             connection.tcp.skip(flow.index(), length.min(UNKNOWN_GAP));
         }
     }
 
-    fn fall_behind(&mut self, id: ConnectionId, flow: Flow) {
-        if let Some(connection) = self.connections.get_mut(&id) {
-            connection.is_behind[flow.index()] = true;
-        }
-    }
-
     fn close(&mut self, id: ConnectionId, end: Option<(Flow, EndFlag)>, last: PacketRef) {
-        for flow in Flow::BOTH {
-            if self.connections.get(&id).is_some_and(|connection| connection.is_behind[flow.index()]) {
-                self.gap(id, flow, Some(MIN_GAP.into()));
-            }
-        }
         if end.is_none_or(|(_, flag)| flag == EndFlag::Reset) {
             // Without a FIN, only these show a final gap, and for how long the connection was observed.
             for flow in Flow::BOTH {

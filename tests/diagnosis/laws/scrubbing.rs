@@ -8,10 +8,12 @@ use std::fs;
 
 use kdissect::CaptureInput;
 use kdissect::capture::{Layers, PacketReader};
+use kdissect::findings::Severity;
 
 use super::recording::{Packet, Recording, file, input, reader};
 use super::{Verdicts, added, missed_packets};
 use crate::common::program::{Ran, Run, kdissect};
+use crate::common::sweep::{Sweep, sweep_tests};
 
 /// Without a key, each run has other names.
 const SCRUB: &[&str] = &["scrub", "--key", "key"];
@@ -42,6 +44,25 @@ fn copies_accuse_nobody_in_a_sample() {
 fn copies_accuse_nobody_in_any_recording() {
     super::hold(accuse_nobody, "java_mutual_tls,librdkafka_sasl_tls");
     super::hold_for_all("copies", accuse_nobody, 48);
+}
+
+sweep_tests!(decryption_adds_no_warning_whichever_packet_is_missing, one_in = 32);
+fn decryption_adds_no_warning_whichever_packet_is_missing(sweep: &Sweep) {
+    for recording in Recording::selected("kafkajs_tls,java_mutual_tls") {
+        let truth = recording.alarms(&recording.packets);
+        for dropped in
+            sweep.of((0..recording.packets.len()).filter(|index| recording.packets[*index].has_data))
+        {
+            let mut packets = recording.packets.clone();
+            packets.remove(dropped);
+            let plain = copy(DECRYPT, &recording, &packets);
+            assert!(plain.status < 2, "{}", plain.errors);
+            let mut found = reader().check(vec![CaptureInput::from_bytes("plain", plain.bytes)], |_| {}).list;
+            found.retain(|finding| finding.severity >= Severity::Warning);
+            let ids = Vec::from_iter(added(&truth, found).into_iter().map(|violation| violation.id));
+            assert!(ids.is_empty(), "{} without packet {dropped}: {ids:?}", recording.name);
+        }
+    }
 }
 
 #[test]
