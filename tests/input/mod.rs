@@ -10,6 +10,7 @@ mod literals;
 mod log_columns;
 mod newer_definitions;
 mod notations;
+mod opening;
 mod parts;
 mod pasted_reports;
 mod pasted_texts;

@@ -18,7 +18,6 @@ mod secrecy;
 
 pub(super) use rankings::Allowance;
 pub(super) use requests::has_batch;
-use requests::is_surely_request;
 
 use super::pair::Pairing;
 use super::split::Role;
@@ -100,11 +99,11 @@ impl Identifier<'_> {
                 if let Some(answer) = self.valid_answer(decoder, frame, tree) {
                     return Some(answer);
                 }
-                if !names_client(frame) {
+                if !self.has_client(frame) {
                     return None;
                 }
                 let heading = decoder.request(frame, tree);
-                if !is_surely_request(&heading, frame, tree) {
+                if !self.is_surely_request(&heading, frame, tree) {
                     return None;
                 }
                 (heading, Identity::Request)

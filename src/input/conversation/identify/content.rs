@@ -1,6 +1,6 @@
 //! Identifies a frame by its bytes: what is evident first, then what keeps secrets hidden, then what is likely.
 
-use super::requests::{is_surely_request, ranks_as_request};
+use super::requests::ranks_as_request;
 use super::secrecy::{must_be_answer, must_be_request};
 use super::{Delimited, Identifier, Identity, answer, guessed};
 use crate::inspect::matching::ranking::{Ranking, Subject};
@@ -24,7 +24,7 @@ impl Identifier<'_> {
         if let Some(token) = self.authentication.token(frame, &heading, tree) {
             return (decoder.token_after(frame, token.sender, token.is_agreed, tree), Identity::Token);
         }
-        if is_surely_request(&heading, frame, tree) {
+        if self.is_surely_request(&heading, frame, tree) {
             return (heading, Identity::Request);
         }
         let ranking = self.ranking_of(decoder.catalogue(), message);

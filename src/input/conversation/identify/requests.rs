@@ -10,6 +10,25 @@ use crate::protocol::schema::Direction;
 use crate::protocol::tree::Tree;
 
 impl Identifier<'_> {
+    /// Whether a frame is certainly a request, so that responses need not be tried.
+    pub(super) fn is_surely_request(&self, heading: &Heading, frame: Frame<'_>, tree: &Tree) -> bool {
+        // With a correlation id below 65536, which is common, a response begins with two zero bytes, the API key
+        // of Produce, followed by a possible version. However, it never has a batch with a valid checksum at the
+        // right position.
+        let is_distinct = || heading.api_key != Some(PRODUCE) || has_batch(tree);
+        // A request with correlation id 1 also looks like a response with one name, and a few more bytes can complete that.
+        let is_padded = || tree.only_trailing(&[]).is_some_and(|bytes| bytes <= 8);
+        heading.header_version.is_some()
+            && self.has_client(frame)
+            && (tree.is_sound() || is_padded())
+            && is_distinct()
+    }
+
+    /// Whether a frame has a client id. A single letter can be chance, unless a recent request had it too.
+    pub(super) fn has_client(&self, frame: Frame<'_>) -> bool {
+        names_client(frame) || self.pairing.recent.has_client_of(frame)
+    }
+
     /// Whether a frame that was decoded as a request into `tree` may only look like one, as any response with a small
     /// correlation id looks like a malformed Produce request.
     pub(super) fn may_be_response(
@@ -36,20 +55,6 @@ impl Identifier<'_> {
             || self.pairing.recent.has_client_of(frame)
             || found.fit.grade >= Grade::Flawed && found.fit.is_significant()
     }
-}
-
-/// Whether a frame is certainly a request, so that responses need not be tried.
-pub(super) fn is_surely_request(heading: &Heading, frame: Frame<'_>, tree: &Tree) -> bool {
-    // With a correlation id below 65536, which is common, a response begins with two zero bytes, the API key
-    // of Produce, followed by a possible version. However, it never has a batch with a valid checksum at the
-    // right position.
-    let is_distinct = || heading.api_key != Some(PRODUCE) || has_batch(tree);
-    // A request with correlation id 1 also looks like a response with one name, and a few more bytes can complete that.
-    let is_padded = || tree.only_trailing(&[]).is_some_and(|bytes| bytes <= 8);
-    heading.header_version.is_some()
-        && names_client(frame)
-        && (tree.is_sound() || is_padded())
-        && is_distinct()
 }
 
 /// Whether a request is the likeliest interpretation of a frame.

@@ -1,0 +1,41 @@
+//! Valid input is accepted however it is written, and all commands give the same bytes the same verdict.
+
+use crate::common::program::kdissect;
+
+/// Metadata v1 for one topic, without its size field.
+fn request(id: i32, client: Option<&str>) -> Vec<u8> {
+    let length = client.map_or(-1, |client| client.len() as i16).to_be_bytes();
+    [&[0, 3, 0, 1][..], &id.to_be_bytes(), &length, client.unwrap_or("").as_bytes(), b"\0\0\0\x01\0\x05stock"]
+        .concat()
+}
+
+fn sized(message: &[u8]) -> Vec<u8> {
+    [&(message.len() as u32).to_be_bytes(), message].concat()
+}
+
+/// The exit status of `list`, and the number of messages that it prints.
+fn listed(options: &[&str], input: &[u8]) -> (Option<i32>, usize) {
+    let output = kdissect(["list", "-"]).args(options).write_stdin(input).output().unwrap();
+    (output.status.code(), String::from_utf8_lossy(&output.stdout).matches("Metadata v1").count())
+}
+
+#[test]
+fn lines_without_sizes_are_messages_whatever_their_client_id() {
+    for client in [None, Some(""), Some("x"), Some("shop")] {
+        let line = |id| {
+            request(id, client)
+                .iter()
+                .map(|byte| format!("{byte:02x} "))
+                .chain(["\n".to_owned()])
+                .collect::<String>()
+        };
+        let text = String::from_iter((1..=3).map(line));
+        assert_eq!(listed(&["--no-size"], text.as_bytes()), (Some(0), 3), "{client:?}");
+    }
+}
+
+#[test]
+fn a_client_id_of_one_letter_starts_no_search() {
+    let frames = Vec::from_iter((0..5000).flat_map(|id| sized(&request(id, Some("x")))));
+    assert_eq!(listed(&[], &frames), (Some(0), 5000));
+}
