@@ -39,3 +39,23 @@ fn a_client_id_of_one_letter_starts_no_search() {
     let frames = Vec::from_iter((0..5000).flat_map(|id| sized(&request(id, Some("x")))));
     assert_eq!(listed(&[], &frames), (Some(0), 5000));
 }
+
+#[test]
+fn a_zstd_window_may_be_as_large_as_the_budget_allows() {
+    let capture = std::fs::read(crate::common::samples().join("captures/java_transactions.pcap")).unwrap();
+    let errors = |window: u32, memory: &str| {
+        let mut encoder = zstd::stream::write::Encoder::new(Vec::new(), 1).unwrap();
+        encoder.window_log(window).unwrap();
+        std::io::Write::write_all(&mut encoder, &capture).unwrap();
+        let output = kdissect(["list", "--max-memory", memory, "-"])
+            .write_stdin(encoder.finish().unwrap())
+            .output()
+            .unwrap();
+        String::from_utf8(output.stderr).unwrap()
+    };
+    assert_eq!(errors(27, "1G"), errors(20, "1G"));
+    for (window, memory, limit) in [(28, "4G", "128 MiB"), (27, "256M", "32 MiB")] {
+        let errors = errors(window, memory);
+        assert!(errors.contains(limit) && !errors.contains("no Kafka messages"), "{errors}");
+    }
+}

@@ -6,13 +6,26 @@ use std::io::{self, BufRead, BufReader, Chain, Cursor, ErrorKind, Read};
 use flate2::bufread::GzDecoder;
 use lz4_flex::frame::{Error as Lz4Error, FrameDecoder};
 
+use crate::support::budget::Budget;
+
 const GZIP: [u8; 2] = [0x1f, 0x8b];
 const ZSTD: [u8; 4] = [0x28, 0xb5, 0x2f, 0xfd];
 const LZ4: [u8; 4] = [0x04, 0x22, 0x4d, 0x18];
-/// Base-2 logarithm of the largest zstd window: 8 MiB, which every decoder should support (RFC 8878,
-/// 3.1.1.1.2) and levels up to 19 do not exceed. The window is kept in memory, so the 128 MiB of `zstd
-/// --long` would double the memory limit of `kdissect list`.
-const MAX_WINDOW_LOG: u32 = 23;
+/// The largest zstd window that is accepted, as its base-2 logarithm. A window is kept in memory.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) struct MaxWindow(u32);
+
+impl MaxWindow {
+    /// 8 MiB, which every decoder should support (RFC 8878, 3.1.1.1.2) and levels up to 19 do not exceed.
+    pub const SMALLEST: MaxWindow = MaxWindow(23);
+    /// 128 MiB, which `zstd --long` and `--ultra` use, and `zstd -d` accepts.
+    pub const LARGEST: MaxWindow = MaxWindow(27);
+
+    /// An eighth of the budget, since a second reading and other files have windows of their own.
+    pub fn within(budget: &Budget) -> MaxWindow {
+        MaxWindow((budget.bytes() / 8).max(1).ilog2()).clamp(MaxWindow::SMALLEST, MaxWindow::LARGEST)
+    }
+}
 
 /// A stream whose first bytes have already been read.
 type Prefixed<R> = BufReader<Chain<Cursor<Vec<u8>>, R>>;
@@ -20,19 +33,19 @@ type Prefixed<R> = BufReader<Chain<Cursor<Vec<u8>>, R>>;
 /// A stream, decompressed if it begins with the magic number of a compression format.
 pub(super) enum Decompressed<R: Read> {
     /// Nothing has been read: creating a reader must not block on a stream without data.
-    New(Option<R>),
+    New(Option<R>, MaxWindow),
     Plain(Chain<Cursor<Vec<u8>>, R>),
     Gzip(Box<Gzip<Prefixed<R>>>),
-    Zstd(Box<zstd::stream::read::Decoder<'static, Prefixed<R>>>),
+    Zstd(Box<zstd::stream::read::Decoder<'static, Prefixed<R>>>, MaxWindow),
     Lz4(Box<FrameDecoder<Tail<Prefixed<R>>>>),
 }
 
 impl<R: Read> Decompressed<R> {
-    pub fn new(read: R) -> Decompressed<R> {
-        Decompressed::New(Some(read))
+    pub fn new(read: R, window: MaxWindow) -> Decompressed<R> {
+        Decompressed::New(Some(read), window)
     }
 
-    fn begin(mut read: R) -> io::Result<Decompressed<R>> {
+    fn begin(mut read: R, window: MaxWindow) -> io::Result<Decompressed<R>> {
         let mut magic = Vec::with_capacity(4);
         read.by_ref().take(4).read_to_end(&mut magic)?;
         let is_gzip = magic.starts_with(&GZIP);
@@ -42,8 +55,8 @@ impl<R: Read> Decompressed<R> {
             Decompressed::Gzip(Box::new(Gzip(Some(GzDecoder::new(buffered(prefixed))))))
         } else if is_zstd {
             let mut decoder = zstd::stream::read::Decoder::with_buffer(buffered(prefixed))?;
-            decoder.window_log_max(MAX_WINDOW_LOG)?;
-            Decompressed::Zstd(Box::new(decoder))
+            decoder.window_log_max(window.0)?;
+            Decompressed::Zstd(Box::new(decoder), window)
         } else if is_lz4 {
             let tail = Tail { read: buffered(prefixed), last: [0; 8] };
             Decompressed::Lz4(Box::new(FrameDecoder::new(tail)))
@@ -61,17 +74,17 @@ fn buffered<R: Read>(read: R) -> BufReader<R> {
 
 impl<R: Read> Read for Decompressed<R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        if let Decompressed::New(read) = self {
+        if let Decompressed::New(read, window) = self {
             match read.take() {
-                Some(read) => *self = Decompressed::begin(read)?,
+                Some(read) => *self = Decompressed::begin(read, *window)?,
                 None => return Ok(0),
             }
         }
         match self {
-            Decompressed::New(_) => Ok(0),
+            Decompressed::New(..) => Ok(0),
             Decompressed::Plain(read) => read.read(buffer),
             Decompressed::Gzip(read) => read.read(buffer).map_err(|error| describe("gzip", error)),
-            Decompressed::Zstd(read) => read.read(buffer).map_err(zstd_error),
+            Decompressed::Zstd(read, window) => read.read(buffer).map_err(|error| zstd_error(error, *window)),
             Decompressed::Lz4(read) => lz4(read, buffer).map_err(|error| describe("lz4", error)),
         }
     }
@@ -144,23 +157,26 @@ fn lz4<R: BufRead>(frames: &mut FrameDecoder<Tail<R>>, buffer: &mut [u8]) -> io:
 #[error("trailing bytes")]
 struct Trailing;
 
-/// A zstd frame whose window exceeds [`MAX_WINDOW_LOG`].
+/// A zstd frame whose window exceeds the [`MaxWindow`].
 #[derive(Debug, thiserror::Error)]
 #[error(
-    "the zstd window exceeds the maximum of {} MiB; decompress the file first: \
-     zstd -dc --long=31 FILE | kdissect list -",
-    (1 << MAX_WINDOW_LOG) >> 20
+    "the zstd window exceeds the maximum of {mebibytes} MiB; decompress the file first: \
+     zstd -dc --long=31 FILE | kdissect list -"
 )]
-struct LongWindow;
+struct LongWindow {
+    mebibytes: u32,
+}
 
 /// Whether the stream is valid zstd that exceeds the window limit, so that it can still be a capture.
 pub(super) fn is_long_window(error: &io::Error) -> bool {
     error.get_ref().is_some_and(|error| error.is::<LongWindow>())
 }
 
-fn zstd_error(error: io::Error) -> io::Error {
+fn zstd_error(error: io::Error, window: MaxWindow) -> io::Error {
     match error.to_string().as_str() {
-        "Frame requires too much memory for decoding" => io::Error::other(LongWindow),
+        "Frame requires too much memory for decoding" => {
+            io::Error::other(LongWindow { mebibytes: 1 << (window.0 - 20) })
+        }
         // The first frame had a valid magic number.
         "Unknown frame descriptor" => describe("zstd", io::Error::other(Trailing)),
         _ => describe("zstd", error),

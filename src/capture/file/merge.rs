@@ -5,6 +5,7 @@ use std::collections::{BinaryHeap, VecDeque};
 use std::io::{self, Read};
 use std::mem::take;
 
+use super::MaxWindow;
 use super::reader::Reached;
 use super::{CaptureError, Comments, FileNote, Packet, PacketReader};
 use crate::capture::points::Clock;
@@ -26,6 +27,7 @@ pub(crate) struct FilePacket<'p> {
 /// rotated files.
 pub struct Merge<R: Read> {
     files: Vec<MergedFile<R>>,
+    max_window: MaxWindow,
     /// The clock of each file. Empty if times need no correction.
     clocks: Vec<Clock>,
     /// The time of the next packet and the index of its reader, if it is not in `waiting`. Usually the next
@@ -83,15 +85,17 @@ impl<R: Read> Merge<R> {
     }
 
     /// Creates a merged reader that opens files when they are needed.
-    pub(crate) fn from_sources(sources: Vec<MergeSource<R>>) -> Merge<R> {
+    pub(crate) fn from_sources(sources: Vec<MergeSource<R>>, max_window: MaxWindow) -> Merge<R> {
         let file = |source| {
             let (reader, open) = match source {
-                MergeSource::Open(read) => (Some(Box::new(PacketReader::new(read))), None),
+                MergeSource::Open(read) => {
+                    (Some(Box::new(PacketReader::with_max_window(read, max_window))), None)
+                }
                 MergeSource::Closed(open) => (None, Some(open)),
             };
             MergedFile { reader, open, is_repeating: false }
         };
-        Merge::of_files(sources.into_iter().map(file).collect())
+        Merge { max_window, ..Merge::of_files(sources.into_iter().map(file).collect()) }
     }
 
     /// Corrects the times of each file, before they are compared and in the packets that are returned.
@@ -104,6 +108,7 @@ impl<R: Read> Merge<R> {
         Merge {
             numbers: vec![0; files.len()],
             files,
+            max_window: MaxWindow::LARGEST,
             clocks: Vec::new(),
             next: None,
             waiting: BinaryHeap::new(),
@@ -195,7 +200,7 @@ impl<R: Read> Merge<R> {
         let reader = match slot {
             Some(reader) => reader,
             None => match open.as_mut()?() {
-                Ok(read) => slot.insert(Box::new(PacketReader::new(read))),
+                Ok(read) => slot.insert(Box::new(PacketReader::with_max_window(read, self.max_window))),
                 Err(error) => return Some(Err(CaptureError::Read { packet: 0, error })),
             },
         };

@@ -39,6 +39,7 @@ mod words;
 mod writer;
 
 pub use comments::{Comment, Comments};
+pub(crate) use compression::MaxWindow;
 pub use error::CaptureError;
 pub(crate) use merge::FilePacket;
 pub(crate) use merge::MergeSource;

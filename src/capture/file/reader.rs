@@ -2,7 +2,7 @@
 
 use std::io::{self, Read};
 
-use super::compression::Decompressed;
+use super::compression::{Decompressed, MaxWindow};
 use super::note::{FileNote, FileNoteKind};
 use super::notes::Notes;
 use super::pcap::{self, NextPacket, Pcap};
@@ -59,8 +59,12 @@ struct Current {
 impl<R: Read> PacketReader<R> {
     /// Creates a reader for a capture of any supported format, optionally compressed. Nothing is read yet.
     pub fn new(read: R) -> PacketReader<R> {
+        PacketReader::with_max_window(read, MaxWindow::LARGEST)
+    }
+
+    pub(crate) fn with_max_window(read: R, max_window: MaxWindow) -> PacketReader<R> {
         PacketReader {
-            window: Window::new(Decompressed::new(read)),
+            window: Window::new(Decompressed::new(read, max_window)),
             format: Format::Unknown,
             notes: Notes::new(),
             current: Current::default(),

@@ -2,7 +2,7 @@
 
 use std::io::{self, Cursor, Read};
 
-use super::compression::{Decompressed, is_long_window};
+use super::compression::{Decompressed, MaxWindow, is_long_window};
 use super::{pcap, pcapng};
 
 /// Whether a file that begins with these bytes is a capture, optionally compressed. A few hundred bytes are
@@ -56,7 +56,7 @@ impl<R: Read> Read for Replay<R> {
 fn begins_capture(read: impl Read) -> bool {
     let mut head = [0; 12];
     let mut found = 0;
-    let mut read = Decompressed::new(read);
+    let mut read = Decompressed::new(read, MaxWindow::SMALLEST);
     while found < head.len() {
         match read.read(&mut head[found..]) {
             Ok(len @ 1..) => found += len,

@@ -53,9 +53,9 @@ impl Survey {
 
     /// Reads a file. Small files are to come first, since each is searched for the samples of those before it.
     /// Damage is left to the main reading, which reports it.
-    pub fn read(&mut self, file: usize, bytes: impl Read) {
+    pub fn read(&mut self, file: usize, reader: PacketReader<impl Read>) {
         // Unlike a single reader, a merge hands out secrets piece by piece, so that they do not pile up.
-        let mut packets = Merge::new(vec![PacketReader::new(bytes)]);
+        let mut packets = Merge::new(vec![reader]);
         let mut layers = Layers::new();
         loop {
             packets.take_secrets().for_each(drop);

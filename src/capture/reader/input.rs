@@ -5,8 +5,9 @@ use std::io::{self, Cursor, Read};
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::capture::file::{Merge, MergeSource};
+use crate::capture::file::{MaxWindow, Merge, MergeSource, PacketReader};
 use crate::capture::points::Survey;
+use crate::support::budget::Budget;
 use crate::support::escape;
 
 type Bytes = Box<dyn Read + Send>;
@@ -20,6 +21,7 @@ pub struct CaptureInput {
     #[doc(hidden)]
     pub size: Option<u64>,
     source: Source,
+    max_window: MaxWindow,
 }
 
 enum Source {
@@ -63,12 +65,22 @@ impl CaptureInput {
     pub fn from_bytes(name: &str, bytes: Vec<u8>) -> CaptureInput {
         let (size, bytes) = (Some(bytes.len() as u64), Arc::new(bytes));
         let open = move |_| Ok(Box::new(Cursor::new(Shared(Arc::clone(&bytes)))) as Bytes);
-        CaptureInput { name: name.to_owned(), size, source: Source::Repeatable(Arc::new(open)) }
+        CaptureInput {
+            name: name.to_owned(),
+            size,
+            source: Source::Repeatable(Arc::new(open)),
+            max_window: MaxWindow::LARGEST,
+        }
     }
 
     /// A capture that may still be growing. Its messages are passed on as soon as they are complete.
     pub fn stream(name: &str, bytes: impl Read + Send + 'static) -> CaptureInput {
-        CaptureInput { name: name.to_owned(), size: None, source: Source::Once(Box::new(bytes)) }
+        CaptureInput {
+            name: name.to_owned(),
+            size: None,
+            source: Source::Once(Box::new(bytes)),
+            max_window: MaxWindow::LARGEST,
+        }
     }
 
     /// The names of captures, for notes.
@@ -92,7 +104,7 @@ impl CaptureInput {
         for (index, open) in files {
             // The main reading reports a file that cannot be opened.
             if let Ok(bytes) = open(Pass::Extra) {
-                survey.read(index, bytes);
+                survey.read(index, PacketReader::with_max_window(bytes, max_window(inputs)));
             }
         }
         Some(survey)
@@ -106,7 +118,7 @@ impl CaptureInput {
             let open = Arc::clone(open);
             sources.push(MergeSource::Closed(Box::new(move || open(Pass::Extra).map(|file| file as _))));
         }
-        Some(Merge::from_sources(sources))
+        Some(Merge::from_sources(sources, max_window(inputs)))
     }
 }
 
@@ -116,7 +128,17 @@ impl CaptureInput {
     pub fn file(path: &Path, size: u64) -> CaptureInput {
         let (name, path) = (escape::file_name(path), path.to_owned());
         let open = move |_| File::open(&path).map(|file| Box::new(file) as Bytes);
-        CaptureInput { name, size: Some(size), source: Source::Repeatable(Arc::new(open)) }
+        CaptureInput {
+            name,
+            size: Some(size),
+            source: Source::Repeatable(Arc::new(open)),
+            max_window: MaxWindow::LARGEST,
+        }
+    }
+
+    /// Limits the memory for its decompression.
+    pub fn within(self, budget: &Budget) -> CaptureInput {
+        CaptureInput { max_window: MaxWindow::within(budget), ..self }
     }
 
     /// Reads the bytes through an adapter.
@@ -141,6 +163,11 @@ impl CaptureInput {
                 MergeSource::Closed(Box::new(move || open(Pass::Main).map(|file| file as _)))
             }
         };
-        Merge::from_sources(inputs.into_iter().map(source).collect())
+        let max_window = max_window(&inputs);
+        Merge::from_sources(inputs.into_iter().map(source).collect(), max_window)
     }
+}
+
+fn max_window(inputs: &[CaptureInput]) -> MaxWindow {
+    inputs.iter().map(|input| input.max_window).min().unwrap_or(MaxWindow::LARGEST)
 }

@@ -211,10 +211,11 @@ fn capture(path: &Path, is_needed: bool, account: &RunAccount) -> Result<Recogni
 
 /// A capture that has been recognized. A file is closed until it is read, since there may be thousands.
 fn recognized(path: &Path, size: Option<u64>, bytes: Box<dyn Read + Send>) -> CaptureInput {
-    match size {
+    let input = match size {
         Some(size) => CaptureInput::file(path, size),
         None => CaptureInput::stream(&name(path), bytes),
-    }
+    };
+    input.within(budget::get())
 }
 
 /// The bytes of the first `--hex` or `--base64` argument, if there is one.

@@ -190,6 +190,7 @@ impl<'d> Reader<'d> {
         inputs: Vec<CaptureInput>,
         sink: &mut (dyn Sink + Send),
     ) -> (Outcome, io::Result<()>) {
+        let inputs = Vec::from_iter(inputs.into_iter().map(|input| input.within(&self.settings.budget)));
         let search = match (self.needed_names(sink), CaptureInput::merge_again(&inputs)) {
             (Some(needed), Some(packets)) => {
                 let source = self.second_reading(Items::new(packets), CaptureInput::names(&inputs));

@@ -134,7 +134,11 @@ impl<'d> Reading<'d> {
         let mut selected = self.selection.before(sink);
         if !selected.is_done() {
             self.decoder.session.finish(&mut selected);
-            if self.decoder.session.messages() == 0 {
+            // The content of a file that cannot be read is unknown.
+            let is_unread = self.decoder.failed_inputs > 0
+                && !self.decoder.has_segments
+                && self.decoder.session.other_traffic().is_none();
+            if self.decoder.session.messages() == 0 && !is_unread {
                 let inputs = self.decoder.input_names.join(", ");
                 let mut text = "it contains no Kafka messages".to_owned();
                 if let Some(traffic) = self.decoder.session.other_traffic() {
