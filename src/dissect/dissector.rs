@@ -67,7 +67,7 @@ impl Dissector {
         if found.reason == Reason::Nothing {
             return Err(Error::NotAMessage);
         }
-        let circumstances = Circumstances::of(&found.suspect(&tree), found.lacks_size);
+        let circumstances = Circumstances::of(&found.suspect(&tree), found.is_unsized);
         let is_guess = found.suspect(&tree).is_guess
             || found.unmatched.is_some()
             || found.is_bare_produce(&self.definitions.catalogue);

@@ -94,7 +94,7 @@ impl Page<'_> {
         let stream = FrameStream::in_memory(bytes).with_budget(&self.printer.budget);
         let end = reader.read(stream, |NumberedFrame { found, tree, .. }| {
             let diagnosis =
-                hints.diagnose_frame(self.printer.catalogue, &found.suspect(tree), found.lacks_size);
+                hints.diagnose_frame(self.printer.catalogue, &found.suspect(tree), found.is_unsized);
             let hint = diagnosis.as_ref().and_then(Diagnosis::words);
             self.report_limits(tree);
             let others = found.reason.candidates().get(1..).unwrap_or_default();

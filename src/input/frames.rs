@@ -33,7 +33,7 @@ use crate::protocol::schema::Direction;
 use crate::protocol::tree::Tree;
 use crate::support::budget::Budget;
 
-/// The diagnostic for a frame that [lacks its size field](Identified::lacks_size).
+/// The diagnostic for a frame that [lacks its size field](Identified::is_unsized).
 pub const NO_SIZE: &str = "missing size field; decoded without it, as with --no-size";
 
 /// The diagnostic for a frame that [is lost](Streamed::is_lost).
@@ -48,6 +48,8 @@ pub struct Frames {
     part: Option<Part>,
     /// Whether the user says that each stream is one message without its size field.
     no_size: bool,
+    /// Whether the last request had its size field.
+    has_sized_request: bool,
 }
 
 /// What the user says that all inputs are.
@@ -93,8 +95,9 @@ pub struct Identified<'f> {
     pub ranking: Ranking,
     /// The other definitions that a payload matches which the user specified.
     pub alternatives: Vec<Alternative>,
-    /// Whether its size field is missing although nothing said so.
-    pub lacks_size: bool,
+    /// Whether it has no size field although nothing said so. Whoever copied the bytes may have left that out; its
+    /// heading says whether the sender did.
+    pub is_unsized: bool,
     /// Whether it is no message, but the bytes of the one before it that a wrong size field leaves out. They have no number of
     /// their own.
     pub is_rest: bool,
@@ -111,6 +114,7 @@ impl Frames {
         let frames = Frames {
             conversation: Conversation::new(wanted).preferring(likely_response),
             takes_parts: false,
+            has_sized_request: false,
             part,
             no_size,
         };
@@ -162,10 +166,10 @@ impl Frames {
                 Some(part) => self.part(&part, place.frame, decoder, tree),
                 None => {
                     let decoded = self.conversation.titled(decoder, place.frame, response, tree);
-                    Identified {
-                        lacks_size: false,
-                        ..self.identified(place.following, decoded, catalogue, tree)
-                    }
+                    let mut found = self.identified(place.following, decoded, catalogue, tree);
+                    found.is_unsized = false;
+                    found.heading.placement.lacks_size = false;
+                    found
                 }
             };
             return Ok(Some((found, place)));
@@ -226,14 +230,19 @@ impl Frames {
 
     /// The message that `window` begins with.
     fn identified<'f>(
-        &self,
+        &mut self,
         window: &'f [u8],
         decoded: Decoded,
         catalogue: &Catalogue,
         tree: &Tree,
     ) -> Identified<'f> {
-        let Decoded { extent, heading, reason, request, unanswered, ranking } = decoded;
+        let Decoded { extent, mut heading, reason, request, unanswered, ranking } = decoded;
         let frame = extent.frame(window);
+        if heading.direction == Direction::Request {
+            self.has_sized_request = frame.sized;
+        }
+        // Logs often leave out the size fields of both.
+        heading.placement.lacks_size = !frame.sized && request.is_some() && self.has_sized_request;
         let len = extent.frame_len + extent.left_out();
         let is_delimited = extent.len.is_some() || begins_with_frame(&window[len..]);
         let unmatched = unanswered.zip(heading.correlation_id).map(|(request, id)| {
@@ -253,7 +262,7 @@ impl Frames {
             following: if is_delimited { &window[..len] } else { window },
             len,
             response_to: request.map(|request| request.number),
-            lacks_size: !frame.sized && !matches!(reason, Reason::Part | Reason::Nothing),
+            is_unsized: !frame.sized && !matches!(reason, Reason::Part | Reason::Nothing),
             reason,
             asked,
             unmatched,
@@ -290,7 +299,7 @@ impl<'f> Identified<'f> {
             unmatched: None,
             ranking: Ranking::default(),
             alternatives: Vec::new(),
-            lacks_size: false,
+            is_unsized: false,
             is_rest: false,
         }
     }

@@ -48,7 +48,7 @@ fn take(frames: &[&[u8]]) -> Vec<Taken> {
             api_key: found.heading.api_key,
             reason: found.reason.clone(),
             response_to: found.response_to,
-            lacks_size: found.lacks_size,
+            lacks_size: found.is_unsized,
             has_note_on_id: found.unmatched.is_some(),
             asked: suspect.asked.cloned(),
         });

@@ -59,3 +59,11 @@ fn a_zstd_window_may_be_as_large_as_the_budget_allows() {
         assert!(errors.contains(limit) && !errors.contains("no Kafka messages"), "{errors}");
     }
 }
+
+#[test]
+fn a_response_without_the_size_field_of_its_request_is_malformed() {
+    let request = sized(&request(700, Some("shop")));
+    let response = b"\0\0\x02\xbc\0\0\0\x01\0\0\0\x01\0\x09localhost\0\0\x23\x84\xff\xff\0\0\0\x01\0\0\0\0";
+    assert_eq!(listed(&["--errors"], &[&request[..], response].concat()), (Some(1), 1));
+    assert_eq!(listed(&["--errors"], &[request, sized(response)].concat()), (Some(0), 0));
+}

@@ -359,7 +359,7 @@ fn message(
     let Ok(end) = reader.read(stream, |frame| {
         if frame.number == number as u64 {
             let found = frame.found;
-            let note = found.about_parts(catalogue).or(found.lacks_size.then(|| NO_SIZE.to_owned()));
+            let note = found.about_parts(catalogue).or(found.is_unsized.then(|| NO_SIZE.to_owned()));
             let decoded = Message::new(name.clone(), found.frame, std::mem::take(frame.tree), found.heading);
             message = Some(Message { reason: found.reason, note, ..decoded });
         }

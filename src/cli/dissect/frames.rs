@@ -59,7 +59,7 @@ impl FramePrinter<'_, '_> {
         if frame.number == 1 && frame.found.asked.is_none() {
             frame.found.asked.clone_from(&self.sender.asked);
         }
-        frame.found.lacks_size |= self.sender.omits_size;
+        frame.found.is_unsized |= self.sender.omits_size;
         let name = self.name;
         let place = self.place(number, &frame);
         let label = if self.is_one_of_several {
@@ -104,7 +104,7 @@ impl FramePrinter<'_, '_> {
         let mut examined = if found.is_rest {
             Examined::default()
         } else {
-            self.presenter.examine(&suspect, found.lacks_size)
+            self.presenter.examine(&suspect, found.is_unsized)
         };
         let mut short_hint = None;
         if let Some(diagnosis) = examined.diagnosis.as_deref_mut()
@@ -158,7 +158,7 @@ impl FramePrinter<'_, '_> {
         mut about: AboutFrame,
         place: &str,
     ) -> io::Result<bool> {
-        let Identified { mut frame, is_rest, mut lacks_size, .. } = read.found;
+        let Identified { mut frame, is_rest, is_unsized: mut lacks_size, .. } = read.found;
         let mut heading = read.found.heading.clone();
         let examined = &comments.examined;
         if let Some(repaired) = &examined.repaired {

@@ -62,7 +62,7 @@ impl Presenter<'_> {
             let Some(preview) = input.preview() else { continue };
             // The run reports how the input ends.
             _ = reader.read(preview, |NumberedFrame { number, found, tree, .. }| {
-                if !tree.is_sound() || found.lacks_size {
+                if !tree.is_sound() || found.is_unsized {
                     survey.malformed += 1;
                     if survey.first.is_none() {
                         let block =
@@ -79,7 +79,7 @@ impl Presenter<'_> {
     /// The diagnosis of a frame, after the notes that say what it rests on.
     fn block_of(&self, name: &str, found: &Identified<'_>, tree: &Tree) -> io::Result<Vec<u8>> {
         let diagnosis =
-            Hints::default().diagnose_frame(self.printer.catalogue, &found.suspect(tree), found.lacks_size);
+            Hints::default().diagnose_frame(self.printer.catalogue, &found.suspect(tree), found.is_unsized);
         let view = self.printer.view(tree, found.frame, &found.heading).with_diagnosis(diagnosis.as_ref());
         let mut block = Vec::new();
         for note in found.notes(self.printer.catalogue) {

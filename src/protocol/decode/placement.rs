@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 /// How a message was found in its input. The decoder sees only the frame, so whoever has split the input fills this in.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Placement {
-    /// Whether its sender has left out the size field. In a file or a text, whoever copied the bytes may have done so.
+    /// Whether its sender has left out the size field. Outside of captures, only a request that has one shows that.
     pub lacks_size: bool,
     /// Whether the next message, or the framing of its sender's previous one, confirms where it ends.
     pub is_delimited: bool,

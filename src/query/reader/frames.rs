@@ -70,8 +70,8 @@ fn pass_on(
             let what = about_parts.unwrap_or_else(|| "a payload".to_owned());
             return Err(format!("{what}; it has no message, but `kdissect FILE` shows it"));
         }
-        let tells_of_size = found.lacks_size && !has_told_of_size;
-        has_told_of_size |= found.lacks_size;
+        let tells_of_size = found.is_unsized && !has_told_of_size;
+        has_told_of_size |= found.is_unsized;
         if let Some(text) = about_parts.or(tells_of_size.then(|| NO_SIZE.to_owned())) {
             selected.tell(&Note::new(format!("{name}: {text}")));
         }

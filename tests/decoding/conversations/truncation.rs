@@ -21,7 +21,7 @@ fn diagnoses(input: &[u8]) -> Vec<Diagnosis> {
     let mut frames = Frames::new(Wanted::Any).with_parts();
     let mut all = Vec::new();
     while let Some((found, _)) = frames.read(&mut stream, &mut decoder, &mut tree).unwrap() {
-        all.extend(Hints::default().diagnose_frame(catalogue(), &found.suspect(&tree), found.lacks_size));
+        all.extend(Hints::default().diagnose_frame(catalogue(), &found.suspect(&tree), found.is_unsized));
     }
     all
 }

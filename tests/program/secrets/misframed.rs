@@ -268,7 +268,7 @@ fn diagnoses(decoder: &mut Decoder<'_>, input: &[u8], show_secrets: bool) -> Vec
     let mut out = Vec::new();
     let mut stream = FrameStream::in_memory(input);
     while let Some((found, _)) = frames.read(&mut stream, decoder, &mut tree).unwrap() {
-        let diagnosis = Hints::default().diagnose_frame(catalogue, &found.suspect(&tree), found.lacks_size);
+        let diagnosis = Hints::default().diagnose_frame(catalogue, &found.suspect(&tree), found.is_unsized);
         let view = View::new(&tree, found.frame, &found.heading, catalogue);
         let view = view.with_secrets(show_secrets).with_diagnosis(diagnosis.as_ref());
         let Some(block) = Block::of(view) else { continue };

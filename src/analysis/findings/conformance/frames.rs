@@ -64,9 +64,6 @@ impl Conformance<'_> {
     /// Sees a frame that the filter has not selected. A selected response is still compared with it.
     pub fn skip_frame(&mut self, number: u64, frame: &Identified<'_>, tree: &Tree) {
         self.pairs.add(number, frame, tree);
-        if frame.heading.direction == Direction::Request {
-            self.has_sized_request = frame.frame.sized;
-        }
     }
 
     /// Adds a response outside of a capture whose topics or partitions are not those of its request.
@@ -76,11 +73,9 @@ impl Conformance<'_> {
         self.add(place, &PARTITIONS_DIFFER, PARTITIONS_DIFFER.severity, FaultDetail::None, || text);
     }
 
-    /// Adds a response that lacks the size field which its request has. Logs often leave out that of both.
+    /// Adds a response that lacks the size field which its request has.
     fn missing_size(&mut self, input: &str, frame: &Identified<'_>) {
-        if frame.heading.direction == Direction::Request {
-            self.has_sized_request = frame.frame.sized;
-        } else if frame.lacks_size && self.has_sized_request && frame.response_to.is_some() {
+        if frame.heading.placement.lacks_size {
             let (place, number) = (self.place_of_frame(input, frame), self.last_frame);
             self.is_malformed = true;
             self.add(place, &WRONG_SIZE, WRONG_SIZE.severity, FaultDetail::None, || {

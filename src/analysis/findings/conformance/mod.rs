@@ -84,8 +84,7 @@ pub struct Conformance<'c> {
     pub(super) has_harm: bool,
     /// The number of segments in the format of Redpanda.
     foreign_segments: u64,
-    /// Whether the last request outside of a capture had its size field.
-    has_sized_request: bool,
+
     /// The number of the frame that was added last.
     last_frame: u64,
     pub(super) frames: u64,
@@ -109,7 +108,7 @@ impl<'c> Conformance<'c> {
             padded: 0,
             has_harm: false,
             foreign_segments: 0,
-            has_sized_request: false,
+
             last_frame: 0,
             frames: 0,
             files: 0,

@@ -249,7 +249,7 @@ fn read_others(
                 if let Some(note) = frame.about_parts(catalogue) {
                     say(format!("{name}: note: {note}"));
                 }
-                if frame.lacks_size && !has_told_of_size {
+                if frame.is_unsized && !has_told_of_size {
                     has_told_of_size = true;
                     say(format!("{name}: note: {NO_SIZE}"));
                 }

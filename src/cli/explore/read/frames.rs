@@ -48,7 +48,7 @@ impl Reader<'_> {
     ) -> Result<(), Error> {
         let Reader { shared, frame_indexes, .. } = self;
         let read = self.frames.read(frames, |mut frame| {
-            let circumstances = Circumstances::of(&frame.found.suspect(frame.tree), frame.found.lacks_size);
+            let circumstances = Circumstances::of(&frame.found.suspect(frame.tree), frame.found.is_unsized);
             let identified = identified(&frame.found.heading, &frame.found.reason);
             let offset = frame.place.offset;
             let message = &frame.message().0;
