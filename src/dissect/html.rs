@@ -52,10 +52,12 @@ fn write_page(input: &[u8], name: &str, has_findings: bool) -> Result<String> {
     let mut page = Page { printer: &printer, name, has_findings, out: Vec::new() };
     printer.begin(&mut page.out, name)?;
     match text::read(input).map_err(|error| Error::Text(error.to_string()))? {
-        None => page.bytes(input)?,
+        None => page.bytes(input, &[])?,
         Some(decoded) => match decoded.content {
             Content::Capture(packets) => page.capture(&packets)?,
-            Content::Dumps(dumps) => join(dumps).iter().try_for_each(|dump| page.bytes(&dump.bytes))?,
+            Content::Dumps(dumps) => {
+                join(dumps).iter().try_for_each(|dump| page.bytes(&dump.bytes, &dump.line_ends))?
+            }
         },
     }
     printer.finish(&mut page.out)?;
@@ -71,13 +73,13 @@ struct Page<'p> {
 }
 
 impl Page<'_> {
-    fn bytes(&mut self, bytes: &[u8]) -> io::Result<()> {
+    fn bytes(&mut self, bytes: &[u8], line_ends: &[usize]) -> io::Result<()> {
         if is_capture(bytes) {
             self.capture(bytes)
         } else if is_segment(bytes) {
             self.segment(bytes)
         } else {
-            self.frames(bytes)
+            self.frames(bytes, line_ends)
         }
     }
 
@@ -86,12 +88,14 @@ impl Page<'_> {
         tree.report_sections(&self.printer.budget);
     }
 
-    fn frames(&mut self, bytes: &[u8]) -> io::Result<()> {
+    fn frames(&mut self, bytes: &[u8], line_ends: &[usize]) -> io::Result<()> {
         let limits = Definitions::embedded().decoder().limits;
         let mut reader =
-            FrameReader::new(self.printer.catalogue, limits, Stated::FRAMES, &self.printer.budget);
+            FrameReader::new(self.printer.catalogue, limits, Stated::default(), &self.printer.budget);
         let mut hints = Hints::default();
-        let stream = FrameStream::in_memory(bytes).with_budget(&self.printer.budget);
+        let stream = FrameStream::in_memory(bytes)
+            .with_line_ends(line_ends.to_vec())
+            .with_budget(&self.printer.budget);
         let end = reader.read(stream, |NumberedFrame { found, tree, .. }| {
             let diagnosis =
                 hints.diagnose_frame(self.printer.catalogue, &found.suspect(tree), found.is_unsized);

@@ -67,3 +67,12 @@ fn a_response_without_the_size_field_of_its_request_is_malformed() {
     assert_eq!(listed(&["--errors"], &[&request[..], response].concat()), (Some(1), 1));
     assert_eq!(listed(&["--errors"], &[request, sized(response)].concat()), (Some(0), 0));
 }
+
+#[test]
+fn the_playground_and_the_site_identify_a_broken_response_as_the_program_does() {
+    let text = b"00000014 00000007 00 0000 02 0012 0000 0004 00 00000000 00";
+    let opened = kdissect::learn::playground::frames(text, "").unwrap();
+    assert!(opened[0].title.starts_with("ApiVersions response"), "{}", opened[0].title);
+    assert!(!opened[0].draft.decode().unwrap().tree.is_sound());
+    assert!(kdissect::to_html(text, "pasted").unwrap().contains("ApiVersionsResponse"));
+}

@@ -5,9 +5,10 @@ use serde::Serialize;
 use super::draft::decoder;
 use super::{Draft, Exercise, MAX_FRAME, Reading, catalogue};
 use crate::capture::file::is_capture;
+use crate::input::conversation::Reason;
 use crate::input::frame_stream::FrameStream;
 use crate::input::frames::Stated;
-use crate::input::text::{self, Content, join};
+use crate::input::text::{self, Content, Dump, join};
 use crate::query::frames::{FrameReader, Next, NumberedFrame};
 use crate::support::budget::Budget;
 
@@ -17,6 +18,9 @@ const MAX_INPUT: usize = 8 * MAX_FRAME;
 const MAX_FRAMES: usize = 200;
 const CAPTURE: &str =
     "This is a packet capture. The playground takes frames; the page \"Dissect\" takes captures.";
+
+const PART: &str =
+    "This looks like a part of a message. The playground takes frames; the page \"Dissect\" takes parts too.";
 
 /// A frame as it was opened.
 #[derive(Serialize, Debug)]
@@ -48,19 +52,21 @@ pub fn frames(input: &[u8], name: &str) -> Result<Vec<Opened>, String> {
     }
     let streams = match text::read(input).map_err(|error| error.to_string())?.map(|text| text.content) {
         None if is_capture(input) => return Err(CAPTURE.to_owned()),
-        None => vec![input.to_vec()],
+        None => vec![Dump { bytes: input.to_vec(), ..Dump::default() }],
         Some(Content::Capture(_)) => return Err(CAPTURE.to_owned()),
-        Some(Content::Dumps(dumps)) => join(dumps).into_iter().map(|dump| dump.bytes).collect(),
+        Some(Content::Dumps(dumps)) => join(dumps),
     };
-    let mut reader = FrameReader::new(catalogue(), decoder().limits, Stated::FRAMES, &Budget::default());
+    let mut reader = FrameReader::new(catalogue(), decoder().limits, Stated::default(), &Budget::default());
     let mut all = Vec::new();
-    for stream in &streams {
+    for Dump { bytes, line_ends, .. } in streams {
+        let stream = FrameStream::in_memory(&bytes).with_line_ends(line_ends);
         // A short input in memory is always read to its end.
-        _ = reader.read(FrameStream::in_memory(stream), |NumberedFrame { found, place, tree, .. }| {
+        _ = reader.read(stream, |NumberedFrame { found, place, tree, .. }| {
             if all.len() == MAX_FRAMES {
                 return Err(format!("The input has more than {MAX_FRAMES} frames."));
             }
-            let mut opened = Opened::new(Draft::of(found.frame.bytes, &found.heading, tree));
+            if found.reason == Reason::Part { return Err(PART.to_owned()); }
+let mut opened = Opened::new(Draft::of(found.frame.bytes, &found.heading, tree));
             if !found.frame.sized {
                 opened.draft = opened.draft.with_size()?;
                 opened.notes.push("The input had no size field, so the playground has added one.".to_owned());
