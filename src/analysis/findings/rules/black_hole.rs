@@ -330,7 +330,12 @@ mod tests {
             });
             talk.details().iter().find(|(id, _)| *id == "black-hole").unwrap().1.contains("MTU black hole")
         };
-        assert!(is_mtu(1, Talk::ping) && is_mtu(1, Talk::connect));
+        let handshake = |talk: &mut Talk, port| {
+            talk.connect(port);
+            talk.acknowledge(port, true, 512);
+        };
+        assert!(is_mtu(1, Talk::ping));
+        assert!(is_mtu(1, handshake));
         assert!(!is_mtu(9, Talk::ping) && !is_mtu(1, |_, _| {}));
     }
 }

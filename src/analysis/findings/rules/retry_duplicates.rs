@@ -793,7 +793,8 @@ mod tests {
             talk.produce(50000, 3000, during);
             talk.wait(2000);
             talk.response(50001, "ListOffsets", 5, &[], id);
-            talk.wait(5000);
+            // This is beyond the aftermath of the pause.
+            talk.wait(11_000);
             if after != 0 {
                 talk.produce(50000, 1, after);
             }

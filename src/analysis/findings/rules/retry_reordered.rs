@@ -239,7 +239,8 @@ mod tests {
                 talk.produce(50000, 1, NOT_ENOUGH_REPLICAS);
             }
             talk.response(50001, "ListOffsets", 5, &[], id);
-            talk.wait(3000);
+            // This is beyond the aftermath of the pause.
+            talk.wait(11_000);
             talk.produce(50000, 1, NOT_ENOUGH_REPLICAS);
             talk.produce_to(50000, 0, records(1, 2, |batch| batch.base_timestamp += 1));
             let id = talk.send_records(50000, &[]);

@@ -86,6 +86,8 @@ struct Delays {
     /// The partition of the slowest request, if that is a write with acks=all.
     slowest: Option<PartitionKey>,
     is_pending: bool,
+    /// Whether a leader had to verify a write with a transaction coordinator.
+    is_transactional: bool,
     /// That of the connection of the slowest request.
     round_trip: RoundTrip,
 }
@@ -193,6 +195,7 @@ impl Observer for State {
                 delays.internal = Some(exchange.cluster);
             }
             delays.total += delay;
+            delays.is_transactional |= exchange.transactional_id.is_some();
             delays.unacknowledged += timing.unacknowledged.min(waiting);
             if transfer > Duration::ZERO {
                 delays.transfers.add(exchange, transfer);
@@ -261,6 +264,13 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         if is_network {
             finding.local();
             continue;
+        }
+        let may_have_followers = |partition: &PartitionKey| {
+            cluster.replicas(*partition).is_none_or(|replicas| replicas.all.len() > 1)
+        };
+        if api == PRODUCE && !delays.is_transactional && !delays.replicated.iter().any(may_have_followers) {
+            // These writes wait for no other broker.
+            finding.local();
         }
         // Only the time at the broker can be spent waiting for replicas.
         finding

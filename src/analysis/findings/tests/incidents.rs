@@ -39,9 +39,9 @@ fn staged(fault: Fault, code: i16, from: u16) -> Vec<Finding> {
         }
 
         (talk.client_id, talk.client_host, talk.broker) = ("monitor", 8, (4, 9092));
-        let id = *overdue.get_or_insert_with(|| talk.request(50003, "ListGroups", 2, &[]));
+        let id = *overdue.get_or_insert_with(|| talk.request(50003, "ListOffsets", 5, &[]));
         if fault_now != Fault::Freezes {
-            talk.response(50003, "ListGroups", 2, &[], id);
+            talk.response(50003, "ListOffsets", 5, &[], id);
             overdue = None;
         }
 
@@ -74,7 +74,8 @@ fn an_outage_explains_the_symptoms_that_begin_during_it_or_soon_after() {
 fn no_outage_is_invented_for_a_symptom() {
     for fault in [Fault::None, Fault::IsReassigned] {
         assert_eq!(causes(&staged(fault, CONCURRENT_TRANSACTIONS, 11)), ["keeps-failing"], "{fault:?}");
-        assert!(staged(fault, 0, 0).is_empty(), "{fault:?}");
+        let findings = staged(fault, 0, 0);
+        assert!(findings.iter().all(|found| found.severity == Info), "{fault:?}: {findings:?}");
     }
 }
 
