@@ -1,6 +1,6 @@
 //! Valid input is accepted however it is written, and all commands give the same bytes the same verdict.
 
-use crate::common::program::kdissect;
+use crate::common::program::{Run, kdissect};
 
 /// Metadata v1 for one topic, without its size field.
 fn request(id: i32, client: Option<&str>) -> Vec<u8> {
@@ -14,9 +14,9 @@ fn sized(message: &[u8]) -> Vec<u8> {
 }
 
 /// The exit status of `list`, and the number of messages that it prints.
-fn listed(options: &[&str], input: &[u8]) -> (Option<i32>, usize) {
-    let output = kdissect(["list", "-"]).args(options).write_stdin(input).output().unwrap();
-    (output.status.code(), String::from_utf8_lossy(&output.stdout).matches("Metadata v1").count())
+fn listed(options: &[&str], input: &[u8]) -> (i32, usize) {
+    let output = kdissect(["list", "-"]).args(options).run_with(input);
+    (output.status, output.text().matches("Metadata v1").count())
 }
 
 #[test]
@@ -30,14 +30,14 @@ fn lines_without_sizes_are_messages_whatever_their_client_id() {
                 .collect::<String>()
         };
         let text = String::from_iter((1..=3).map(line));
-        assert_eq!(listed(&["--no-size"], text.as_bytes()), (Some(0), 3), "{client:?}");
+        assert_eq!(listed(&["--no-size"], text.as_bytes()), (0, 3), "{client:?}");
     }
 }
 
 #[test]
 fn a_client_id_of_one_letter_starts_no_search() {
     let frames = Vec::from_iter((0..5000).flat_map(|id| sized(&request(id, Some("x")))));
-    assert_eq!(listed(&[], &frames), (Some(0), 5000));
+    assert_eq!(listed(&[], &frames), (0, 5000));
 }
 
 #[test]
@@ -47,11 +47,7 @@ fn a_zstd_window_may_be_as_large_as_the_budget_allows() {
         let mut encoder = zstd::stream::write::Encoder::new(Vec::new(), 1).unwrap();
         encoder.window_log(window).unwrap();
         std::io::Write::write_all(&mut encoder, &capture).unwrap();
-        let output = kdissect(["list", "--max-memory", memory, "-"])
-            .write_stdin(encoder.finish().unwrap())
-            .output()
-            .unwrap();
-        String::from_utf8(output.stderr).unwrap()
+        kdissect(["list", "--max-memory", memory, "-"]).run_with(&encoder.finish().unwrap()).errors
     };
     assert_eq!(errors(27, "1G"), errors(20, "1G"));
     for (window, memory, limit) in [(28, "4G", "128 MiB"), (27, "256M", "32 MiB")] {
@@ -64,8 +60,8 @@ fn a_zstd_window_may_be_as_large_as_the_budget_allows() {
 fn a_response_without_the_size_field_of_its_request_is_malformed() {
     let request = sized(&request(700, Some("shop")));
     let response = b"\0\0\x02\xbc\0\0\0\x01\0\0\0\x01\0\x09localhost\0\0\x23\x84\xff\xff\0\0\0\x01\0\0\0\0";
-    assert_eq!(listed(&["--errors"], &[&request[..], response].concat()), (Some(1), 1));
-    assert_eq!(listed(&["--errors"], &[request, sized(response)].concat()), (Some(0), 0));
+    assert_eq!(listed(&["--errors"], &[&request[..], response].concat()), (1, 1));
+    assert_eq!(listed(&["--errors"], &[request, sized(response)].concat()), (0, 0));
 }
 
 #[test]
