@@ -72,3 +72,20 @@ fn the_playground_and_the_site_identify_a_broken_response_as_the_program_does() 
     assert!(!opened[0].draft.decode().unwrap().tree.is_sound());
     assert!(kdissect::to_html(text, "pasted").unwrap().contains("ApiVersionsResponse"));
 }
+
+#[test]
+fn a_payload_in_a_client_log_is_decoded() {
+    let ran = |value: &str| {
+        let line = format!(
+            "DEBUG <AIOKafkaConnection host=localhost port=9092> Response 4: SyncGroupResponse_v1(member_assignment=b'{value}')\n"
+        );
+        let others =
+            "2026-05-04 09:00:00.000 INFO shop - waiting for the coordinator of the group\n".repeat(6);
+        kdissect(["-"]).run_with([&*others, &line, &others].concat().as_bytes())
+    };
+    let assignment = r"\x00\x00\x00\x00\x00\x01\x00\x05stock\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x00";
+    assert!(ran(assignment).text().contains("ConsumerProtocolAssignment"));
+    assert!(
+        ran(r"\x00\x91\x17\xfe\x80\x01\x33\x05stock\x07").errors.contains("does not contain message bytes")
+    );
+}
