@@ -89,3 +89,15 @@ fn a_payload_in_a_client_log_is_decoded() {
         ran(r"\x00\x91\x17\xfe\x80\x01\x33\x05stock\x07").errors.contains("does not contain message bytes")
     );
 }
+
+#[test]
+fn a_record_of_tiered_storage_is_not_the_one_of_the_metadata_log_with_its_number() {
+    let hex =
+        "01 02 00 06 73746f636b 3b1f6c0a93b2446f8a21c4d7e9f03b68 00000003 00 00000002 0000019cadfd8900 01 00";
+    let tree = kdissect(["--hex", hex]).run().ok();
+    assert!(
+        tree.contains("RemotePartitionDeleteMetadataRecord") && tree.contains("DELETE_PARTITION_STARTED"),
+        "{tree}"
+    );
+    assert!(kdissect(["--payload", "metadata-record", "--hex", hex]).run().text().contains("TopicRecord"));
+}

@@ -11,6 +11,7 @@ use super::text::{counted, follow, hex};
 use super::{Explainer, meaning, protobuf, records};
 use crate::protocol::codec::primitive::unsigned_of;
 use crate::protocol::layout::{Field, Flags, Kind, LayoutId, Node, builtin};
+use crate::protocol::schema::Topic;
 use crate::protocol::schema::{MeaningKind, MessageKind};
 
 /// The step of a value that is not shown.
@@ -160,8 +161,11 @@ impl Explainer<'_> {
                 None => format!("this version does not define tag {value}"),
             });
         } else if node.is_builtin(builtin::METADATA_TYPE) {
-            let name =
-                i16::try_from(value).ok().and_then(|number| self.catalogue.record_types().metadata(number));
+            // A record of an unknown version has no layout.
+            let by_number =
+                || self.catalogue.record_types().metadata(Topic::ClusterMetadata, i16::try_from(value).ok()?);
+            let layout = parent.and_then(|record| self.tree.record_layout(record, self.data));
+            let name = layout.map(|layout| &*layout.name).or_else(by_number);
             steps.push(match name {
                 Some(name) => format!("{value} stands for {name}"),
                 None => format!("{value} is not a known type of metadata record"),

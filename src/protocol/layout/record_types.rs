@@ -9,8 +9,8 @@ use crate::protocol::schema::{Bindings, Definitions, MessageKind, Topic, Version
 pub(crate) struct RecordTypes {
     /// The base name of the key and value definitions (without `Key` or `Value`) by topic and record type.
     keys: HashMap<(Topic, i16), &'static str>,
-    /// The records of the metadata log by record type.
-    metadata: HashMap<i16, MetadataRecord>,
+    /// The records of the metadata log and of tiered storage, by topic and record type.
+    metadata: HashMap<(Topic, i16), MetadataRecord>,
 }
 
 /// A record type of the metadata log.
@@ -36,7 +36,7 @@ impl RecordTypes {
         for record in records {
             let is_sensitive = bindings.is_sensitive(&record.name);
             let known = MetadataRecord { name: record.name.clone(), is_sensitive };
-            metadata.extend(record.api_key.map(|key| (key, known)));
+            metadata.extend(record.api_key.map(|key| ((Topic::of_typed_value(&record.name), key), known)));
         }
         RecordTypes { keys, metadata }
     }
@@ -52,13 +52,13 @@ impl RecordTypes {
         Versions::new(numbers().min().unwrap_or(0), numbers().max().unwrap_or(0))
     }
 
-    /// Returns the name of the definition for a record type of the metadata log.
-    pub fn metadata(&self, number: i16) -> Option<&str> {
-        self.metadata.get(&number).map(|record| record.name.as_str())
+    /// Returns the name of the definition for a record type of a topic with typed values.
+    pub fn metadata(&self, topic: Topic, number: i16) -> Option<&str> {
+        self.metadata.get(&(topic, number)).map(|record| record.name.as_str())
     }
 
     /// Whether records of this type in the metadata log can carry secrets.
     pub fn is_sensitive(&self, number: i16) -> bool {
-        self.metadata.get(&number).is_some_and(|record| record.is_sensitive)
+        self.metadata.get(&(Topic::ClusterMetadata, number)).is_some_and(|record| record.is_sensitive)
     }
 }

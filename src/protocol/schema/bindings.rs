@@ -64,6 +64,9 @@ pub(crate) struct TopicRecords {
     pub name: String,
     /// The base names of its records. Each has one definition for the key and one for the value.
     pub records: Vec<String>,
+    /// The definitions of its records that have no keys, if they share their numbers with those of the metadata log.
+    #[serde(default)]
+    pub values: Vec<String>,
 }
 
 /// The purpose of a field, independent of its name.

@@ -96,6 +96,8 @@ impl Payload {
             // The data itself states the type of the key.
             topic = Topic::of_key(&definition.name);
             name = None;
+        } else if form == Form::MetadataRecord {
+            topic = Some(Topic::of_typed_value(&definition.name));
         }
         Some(Payload { form, definition: name, topic })
     }
@@ -146,7 +148,10 @@ mod tests {
                 assert_eq!(Payload::named(definition, catalogue), Some(payload.clone()));
             }
             assert_eq!(payload.topic.is_some(), known.topic.is_some(), "{}", known.name);
-            assert_eq!(known.topic.is_some(), matches!(known.is, Form::Key | Form::Value));
+            assert_eq!(
+                known.topic.is_some(),
+                matches!(known.is, Form::Key | Form::Value | Form::MetadataRecord)
+            );
         }
         assert!(Payload::named("MetadataRequest", catalogue).is_none());
         assert!(Payload::named("", catalogue).is_none() && Payload::named("-", catalogue).is_none());

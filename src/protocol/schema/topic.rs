@@ -15,16 +15,19 @@ pub enum Topic {
     ClusterMetadata,
     /// `connect-configs`: connectors, their tasks, and the session key of the workers. Its records are JSON.
     ConnectConfigs,
+    /// `__remote_log_metadata`: the segments in tiered storage (KIP-405).
+    RemoteLogMetadata,
 }
 
 impl Topic {
     /// All topics, in the order of `bindings.json`.
-    pub(crate) const ALL: [Topic; 5] = [
+    pub(crate) const ALL: [Topic; 6] = [
         Topic::ConsumerOffsets,
         Topic::TransactionState,
         Topic::ShareGroupState,
         Topic::ClusterMetadata,
         Topic::ConnectConfigs,
+        Topic::RemoteLogMetadata,
     ];
 
     /// Returns the topic with this name, or `None` for a user topic.
@@ -57,6 +60,22 @@ impl Topic {
     /// The base names of its records. Each has one definition for the key and one for the value.
     pub(crate) fn records(self) -> &'static [String] {
         &Bindings::get().topics[self as usize].records
+    }
+
+    /// The definitions of its records without keys. Those of the metadata log are not listed.
+    pub(crate) fn values(self) -> &'static [String] {
+        &Bindings::get().topics[self as usize].values
+    }
+
+    /// Whether each value begins with its own type and version, and needs no key.
+    pub(crate) fn has_typed_values(self) -> bool {
+        matches!(self, Topic::ClusterMetadata | Topic::RemoteLogMetadata)
+    }
+
+    /// Returns the topic of a definition of the kind `metadata`. Both topics number their records from 0.
+    pub(crate) fn of_typed_value(definition: &str) -> Topic {
+        let is_remote = Topic::RemoteLogMetadata.values().iter().any(|record| record == definition);
+        if is_remote { Topic::RemoteLogMetadata } else { Topic::ClusterMetadata }
     }
 
     /// Returns the topic whose records have keys with this definition.

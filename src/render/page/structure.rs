@@ -6,6 +6,7 @@ use super::{Content, Documented, Part, RecordType};
 use crate::protocol::decode::{Decoder, Frame, Heading};
 use crate::protocol::encode::realistic;
 use crate::protocol::layout::{Catalogue, Flags, Kind, Layout};
+use crate::protocol::schema::Topic;
 use crate::render::View;
 
 use crate::protocol::schema::{Definition, Direction, Form, MessageKind, Payload, Role, Versions};
@@ -93,6 +94,7 @@ impl<'c> Structure<'c> {
             Structure { name, about, group: "Records", versions, definition: None, catalogue }
         });
         let mut all = Vec::from(formats);
+        let is_remote = |name: &str| Topic::of_typed_value(name) == Topic::RemoteLogMetadata;
         for (kind, group) in [
             (MessageKind::Header, "Headers"),
             (MessageKind::Data, "Data in fields and files"),
@@ -106,9 +108,13 @@ impl<'c> Structure<'c> {
                 let (name, about) = (METADATA_LOG, METADATA_LOG_ABOUT);
                 all.push(Structure { name, about, group, versions, definition: None, catalogue });
             }
-            for definition in catalogue.definitions().iter().filter(|definition| definition.kind == kind) {
+            let mut definitions =
+                Vec::from_iter(catalogue.definitions().iter().filter(|definition| definition.kind == kind));
+            definitions.sort_by_key(|definition| is_remote(&definition.name));
+            for definition in definitions {
                 let (name, about, versions) =
                     (&*definition.name, &*definition.message().about, definition.valid_versions);
+                let group = if is_remote(name) { "Records of tiered storage" } else { group };
                 // A user's definition replaces ours.
                 all.retain(|known| known.name != name);
                 all.push(Structure { name, about, group, versions, definition: Some(definition), catalogue });
@@ -128,7 +134,8 @@ impl<'c> Structure<'c> {
             .or_else(|| {
                 let payload = Payload::named(name, catalogue)?;
                 if matches!(payload.form, Form::MetadataRecord) && payload.definition().is_none() {
-                    return named(METADATA_LOG);
+                    let first = payload.topic.and_then(|topic| topic.values().first());
+                    return named(first.map_or(METADATA_LOG, String::as_str));
                 }
                 named(if payload.has_topic() { "RecordBatch" } else { payload.definition()? })
             })

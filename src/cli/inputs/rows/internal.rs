@@ -50,6 +50,9 @@ impl<'c, R> InternalTopics<'c, R> {
             Topic::ClusterMetadata => {
                 return [None, self.decode("metadata-record", value).map(|found| found.1)];
             }
+            Topic::RemoteLogMetadata => {
+                return [None, self.decode("remote-log-record", value).map(|found| found.1)];
+            }
             Topic::ConnectConfigs => return [None, None],
         };
         let key = self.decode(keys, key);
@@ -62,7 +65,7 @@ impl<'c, R> InternalTopics<'c, R> {
     fn texts_of_any_topic(&mut self, cells: [Cell<'_>; 2]) -> Option<[Option<String>; 2]> {
         // Keys begin with a small int16, and the records of the metadata log with their frame version.
         let topics: &[Topic] = match cells {
-            [Cell::Null, Cell::Bytes([1, ..])] => &[Topic::ClusterMetadata],
+            [Cell::Null, Cell::Bytes([1, ..])] => &[Topic::ClusterMetadata, Topic::RemoteLogMetadata],
             [Cell::Bytes([0, ..]), Cell::Bytes([0, ..])] => {
                 &[Topic::ConsumerOffsets, Topic::TransactionState, Topic::ShareGroupState]
             }

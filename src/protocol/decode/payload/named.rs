@@ -10,7 +10,7 @@ use crate::protocol::decode::fields::FieldDecoder;
 use crate::protocol::decode::receiver::Receiver;
 use crate::protocol::decode::records::{self, Ending};
 use crate::protocol::layout::{Catalogue, Flags, Kind, NodeType, builtin};
-use crate::protocol::schema::{Form, MessageKind, Payload, Topic};
+use crate::protocol::schema::{Form, MessageKind, Payload};
 use crate::protocol::tree::DiagnosticKind;
 
 impl Payload {
@@ -72,7 +72,7 @@ impl Payload {
         let name = || self.definition.as_deref();
         match self.form {
             Form::Key => topics::key(self.topic?, content, cursor).map(|(reading, _)| reading),
-            Form::MetadataRecord => topics::value(Topic::ClusterMetadata, None, content, cursor),
+            Form::MetadataRecord => topics::value(self.topic?, None, content, cursor),
             Form::Versioned | Form::Value => match version {
                 Ok(version) => topics::versioned(name()?, version, cursor),
                 // A missing version is reported when the payload is decoded.

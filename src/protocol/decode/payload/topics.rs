@@ -15,6 +15,9 @@ pub(crate) fn key<'b, R: Receiver>(
     key: &[u8],
     cursor: &mut Cursor<'b, R>,
 ) -> Option<(Reading<'b>, Option<&'static str>)> {
+    if topic == Topic::RemoteLogMetadata {
+        return None;
+    }
     let (_, number) = primitive::int16(key).ok()?;
     let types = cursor.scope.catalogue?.record_types();
     let Some(record) = types.key(topic, number) else {
@@ -32,8 +35,8 @@ pub(crate) fn value<'b, R: Receiver>(
     value: &[u8],
     cursor: &mut Cursor<'b, R>,
 ) -> Option<Reading<'b>> {
-    if topic == Topic::ClusterMetadata {
-        return metadata(value, cursor);
+    if topic.has_typed_values() {
+        return metadata(topic, value, cursor);
     }
     let name = format!("{}Value", record?);
     let (_, version) = primitive::int16(value).ok()?;
@@ -62,20 +65,20 @@ pub(super) fn metadata_numbers(value: &[u8]) -> Option<(i16, i16, &[u8])> {
     Some((i16::try_from(number).ok()?, i16::try_from(version).ok()?, rest))
 }
 
-/// Returns how to decode a record of the metadata log.
-fn metadata<'b, R: Receiver>(value: &[u8], cursor: &mut Cursor<'b, R>) -> Option<Reading<'b>> {
+/// Returns how to decode a record of the metadata log or of tiered storage.
+fn metadata<'b, R: Receiver>(topic: Topic, value: &[u8], cursor: &mut Cursor<'b, R>) -> Option<Reading<'b>> {
     let (number, version, _) = metadata_numbers(value)?;
     let types = cursor.scope.catalogue?.record_types();
-    let known = types.metadata(number).and_then(|name| cursor.layout(name, version));
+    let known = types.metadata(topic, number).and_then(|name| cursor.layout(name, version));
     // An unknown record may contain anything.
-    let is_sensitive = known.is_none() || types.is_sensitive(number);
+    let is_sensitive = topic.is_sensitive() && (known.is_none() || types.is_sensitive(number));
     Some(Reading::Metadata { known, is_sensitive })
 }
 
 /// Whether bytes are a record of the metadata log, exactly and without diagnostics.
 pub(crate) fn is_metadata_record(value: &[u8], catalogue: &Catalogue) -> bool {
     let Some((number, version, record)) = metadata_numbers(value) else { return false };
-    let name = catalogue.record_types().metadata(number);
+    let name = catalogue.record_types().metadata(Topic::ClusterMetadata, number);
     let layout = name.and_then(|name| catalogue.layout(name, version));
     layout.is_some_and(|layout| fits(layout, record))
 }
