@@ -295,7 +295,12 @@ mod tests {
             let mut talk = checked();
             talk.fetch(0, 20, 500, &[]);
             if has_lone_request {
-                talk.request(50100, "Fetch", 11, &[int("SessionEpoch", 1), ("Topics", Value::Array(vec![]))]);
+                talk.request(
+                    50100,
+                    "Fetch",
+                    11,
+                    &[int("ReplicaId", -1), int("SessionEpoch", 1), ("Topics", Value::Array(vec![]))],
+                );
             }
             (0..3).for_each(|_| talk.fetch(500, 0, 500, &[]));
             talk.found().iter().any(|(id, _)| *id == "records-skipped")
