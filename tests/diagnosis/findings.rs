@@ -258,7 +258,8 @@ fn evidence_is_kept_apart_from_the_likely_cause() {
         assert_eq!(style_of(label, &["check", stuck]), "[1");
     }
     let risk = run(&[], "java_errors").0;
-    let risk = risk.split("\n\n").find(|finding| finding.contains("(acks-zero)")).unwrap();
+    let risk =
+        risk.split("\n\n").find(|finding| finding.lines().next().unwrap().ends_with("(acks-zero)")).unwrap();
     assert!(risk.contains("why it matters:") && !risk.contains("likely cause:"), "{risk}");
 }
 

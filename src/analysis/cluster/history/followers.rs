@@ -1,6 +1,7 @@
 //! The followers of a partition, as their Fetch requests show them. Only a capture at a broker has those.
 
 use crate::analysis::cluster::{ClientKey, Cluster};
+use crate::analysis::coverage::Coverage;
 use crate::analysis::events::{Details, Exchange, Fetch, Fetched, SlowAck, Stamp, Status};
 use crate::capture::{Duration, Endpoint, Period, SECOND, Time, elapsed};
 use crate::support::budget::HeapSize;
@@ -138,6 +139,18 @@ impl Fetcher {
     /// has no share in it: its host acknowledges data even while the process is paused.
     pub fn network_delay(&self, during: Period) -> Option<Duration> {
         self.slowest_ack.filter(|wait| wait.overlaps(during)).map(Period::duration)
+    }
+}
+
+impl FetchSilence {
+    /// Its longest part without a gap in the capture.
+    pub fn observed(&self, fetcher: FetcherKey, coverage: &Coverage) -> Duration {
+        coverage.longest_observed(fetcher.client, self.period.start, self.period.end)
+    }
+
+    fn without_requests(&self, fetcher: FetcherKey, coverage: &Coverage) -> Option<Duration> {
+        let length = self.observed(fetcher, coverage);
+        (!self.has_asked && length >= SECOND).then_some(length)
     }
 }
 
@@ -286,11 +299,8 @@ impl Cluster {
     /// The longest time of a second or more for which a follower sent no Fetch request to its leader.
     pub fn longest_silence(&self, key: FetcherKey) -> Option<Duration> {
         let fetcher = self.fetcher(key)?;
-        let ongoing = fetcher.silence_until(self.last_packet()?).filter(|silence| {
-            !silence.has_asked
-                && self.coverage.has_all_messages(key.client, silence.period.start, silence.period.end)
-        });
-        fetcher.longest_silence.max(ongoing.map(|silence| silence.period.duration()))
+        let ongoing = fetcher.silence_until(self.last_packet()?);
+        fetcher.longest_silence.max(ongoing.and_then(|silence| silence.without_requests(key, &self.coverage)))
     }
 
     pub(in crate::analysis::cluster) fn add_follower_request(&mut self, exchange: &Exchange) {
@@ -323,14 +333,12 @@ impl Cluster {
         let Some(((key, fetch), response)) = FetcherKey::of(exchange).zip(exchange.response) else { return };
         let Some(fetcher) = self.fetchers.get_mut(&key) else { return };
         let bytes: u64 = fetch.partitions.iter().map(|row| row.place.len() as u64).sum();
-        if let Some(silence) = exchange.request.time.and_then(|time| fetcher.silence_until(time))
-            && self.coverage.has_all_messages(key.client, silence.period.start, silence.period.end)
-        {
+        if let Some(silence) = exchange.request.time.and_then(|time| fetcher.silence_until(time)) {
             let has_asked = fetcher.requests > 1;
             fetcher.last_silence = Some(FetchSilence { has_ended: true, has_asked, ..silence });
-            if !has_asked {
-                fetcher.longest_silence = fetcher.longest_silence.max(Some(silence.period.duration()));
-            }
+            fetcher.longest_silence = fetcher
+                .longest_silence
+                .max(FetchSilence { has_asked, ..silence }.without_requests(key, &self.coverage));
         }
         fetcher.requests = 0;
         fetcher.answered = Some(response);

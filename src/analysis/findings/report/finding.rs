@@ -4,6 +4,7 @@ use std::fmt;
 use std::net::{IpAddr, SocketAddr};
 
 use crate::analysis::findings::diagnosis::{Key, Span};
+use crate::analysis::findings::kind::Proof;
 use crate::analysis::findings::{Evidence, Kind, Severity};
 use crate::capture::{Duration, Time};
 use crate::support::budget::Incomplete;
@@ -111,6 +112,8 @@ pub struct Finding {
     pub(in crate::analysis) yields_to_cause: bool,
     /// Whether its connections are compared with those that work at the same listener.
     pub(in crate::analysis) is_contrasted: bool,
+    /// What shows that it is true. Usually that of its kind.
+    pub(in crate::analysis) proof: Proof,
     pub(in crate::analysis) keys: Vec<Key>,
     pub(in crate::analysis) span: Span,
 }
@@ -143,6 +146,7 @@ impl Finding {
             is_unexplained: false,
             yields_to_cause: false,
             is_contrasted: false,
+            proof: kind.proof,
             keys: Vec::new(),
             span: Span::default(),
         }

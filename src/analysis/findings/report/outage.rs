@@ -123,7 +123,18 @@ impl<'r> Report<'r> {
         const AROUND: Duration = Duration::from_secs(10);
         let Some(Period { start, end }) = delays.times else { return false };
         let handovers = self.handovers.get_or_init(|| handovers(self.cluster));
-        longest < SECOND
+        let is_crash = |outage: &Outage| {
+            let is_sudden = !outage.connects.is_empty()
+                && outage.connects.iter().all(|(_, failed)| failed.handover.is_none());
+            // Connections fail before the leaders change, and not after.
+            is_sudden
+                && outage.period().is_some_and(|down| {
+                    down.overlaps(Period::new(start - AROUND, end))
+                        && !handovers.overlaps(Period::new(down.start - AROUND, down.start + SECOND))
+                })
+        };
+        !self.outages.iter().any(is_crash)
+            && longest < SECOND
             && [start, end].iter().all(|time| handovers.overlaps(Period::new(*time - AROUND, *time + AROUND)))
     }
 

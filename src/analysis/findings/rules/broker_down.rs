@@ -34,6 +34,7 @@ pub(super) static KIND: Kind = Kind {
                 Id::BrokerFrozen,
                 Id::PacketLoss,
                 Id::SlowConnect,
+                Id::BrokerUnreachable,
             ],
         ),
         // Clients ask for Metadata after each failed attempt, even if the broker was gone long before.
@@ -97,12 +98,25 @@ fn find_broker<'r>(report: &Report<'r>, outage: &'r Outage, failed: &'r FailedCo
     let period = outage.period()?;
     let node = outage
         .node
-        .or_else(|| Some(super::advertised_unreachable::advertised_at(report, endpoint, failed)?.key()));
+        .or_else(|| Some(super::advertised_unreachable::advertised_at(report, endpoint, failed)?.key()))
+        .or_else(|| fenced_node_at(endpoint, attempts, cluster));
     let has_left = node.is_some_and(|node| cluster.has_left(node));
     let is_broker = uptime.is_kafka_port || cluster.is_broker(endpoint);
     let has_worked = node.is_some_and(|node| was_dropped(node, failed, cluster))
         || is_broker && outage.has_worked(availability);
     has_worked.then_some(Down { endpoint, node, uptime, outage, failed, attempts, period, has_left })
+}
+
+/// The only node at the address of an endpoint, if it led partitions during failed attempts and then left the cluster.
+/// Clients are not told the port for replication, so a capture that begins after a crash has only that address.
+fn fenced_node_at(endpoint: Endpoint, attempts: Period, cluster: &Cluster) -> Option<NodeKey> {
+    let mut nodes = cluster
+        .advertised()
+        .filter(|known| known.node.endpoint().is_some_and(|at| at.address == endpoint.address));
+    let node = nodes.next()?.key();
+    let is_replication_port = cluster.fetchers().any(|(key, _)| key.leader.port == endpoint.port);
+    let is_fenced = cluster.has_left(node) && cluster.last_led(node, attempts.end) >= Some(attempts.start);
+    (is_replication_port && is_fenced && nodes.all(|other| other.key() == node)).then_some(node)
 }
 
 /// Whether the cluster has dropped a broker, for good or until after an outage. Its address is not at fault then.

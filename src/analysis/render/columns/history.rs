@@ -55,7 +55,7 @@ pub(super) fn follower(row: &mut Columns, partition: Option<&Partition>, counts:
     row.single("bytes/s", "bytesPerSecond", rate(counts.bytes));
     row.single("behind for", "behindNanoseconds", elapsed(counts.behind));
     row.single("without data", "stalledNanoseconds", elapsed(counts.stalled));
-    row.single("silent for", "silentNanoseconds", elapsed(counts.silent));
+    row.single("longest silence", "silentNanoseconds", elapsed(counts.silent));
     row.cluster(counts.cluster.as_deref());
 }
 

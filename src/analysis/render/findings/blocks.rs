@@ -78,7 +78,10 @@ impl<'f> Block<'f> {
         ] {
             let differs = others.iter().any(|other| fact(other, name) != fact(self.worst(), name));
             let values = distinct(others.iter().filter_map(|other| fact(other, name)));
-            if differs && !values.is_empty() && subject_name(&others[0].subject).0 != noun {
+            if differs
+                && others.iter().all(|other| fact(other, name).is_some())
+                && subject_name(&others[0].subject).0 != noun
+            {
                 text = format!("{text} ({})", named(noun, &values));
                 break;
             }

@@ -14,8 +14,13 @@ pub(super) fn write(text: &mut Text<'_>, blocks: &[&Block<'_>], findings: &Findi
     let width = times.iter().map(String::len).max().unwrap_or(0);
     for (block, time) in blocks.iter().zip(times) {
         let worst = block.worst();
+        let has_namesake = blocks.iter().filter(|other| other.worst().kind.id == worst.kind.id).count() > 1;
         let time = if width > 0 { format!("{time:width$}  ") } else { time };
-        text.entry(worst.severity, &time, &format!("{} ({})", escape::line(&gist(block)), worst.kind.id));
+        text.entry(
+            worst.severity,
+            &time,
+            &format!("{} ({})", escape::line(&gist(block, has_namesake)), worst.kind.id),
+        );
     }
 }
 
@@ -53,12 +58,17 @@ fn time_of(block: &Block<'_>, findings: &Findings, origin: &Origin) -> String {
     if first == last { format!("at {first} s") } else { format!("{first} s to {last} s") }
 }
 
-fn gist(block: &Block<'_>) -> String {
+fn gist(block: &Block<'_>, has_namesake: bool) -> String {
     let worst = block.worst();
     let others = distinct(block.findings.iter().map(|finding| &finding.subject)).len() - 1;
+    // Several blocks can have the same title and subject.
+    let title = match &worst.brief {
+        Some(brief) if has_namesake => brief,
+        _ => worst.kind.title,
+    };
     match &worst.brief {
         Some(brief) if worst.is_subject_in_brief => brief.clone(),
-        _ if others == 0 => format!("{}: {}", worst.kind.title, subjects(&[worst])),
-        _ => format!("{}: {} and {others} more", worst.kind.title, subjects(&[worst])),
+        _ if others == 0 => format!("{title}: {}", subjects(&[worst])),
+        _ => format!("{title}: {} and {others} more", subjects(&[worst])),
     }
 }

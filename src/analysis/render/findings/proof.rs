@@ -14,7 +14,7 @@ const PARTITIONS: usize = 3;
 
 /// The arguments that show the proof of a finding, without the inputs.
 pub(super) fn arguments(finding: &Finding, has_dates: bool) -> Vec<String> {
-    let proof = finding.kind.proof;
+    let proof = finding.proof;
     let messages = &finding.evidence.messages;
     if matches!(finding.subject, Subject::File(_)) {
         return option("--fields", fields(finding));
@@ -41,7 +41,7 @@ pub fn fields(finding: &Finding) -> String {
     if let Some(offset) = finding.record {
         items.push(format!("offset={offset},value,key,offsetDelta"));
     }
-    items.push(finding.kind.proof.fields.to_owned());
+    items.push(finding.proof.fields.to_owned());
     if let Some(topic) = topic(finding).filter(|name| is_typable(name) && !name.contains([',', ' '])) {
         items.push(format!("topic={topic}"));
         items.extend(partitions(finding).iter().take(PARTITIONS).map(|index| format!("partition={index}")));

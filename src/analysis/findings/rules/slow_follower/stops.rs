@@ -99,7 +99,7 @@ impl Stops {
         let period @ Period { start, end } = silence.period;
         if period.duration() < STOP
             || !silence.response.is_selected
-            || !cluster.coverage().has_all_messages(fetcher.client, start, end)
+            || !cluster.coverage().has_all_messages(fetcher.client, start, end.min(start + LONG))
         {
             return false;
         }
@@ -187,7 +187,9 @@ fn describe(stops: &[Stop], report: &mut Report<'_>) {
     let Stop { fetcher, node, silence } = stops[0];
     let FetcherKey { leader, node: id, .. } = fetcher;
     let host = cluster.client(fetcher.client).address;
-    let length = silence.period.duration();
+    let length = silence.observed(fetcher, cluster.coverage());
+    let has_gap = length < silence.period.duration();
+    let bound = if has_gap { "at least " } else { "" };
     let mut evidence = Evidence::of(silence.response);
     evidence.extend_to(Some(silence.period.end));
     let has_drops = drops(fetcher, silence.period, report).next().is_some();
@@ -198,10 +200,10 @@ fn describe(stops: &[Stop], report: &mut Report<'_>) {
     let own_listeners = failed.filter(|at| at.address == host && host != leader.address);
     let has_failed = own_listeners.clone().next().is_some();
     let detail =
-        format!("Follower {id} stopped fetching from {} for {length}.", leader_name(leader, cluster));
+        format!("Follower {id} stopped fetching from {} for {bound}{length}.", leader_name(leader, cluster));
     let finding = report
         .add(&KIND, (host, leader), &evidence, detail)
-        .in_brief_with_subject(format!("Follower {id} stopped fetching for {length}"))
+        .in_brief_with_subject(format!("Follower {id} stopped fetching for {bound}{length}"))
         .with_figure(length.as_nanos())
         .outage_of([Key::Node(node)], Reach::Cluster)
         .with_role(Role::Symptom)
@@ -218,10 +220,11 @@ fn describe(stops: &[Stop], report: &mut Report<'_>) {
         .fact("leader", leader.to_string())
         .fact("silenceMs", length.as_millis())
         .advise("Check that the follower is running and can reach the leader. Look for a GC pause or a stalled disk at that time.");
+    finding.proof = Proof::tables("follower").and_fields("HighWatermark,FetchOffset");
     if silence.awaited >= AWAITED {
         finding.and("The high watermark stood still, although another follower had later records.");
     }
-    if !silence.has_ended {
+    if !silence.has_ended && !has_gap {
         finding.and("The follower did not fetch again before the capture ended.");
     }
     // Packets that were lost on this route are one more sign of the stop, unless their size is to blame.
