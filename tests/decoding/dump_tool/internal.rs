@@ -47,7 +47,8 @@ fn metadata(reader: &Reader<'_>, value: usize) -> Json {
 /// Returns the name of a metadata record type in Kafka's enumeration: `NO_OP_RECORD` for `NoOpRecord`.
 fn metadata_type(number: u32) -> String {
     let catalogue = Catalogue::embedded();
-    let mut definitions = catalogue.definitions().iter();
+    // The records of tiered storage have the same numbers in another enumeration.
+    let mut definitions = catalogue.definitions().iter().filter(|known| !known.name.starts_with("Remote"));
     let definition = definitions.find(|definition| {
         definition.kind == MessageKind::Metadata && definition.api_key.map(i64::from) == Some(number.into())
     });
