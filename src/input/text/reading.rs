@@ -12,7 +12,6 @@ use super::place::{Piece, PlacedError, Places, TextErrorKind};
 use super::unwrap::unwrap;
 use super::wholeness::{frames, is_whole};
 use super::{TextError, directions, lex, unsized_lines};
-use crate::inspect::matching::ranking::is_payload;
 
 /// The error for a text without bytes.
 pub(super) const NO_BYTES: &str = "no bytes found: expected hex (such as 0000000e0041), a dump, a string with \
@@ -95,20 +94,9 @@ fn pasted(text: &str, original: &str, limits: TextLimits) -> Result<Vec<Found>, 
     if let Some(error) = without_bytes(original)
         && !is_confirmed(original, &found, limits)
     {
-        return payloads_of_log(found.unwrap_or_default(), error);
+        return Err(error);
     }
     found
-}
-
-/// The payloads among the fields that a log has printed, such as subscriptions. Without any, the log is an `error`.
-fn payloads_of_log(mut found: Vec<Found>, error: PlacedError) -> Result<Vec<Found>, PlacedError> {
-    found.retain(|found| found.cut.is_none() && is_payload(&logs::CATALOGUE, &found.bytes));
-    let Some(first) = found.first_mut() else { return Err(error) };
-    first.remarks.push(PlacedError::new(
-        error.at,
-        "this log has only payloads as bytes; record whole messages with tcpdump",
-    ));
-    Ok(found)
 }
 
 /// Reads a text in which the user means the bytes, even if the lines are from a log.

@@ -29,7 +29,7 @@ mod rivals;
 use std::cmp::Reverse;
 
 pub(super) use notes::suggestion;
-pub(crate) use parts::{bodies, is_payload};
+pub(crate) use parts::bodies;
 pub use reading::{EntryStart, Flaw, Reading, SizeField, Subject};
 
 use super::evidence::BIT;
