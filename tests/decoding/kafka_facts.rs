@@ -16,13 +16,14 @@ use kdissect::protocol::schema::{
 };
 
 /// The jars that contain definitions.
-const JARS: [&str; 7] = [
+const JARS: [&str; 8] = [
     "kafka-clients",
     "kafka-metadata",
     "kafka-group-coordinator",
     "kafka-transaction-coordinator",
     "kafka-share-coordinator",
     "kafka-raft",
+    "kafka-storage",
     "kafka-streams",
 ];
 
@@ -37,9 +38,6 @@ const WITHOUT_DEFINITION: [&str; 8] = [
     "StreamsCommitMetadata",
     "TimeIndexEntry",
 ];
-
-/// The definition is in a jar whose other definitions we do not have. A separate test compares it.
-const ELSEWHERE: &str = "ProducerSnapshot";
 
 /// The releases whose jars are compared, the newest first.
 const RELEASES: [&str; 6] = ["4.4.0", "4.3.0", "4.2.0", "4.1.0", "4.0.0", "3.9.0"];
@@ -274,9 +272,7 @@ fn every_fact_is_that_of_kafka() {
         }
         for version in message.valid_versions.iter() {
             let Some((release, theirs)) = decisive(&releases, identity, message, version) else {
-                if message.name != ELSEWHERE {
-                    wrong.push(format!("{} v{version}: no release has it", message.name));
-                }
+                wrong.push(format!("{} v{version}: no release has it", message.name));
                 continue;
             };
             let title = format!("{} v{version}, Kafka {}", message.name, release.name);
@@ -301,17 +297,6 @@ fn every_fact_is_that_of_kafka() {
     }
     println!("versions compared, by release: {compared:?}");
     assert!(wrong.is_empty(), "{} differences\n{}", wrong.len(), wrong.join("\n"));
-}
-
-#[test]
-#[ignore = "needs Maven"]
-fn the_state_of_producers_is_that_of_kafka() {
-    let jar = jars(&["kafka-storage"], RELEASES[0]).remove(0);
-    let identity = ("", 0, "ProducerSnapshot".to_owned());
-    let (ours, theirs) = (ours(), definitions(&jar));
-    let (ours, theirs) = (&ours[&identity], &theirs[&identity]);
-    assert_eq!(ours.valid_versions, theirs.valid_versions);
-    assert_eq!(facts(ours, 1, &[]), facts(theirs, 1, &[]));
 }
 
 /// Properties of a message as a whole are those of the newest release.
