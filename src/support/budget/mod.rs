@@ -17,7 +17,9 @@ pub use table::Table;
 /// The default budget, in bytes.
 pub const DEFAULT: usize = 1 << 30;
 /// The memory that no share covers: the program, the definitions and the tree of one message.
-const RESERVED: usize = 32 << 20;
+const RESERVED: usize = 36 << 20;
+/// The smallest budget that has room for the reserve. The shares of a smaller one get up to half of it all the same.
+const SMALLEST_WITH_RESERVE: usize = 64 << 20;
 
 /// The memory that a run may use. Clones refer to the same budget.
 #[derive(Clone, Debug)]
@@ -87,7 +89,8 @@ impl Budget {
 
     /// The size of a share, in bytes.
     pub fn limit(&self, share: Share) -> usize {
-        let sixteenth = self.0.bytes.saturating_sub(RESERVED).max(self.0.bytes / 2) / 16;
+        let least = (self.0.bytes / 2).min(SMALLEST_WITH_RESERVE - RESERVED);
+        let sixteenth = self.0.bytes.saturating_sub(RESERVED).max(least) / 16;
         match share {
             Share::Connections => 10 * sixteenth,
             Share::Tables => 4 * sixteenth,
