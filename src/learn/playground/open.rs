@@ -65,8 +65,10 @@ pub fn frames(input: &[u8], name: &str) -> Result<Vec<Opened>, String> {
             if all.len() == MAX_FRAMES {
                 return Err(format!("The input has more than {MAX_FRAMES} frames."));
             }
-            if found.reason == Reason::Part { return Err(PART.to_owned()); }
-let mut opened = Opened::new(Draft::of(found.frame.bytes, &found.heading, tree));
+            if found.reason == Reason::Part {
+                return Err(PART.to_owned());
+            }
+            let mut opened = Opened::new(Draft::of(found.frame.bytes, &found.heading, tree));
             if !found.frame.sized {
                 opened.draft = opened.draft.with_size()?;
                 opened.notes.push("The input had no size field, so the playground has added one.".to_owned());

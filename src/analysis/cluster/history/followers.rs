@@ -334,11 +334,10 @@ impl Cluster {
         let Some(fetcher) = self.fetchers.get_mut(&key) else { return };
         let bytes: u64 = fetch.partitions.iter().map(|row| row.place.len() as u64).sum();
         if let Some(silence) = exchange.request.time.and_then(|time| fetcher.silence_until(time)) {
-            let has_asked = fetcher.requests > 1;
-            fetcher.last_silence = Some(FetchSilence { has_ended: true, has_asked, ..silence });
-            fetcher.longest_silence = fetcher
-                .longest_silence
-                .max(FetchSilence { has_asked, ..silence }.without_requests(key, &self.coverage));
+            let ended = FetchSilence { has_ended: true, has_asked: fetcher.requests > 1, ..silence };
+            fetcher.last_silence = Some(ended);
+            fetcher.longest_silence =
+                fetcher.longest_silence.max(ended.without_requests(key, &self.coverage));
         }
         fetcher.requests = 0;
         fetcher.answered = Some(response);

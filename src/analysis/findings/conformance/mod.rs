@@ -84,7 +84,6 @@ pub struct Conformance<'c> {
     pub(super) has_harm: bool,
     /// The number of segments in the format of Redpanda.
     foreign_segments: u64,
-
     /// The number of the frame that was added last.
     last_frame: u64,
     pub(super) frames: u64,
@@ -108,7 +107,6 @@ impl<'c> Conformance<'c> {
             padded: 0,
             has_harm: false,
             foreign_segments: 0,
-
             last_frame: 0,
             frames: 0,
             files: 0,

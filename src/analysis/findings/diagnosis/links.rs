@@ -140,7 +140,7 @@ impl Involved {
     }
 
     fn shares(&self, link: Link, other: &Involved) -> bool {
-        self.by(link).any(|key| other.keys.contains(&key))
+        self.by(link).any(|key| other.has(key))
     }
 
     /// Whether a cause names only other clients at the address of this one.

@@ -193,8 +193,7 @@ fn describe(stops: &[Stop], report: &mut Report<'_>) {
     let mut evidence = Evidence::of(silence.response);
     evidence.extend_to(Some(silence.period.end));
     let has_drops = drops(fetcher, silence.period, report).next().is_some();
-    let is_mtu =
-        drops(fetcher, silence.period, report).any(|dropped| dropped.large.is_some() && dropped.passes_small);
+    let is_mtu = drops(fetcher, silence.period, report).any(DroppedData::may_be_mtu);
     // Without Metadata, only the address shows that a failed broker is this follower.
     let failed = report.outages.iter().flat_map(|outage| &outage.listeners);
     let own_listeners = failed.filter(|at| at.address == host && host != leader.address);

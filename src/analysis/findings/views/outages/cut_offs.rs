@@ -70,7 +70,7 @@ pub fn extract(
 /// The host and the time, if an outage shows only that no packet of one host got through.
 fn loss_of_one_host(outage: &Outage, drops: &Drops) -> Option<(IpAddr, Period)> {
     let [host] = outage.hosts()[..] else { return None };
-    let may_be_mtu = outage.drops.iter().any(|dropped| dropped.large.is_some() && dropped.passes_small);
+    let may_be_mtu = outage.drops.iter().any(DroppedData::may_be_mtu);
     if may_be_mtu || !outage.connects.iter().all(|(_, failed)| failed.is_unanswered()) {
         return None;
     }

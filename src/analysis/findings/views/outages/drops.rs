@@ -60,6 +60,13 @@ pub struct DroppedData {
     pub passes_small: bool,
 }
 
+impl DroppedData {
+    /// Whether only large packets were lost, while small ones got through.
+    pub fn may_be_mtu(&self) -> bool {
+        self.large.is_some() && self.passes_small
+    }
+}
+
 #[derive(Clone, Copy, Default)]
 pub struct Lost {
     /// The size of the smallest lost message; 0 if one is unknown.
