@@ -202,6 +202,16 @@ impl Filter {
             && note.endpoints().is_none_or(|endpoints| self.wants_host(endpoints))
     }
 
+    /// Whether it has no conditions other than those for connections.
+    pub fn selects_whole_connections(&self) -> bool {
+        *self
+            == Filter {
+                connections: self.connections.clone(),
+                hosts: self.hosts.clone(),
+                ..Filter::default()
+            }
+    }
+
     /// Whether a connection matches. Conditions for messages do not apply.
     pub(crate) fn wants_connection(&self, connection: &ClosedConnection) -> bool {
         is_one_of(&self.connections, Some(connection.number))

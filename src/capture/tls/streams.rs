@@ -1,6 +1,6 @@
 //! The decrypted streams of all TLS connections in a capture, whatever protocol they contain.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use super::connection::{Decryption, Event, TlsConnection};
 use super::content_type::HANDSHAKE;
@@ -13,7 +13,7 @@ use crate::capture::tcp::{
     CloseReason, ConnectionId, EndFlag, Flow, GapReason, Limits, Opening, PacketRef, Receiver,
     StreamPosition, Tcp,
 };
-use crate::capture::{Packet, Period, Segment};
+use crate::capture::{Endpoint, Packet, Period, Segment};
 use crate::input::made_up::TlsMark;
 use crate::support::budget::Share;
 
@@ -42,6 +42,11 @@ pub trait PlainReceiver {
     /// No more data follows. `end` is the first FIN or RST, and `last` is its packet, or else the current one.
     fn close(&mut self, connection: ConnectionId, end: Option<(Flow, EndFlag)>, last: PacketRef);
 
+    /// An attempt to connect to the server of a decrypted connection has failed. `refusal` is the packet with
+    /// the RST, if there was one.
+    fn failed_attempt(&mut self, _connection: ConnectionId, _opening: &Opening, _refusal: Option<PacketRef>) {
+    }
+
     /// Whether the secrets of a connection are needed.
     fn wants_secrets(&self, _opening: &Opening) -> bool {
         true
@@ -69,6 +74,8 @@ pub struct TlsStreams {
 struct State {
     shared: Decryption,
     connections: HashMap<ConnectionId, Connection>,
+    /// The endpoints that may be the servers of decrypted connections.
+    servers: HashSet<Endpoint>,
     counts: TlsCounts,
     /// The secrets of closed connections.
     secrets: String,
@@ -124,6 +131,7 @@ impl TlsStreams {
         let state = State {
             shared,
             connections: HashMap::new(),
+            servers: HashSet::new(),
             counts: TlsCounts::default(),
             secrets: String::new(),
             held: 0,
@@ -190,6 +198,10 @@ impl<O: PlainReceiver> Handler<'_, O> {
         work(tls, &mut self.state.shared, &mut |event| match event {
             Event::Data { flow, bytes, packet, is_aligned, .. } => {
                 if !std::mem::replace(is_decrypted, true) {
+                    self.state.servers.insert(opening.to);
+                    if !opening.client_is_known {
+                        self.state.servers.insert(opening.from);
+                    }
                     self.output.open(id, &Opening { tls_mark: Some(TlsMark::Used), ..*opening });
                 }
                 if has_open_gap || !held.is_empty() {
@@ -283,6 +295,16 @@ impl<O: PlainReceiver> Receiver for Handler<'_, O> {
 
     fn end(&mut self, position: StreamPosition) {
         self.with(position.connection, |tls, shared, out| tls.end(position.flow, shared, out));
+    }
+
+    fn never_established(&mut self, id: ConnectionId, is_refused: bool) {
+        let Some(&Connection { opening, .. }) = self.state.connections.get(&id) else { return };
+        // Without these attempts, a broker that is down would seem to be frozen. Attempts to other servers are left
+        // out, since those would seem never to have worked.
+        if self.state.servers.contains(&opening.to) {
+            self.state.connections.remove(&id);
+            self.output.failed_attempt(id, &opening, is_refused.then_some(self.state.last));
+        }
     }
 
     fn close(&mut self, connection: ConnectionId, reason: CloseReason) {

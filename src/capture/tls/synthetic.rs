@@ -297,6 +297,15 @@ impl<W: Write> PlainReceiver for SyntheticPackets<W> {
         }
     }
 
+    fn failed_attempt(&mut self, id: ConnectionId, opening: &Opening, refusal: Option<PacketRef>) {
+        self.open(id, &Opening { client_is_known: false, ..*opening });
+        self.segment(id, Flow::Forward, Flag::Syn, &[], opening.packet);
+        match refusal {
+            Some(packet) => self.end(id, Some((Flow::Backward, EndFlag::Reset)), packet),
+            None => self.end(id, None, opening.packet),
+        }
+    }
+
     fn close(&mut self, id: ConnectionId, end: Option<(Flow, EndFlag)>, last: PacketRef) {
         if end.is_none_or(|(_, flag)| flag == EndFlag::Reset) {
             // Without a FIN, only these show a final gap, and for how long the connection was observed.

@@ -28,7 +28,8 @@ use kdissect::{Note, Reader, Sink};
 const EXAMPLES: &str = "\
 If any message of a connection matches the filters, all packets of the connection are copied, along with its TLS \
 secrets if they are known. The last packet of each matching message gets a comment with the message's number in \
-the input. Passwords and records are copied too; `kdissect scrub` replaces them.
+the input. Failed attempts to connect are kept unless there is a filter other than --host or --connection. \
+Passwords and records are copied too; `kdissect scrub` replaces them.
 
 Examples:
   kdissect cut --connection 3 capture.pcap -o connection.pcapng

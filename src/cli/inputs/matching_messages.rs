@@ -11,7 +11,7 @@ use crate::cli::arguments::filter::FilterArgs;
 use crate::cli::budget;
 use crate::cli::exit::Error;
 use kdissect::capture::tcp::Opening;
-use kdissect::capture::{Message, SelectedConnections, Selection, SessionSink, TopicNames};
+use kdissect::capture::{ClosedConnection, Message, SelectedConnections, Selection, SessionSink, TopicNames};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::query::Filter;
 use kdissect::query::reader::WHOLE_MESSAGES;
@@ -58,6 +58,7 @@ impl Found {
             packets: Vec::new(),
             numbers: Numbers::default(),
             has_credentials: false,
+            wants_failed_attempts: filter.selects_whole_connections() && options.first.is_none(),
             account: account.clone(),
             for_connections: room("later connections cannot be selected"),
             for_packets: needs_packets.then(|| room("later packets have no comments")),
@@ -114,6 +115,8 @@ struct Search {
     packets: Vec<(u64, u64)>,
     numbers: Numbers,
     has_credentials: bool,
+    /// Whether failed attempts to connect are selected too. They tell a broker that is down from a frozen one.
+    wants_failed_attempts: bool,
     account: RunAccount,
     for_connections: Account,
     for_packets: Option<Account>,
@@ -153,6 +156,12 @@ impl SessionSink for Search {
     fn connection(&mut self, _: u64, opening: &Opening) {
         if self.for_connections.take(CONNECTION) {
             self.connections.open(opening);
+        }
+    }
+
+    fn see_closed(&mut self, connection: &ClosedConnection) {
+        if self.wants_failed_attempts && connection.failure.is_some() && connection.is_kafka_port {
+            self.connections.select(connection.number);
         }
     }
 }

@@ -2,7 +2,7 @@
 //! as severe. Findings that need keys or values can be missing.
 //!
 //! No copy adds an accusation of a sender or `records-skipped`, whether it is made by `cut`, `decrypt --plain` or
-//! `scrub`, and even if packets are missing.
+//! `scrub`, and even if packets are missing. A copy of a whole recording adds no warning or error of any kind.
 
 use std::fs;
 
@@ -44,6 +44,13 @@ fn copies_accuse_nobody_in_a_sample() {
 fn copies_accuse_nobody_in_any_recording() {
     super::hold(accuse_nobody, "java_mutual_tls,librdkafka_sasl_tls");
     super::hold_for_all("copies", accuse_nobody, 48);
+}
+
+#[test]
+#[ignore = "slow"]
+fn copies_keep_the_signs_of_an_outage() {
+    super::hold(add_no_alarm, "encrypted/blocked_broker,further/leader_port_blocked");
+    super::hold_for_all("whole copies", add_no_alarm, 24);
 }
 
 sweep_tests!(decryption_adds_no_warning_whichever_packet_is_missing, one_in = 32);
@@ -99,6 +106,17 @@ fn law(recording: &Recording, verdicts: Verdicts<'_>) {
     let truth = recording.reader().check(input(&recording.packets), |_| {}).list;
     let found = reader().check(vec![CaptureInput::from_bytes("scrubbed", scrubbed.bytes)], |_| {}).list;
     verdicts("scrubbed", &recording.packets, added(&truth, found));
+}
+
+fn add_no_alarm(recording: &Recording, verdicts: Verdicts<'_>) {
+    let truth = recording.alarms(&recording.packets);
+    let commands: &[&[&str]] = if recording.keys.is_some() { &[&["cut"], DECRYPT] } else { &[&["cut"]] };
+    for command in commands {
+        let copied = copy(command, recording, &recording.packets).bytes;
+        let mut found = reader().check(vec![CaptureInput::from_bytes("copy", copied)], |_| {}).list;
+        found.retain(|finding| finding.severity >= Severity::Warning);
+        verdicts(command[0], &recording.packets, added(&truth, found));
+    }
 }
 
 fn accuse_nobody(recording: &Recording, verdicts: Verdicts<'_>) {
