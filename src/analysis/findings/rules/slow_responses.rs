@@ -1,11 +1,12 @@
 //! Slow responses.
 
+use std::net::IpAddr;
+
 use super::prelude::*;
 use crate::analysis::events::RoundTrip;
 use crate::analysis::findings::Finding;
 use crate::analysis::findings::tools::episode_log::{EpisodeLog, note};
 use crate::analysis::findings::views::outages::may_be_one_broker;
-
 use crate::analysis::intervals::Periods;
 
 pub(super) static KIND: Kind = Kind {
@@ -62,6 +63,8 @@ pub(super) struct State {
     connected: Rows<(ClientKey, Endpoint), Option<Time>, 0>,
     /// The times of all messages.
     activity: Periods,
+    /// The time of the last message to or from each host of clients.
+    last_of_host: Rows<IpAddr, Option<Time>, 0>,
     /// The number of overdue requests whose connection can have ended unseen.
     left_behind: u64,
 }
@@ -124,7 +127,10 @@ impl State {
         let has_reconnected =
             self.connected.get((exchange.client, exchange.broker)) > Some(&exchange.request.time);
         let next = self.activity.next(due + Duration::from_nanos(1));
+        // If all traffic of the client's host ends then, its route can have left the capture point.
+        let has_vanished = self.last_of_host.get(exchange.from.address) <= Some(&Some(due + HICCUP));
         has_reconnected
+            || has_vanished
             || next.is_none()
             || elapsed(self.activity.previous(due), next).is_some_and(|silence| silence >= SILENCE)
     }
@@ -135,7 +141,13 @@ impl Observer for State {
         let late = EpisodeLog::keeping(budget, |Episode { facts, .. }: &Episode<Delays>| {
             facts.longest >= VERY_SLOW || facts.total >= NOTABLE
         });
-        State { late, connected: Rows::new(budget), activity: Periods::default(), left_behind: 0 }
+        State {
+            late,
+            connected: Rows::new(budget),
+            activity: Periods::default(),
+            last_of_host: Rows::new(budget),
+            left_behind: 0,
+        }
     }
 
     fn sent(&mut self, sent: &Sent) {
@@ -147,6 +159,7 @@ impl Observer for State {
         {
             self.activity.add(sent.stamp.time);
         }
+        self.last_of_host.set(sent.ends[0].address, sent.stamp.time);
         if sent.is_first_of_client {
             self.connected.set((sent.client, sent.ends[1]), sent.stamp.time);
         }
@@ -394,6 +407,22 @@ mod tests {
         let [known, unknown] = [2, 9].map(detail);
         assert!(known.contains("The partition is replicated to broker 2"), "{known}");
         assert!(unknown.ends_with("a write to orders-0 with acks=all."), "{unknown}");
+    }
+
+    #[test]
+    fn a_pending_request_counts_only_while_its_host_is_seen() {
+        let is_slow = |other_host: u8| {
+            let mut talk = checked();
+            talk.client_host = 7;
+            talk.exchange(50000, ("ListOffsets", 5), 1, &[], &[]);
+            talk.request(50000, "ListOffsets", 5, &[]);
+            talk.client_host = other_host;
+            talk.client_id = "search";
+            let talk = talk.repeat(20, 1000, |talk, _| talk.exchange(50001, ("ListOffsets", 5), 1, &[], &[]));
+            talk.causes().contains(&("slow-responses", Warning))
+        };
+        assert!(is_slow(7));
+        assert!(!is_slow(8));
     }
 
     #[test]
