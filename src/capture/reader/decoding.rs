@@ -3,7 +3,7 @@
 use super::CaptureInput;
 use super::items::{Item, Items, Other};
 use super::read_ahead::ReadAhead;
-use crate::capture::file::Merged;
+use crate::capture::file::{MaxWindow, Merged};
 use crate::capture::{CaptureNote, Note, PointsNote, Session, SessionSink, Settings};
 use crate::protocol::layout::Catalogue;
 use crate::support::budget::Budget;
@@ -36,16 +36,21 @@ impl<'d> CaptureDecoder<'d> {
         }
     }
 
+    /// The memory that the decompression of an input may take.
+    pub fn max_window(&self) -> MaxWindow {
+        MaxWindow::within(&self.budget)
+    }
+
     /// Reads files until they end or the output is done. With `has_thread`, another thread reads their packets.
     pub fn files(&mut self, mut inputs: Vec<CaptureInput>, has_thread: bool, output: &mut dyn SessionSink) {
         if has_thread {
-            match ReadAhead::start(inputs) {
+            match ReadAhead::start(inputs, self.max_window()) {
                 Ok(items) => return items.for_each(|item| self.item(item, output)),
                 // The system has no resources for a thread.
                 Err(returned) => inputs = returned,
             }
         }
-        Items::of_files(inputs).for_each(|item| self.item(item, output));
+        Items::of_files(inputs, self.max_window()).for_each(|item| self.item(item, output));
     }
 
     /// Processes an item. Returns whether more are wanted.

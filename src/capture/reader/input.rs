@@ -7,7 +7,6 @@ use std::sync::Arc;
 
 use crate::capture::file::{MaxWindow, Merge, MergeSource, PacketReader};
 use crate::capture::points::Survey;
-use crate::support::budget::Budget;
 use crate::support::escape;
 
 type Bytes = Box<dyn Read + Send>;
@@ -21,7 +20,6 @@ pub struct CaptureInput {
     #[doc(hidden)]
     pub size: Option<u64>,
     source: Source,
-    max_window: MaxWindow,
 }
 
 enum Source {
@@ -65,22 +63,12 @@ impl CaptureInput {
     pub fn from_bytes(name: &str, bytes: Vec<u8>) -> CaptureInput {
         let (size, bytes) = (Some(bytes.len() as u64), Arc::new(bytes));
         let open = move |_| Ok(Box::new(Cursor::new(Shared(Arc::clone(&bytes)))) as Bytes);
-        CaptureInput {
-            name: name.to_owned(),
-            size,
-            source: Source::Repeatable(Arc::new(open)),
-            max_window: MaxWindow::LARGEST,
-        }
+        CaptureInput { name: name.to_owned(), size, source: Source::Repeatable(Arc::new(open)) }
     }
 
     /// A capture that may still be growing. Its messages are passed on as soon as they are complete.
     pub fn stream(name: &str, bytes: impl Read + Send + 'static) -> CaptureInput {
-        CaptureInput {
-            name: name.to_owned(),
-            size: None,
-            source: Source::Once(Box::new(bytes)),
-            max_window: MaxWindow::LARGEST,
-        }
+        CaptureInput { name: name.to_owned(), size: None, source: Source::Once(Box::new(bytes)) }
     }
 
     /// The names of captures, for notes.
@@ -90,7 +78,7 @@ impl CaptureInput {
 
     /// Reads several files to find the traffic that they have in common. Returns `None` for a single file, or if one
     /// can be read only once.
-    pub(super) fn survey(inputs: &[CaptureInput]) -> Option<Survey> {
+    pub(super) fn survey(inputs: &[CaptureInput], max_window: MaxWindow) -> Option<Survey> {
         if inputs.len() < 2 {
             return None;
         }
@@ -104,21 +92,24 @@ impl CaptureInput {
         for (index, open) in files {
             // The main reading reports a file that cannot be opened.
             if let Ok(bytes) = open(Pass::Extra) {
-                survey.read(index, PacketReader::with_max_window(bytes, max_window(inputs)));
+                survey.read(index, PacketReader::with_max_window(bytes, max_window));
             }
         }
         Some(survey)
     }
 
     /// The packets of captures for another reading, unless one can be read only once.
-    pub(crate) fn merge_again<'r>(inputs: &[CaptureInput]) -> Option<Merge<Box<dyn Read + Send + 'r>>> {
+    pub(crate) fn merge_again<'r>(
+        inputs: &[CaptureInput],
+        max_window: MaxWindow,
+    ) -> Option<Merge<Box<dyn Read + Send + 'r>>> {
         let mut sources = Vec::new();
         for input in inputs {
             let Source::Repeatable(open) = &input.source else { return None };
             let open = Arc::clone(open);
             sources.push(MergeSource::Closed(Box::new(move || open(Pass::Extra).map(|file| file as _))));
         }
-        Some(Merge::from_sources(sources, max_window(inputs)))
+        Some(Merge::from_sources(sources, max_window))
     }
 }
 
@@ -128,17 +119,7 @@ impl CaptureInput {
     pub fn file(path: &Path, size: u64) -> CaptureInput {
         let (name, path) = (escape::file_name(path), path.to_owned());
         let open = move |_| File::open(&path).map(|file| Box::new(file) as Bytes);
-        CaptureInput {
-            name,
-            size: Some(size),
-            source: Source::Repeatable(Arc::new(open)),
-            max_window: MaxWindow::LARGEST,
-        }
-    }
-
-    /// Limits the memory for its decompression.
-    pub fn within(self, budget: &Budget) -> CaptureInput {
-        CaptureInput { max_window: MaxWindow::within(budget), ..self }
+        CaptureInput { name, size: Some(size), source: Source::Repeatable(Arc::new(open)) }
     }
 
     /// Reads the bytes through an adapter.
@@ -155,6 +136,7 @@ impl CaptureInput {
     /// The packets of captures in the order of time. Streams are read through `stream`.
     pub(crate) fn merge<'r>(
         inputs: Vec<CaptureInput>,
+        max_window: MaxWindow,
         stream: &dyn Fn(Bytes) -> Box<dyn Read + 'r>,
     ) -> Merge<Box<dyn Read + 'r>> {
         let source = |input: CaptureInput| match input.source {
@@ -163,11 +145,7 @@ impl CaptureInput {
                 MergeSource::Closed(Box::new(move || open(Pass::Main).map(|file| file as _)))
             }
         };
-        let max_window = max_window(&inputs);
+
         Merge::from_sources(inputs.into_iter().map(source).collect(), max_window)
     }
-}
-
-fn max_window(inputs: &[CaptureInput]) -> MaxWindow {
-    inputs.iter().map(|input| input.max_window).min().unwrap_or(MaxWindow::LARGEST)
 }

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::io::Read;
 
 use super::CaptureInput;
-use crate::capture::file::{CaptureError, Comments, FileNote, FilePacket, Merge, Merged};
+use crate::capture::file::{CaptureError, Comments, FileNote, FilePacket, MaxWindow, Merge, Merged};
 use crate::capture::layers::LayerNote;
 use crate::capture::other_traffic::OtherTraffic;
 use crate::capture::points::{Comparison, EarlyEnds, FileTimes, PointsNote};
@@ -60,8 +60,8 @@ pub struct Items<R: Read> {
 }
 
 impl Items<Box<dyn Read>> {
-    pub fn of_files(inputs: Vec<CaptureInput>) -> Self {
-        let survey = CaptureInput::survey(&inputs);
+    pub fn of_files(inputs: Vec<CaptureInput>, max_window: MaxWindow) -> Self {
+        let survey = CaptureInput::survey(&inputs, max_window);
         let times = survey.as_ref().map(FileTimes::of).unwrap_or_default();
         let comparison = survey.and_then(Comparison::new).map(Box::new);
         let clocks = comparison.as_deref().map(Comparison::clocks).unwrap_or_default();
@@ -69,7 +69,7 @@ impl Items<Box<dyn Read>> {
         Items {
             comparison,
             interruptions,
-            ..Items::new(CaptureInput::merge(inputs, &|bytes| bytes).with_clocks(clocks))
+            ..Items::new(CaptureInput::merge(inputs, max_window, &|bytes| bytes).with_clocks(clocks))
         }
     }
 }

@@ -8,6 +8,7 @@ use std::thread::{self, JoinHandle};
 use super::CaptureInput;
 use super::items::{Item, Items, Other};
 use crate::capture::Segment;
+use crate::capture::file::MaxWindow;
 
 /// The size of a batch: the number of bytes, and of segments and notes, which take about 100 bytes each. All batches
 /// together should fit in the processor's cache.
@@ -28,14 +29,14 @@ pub struct ReadAhead {
 
 impl ReadAhead {
     /// Starts reading captures. Returns them if no thread can be started.
-    pub fn start(inputs: Vec<CaptureInput>) -> Result<ReadAhead, Vec<CaptureInput>> {
+    pub fn start(inputs: Vec<CaptureInput>, max_window: MaxWindow) -> Result<ReadAhead, Vec<CaptureInput>> {
         let (sender, batches) = sync_channel(WAITING);
         let (spare, returned) = sync_channel(WAITING + 2);
         // The inputs follow in a channel, since a thread that cannot be started does not return them.
         let (handover, received) = sync_channel::<Vec<CaptureInput>>(1);
         let work = move || {
             if let Ok(inputs) = received.recv() {
-                read(inputs, &sender, &returned);
+                read(inputs, max_window, &sender, &returned);
             }
         };
         let Ok(thread) = thread::Builder::new().spawn(work) else { return Err(inputs) };
@@ -136,9 +137,14 @@ impl Batch {
 }
 
 /// Reads captures until their end, or until nobody receives the batches.
-fn read(inputs: Vec<CaptureInput>, batches: &SyncSender<Batch>, spare: &Receiver<Batch>) {
+fn read(
+    inputs: Vec<CaptureInput>,
+    max_window: MaxWindow,
+    batches: &SyncSender<Batch>,
+    spare: &Receiver<Batch>,
+) {
     let (mut batch, mut sent, mut has_segment) = (Batch::default(), 0, false);
-    Items::of_files(inputs).for_each(|item| {
+    Items::of_files(inputs, max_window).for_each(|item| {
         match item {
             Item::Segment(segment) => {
                 batch.push_segment(&segment);

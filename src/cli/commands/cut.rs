@@ -7,6 +7,7 @@ use crate::cli::account::RunAccount;
 use crate::cli::arguments::filter::{FilterArgs, MessageArgs};
 use crate::cli::arguments::options::{RecordSchemaArgs, SchemaArgs};
 use crate::cli::arguments::settings;
+use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::inputs::key_log::key_log;
 use crate::cli::inputs::matching_messages::{Found, read_messages};
@@ -90,7 +91,7 @@ fn cut(
     }
     if args.messages {
         let mut copy = Copy { found: &found, packets: SyntheticPackets::new(args.output.open()?) };
-        Reader::read_packets(captures(&args.files, account)?, |item| {
+        Reader::read_packets(captures(&args.files, account)?, budget::get(), |item| {
             if let PacketItem::Comments(number, comments) = item {
                 copy.packets.keep_comments(number, &without_message_numbers(comments));
             }

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use super::sources::captures;
 use crate::cli::account::RunAccount;
+use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::output::output_files;
 use crate::cli::terminal::streams::{Output, say, written};
@@ -104,7 +105,7 @@ pub fn read_packets(
     account: &RunAccount,
 ) -> Result<Outcome, Failure> {
     let mut outcome = Outcome::Fine;
-    Reader::read_packets(captures(files, account)?, |item| {
+    Reader::read_packets(captures(files, account)?, budget::get(), |item| {
         match &item {
             PacketItem::Secrets(_) => output_files::keep_private(),
             PacketItem::Damage(note) => {

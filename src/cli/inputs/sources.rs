@@ -211,11 +211,10 @@ fn capture(path: &Path, is_needed: bool, account: &RunAccount) -> Result<Recogni
 
 /// A capture that has been recognized. A file is closed until it is read, since there may be thousands.
 fn recognized(path: &Path, size: Option<u64>, bytes: Box<dyn Read + Send>) -> CaptureInput {
-    let input = match size {
+    match size {
         Some(size) => CaptureInput::file(path, size),
         None => CaptureInput::stream(&name(path), bytes),
-    };
-    input.within(budget::get())
+    }
 }
 
 /// The bytes of the first `--hex` or `--base64` argument, if there is one.

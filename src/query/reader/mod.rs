@@ -35,6 +35,7 @@ pub(crate) use reading::Reading;
 pub use sieve::{Sieve, Surplus, WHOLE_MESSAGES};
 
 use self::reading::FileThreads;
+use crate::capture::file::MaxWindow;
 use crate::capture::reader::{CaptureInput, Items};
 use crate::capture::tls::KeyLog;
 use crate::capture::{KeptSummaries, Missing, Settings, Sink};
@@ -190,8 +191,8 @@ impl<'d> Reader<'d> {
         inputs: Vec<CaptureInput>,
         sink: &mut (dyn Sink + Send),
     ) -> (Outcome, io::Result<()>) {
-        let inputs = Vec::from_iter(inputs.into_iter().map(|input| input.within(&self.settings.budget)));
-        let search = match (self.needed_names(sink), CaptureInput::merge_again(&inputs)) {
+        let max_window = MaxWindow::within(&self.settings.budget);
+        let search = match (self.needed_names(sink), CaptureInput::merge_again(&inputs, max_window)) {
             (Some(needed), Some(packets)) => {
                 let source = self.second_reading(Items::new(packets), CaptureInput::names(&inputs));
                 Some(self.name_search(source, needed))

@@ -3,9 +3,10 @@
 use std::io;
 
 use super::Reader;
-use crate::capture::file::{Comments, Merged};
+use crate::capture::file::{Comments, MaxWindow, Merged};
 use crate::capture::reader::{CaptureInput, Item, Items, Other};
 use crate::capture::{Note, Packet, Segment};
+use crate::support::budget::Budget;
 
 /// What [`Reader::read_packets`] finds.
 pub enum PacketItem<'i> {
@@ -34,12 +35,13 @@ impl Reader<'_> {
     /// Returns the first error of `receive`.
     pub fn read_packets(
         inputs: Vec<CaptureInput>,
+        budget: &Budget,
         mut receive: impl FnMut(PacketItem<'_>) -> io::Result<()>,
     ) -> io::Result<()> {
         let names = CaptureInput::names(&inputs);
         let damage = |file: usize, text| PacketItem::Damage(Note::failure(&names[file], text));
         let mut result = Ok(());
-        Items::of_files(inputs).for_each(|item| {
+        Items::of_files(inputs, MaxWindow::within(budget)).for_each(|item| {
             if result.is_ok() {
                 result = match item {
                     Item::Comments(number, comments) => receive(PacketItem::Comments(number, comments)),

@@ -109,6 +109,7 @@ impl<'d> Reading<'d> {
         if inputs.len() > 1 {
             self.item(Item::Other(Other::Points(Box::new(PointsNote::Stream))), sink);
         }
+        let max_window = self.decoder.max_window();
         // A pause is detected inside a read of the input, between two items. So both need the reading, but never at
         // the same time.
         let shared = RefCell::new(LiveReading { reading: self, sink });
@@ -118,7 +119,7 @@ impl<'d> Reading<'d> {
             stop,
             was_stopped: Cell::new(false),
         };
-        let packets = CaptureInput::merge(inputs, &|bytes| Box::new(Live::new(bytes, &watcher)));
+        let packets = CaptureInput::merge(inputs, max_window, &|bytes| Box::new(Live::new(bytes, &watcher)));
         Items::new(packets).for_each(|item| {
             let is_damage = matches!(item, Item::Other(Other::Error(_) | Other::FileNote(_)));
             // A stream that is stopped within a packet is not damaged.
