@@ -91,14 +91,17 @@ impl Observer for State {
     }
 }
 
-/// An open transaction in a partition.
-#[derive(Clone, Copy)]
-struct Open<'c> {
-    first_offset: i64,
+/// A transaction that can hold back the last stable offset of a partition.
+struct Holder<'c> {
+    id: TransactionKey,
+    /// The current state of its transactional id.
     state: &'c Transaction,
+    first_offset: i64,
+    is_open: bool,
+    activity: Option<TransactionActivity>,
 }
 
-impl Open<'_> {
+impl Holder<'_> {
     /// Whether it explains a wait as the interval between the commits of a working producer.
     fn is_at_work(&self, offset: i64, wait: &Evidence, cluster: &Cluster) -> bool {
         let Some(write) = self.state.last_write else { return false };
@@ -116,23 +119,16 @@ impl Open<'_> {
     }
 }
 
-/// The transaction that begins at a last stable offset.
-#[derive(Clone, Copy)]
-struct Holder {
-    id: TransactionKey,
-    activity: Option<TransactionActivity>,
-}
-
-type Holders = foldhash::HashMap<(PartitionKey, i64), Holder>;
-
-/// The open and the longest transaction of each producer, by their first offsets.
-fn holders(report: &Report<'_>) -> Holders {
-    let mut holders = Holders::default();
+/// The longest and the open transaction of each producer, by the partitions that they wrote to.
+fn holders<'c>(report: &Report<'c>) -> foldhash::HashMap<PartitionKey, Vec<Holder<'c>>> {
+    let mut holders = foldhash::HashMap::<_, Vec<_>>::default();
     for (id, state) in report.cluster.transactions() {
-        let longest = state.longest.iter().map(|longest| (&longest.first_offsets, Some(longest.activity)));
-        for (offsets, activity) in longest.chain([(&state.first_offsets, state.activity())]) {
+        let longest =
+            state.longest.iter().map(|longest| (&longest.first_offsets, Some(longest.activity), false));
+        for (offsets, activity, is_open) in longest.chain([(&state.first_offsets, state.activity(), true)]) {
             for (partition, first) in offsets.iter() {
-                holders.insert((report.named(*partition), *first), Holder { id, activity });
+                let holder = Holder { id, state, first_offset: *first, is_open, activity };
+                holders.entry(report.named(*partition)).or_default().push(holder);
             }
         }
     }
@@ -144,11 +140,11 @@ fn name_producer(
     finding: &mut Finding,
     partition: PartitionKey,
     wait: &Wait,
-    holders: &Holders,
+    holders: &[Holder<'_>],
     cluster: &Cluster,
 ) -> bool {
     let partition = cluster.canonical_partition(partition);
-    let holder = holders.get(&(partition, wait.offset));
+    let holder = holders.iter().rfind(|holder| holder.first_offset == wait.offset);
     let by_producer = || cluster.transaction_of(cluster.cluster_of_topic(partition.topic), wait.producer?);
     let id = holder.map(|holder| holder.id).or_else(by_producer);
     let Some((id, state)) = id.and_then(|id| Some((id, cluster.transaction(id)?))) else {
@@ -195,14 +191,9 @@ fn name_producer(
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
-    let mut open: foldhash::HashMap<_, Vec<_>> = Default::default();
-    for (_, state) in cluster.transactions() {
-        for (partition, first) in state.first_offsets.iter() {
-            open.entry(report.named(*partition)).or_default().push(Open { first_offset: *first, state });
-        }
-    }
     let holders = holders(report);
     for (partition, waits) in state.0.iter() {
+        let holders = holders.get(&report.named(partition)).map_or(&[][..], Vec::as_slice);
         let current = waits.current().map(|wait| (&wait.facts, confirmed(wait, partition, cluster)));
         if current.is_some() {
             report.too_short("transactions that block consumers", STUCK);
@@ -210,16 +201,16 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let Some((wait, evidence)) = current.filter(|(_, evidence)| evidence.duration() >= STUCK) else {
             if let Some(ended) = waits.ended() {
                 let finding = add(partition, &ended.facts, &ended.evidence, report);
-                let hangs = name_producer(finding, partition, &ended.facts, &holders, cluster);
+                let hangs = name_producer(finding, partition, &ended.facts, holders, cluster);
                 state_end(finding, hangs);
             }
             continue;
         };
-        let open = open.get(&report.named(partition)).map_or(&[][..], Vec::as_slice);
+        let open = Vec::from_iter(holders.iter().filter(|holder| holder.is_open));
         let holder = open.iter().find(|open| open.first_offset == wait.offset);
-        let candidates = holder.map_or(open, std::slice::from_ref);
+        let candidates = holder.map_or(&open[..], std::slice::from_ref);
         let finding = add(partition, wait, &evidence, report);
-        let hangs = name_producer(finding, partition, wait, &holders, cluster);
+        let hangs = name_producer(finding, partition, wait, holders, cluster);
         if cluster.last_stable_offset(partition).is_some_and(|stable| stable.value > wait.offset) {
             state_end(finding, hangs);
             continue;
