@@ -42,11 +42,6 @@ pub struct ExtentArgs {
 }
 
 impl ExtentArgs {
-    /// Whether any of the options is given.
-    pub fn is_given(&self) -> bool {
-        self.input().no_size || !self.hex.is_empty() || !self.base64.is_empty()
-    }
-
     /// The options with which the inputs are opened.
     pub fn input(&self) -> InputArgs {
         InputArgs {

@@ -16,14 +16,18 @@ use crate::cli::arguments::settings;
 use crate::cli::arguments::similar_names::did_you_mean;
 use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
-use crate::cli::inputs::filtered_captures::definitions;
+use crate::cli::inputs::Inputs;
+use crate::cli::inputs::message_reader::{Product, definitions};
+use crate::cli::inputs::selectors::Task;
 use crate::cli::output::html_report::{self, Contents, ReportArgs};
 use crate::cli::terminal::streams::terminal;
-use inputs::Inputs;
+use inputs::read_into;
 use kdissect::Note;
 use kdissect::analysis::findings::{Check, Findings, Kind, Listener, Severity};
 use kdissect::analysis::render::findings::{WORDING, json, text, write_explanation};
+use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::schema::conformance::Rule;
+use kdissect::query::Filter;
 use kdissect::render::capture::clock::TimeForm;
 use kdissect::render::printer::{Form, ListForm, REPORT_FORMATS, ReportForm};
 
@@ -113,11 +117,14 @@ pub fn run(args: &CheckArgs, account: &RunAccount) -> Result<Outcome, Error> {
         return explain(id, args);
     }
     refuse_delta(&args.capture)?;
-    let inputs = Inputs::open(&args.capture, &args.extent, account)?;
+    let (catalogue, filter) = definitions(&args.capture, account)?;
+    let mut inputs =
+        Inputs::resolve(Task::Check, &args.capture, &args.extent, (catalogue, &filter), account)?;
+    inputs.message_options.product = Product::Findings;
     if let Some(name) = &args.show {
-        return evidence::show(name, inputs, args, account);
+        return evidence::show(name, inputs, (catalogue, filter), args, account);
     }
-    judge(inputs, args, Outcome::Malformed, account).map(|(_, outcome)| outcome)
+    judge(inputs, (catalogue, filter), args, Outcome::Malformed, account).map(|(_, outcome)| outcome)
 }
 
 /// Refuses the format of times that findings cannot have.
@@ -140,6 +147,7 @@ pub fn refuse_delta(capture: &CaptureArgs) -> Result<(), Error> {
 /// If an input cannot be read, or the output cannot be written.
 pub fn judge(
     inputs: Inputs,
+    definitions: (&'static Catalogue, Filter),
     args: &CheckArgs,
     if_padded: Outcome,
     account: &RunAccount,
@@ -147,13 +155,18 @@ pub fn judge(
     let result = account.with_notes_after(|| match args.format.for_reports() {
         ReportForm::Html => html_report::write(
             inputs,
-            definitions(&args.capture, account)?,
+            definitions,
             &args.capture,
             &args.report,
-            Contents { ignored: &args.ignore, tables: &usual_tables(), interval: None },
+            Contents {
+                extent: Some(&args.extent),
+                ignored: &args.ignore,
+                tables: &usual_tables(),
+                interval: None,
+            },
             account,
         ),
-        ReportForm::List(form) => write(inputs, form, args, account),
+        ReportForm::List(form) => write(inputs, definitions, form, args, account),
     });
     let (findings, outcome) = result?;
     let outcome = if findings.is_only_padded { if_padded } else { outcome };
@@ -175,14 +188,15 @@ pub fn judge(
 /// Writes the findings.
 fn write(
     inputs: Inputs,
+    (catalogue, filter): (&'static Catalogue, Filter),
     form: ListForm,
     args: &CheckArgs,
     account: &RunAccount,
 ) -> Result<(Findings, Outcome), Error> {
-    let (catalogue, filter) = definitions(&args.capture, account)?;
     let mut check = Check::new(catalogue, &filter, budget::get(), WORDING, Notes(account));
     check.ignored.clone_from(&args.ignore);
-    let (outcome, origin) = inputs.read(&args.capture, (catalogue, &filter), &mut check, account)?;
+    let (outcome, origin) =
+        read_into(&mut check, inputs, &args.capture, Some(&args.extent), (catalogue, &filter), account)?;
     let findings = check.findings();
     args.report.write(!args.capture.color.no_pager, |out| match form {
         ListForm::Json => json::write(out, &findings, &origin),

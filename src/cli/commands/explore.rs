@@ -8,7 +8,7 @@ use crate::cli::arguments::given_filters::{arguments_of, filter_options};
 use crate::cli::arguments::options::{ColorArgs, InputArg, InputArgs, RecordSchemaArgs, SchemaArgs};
 use crate::cli::arguments::settings;
 use crate::cli::exit::{Error, Outcome};
-use crate::cli::explore::{Inputs, Options, explore};
+use crate::cli::explore::{InputOptions, Options, explore};
 
 const EXAMPLES: &str = "\
 Press ? for the list of keys, and q to quit.
@@ -70,7 +70,7 @@ pub fn run(args: &ExploreArgs, account: &RunAccount) -> Result<Outcome, Error> {
     // A log file outside of its directory has the topic that is asked for.
     let topic = args.messages.topic.clone();
     let input = InputArgs { input: args.input, topic, ..InputArgs::default() };
-    let inputs = Inputs {
+    let inputs = InputOptions {
         files: args.files.clone(),
         input,
         ports: args.filter.port.clone(),

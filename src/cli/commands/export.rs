@@ -8,9 +8,12 @@ use clap::ValueEnum;
 
 use crate::cli::account::RunAccount;
 use crate::cli::arguments::filter::CaptureArgs;
+use crate::cli::arguments::message_parts::ExtentArgs;
 use crate::cli::arguments::settings;
 use crate::cli::exit::{Error, Outcome};
-use crate::cli::inputs::rows::RowSource;
+use crate::cli::inputs::Inputs;
+use crate::cli::inputs::rows::are_segments;
+use crate::cli::inputs::selectors::Task;
 use crate::cli::output::output_files;
 use crate::cli::terminal::streams::{Output, print, say, written};
 use crate::cli::{budget, signals};
@@ -133,7 +136,7 @@ pub fn run(args: &ExportArgs, account: &RunAccount) -> Result<Outcome, Error> {
     let mut tables: Vec<Table> = args.tables.iter().map(|table| table.table()).collect();
     let shape = Shape { has_schemas: args.capture.values.has_schemas(), is_exact: args.exact_values };
     let catalogue = settings::catalogue_with_records(&args.capture.schemas, &args.capture.values, account)?;
-    let are_segments = RowSource::are_segments(&args.capture);
+    let are_segments = are_segments(&args.capture.files);
     let filtered: &[Table] = match &tables[..] {
         _ if are_segments => &[Table::Records],
         _ if !args.matching_rows => &[],
@@ -144,8 +147,9 @@ pub fn run(args: &ExportArgs, account: &RunAccount) -> Result<Outcome, Error> {
     let filtered = Vec::from_iter(filtered.iter().map(|table| table.names()));
     let names = Names::new(catalogue).in_tables(&filtered).in_segments(are_segments);
     let filter = args.capture.messages.filter(&args.capture.filter, names)?;
-    let mut input = RowSource::open(&args.capture, (catalogue, &filter), account)?;
-    if matches!(input, RowSource::Segments(_)) {
+    let mut input =
+        Inputs::resolve(Task::List, &args.capture, &ExtentArgs::default(), (catalogue, &filter), account)?;
+    if input.has_logs() {
         if tables.iter().any(|table| *table != Table::Records) {
             return Err(Error("--tables: log segments only have records".to_owned()));
         }
@@ -161,17 +165,17 @@ pub fn run(args: &ExportArgs, account: &RunAccount) -> Result<Outcome, Error> {
     match (output_files::named(&args.output), format) {
         (Some(folder), _) => {
             let tables = if tables.is_empty() { Table::ALL.to_vec() } else { tables };
-            input.name_topics(needed_names(&tables, Reach::Whole));
+            input.message_options.row_names = needed_names(&tables, Reach::Whole);
             let host = match &args.host_name {
                 Some(name) => name.clone(),
                 None => gethostname::gethostname().to_string_lossy().into_owned(),
             };
             let mut files = DataSet::new(folder, &host, format, shape, budget::get());
-            files.is_live = matches!(&input, RowSource::Captures(source) if !source.is_files());
+            files.is_live = !input.has_logs() && !input.is_files();
             files.has_selected_rows = args.matching_rows;
             files.has_searched_rows = args.matching_rows && selection.filter.searches_text();
             signals::watch();
-            let (outcome, result) = input.read(
+            let (outcome, result) = input.read_rows(
                 &args.capture,
                 (catalogue, &selection),
                 &tables,
@@ -203,13 +207,13 @@ pub fn run(args: &ExportArgs, account: &RunAccount) -> Result<Outcome, Error> {
                 [table] => table,
                 _ => return Err(Error("several tables need a directory; use -o DIR".to_owned())),
             };
-            input.name_topics(needed_names(&[table], Reach::Near));
+            input.message_options.row_names = needed_names(&[table], Reach::Near);
             let out = io::BufWriter::new(Output::plain());
             let mut rows = match TextRows::new(out, format, table, shape) {
                 Ok(rows) => rows,
                 Err(error) => return written(Err(error)).map(|()| Outcome::Fine),
             };
-            let (outcome, result) = input.read(
+            let (outcome, result) = input.read_rows(
                 &args.capture,
                 (catalogue, &selection),
                 &[table],

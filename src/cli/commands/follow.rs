@@ -4,11 +4,14 @@ use std::io::{self, BufWriter, Write};
 
 use crate::cli::account::RunAccount;
 use crate::cli::arguments::filter::{CaptureArgs, listed};
+use crate::cli::arguments::message_parts::ExtentArgs;
 use crate::cli::arguments::options::{TimeArg, format};
 use crate::cli::arguments::settings;
 use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
-use crate::cli::inputs::filtered_captures::{Source, definitions};
+use crate::cli::inputs::Inputs;
+use crate::cli::inputs::message_reader::definitions;
+use crate::cli::inputs::selectors::Task;
 use crate::cli::terminal::streams::{Output, say, written};
 use kdissect::Note;
 use kdissect::analysis::story::{Audience, Event, Selection, Story};
@@ -65,7 +68,8 @@ pub fn run(args: &FollowArgs, account: &RunAccount) -> Result<Outcome, Error> {
                 .to_owned(),
         ));
     }
-    let source = Source::open(&args.capture, (catalogue, &filter), account)?;
+    let inputs =
+        Inputs::resolve(Task::Follow, &args.capture, &ExtentArgs::default(), (catalogue, &filter), account)?;
     let selection = Selection {
         transactional_ids: listed(&args.transactional_id),
         producer_ids: args.producer_id.clone(),
@@ -80,7 +84,7 @@ pub fn run(args: &FollowArgs, account: &RunAccount) -> Result<Outcome, Error> {
     let lines =
         Lines { printer, out, account, time: args.capture.filter.time, previous: None, has_events: false };
     let mut story = Story::new(catalogue, &filter, selection, budget::get(), lines);
-    let (outcome, result) = source.read((catalogue, &filter), false, &mut story);
+    let (outcome, result) = inputs.read_messages((catalogue, &filter), false, &mut story);
     written(result)?;
     let has_messages = story.has_messages();
     let notes = story.notes();

@@ -9,8 +9,10 @@ use crate::cli::arguments::message_parts::ExtentArgs;
 use crate::cli::arguments::{name_tips, settings};
 use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
-use crate::cli::inputs::filtered_captures::Product;
-use crate::cli::inputs::rows::{RecordListArgs, RowSource};
+use crate::cli::inputs::Inputs;
+use crate::cli::inputs::message_reader::Product;
+use crate::cli::inputs::rows::{RecordListArgs, are_segments};
+use crate::cli::inputs::selectors::Task;
 use crate::cli::output::html_report::ReportArgs;
 use crate::cli::output::output_files;
 use crate::cli::terminal::streams::{Output, say, written};
@@ -89,7 +91,7 @@ impl LineArgs {
     /// If the definitions cannot be read, or a filter or a column is invalid.
     pub fn question(&self, capture: &CaptureArgs, account: &RunAccount) -> Result<Question, Error> {
         let catalogue = settings::catalogue_with_records(&capture.schemas, &capture.values, account)?;
-        let are_segments = RowSource::are_segments(capture);
+        let are_segments = are_segments(&capture.files);
         let rows = if are_segments { RowKind::Records } else { self.records.rows() };
         let tables = match rows {
             RowKind::Messages => Vec::new(),
@@ -114,9 +116,14 @@ impl LineArgs {
 /// If an input cannot be read or is not a capture, or an argument is invalid.
 pub fn run(args: &ListArgs, account: &RunAccount) -> Result<Outcome, Error> {
     let question = args.lines.question(&args.capture, account)?;
-    let source =
-        RowSource::open_as(&args.capture, &args.extent, (question.catalogue, &question.filter), account)?;
-    show(source, &args.capture, &question, &args.lines, &args.report, None, account)
+    let inputs = Inputs::resolve(
+        Task::List,
+        &args.capture,
+        &args.extent,
+        (question.catalogue, &question.filter),
+        account,
+    )?;
+    show(inputs, &args.capture, &question, &args.lines, &args.report, None, account)
 }
 
 /// Lists the messages, partitions or records of inputs that are open. With `hints`, a malformed message is followed by its cause.
@@ -124,7 +131,7 @@ pub fn run(args: &ListArgs, account: &RunAccount) -> Result<Outcome, Error> {
 /// # Errors
 /// If the output cannot be written.
 pub fn show(
-    source: RowSource,
+    mut inputs: Inputs,
     capture: &CaptureArgs,
     Question { catalogue, filter, layout }: &Question,
     args: &LineArgs,
@@ -132,15 +139,15 @@ pub fn show(
     hints: Option<Hints>,
     account: &RunAccount,
 ) -> Result<Outcome, Error> {
-    let mut source = match source {
-        RowSource::Captures(source) if layout.rows == RowKind::Messages => source,
-        source => return args.records.run(source, capture, (catalogue, filter), report, layout, account),
-    };
-    source.product = Product::Messages;
-    source.records = hints.is_some();
-    source.columns = layout.columns();
+    if inputs.has_logs() || layout.rows != RowKind::Messages {
+        return args.records.run(inputs, capture, (catalogue, filter), report, layout, account);
+    }
+    let options = &mut inputs.message_options;
+    options.product = Product::Messages;
+    options.records = hints.is_some();
+    options.columns = layout.columns();
     if !layout.order.holds_rows() {
-        source.first = source.first.into_iter().chain(layout.order.top).min();
+        options.first = options.first.into_iter().chain(layout.order.top).min();
     }
     let failed = |path, error| Error(format!("{}: {error}", escape::file_name(path)));
     let out = match report.file() {
@@ -157,9 +164,9 @@ pub fn show(
     } else if layout.format == ListFormat::Json {
         LineForm::Json(chosen, Clock::new(times))
     } else {
-        let list = List::new(catalogue, Clock::new(times), theme).with_files(&source.several_files());
+        let list = List::new(catalogue, Clock::new(times), theme).with_files(&inputs.several_files());
         let list = list.with_added(chosen).with_columns(&layout.optional).with_filter(filter);
-        let list = if source.has_packets() { list } else { list.without_packets() };
+        let list = if inputs.has_packets() { list } else { list.without_packets() };
         list.heading(&mut out.text);
         LineForm::Usual(Box::new(list))
     };
@@ -169,7 +176,7 @@ pub fn show(
     }
     let basis = Basis::new(catalogue, budget::get());
     let mut lines = Lines { out, account, basis, filter, form, needed_names: layout.needed_names(), hints };
-    let (outcome, result) = source.read((catalogue, filter), false, &mut lines);
+    let (outcome, result) = inputs.read_messages((catalogue, filter), false, &mut lines);
     let result = result
         .and_then(|()| lines.out.finish())
         .map(|()| name_tips::explain(&layout.columns(), catalogue, filter));

@@ -17,9 +17,7 @@ use crate::cli::arguments::filter::{CaptureArgs, FilterArgs, MessageArgs};
 use crate::cli::arguments::options::{ColorArgs, RecordSchemaArgs, SchemaArgs};
 use crate::cli::dissect::Given;
 use crate::cli::exit::{Error, Outcome};
-use crate::cli::inputs::filtered_captures::Source;
-use crate::cli::inputs::rows::RowSource;
-use crate::cli::inputs::sources;
+use crate::cli::inputs::Inputs;
 use crate::cli::network::{TlsArgs, TreeArgs, properties, recording, spool, tls};
 use crate::cli::output::html_report::ReportArgs;
 use crate::cli::terminal::streams::{say, say_lines};
@@ -257,12 +255,11 @@ fn show(
     account: &RunAccount,
 ) -> Result<Outcome, Error> {
     if args.tree.view.is_none() {
-        let mut source = Source::of(capture, vec![traffic], account)?;
-        source.stops_on_signal = false;
-        let source = RowSource::Captures(Box::new(source));
+        let mut inputs = Inputs::of_traffic(traffic, capture, account)?;
+        inputs.message_options.stops_on_signal = false;
         // Unlike a file, live traffic cannot be opened again for the cause.
         let (report, hints) = (ReportArgs { output: None }, Some(Hints::default()));
-        return list::show(source, capture, question, &args.lines, &report, hints, account);
+        return list::show(inputs, capture, question, &args.lines, &report, hints, account);
     }
     let mut main = args.tree.of_main_command(&capture.color, &args.schemas, &args.values);
     (main.output.format, main.output.show_secrets) =
@@ -271,7 +268,7 @@ fn show(
     dissect::show(
         &main,
         question.catalogue,
-        vec![sources::Source::Capture(traffic)],
+        Inputs { captures: vec![traffic], ..Inputs::default() },
         Given {
             query: capture.filter.query(question.catalogue.into())?,
             live: Some(question.filter.clone()),

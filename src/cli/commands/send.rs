@@ -13,7 +13,8 @@ use crate::cli::arguments::options::{ColorArgs, InputArgs, RecordSchemaArgs, Sch
 use crate::cli::arguments::{filter, settings};
 use crate::cli::dissect::{Given, Sender};
 use crate::cli::exit::{Error, Outcome};
-use crate::cli::inputs::sources::{self, Input, Source};
+use crate::cli::inputs::Inputs;
+use crate::cli::inputs::sources::{self, Input};
 use crate::cli::network::{TlsArgs, TreeArgs, properties, tls};
 use crate::cli::terminal::streams::say;
 use crate::cli::{budget, dissect};
@@ -29,6 +30,7 @@ use kdissect::protocol::decode::{Decoder, Frame};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::schema::Api;
 use kdissect::protocol::tree::Tree;
+use kdissect::query::frames::FrameInput;
 use kdissect::render::printer::{Form, MESSAGE_FORMATS};
 use kdissect::support::text_file;
 
@@ -204,19 +206,18 @@ fn request<'c>(
         settings::known_version(api, version)?;
         return make(catalogue, api, version, body.as_deref()).map(Request::Bytes);
     }
-    let Input { name, bytes, .. } = match file {
+    let FrameInput { name, begun: bytes, .. } = match file {
         Some((name, bytes)) if json(&bytes).is_some() => {
             let frame = encode(catalogue, &name, &bytes)?;
-            Input::new(name, Ok(frame))
+            FrameInput::new(name, frame)
         }
-        Some((name, bytes)) => Input::of_file(name, bytes, account),
+        Some((name, bytes)) => sources::bytes_of_file(name, bytes, account)?,
         None => {
             let (hex, base64) = (Vec::from_iter(args.hex.clone()), Vec::from_iter(args.base64.clone()));
             sources::first_argument(&InputArgs { hex, base64, ..InputArgs::default() }, account)
-                .ok_or_else(|| Error("expected a request: a FILE, --hex, --base64 or --api".to_owned()))?
+                .ok_or_else(|| Error("expected a request: a FILE, --hex, --base64 or --api".to_owned()))??
         }
     };
-    let bytes = bytes.map_err(|error| Error(format!("{name}: {error}")))?;
     if recognize(&bytes[..]).is_ok_and(|(is_capture, _)| is_capture) {
         return Err(Error(format!(
             "{name}: captures and logs are not replayed; kdissect --message N --format raw -o FILE extracts one request"
@@ -379,12 +380,13 @@ fn exchange(
     (main.output.format, main.output.show_secrets) = (args.format, args.show_secrets);
     main.output.output = args.output.clone();
     main.input.no_size = !has_size;
-    let response = Source::Frames(Input::new("response".to_owned(), Ok(bytes)));
+    let response = Input::of_frames(FrameInput::new("response".to_owned(), bytes));
     let wanted = Wanted::Responses(heading.api_key.zip(heading.api_version));
+    let mut inputs = Inputs { others: vec![response], ..Inputs::default() };
+    inputs.frame_options.stated = Stated { wanted, no_size: !has_size, ..Stated::default() };
     let given = Given {
-        stated: Stated { wanted, no_size: !has_size, ..Stated::default() },
         sender: Sender { asked: client::asked(catalogue, request), omits_size: !has_size, is_disk: false },
         ..Given::default()
     };
-    Ok(dissect::show(&main, catalogue, vec![response], given, account)?.max(outcome))
+    Ok(dissect::show(&main, catalogue, inputs, given, account)?.max(outcome))
 }

@@ -6,19 +6,21 @@ use clap::ValueEnum;
 
 pub use tables::{has_table, tables_with_heading, usual_tables};
 
+use crate::cli::arguments::message_parts::ExtentArgs;
+use crate::cli::inputs::selectors::Task;
 use kdissect::support::escape;
 
 use self::tables::table_names;
-use super::check::inputs::Inputs;
 use crate::cli::account::RunAccount;
 use crate::cli::arguments::columns::AnyWord;
 use crate::cli::arguments::filter::{CaptureArgs, duration};
 use crate::cli::arguments::{name_tips, settings};
 use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
+use crate::cli::inputs::Inputs;
 use crate::cli::inputs::capture_reader::say_notes;
-use crate::cli::inputs::filtered_captures::{Product, Source};
-use crate::cli::inputs::rows::{RowSource, note_filter_on_responses, with_damage};
+use crate::cli::inputs::message_reader::Product;
+use crate::cli::inputs::rows::{are_segments, note_filter_on_responses, with_damage};
 use crate::cli::output::html_report::{self, Contents, ReportArgs};
 use crate::cli::terminal::streams::{say_wrapped, terminal, written};
 use kdissect::analysis::render::separated::write_separated;
@@ -154,7 +156,7 @@ fn interval(text: &str) -> Result<i64, String> {
 /// If an input cannot be read or is not a capture, or an argument is invalid.
 pub fn run(args: &StatsArgs, account: &RunAccount) -> Result<Outcome, Error> {
     let catalogue = settings::catalogue_with_records(&args.capture.schemas, &args.capture.values, account)?;
-    let are_segments = RowSource::are_segments(&args.capture);
+    let are_segments = are_segments(&args.capture.files);
     let list = if args.partitions {
         Some(rows::Table::Partitions)
     } else if args.records || are_segments && !args.by.is_empty() {
@@ -169,29 +171,22 @@ pub fn run(args: &StatsArgs, account: &RunAccount) -> Result<Outcome, Error> {
     let choice = args.choice(names.in_apis(&apis), list, &filter)?;
     let keys = Vec::from_iter(choice.groupings.iter().flat_map(|grouping| grouping.keys.clone()));
     let result = account.with_notes_after(|| {
-let mut source = match RowSource::open(&args.capture, (catalogue, &filter), account)? {
-RowSource::Captures(source) => source,
-_ if list != Some(rows::Table::Records) || args.interval.is_some() || args.format.is_report() => {
-return Err(Error("log files have records but no messages; count the records with --records or by a name, as in \
-                     --by key, and without --partitions, --interval or --format html".to_owned()));
-}
-segments => return write(args, catalogue, count_records(args, segments, (catalogue, filter.clone()), &choice, account)?),
-};
-source.columns.clone_from(&keys);
-if choice.counts_messages() {
-source.command_for_rows = filter.query.is_some().then(|| args.command_for_rows(catalogue, &filter));
-} else if args.interval.is_none() { source.product = Product::Rows;
-}
-let mut filter = filter.clone();
-if choice.counts_parts() {
-filter.query = filter.query.map(Query::for_rows);
-}
-if !args.format.is_report() {
-return write(args, catalogue, count_messages(args, *source, (catalogue, &filter), &choice, account)?);
-}
-let contents = Contents { ignored: &[], tables: &choice, interval: args.interval };
-html_report::write(Inputs::Captures(source), (catalogue, filter), &args.capture, &args.report, contents, account).map(|(_, outcome)| outcome)
-});
+        let mut inputs = Inputs::resolve(
+            Task::List,
+            &args.capture,
+            &ExtentArgs::default(),
+            (catalogue, &filter),
+            account,
+        )?;
+        if !inputs.has_logs() {
+            inputs.message_options.columns.clone_from(&keys);
+            return report_messages(args, inputs, (catalogue, filter.clone()), &choice, account);
+        }
+        if list != Some(rows::Table::Records) || args.interval.is_some() || args.format.is_report() {
+            return Err(Error(NO_MESSAGES.to_owned()));
+        }
+        write(args, catalogue, count_records(args, inputs, (catalogue, filter.clone()), &choice, account)?)
+    });
 
     let includes_produce = apis.is_empty() || apis.iter().any(|key| catalogue.api_name(*key) == "Produce");
     if result.is_ok() && includes_produce && choice.groupings.iter().any(Grouping::is_of_records) {
@@ -201,9 +196,36 @@ html_report::write(Inputs::Captures(source), (catalogue, filter), &args.capture,
     result
 }
 
+const NO_MESSAGES: &str = "log files have records but no messages; count the records with --records or by a \
+                           name, as in --by key, and without --partitions, --interval or --format html";
+
+fn report_messages(
+    args: &StatsArgs,
+    mut inputs: Inputs,
+    (catalogue, mut filter): (&'static Catalogue, Filter),
+    choice: &TableChoice,
+    account: &RunAccount,
+) -> Result<Outcome, Error> {
+    let options = &mut inputs.message_options;
+    if choice.counts_messages() {
+        options.command_for_rows = filter.query.is_some().then(|| args.command_for_rows(catalogue, &filter));
+    } else if args.interval.is_none() {
+        options.product = Product::Rows;
+    }
+    if choice.counts_parts() {
+        filter.query = filter.query.map(Query::for_rows);
+    }
+    if !args.format.is_report() {
+        return write(args, catalogue, count_messages(args, inputs, (catalogue, &filter), choice, account)?);
+    }
+    let contents = Contents { extent: None, ignored: &[], tables: choice, interval: args.interval };
+    html_report::write(inputs, (catalogue, filter), &args.capture, &args.report, contents, account)
+        .map(|(_, outcome)| outcome)
+}
+
 fn count_records(
     args: &StatsArgs,
-    segments: RowSource,
+    segments: Inputs,
     (catalogue, filter): (&Catalogue, Filter),
     choice: &TableChoice,
     account: &RunAccount,
@@ -211,7 +233,7 @@ fn count_records(
     let selection =
         RowSelection { filter, is_strict: true, to_json: Some(record_as_json), ..RowSelection::default() };
     let mut tables = SegmentTables::new(choice, budget::get());
-    let (outcome, result) = segments.read(
+    let (outcome, result) = segments.read_rows(
         &args.capture,
         (catalogue, &selection),
         &[rows::Table::Records],
@@ -225,12 +247,12 @@ fn count_records(
 
 fn count_messages(
     args: &StatsArgs,
-    source: Source,
+    inputs: Inputs,
     (catalogue, filter): (&Catalogue, &Filter),
     choice: &TableChoice,
     account: &RunAccount,
 ) -> Result<Counted, Error> {
-    if args.interval.is_some() && !source.has_packets() {
+    if args.interval.is_some() && !inputs.has_packets() {
         return Err(Error("--interval is for packet captures, and the input has none".to_owned()));
     }
     let budget = budget::get();
@@ -238,7 +260,7 @@ fn count_messages(
     let mut statistics = Statistics::with_catalogue(catalogue, filter, choice, budget)
         .timeline(timeline)
         .on_note(|note| account.note(note));
-    let (outcome, result) = source.read((catalogue, filter), false, &mut statistics);
+    let (outcome, result) = inputs.read_messages((catalogue, filter), false, &mut statistics);
     written(result)?;
     let is_lower_bound = statistics.is_lower_bound();
     let (tables, over_time) = statistics.finish_with_timeline();
@@ -269,6 +291,7 @@ fn write(args: &StatsArgs, catalogue: &Catalogue, counted: Counted) -> Result<Ou
     })?;
     Ok(explain_tables(&tables, outcome))
 }
+
 /// Says where tables by names are not exact. The outcome then includes the damage that their rows have shown.
 pub fn explain_tables(tables: &[Table], outcome: Outcome) -> Outcome {
     let mut damaged = 0;

@@ -33,14 +33,13 @@ use crate::cli::arguments::{settings, usage};
 use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::inputs::capture_reader::say_notes;
-use crate::cli::inputs::frame_reader::{explain_selection, previews, select};
+use crate::cli::inputs::frame_reader::explain_selection;
 use crate::cli::inputs::selectors::{InputKind, Selectors, Task};
-use crate::cli::inputs::sources::{Input, Source, sources};
-use crate::cli::inputs::stated_frames::settle;
+use crate::cli::inputs::sources::Input;
+use crate::cli::inputs::{FrameOptions, Inputs};
 use crate::cli::output::output_files;
 use crate::cli::terminal::streams::say;
 use kdissect::capture::TopicNames;
-use kdissect::input::frame_stream::FrameStream;
 use kdissect::input::frames::Stated;
 use kdissect::protocol::layout::Catalogue;
 use kdissect::query::Filter;
@@ -56,9 +55,9 @@ use kdissect::support::escape;
 pub fn run(args: &Args, account: &RunAccount) -> Result<Outcome, Error> {
     let catalogue = settings::catalogue_with_records(&args.schemas, &args.values, account)?;
     let part = args.part.part(&args.input, catalogue)?;
-    let inputs = sources(&args.files, &args.input, account)?;
-    let kinds = InputKind::of_all(&inputs, part.is_some());
-    let are_logs = inputs.iter().all(|input| matches!(input, Source::Log(_)));
+    let mut inputs = Inputs::open(Task::Show, &args.files, &args.input, account)?;
+    let kinds = inputs.kinds(part.is_some());
+    let are_logs = kinds.iter().all(|kind| matches!(kind, InputKind::Records | InputKind::OtherLog));
     let names = Names::new(catalogue).in_segments(are_logs);
     let query = args.filter.query(names)?;
     let selectors = Selectors {
@@ -72,25 +71,17 @@ pub fn run(args: &Args, account: &RunAccount) -> Result<Outcome, Error> {
 
     let are_frames = args.input.input == InputArg::Frames;
     let stated = Stated { part, no_size: args.input.no_size, are_frames, ..Stated::default() };
-    let mut given = Given { query: query.clone(), ..Given::default() };
     if kinds.contains(&InputKind::Frames) || kinds.contains(&InputKind::Part) {
         let options = selectors.for_frames(&kinds);
-        given.frame_filter = selectors.messages.filter(&options, names)?;
-        given.first_frames = options.first;
-        given.stated = settle(&selectors, stated, &mut given.frame_filter, &|| previews(&inputs), catalogue)?;
+        let filter = selectors.messages.filter(&options, names)?;
+        inputs.settle_frames(&selectors, FrameOptions { stated, filter, first: options.first }, catalogue)?;
     }
-    show(args, catalogue, inputs, given, account)
+    show(args, catalogue, inputs, Given { query, ..Given::default() }, account)
 }
 
 /// What is known about the inputs, and which of their messages are wanted.
 #[derive(Default)]
 pub struct Given {
-    /// What the frames are.
-    pub stated: Stated,
-    /// Which of them to show.
-    pub frame_filter: Filter,
-    /// The maximum number of frames to show.
-    pub first_frames: Option<u64>,
     /// The expression. It selects the batches of log files, and the records to show.
     pub query: Option<Query>,
     /// Who has sent the frames.
@@ -106,12 +97,12 @@ pub struct Given {
 pub fn show(
     args: &Args,
     catalogue: &'static Catalogue,
-    mut inputs: Vec<Source>,
+    mut inputs: Inputs,
     given: Given,
     account: &RunAccount,
 ) -> Result<Outcome, Error> {
     conflicts::check_view(&args.output)?;
-    if inputs.iter().any(|input| matches!(input, Source::Log(_))) {
+    if inputs.has_logs() {
         check_format_of_logs(&args.output)?;
     }
 
@@ -130,8 +121,7 @@ pub fn show(
         repeats: Repeats::default(),
         outcome: Outcome::Fine,
     };
-    let mut reader = FrameReader::new(catalogue, presenter.limits(), given.stated.clone(), budget::get());
-    select(&mut reader, given.frame_filter.clone(), given.first_frames, &mut inputs)?;
+    let mut reader = inputs.frame_reader(catalogue, presenter.limits())?;
     let result = print(&mut presenter, &mut reader, inputs, given);
     // After an error of the input, what was written before it is still complete.
     let finished = printer.finish(&mut presenter.out).and_then(|()| presenter.out.flush());
@@ -147,35 +137,30 @@ pub fn show(
 fn print(
     presenter: &mut Presenter<'_>,
     reader: &mut FrameReader<'_>,
-    inputs: Vec<Source>,
+    inputs: Inputs,
     given: Given,
 ) -> Result<(), RunError> {
     presenter.printer.begin(&mut presenter.out, &title(presenter.args, &inputs))?;
     let opened_with = presenter.open_with_problem(&inputs, reader)?;
-    let is_one_of_several = inputs.len() > 1;
-    let has_logs = inputs.iter().any(|input| matches!(input, Source::Log(_)));
+    let is_one_of_several = inputs.names().count() > 1;
+    let has_logs = inputs.has_logs();
     let mut history = LogHistory { names: TopicNames::within(budget::get()), transactions: None };
     history.names.use_given(presenter.printer.catalogue);
-    let mut captures = Vec::new();
-    for input in inputs {
+    let Inputs { captures, others, .. } = inputs;
+    for input in others {
         let name = &input.name().to_owned();
         presenter.show_input(name, |presenter| {
             let frames =
                 FramePrinter { presenter, name, sender: &given.sender, is_one_of_several, opened_with };
             match input {
-                Source::Frames(Input { bytes: Err(error), .. }) => {
-                    presenter.complain(name, &error.to_string())?
+                Input::Frames(input) => frames.print(reader, input.open(budget::get()).1)?,
+                Input::Log(mut input) => LogFilePrinter::new(presenter, &mut history).print(&mut input)?,
+                Input::NoBytes(input) => {
+                    presenter.complain(name, &input.reason())?;
+                    if input.text_error.is_none() {
+                        usage::show_examples();
+                    }
                 }
-                Source::Frames(Input { bytes: Ok(bytes), .. }) if bytes.is_empty() => {
-                    presenter.complain(name, "empty input")?;
-                    usage::show_examples();
-                }
-                Source::Frames(Input { bytes: Ok(bytes), line_ends, .. }) => {
-                    frames.print(reader, FrameStream::new(bytes, io::empty()).with_line_ends(line_ends))?;
-                }
-                Source::Stream(input) => frames.print(reader, input.open(budget::get()).1)?,
-                Source::Log(mut input) => LogFilePrinter::new(presenter, &mut history).print(&mut input)?,
-                Source::Capture(input) => captures.push(input),
             }
             Ok(())
         })?;
@@ -203,11 +188,11 @@ fn print(
 }
 
 /// The names of the first inputs, and the number of the others.
-fn title(args: &Args, inputs: &[Source]) -> String {
+fn title(args: &Args, inputs: &Inputs) -> String {
     const MAX: usize = 3;
     // A directory stands for all files in it.
     let mut names: Vec<String> = match args.files.is_empty() {
-        true => inputs.iter().map(|input| input.name().to_owned()).collect(),
+        true => inputs.names().map(str::to_owned).collect(),
         false => args.files.iter().map(|path| escape::file_name(path)).collect(),
     };
     let count = names.len();

@@ -3,7 +3,8 @@
 use std::io::{self, Write};
 
 use super::Presenter;
-use crate::cli::inputs::sources::{SHORT, Source};
+use crate::cli::inputs::Inputs;
+use crate::cli::inputs::sources::{Input, SHORT};
 use kdissect::input::frames::Identified;
 use kdissect::protocol::decode::Frame;
 use kdissect::protocol::tree::Tree;
@@ -29,7 +30,7 @@ impl Presenter<'_> {
     /// Writes the number of malformed frames and the first diagnosis. Returns the number of the frame with that diagnosis.
     pub(super) fn open_with_problem(
         &mut self,
-        inputs: &[Source],
+        inputs: &Inputs,
         reader: &FrameReader<'_>,
     ) -> io::Result<Option<u64>> {
         let shows_all = reader.outcome().is_none() && self.at.is_none();
@@ -56,17 +57,16 @@ impl Presenter<'_> {
         Ok(if first.block.is_empty() { None } else { Some(first.number) })
     }
 
-    fn survey(&self, inputs: &[Source], mut reader: FrameReader<'_>) -> io::Result<Survey> {
+    fn survey(&self, inputs: &Inputs, mut reader: FrameReader<'_>) -> io::Result<Survey> {
         let mut survey = Survey::default();
-        for input in inputs {
-            let Some(preview) = input.preview() else { continue };
+        for input in inputs.others.iter().filter_map(Input::frames) {
             // The run reports how the input ends.
-            _ = reader.read(preview, |NumberedFrame { number, found, tree, .. }| {
+            _ = reader.read(input.preview(), |NumberedFrame { number, found, tree, .. }| {
                 if !tree.is_sound() || found.is_unsized {
                     survey.malformed += 1;
                     if survey.first.is_none() {
                         let block =
-                            if number > 1 { self.block_of(input.name(), &found, tree)? } else { Vec::new() };
+                            if number > 1 { self.block_of(&input.name, &found, tree)? } else { Vec::new() };
                         survey.first = Some(FirstProblem { number, block });
                     }
                 }
@@ -91,13 +91,16 @@ impl Presenter<'_> {
 }
 
 /// Whether all inputs are short and in memory, and may have more than one frame.
-fn are_short(sources: &[Source]) -> bool {
+fn are_short(all: &Inputs) -> bool {
     let mut inputs = Vec::new();
-    for source in sources {
-        let Source::Frames(input) = source else { return false };
-        inputs.push(input.bytes.as_deref().unwrap_or_default());
+    for input in &all.others {
+        match input {
+            Input::Frames(frames) if frames.titles.is_empty() => inputs.push(&frames.begun[..]),
+            Input::NoBytes(_) => inputs.push(&[]),
+            Input::Frames(_) | Input::Log(_) => return false,
+        }
     }
     let is_one_frame = matches!(inputs[..], [bytes] if Frame { bytes, sized: true }.is_whole());
     let len: usize = inputs.iter().map(|bytes| bytes.len()).sum();
-    len <= SHORT && !is_one_frame
+    len < SHORT && !all.has_packets() && !is_one_frame
 }

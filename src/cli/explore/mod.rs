@@ -47,7 +47,7 @@ use kdissect::query::Filter;
 use kdissect::render::Theme;
 use kdissect::render::capture::clock::TimeForm;
 
-pub use self::read::Inputs;
+pub use self::read::InputOptions;
 
 /// Options for what is shown.
 pub struct Options {
@@ -79,7 +79,11 @@ const PATIENCE: Duration = Duration::from_secs(1);
 ///
 /// # Errors
 /// If an input cannot be read or has no messages, or there is no terminal.
-pub fn explore(inputs: Inputs, options: Options, catalogue: &'static Catalogue) -> Result<Outcome, Error> {
+pub fn explore(
+    inputs: InputOptions,
+    options: Options,
+    catalogue: &'static Catalogue,
+) -> Result<Outcome, Error> {
     let shared = Shared::new();
     let filled = shared.clone();
     let reader = thread::spawn(move || {

@@ -13,7 +13,7 @@ use super::draw::{draw, palette::Palette};
 use super::index::Shared;
 use super::list::List;
 use super::opened::Opener;
-use super::read::{Inputs, read};
+use super::read::{InputOptions, read};
 use super::state::{Explorer, Pane};
 use crate::cli::exit::Error;
 use kdissect::protocol::decode::Decoder;
@@ -26,7 +26,7 @@ fn explorer(file: &str) -> Explorer {
     let shared = Shared::new();
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("samples").join(file);
     let keylogs = Vec::from_iter(Some(file.with_extension("keys")).filter(|keys| keys.exists()));
-    let inputs = Inputs {
+    let inputs = InputOptions {
         files: vec![file],
         input: Default::default(),
         ports: Vec::new(),

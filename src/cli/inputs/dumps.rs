@@ -1,10 +1,11 @@
 //! Inputs as the dumps that they contain, in memory. Dumps are not joined by their size fields, which may be
 //! what is wrong.
 
-use std::io::Read;
 use std::path::PathBuf;
 
-use super::sources::{Input, Source, sources_by_origin};
+use super::Inputs;
+use super::selectors::Task;
+use super::sources::Input;
 use crate::cli::account::RunAccount;
 use crate::cli::arguments::options::{InputArg, InputArgs};
 use crate::cli::exit::Error;
@@ -43,9 +44,12 @@ pub fn read_dumps(files: &[PathBuf], args: &InputArgs, account: &RunAccount) -> 
         ..InputArgs::default()
     };
     let mut all = Vec::new();
-    for origin in sources_by_origin(files, &apart, account)? {
-        let parts = origin.sources.into_iter().map(NamedDump::of).collect::<Result<_, _>>()?;
-        all.push(Dumps { name: origin.name, parts });
+    for (name, inputs) in Inputs::open_each(Task::Compare, files, &apart, account)? {
+        if inputs.has_packets() {
+            return Err(needs_numbers(&name));
+        }
+        let frames = inputs.others.into_iter().filter_map(Input::into_frames);
+        all.push(Dumps { name, parts: frames.map(NamedDump::of).collect::<Result<_, _>>()? });
     }
     Ok(all)
 }
@@ -77,26 +81,13 @@ impl NamedDump {
         }
     }
 
-    fn of(source: Source) -> Result<NamedDump, Error> {
-        let dump = match source {
-            Source::Frames(Input { name, bytes, line_ends }) => {
-                let bytes = bytes.map_err(|error| Error(format!("{name}: {error}")))?;
-                NamedDump { name, bytes, titles: Vec::new(), line_ends }
-            }
-            Source::Stream(FrameInput { name, begun: mut bytes, mut rest, titles, line_ends }) => {
-                rest.read_to_end(&mut bytes).map_err(|error| Error(format!("{name}: {error}")))?;
-                NamedDump { name, bytes, titles, line_ends }
-            }
-            Source::Capture(input) => return Err(needs_numbers(&input.name)),
-            Source::Log(input) => return Err(Error(format!("{}: is a log file", input.name))),
-        };
-        if dump.bytes.is_empty() {
-            return Err(Error(format!("{}: empty input", dump.name)));
+    fn of(frames: FrameInput) -> Result<NamedDump, Error> {
+        // Frames without a size field are read whole.
+        let FrameInput { name, begun: bytes, titles, line_ends, .. } = frames;
+        if is_capture(&bytes) {
+            return Err(needs_numbers(&name));
         }
-        if is_capture(&dump.bytes) {
-            return Err(needs_numbers(&dump.name));
-        }
-        Ok(dump)
+        Ok(NamedDump { name, bytes, titles, line_ends })
     }
 }
 

@@ -3,36 +3,37 @@
 use std::io::Read;
 
 use super::capture_reader::say_notes;
-use super::sources::Source;
+use super::sources::Input;
+use super::{FrameOptions, Inputs};
 use crate::cli::budget;
 use crate::cli::exit::Error;
 use crate::cli::terminal::streams::say;
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::tree::Limits;
 use kdissect::query::Filter;
-use kdissect::query::frames::{FrameReader, Preview};
+use kdissect::query::frames::FrameReader;
 use kdissect::support::budget::Share;
 
-/// Lets a reader select up to `first` frames of the inputs.
-///
-/// # Errors
-/// If an input that has to be read twice cannot be kept in memory.
-pub fn select(
-    reader: &mut FrameReader<'_>,
-    filter: Filter,
-    first: Option<u64>,
-    inputs: &mut [Source],
-) -> Result<(), Error> {
-    if filter.needs_responses() {
-        inputs.iter_mut().try_for_each(read_rest)?;
+impl Inputs {
+    /// A reader that selects the wanted frames.
+    ///
+    /// # Errors
+    /// If an input that has to be read twice cannot be kept in memory.
+    pub fn frame_reader<'c>(
+        &mut self,
+        catalogue: &'c Catalogue,
+        limits: Limits,
+    ) -> Result<FrameReader<'c>, Error> {
+        let FrameOptions { stated, filter, first } = std::mem::take(&mut self.frame_options);
+        let mut reader = FrameReader::new(catalogue, limits, stated, budget::get());
+        if filter.needs_responses() {
+            self.others.iter_mut().try_for_each(read_rest)?;
+        }
+        if filter != Filter::default() || first.is_some() {
+            reader.select(filter, first, || self.previews());
+        }
+        Ok(reader)
     }
-    if filter != Filter::default() || first.is_some() {
-        reader.select(filter, first, || previews(inputs));
-    }
-    Ok(())
-}
-
-/// The frames of the inputs as far as they are in memory.
-pub fn previews(inputs: &[Source]) -> Vec<Preview> {
-    inputs.iter().filter_map(Source::preview).collect()
 }
 
 /// Says why no frame was selected, or fewer than were asked for. Other kinds of input can have matches of their own.
@@ -49,8 +50,8 @@ pub fn explain_selection(reader: &FrameReader<'_>, has_other_inputs: bool) {
 }
 
 /// Reads all of a stream of frames into memory.
-fn read_rest(input: &mut Source) -> Result<(), Error> {
-    let Source::Stream(input) = input else { return Ok(()) };
+fn read_rest(input: &mut Input) -> Result<(), Error> {
+    let Input::Frames(input) = input else { return Ok(()) };
     let limit = budget::get().limit(Share::Connections) as u64 / 2;
     let count = input.rest.by_ref().take(limit).read_to_end(&mut input.begun);
     match count.map_err(|error| Error(format!("{}: {error}", input.name)))? as u64 {

@@ -3,13 +3,14 @@
 use std::path::Path;
 
 use super::error_messages::explain_later;
-use super::sources::{CaptureInput, Input, Source, by_content};
+use super::sources::{CaptureInput, Input, NoBytes, Source, by_content};
 use crate::cli::account::RunAccount;
 use crate::cli::arguments::options::{InputArg, InputArgs};
 use crate::cli::budget;
 use crate::cli::terminal::streams::say;
 use kdissect::input::text::{self, Content, Decoded, Dump, TextError, join};
 use kdissect::protocol::decode::frame::{MIN_RESPONSE_SIZE, bad_size};
+use kdissect::query::frames::FrameInput;
 
 fn remember_reading(name: &str, dump: &Dump, account: &RunAccount) {
     // An argument that is one line of hex or base64 is as good as the bytes.
@@ -129,27 +130,28 @@ fn or_idle_thread(name: &str, decoded: Result<Decoded, TextError>) -> Result<Dec
     }
 }
 
+/// Joins all bytes of a text to one input.
 #[cfg(feature = "network")]
-impl Input {
-    /// Joins all bytes of a text to one input.
-    pub fn of_text(name: String, decoded: Result<Decoded, TextError>, account: &RunAccount) -> Input {
-        let bytes = decoded.map(|decoded| {
-            say_notes(&name, &decoded, account);
-            match decoded.content {
-                Content::Capture(bytes) => bytes,
-                Content::Dumps(dumps) => {
-                    let all = text::concatenate(dumps).unwrap_or_default();
-                    remember_reading(&name, &all, account);
-                    all.bytes
-                }
-            }
-        });
-        Input::new(name, bytes)
-    }
+pub(super) fn joined(
+    name: String,
+    decoded: Result<Decoded, TextError>,
+    account: &RunAccount,
+) -> Result<FrameInput, crate::cli::exit::Error> {
+    let decoded = decoded.map_err(|error| crate::cli::exit::Error(format!("{name}: {error}")))?;
+    say_notes(&name, &decoded, account);
+    let bytes = match decoded.content {
+        Content::Capture(bytes) => bytes,
+        Content::Dumps(dumps) => {
+            let all = text::concatenate(dumps).unwrap_or_default();
+            remember_reading(&name, &all, account);
+            all.bytes
+        }
+    };
+    Ok(FrameInput::new(name, bytes))
 }
 
 /// The inputs in a text: several if it has dumps that do not continue each other.
-pub fn text_sources(
+pub(super) fn text_sources(
     name: String,
     decoded: Result<Decoded, TextError>,
     path: &Path,
@@ -158,7 +160,7 @@ pub fn text_sources(
 ) -> Vec<Source> {
     let decoded = match or_idle_thread(&name, decoded) {
         Ok(decoded) => decoded,
-        Err(error) => return vec![Source::Frames(Input::new(name, Err(error)))],
+        Err(error) => return vec![Source::Other(Input::NoBytes(NoBytes { name, text_error: Some(error) }))],
     };
     say_notes(&name, &decoded, account);
     let dumps = match decoded.content {
@@ -175,7 +177,8 @@ pub fn text_sources(
             None => format!("{name}, line {}", dump.line),
         };
         remember_reading(&name, &dump, account);
-        by_content(Input { name, bytes: Ok(dump.bytes), line_ends: dump.line_ends }, path, args)
+        let frames = FrameInput { line_ends: dump.line_ends, ..FrameInput::new(name, dump.bytes) };
+        Source::Other(by_content(frames, path, args))
     };
     dumps.into_iter().map(input).collect()
 }

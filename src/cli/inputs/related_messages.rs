@@ -5,8 +5,9 @@ use std::io;
 use std::net::IpAddr;
 use std::ops::RangeInclusive;
 
+use super::Inputs;
 use super::capture_reader::{reader, say_notes};
-use super::sources::{Source, sources};
+use super::selectors::Task;
 use crate::cli::account::RunAccount;
 use crate::cli::arguments::options::Args;
 use crate::cli::arguments::settings;
@@ -79,8 +80,7 @@ pub fn numbers(
             Relation::Next(api) => search.next.push(settings::api(catalogue, api)?.key),
         }
     }
-    let capture = |source| if let Source::Capture(input) = source { Some(input) } else { None };
-    let again: Vec<_> = sources(&args.files, &args.input, account)?.into_iter().filter_map(capture).collect();
+    let again = Inputs::open(Task::Show, &args.files, &args.input, account)?.captures;
     // Faults of the input are reported when it is shown.
     // The search applies the numbers itself, since it can only stop at a message that the reader passes on.
     let others = if filter.numbers.is_empty() { filter.clone() } else { Filter::default() };

@@ -1,8 +1,7 @@
-//! What each option that selects messages means for each kind of input. All commands ask here, and so does the advice
-//! for a mistyped command line.
+//! How commands differ in what they accept, and what each option that selects messages means for each kind of input.
+//! The opening of inputs asks here, and so does the advice for a mistyped command line.
 
 use super::rows::has_records;
-use super::sources::Source;
 use crate::cli::arguments::filter::{CaptureArgs, FilterArgs, MessageArgs};
 use crate::cli::exit::Error;
 use crate::cli::terminal::streams::say;
@@ -28,9 +27,52 @@ pub enum InputKind {
 pub enum Task {
     /// Shows trees, as the default command does.
     Show,
-    /// Makes rows, tables or timelines.
+    /// Makes rows or tables, of messages or of the records of log segments.
     List,
+    /// Goes through messages only, as for a timeline.
+    Follow,
     Check,
+    Explore,
+    Compare,
+}
+
+/// How a task opens its inputs. Scripts rely on these differences, and on the exit statuses that follow from them.
+#[derive(Clone, Copy)]
+pub struct OpeningRules {
+    pub detection: Detection,
+    pub mixture: Mixture,
+    /// For an empty input, or a text without bytes.
+    pub no_bytes: Reaction,
+    /// For bytes that are evidently not Kafka's.
+    pub foreign: Reaction,
+}
+
+/// What an input is taken for if it can be read in several ways.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Detection {
+    /// A few lines of a client's log are frames.
+    ByContent,
+    /// Text is a capture wherever that is possible.
+    PacketsFirst,
+    /// Files and directories are searched for log segments. Without any, packets come first.
+    SegmentsFirst,
+}
+
+/// The kinds of input that a run can have together.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Mixture {
+    Any,
+    /// Either captures, or frames and log files.
+    CapturesApart,
+    OneKind,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Reaction {
+    /// The command reports the input in its place, and goes on.
+    Report,
+    /// The command does not run, and the exit status is 2.
+    Refuse,
 }
 
 /// What an option is about.
@@ -76,7 +118,7 @@ fn meaning(subject: Subject, kind: InputKind, task: Task) -> Meaning {
                 Meaning::Ignored("does not select frames; use --where \"topic == 'NAME'\"")
             }
             // Lists and timelines have all frames in connection 1.
-            (Subject::Connection, Task::List) => Meaning::Filters,
+            (Subject::Connection, Task::List | Task::Follow) => Meaning::Filters,
             (Subject::Connection | Subject::Packets, _) => {
                 Meaning::Inapplicable("is for packet captures, and the input has none")
             }
@@ -217,10 +259,24 @@ impl<'s> Selectors<'s> {
 }
 
 impl Task {
+    pub fn opening_rules(self) -> OpeningRules {
+        use Detection::{ByContent, PacketsFirst, SegmentsFirst};
+        use Mixture::{Any, CapturesApart, OneKind};
+        use Reaction::{Refuse, Report};
+        let (detection, mixture, no_bytes, foreign) = match self {
+            Task::Show | Task::Explore => (ByContent, Any, Report, Report),
+            Task::Compare => (ByContent, Any, Refuse, Report),
+            Task::Check => (ByContent, CapturesApart, Refuse, Report),
+            Task::List => (SegmentsFirst, OneKind, Refuse, Refuse),
+            Task::Follow => (PacketsFirst, OneKind, Refuse, Refuse),
+        };
+        OpeningRules { detection, mixture, no_bytes, foreign }
+    }
+
     /// Whether `--api` and the direction describe frames if these allow both meanings. A list of mixed responses is
     /// worth filtering, but a tree or a check must not leave out a faulty response because it resembles another one.
     pub fn describes_frames(self) -> bool {
-        self != Task::List
+        !matches!(self, Task::List | Task::Follow)
     }
 
     /// Whether a single `--api` can fail for lack of a version.
@@ -230,17 +286,6 @@ impl Task {
 }
 
 impl InputKind {
-    /// The kinds of open inputs. `are_parts` is whether the user says that they are no frames.
-    pub fn of_all(inputs: &[Source], are_parts: bool) -> Vec<InputKind> {
-        let kind = |input: &Source| match input {
-            Source::Capture(_) => InputKind::Capture,
-            Source::Log(log) => InputKind::of_log(&log.file),
-            Source::Frames(_) | Source::Stream(_) if are_parts => InputKind::Part,
-            Source::Frames(_) | Source::Stream(_) => InputKind::Frames,
-        };
-        inputs.iter().map(kind).collect()
-    }
-
     pub fn of_log(file: &LogFile) -> InputKind {
         if has_records(file) { InputKind::Records } else { InputKind::OtherLog }
     }

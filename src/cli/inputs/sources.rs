@@ -24,51 +24,66 @@ use kdissect::input::titles::{Extent, Title, titles};
 use kdissect::inspect::matching::ranking::as_segment;
 use kdissect::protocol::decode::{Frame, payload};
 use kdissect::protocol::layout::Catalogue;
-use kdissect::query::frames::{FrameInput, Preview};
+use kdissect::query::frames::FrameInput;
 use kdissect::support::escape;
 
-/// The bytes of one input.
-pub struct Input {
-    /// The name for messages.
-    pub name: String,
-    /// The bytes, or the error if they were given as text that cannot be parsed.
-    pub bytes: Result<Vec<u8>, text::TextError>,
-    /// The offsets at which the lines of that text end.
-    pub line_ends: Vec<usize>,
-}
-
-/// An input, by its type.
-pub enum Source {
-    /// Frames.
-    Frames(Input),
-    /// Frames that are read one by one, because the input is large or endless, or because they have titles.
-    Stream(FrameInput),
-    /// A log file. It is read later, since it may be large.
-    Log(LogInput),
+/// What a file, an argument or a part of a text has turned out to be.
+pub(super) enum Source {
     /// A capture. It is read later, since it may be large or still growing.
     Capture(CaptureInput),
+    Other(Input),
 }
 
-impl Source {
+/// An input that is not a capture.
+pub enum Input {
+    Frames(FrameInput),
+    /// A log file. It is read later, since it may be large.
+    Log(LogInput),
+    NoBytes(NoBytes),
+}
+
+/// An input that is empty, or a text that cannot be parsed.
+pub struct NoBytes {
+    /// The name for messages.
+    pub name: String,
+    pub text_error: Option<text::TextError>,
+}
+
+impl NoBytes {
+    pub fn reason(&self) -> String {
+        self.text_error.as_ref().map_or_else(|| "empty input".to_owned(), ToString::to_string)
+    }
+}
+
+impl Input {
     /// The name for messages.
     pub fn name(&self) -> &str {
         match self {
-            Source::Frames(input) => &input.name,
-            Source::Stream(input) => &input.name,
-            Source::Log(input) => &input.name,
-            Source::Capture(input) => &input.name,
+            Input::Frames(input) => &input.name,
+            Input::Log(input) => &input.name,
+            Input::NoBytes(input) => &input.name,
         }
     }
 
-    /// Its frames as far as they are in memory, if it has any.
-    pub fn preview(&self) -> Option<Preview> {
-        match self {
-            Source::Frames(input) => {
-                Some(Preview::in_memory(input.bytes.as_ref().ok()?).with_line_ends(input.line_ends.clone()))
-            }
-            Source::Stream(input) => Some(input.preview()),
-            Source::Log(_) | Source::Capture(_) => None,
+    /// Frames, unless there are no bytes.
+    pub fn of_frames(frames: FrameInput) -> Input {
+        if frames.begun.is_empty() {
+            Input::NoBytes(NoBytes { name: frames.name, text_error: None })
+        } else {
+            Input::Frames(frames)
         }
+    }
+
+    pub fn frames(&self) -> Option<&FrameInput> {
+        if let Input::Frames(frames) = self { Some(frames) } else { None }
+    }
+
+    pub fn into_frames(self) -> Option<FrameInput> {
+        if let Input::Frames(frames) = self { Some(frames) } else { None }
+    }
+
+    pub fn log(&self) -> Option<&LogInput> {
+        if let Input::Log(log) = self { Some(log) } else { None }
     }
 }
 
@@ -96,7 +111,11 @@ pub enum LogBytes {
 ///
 /// # Errors
 /// If there is none, or one cannot be read.
-pub fn sources(files: &[PathBuf], args: &InputArgs, account: &RunAccount) -> Result<Vec<Source>, Error> {
+pub(super) fn sources(
+    files: &[PathBuf],
+    args: &InputArgs,
+    account: &RunAccount,
+) -> Result<Vec<Source>, Error> {
     Ok(sources_by_origin(files, args, account)?.into_iter().flat_map(|origin| origin.sources).collect())
 }
 
@@ -150,7 +169,7 @@ pub fn captures(files: &[PathBuf], account: &RunAccount) -> Result<Vec<CaptureIn
 ///
 /// # Errors
 /// If one cannot be read.
-pub fn captures_or_others(
+pub(super) fn captures_or_others(
     files: &[PathBuf],
     args: &InputArgs,
     account: &RunAccount,
@@ -219,8 +238,11 @@ fn recognized(path: &Path, size: Option<u64>, bytes: Box<dyn Read + Send>) -> Ca
 
 /// The bytes of the first `--hex` or `--base64` argument, if there is one.
 #[cfg(feature = "network")]
-pub fn first_argument(args: &InputArgs, account: &RunAccount) -> Option<Input> {
-    texts(args, account).into_iter().next().map(|(name, decoded)| Input::of_text(name, decoded, account))
+pub fn first_argument(args: &InputArgs, account: &RunAccount) -> Option<Result<FrameInput, Error>> {
+    texts(args, account)
+        .into_iter()
+        .next()
+        .map(|(name, decoded)| super::pasted_text::joined(name, decoded, account))
 }
 
 /// The content of `--hex` and `--base64` arguments, with names for messages.
@@ -247,19 +269,15 @@ pub fn standard_input() -> Result<&'static Path, Error> {
     Ok(Path::new("-"))
 }
 
-impl Input {
-    /// An input without lines.
-    pub fn new(name: String, bytes: Result<Vec<u8>, text::TextError>) -> Input {
-        Input { name, bytes, line_ends: Vec::new() }
-    }
-
-    /// The bytes that the content of a file is, or stands for as text.
-    #[cfg(feature = "network")]
-    pub fn of_file(name: String, content: Vec<u8>, account: &RunAccount) -> Input {
-        match read_text(&name, &content, TextContent::Anything, account) {
-            Some(decoded) => Input::of_text(name, decoded, account),
-            None => Input::new(name, Ok(content)),
-        }
+/// The bytes that the content of a file is, or stands for as text.
+///
+/// # Errors
+/// If it is a text that cannot be parsed.
+#[cfg(feature = "network")]
+pub fn bytes_of_file(name: String, content: Vec<u8>, account: &RunAccount) -> Result<FrameInput, Error> {
+    match read_text(&name, &content, TextContent::Anything, account) {
+        Some(decoded) => super::pasted_text::joined(name, decoded, account),
+        None => Ok(FrameInput::new(name, content)),
     }
 }
 
@@ -371,7 +389,12 @@ fn detect(
 ) -> Result<Vec<Source>, Error> {
     let log = |kind, bytes| {
         let file = LogFile { kind, ..named(path, kind) };
-        Ok(vec![Source::Log(LogInput { name: name(path), file: with_topic(file, args), size, bytes })])
+        Ok(vec![Source::Other(Input::Log(LogInput {
+            name: name(path),
+            file: with_topic(file, args),
+            size,
+            bytes,
+        }))])
     };
     let specified = specified(args);
     if let (Some(file), Specified::Nothing | Specified::Log(_)) = (LogFile::named(path), &specified) {
@@ -406,21 +429,23 @@ fn detect(
     }
     let is_whole = read_up_to(&mut open, SHORT, &mut bytes).map_err(unreadable)?;
     if !is_whole && !text::is_text(&bytes) && !args.no_size {
-        return Ok(vec![Source::Stream(FrameInput { rest: open, ..FrameInput::new(name(path), bytes) })]);
+        let file = size.is_some().then(|| path.to_owned());
+        let frames = FrameInput { rest: open, file, ..FrameInput::new(name(path), bytes) };
+        return Ok(vec![Source::Other(Input::Frames(frames))]);
     }
     read_whole(path, &mut open, &mut bytes)?;
     if args.takes_tokens
         && let Some(len) = token_len(&bytes)
     {
         bytes.truncate(len);
-        return Ok(vec![Source::Frames(Input::new(name(path), Ok(bytes)))]);
+        return Ok(vec![Source::Other(Input::of_frames(FrameInput::new(name(path), bytes)))]);
     }
     Ok(match read_text(&name(path), &bytes, TextContent::of(args), account) {
         Some(decoded) if matches!(specified, Specified::Nothing) || args.reads_titles => {
             with_titles(text_sources(name(path), decoded, path, args, account), titles(&bytes))
         }
         Some(decoded) => text_sources(name(path), decoded, path, args, account),
-        None => vec![by_content(Input::new(name(path), Ok(bytes)), path, args)],
+        None => vec![Source::Other(by_content(FrameInput::new(name(path), bytes), path, args))],
     })
 }
 
@@ -448,12 +473,12 @@ fn divide_titles(mut titles: Vec<Title>, dumps: &[Option<&[u8]>]) -> Vec<Vec<Tit
 /// Gives the frames of an annotated text their titles.
 fn with_titles(sources: Vec<Source>, titles: Vec<Title>) -> Vec<Source> {
     let dumps = Vec::from_iter(sources.iter().map(|source| match source {
-        Source::Frames(input) => input.bytes.as_deref().ok(),
+        Source::Other(Input::Frames(input)) => Some(&input.begun[..]),
         _ => None,
     }));
     let titled = |(titles, source): (Vec<Title>, Source)| match source {
-        Source::Frames(Input { name, bytes: Ok(bytes), .. }) if !titles.is_empty() => {
-            Source::Stream(FrameInput { titles, ..FrameInput::new(name, bytes) })
+        Source::Other(Input::Frames(input)) if !titles.is_empty() => {
+            Source::Other(Input::Frames(FrameInput { titles, ..FrameInput::new(input.name, input.begun) }))
         }
         other => other,
     };
@@ -514,22 +539,20 @@ pub(super) fn refuse_pointer(path: &Path) -> Result<(), Error> {
 }
 
 /// Detects the type of an input that is in memory.
-pub(super) fn by_content(input: Input, path: &Path, args: &InputArgs) -> Source {
-    let Input { name, bytes: Ok(mut bytes), line_ends } = input else { return Source::Frames(input) };
+pub(super) fn by_content(mut input: FrameInput, path: &Path, args: &InputArgs) -> Input {
+    let FrameInput { name, begun: bytes, .. } = &mut input;
     let kind = match specified(args) {
         Specified::Log(kind) => Some(kind),
         Specified::Nothing if is_segment(&bytes[..bytes.len().min(HEAD)]) => Some(LogFileKind::Segment),
-        Specified::Nothing => {
-            make_segment(&name, &mut bytes, args.shows_parts).then_some(LogFileKind::Segment)
-        }
+        Specified::Nothing => make_segment(name, bytes, args.shows_parts).then_some(LogFileKind::Segment),
         Specified::Frames | Specified::Capture => None,
     };
-    let Some(kind) = kind else { return Source::Frames(Input { name, bytes: Ok(bytes), line_ends }) };
-    Source::Log(LogInput {
-        name,
+    let Some(kind) = kind else { return Input::of_frames(input) };
+    Input::Log(LogInput {
+        name: input.name,
         file: with_topic(named(path, kind), args),
-        size: Some(bytes.len() as u64),
-        bytes: LogBytes::Open(Box::new(Cursor::new(bytes))),
+        size: Some(input.begun.len() as u64),
+        bytes: LogBytes::Open(Box::new(Cursor::new(input.begun))),
     })
 }
 

@@ -8,13 +8,15 @@ use std::path::{Path, PathBuf};
 use super::output_files;
 use crate::cli::account::RunAccount;
 use crate::cli::arguments::filter::CaptureArgs;
+use crate::cli::arguments::message_parts::ExtentArgs;
 use crate::cli::arguments::{options, settings};
 use crate::cli::budget;
-use crate::cli::commands::check::inputs::Inputs;
+use crate::cli::commands::check::inputs::read_into;
 use crate::cli::commands::stats::explain_tables;
 use crate::cli::exit::{Error, Outcome};
+use crate::cli::inputs::Inputs;
 use crate::cli::inputs::capture_reader;
-use crate::cli::inputs::filtered_captures::Source;
+use crate::cli::inputs::selectors::Task;
 use crate::cli::terminal::streams::{Output, say, written};
 use kdissect::analysis::charts::{Charts, INTERVAL};
 use kdissect::analysis::cluster::Cluster;
@@ -92,6 +94,8 @@ impl ReportArgs {
 
 /// What a report has.
 pub struct Contents<'c> {
+    /// What frames are, if they are checked one by one. Otherwise they are read like the messages of a connection.
+    pub extent: Option<&'c ExtentArgs>,
     /// The ids of the findings to leave out.
     pub ignored: &'c [String],
     /// The tables. Their maximum number of rows is also that of the items of each chart.
@@ -109,7 +113,7 @@ pub fn write(
     (catalogue, filter): (&'static Catalogue, Filter),
     args: &CaptureArgs,
     output: &ReportArgs,
-    Contents { ignored, tables: choice, interval }: Contents<'_>,
+    Contents { extent, ignored, tables: choice, interval }: Contents<'_>,
     account: &RunAccount,
 ) -> Result<(Findings, Outcome), Error> {
     // Whoever gets the report does not have the directory.
@@ -117,7 +121,7 @@ pub fn write(
         path.file_name().map_or_else(|| "capture".to_owned(), |name| escape::file_name(name.as_ref()))
     };
     let names: Vec<String> = args.files.iter().map(name).collect();
-    let is_kept = if let Inputs::Captures(source) = &inputs { Some(source.is_files()) } else { None };
+    let is_kept = (inputs.has_packets() || extent.is_none()).then(|| inputs.is_files());
     let collected = Collected {
         tables: Tables::new(&filter, choice, &Basis::new(catalogue, budget::get())),
         filter: filter.clone(),
@@ -128,7 +132,7 @@ pub fn write(
     };
     let mut check = Check::new(catalogue, &filter, budget::get(), WORDING, collected);
     check.ignored = ignored.to_vec();
-    let (outcome, origin) = inputs.read(args, (catalogue, &filter), &mut check, account)?;
+    let (outcome, origin) = read_into(&mut check, inputs, args, extent, (catalogue, &filter), account)?;
     let (findings, (tables, charts, failed)) =
         check.finish(|Collected { tables, charts, failed, .. }, cluster, ledger| {
             (tables.finish(cluster, ledger, catalogue), charts.finish(choice.top, cluster, ledger), failed)
@@ -219,9 +223,10 @@ fn messages(
         messages: Messages::of(findings),
     };
     // All messages are numbered, whatever the filter.
-    let mut source = Source::open(args, (catalogue, filter), account)?;
-    source.first = Some(last);
-    written(source.read((catalogue, &Filter::default()), true, &mut evidence).1)?;
+    let mut inputs =
+        Inputs::resolve(Task::Follow, args, &ExtentArgs::default(), (catalogue, filter), account)?;
+    inputs.message_options.first = Some(last);
+    written(inputs.read_messages((catalogue, &Filter::default()), true, &mut evidence).1)?;
     Ok(evidence.messages)
 }
 

@@ -1,6 +1,7 @@
 //! An input with frames, before it is read.
 
 use std::io::{self, Read};
+use std::path::PathBuf;
 
 use crate::input::frame_stream::FrameStream;
 use crate::input::titles::Title;
@@ -21,6 +22,8 @@ pub struct FrameInput {
     pub titles: Vec<Title>,
     /// The offsets at which its lines end, if it is text.
     pub line_ends: Vec<usize>,
+    /// The file with exactly these bytes, if they are not all in memory and can be read again from there.
+    pub file: Option<PathBuf>,
 }
 
 impl FrameInput {
@@ -32,6 +35,7 @@ impl FrameInput {
             rest: Box::new(io::empty()),
             titles: Vec::new(),
             line_ends: Vec::new(),
+            file: None,
         }
     }
 

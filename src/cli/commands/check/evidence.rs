@@ -3,25 +3,33 @@
 use clap::{Parser, ValueEnum};
 
 use super::CheckArgs;
-use super::inputs::Inputs;
+use super::inputs::read_into;
 use crate::cli::account::RunAccount;
 use crate::cli::arguments::given_filters::{GivenOption, arguments_of, filter_options};
 use crate::cli::arguments::options::Args;
 use crate::cli::exit::{Error, Outcome};
-use crate::cli::inputs::filtered_captures::definitions;
+use crate::cli::inputs::Inputs;
 use crate::cli::{budget, dissect};
 use kdissect::analysis::findings::Check;
 use kdissect::analysis::render::findings::{WORDING, named};
+use kdissect::protocol::layout::Catalogue;
+use kdissect::query::Filter;
 
 /// Shows the evidence of the finding with a name.
 ///
 /// # Errors
 /// If an input cannot be read twice, or there is no such finding.
-pub fn show(name: &str, inputs: Inputs, args: &CheckArgs, account: &RunAccount) -> Result<Outcome, Error> {
-    let (catalogue, filter) = definitions(&args.capture, account)?;
+pub fn show(
+    name: &str,
+    inputs: Inputs,
+    (catalogue, filter): (&'static Catalogue, Filter),
+    args: &CheckArgs,
+    account: &RunAccount,
+) -> Result<Outcome, Error> {
     let mut check = Check::new(catalogue, &filter, budget::get(), WORDING, ());
     check.ignored.clone_from(&args.ignore);
-    let (_, origin) = inputs.read(&args.capture, (catalogue, &filter), &mut check, account)?;
+    let (_, origin) =
+        read_into(&mut check, inputs, &args.capture, Some(&args.extent), (catalogue, &filter), account)?;
     let findings = check.findings();
     let finding =
         named(&findings, name).ok_or_else(|| Error(format!("--show: the input has no finding {name}")))?;

@@ -9,11 +9,9 @@ use crate::cli::arguments::filter::CaptureArgs;
 use crate::cli::arguments::message_parts::ExtentArgs;
 use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
-use crate::cli::inputs::filtered_captures;
-use crate::cli::inputs::frame_reader::{explain_selection, previews, select};
-use crate::cli::inputs::selectors::{InputKind, Selectors, Task};
-use crate::cli::inputs::sources::{Input, LogBytes, LogInput, Source, sources};
-use crate::cli::inputs::stated_frames::settle;
+use crate::cli::inputs::Inputs;
+use crate::cli::inputs::frame_reader::explain_selection;
+use crate::cli::inputs::sources::{Input, LogBytes, LogInput};
 use crate::cli::terminal::streams::{say, written};
 use kdissect::analysis::findings::{Check, Conformance, Listener};
 use kdissect::analysis::render::findings::Origin;
@@ -24,139 +22,86 @@ use kdissect::protocol::decode::frame::other_format;
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::tree::Limits;
 use kdissect::query::Filter;
-use kdissect::query::frames::{FrameInput, FrameReader, InputEnd, Next, NumberedFrame};
+use kdissect::query::frames::{FrameReader, InputEnd, Next, NumberedFrame};
 use kdissect::render::capture::clock::TimeForm;
 
-/// Inputs that are open.
-pub enum Inputs {
-    /// Captures.
-    Captures(Box<filtered_captures::Source>),
-    /// Frames and log files, and what the user says they are.
-    Others(Vec<Source>, ExtentArgs),
-}
-
-impl Inputs {
-    /// Opens the files and the texts of `--hex` and `--base64`.
-    ///
-    /// # Errors
-    /// If one cannot be read, or only some are captures.
-    pub fn open(args: &CaptureArgs, extent: &ExtentArgs, account: &RunAccount) -> Result<Inputs, Error> {
-        let (mut captures, mut others) = (Vec::new(), Vec::new());
-        for source in sources(&args.files, &extent.input(), account)? {
-            match source {
-                Source::Capture(capture) => captures.push(capture),
-                other => others.push(other),
-            }
-        }
-        if others.is_empty() {
-            let mut source = filtered_captures::Source::of(args, captures, account)?;
-            source.product = filtered_captures::Product::Findings;
-            return Ok(Inputs::Captures(Box::new(source)));
-        } else if !captures.is_empty() {
-            return Err(Error(
-                "some inputs are packet captures and some are not; check them separately".to_owned(),
-            ));
-        }
-        Ok(Inputs::Others(others, extent.clone()))
-    }
-
-    /// The arguments that show the same messages with the same numbers. Filters do not change these.
-    fn origin(&self, args: &CaptureArgs) -> Origin {
-        let option = |name: &str, value| [Some(name.to_owned()), value];
-        let mut words: Vec<_> =
-            args.filter.port.iter().flat_map(|port| option("--port", Some(port.to_string()))).collect();
-        words.extend(args.filter.keylog.iter().flat_map(|path| option("--keylog", word(path))));
-        // Without its definitions, a message would be shown as something else.
-        words.extend(args.schemas.schemas.iter().map(|path| word(path)).filter(Option::is_none));
-        let mut origin = Origin {
-            schemas: schema_options(args),
-            has_dates: args.filter.time_form() == TimeForm::Absolute,
-            ..Origin::default()
-        };
-        let mut is_piped = args.files.is_empty();
-        if let Inputs::Others(sources, extent) = self {
-            let messages = &args.messages;
-            let flags = [
-                ("--request", messages.requests),
-                ("--response", messages.responses),
-                ("--no-size", extent.no_size),
-                ("--body", extent.body),
-            ];
-            for (flag, is_given) in flags {
-                if is_given {
-                    words.push(Some(flag.to_owned()));
-                }
-            }
-            words.extend(extent.payload.iter().flat_map(|name| option("--payload", Some(name.clone()))));
-            words.extend(messages.api.iter().flat_map(|api| option("--api", Some(api.clone()))));
-            for version in &messages.api_version {
-                words.extend(option("--api-version", Some(version.to_string())));
-            }
-            words.extend(sources.iter().filter(|source| is_pasted(source)).map(hex_argument));
-            is_piped &= extent.hex.is_empty() && extent.base64.is_empty();
-            for source in sources {
-                if let Source::Log(log) = source {
-                    origin.log_files.extend(word(Path::new(&log.name)).map(|path| (log.name.clone(), path)));
-                }
-            }
-        }
-        words.extend(args.files.iter().map(|path| word(path)));
-        origin.arguments = words.into_iter().collect::<Option<_>>().filter(|_| !is_piped).unwrap_or_default();
-        origin
-    }
-
-    /// Passes the inputs to a check. Also returns how findings can refer to them.
-    ///
-    /// # Errors
-    /// If one cannot be read.
-    pub fn read(
-        self,
-        args: &CaptureArgs,
-        definitions: (&Catalogue, &Filter),
-        check: &mut Check<'_, impl Listener + Send>,
-        account: &RunAccount,
-    ) -> Result<(Outcome, Origin), Error> {
-        let mut origin = self.origin(args);
-        match self {
-            Inputs::Captures(mut source) => {
-                origin.check_options = super::evidence::check_options();
-                source.rules = true;
-                let (outcome, result) = source.read(definitions, false, check);
-                // The reader does not look into records.
-                let has_bad_records = outcome == Outcome::Fine && check.conformance().is_malformed();
-                written(result).map(|()| (if has_bad_records { Outcome::Malformed } else { outcome }, origin))
-            }
-            Inputs::Others(mut sources, extent) => {
-                let mut reader = frame_reader(args, &extent, definitions, &mut sources)?;
-                let has_logs = sources.iter().any(|source| matches!(source, Source::Log(_)));
-                let others = read_others(sources, &mut reader, definitions.0, check.conformance(), account)?;
-                explain_selection(&reader, has_logs);
-                if others.has_pasted_secret {
-                    origin.arguments.clear();
-                }
-                let is_malformed = others.has_foreign || check.conformance().is_malformed();
-                Ok((if is_malformed { Outcome::Malformed } else { Outcome::Fine }, origin))
-            }
-        }
-    }
-}
-
-/// The reader for the frames among the inputs, with their filter.
-fn frame_reader<'c>(
+/// Passes the inputs to a check. Also returns how findings can refer to them. Without an `extent`, frames are read
+/// like the messages of a connection.
+///
+/// # Errors
+/// If one cannot be read.
+pub fn read_into(
+    check: &mut Check<'_, impl Listener + Send>,
+    mut inputs: Inputs,
     args: &CaptureArgs,
-    extent: &ExtentArgs,
-    (catalogue, filter): (&'c Catalogue, &Filter),
-    sources: &mut [Source],
-) -> Result<FrameReader<'c>, Error> {
-    let stated = extent.stated(&args.messages, catalogue)?;
-    let selectors = Selectors::of(Task::Check, args, filter);
-    selectors.check(&InputKind::of_all(sources, stated.part.is_some()))?;
-    let mut filter = filter.clone();
-    let stated = settle(&selectors, stated, &mut filter, &|| previews(sources), catalogue)?;
-    let limits = Limits { records: filter.is_about_flaws(), ..limits() };
-    let mut reader = FrameReader::new(catalogue, limits, stated, budget::get());
-    select(&mut reader, filter, args.filter.first, sources)?;
-    Ok(reader)
+    extent: Option<&ExtentArgs>,
+    (catalogue, filter): (&Catalogue, &Filter),
+    account: &RunAccount,
+) -> Result<(Outcome, Origin), Error> {
+    let extent = if inputs.has_packets() { None } else { extent };
+    let mut origin = origin(&inputs.others, args, extent);
+    if extent.is_none() {
+        origin.check_options = super::evidence::check_options();
+        inputs.message_options.rules = true;
+        let (outcome, result) = inputs.read_messages((catalogue, filter), false, check);
+        // The reader does not look into records.
+        let has_bad_records = outcome == Outcome::Fine && check.conformance().is_malformed();
+        return written(result)
+            .map(|()| (if has_bad_records { Outcome::Malformed } else { outcome }, origin));
+    }
+    let mut reader =
+        inputs.frame_reader(catalogue, Limits { records: filter.is_about_flaws(), ..limits() })?;
+    let has_logs = inputs.has_logs();
+    let others = read_others(inputs.others, &mut reader, catalogue, check.conformance(), account)?;
+    explain_selection(&reader, has_logs);
+    if others.has_pasted_secret {
+        origin.arguments.clear();
+    }
+    let is_malformed = others.has_foreign || check.conformance().is_malformed();
+    Ok((if is_malformed { Outcome::Malformed } else { Outcome::Fine }, origin))
+}
+
+/// The arguments that show the same messages with the same numbers. Filters do not change these.
+fn origin(inputs: &[Input], args: &CaptureArgs, extent: Option<&ExtentArgs>) -> Origin {
+    let option = |name: &str, value| [Some(name.to_owned()), value];
+    let mut words: Vec<_> =
+        args.filter.port.iter().flat_map(|port| option("--port", Some(port.to_string()))).collect();
+    words.extend(args.filter.keylog.iter().flat_map(|path| option("--keylog", word(path))));
+    // Without its definitions, a message would be shown as something else.
+    words.extend(args.schemas.schemas.iter().map(|path| word(path)).filter(Option::is_none));
+    let mut origin = Origin {
+        schemas: schema_options(args),
+        has_dates: args.filter.time_form() == TimeForm::Absolute,
+        ..Origin::default()
+    };
+    let mut is_piped = args.files.is_empty();
+    if let Some(extent) = extent {
+        let messages = &args.messages;
+        let flags = [
+            ("--request", messages.requests),
+            ("--response", messages.responses),
+            ("--no-size", extent.no_size),
+            ("--body", extent.body),
+        ];
+        for (flag, is_given) in flags {
+            if is_given {
+                words.push(Some(flag.to_owned()));
+            }
+        }
+        words.extend(extent.payload.iter().flat_map(|name| option("--payload", Some(name.clone()))));
+        words.extend(messages.api.iter().flat_map(|api| option("--api", Some(api.clone()))));
+        for version in &messages.api_version {
+            words.extend(option("--api-version", Some(version.to_string())));
+        }
+        words.extend(inputs.iter().filter(|input| is_pasted(input)).map(hex_argument));
+        is_piped &= extent.hex.is_empty() && extent.base64.is_empty();
+        for log in inputs.iter().filter_map(Input::log) {
+            origin.log_files.extend(word(Path::new(&log.name)).map(|path| (log.name.clone(), path)));
+        }
+    }
+    words.extend(args.files.iter().map(|path| word(path)));
+    origin.arguments = words.into_iter().collect::<Option<_>>().filter(|_| !is_piped).unwrap_or_default();
+    origin
 }
 
 /// The options for definitions and for the schemas of records.
@@ -185,14 +130,13 @@ fn word(path: &Path) -> Option<String> {
 }
 
 /// Whether the bytes of an input are on the command line.
-fn is_pasted(source: &Source) -> bool {
-    matches!(source, Source::Frames(Input { name, .. }) | Source::Log(LogInput { name, .. }) if name.starts_with("--hex") || name.starts_with("--base64"))
+fn is_pasted(input: &Input) -> bool {
+    input.name().starts_with("--hex") || input.name().starts_with("--base64")
 }
 
 /// Pasted frames as an argument. It has only their bytes, since the text around these is not searched for secrets.
-fn hex_argument(source: &Source) -> Option<String> {
-    let Source::Frames(Input { bytes: Ok(bytes), .. }) = source else { return None };
-    Some(format!("--hex={}", hex::digits(bytes)))
+fn hex_argument(input: &Input) -> Option<String> {
+    Some(format!("--hex={}", hex::digits(&input.frames()?.begun)))
 }
 
 /// What the inputs of [`read_others`] have besides their findings.
@@ -206,7 +150,7 @@ struct OthersRead {
 
 /// Checks frames and log files.
 fn read_others(
-    sources: Vec<Source>,
+    inputs: Vec<Input>,
     reader: &mut FrameReader<'_>,
     catalogue: &Catalogue,
     found: &mut Conformance<'_>,
@@ -215,16 +159,11 @@ fn read_others(
     let mut logs = kdissect::input::log::Check::new(catalogue)
         .within(Limits { records: true, ..limits() }, budget::get());
     let mut others = OthersRead::default();
-    for source in sources {
-        let is_pasted = is_pasted(&source);
-        let input = match source {
-            Source::Frames(input) => match input.bytes {
-                Ok(bytes) if bytes.is_empty() => return Err(failed(&input.name, "empty input")),
-                Ok(bytes) => FrameInput { line_ends: input.line_ends, ..FrameInput::new(input.name, bytes) },
-                Err(error) => return Err(failed(&input.name, error)),
-            },
-            Source::Stream(input) => input,
-            Source::Log(LogInput { name, file, bytes, .. }) => {
+    for input in inputs {
+        let is_pasted = is_pasted(&input);
+        let input = match input {
+            Input::Frames(input) => input,
+            Input::Log(LogInput { name, file, bytes, .. }) => {
                 let mut read: Box<dyn Read> = match bytes {
                     LogBytes::File(path) => Box::new(File::open(path).map_err(|error| failed(&name, error))?),
                     LogBytes::Open(read) => read,
@@ -232,7 +171,7 @@ fn read_others(
                 found.log_file(&name, &file, &mut read, &mut logs).map_err(|error| failed(&name, error))?;
                 continue;
             }
-            Source::Capture(_) => continue,
+            Input::NoBytes(input) => return Err(failed(&input.name, input.reason())),
         };
         let (name, stream) = input.open(budget::get());
         let mut has_told_of_size = false;

@@ -9,10 +9,10 @@ use super::{ProxyArgs, servers};
 use crate::cli::account::RunAccount;
 use crate::cli::arguments::filter::CaptureArgs;
 use crate::cli::arguments::message_parts::ExtentArgs;
-use crate::cli::commands::check::inputs::Inputs;
 use crate::cli::commands::check::{self, CheckArgs, SeverityArg};
 use crate::cli::exit::{Error, Outcome};
-use crate::cli::inputs::filtered_captures::{Product, Source};
+use crate::cli::inputs::Inputs;
+use crate::cli::inputs::message_reader::{Product, definitions};
 use crate::cli::network::recording::{self, Both};
 use crate::cli::network::tested_command;
 use crate::cli::output::html_report::ReportArgs;
@@ -111,9 +111,9 @@ fn judge(
     account: &RunAccount,
 ) -> Result<Outcome, Error> {
     copy.rewind().map_err(|error| Error(format!("cannot read the recording: {error}")))?;
-    let mut source =
-        Source::of(&capture, vec![CaptureInput::stream("the traffic of the command", copy)], account)?;
-    source.product = Product::Findings;
+    let mut inputs =
+        Inputs::of_traffic(CaptureInput::stream("the traffic of the command", copy), &capture, account)?;
+    inputs.message_options.product = Product::Findings;
     // Findings then name the command that shows their messages.
     capture.files.extend(args.save_capture.clone());
     let check = CheckArgs {
@@ -128,7 +128,7 @@ fn judge(
     };
     // Healthy clients send extra bytes that Kafka ignores, so only `--fail-on` decides about these.
     let (findings, outcome) =
-        check::judge(Inputs::Captures(Box::new(source)), &check, Outcome::Fine, account)?;
+        check::judge(inputs, definitions(&check.capture, account)?, &check, Outcome::Fine, account)?;
     // Otherwise a note or a finding has the reason.
     if findings.is_of_nothing() && !findings.has_traffic() {
         say(

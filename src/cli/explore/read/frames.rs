@@ -1,15 +1,10 @@
 //! Frames in a row.
 
-use std::io::{self, Read};
-use std::path::Path;
-
 use super::super::entry::{BytesPlace, Identified, IndexedMessage};
 use super::super::index::InputFile;
 use super::{Reader, add, failed};
 use crate::cli::exit::Error;
-use crate::cli::inputs::sources::Input;
 use kdissect::input::conversation::Reason;
-use kdissect::input::frame_stream::FrameStream;
 use kdissect::input::frames::LOST;
 use kdissect::inspect::matching::repair::Circumstances;
 use kdissect::protocol::decode::Heading;
@@ -17,35 +12,11 @@ use kdissect::protocol::schema::Direction;
 use kdissect::query::frames::{FrameInput, InputEnd, Next};
 
 impl Reader<'_> {
-    /// Adds the frames of an input that is in memory.
-    pub(super) fn short(&mut self, input: Input) -> Result<(), Error> {
-        match input.bytes {
-            Ok(bytes) if bytes.is_empty() => self.note(&input.name, "empty input"),
-            Ok(bytes) => self.frames(
-                &input.name,
-                FrameStream::new(bytes, io::empty()).with_line_ends(input.line_ends),
-                None,
-            )?,
-            Err(error) => self.note(&input.name, &error.to_string()),
-        }
-        Ok(())
-    }
-
-    /// Adds the frames of a large input. Those of a regular file are not copied.
-    pub(super) fn stream(&mut self, path: &Path, input: FrameInput) -> Result<(), Error> {
-        // Frames with titles come from a text.
-        let file = (path.is_file() && input.titles.is_empty())
-            .then(|| self.file(InputFile { path: Some(path.to_owned()), log: None, topic: None }));
-        let (name, stream) = input.open(crate::cli::budget::get());
-        self.frames(&name, stream, file)
-    }
-
-    fn frames(
-        &mut self,
-        name: &str,
-        frames: FrameStream<impl Read>,
-        file: Option<usize>,
-    ) -> Result<(), Error> {
+    /// Adds the frames of an input. Those of a large file are not copied.
+    pub(super) fn frames(&mut self, mut input: FrameInput) -> Result<(), Error> {
+        let file =
+            input.file.take().map(|path| self.file(InputFile { path: Some(path), log: None, topic: None }));
+        let (name, frames) = input.open(crate::cli::budget::get());
         let Reader { shared, frame_indexes, .. } = self;
         let read = self.frames.read(frames, |mut frame| {
             let circumstances = Circumstances::of(&frame.found.suspect(frame.tree), frame.found.is_unsized);
@@ -63,8 +34,8 @@ impl Reader<'_> {
         });
         match read {
             Ok(InputEnd::Done) => {}
-            Ok(InputEnd::Lost) => self.note(name, LOST),
-            Ok(InputEnd::Unreadable(error)) | Err(error) => return Err(failed(name, &error)),
+            Ok(InputEnd::Lost) => self.note(&name, LOST),
+            Ok(InputEnd::Unreadable(error)) | Err(error) => return Err(failed(&name, &error)),
         }
         Ok(())
     }
@@ -86,7 +57,7 @@ mod tests {
 
     use super::*;
     use crate::cli::explore::index::Shared;
-    use crate::cli::explore::read::{Inputs, read};
+    use crate::cli::explore::read::{InputOptions, read};
     use kdissect::protocol::layout::Catalogue;
 
     #[test]
@@ -108,7 +79,7 @@ mod tests {
 
     fn all_have_another(catalogue: &'static Catalogue, files: Vec<PathBuf>) -> Result<(), Error> {
         let shared = Shared::new();
-        let inputs = Inputs {
+        let inputs = InputOptions {
             account: Default::default(),
             files,
             input: Default::default(),

@@ -5,7 +5,7 @@ mod frames;
 pub mod logs;
 
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use super::entry::IndexedMessage;
 use super::index::{InputFile, Shared};
@@ -13,9 +13,11 @@ use crate::cli::account::RunAccount;
 use crate::cli::arguments::options::InputArgs;
 use crate::cli::budget;
 use crate::cli::exit::Error;
+use crate::cli::inputs::Inputs;
 use crate::cli::inputs::capture_reader::{NODES, reader_with};
 use crate::cli::inputs::key_log::key_log;
-use crate::cli::inputs::sources::{Source, sources};
+use crate::cli::inputs::selectors::Task;
+use crate::cli::inputs::sources::Input;
 use kdissect::capture::Message;
 use kdissect::capture::tls::KeyLog;
 use kdissect::input::frames::Stated;
@@ -24,8 +26,8 @@ use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::tree::{Limits, Tree};
 use kdissect::query::frames::FrameReader;
 
-/// The inputs to read.
-pub struct Inputs {
+/// The inputs to read. They are opened in the background, since a pipe can keep the screen waiting.
+pub struct InputOptions {
     /// The files; none for standard input.
     pub files: Vec<PathBuf>,
     /// What they are.
@@ -42,17 +44,9 @@ pub struct Inputs {
 ///
 /// # Errors
 /// If an input cannot be read, or there is not enough room for its messages.
-pub fn read(inputs: &Inputs, catalogue: &'static Catalogue, shared: &Shared) -> Result<(), Error> {
-    let mut opened = Vec::new();
-    for path in &inputs.files {
-        let found = sources(std::slice::from_ref(path), &inputs.input, &inputs.account)?;
-        opened.extend(found.into_iter().map(|source| (path.as_path(), source)));
-    }
-    if inputs.files.is_empty() {
-        opened.extend(
-            sources(&[], &inputs.input, &inputs.account)?.into_iter().map(|source| (Path::new("-"), source)),
-        );
-    }
+pub fn read(inputs: &InputOptions, catalogue: &'static Catalogue, shared: &Shared) -> Result<(), Error> {
+    let Inputs { captures, others, .. } =
+        Inputs::open(Task::Explore, &inputs.files, &inputs.input, &inputs.account)?;
     shared.lock().is_opened = true;
     let mut decoder = Decoder::new(catalogue);
     decoder.limits =
@@ -67,13 +61,11 @@ pub fn read(inputs: &Inputs, catalogue: &'static Catalogue, shared: &Shared) -> 
             .frame_reader(Stated::FRAMES),
         frame_indexes: Vec::new(),
     };
-    let mut captures = Vec::new();
-    for (path, source) in opened {
-        match source {
-            Source::Frames(input) => reader.short(input)?,
-            Source::Stream(input) => reader.stream(path, input)?,
-            Source::Log(input) => reader.log(input)?,
-            Source::Capture(input) => captures.push(input),
+    for input in others {
+        match input {
+            Input::Frames(input) => reader.frames(input)?,
+            Input::Log(input) => reader.log(input)?,
+            Input::NoBytes(input) => reader.note(&input.name, &input.reason()),
         }
     }
     if !captures.is_empty() {

@@ -1,6 +1,5 @@
 //! `kdissect list` with a line for each partition or record.
 
-use super::RowSource;
 use super::internal::InternalTopics;
 use crate::cli::account::RunAccount;
 use crate::cli::arguments::columns::Layout;
@@ -8,6 +7,7 @@ use crate::cli::arguments::filter::CaptureArgs;
 use crate::cli::arguments::name_tips;
 use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
+use crate::cli::inputs::Inputs;
 use crate::cli::output::html_report::ReportArgs;
 use crate::cli::output::output_files;
 use crate::cli::terminal::streams::{Output, say, written};
@@ -66,14 +66,14 @@ impl RecordListArgs {
     /// If an input cannot be read, or the output cannot be written.
     pub fn run(
         &self,
-        mut source: RowSource,
+        mut inputs: Inputs,
         args: &CaptureArgs,
         (catalogue, filter): (&Catalogue, &Filter),
         report: &ReportArgs,
         layout: &Layout,
         account: &RunAccount,
     ) -> Result<Outcome, Error> {
-        if self.partitions && matches!(source, RowSource::Segments(_)) {
+        if self.partitions && inputs.has_logs() {
             return Err(Error(
                 "--partitions lists the partitions of messages, and log segments have no messages".to_owned(),
             ));
@@ -114,10 +114,8 @@ impl RecordListArgs {
             true => Box::new(InternalTopics::new(&mut list, catalogue, self.show_secrets)),
             false => Box::new(&mut list),
         };
-        if let RowSource::Captures(source) = &mut source {
-            source.columns = layout.columns();
-        }
-        source.name_topics(layout.needed_names());
+        inputs.message_options.columns = layout.columns();
+        inputs.message_options.row_names = layout.needed_names();
         let selection = RowSelection {
             filter: filter.clone(),
             is_strict: true,
@@ -127,7 +125,8 @@ impl RecordListArgs {
             to_json: Some(record_as_json),
         };
         let mut cells = CellRows::new(&mut *lines, self.show_secrets, args.selection());
-        let (outcome, result) = source.read(args, (catalogue, &selection), &[table], &mut cells, account)?;
+        let (outcome, result) =
+            inputs.read_rows(args, (catalogue, &selection), &[table], &mut cells, account)?;
         drop(lines);
         let result = result.and_then(|counts| list.finish().map(|()| counts)).map(|counts| {
             self.note_transactions(counts, layout);

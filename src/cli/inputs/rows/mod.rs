@@ -7,14 +7,14 @@ mod segments;
 use std::io;
 
 pub use lines::RecordListArgs;
-use segments::Segments;
-pub use segments::{has_records, log_file};
+use segments::read_segments;
+pub use segments::{are_segments, find_segments, has_records, log_file};
 
+use super::Inputs;
 use super::capture_reader::say_notes;
-use super::filtered_captures::{Opened, Product, Source};
+use super::message_reader::Product;
 use crate::cli::account::RunAccount;
 use crate::cli::arguments::filter::CaptureArgs;
-use crate::cli::arguments::message_parts::ExtentArgs;
 use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::terminal::streams::say;
@@ -25,62 +25,14 @@ use kdissect::query::expression::{Basis, Query};
 use kdissect::query::rows::{RowCounts, RowReceiver, RowSelection, Rows, Table};
 use kdissect::{Note, Sink};
 
-/// The inputs.
-pub enum RowSource {
-    Captures(Box<Source>),
-    Segments(Segments),
-}
-
-impl RowSource {
-    /// Whether the files are log segments, as far as that is known before they are opened.
-    pub fn are_segments(args: &CaptureArgs) -> bool {
-        matches!(Segments::find(args), Ok(Some(_)))
-    }
-
-    /// Opens log segments, captures or frames.
-    ///
-    /// # Errors
-    /// If an input cannot be read, they are of different kinds, or a filter does not apply to them.
-    pub fn open(
-        args: &CaptureArgs,
-        definitions: (&Catalogue, &Filter),
-        account: &RunAccount,
-    ) -> Result<RowSource, Error> {
-        RowSource::open_as(args, &ExtentArgs::default(), definitions, account)
-    }
-
-    /// Like [`RowSource::open`], for inputs of which the user may have said what they are.
-    pub fn open_as(
-        args: &CaptureArgs,
-        extent: &ExtentArgs,
-        (catalogue, filter): (&Catalogue, &Filter),
-        account: &RunAccount,
-    ) -> Result<RowSource, Error> {
-        let found = if extent.is_given() { None } else { Segments::find(args)? };
-        let logs = match found {
-            Some(logs) => logs,
-            None => match Opened::new(args, extent, (catalogue, filter), account)? {
-                Opened::Messages(source) => return Ok(RowSource::Captures(source)),
-                Opened::Logs(logs) => logs,
-            },
-        };
-        Segments::new(logs, args, filter).map(RowSource::Segments)
-    }
-
-    /// Says what the rows need the names of topic ids for.
-    pub fn name_topics(&mut self, needed: Option<NeededNames>) {
-        if let RowSource::Captures(source) = self {
-            source.row_names = needed;
-        }
-    }
-
+impl Inputs {
     /// Passes on the rows of some tables, and explains an empty or wider result. Errors of the output are in the
     /// inner result.
     ///
     /// # Errors
     /// If a segment cannot be opened.
-    pub fn read(
-        self,
+    pub fn read_rows(
+        mut self,
         args: &CaptureArgs,
         (catalogue, selection): (&Catalogue, &RowSelection),
         tables: &[Table],
@@ -92,19 +44,19 @@ impl RowSource {
             Rows::new(Basis::new(catalogue, budget::get()), tables, selection.clone()).with_responses();
         let mut exported = Exported { rows, out, account, needed_names: None, error: None };
         let query = selection.filter.query.as_ref();
-        let is_log = matches!(self, RowSource::Segments(_));
-        let (outcome, result) = match self {
-            RowSource::Captures(mut source) => {
-                source.product = if tables == [Table::Messages] { Product::Messages } else { Product::Rows };
-                exported.needed_names = source.row_names;
-                let mut filter = selection.filter.clone();
-                if selection.is_strict {
-                    filter.query = filter.query.map(Query::for_rows);
-                }
-                // A response has the group of its request.
-                source.read((catalogue, &filter), true, &mut exported)
+        let is_log = self.has_logs();
+        let (outcome, result) = if is_log {
+            read_segments(self.others, &mut exported.rows, exported.out)?
+        } else {
+            self.message_options.product =
+                if tables == [Table::Messages] { Product::Messages } else { Product::Rows };
+            exported.needed_names = self.message_options.row_names;
+            let mut filter = selection.filter.clone();
+            if selection.is_strict {
+                filter.query = filter.query.map(Query::for_rows);
             }
-            RowSource::Segments(segments) => segments.read(&mut exported.rows, exported.out)?,
+            // A response has the group of its request.
+            self.read_messages((catalogue, &filter), true, &mut exported)
         };
         let result = result.and_then(|()| exported.finish());
         let counts = exported.rows.counts();
