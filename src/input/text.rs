@@ -86,10 +86,17 @@ impl TextError {
     pub fn before_explanation(self) -> TextError {
         let message = match self.kind {
             TextErrorKind::NoBytes => reading::NO_BYTES.to_owned(),
-            TextErrorKind::LogWithoutBytes(log) => log.message("as shown below"),
+            TextErrorKind::LogWithoutBytes { log, has_payloads } => {
+                log.message(has_payloads, "as shown below")
+            }
             TextErrorKind::Limit | TextErrorKind::Other => return self,
         };
         TextError { message, ..self }
+    }
+
+    /// Whether it names a log that has no whole messages.
+    pub fn names_log(&self) -> bool {
+        matches!(self.kind, TextErrorKind::LogWithoutBytes { .. })
     }
 
     fn new(text: &[u8], error: PlacedError) -> TextError {

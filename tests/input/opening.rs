@@ -74,6 +74,23 @@ fn the_playground_and_the_site_identify_a_broken_response_as_the_program_does() 
 }
 
 #[test]
+fn a_payload_in_a_client_log_is_decoded() {
+    let ran = |value: &str| {
+        let line = format!(
+            "DEBUG <AIOKafkaConnection host=localhost port=9092> Response 4: SyncGroupResponse_v1(member_assignment=b'{value}')\n"
+        );
+        let others =
+            "2026-05-04 09:00:00.000 INFO shop - waiting for the coordinator of the group\n".repeat(6);
+        kdissect(["-"]).run_with([&*others, &line, &others].concat().as_bytes())
+    };
+    let assignment = r"\x00\x00\x00\x00\x00\x01\x00\x05stock\x00\x00\x00\x01\x00\x00\x00\x02\x00\x00\x00\x00";
+    assert!(ran(assignment).text().contains("ConsumerProtocolAssignment"));
+    assert!(
+        ran(r"\x00\x91\x17\xfe\x80\x01\x33\x05stock\x07").errors.contains("does not contain message bytes")
+    );
+}
+
+#[test]
 fn a_record_of_tiered_storage_is_not_the_one_of_the_metadata_log_with_its_number() {
     let hex =
         "01 02 00 06 73746f636b 3b1f6c0a93b2446f8a21c4d7e9f03b68 00000003 00 00000002 0000019cadfd8900 01 00";

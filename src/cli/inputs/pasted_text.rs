@@ -63,7 +63,13 @@ pub fn read_text(
             }
             Some(Err(explain_later(name, bytes, error, account)))
         }
-        Ok(decoded) => decoded.map(Ok),
+        Ok(None) => None,
+        Ok(Some(mut decoded)) => {
+            if let Some(note) = decoded.notes.iter_mut().find(|note| note.names_log()) {
+                *note = explain_later(name, bytes, note.clone(), account);
+            }
+            Some(Ok(decoded))
+        }
     }
 }
 

@@ -16,7 +16,10 @@ pub(super) struct PlacedError {
 pub(super) enum TextErrorKind {
     /// Nothing in the text resembles bytes.
     NoBytes,
-    LogWithoutBytes(&'static KnownLog),
+    LogWithoutBytes {
+        log: &'static KnownLog,
+        has_payloads: bool,
+    },
     /// The text exceeds the memory budget.
     Limit,
     Other,

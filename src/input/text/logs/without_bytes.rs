@@ -10,18 +10,27 @@ pub(in crate::input::text) struct KnownLog {
     /// Texts of which a line has one. Those with a `*` are two texts in this order.
     marks: &'static [&'static str],
     name: &'static str,
+    /// What it lacks, as the continuation of its name.
+    lack: &'static str,
     /// The way to get the bytes that is particular to it, if any.
     advice: &'static str,
 }
 
 impl KnownLog {
     /// Names the log, and says `how` to record the bytes.
-    pub fn message(&self, how: &str) -> String {
-        let KnownLog { name, advice, .. } = self;
+    pub fn message(&self, has_payloads: bool, how: &str) -> String {
+        let KnownLog { name, lack, advice, .. } = self;
+        let lack = if has_payloads { ", so only its payloads are decoded, not whole messages" } else { lack };
         format!(
-            "this is {name}; {advice}record them {how}, or without root with \
+            "this is {name}{lack}; {advice}record them {how}, or without root with \
              `strace -f -ttt -yy -xx -s 10000000 -o client.trace COMMAND`"
         )
+    }
+
+    /// The error for such a log, or the note if it `has_payloads`.
+    pub fn named_at(&'static self, at: usize, has_payloads: bool) -> PlacedError {
+        let message = self.message(has_payloads, &format!("with `{}`", tcpdump(DEFAULT_PORT)));
+        PlacedError { at, message, kind: TextErrorKind::LogWithoutBytes { log: self, has_payloads } }
     }
 }
 
@@ -31,43 +40,51 @@ const JAVA_ADVICE: &str = "with TLS, run Java with -Djavax.net.debug=ssl:record:
 static KNOWN: [KnownLog; 11] = [
     KnownLog {
         marks: &["Completed request:"],
-        name: "a broker request log, which has the fields of messages but not their bytes",
+        name: "a broker request log",
+        lack: ", which has the fields of messages but not their bytes",
         advice: "",
     },
     KnownLog {
         marks: &["javax.net.ssl|", ", WRITE: TLSv1", ", READ: TLSv1"],
-        name: "a Java TLS debug log (javax.net.debug) without the plaintext",
+        name: "a Java TLS debug log (javax.net.debug)",
+        lack: " without the plaintext",
         advice: "run Java with -Djavax.net.debug=ssl:record:plaintext, or ",
     },
     KnownLog {
         marks: &["%*|*[thrd:", "[thrd:*]: ", "|rdkafka#"],
-        name: "a librdkafka log, which does not contain message bytes at any debug level",
+        name: "a librdkafka log",
+        lack: ", which does not contain message bytes at any debug level",
         advice: "",
     },
     KnownLog {
         marks: &["\"kafkajs\"", "[Connection] *(key: "],
-        name: "a kafkajs log without readable bytes (it filters them by default)",
+        name: "a kafkajs log",
+        lack: " without readable bytes (it filters them by default)",
         advice: "for the bytes of failed responses, set KAFKAJS_DEBUG_PROTOCOL_BUFFERS=1 and \
                  KAFKAJS_LOG_LEVEL=debug; for all messages, ",
     },
     KnownLog {
         marks: &["aiokafka.", "<AIOKafkaConnection "],
-        name: "an aiokafka log, which does not contain message bytes",
+        name: "an aiokafka log",
+        lack: ", which does not contain message bytes",
         advice: "",
     },
     KnownLog {
         marks: &["<BrokerConnection ", "<KafkaConnection ", "kafka.protocol.parser", "kafka.conn:"],
-        name: "a kafka-python log without message bytes",
+        name: "a kafka-python log",
+        lack: " without message bytes",
         advice: "from release 3.0 on, set the logger `kafka` to DEBUG, or ",
     },
     KnownLog {
         marks: &["[Sarama] ", "[sarama] ", "client/metadata ", "client/brokers ", "Connected to broker at "],
-        name: "a sarama log, which does not contain message bytes",
+        name: "a sarama log",
+        lack: ", which does not contain message bytes",
         advice: "",
     },
     KnownLog {
         marks: &["wrote * v*bytes_written", "read * v*bytes_read", "opening connection to broker"],
-        name: "a franz-go log, which does not contain message bytes",
+        name: "a franz-go log",
+        lack: ", which does not contain message bytes",
         advice: "",
     },
     KnownLog {
@@ -84,7 +101,8 @@ static KNOWN: [KnownLog; 11] = [
             "[GroupCoordinator ",
             "[RaftManager ",
         ],
-        name: "a Kafka broker log, which does not contain message bytes",
+        name: "a Kafka broker log",
+        lack: ", which does not contain message bytes",
         advice: "",
     },
     KnownLog {
@@ -97,12 +115,14 @@ static KNOWN: [KnownLog; 11] = [
             "o.a.k.clients.NetworkClient",
             "with header RequestHeader(apiKey=",
         ],
-        name: "a Kafka Java client log, which does not contain message bytes at any level",
+        name: "a Kafka Java client log",
+        lack: ", which does not contain message bytes at any level",
         advice: JAVA_ADVICE,
     },
     KnownLog {
         marks: &[".* > *.*: Flags ["],
-        name: "the summary that tcpdump prints, without the bytes of packets",
+        name: "the summary that tcpdump prints",
+        lack: ", without the bytes of packets",
         advice: "add -X, or ",
     },
 ];
@@ -118,8 +138,7 @@ pub(in crate::input::text) fn without_bytes(text: &str) -> Option<PlacedError> {
         marks.first()?;
         let line =
             Piece::whole(text).lines().find(|line| marks.iter().any(|mark| has(head(line.text), mark)))?;
-        let message = log.message(&format!("with `{}`", tcpdump(DEFAULT_PORT)));
-        Some(PlacedError { at: line.at, message, kind: TextErrorKind::LogWithoutBytes(log) })
+        Some(log.named_at(line.at, false))
     })
 }
 
