@@ -11,7 +11,6 @@ use super::place::PlacedError;
 use super::wholeness::begins_request;
 use crate::inspect::matching::judge::{answer_fit, filling_response};
 use crate::inspect::matching::{Grade, request, responses};
-use crate::protocol::api_keys::PRODUCE;
 use crate::protocol::codec::frame::{request_header, response_header};
 use crate::protocol::codec::primitive::parsed;
 use crate::protocol::decode::Frame;
@@ -103,9 +102,7 @@ fn rows_of(dump: &Dump, lines: &[&str]) -> Vec<Dump> {
 
 fn is_request(bytes: &[u8]) -> bool {
     let Some(found) = request(&CATALOGUE, Frame::unsized_bytes(bytes)) else { return false };
-    // Any small int32 begins like a Produce request, so that needs a client id or a checksum.
-    let is_distinct = found.api_key != PRODUCE || found.fit.is_verified || begins_request(bytes);
-    found.fit.grade == Grade::Sound && is_distinct
+    found.fit.grade == Grade::Sound && (found.is_distinct_request() || begins_request(bytes))
 }
 
 /// Whether lines are responses whose requests are unknown. A short piece of a message fits one of all layouts by chance,

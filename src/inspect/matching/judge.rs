@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 
 use super::evidence::{BIT, Fit, Grade, fit};
 use super::layouts::{filling, possible};
+use crate::protocol::api_keys::PRODUCE;
 use crate::protocol::codec::{self, primitive};
 use crate::protocol::decode::Frame;
 use crate::protocol::layout::responses::Responses;
@@ -29,6 +30,11 @@ impl Candidate {
     fn new(direction: Direction, api_key: i16, version: i16, mut fit: Fit) -> Candidate {
         fit.evidence = fit.evidence.saturating_sub(rarity(api_key));
         Candidate { direction, api_key, version, is_known: true, fit }
+    }
+
+    /// Whether the start of a request is more than a small int32, which looks like the API key of Produce.
+    pub(crate) fn is_distinct_request(&self) -> bool {
+        self.api_key != PRODUCE || self.fit.is_verified
     }
 
     /// The key for comparing candidates. If all else is equal, a newer version is more likely.

@@ -51,7 +51,7 @@ impl Identifier<'_> {
         else {
             return false;
         };
-        names_client(frame) && (found.api_key != PRODUCE || found.fit.is_verified)
+        names_client(frame) && found.is_distinct_request()
             || self.pairing.recent.has_client_of(frame)
             || found.fit.grade >= Grade::Flawed && found.fit.is_significant()
     }
