@@ -101,3 +101,87 @@ fn a_record_of_tiered_storage_is_not_the_one_of_the_metadata_log_with_its_number
     );
     assert!(kdissect(["--payload", "metadata-record", "--hex", hex]).run().text().contains("TopicRecord"));
 }
+
+/// The title of the tree of some bytes, if there is one.
+fn title(bytes: &[u8]) -> String {
+    let text = kdissect(["-"]).run_with(bytes).text();
+    text.lines().skip_while(|line| *line != "object tree").nth(1).unwrap_or_default().to_owned()
+}
+
+fn string(text: &str) -> Vec<u8> {
+    [&(text.len() as u16).to_be_bytes(), text.as_bytes()].concat()
+}
+
+#[test]
+fn an_impossible_port_counts_only_against_a_body_without_a_header() {
+    for name in ["stock", "shop.payments.v2"] {
+        let body = |port: i32| [&[0, 0, 0, 0, 0, 1][..], &string(name), &port.to_be_bytes()].concat();
+        for user_data in [0, -1] {
+            assert!(
+                title(&body(user_data)).starts_with("ConsumerProtocolSubscription"),
+                "{name} {user_data}"
+            );
+        }
+        assert!(title(&body(9092)).starts_with("FindCoordinatorResponse"), "{name}");
+        assert!(
+            title(&sized(&[&[0, 0, 2, 7][..], &body(0)].concat())).starts_with("FindCoordinatorResponse"),
+            "{name}"
+        );
+    }
+}
+
+#[test]
+fn a_truncated_name_is_evidence_if_it_is_readable() {
+    for (id, brokers, node) in [(90_i32, 1_i32, 1_i32), (4711, 6, 104)] {
+        let start = |host: &str| {
+            [[id, brokers, node].map(i32::to_be_bytes).concat(), string(host)].concat()[..50].to_vec()
+        };
+        assert!(
+            title(&start("kafka-0.kafka-headless.streaming.svc.cluster.example"))
+                .starts_with("MetadataResponse"),
+            "{id}"
+        );
+        assert!(!title(&start(&"\u{91}\x07".repeat(20))).starts_with("MetadataResponse"), "{id}");
+    }
+}
+
+#[test]
+fn a_count_without_its_plus_one_does_not_hide_api_versions() {
+    for id in [7_i32, 0x4f74_d28b] {
+        for api in [[0, 18, 0, 3, 0, 4], [0, 1, 0, 0, 0, 16]] {
+            let response = [&id.to_be_bytes()[..], &[0, 0, 1], &api, &[0; 6]].concat();
+            assert!(title(&sized(&response)).starts_with("ApiVersionsResponse"), "{id} {api:?}");
+        }
+    }
+}
+
+#[test]
+#[ignore = "needs the shared corpus"]
+fn the_playground_and_the_program_agree_on_the_mistakes_of_the_corpus() {
+    for line in std::fs::read_to_string(crate::common::shared("corpus/mistakes.jsonl")).unwrap().lines() {
+        let case: serde_json::Value = serde_json::from_str(line).unwrap();
+        let [request, response] = ["request", "response"].map(|key| case[key].as_str().unwrap_or_default());
+        for text in [request.to_owned(), response.to_owned(), format!("{request}\n{response}")] {
+            if text.is_empty() {
+                continue;
+            }
+            let printed = kdissect(["--format", "json", "-"]).run_with(text.as_bytes()).text();
+            let of_program = Vec::from_iter(printed.lines().map(|line| {
+                let message: serde_json::Value = serde_json::from_str(line).unwrap();
+                (
+                    message["apiKey"].as_i64(),
+                    message["apiVersion"].as_i64(),
+                    message["problems"][0].as_str().map(str::to_owned),
+                )
+            }));
+            let opened = kdissect::learn::playground::frames(text.as_bytes(), "").unwrap_or_default();
+            let of_playground = Vec::from_iter(opened.iter().map(|opened| {
+                let decoded = opened.draft.decode().unwrap();
+                let first =
+                    kdissect::render::message::diagnostics::malformed_texts(&decoded.tree).into_iter().next();
+                (decoded.heading.api_key.map(i64::from), decoded.heading.api_version.map(i64::from), first)
+            }));
+            assert_eq!(of_playground, of_program, "{}: {text}", case["id"]);
+        }
+    }
+}

@@ -57,6 +57,9 @@ pub struct Fit {
     pub structure: i32,
     /// The part of that which comes from bytes that are not decoded further.
     pub opaque: i32,
+    /// The evidence from a readable string in which the bytes end. It is not part of the other sums, since only
+    /// pasted bytes are so short that they need it.
+    pub truncated_name: i32,
     /// The offset at which decoding stopped.
     pub stop: usize,
     /// Whether a checksum was found to be valid.
@@ -77,6 +80,17 @@ impl Fit {
     /// The key for comparing fits. Higher is better.
     pub fn rank(&self) -> (Grade, i32) {
         (self.grade, self.evidence)
+    }
+
+    /// Adds the evidence from a truncated name to the sums.
+    pub(super) fn with_truncated_name(self) -> Fit {
+        Fit {
+            evidence: self.evidence.saturating_add(self.truncated_name),
+            structure: self.structure.saturating_add(self.truncated_name),
+            has_strings: self.has_strings || self.truncated_name > 0,
+            truncated_name: 0,
+            ..self
+        }
     }
 
     /// Whether the evidence is too little to rely on, for a message of this length.
@@ -166,6 +180,7 @@ pub(super) struct Scorer<'s> {
     zeros: i64,
     /// The part of the evidence from bytes that are not decoded further.
     opaque: i64,
+    truncated_name: i32,
     /// The offset of the first error.
     wrong_at: Option<usize>,
     /// Whether decoding stopped only because the input ends.
@@ -192,6 +207,10 @@ pub(super) const COUNTED: usize = 64;
 /// many short ones.
 const COUNTED_IN_ALL: usize = 1024;
 
+/// The maximum length of a host name or a topic name, and the part of one that is hardly readable by chance.
+const MAX_NAME: u64 = 255;
+const MIN_NAME_START: u64 = 8;
+
 /// Arrays that are never empty in the messages of a working client or broker.
 const NEVER_EMPTY: [(&str, &str); 5] = [
     ("ProduceRequest", "TopicData"),
@@ -211,6 +230,7 @@ impl<'s> Scorer<'s> {
             evidence: 0,
             zeros: 0,
             opaque: 0,
+            truncated_name: 0,
             wrong_at: None,
             is_cut: false,
             lacking: None,
@@ -249,6 +269,7 @@ impl<'s> Scorer<'s> {
             evidence,
             structure,
             opaque: limited(self.opaque),
+            truncated_name: self.truncated_name,
             stop,
             is_verified: self.checksums > 0,
             has_misread_text: self.has_misread_text,
@@ -295,6 +316,30 @@ impl<'s> Scorer<'s> {
         if is_no_error && !bytes.is_empty() && field.role == Some(Role::ErrorMessage) {
             self.weigh(-25);
         }
+    }
+
+    /// The weight of the string that an error is about, if the bytes end within it and it looks like a name.
+    fn weigh_truncated_name(&self, error: &Diagnostic) -> Option<i32> {
+        let DiagnosticKind::Length {
+            stated: stated @ ..=MAX_NAME,
+            found: found @ MIN_NAME_START..,
+            limit: Limit::Cut { .. },
+        } = error.kind
+        else {
+            return None;
+        };
+        if error.layout == LayoutId::BUILTIN || self.wrong_at.is_some() {
+            return None;
+        }
+        let field = self.layout.fields.get(usize::from(error.field))?;
+        let (before, prefixed) = self.data.split_at_checked(error.offset as usize)?;
+        let (prefix, name) = prefixed.split_at(prefixed.len().checked_sub(found as usize)?);
+        // Any letter of a text can be the compact length of those after it.
+        let is_within_text = before.last().into_iter().chain(prefix).all(|byte| letter(*byte) > 0);
+        if !field.type_name.ends_with("string") || is_within_text || !name.iter().all(u8::is_ascii_graphic) {
+            return None;
+        }
+        Some(length_bits(stated as i64, prefix.len() as i32) * BIT + text_weight(field, name, COUNTED) as i32)
     }
 
     /// Weighs a string or bytes.
@@ -502,6 +547,7 @@ impl Receiver for Scorer<'_> {
         }
         if diagnostic.severity() == Severity::Malformed {
             self.lacking = lacking(&diagnostic);
+            self.truncated_name = self.weigh_truncated_name(&diagnostic).unwrap_or(0);
         }
         match diagnostic.severity() {
             Severity::Malformed if self.lacking.is_some_and(|bytes| bytes <= self.missing) => {

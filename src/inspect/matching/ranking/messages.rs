@@ -61,7 +61,7 @@ impl<'f> Extent<'f> {
     }
 
     fn reading(&self, subject: Subject, flaw: Flaw, fit: Fit) -> Reading {
-        Reading::new(subject, self.size, flaw, fit).plus(self.following)
+        Reading::new(subject, self.size, flaw, fit.with_truncated_name()).plus(self.following)
     }
 
     /// A reading whose layout is named by a header, by a request or by the user.
@@ -302,7 +302,10 @@ impl<'f> Extent<'f> {
         let all = nearest(catalogue, self.frame);
         let mut found = Vec::new();
         // A mistake often makes a message look like another version, while its own stops early.
-        let promising = Vec::from_iter(all.iter().take(PROMISING).map(|(responses, _)| responses.api_key));
+        let mut promising =
+            Vec::from_iter(all.iter().take(PROMISING).map(|(responses, _)| responses.api_key));
+        // It is the first response that anyone writes, and a wrong count leaves it no evidence at all.
+        promising.push(API_VERSIONS);
         for (place, (responses, fit)) in all.into_iter().enumerate() {
             let is_frequent = Rules::get().frequency(responses.api_key) > 0;
             if !(promising.contains(&responses.api_key) || is_frequent && place < PROMISING_IF_FREQUENT) {

@@ -8,7 +8,8 @@
 //! more liberties a reading takes, the more evidence it needs.
 //!
 //! - Small numbers, known error codes and readable names support an interpretation. A valid checksum outweighs
-//!   any layout that merely fits. An error code that is not documented for an API counts against its body.
+//!   any layout that merely fits. A name counts even if it is truncated. An undocumented error code or a broken
+//!   rule about values counts against a body without a header.
 //! - An interpretation with a flaw needs more evidence, whether the flaw is in a message, a payload or a batch. A
 //!   truncated body is recognized only if it contains a valid checksum.
 //! - A size that is negative or above 100 MiB is accepted as a size field only if a complete and unmistakable

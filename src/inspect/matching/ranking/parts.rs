@@ -21,6 +21,8 @@ const PAYLOAD: i32 = 7 * BIT;
 const UNCHECKED: i32 = 12 * BIT;
 /// The evidence against a body with an error that is not documented for its API.
 const FOREIGN_ERROR: i32 = 16 * BIT;
+/// The evidence against a body with a value that Kafka or its clients reject, such as port 0.
+const BROKEN_RULE: i32 = 12 * BIT;
 /// Inputs up to this length match too many parts to be shown as one.
 const TINY: usize = 12;
 /// The maximum number of bytes after a body that has no valid checksum.
@@ -49,6 +51,8 @@ pub(super) fn readings(catalogue: &Catalogue, bytes: &[u8], after_size: Option<&
             let is_credible = reading.is_credible;
             reading =
                 Reading { is_credible, ..Reading::new(Subject::Headless(part), SizeField::Exact, flaw, fit) };
+        } else if reading.is_credible && !fit.is_verified && breaks_rule(catalogue, &part, content) {
+            reading.score -= BROKEN_RULE;
         }
         found.push(reading);
     }
@@ -91,14 +95,28 @@ pub(crate) fn bodies<'c>(
     found
 }
 
+/// Whether a body has a value that violates a rule of the protocol.
+fn breaks_rule(catalogue: &Catalogue, body: &Part, bytes: &[u8]) -> bool {
+    let tree = without_records(catalogue, body, bytes);
+    tree.diagnostics.iter().any(
+        |found| matches!(&found.kind, DiagnosticKind::Violation(violation) if !violation.rule.is_tolerated),
+    )
+}
+
+fn without_records(catalogue: &Catalogue, body: &Part, bytes: &[u8]) -> Tree {
+    let mut decoder = Decoder::for_judging(catalogue);
+    decoder.limits = Limits { records: false, rules: true, ..decoder.limits };
+    let mut tree = Tree::new();
+    body.decode(&mut decoder, Frame::unsized_bytes(bytes), &mut tree);
+    tree
+}
+
 /// Whether a body has an error code that its API is not known to answer with. The version that a payload begins with
 /// reads as one of the first codes.
 fn has_foreign_error(catalogue: &Catalogue, body: &Part, bytes: &[u8]) -> bool {
     let Part::Body(Direction::Response, key, _) = *body else { return false };
     let Some(exchange) = Exchange::of(&catalogue.api_name(key)) else { return false };
-    let (mut decoder, mut tree) = (Decoder::for_judging(catalogue), Tree::new());
-    decoder.limits.records = false;
-    body.decode(&mut decoder, Frame::unsized_bytes(bytes), &mut tree);
+    let tree = without_records(catalogue, body, bytes);
     tree.nodes.iter().filter(|node| node.kind() == Kind::Int && node.is_in_frame()).any(|node| {
         let errors = tree.field_of(node).meaning.filter(|meaning| meaning.is_error_code());
         let code = node.int(bytes);
@@ -176,6 +194,7 @@ fn unmistakable(bytes: &[u8]) -> Fit {
         evidence,
         structure: evidence,
         opaque: 0,
+        truncated_name: 0,
         stop: bytes.len(),
         is_verified: false,
         has_misread_text: false,
