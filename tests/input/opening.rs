@@ -156,7 +156,7 @@ fn a_count_without_its_plus_one_does_not_hide_api_versions() {
 }
 
 #[test]
-#[ignore = "needs the shared corpus"]
+#[ignore = "needs ../shared"]
 fn the_playground_and_the_program_agree_on_the_mistakes_of_the_corpus() {
     for line in std::fs::read_to_string(crate::common::shared("corpus/mistakes.jsonl")).unwrap().lines() {
         let case: serde_json::Value = serde_json::from_str(line).unwrap();

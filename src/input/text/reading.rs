@@ -12,6 +12,7 @@ use super::place::{Piece, PlacedError, Places, TextErrorKind};
 use super::unwrap::unwrap;
 use super::wholeness::{frames, is_whole};
 use super::{TextError, directions, lex, unsized_lines};
+use crate::inspect::matching::ranking::is_payload;
 
 /// The error for a text without bytes.
 pub(super) const NO_BYTES: &str = "no bytes found: expected hex (such as 0000000e0041), a dump, a string with \
@@ -94,9 +95,19 @@ fn pasted(text: &str, original: &str, limits: TextLimits) -> Result<Vec<Found>, 
     if let Some(error) = without_bytes(original)
         && !is_confirmed(original, &found, limits)
     {
-        return Err(error);
+        return payloads_of_log(found.unwrap_or_default(), error);
     }
     found
+}
+
+/// The payloads among the fields that a log has printed, such as subscriptions. Without any, the log is an `error`.
+fn payloads_of_log(mut found: Vec<Found>, error: PlacedError) -> Result<Vec<Found>, PlacedError> {
+    found.retain(|found| found.cut.is_none() && is_payload(&logs::CATALOGUE, &found.bytes));
+    let (Some(first), &TextErrorKind::LogWithoutBytes { log, .. }) = (found.first_mut(), &error.kind) else {
+        return Err(error);
+    };
+    first.notes.push(log.named_at(first.at, true));
+    Ok(found)
 }
 
 /// Reads a text in which the user means the bytes, even if the lines are from a log.

@@ -30,7 +30,7 @@ mod rivals;
 use std::cmp::Reverse;
 
 pub(super) use notes::suggestion;
-pub(crate) use parts::bodies;
+pub(crate) use parts::{bodies, is_payload};
 pub use reading::{EntryStart, Flaw, Reading, SizeField, Subject};
 
 use super::evidence::BIT;

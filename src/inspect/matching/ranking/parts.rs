@@ -170,6 +170,16 @@ fn payloads(catalogue: &Catalogue, bytes: &[u8], has_size: bool) -> Vec<Reading>
     found
 }
 
+/// Whether bytes are a valid payload with a name in it, as other values hardly are.
+pub(crate) fn is_payload(catalogue: &Catalogue, bytes: &[u8]) -> bool {
+    // Payloads begin with a small version, and a log can have many thousands of other values.
+    bytes.len() > TINY
+        && bytes[0] <= 1
+        && payloads(catalogue, bytes, false)
+            .iter()
+            .any(|reading| reading.is_credible && reading.flaw == Flaw::None && reading.fit.has_strings)
+}
+
 /// The flaw of a payload of `len` bytes, unless it has more than a reading can bear.
 fn flaw_of(tree: &Tree, len: usize) -> Option<Flaw> {
     let mut flaw = Flaw::None;
