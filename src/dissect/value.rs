@@ -42,7 +42,7 @@ impl fmt::Display for Value<'_> {
             Value::Struct => return f.write_str("struct"),
             Value::Uuid(uuid) => crate::render::message::value::uuid(&mut text, uuid),
             Value::Text(value) => quoted(&mut text, value.as_bytes(), f.alternate()),
-            Value::Bytes(value) => _ = byte_string(&mut text, value, f.alternate()),
+            Value::Bytes(value) => byte_string(&mut text, value, f.alternate()),
         }
         f.write_str(&String::from_utf8_lossy(&text))
     }

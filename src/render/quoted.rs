@@ -9,7 +9,7 @@ use crate::support::escape;
 const CHUNK: usize = 64;
 
 /// Whether all bytes are printable characters of ASCII.
-fn are_plain(bytes: &[u8]) -> bool {
+pub(crate) fn are_plain(bytes: &[u8]) -> bool {
     let is_other = |byte: &u8| u8::from(!matches!(byte, b' '..=b'~'));
     bytes.chunks(CHUNK).all(|chunk| chunk.iter().fold(0, |any, byte| any | is_other(byte)) == 0)
 }
@@ -56,7 +56,8 @@ pub(crate) fn escaped_text(bytes: &[u8]) -> String {
     super::text::string(|out| escaped(out, bytes, false))
 }
 
-fn escaped(out: &mut Vec<u8>, mut bytes: &[u8], is_plain: bool) {
+/// Appends bytes as they stand between quotes. `is_plain` is whether they are known to be printable ASCII.
+pub(crate) fn escaped(out: &mut Vec<u8>, mut bytes: &[u8], is_plain: bool) {
     // Nearly all strings are plain text; JSON has quotes to escape.
     while !bytes.is_empty() {
         let (chunk, rest) = bytes.split_at(bytes.len().min(CHUNK));
@@ -144,8 +145,8 @@ const BYTES_CUT: usize = 16;
 const BYTES_WHOLE: usize = 20;
 
 /// Appends the number of bytes, the bytes in hex and, if all of them are printable, the text. Unless `full`,
-/// a long value is cut. Returns whether they are all printable ASCII.
-pub(crate) fn byte_string(out: &mut Vec<u8>, bytes: &[u8], full: bool) -> bool {
+/// a long value is cut.
+pub(crate) fn byte_string(out: &mut Vec<u8>, bytes: &[u8], full: bool) {
     count(out, bytes.len() as u64, "byte");
     let cut = if full || bytes.len() <= BYTES_WHOLE { bytes.len() } else { BYTES_CUT };
     for chunk in bytes[..cut].chunks(BYTES_WHOLE) {
@@ -163,7 +164,6 @@ pub(crate) fn byte_string(out: &mut Vec<u8>, bytes: &[u8], full: bool) -> bool {
         out.push(b' ');
         quote(out, bytes, full, is_plain);
     }
-    is_plain
 }
 
 #[cfg(test)]
@@ -219,14 +219,11 @@ mod tests {
 
     #[test]
     fn bytes_show_as_hex_and_as_text_if_they_are_that() {
-        assert_eq!(text(|out| _ = byte_string(out, b"", false)), "0 bytes");
-        assert_eq!(text(|out| _ = byte_string(out, &[0xfe], false)), "1 byte fe");
-        assert_eq!(text(|out| _ = byte_string(out, b"hi!", false)), "3 bytes 68 69 21 \"hi!\"");
-        assert_eq!(text(|out| _ = byte_string(out, b"a\0b", false)), "3 bytes 61 00 62");
-        assert_eq!(
-            text(|out| _ = byte_string(out, &[7; 21], false)),
-            format!("21 bytes{} …", " 07".repeat(16))
-        );
-        assert_eq!(text(|out| _ = byte_string(out, &[7; 21], true)), format!("21 bytes{}", " 07".repeat(21)));
+        assert_eq!(text(|out| byte_string(out, b"", false)), "0 bytes");
+        assert_eq!(text(|out| byte_string(out, &[0xfe], false)), "1 byte fe");
+        assert_eq!(text(|out| byte_string(out, b"hi!", false)), "3 bytes 68 69 21 \"hi!\"");
+        assert_eq!(text(|out| byte_string(out, b"a\0b", false)), "3 bytes 61 00 62");
+        assert_eq!(text(|out| byte_string(out, &[7; 21], false)), format!("21 bytes{} …", " 07".repeat(16)));
+        assert_eq!(text(|out| byte_string(out, &[7; 21], true)), format!("21 bytes{}", " 07".repeat(21)));
     }
 }

@@ -260,9 +260,9 @@ pub(crate) fn value_text(view: View<'_>, index: usize, full: bool) -> String {
             hidden(&mut text, content(tree, data, index).len());
         }
         Kind::Array => count(&mut text, tree.count(index, data).unwrap_or(0), "element"),
-        Kind::Payload => _ = byte_string(&mut text, content(tree, data, index), full),
+        Kind::Payload => byte_string(&mut text, content(tree, data, index), full),
         Kind::Records => count(&mut text, tree.count(index, data).unwrap_or(0), "byte"),
-        Kind::UnknownTag => _ = byte_string(&mut text, content(tree, data, index), full),
+        Kind::UnknownTag => byte_string(&mut text, content(tree, data, index), full),
         Kind::Record => {
             text.extend_from_slice(b"record");
             let key = tree.parts(index).find(|part| tree.nodes[*part].is_builtin(builtin::KEY));

@@ -3,22 +3,20 @@
 
 use crate::render::quoted::to_be_escaped;
 
-/// Returns whether bytes are a JSON object or array, by its name. A separate number or word is not
+/// Returns whether bytes are a JSON object or array. A separate number or word is not
 /// recognized, as it can be anything. `is_plain` is whether the bytes are known to be printable ASCII.
-pub fn json_form(bytes: &[u8], is_plain: bool) -> Option<&'static str> {
-    let form = match (bytes.first()?, bytes.last()?) {
-        (b'{', b'}') => "JSON object",
-        (b'[', b']') => "JSON array",
-        _ => return None,
-    };
+pub fn is_json(bytes: &[u8], is_plain: bool) -> bool {
+    if !matches!(bytes, [b'{', .., b'}'] | [b'[', .., b']']) {
+        return false;
+    }
     if is_plain && is_plain_json(bytes).is_some() {
-        return Some(form);
+        return true;
     }
     // The contents of strings are skipped below, so UTF-8 is checked first.
     if !is_plain && std::str::from_utf8(bytes).is_err() {
-        return None;
+        return false;
     }
-    serde_json::from_slice::<serde::de::IgnoredAny>(bytes).is_ok().then_some(form)
+    serde_json::from_slice::<serde::de::IgnoredAny>(bytes).is_ok()
 }
 
 /// Returns `Some` if printable ASCII is a JSON value without escapes and exponents, and not nested too

@@ -1,59 +1,49 @@
-//! Keys, values and headers of records that are text. A terminal shows them without their hex digits.
+//! Bytes that are text, such as most keys and values. The byte layout has their hex digits, so the tree does not.
 
-use super::json_form::json_form;
-use crate::protocol::layout::{Field, Kind, Node, builtin};
-use crate::render::quoted::{escaped_text, shown_len};
-use crate::render::text::count;
+use super::json_form::is_json;
+use crate::render::quoted::{are_plain, escaped, shown_len};
 use crate::support::escape;
 
 /// The byte order mark in UTF-8. It is invisible, and many JSON parsers reject it.
 pub const BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();
 
-/// Whether a node has bytes that only the application can interpret.
-pub fn is_record_data(node: &Node, field: &Field) -> bool {
-    match node.kind() {
-        Kind::VarintBytes => &*field.type_name != "string",
-        Kind::Bytes => node.is_builtin(builtin::KEY) || node.is_builtin(builtin::VALUE),
-        _ => false,
-    }
+/// How bytes were written.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum TextForm {
+    Quoted,
+    /// JSON delimits itself, so on one line it needs neither quotes nor backslashes.
+    Json,
 }
 
-/// The note after the hex digits of record data. `is_plain` is whether it is known to be printable ASCII.
-#[inline]
-pub fn form(bytes: &[u8], is_plain: bool) -> Option<&'static str> {
-    if bytes.starts_with(BYTE_ORDER_MARK) {
-        Some("starts with a byte order mark")
-    } else {
-        json_form(bytes, is_plain)
+/// Appends bytes as text, unless they have invisible characters. Unless `full`, a long text is truncated.
+pub fn write(out: &mut Vec<u8>, bytes: &[u8], full: bool) -> Option<TextForm> {
+    let is_plain = are_plain(bytes);
+    let mut is_one_line = true;
+    if !is_plain {
+        for letter in str::from_utf8(bytes).ok()?.chars() {
+            if matches!(letter, '\n' | '\r' | '\t') {
+                is_one_line = false;
+            } else if !escape::is_printed(letter) {
+                return None;
+            }
+        }
     }
-}
-
-/// Appends record data as text, followed by its size and its form. Returns `false` if it is not text.
-pub fn write(out: &mut Vec<u8>, bytes: &[u8], full: bool) -> bool {
-    let content = bytes.strip_prefix(BYTE_ORDER_MARK).unwrap_or(bytes);
-    let Ok(text) = str::from_utf8(content) else { return false };
-    let is_text =
-        text.chars().all(|letter| escape::is_printed(letter) || matches!(letter, '\n' | '\r' | '\t'));
     // A lone line feed is more likely the number 10.
-    if !is_text || text.trim().is_empty() {
-        return false;
+    if bytes.trim_ascii().is_empty() {
+        return None;
     }
-    let shown = &text[..shown_len(content, full)];
-    let ellipsis = if shown.len() < text.len() { "…" } else { "" };
-    // JSON delimits itself, so it needs neither quotes nor backslashes.
-    let written = if json_form(text.trim_end_matches(['\r', '\n']).as_bytes(), false).is_some() {
-        format!("{}{ellipsis} (", escape::line(shown))
-    } else {
-        format!("\"{}{ellipsis}\" (", escaped_text(shown.as_bytes()))
-    };
-    out.extend_from_slice(written.as_bytes());
-    count(out, bytes.len() as u64, "byte");
-    if let Some(form) = form(bytes, false) {
-        out.extend_from_slice(b", ");
-        out.extend_from_slice(form.as_bytes());
+    let shown = &bytes[..shown_len(bytes, full)];
+    let ellipsis = if shown.len() < bytes.len() { "…" } else { "" };
+    if is_one_line && is_json(bytes, is_plain) {
+        out.extend_from_slice(shown);
+        out.extend_from_slice(ellipsis.as_bytes());
+        return Some(TextForm::Json);
     }
-    out.push(b')');
-    true
+    out.push(b'"');
+    escaped(out, shown, is_plain);
+    out.extend_from_slice(ellipsis.as_bytes());
+    out.push(b'"');
+    Some(TextForm::Quoted)
 }
 
 #[cfg(test)]
@@ -62,25 +52,23 @@ mod tests {
 
     fn shown(bytes: &[u8]) -> Option<String> {
         let mut out = Vec::new();
-        write(&mut out, bytes, false).then(|| String::from_utf8(out).unwrap())
+        write(&mut out, bytes, false).map(|_| String::from_utf8(out).unwrap())
     }
 
     #[test]
-    fn text_comes_first_and_json_has_no_backslashes() {
-        for (text, expected) in [
-            (r#"{"a":"b"}"#, r#"{"a":"b"} (9 bytes, JSON object)"#),
-            ("[1,\n2]", r"[1,\n2] (6 bytes, JSON array)"),
-            (r#"{"a":"#, r#""{\"a\":" (5 bytes)"#),
-            ("\u{feff}{}", "{} (5 bytes, starts with a byte order mark)"),
-        ] {
+    fn only_json_on_one_line_has_no_quotes() {
+        for (text, expected) in
+            [(r#"{"a":"b"}"#, r#"{"a":"b"}"#), ("[1,\n2]", r#""[1,\n2]""#), (r#"{"a":"#, r#""{\"a\":""#)]
+        {
             assert_eq!(shown(text.as_bytes()).unwrap(), expected);
         }
-        assert!(shown("日".repeat(40).as_bytes()).unwrap().ends_with("日…\" (120 bytes)"));
+        assert!(shown("日".repeat(40).as_bytes()).unwrap().ends_with("日…\""));
     }
 
     #[test]
     fn other_data_keeps_its_hex_digits() {
-        for bytes in [&b""[..], b"\n", b"\0\0\0A", b"\xff", b"\x1b[2J", "[\"\u{202e}\"]".as_bytes()] {
+        let invisible = ["[\"\u{202e}\"]", "\u{feff}{}"].map(str::as_bytes);
+        for bytes in [&b""[..], b"\n", b"\0\0\0A", b"\xff", b"\x1b[2J"].into_iter().chain(invisible) {
             assert_eq!(shown(bytes), None, "{bytes:?}");
         }
     }

@@ -17,7 +17,7 @@ fn scalar(out: &mut Vec<u8>, value: Scalar<'_>, full: bool) {
         Scalar::Uint(number) => decimal(out, number),
         Scalar::Float(number) => out.extend_from_slice(format!("{number:?}").as_bytes()),
         Scalar::Text(bytes) => quoted(out, bytes, full),
-        Scalar::Bytes(bytes) => _ = byte_string(out, bytes, full),
+        Scalar::Bytes(bytes) => byte_string(out, bytes, full),
     }
 }
 

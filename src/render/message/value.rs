@@ -5,13 +5,13 @@ use std::net::IpAddr;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 
-use super::record_text;
+use super::record_text::{self, BYTE_ORDER_MARK, TextForm};
 use super::scalar::{field_number, protobuf_field, typed_scalar};
 use crate::protocol::codec::primitive;
 use crate::protocol::codec::protobuf::{Head, Wire};
 use crate::protocol::decode::payload::StreamsCommit;
 use crate::protocol::layout::compiled::Entity;
-use crate::protocol::layout::{Catalogue, Field, Flags, Kind, Node, builtin};
+use crate::protocol::layout::{Catalogue, Field, Flags, Kind, Node};
 use crate::protocol::schema::{Meaning, MeaningKind, Topic};
 use crate::protocol::tree::Data;
 use crate::render::View;
@@ -78,30 +78,19 @@ pub fn value(out: &mut Vec<u8>, view: &View<'_>, data: Data<'_>, node: &Node, fi
             }
             encoding(out, node, b"int16", content.len() as i64);
         }
-        Kind::Bytes => {
-            let content = node.content(data);
-            let bytes = data.slice(content.clone());
-            let is_plain = byte_string(out, bytes, full);
-            if node.is_builtin(builtin::KEY) || node.is_builtin(builtin::VALUE) {
-                note(out, record_text::form(bytes, is_plain));
-            }
-            if field.meaning.is_some_and(|meaning| meaning.kind == MeaningKind::IpAddress) {
-                note(out, address(bytes).map(|address| address.to_string()).as_deref());
-            }
-            encoding(out, node, b"int32", content.len() as i64);
+        Kind::Bytes if field.meaning.is_some_and(|meaning| meaning.kind == MeaningKind::IpAddress) => {
+            let bytes = data.slice(node.content(data));
+            byte_string(out, bytes, full);
+            note(out, address(bytes).map(|address| address.to_string()).as_deref());
+            encoding(out, node, b"int32", bytes.len() as i64);
         }
-        Kind::VarintBytes => {
-            let content = node.content(data);
-            let length = content.len() as i64;
-            let bytes = data.slice(content);
-            if &*field.type_name == "string" {
-                quoted(out, bytes, full);
-            } else {
-                let is_plain = byte_string(out, bytes, full);
-                note(out, record_text::form(bytes, is_plain));
-            }
-            encoding(out, node, b"varint", length);
+        Kind::Bytes => bytes_field(out, node, b"int32", data.slice(node.content(data)), full),
+        Kind::VarintBytes if &*field.type_name == "string" => {
+            let bytes = data.slice(node.content(data));
+            quoted(out, bytes, full);
+            encoding(out, node, b"varint", bytes.len() as i64);
         }
+        Kind::VarintBytes => bytes_field(out, node, b"varint", data.slice(node.content(data)), full),
         Kind::NullVarintBytes => {
             out.extend_from_slice(b"null");
             encoding(out, node, b"varint", -1);
@@ -121,7 +110,7 @@ pub fn value(out: &mut Vec<u8>, view: &View<'_>, data: Data<'_>, node: &Node, fi
             }
         }
         Kind::Text => quoted(out, node.bytes(data), full),
-        Kind::Raw => _ = byte_string(out, node.bytes(data), full),
+        Kind::Raw => byte_string(out, node.bytes(data), full),
         Kind::Struct => out.extend_from_slice(b"struct"),
         Kind::NullStruct | Kind::NullRecords => out.extend_from_slice(b"null"),
         Kind::NullArray => {
@@ -143,31 +132,24 @@ pub fn value(out: &mut Vec<u8>, view: &View<'_>, data: Data<'_>, node: &Node, fi
     }
 }
 
-/// The same for a terminal, where record data that is text has no hex digits.
-pub fn value_on_terminal(
-    out: &mut Vec<u8>,
-    view: &View<'_>,
-    data: Data<'_>,
-    node: &Node,
-    field: &Field,
-    full: bool,
-) {
-    if record_text::is_record_data(node, field) && (view.show_secrets || !node.is_secret()) {
-        let bytes = data.slice(node.content(data));
-        if record_text::write(out, bytes, full) {
-            return match node.kind() {
-                Kind::VarintBytes => encoding(out, node, b"varint", bytes.len() as i64),
-                _ => encoding(out, node, b"int32", bytes.len() as i64),
-            };
-        }
+/// Appends a field of bytes with its length prefix, whose type is `fixed` unless it is compact.
+fn bytes_field<const N: usize>(out: &mut Vec<u8>, node: &Node, fixed: &[u8; N], bytes: &[u8], full: bool) {
+    let form = record_text::write(out, bytes, full);
+    if form.is_none() {
+        byte_string(out, bytes, full);
+        note(out, bytes.starts_with(BYTE_ORDER_MARK).then_some("starts with a byte order mark"));
     }
-    value(out, view, data, node, field, full);
+    let inside = out.len() + " (".len();
+    encoding(out, node, fixed, bytes.len() as i64);
+    if form == Some(TextForm::Json) {
+        out.splice(inside..inside, *b"JSON, ");
+    }
 }
 
 /// Splits the text of a value before the note on its length prefix, such as ` (int16 len=6)`, if it has one.
 pub(crate) fn split_encoding(text: &str) -> (&str, &str) {
     let is_prefix =
-        |note: &str| note.ends_with(')') && (note.contains(" len=") || note.starts_with("compact, "));
+        |note: &str| note.ends_with(')') && (note.contains(" len=") || note.contains("compact, "));
     match text.rsplit_once(" (") {
         Some((value, note)) if is_prefix(note) => text.split_at(value.len()),
         _ => (text, ""),

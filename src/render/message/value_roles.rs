@@ -24,10 +24,7 @@ pub fn value_spans(view: View<'_>, index: usize, text: &str, search: Option<&Sea
     // The name beside a topic id is not in the message, but a search finds it too.
     let search = if found.is_some() || node.kind() == Kind::Uuid { search } else { None };
     let mut spans = match (value.find('"'), value.rfind('"')) {
-        _ if value.starts_with(['{', '[']) => {
-            let (json, note) = value.split_at(value.rfind(" (").unwrap_or(value.len()));
-            [marked(json, role, search), vec![Span::new(None, note)]].concat()
-        }
+        _ if value.starts_with(['{', '[']) => marked(value, role, search),
         (Some(first), Some(last)) if first < last => {
             // Bytes that are text have their size and their hex digits before it.
             let hex = if is_bytes(value) { Some(Role::Location) } else { role };

@@ -335,7 +335,11 @@ impl<'t> Texts<'t> {
 impl NodeText {
     /// The texts of a line without the type and the length prefix, which are about the encoding.
     fn of(view: View<'_>, line: &Line) -> NodeText {
-        let (value, _) = split_encoding(&line.value);
+        let (mut value, _) = split_encoding(&line.value);
+        if value.starts_with(['"', '{', '[']) && value.trim_end_matches('"').ends_with('…') {
+            // Only the prefix says how long a truncated text is.
+            value = &line.value;
+        }
         let node = &view.tree.nodes[line.node];
         let name = match node.kind() {
             Kind::Diagnostic | Kind::Folded | Kind::UnknownTag => &line.name,

@@ -1,6 +1,6 @@
 //! The values of nodes, including parts that depend on other nodes: counts, and the results of deltas.
 
-use super::{Fitting, TreeWriter};
+use super::TreeWriter;
 use crate::protocol::compression::Codec;
 use crate::protocol::decode::records::SetBase;
 use crate::protocol::layout::{Field, Kind, LayoutId, Node, builtin};
@@ -9,7 +9,7 @@ use crate::protocol::tree::DiagnosticKind;
 use crate::protocol::tree::ReadAs;
 use crate::render::RecordsDepth;
 use crate::render::dates::timestamp;
-use crate::render::message::value::{hidden, note, value, value_on_terminal};
+use crate::render::message::value::{hidden, note, value};
 use crate::render::quoted::byte_string;
 use crate::render::text::{count, decimal, hex};
 
@@ -53,9 +53,6 @@ impl TreeWriter<'_> {
             }
             Kind::Raw if Codec::ALL.iter().any(|codec| node.is_builtin(builtin::compressed_by(*codec))) => {
                 self.compressed(index, node);
-            }
-            Kind::Bytes | Kind::VarintBytes if self.fitting == Fitting::Terminal => {
-                value_on_terminal(line, &self.view, data, &node, field, self.options.full_values);
             }
             _ => value(line, &self.view, data, &node, field, self.options.full_values),
         }
@@ -127,7 +124,7 @@ impl TreeWriter<'_> {
             let most = if self.options.full_values { usize::MAX } else { 1024 };
             match !self.view.show_secrets && self.view.tree.may_hide_secret(index, self.data, most) {
                 true => hidden(&mut self.line, node.len() as usize),
-                false => _ = byte_string(&mut self.line, node.bytes(self.data), self.options.full_values),
+                false => byte_string(&mut self.line, node.bytes(self.data), self.options.full_values),
             }
             if self.options.records != RecordsDepth::Full {
                 self.line.extend_from_slice(b", ");
