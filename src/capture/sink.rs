@@ -169,11 +169,22 @@ pub struct Note {
     /// The number of such notes that it stands for.
     #[doc(hidden)]
     pub count: u64,
+    /// Whether it is about the end of the input, so that it belongs after the output.
+    #[doc(hidden)]
+    pub is_about_end: bool,
 }
 
 impl Note {
     pub(crate) fn new(text: String) -> Note {
-        Note { text, is_error: false, connection: None, failed_input: None, kind: None, count: 1 }
+        Note {
+            text,
+            is_error: false,
+            connection: None,
+            failed_input: None,
+            kind: None,
+            count: 1,
+            is_about_end: false,
+        }
     }
 
     pub(crate) fn failure(input: &str, text: String) -> Note {

@@ -31,6 +31,8 @@ pub struct RunAccount(Arc<Mutex<Entries>>);
 struct Entries {
     /// `None` unless a report is being made.
     held: Option<HeldNotes>,
+    /// The notes about the end of the input. A table that waits for the widths of its columns would follow them.
+    last_notes: Vec<Note>,
     /// The lines of [`RunAccount::say_once`].
     said: HashSet<String>,
     /// The numbers of malformed and truncated messages, as a phrase.
@@ -69,6 +71,9 @@ impl RunAccount {
         let is_failure = note.failed_input.is_some();
         if !is_failure && entries.held.as_mut().is_some_and(|held| held.keep(note)) {
             return;
+        }
+        if note.is_about_end {
+            return entries.last_notes.push(note.clone());
         }
         drop(entries);
         let label = if is_failure { "" } else { "note: " };
@@ -192,6 +197,9 @@ impl RunAccount {
             self.say_flaws();
         }
         let entries = std::mem::take(&mut *self.entries());
+        for note in &entries.last_notes {
+            say_wrapped(format!("note: {note}"));
+        }
         if let Some(cause) = &entries.first_cause {
             say_wrapped(cause);
         }

@@ -2,6 +2,7 @@
 
 mod legs;
 mod naming;
+mod open_fetches;
 mod waiting;
 
 use std::collections::BTreeSet;
@@ -21,6 +22,7 @@ use crate::capture::{
 use crate::query::Filter;
 use crate::query::expression::{Basis, Column, Query, Row};
 use legs::{Arrival, Legs};
+use open_fetches::{OpenFetches, is_about_end};
 
 /// The number of notes of one kind that are passed on as text. A capture may cause one for each packet. The others
 /// are counted in a last note, and [`Sink::see_note`] gets all of them.
@@ -73,6 +75,7 @@ pub(in crate::query) struct Selection<'c> {
     has_news: bool,
     given_advice: Vec<&'static str>,
     counts: Vec<NoteCount>,
+    open_fetches: OpenFetches,
     /// The number of notes that the session dropped.
     omitted: u64,
 }
@@ -119,6 +122,7 @@ impl<'c> Selection<'c> {
             has_news: false,
             given_advice: Vec::new(),
             counts: Vec::new(),
+            open_fetches: OpenFetches::default(),
             omitted: 0,
         }
     }
@@ -248,6 +252,7 @@ fn describe(note: &CaptureNote) -> Note {
         is_error: note.is_error(),
         connection: note.connection(),
         kind: Some(note.kind()),
+        is_about_end: is_about_end(note),
         ..Note::new(note.to_string())
     }
 }
@@ -294,6 +299,9 @@ impl Selected<'_, '_> {
                 note.text = format!("{more} more notes like this one, {count} in all: {note}");
                 note.count = more;
             }
+            self.sink.note(&note)?;
+        }
+        if let Some(note) = std::mem::take(&mut self.state.open_fetches).finish() {
             self.sink.note(&note)?;
         }
         if self.state.omitted > 0 {
@@ -417,7 +425,7 @@ impl Selected<'_, '_> {
         }
         if let Some(more) = note.omitted() {
             state.omitted += more;
-        } else if state.is_shown(note) {
+        } else if !state.open_fetches.add(note) && state.is_shown(note) {
             let mut described = describe(note);
             if let Some(advice) = note.advice().filter(|advice| !state.given_advice.contains(advice)) {
                 state.given_advice.push(advice);

@@ -1,0 +1,44 @@
+//! Consumers and followers always have a Fetch request in flight, so these share one note at the end of a capture.
+
+use crate::capture::tcp::CloseReason;
+use crate::capture::{CaptureNote, Note};
+use crate::protocol::api_keys::{FETCH, SHARE_FETCH};
+
+#[derive(Default)]
+pub(super) struct OpenFetches {
+    count: u64,
+    /// The number of the oldest request, and the note about it alone.
+    oldest: Option<(u64, Note)>,
+}
+
+impl OpenFetches {
+    /// Returns whether the note is about such a request.
+    pub fn add(&mut self, note: &CaptureNote) -> bool {
+        let CaptureNote::Unanswered { request, may_be_missing: false, .. } = note else { return false };
+        if !is_about_end(note) || !matches!(request.api_key, FETCH | SHARE_FETCH) {
+            return false;
+        }
+        self.count += 1;
+        if self.oldest.as_ref().is_none_or(|(oldest, _)| request.number < *oldest) {
+            self.oldest = Some((request.number, super::describe(note)));
+        }
+        true
+    }
+
+    pub fn finish(self) -> Option<Note> {
+        let (oldest, note) = self.oldest?;
+        if self.count == 1 {
+            return Some(note);
+        }
+        let text = format!(
+            "{} Fetch requests were in flight when the capture ended; the oldest is #{oldest}",
+            self.count
+        );
+        Some(Note { is_about_end: true, ..Note::new(text) })
+    }
+}
+
+/// Whether a note is about a request that was still waiting when the capture ended.
+pub(super) fn is_about_end(note: &CaptureNote) -> bool {
+    matches!(note, CaptureNote::Unanswered { reason: CloseReason::EndOfCapture, ended: None, .. })
+}
