@@ -5,7 +5,7 @@ use std::cmp::Ordering;
 
 use super::counts::{ValueTable, merge_error_codes};
 use super::render::columns::{Described, Figure};
-use super::rows::Counts;
+use super::rows::{Counts, RowLimit};
 use super::{Row, Table, TableKind};
 use crate::protocol::layout::Catalogue;
 use crate::protocol::schema::spelling::bare;
@@ -25,6 +25,14 @@ pub struct TableChoice {
     pub sort: Option<String>,
     /// Whether the order is turned around.
     pub is_reversed: bool,
+}
+
+/// A table with its final rows.
+pub struct ArrangedTable {
+    /// The table.
+    pub table: Table,
+    /// The number of rows that its last row stands for, if that is the sum of the others and the number is known.
+    pub summed: Option<usize>,
 }
 
 impl TableChoice {
@@ -65,12 +73,18 @@ impl TableChoice {
     }
 
     /// Sorts the collected rows of a table, and sums up those beyond the top.
-    pub(super) fn arrange(&self, mut table: Table, catalogue: &Catalogue) -> Table {
+    pub(super) fn arrange(
+        &self,
+        mut table: Table,
+        mut limit: RowLimit,
+        catalogue: &Catalogue,
+    ) -> ArrangedTable {
         if self.sort.is_none() && !self.is_reversed {
-            return table;
+            return ArrangedTable { table, summed: limit.summed };
         }
         let places = self.places(&table, catalogue);
-        let top = self.top;
+        limit.kept = self.top;
+        let top = &mut limit;
         match &mut table {
             Table::Apis(rows) => {
                 keep(rows, &places, top);
@@ -92,7 +106,7 @@ impl TableChoice {
             Table::Followers(rows) => keep(rows, &places, top),
             Table::Values(table) => keep(&mut table.rows, &places, top),
         }
-        table
+        ArrangedTable { table, summed: limit.summed }
     }
 
     /// The indexes of the rows of a table in the wanted order. Rows without a figure are always last.
@@ -114,14 +128,15 @@ impl TableChoice {
     }
 }
 
-/// Keeps the first `top` rows at some places, and one for the sum of the others.
-fn keep<K, C: Counts>(rows: &mut Vec<Row<K, C>>, places: &[usize], top: usize) {
+/// Keeps the first rows at some places, and one for the sum of the others.
+fn keep<K, C: Counts>(rows: &mut Vec<Row<K, C>>, places: &[usize], limit: &mut RowLimit) {
     let mut all = Vec::from_iter(rows.drain(..).map(Some));
     let mut others: Option<C> = None;
     for row in places.iter().filter_map(|place| all[*place].take()) {
-        if row.key.is_some() && rows.len() < top {
+        if row.key.is_some() && rows.len() < limit.kept {
             rows.push(row);
         } else {
+            limit.add_summed(Some(row.key.is_some().into()));
             others.get_or_insert_default().merge(&row.counts);
         }
     }

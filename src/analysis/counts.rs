@@ -42,7 +42,8 @@ pub use values::{Amount, MessageCounts, SegmentTables, ValueCounts, ValueTable};
 use super::cluster::Cluster;
 use super::events::{Event, Sent};
 use super::ledger::{Ledger, LedgerEntry, Recount};
-use super::{Table, TableChoice, TableKind};
+use super::{ArrangedTable, Table, TableChoice, TableKind};
+use crate::analysis::rows::RowLimit;
 use crate::protocol::layout::Catalogue;
 use crate::query::Filter;
 use crate::query::expression::{Basis, Row};
@@ -66,7 +67,7 @@ trait Counter: Send {
     /// Receives a correction of the records in earlier Fetch responses that match the filter.
     fn recount(&mut self, _recount: &Recount, _cluster: &Cluster) {}
 
-    fn finish(&mut self, top: usize, cluster: &Cluster, ledger: &Ledger) -> Table;
+    fn finish(&mut self, top: &mut RowLimit, cluster: &Cluster, ledger: &Ledger) -> Table;
 }
 
 /// Collects tables from events.
@@ -177,15 +178,18 @@ impl<'c> Tables<'c> {
     }
 
     /// Returns the tables.
-    pub fn finish(self, cluster: &Cluster, ledger: &Ledger, catalogue: &Catalogue) -> Vec<Table> {
+    pub fn finish(self, cluster: &Cluster, ledger: &Ledger, catalogue: &Catalogue) -> Vec<ArrangedTable> {
         let Tables { choice, counters, values } = self;
-        let top = choice.collected();
-        let mut tables =
-            Vec::from_iter(counters.into_iter().map(|mut counter| counter.finish(top, cluster, ledger)));
-        if tables.get(choice.kinds.len()).is_some_and(Table::is_empty) {
-            tables.pop();
+        let mut tables = Vec::new();
+        for mut counter in counters {
+            let mut limit = RowLimit::new(choice.collected());
+            let table = counter.finish(&mut limit, cluster, ledger);
+            let is_implied = tables.len() == choice.kinds.len();
+            if !(is_implied && table.is_empty()) {
+                tables.push(choice.arrange(table, limit, catalogue));
+            }
         }
-        let arranged = tables.into_iter().map(|table| choice.arrange(table, catalogue));
-        arranged.chain(values.finish(&choice)).collect()
+        tables.extend(values.finish(&choice));
+        tables
     }
 }

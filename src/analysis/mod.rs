@@ -43,7 +43,7 @@ pub mod timeline;
 mod users;
 
 pub use api_versions::UsedVersions;
-pub use choice::TableChoice;
+pub use choice::{ArrangedTable, TableChoice};
 pub use cluster::Lag;
 pub use connections::{ConnectionIdentity, Phase};
 pub use counts::{Amount, MessageCounts, SegmentTables, ValueCounts, ValueTable};
@@ -59,7 +59,7 @@ pub use latencies::{Latencies, ResponseLatencies};
 pub use ledger::{Delays, OffsetRanges, StartReason, Tally};
 pub use profiles::{ClientEnd, ClientRole, ClientSetting, TimeShares};
 pub use rebalances::Rebalances;
-pub use statistics::Statistics;
+pub use statistics::{Statistics, StatisticsReport, Totals};
 pub use table::{Row, Table, TableKind};
 pub(crate) use terms::TlsParameters;
 pub use terms::{Api, Client, Protocol, Software};

@@ -42,25 +42,48 @@ pub(super) fn account(budget: &Budget) -> Account {
     budget.account(Share::Tables, "some table rows or values are missing")
 }
 
+/// The number of rows that a table keeps, and the number that its last row has summed up so far.
+pub(super) struct RowLimit {
+    pub kept: usize,
+    /// `None` if it also has keys that never had a row, for lack of memory.
+    pub summed: Option<usize>,
+}
+
+impl RowLimit {
+    pub fn new(kept: usize) -> RowLimit {
+        RowLimit { kept, summed: Some(0) }
+    }
+
+    pub fn add_summed(&mut self, rows: Option<usize>) {
+        self.summed = self.summed.zip(rows).map(|(sum, rows)| sum + rows);
+    }
+}
+
 /// The rows of a table.
 pub(super) struct Rows<K, C> {
     pub table: Table<K, C>,
     /// The counts of all keys without a row.
     others: Option<C>,
+    /// The number of those keys, if it is known.
+    summed: Option<usize>,
 }
 
 impl<K: Clone + Hash + Eq + HeapSize, C: Counts> Rows<K, C> {
     pub fn new(budget: &Budget) -> Rows<K, C> {
-        Rows { table: Table::new(account(budget)), others: None }
+        Rows { table: Table::new(account(budget)), others: None, summed: Some(0) }
     }
 
     /// The counts of a key. If the budget is used up, new keys share theirs.
     pub fn counts(&mut self, key: &K) -> &mut C {
-        self.table.get_or_default(key).unwrap_or_else(|| self.others.get_or_insert_default())
+        self.table.get_or_default(key).unwrap_or_else(|| {
+            self.summed = None;
+            self.others.get_or_insert_default()
+        })
     }
 
     /// The counts that the keys without a row share.
     pub fn others(&mut self) -> &mut C {
+        self.summed = None;
         self.others.get_or_insert_default()
     }
 
@@ -73,13 +96,15 @@ impl<K: Clone + Hash + Eq + HeapSize, C: Counts> Rows<K, C> {
         }
     }
 
-    /// Takes `top` rows in the order of their ranks, and one for the others if there are any. Rows with errors can
+    /// Takes the first rows in the order of their ranks, and one for the others if there are any. Rows with errors can
     /// displace the last ones. `complete` finishes a row and returns its name, or `None` if it belongs to the others.
     pub fn take<N: Ord>(
         &mut self,
-        top: usize,
+        limit: &mut RowLimit,
         mut complete: impl FnMut(&K, &mut C) -> Option<N>,
     ) -> Vec<Row<N, C>> {
+        let top = limit.kept;
+        let all = self.table.len();
         let (mut rows, mut others) = (self.table.take(), self.others.take());
         // Counts are large, so they stay in their places.
         let mut order = Vec::new();
@@ -102,6 +127,7 @@ impl<K: Clone + Hash + Eq + HeapSize, C: Counts> Rows<K, C> {
                 others.get_or_insert_default().merge(counts);
             }
         }
+        limit.add_summed(self.summed.replace(0).map(|earlier| earlier + all - shown.len()));
         shown.extend(others.map(|counts| Row { key: None, counts }));
         shown
     }
@@ -111,7 +137,10 @@ impl<K: Clone + Hash + Eq + HeapSize, C: Counts> Rows<K, C> {
     where
         K: Ord,
     {
-        for Row { key, counts } in self.take(top, |key, _| Some(key.clone())) {
+        let mut limit = RowLimit::new(top);
+        let rows = self.take(&mut limit, |key, _| Some(key.clone()));
+        self.summed = limit.summed;
+        for Row { key, counts } in rows {
             match key {
                 Some(key) => *self.counts(&key) = counts,
                 None => self.others = Some(counts),
@@ -132,20 +161,20 @@ fn failing_places(errors: &[u64], top: usize) -> Vec<usize> {
 }
 
 /// The first rows of a table whose counts are complete when they are added, and the sum of the others.
-pub(super) struct Top<K, C> {
-    top: usize,
+pub(super) struct Top<'l, K, C> {
+    limit: &'l mut RowLimit,
     rows: Vec<(K, C)>,
     others: Option<C>,
 }
 
-impl<K: Ord, C: Counts> Top<K, C> {
-    pub fn new(top: usize) -> Self {
-        Top { top, rows: Vec::new(), others: None }
+impl<'l, K: Ord, C: Counts> Top<'l, K, C> {
+    pub fn new(limit: &'l mut RowLimit) -> Self {
+        Top { limit, rows: Vec::new(), others: None }
     }
 
     pub fn add(&mut self, key: K, counts: C) {
         self.rows.push((key, counts));
-        if self.rows.len() / 2 > self.top {
+        if self.rows.len() / 2 > self.limit.kept {
             self.truncate();
         }
     }
@@ -160,7 +189,8 @@ impl<K: Ord, C: Counts> Top<K, C> {
 
     fn truncate(&mut self) {
         self.rows.index_sort_by(|a, b| b.1.rank().cmp(&a.1.rank()));
-        for (_, counts) in self.rows.drain(self.top.min(self.rows.len())..) {
+        for (_, counts) in self.rows.drain(self.limit.kept.min(self.rows.len())..) {
+            self.limit.add_summed(Some(1));
             self.others.get_or_insert_default().merge(&counts);
         }
     }
@@ -177,7 +207,10 @@ mod tests {
     }
 
     fn taken(mut rows: Rows<u32, u64>, top: usize) -> Vec<(Option<u32>, u64)> {
-        rows.take(top, |key, _| Some(*key)).into_iter().map(|row| (row.key, row.counts)).collect()
+        rows.take(&mut RowLimit::new(top), |key, _| Some(*key))
+            .into_iter()
+            .map(|row| (row.key, row.counts))
+            .collect()
     }
 
     #[test]
@@ -216,7 +249,7 @@ mod tests {
             let mut rows = Rows::<u32, Requests>::new(&Budget::default());
             (0..20).for_each(|key| rows.counts(&key).all = u64::from(20 - key));
             failures.iter().for_each(|(key, failed)| rows.counts(key).failed = *failed);
-            let rows = rows.take(top, |key, _| Some(*key));
+            let rows = rows.take(&mut RowLimit::new(top), |key, _| Some(*key));
             assert_eq!(rows.iter().map(|row| row.counts.all).sum::<u64>(), 210);
             Vec::from_iter(rows.into_iter().filter_map(|row| row.key))
         };

@@ -8,8 +8,8 @@ use super::ledger::Ledger;
 use super::omissions::Omissions;
 use super::pipeline::{EventReceiver, EventSink, Patience};
 use super::timeline::{OverTime, Timeline};
-use super::{Table, TableChoice, TableKind, Tables};
-use crate::capture::{CaptureNote, Message, Note, SessionSink, Sink, TopicNames};
+use super::{ArrangedTable, Table, TableChoice, TableKind, Tables};
+use crate::capture::{CaptureNote, Message, Note, Period, SessionSink, Sink, TopicNames};
 use crate::protocol::layout::Catalogue;
 use crate::query::Filter;
 use crate::query::expression::Basis;
@@ -23,7 +23,29 @@ pub struct Statistics<'d> {
     top: usize,
 }
 
+/// All that `kdissect stats` shows.
+#[derive(Default)]
+pub struct StatisticsReport {
+    /// The selected messages. Log segments have none.
+    pub totals: Totals,
+    /// The tables in the order of their kinds.
+    pub tables: Vec<ArrangedTable>,
+    /// The counts by interval, if they are wanted.
+    pub over_time: Option<OverTime>,
+    /// Whether messages were missed, truncated or not decrypted.
+    pub is_lower_bound: bool,
+}
+
+/// The number, size and times of messages.
+#[derive(Default)]
+pub struct Totals {
+    pub(super) messages: u64,
+    pub(super) bytes: u64,
+    pub(super) times: Option<Period>,
+}
+
 struct Collected<'d> {
+    totals: Totals,
     tables: Tables<'d>,
     timeline: Option<Timeline>,
     omissions: Option<Omissions>,
@@ -35,6 +57,13 @@ struct Collected<'d> {
 
 impl EventReceiver for Collected<'_> {
     fn event(&mut self, event: &Event<'_>, cluster: &Cluster, ledger: &Ledger) {
+        if let Event::Sent(sent) = event
+            && sent.stamp.is_selected
+        {
+            self.totals.messages += 1;
+            self.totals.bytes += u64::from(sent.stamp.size);
+            Period::extend(&mut self.totals.times, sent.stamp.time);
+        }
         self.tables.event(event, cluster, ledger);
         if let Some(timeline) = &mut self.timeline {
             timeline.event(event);
@@ -102,6 +131,7 @@ impl<'d> Statistics<'d> {
             Patience::Clusters
         };
         let collected = Collected {
+            totals: Totals::default(),
             tables,
             timeline: None,
             omissions,
@@ -140,13 +170,15 @@ impl<'d> Statistics<'d> {
     /// Returns the tables in the order of their kinds. If connections failed and there is a table of clients,
     /// brokers or connections, [`Table::FailedConnections`] follows.
     pub fn finish(self) -> Vec<Table> {
-        self.finish_with_timeline().0
+        self.report().tables.into_iter().map(|arranged| arranged.table).collect()
     }
 
     #[doc(hidden)]
-    pub fn finish_with_timeline(mut self) -> (Vec<Table>, Option<OverTime>) {
+    pub fn report(mut self) -> StatisticsReport {
+        let is_lower_bound = self.is_lower_bound();
         self.sink.finish();
-        let Collected { tables, timeline, omissions, filter, basis, mut on_note } = self.sink.receiver;
+        let Collected { totals, tables, timeline, omissions, filter, basis, mut on_note } =
+            self.sink.receiver;
         let cluster = self.sink.events.cluster();
         for text in omissions.iter().flat_map(|omissions| omissions.notes(&filter.topics, cluster)) {
             on_note(&Note::new(text));
@@ -160,10 +192,12 @@ impl<'d> Statistics<'d> {
                 on_note(&Note::new(text));
             }
         }
-        (
-            tables.finish(cluster, self.sink.events.ledger(), basis.catalogue),
-            timeline.map(|timeline| timeline.finish(self.top)),
-        )
+        StatisticsReport {
+            totals,
+            tables: tables.finish(cluster, self.sink.events.ledger(), basis.catalogue),
+            over_time: timeline.map(|timeline| timeline.finish(self.top)),
+            is_lower_bound,
+        }
     }
 }
 

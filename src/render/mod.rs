@@ -19,6 +19,7 @@ pub mod message;
 pub mod page;
 pub mod printer;
 pub mod quoted;
+pub mod sizes;
 pub(crate) mod sparkline;
 pub(crate) mod table;
 pub mod text;

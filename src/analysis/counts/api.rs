@@ -6,7 +6,7 @@ use super::Counter;
 use crate::analysis::cluster::Cluster;
 use crate::analysis::events::{Event, Sent, error_name};
 use crate::analysis::ledger::Ledger;
-use crate::analysis::rows::{Counts, Rows, account};
+use crate::analysis::rows::{Counts, RowLimit, Rows, account};
 use crate::analysis::{Api, ResponseLatencies, Table};
 use crate::protocol::schema::Direction;
 use crate::query::Filter;
@@ -115,7 +115,7 @@ impl Counter for Apis {
         }
     }
 
-    fn finish(&mut self, top: usize, _: &Cluster, _: &Ledger) -> Table {
+    fn finish(&mut self, top: &mut RowLimit, _: &Cluster, _: &Ledger) -> Table {
         for ((api, code), (count, _)) in self.codes.take() {
             let name = error_name(code).map(str::to_owned);
             self.rows.counts(&api).error_codes.push(ErrorCount { code: code.into(), name, count });

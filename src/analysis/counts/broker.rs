@@ -4,7 +4,7 @@ use super::Counter;
 use crate::analysis::cluster::Cluster;
 use crate::analysis::events::Sent;
 use crate::analysis::ledger::Ledger;
-use crate::analysis::rows::{Counts, Rows, account};
+use crate::analysis::rows::{Counts, RowLimit, Rows, account};
 use crate::analysis::{Api, Latencies, Table};
 use crate::capture::Endpoint;
 use crate::protocol::api_keys::{FETCH, JOIN_GROUP, SHARE_FETCH, SYNC_GROUP};
@@ -77,7 +77,7 @@ impl Counter for BrokerRows {
         }
     }
 
-    fn finish(&mut self, top: usize, cluster: &Cluster, _: &Ledger) -> Table {
+    fn finish(&mut self, top: &mut RowLimit, cluster: &Cluster, _: &Ledger) -> Table {
         Table::Brokers(self.rows.take(top, |broker, counts| {
             counts.cluster = cluster.cluster_at(*broker).and_then(|key| cluster.cluster_label(key));
             counts.node_id = cluster.node_at(*broker).map(i64::from);

@@ -4,7 +4,7 @@ use super::Counter;
 use crate::analysis::cluster::{ClientKey, Cluster};
 use crate::analysis::events::{Event, Sent};
 use crate::analysis::ledger::Ledger;
-use crate::analysis::rows::{Counts, Rows, account};
+use crate::analysis::rows::{Counts, RowLimit, Rows, account};
 use crate::analysis::{Api, Software, Table, UsedVersions};
 use crate::protocol::schema::Direction;
 use crate::support::budget::{self, Account, Budget};
@@ -105,7 +105,7 @@ impl Counter for Clients {
         }
     }
 
-    fn finish(&mut self, top: usize, cluster: &Cluster, _: &Ledger) -> Table {
+    fn finish(&mut self, top: &mut RowLimit, cluster: &Cluster, _: &Ledger) -> Table {
         self.unnamed.take().into_iter().for_each(|(_, unnamed)| self.add_unnamed(unnamed));
         Table::Clients(self.rows.take(top, |key, counts| {
             counts.software = cluster.software(*key).cloned();

@@ -7,7 +7,7 @@ use crate::analysis::cluster::Cluster;
 use crate::analysis::connections::{ConnectionHistories, ConnectionIdentity, Phase};
 use crate::analysis::events::{Closed, Event, Sent};
 use crate::analysis::ledger::Ledger;
-use crate::analysis::rows::{Counts, Rows, account};
+use crate::analysis::rows::{Counts, RowLimit, Rows, account};
 use crate::analysis::{Table, TlsParameters};
 use crate::capture::{ConnectionEnd, Duration, Endpoint};
 use crate::query::Filter;
@@ -203,7 +203,7 @@ impl Counter for Connections {
         self.add(connection.number, counts);
     }
 
-    fn finish(&mut self, top: usize, _: &Cluster, _: &Ledger) -> Table {
+    fn finish(&mut self, top: &mut RowLimit, _: &Cluster, _: &Ledger) -> Table {
         self.open.take().into_iter().for_each(|(number, open)| self.add(number, open.counts()));
         Table::Connections(self.ended.take(top, |number, _| Some(*number)))
     }

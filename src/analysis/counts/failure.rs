@@ -7,7 +7,7 @@ use crate::analysis::Table;
 use crate::analysis::cluster::Cluster;
 use crate::analysis::events::Event;
 use crate::analysis::ledger::Ledger;
-use crate::analysis::rows::Rows;
+use crate::analysis::rows::{RowLimit, Rows};
 use crate::capture::Endpoint;
 use crate::query::Filter;
 use crate::support::budget::{Budget, HeapSize};
@@ -67,7 +67,7 @@ impl Counter for Failures {
         }
     }
 
-    fn finish(&mut self, top: usize, cluster: &Cluster, _: &Ledger) -> Table {
+    fn finish(&mut self, top: &mut RowLimit, cluster: &Cluster, _: &Ledger) -> Table {
         for (key, count) in self.undecided.table.take() {
             if cluster.is_broker(Endpoint { address: key.broker.ip(), port: key.broker.port() }) {
                 *self.rows.counts(&key) += count;

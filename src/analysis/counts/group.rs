@@ -4,7 +4,7 @@ use super::{Counter, Partition};
 use crate::analysis::cluster::{Cluster, GroupKey, Lag, TransactionKey};
 use crate::analysis::events::{Details, Event, Exchange, MemberAction, Outcome, Stamp, Status};
 use crate::analysis::ledger::Ledger;
-use crate::analysis::rows::{Counts, Rows, account};
+use crate::analysis::rows::{Counts, RowLimit, Rows, account};
 use crate::analysis::{Protocol, Rebalances, Row, Table, is_selected};
 use crate::protocol::api_keys::OFFSET_FETCH;
 use crate::protocol::layout::Marks;
@@ -172,7 +172,7 @@ impl Counter for Groups {
         }
     }
 
-    fn finish(&mut self, top: usize, cluster: &Cluster, _: &Ledger) -> Table {
+    fn finish(&mut self, top: &mut RowLimit, cluster: &Cluster, _: &Ledger) -> Table {
         if !self.topics.is_empty() {
             self.rows.table.retain(|key, _| self.of_topics.get(cluster.group_name(*key)).is_some());
         }

@@ -4,7 +4,7 @@ use super::{Counter, Partition};
 use crate::analysis::cluster::{Cluster, Follower, LeaderPeriod, PartitionHistory, PartitionKey};
 use crate::analysis::events::Election;
 use crate::analysis::ledger::Ledger;
-use crate::analysis::rows::{Counts, Top};
+use crate::analysis::rows::{Counts, RowLimit, Top};
 use crate::analysis::{OffsetRanges, Row, Table};
 use crate::capture::{Duration, Time, elapsed};
 use crate::query::Filter;
@@ -130,7 +130,7 @@ impl Followers {
 }
 
 impl Counter for Leaders {
-    fn finish(&mut self, top: usize, cluster: &Cluster, _: &Ledger) -> Table {
+    fn finish(&mut self, top: &mut RowLimit, cluster: &Cluster, _: &Ledger) -> Table {
         let mut rows = Top::new(top);
         for (key, history) in histories(&self.topics, cluster) {
             for (place, counts) in periods(key, history, cluster).into_iter().enumerate() {
@@ -142,7 +142,7 @@ impl Counter for Leaders {
 }
 
 impl Counter for Followers {
-    fn finish(&mut self, top: usize, cluster: &Cluster, _: &Ledger) -> Table {
+    fn finish(&mut self, top: &mut RowLimit, cluster: &Cluster, _: &Ledger) -> Table {
         let mut rows = Top::new(top);
         for (key, history) in histories(&self.topics, cluster) {
             for follower in history.followers() {

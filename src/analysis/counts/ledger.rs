@@ -4,7 +4,7 @@ use super::{Counter, Partition};
 use crate::analysis::Table;
 use crate::analysis::cluster::{ClientKey, Cluster, PartitionHistory, PartitionKey, TopicKey};
 use crate::analysis::ledger::{Delays, Ledger, OffsetRanges, Reader, ReaderAccount, StartReason, Tally};
-use crate::analysis::rows::{Counts, Top};
+use crate::analysis::rows::{Counts, RowLimit, Top};
 use crate::query::Filter;
 
 /// A partition and one of its readers.
@@ -141,7 +141,7 @@ pub(super) struct Books {
 }
 
 impl Counter for Books {
-    fn finish(&mut self, top: usize, cluster: &Cluster, ledger: &Ledger) -> Table {
+    fn finish(&mut self, top: &mut RowLimit, cluster: &Cluster, ledger: &Ledger) -> Table {
         if self.is_by_flow { self.flows(top, cluster, ledger) } else { self.accounts(top, cluster, ledger) }
     }
 }
@@ -155,7 +155,7 @@ impl Books {
         cluster.is_topic_selected(&self.topics, topic)
     }
 
-    fn accounts(&self, top: usize, cluster: &Cluster, ledger: &Ledger) -> Table {
+    fn accounts(&self, top: &mut RowLimit, cluster: &Cluster, ledger: &Ledger) -> Table {
         let mut rows = Top::new(top);
         for (partition, log) in ledger.logs().filter(|(partition, _)| self.wants(partition.topic, cluster)) {
             let unread = ledger.unread(log);
@@ -208,7 +208,7 @@ impl Books {
         }
     }
 
-    fn flows(&self, top: usize, cluster: &Cluster, ledger: &Ledger) -> Table {
+    fn flows(&self, top: &mut RowLimit, cluster: &Cluster, ledger: &Ledger) -> Table {
         let mut rows = Top::new(top);
         let mut add = |topic,
                        producer: Option<ClientKey>,

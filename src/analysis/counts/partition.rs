@@ -4,7 +4,7 @@ use super::RecordCounts;
 use super::traffic::{Traffic, TrafficRow};
 use crate::analysis::cluster::{Cluster, Lag, PartitionKey, TopicKey};
 use crate::analysis::events::{Exchange, Fetch, Fetched, Produce, Produced};
-use crate::analysis::rows::{Counts, Rows};
+use crate::analysis::rows::{Counts, RowLimit, Rows};
 use crate::analysis::{Row, Table};
 
 /// A partition of a topic.
@@ -134,7 +134,7 @@ impl TrafficRow for PartitionRow {
         }
     }
 
-    fn table(rows: &mut Rows<PartitionKey, Self>, top: usize, cluster: &Cluster) -> Table {
+    fn table(rows: &mut Rows<PartitionKey, Self>, top: &mut RowLimit, cluster: &Cluster) -> Table {
         let mut rows = rows.take(top, |key, row| {
             row.traffic.label(key.topic, cluster);
             row.lag = row.position.and_then(|offset| cluster.lag_at(*key, offset));

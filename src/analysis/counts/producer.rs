@@ -5,7 +5,7 @@ use crate::analysis::Table;
 use crate::analysis::cluster::{Cluster, ClusterKey, TransactionKey};
 use crate::analysis::events::{Details, Event, Exchange, Producer};
 use crate::analysis::ledger::Ledger;
-use crate::analysis::rows::{Counts, Rows};
+use crate::analysis::rows::{Counts, RowLimit, Rows};
 use crate::analysis::users::{UserSets, Users};
 use crate::protocol::api_keys::{END_TXN, INIT_PRODUCER_ID};
 use crate::support::budget::Budget;
@@ -89,7 +89,7 @@ impl Counter for Producers {
         }
     }
 
-    fn finish(&mut self, top: usize, cluster: &Cluster, _: &Ledger) -> Table {
+    fn finish(&mut self, top: &mut RowLimit, cluster: &Cluster, _: &Ledger) -> Table {
         self.users.count(&mut self.rows, |counts| &mut counts.clients, |id| *id, cluster);
         let mut rows = self.rows.take(top, |(scope, id), counts| {
             counts.cluster = cluster.cluster_label(*scope);

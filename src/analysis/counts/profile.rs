@@ -11,7 +11,7 @@ use crate::analysis::ledger::{Ledger, Recount};
 use crate::analysis::profiles::{
     ClientEnd, ClientRole, ClientSetting, Life, Profile, Profiles, Purpose, TimeShares, TopicWritten,
 };
-use crate::analysis::rows::Counts;
+use crate::analysis::rows::{Counts, RowLimit};
 use crate::analysis::settings::{ClientLibrary, KeyHash};
 use crate::analysis::{Row, Software, Table};
 use crate::capture::{Duration, elapsed};
@@ -112,10 +112,11 @@ impl Counter for ProfileRows {
         self.0.confirm(recount.client, recount.confirmed + recount.replicated);
     }
 
-    fn finish(&mut self, top: usize, cluster: &Cluster, _: &Ledger) -> Table {
+    fn finish(&mut self, top: &mut RowLimit, cluster: &Cluster, _: &Ledger) -> Table {
         let mut all: Vec<_> = self.0.iter().collect();
         all.index_sort_by_key(|(client, profile)| (Reverse(profile.life.requests), cluster.client(*client)));
-        let (shown, rest) = all.split_at(top.min(all.len()));
+        let (shown, rest) = all.split_at(top.kept.min(all.len()));
+        top.add_summed(Some(rest.len()));
         let places: HashMap<ClientKey, usize> = shown.iter().map(|(client, _)| *client).zip(0..).collect();
         let row = |(client, profile): &(ClientKey, &Profile)| Row {
             key: Some(cluster.client(*client).clone()),

@@ -6,7 +6,7 @@ use super::RecordCounts;
 use super::traffic::{Traffic, TrafficRow};
 use crate::analysis::cluster::{Cluster, PartitionKey, TopicKey};
 use crate::analysis::events::{Fetch, Fetched, Produce, Produced};
-use crate::analysis::rows::{Counts, Rows};
+use crate::analysis::rows::{Counts, RowLimit, Rows};
 use crate::analysis::{Row, Table};
 use crate::support::sort::IndexSort;
 
@@ -89,7 +89,7 @@ impl TrafficRow for TopicRow {
         self.traffic.fetched.add(&row.received, None);
     }
 
-    fn table(rows: &mut Rows<TopicKey, Self>, top: usize, cluster: &Cluster) -> Table {
+    fn table(rows: &mut Rows<TopicKey, Self>, top: &mut RowLimit, cluster: &Cluster) -> Table {
         let mut rows = rows.take(top, |key, row| {
             row.traffic.label(*key, cluster);
             (*key != TopicKey::OTHERS).then(|| cluster.topic_name(*key).to_owned())

@@ -7,7 +7,7 @@ use crate::analysis::Table;
 use crate::analysis::cluster::{Cluster, PartitionKey, TopicKey};
 use crate::analysis::events::{Details, Event, Exchange, Fetch, Fetched, Outcome, Produce, Produced, Status};
 use crate::analysis::ledger::{Ledger, Recount};
-use crate::analysis::rows::{Counts, Rows};
+use crate::analysis::rows::{Counts, RowLimit, Rows};
 use crate::analysis::users::UserSets;
 use crate::protocol::api_keys::SHARE_ACKNOWLEDGE;
 use crate::protocol::schema::error_codes::Appended;
@@ -39,7 +39,7 @@ pub(super) trait TrafficRow: Counts + Send {
     fn see_consumer(&mut self, _: &Exchange, _: &Fetch, _: &Fetched) {}
 
     /// Takes the first `top` rows.
-    fn table(rows: &mut Rows<Self::Key, Self>, top: usize, cluster: &Cluster) -> Table;
+    fn table(rows: &mut Rows<Self::Key, Self>, top: &mut RowLimit, cluster: &Cluster) -> Table;
 }
 
 /// The counts that topics and partitions have in common.
@@ -222,7 +222,7 @@ impl<R: TrafficRow> Counter for TrafficCounter<R> {
         fetched.repeated += repeated;
     }
 
-    fn finish(&mut self, top: usize, cluster: &Cluster, _: &Ledger) -> Table {
+    fn finish(&mut self, top: &mut RowLimit, cluster: &Cluster, _: &Ledger) -> Table {
         let rename = |key: &R::Key| R::canonical(*key, cluster);
         self.rows.rename(rename);
         self.producers.count(&mut self.rows, |row| &mut row.traffic().produced.clients, rename, cluster);

@@ -5,7 +5,7 @@ use crate::analysis::Table;
 use crate::analysis::cluster::{Cluster, Fate, TransactionKey};
 use crate::analysis::events::{Details, Event};
 use crate::analysis::ledger::Ledger;
-use crate::analysis::rows::{Counts, Rows};
+use crate::analysis::rows::{Counts, RowLimit, Rows};
 use crate::capture::Duration;
 use crate::protocol::api_keys::INIT_PRODUCER_ID;
 use crate::support::budget::Budget;
@@ -111,7 +111,7 @@ impl Counter for Transactions {
         }
     }
 
-    fn finish(&mut self, top: usize, cluster: &Cluster, _: &Ledger) -> Table {
+    fn finish(&mut self, top: &mut RowLimit, cluster: &Cluster, _: &Ledger) -> Table {
         Table::TransactionalIds(self.0.take(top, |key, counts| {
             counts.cluster = cluster.cluster_label(cluster.cluster_of_transaction(*key));
             let transaction = cluster.transaction(*key)?;

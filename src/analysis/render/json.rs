@@ -21,8 +21,7 @@ use std::io::{self, Write};
 
 use super::columns::{Described, Member, VALUES};
 use super::timeline;
-use crate::analysis::timeline::OverTime;
-use crate::analysis::{Table, ValueTable};
+use crate::analysis::{StatisticsReport, Table, ValueTable};
 use crate::protocol::layout::Catalogue;
 use crate::render::json_writer::JsonText;
 use crate::support::budget::Incomplete;
@@ -34,15 +33,14 @@ use crate::support::escape;
 /// If `out` cannot be written to.
 pub(crate) fn write_statistics(
     out: &mut dyn Write,
-    tables: &[Table],
-    over_time: Option<&OverTime>,
-    is_lower_bound: bool,
+    report: &StatisticsReport,
     incomplete: &[Incomplete],
     catalogue: &Catalogue,
 ) -> io::Result<()> {
+    let tables = Vec::from_iter(report.tables.iter().map(|arranged| &arranged.table));
     let mut json = JsonText::new(out);
     json.open(b'{')?;
-    if let Some(over_time) = over_time {
+    if let Some(over_time) = &report.over_time {
         json.key("timeline")?;
         timeline::write_json(&mut json, over_time, catalogue)?;
     }
@@ -61,7 +59,7 @@ pub(crate) fn write_statistics(
         }
         json.close(b'}')?;
     }
-    if is_lower_bound {
+    if report.is_lower_bound {
         json.key("isLowerBound")?;
         json.bool(true)?;
     }

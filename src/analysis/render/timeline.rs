@@ -9,6 +9,7 @@ use crate::protocol::layout::Catalogue;
 use crate::render::capture::clock::rfc3339;
 use crate::render::dates::Dates;
 use crate::render::json_writer::JsonText;
+use crate::render::sizes::Sizes;
 use crate::render::sparkline::sparkline;
 use crate::render::table::{Cell, Table};
 use crate::render::text::string;
@@ -32,6 +33,7 @@ pub fn write_text(
     over_time: &OverTime,
     catalogue: &Catalogue,
     width: usize,
+    sizes: Sizes,
     theme: &Theme,
 ) -> io::Result<()> {
     let label = "max latency".len();
@@ -40,12 +42,17 @@ pub fn write_text(
     };
     let mut text = Vec::new();
     let columns = over_time.total.columns(&axis);
-    heading(&mut text, theme, &format!("Over time, {} per column", length(axis.length)), &total(&columns));
+    heading(
+        &mut text,
+        theme,
+        &format!("Over time, {} per column", length(axis.length)),
+        &total(&columns).with_sizes(sizes),
+    );
     let names: Vec<String> = over_time.apis.iter().map(|(api, _)| name(*api, catalogue)).collect();
     let widest = names.iter().map(String::len).max().unwrap_or(0);
     let left = width.saturating_sub(widest + 2 + 2 * MAXIMUM + 2) / 2;
     if let Some(axis) = over_time.axis(left.max(MIN_WIDTH)).filter(|_| names.len() > 1) {
-        let mut table = Table::new(["API", "messages", "maximum", "p99 latency", "maximum"]);
+        let mut table = Table::new(["API", "messages", "most", "p99 latency", "longest"]);
         for (name, (_, track)) in names.into_iter().zip(&over_time.apis) {
             let columns = track.columns(&axis);
             let [messages, most] = spark(&columns, |counts| counts.messages, count_cell);
@@ -60,7 +67,12 @@ pub fn write_text(
     let count = over_time.total.intervals.len();
     let interval = length(over_time.interval);
     if count <= MAX_ROWS {
-        heading(&mut text, theme, &format!("By interval of {interval}"), &intervals(over_time));
+        heading(
+            &mut text,
+            theme,
+            &format!("By interval of {interval}"),
+            &intervals(over_time).with_sizes(sizes),
+        );
     } else {
         let note =
             format!("{count} intervals of {interval}: use a longer --interval for a table, or --format json");
@@ -117,7 +129,7 @@ fn total(columns: &[IntervalCounts]) -> Table {
         }
     };
     row("messages", spark(columns, |counts| counts.messages, count_cell));
-    row("bytes", spark(columns, |counts| counts.bytes, count_cell));
+    row("bytes", spark(columns, |counts| counts.bytes, Cell::size));
     row("errors", spark(columns, |counts| counts.errors, count_cell));
     row("p50 latency", spark(columns, |counts| latency(&counts.latencies, 50.0), latency_cell));
     row("p99 latency", spark(columns, |counts| latency(&counts.latencies, MOST), latency_cell));
@@ -146,7 +158,7 @@ fn counts_table<'c>(interval: i64, rows: impl Iterator<Item = (Time, &'c Interva
         [
             Cell::plain(clock(&mut dates, start, interval)),
             count(counts.messages).cell,
-            count(counts.bytes).cell,
+            Cell::size(counts.bytes),
             nonzero(counts.errors).cell,
             time(counts.latencies.percentile(50.0)).cell,
             time(counts.latencies.percentile(MOST)).cell,

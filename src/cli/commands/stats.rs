@@ -26,7 +26,7 @@ use crate::cli::terminal::streams::{say_wrapped, terminal, written};
 use kdissect::analysis::render::separated::write_separated;
 use kdissect::analysis::render::timeline::length;
 use kdissect::analysis::timeline::{OverTime, Timeline};
-use kdissect::analysis::{SegmentTables, Statistics, Table, TableChoice};
+use kdissect::analysis::{ArrangedTable, SegmentTables, Statistics, StatisticsReport, Table, TableChoice};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::query::Filter;
 use kdissect::query::expression::{Basis, Names, Query};
@@ -136,9 +136,7 @@ impl FormatArg {
 
 /// What has been counted.
 struct Counted {
-    tables: Vec<Table>,
-    over_time: Option<OverTime>,
-    is_lower_bound: bool,
+    report: StatisticsReport,
     outcome: Outcome,
 }
 
@@ -242,7 +240,7 @@ fn count_records(
     )?;
     written(result.map(drop))?;
     let tables = tables.finish(choice, &Basis::new(catalogue, budget::get()));
-    Ok(Counted { tables, over_time: None, is_lower_bound: false, outcome })
+    Ok(Counted { report: StatisticsReport { tables, ..StatisticsReport::default() }, outcome })
 }
 
 fn count_messages(
@@ -262,9 +260,8 @@ fn count_messages(
         .on_note(|note| account.note(note));
     let (outcome, result) = inputs.read_messages((catalogue, filter), false, &mut statistics);
     written(result)?;
-    let is_lower_bound = statistics.is_lower_bound();
-    let (tables, over_time) = statistics.finish_with_timeline();
-    if let Some(OverTime { interval, wanted, .. }) = over_time
+    let report = statistics.report();
+    if let Some(OverTime { interval, wanted, .. }) = report.over_time
         && interval != wanted
     {
         let [interval, wanted] = [interval, wanted].map(length);
@@ -273,11 +270,11 @@ fn count_messages(
         ));
         budget.report("the intervals are longer than requested");
     }
-    Ok(Counted { tables, over_time, is_lower_bound, outcome })
+    Ok(Counted { report, outcome })
 }
 
 fn write(args: &StatsArgs, catalogue: &Catalogue, counted: Counted) -> Result<Outcome, Error> {
-    let Counted { tables, over_time, is_lower_bound, outcome } = counted;
+    let Counted { report, outcome } = counted;
     let is_terminal = args.report.file().is_none() && terminal().is_some();
     let options = Options { width: settings::width(), fit: is_terminal, ..Options::default() };
     let form = if args.format == FormatArg::Json { Form::Json } else { Form::Page };
@@ -285,17 +282,21 @@ fn write(args: &StatsArgs, catalogue: &Catalogue, counted: Counted) -> Result<Ou
         budget: budget::get().clone(),
         ..Printer::new(catalogue, form, options, args.report.theme(&args.capture))
     };
-    args.report.write(!args.capture.color.no_pager, |out| match (args.format.separated(), &tables[..]) {
-        (Some(format), [Table::Values(table)]) => write_separated(out, table, format, is_terminal),
-        _ => printer.statistics(out, &tables, over_time.as_ref(), is_lower_bound),
+    args.report.write(!args.capture.color.no_pager, |out| {
+        match (args.format.separated(), &report.tables[..]) {
+            (Some(format), [ArrangedTable { table: Table::Values(table), .. }]) => {
+                write_separated(out, table, format, is_terminal)
+            }
+            _ => printer.statistics(out, &report),
+        }
     })?;
-    Ok(explain_tables(&tables, outcome))
+    Ok(explain_tables(&report.tables, outcome))
 }
 
 /// Says where tables by names are not exact. The outcome then includes the damage that their rows have shown.
-pub fn explain_tables(tables: &[Table], outcome: Outcome) -> Outcome {
+pub fn explain_tables(tables: &[ArrangedTable], outcome: Outcome) -> Outcome {
     let mut damaged = 0;
-    for table in tables {
+    for ArrangedTable { table, .. } in tables {
         let Table::Values(table) = table else { continue };
         let name = escape::line(&table.grouping.name);
         if table.has_crossed_values {

@@ -161,14 +161,14 @@ mod tests {
 
     #[test]
     fn text_that_looks_like_json_is_not_json() {
-        assert_eq!(json_form(b"{\"a\": [1, null]}", true), Some("JSON object"));
-        assert_eq!(json_form(b"[]", true), Some("JSON array"));
-        assert_eq!(json_form(b"{\"\\u00fc\": 1e3}", true), Some("JSON object"));
-        assert_eq!(json_form("{\"ü\":\n1}".as_bytes(), false), Some("JSON object"));
+        assert!(is_json(b"{\"a\": [1, null]}", true));
+        assert!(is_json(b"[]", true));
+        assert!(is_json(b"{\"\\u00fc\": 1e3}", true));
+        assert!(is_json("{\"ü\":\n1}".as_bytes(), false));
         for text in
             [&b"{a}"[..], b"{", b"", b"12", b"\"a\"", b"[1,]", b"{\"a\":1} {}", b"{\"\x8d\":1}", b"[01]"]
         {
-            assert_eq!(json_form(text, false), None, "{text:?}");
+            assert!(!is_json(text, false), "{text:?}");
         }
     }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::exchanges::ExchangeCounter;
 use super::parts::{Half, PartCounter};
 use super::sums::Sums;
-use crate::analysis::{Table, TableChoice};
+use crate::analysis::{ArrangedTable, TableChoice};
 use crate::capture::{HeldMessage, Message, TopicNames};
 use crate::query::Filter;
 use crate::query::expression::{Basis, Row};
@@ -132,7 +132,7 @@ impl<'c> ValueTables<'c> {
         }
     }
 
-    pub fn finish(mut self, choice: &TableChoice) -> Vec<Table> {
+    pub fn finish(mut self, choice: &TableChoice) -> Vec<ArrangedTable> {
         let names = self.names.take().unwrap_or_default();
         self.give_up_beyond(0, &names);
         let context = self.basis.with(&names);

@@ -3,7 +3,7 @@
 use std::io;
 
 use super::sums::Sums;
-use crate::analysis::{Table, TableChoice};
+use crate::analysis::{ArrangedTable, TableChoice};
 use crate::capture::TopicNames;
 use crate::query::expression::{Basis, Row};
 use crate::query::rows::{EachRow, RowReceiver};
@@ -19,7 +19,7 @@ impl SegmentTables {
     }
 
     /// Returns the tables.
-    pub fn finish(self, choice: &TableChoice, basis: &Basis<'_>) -> Vec<Table> {
+    pub fn finish(self, choice: &TableChoice, basis: &Basis<'_>) -> Vec<ArrangedTable> {
         let names = TopicNames::default();
         self.0.into_iter().map(|sums| sums.finish(choice, basis.with(&names))).collect()
     }

@@ -5,8 +5,8 @@ use foldhash::HashSet;
 use super::keys::{self, RowKeys};
 use super::overlaps::Overlaps;
 use super::{Amount, MessageCounts, ValueCounts, ValueTable};
-use crate::analysis::rows::{Counts, Rows, account};
-use crate::analysis::{Table, TableChoice};
+use crate::analysis::rows::{Counts, RowLimit, Rows, account};
+use crate::analysis::{ArrangedTable, Table, TableChoice};
 use crate::capture::Message;
 use crate::protocol::batches::Batches;
 use crate::protocol::schema::Direction;
@@ -135,19 +135,20 @@ impl Sums {
         self.overlaps.add(keys, addition);
     }
 
-    pub fn finish(mut self, choice: &TableChoice, context: Context<'_>) -> Table {
+    pub fn finish(mut self, choice: &TableChoice, context: Context<'_>) -> ArrangedTable {
         let renamed = self.name_topics(context);
         self.rows.table.retain(|_, counts| {
             counts.amount.records > 0 || counts.messages.requests + counts.messages.responses > 0
         });
-        let rows = self.rows.take(choice.collected(), |key, _| Some(key.to_string()));
+        let mut limit = RowLimit::new(choice.collected());
+        let rows = self.rows.take(&mut limit, |key, _| Some(key.to_string()));
         let table = ValueTable {
             damaged: self.damaged,
             has_crossed_values: self.values.has_crossed_values,
             ..ValueTable::new(&self.grouping, rows)
         };
-        let mut table = choice.arrange(Table::Values(table), context.catalogue);
-        if let Table::Values(ValueTable { rows, is_sum_upper_bound, .. }) = &mut table
+        let mut arranged = choice.arrange(Table::Values(table), limit, context.catalogue);
+        if let Table::Values(ValueTable { rows, is_sum_upper_bound, .. }) = &mut arranged.table
             && let Some((sum, rows)) = rows.split_last_mut()
             && sum.key.is_none()
         {
@@ -159,7 +160,7 @@ impl Sums {
             }
             *is_sum_upper_bound = !self.overlaps.correct(&mut sum.counts, &shown);
         }
-        table
+        arranged
     }
 
     /// Moves the counts of topic ids to their names. In a pipe, those can come after the ids were counted.

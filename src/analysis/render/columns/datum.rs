@@ -21,6 +21,14 @@ impl Datum {
         Datum { cell, ..self }
     }
 
+    /// The same count as a number of bytes. An empty cell or a bound stays as it is.
+    pub(super) fn of_bytes(self) -> Datum {
+        match self.cell.text().parse() {
+            Ok(bytes) => self.shown_as(Cell::size(bytes)),
+            Err(_) => self,
+        }
+    }
+
     /// The same value with an empty cell if it is not worth showing.
     pub(super) fn hidden_if(self, is_hidden: bool) -> Datum {
         if is_hidden { self.shown_as(Cell::right(String::new())) } else { self }

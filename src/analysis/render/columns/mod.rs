@@ -88,12 +88,15 @@ impl<'t> Described<'t> {
         }
     }
 
-    /// The cells of all rows, for text and HTML.
-    pub fn into_table(self) -> Table {
+    /// The cells of all rows, for text and HTML. `summed` is the number of rows in the sum of the others.
+    pub fn into_table(self, summed: Option<usize>) -> Table {
         let mut rows = self.rows.peekable();
         let mut table =
             rows.peek().map_or_else(|| Table::new([]), |first| Table::with_keys(first.titles(), first.keys));
-        for row in rows {
+        for mut row in rows {
+            if let Some(summed) = summed {
+                row.count_others(summed);
+            }
             row.add_to(&mut table);
         }
         table

@@ -17,20 +17,21 @@ pub(super) fn topic(row: &mut Columns, topic: Option<&String>, counts: &TopicCou
 
     row.users("produced by", ["producers", "firstProducer"], &produced.clients);
     row.json("produceRequests", produced.requests);
-    row.add("records", "producedRecords", nonzero(produced.records));
+    row.add("records in", "producedRecords", nonzero(produced.records));
     unwritten_records(row, produced);
+    short_headings(row, produced);
     row.json("producedBatches", produced.batches);
     row.shown("per batch", average(produced.transferred, produced.batches));
-    row.add("bytes", "producedBytes", nonzero(produced.bytes));
+    row.add("bytes in", "producedBytes", nonzero(produced.bytes).of_bytes());
     row.text("compression", codecs(as_sent(produced, fetched).codecs).cell);
     row.json("producedCompression", codecs(produced.codecs).json);
     row.json("fetchedCompression", codecs(fetched.codecs).json);
 
     row.users("fetched by", ["consumers", "firstConsumer"], &fetched.clients);
     row.json("fetchRequests", fetched.requests);
-    row.add("records", "fetchedRecords", nonzero(fetched.records));
+    row.add("records out", "fetchedRecords", nonzero(fetched.records));
     other_fetched_records(row, fetched);
-    row.add("bytes", "fetchedBytes", nonzero(fetched.bytes));
+    row.add("bytes out", "fetchedBytes", nonzero(fetched.bytes).of_bytes());
 
     row.add("errors", "errors", nonzero(counts.errors));
     row.cluster(counts.cluster.as_deref());
@@ -45,15 +46,16 @@ pub(super) fn partition(row: &mut Columns, partition: Option<&Partition>, counts
     let ratio = sent.compression_ratio().map(|ratio| format!(" {ratio:.1}x")).unwrap_or_default();
     row.users("produced by", ["produced.clients", "produced.firstClient"], &produced.clients);
     row.add("acks", "acks", acks(counts));
-    row.add("records", "produced.records", nonzero(produced.records));
+    row.add("records in", "produced.records", nonzero(produced.records));
     unwritten_records(row, produced);
+    short_headings(row, produced);
     row.shown("per batch", average(sent.transferred, sent.batches));
-    row.add("bytes", "produced.bytes", nonzero(produced.bytes));
+    row.add("bytes in", "produced.bytes", nonzero(produced.bytes).of_bytes());
     row.text("compression", Cell::plain(format!("{}{ratio}", codecs(sent.codecs).cell.text())));
     describe_batches(row.object("produced"), produced);
 
     row.users("fetched by", ["fetched.clients", "fetched.firstClient"], &fetched.clients);
-    row.add("records", "fetched.records", nonzero(fetched.records));
+    row.add("records out", "fetched.records", nonzero(fetched.records));
     other_fetched_records(row, fetched);
     row.json("fetched.bytes", fetched.bytes);
     describe_batches(row.object("fetched"), fetched);
@@ -76,7 +78,7 @@ pub(super) fn transactional_id(row: &mut Columns, id: Option<&String>, counts: &
     row.add("unknown", "unknown", nonzero(counts.unknown));
     row.add("longest", "longestNanoseconds", elapsed(counts.longest));
     row.add("records", "records", count(counts.records));
-    row.add("bytes", "bytes", count(counts.bytes));
+    row.add("bytes", "bytes", count(counts.bytes).of_bytes());
     row.add("errors", "errors", nonzero(counts.errors));
     row.cluster(counts.cluster.as_deref());
 }
@@ -90,7 +92,7 @@ pub(super) fn producer_id(row: &mut Columns, id: Option<&i64>, counts: &Producer
     row.add("batches", "batches", count(counts.batches));
     row.add("records", "records", count(counts.records));
     row.shown("per batch", average(counts.records, counts.batches));
-    row.add("bytes", "bytes", count(counts.bytes));
+    row.add("bytes", "bytes", count(counts.bytes).of_bytes());
     row.add("errors", "errors", nonzero(counts.errors));
     row.cluster(counts.cluster.as_deref());
 }
@@ -111,17 +113,26 @@ fn as_sent<'c>(produced: &'c RecordCounts, fetched: &'c RecordCounts) -> &'c Rec
     if produced.batches > 0 { produced } else { fetched }
 }
 
+/// Lets `--sort` take the headings of produced records without their `in`.
+fn short_headings(row: &mut Columns, produced: &RecordCounts) {
+    for (title, figure) in
+        [("records", produced.records), ("bytes", produced.bytes), ("unconfirmed", produced.unconfirmed)]
+    {
+        row.sort_key(title, Figure::Quantity(figure as f64));
+    }
+}
+
 /// Adds the records that were sent, but are not known to be written.
 fn unwritten_records(row: &mut Columns, produced: &RecordCounts) {
     row.add("refused", "refusedRecords", nonzero(produced.refused));
-    row.add("unconfirmed", "unconfirmedProducedRecords", nonzero(produced.unconfirmed));
+    row.add("unconfirmed in", "unconfirmedProducedRecords", nonzero(produced.unconfirmed));
 }
 
 /// Adds the records in Fetch responses that were not new to a consumer.
 fn other_fetched_records(row: &mut Columns, fetched: &RecordCounts) {
     row.add("again", "repeatedRecords", nonzero(fetched.repeated));
     row.add("replicated", "replicatedRecords", nonzero(fetched.replicated));
-    row.add("unconfirmed", "unconfirmedFetchedRecords", nonzero(fetched.unconfirmed));
+    row.add("unconfirmed out", "unconfirmedFetchedRecords", nonzero(fetched.unconfirmed));
     let counted = fetched.records + fetched.repeated + fetched.replicated + fetched.unconfirmed;
     row.json("skippedRecords", fetched.transferred.saturating_sub(counted));
 }

@@ -79,6 +79,13 @@ impl Columns {
         titles
     }
 
+    /// Says how many rows it stands for, if it is the sum.
+    pub(super) fn count_others(&mut self, rows: usize) {
+        if self.is_sum {
+            self.cells[0] = Cell::of(Role::Note, &format!("others ({rows})"));
+        }
+    }
+
     pub(super) fn add_to(self, table: &mut Table) {
         if self.aspects.is_empty() {
             return table.push(self.cells);

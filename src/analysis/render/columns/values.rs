@@ -32,13 +32,13 @@ pub(super) fn value(row: &mut Columns, key: Option<&String>, counts: &ValueCount
     if !grouping.is_of_parts() {
         row.add("requests", "requests", of_messages(messages.requests));
         row.add("responses", "responses", of_messages(messages.responses));
-        row.add("bytes", "bytes", of_messages(messages.bytes));
+        row.add("bytes", "bytes", of_messages(messages.bytes).of_bytes());
         row.latencies(&messages.latencies);
         row.add("errors", "errors", errors);
         return;
     }
     row.add("records", "records", nonzero(counts.amount.records));
-    row.add("record bytes", "recordBytes", nonzero(counts.amount.bytes));
+    row.add("record bytes", "recordBytes", nonzero(counts.amount.bytes).of_bytes());
     row.add("errors", "errors", errors);
     row.add("requests", "requests", of_messages(messages.requests));
     row.add("responses", "responses", of_messages(messages.responses));

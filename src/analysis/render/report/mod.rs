@@ -18,7 +18,7 @@ use maud::{Markup, PreEscaped, html};
 
 use super::columns::Described;
 use super::findings::{Origin, Timescale, checked, proof};
-use crate::analysis::Table;
+use crate::analysis::ArrangedTable;
 use crate::analysis::charts::ChartData;
 use crate::analysis::findings::Findings;
 use crate::capture::Period;
@@ -41,7 +41,7 @@ pub struct Report<'r> {
     /// The form of their times.
     pub origin: &'r Origin,
     /// The statistics.
-    pub tables: &'r [Table],
+    pub tables: &'r [ArrangedTable],
     /// The data of the charts.
     pub charts: &'r ChartData,
     /// The messages that the report refers to.
@@ -123,12 +123,12 @@ pub(crate) fn write_report(
     };
     let statistics = html! {
         @if findings.is_lower_bound { p.prose { (super::text::LOWER_BOUNDS) } }
-        @for table in *tables {
+        @for ArrangedTable { table, summed } in *tables {
             @let described = Described::of(table, catalogue);
             @if table.is_empty() {
                 p.prose { (described.heading) ": " (super::text::EMPTY) }
             } @else {
-                (table::with_heading(&described.heading.clone(), &described.into_table()))
+                (table::with_heading(&described.heading.clone(), &described.into_table(*summed)))
             }
         }
     };

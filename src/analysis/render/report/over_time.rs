@@ -11,6 +11,7 @@ use crate::analysis::render::timeline::{columns_table, name};
 use crate::analysis::timeline::{Axis, Buckets, IntervalCounts, Track};
 use crate::capture::{Period, Time, duration};
 use crate::protocol::layout::Catalogue;
+use crate::render::sizes::with_unit;
 
 /// The maximum number of columns of a chart.
 const COLUMNS: usize = 100;
@@ -80,13 +81,7 @@ fn amounts<C>(columns: &[C], most: u64, class: &'static str, value: impl Fn(&C) 
 
 /// Bytes in a column as a rate.
 fn rate(bytes: u64, axis: &Axis) -> String {
-    let rate = bytes as f64 * 1e9 / axis.length as f64;
-    match rate {
-        ..1e3 => format!("{rate:.0} B/s"),
-        ..1e6 => format!("{:.1} kB/s", rate / 1e3),
-        ..1e9 => format!("{:.1} MB/s", rate / 1e6),
-        _ => format!("{:.1} GB/s", rate / 1e9),
-    }
+    with_unit(bytes as f64 * 1e9 / axis.length as f64) + "/s"
 }
 
 /// A logarithmic scale of latencies, from a power of ten to another.
