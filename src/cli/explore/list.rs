@@ -54,6 +54,10 @@ pub struct List {
     is_filtering: bool,
     /// The place of the selected message in the list.
     pub selected: usize,
+    /// Whether the user has chosen that message. Otherwise a sorted list stays at its top.
+    pub has_selection: bool,
+    /// A message that does not match the filter, and is listed only while it is selected.
+    guest: Option<u32>,
     /// The index of the message to select as soon as the filter has been applied to it.
     wanted: Option<usize>,
     /// The message that was selected when the filter was set. It is selected again after a filter without matches.
@@ -99,6 +103,8 @@ impl List {
             selected,
             wanted,
             last_selected: None,
+            has_selection: false,
+            guest: None,
             filter_text: FilterText::default(),
             ranking: Ranking::default(),
             max_sorted: budget::get().limit(Share::Tables) / RANK_MEMORY,
@@ -110,6 +116,7 @@ impl List {
         self.last_selected = self.wanted.or(self.index_at(self.selected)).or(self.last_selected);
         self.wanted = self.last_selected;
         self.filter_text = text;
+        self.guest = None;
         self.has_noted_topics = false;
         self.ranking = Ranking::new(self.ranking.key);
         self.first = first.map_or(usize::MAX, |first| first as usize);
@@ -144,9 +151,11 @@ impl List {
         self.ranking.key
     }
 
-    /// Begins to sort. The selection stays on its message.
+    /// Begins to sort. A selection stays on its message.
     pub fn sort_by(&mut self, key: Option<SortKey>) {
-        self.selected = self.ranking.position(self.selected);
+        if self.keeps_selection() {
+            self.selected = self.ranking.position(self.selected);
+        }
         self.ranking = Ranking::new(key);
     }
 
@@ -173,7 +182,14 @@ impl List {
             }
         }
         self.ranking.merge();
-        self.selected = self.ranking.place(selected);
+        if self.keeps_selection() {
+            self.selected = self.ranking.place(selected);
+        }
+    }
+
+    fn keeps_selection(&mut self) -> bool {
+        self.has_selection |= self.selected != 0;
+        self.has_selection
     }
 
     /// The texts that the filter looks for.
@@ -222,6 +238,7 @@ impl List {
 
     /// Applies the filter to further messages until `end`. Returns whether that was all.
     pub fn update(&mut self, end: Instant) -> bool {
+        self.dismiss_guest();
         let Some(matching) = &mut self.matching else { return true };
         loop {
             let mut index = self.shared.lock();
@@ -232,7 +249,7 @@ impl List {
             }
             let is_stuck = until == self.filtered;
             for at in self.filtered..until {
-                if matching.len() < self.first
+                if matching.len() - usize::from(self.guest.is_some()) < self.first
                     && wants(&mut self.filter, &mut self.decoder, &mut index, at)
                     && self
                         .fields
@@ -277,17 +294,43 @@ impl List {
         }
     }
 
-    /// Selects the message at `index`. Returns `false` if it does not match the filter, which is then removed.
+    /// Selects the message at `index`, even if it does not match the filter. Returns `false` if the filter has not been
+    /// applied to it yet.
     pub fn select(&mut self, index: usize) -> bool {
-        let position = match &self.matching {
-            Some(matching) => matching.binary_search(&(index as u32)).ok(),
-            None => Some(index),
+        let position = match &mut self.matching {
+            None => index,
+            Some(_) if index >= self.filtered => return false,
+            Some(matching) => matching.binary_search(&(index as u32)).unwrap_or_else(|_| {
+                matching.retain(|listed| Some(*listed) != self.guest);
+                let position = matching.partition_point(|listed| (*listed as usize) < index);
+                matching.insert(position, index as u32);
+                self.guest = Some(index as u32);
+                self.ranking = Ranking::new(self.ranking.key);
+                position
+            }),
         };
-        if position.is_none() {
-            self.remove_filter();
+        self.selected = self.ranking.place(position);
+        self.dismiss_guest();
+        true
+    }
+
+    /// Whether the selected message does not match the filter.
+    pub fn has_guest(&self) -> bool {
+        self.guest.is_some()
+    }
+
+    /// Removes the message that does not match the filter, once another one is selected.
+    fn dismiss_guest(&mut self) {
+        let Some(guest) = self.guest else { return };
+        let selected = self.index_at(self.selected).unwrap_or(0) as u32;
+        if let Some(matching) = &mut self.matching
+            && selected != guest
+        {
+            matching.retain(|listed| *listed != guest);
+            self.guest = None;
+            self.ranking = Ranking::new(self.ranking.key);
+            self.selected = matching.partition_point(|listed| *listed < selected);
         }
-        self.selected = self.ranking.place(position.unwrap_or(index));
-        position.is_some()
     }
 
     /// The line at a place of the list.

@@ -214,6 +214,8 @@ impl Explorer {
     }
 
     fn browse(&mut self, key: KeyEvent) {
+        // These keys are about the whole list.
+        self.list.has_selection |= !matches!(key.code, KeyCode::Char('s' | 'f' | 'e' | 'i' | '?'));
         if let Some(movement) = Movement::of(key) {
             return self.go(movement);
         }
@@ -276,6 +278,7 @@ impl Explorer {
         self.focus = Pane::List;
         self.list.sort_by(key);
         self.status = match key {
+            Some(key) if !self.list.has_selection => format!("sorted by {}", key.name()),
             Some(key) => format!("sorted by {}; Home goes to the {} message", key.name(), key.top()),
             None => "in the order of the input".to_owned(),
         };
@@ -363,7 +366,9 @@ impl Explorer {
             return;
         };
         if !self.list.select(other) {
-            self.status = "the message does not match the filter, which was removed".to_owned();
+            self.status = "the filter has not reached that message yet".to_owned();
+        } else if self.list.has_guest() {
+            self.status = "this message does not match the filter; r goes back".to_owned();
         }
     }
 }

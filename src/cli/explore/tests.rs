@@ -116,12 +116,12 @@ fn requests_and_responses_of_a_capture() {
     let screen = explorer.press("f--errors --topic orders<enter>", WIDE);
     assert!(screen.contains(&format!("message 1 of 4, filtered from {all}")), "{screen}");
     assert!(screen.contains("orders, TOPIC_ALREADY_EXISTS for orders"), "{screen}");
-    // The request has no error, so the filter is removed.
+    // The request has no error, so it is listed only while it is selected.
     let screen = explorer.press("r", WIDE);
-    assert!(screen.contains(&format!("message 11 of {all}")) && screen.contains("was removed"), "{screen}");
-    assert_eq!(explorer.list.selected, 10);
+    assert!(screen.contains("--errors --topic orders") && screen.contains("r goes back"), "{screen}");
+    assert_eq!((explorer.list.index_at(explorer.list.selected), explorer.list.len().0), (Some(10), 5));
     explorer.press("r", WIDE);
-    assert_eq!(explorer.list.selected, 11);
+    assert_eq!((explorer.list.index_at(explorer.list.selected), explorer.list.len().0), (Some(11), 4));
     let screen = explorer.press("f<clear>--nonsense<enter>", WIDE);
     assert!(screen.contains("unexpected argument '--nonsense'"), "{screen}");
     let screen =

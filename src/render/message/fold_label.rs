@@ -37,7 +37,12 @@ impl<'v> FoldLabels<'v> {
 
     /// The label of a node.
     pub fn of(&self, node: usize) -> FoldLabel {
-        FoldLabel { key: key(self.view, node).unwrap_or_default(), errors: self.errors_below(node) }
+        FoldLabel { errors: self.errors_below(node), ..self.without_errors(node) }
+    }
+
+    /// The label of a node with only its key.
+    pub fn without_errors(&self, node: usize) -> FoldLabel {
+        FoldLabel { key: key(self.view, node).unwrap_or_default(), errors: String::new() }
     }
 
     fn errors_below(&self, node: usize) -> String {

@@ -50,8 +50,12 @@ pub fn draw(frame: &mut Frame<'_>, area: Rect, explorer: &mut Explorer, palette:
     let lines: Vec<Line<'_>> = lines
         .into_iter()
         .map(|shown| {
-            let is_folded = opened.fold_of(shown.node) == Some(true);
-            let label = if is_folded { labels.of(shown.node) } else { FoldLabel::default() };
+            let label = match opened.fold_of(shown.node) {
+                Some(true) => labels.of(shown.node),
+                // The lines below it show its errors.
+                Some(false) => labels.without_errors(shown.node),
+                None => FoldLabel::default(),
+            };
             line(shown, label, opened, view, search.as_ref(), inside.width.into(), palette)
         })
         .collect();

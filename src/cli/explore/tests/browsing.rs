@@ -36,6 +36,7 @@ impl Explorer {
 #[test]
 fn sorting_changes_only_the_order() {
     let mut explorer = explorer(ERRORS);
+    explorer.press("<home>", NARROW);
     let mut random = fastrand::Rng::with_seed(1);
     for _ in 0..80 {
         let keys =
@@ -60,6 +61,17 @@ fn sorting_changes_only_the_order() {
         assert_eq!(sorted, expected);
         explorer.list.sort_by(key);
     }
+}
+
+#[test]
+fn sorting_shows_the_top_until_a_message_is_selected() {
+    let mut explorer = explorer(ERRORS);
+    for _ in 0..4 {
+        explorer.press("s", NARROW);
+        assert_eq!(explorer.list.selected, 0);
+    }
+    explorer.press("<enter>s", NARROW);
+    assert!(explorer.list.selected > 0 && explorer.listed()[explorer.list.selected] == 0);
 }
 
 #[test]
@@ -97,6 +109,7 @@ fn a_folded_element_shows_its_key_and_its_errors() {
     let mut explorer = explorer(ERRORS);
     let screen = explorer.press("fnumber == 32<enter>", NARROW);
     assert!(screen.contains(", in \"countries\" partition 0 ─"), "{screen}");
+    assert!(explorer.press("", WIDE).contains("[0] = partition 0  "));
     let screen = explorer.press("<left><left>", WIDE);
     assert!(screen.contains("[0] = partition 0 MESSAGE_TOO_LARGE"), "{screen}");
     let screen = explorer.press("<left><left><left><left>", WIDE);
