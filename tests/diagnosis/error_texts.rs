@@ -707,3 +707,12 @@ fn a_long_list_of_offsets_takes_linear_time() {
     assert!(time("a:1234,", "") < 20 * with_spaces);
     assert!(time("a:9092,", "@") < 20 * with_spaces);
 }
+
+#[test]
+fn a_local_error_of_librdkafka_has_the_explanation_of_its_counterpart() {
+    for text in ["Local: Unknown partition", "KafkaError{code=_UNKNOWN_TOPIC,val=-188}", "Local_UnknownTopic"]
+    {
+        assert_eq!(titles(text), ["UNKNOWN_TOPIC_OR_PARTITION, error code 3"], "{text}");
+    }
+    assert_eq!(titles("Local: Unknown group"), ["A local error of librdkafka"]);
+}

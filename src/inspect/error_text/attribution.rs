@@ -25,10 +25,11 @@ struct Signs {
 }
 
 /// From the strongest to the weakest.
-const SIGNS: [Signs; 4] = [SERVICES_OF_CLIENTS, KAFKA_SIGNATURES, OTHER_SOFTWARE, KAFKA_WORDS];
+const SIGNS: [Signs; 6] =
+    [SERVICES_OF_CLIENTS, KAFKA_SIGNATURES, OTHER_SOFTWARE, BOOTSTRAP_ADDRESSES, OTHER_PORTS, KAFKA_WORDS];
 
 /// The number of [`SIGNS`] that outweigh a stack trace.
-const STRONGER_THAN_FRAMES: usize = 3;
+const STRONGER_THAN_FRAMES: usize = 5;
 
 /// Kafka's clients call these servers themselves, and wrap the errors in their own.
 const SERVICES_OF_CLIENTS: Signs = Signs {
@@ -96,6 +97,21 @@ const OTHER_SOFTWARE: Signs = Signs {
         "open * file",
     ],
     marks: &["http://", "https://"],
+    has_port: |_| false,
+};
+
+/// A client takes such an address for a broker, even if its port is usual for other software.
+const BOOTSTRAP_ADDRESSES: Signs = Signs {
+    attribution: Attribution::Kafka,
+    keywords: &[],
+    marks: &["bootstrap.servers", "/bootstrap:"],
+    has_port: |_| false,
+};
+
+const OTHER_PORTS: Signs = Signs {
+    attribution: Attribution::Other,
+    keywords: &[],
+    marks: &[],
     has_port: |port| matches!(port, 1433 | 1521 | 2181 | 3306 | 5432 | 5672 | 6379 | 8081 | 9200 | 27017),
 };
 
@@ -113,11 +129,34 @@ const KAFKA_WORDS: Signs = Signs {
         "partition|partitions & offset|offsets|leader|replica|replicas",
         "produce request|response",
         "api version|versions request|response",
+        // The operations that the Java client names when they time out, and its settings.
+        "transactional state|id",
+        "init producer id",
+        "awaiting end|add|txn * txn|commit",
+        "committing offsets",
+        "committed offset|offsets",
+        "offset commit|fetch request|response|failed",
+        "position for partition",
+        "offsets by times",
+        "in sync replica|replicas",
+        "max block ms",
+        "max poll interval|records",
+        // The states of librdkafka's connections.
+        "state apiversion query",
+        "state auth handshake|req|legacy",
         // kafka-go and franz-go.
         "failed to open connection to & failed to dial",
         "unable to dial",
     ],
-    marks: &["client/metadata", "consumer/x/", "producer/x/"],
+    marks: &[
+        "client/metadata",
+        "consumer/x/",
+        "producer/x/",
+        "local: message timed out",
+        "local: timed out",
+        "local: ssl error",
+        "local: authentication failure",
+    ],
     has_port: is_usual_port,
 };
 
@@ -171,6 +210,11 @@ mod tests {
             ("[thrd:background]: no OIDC token: connection refused", Other),
             ("dial tcp 192.0.2.1:9092: connection refused", Kafka),
             ("kafka sink: dial tcp 192.0.2.1:5432: connection refused", Other),
+            ("mq.example:5672/bootstrap: connection refused", Kafka),
+            ("invalid url in bootstrap.servers: mq.example:6379", Kafka),
+            ("bootstrap.servers is set; redis: connection refused", Other),
+            ("Timeout expired after 60000ms while awaiting EndTxn(true)", Kafka),
+            ("Timeout expired while waiting for the transaction", Unknown),
             ("dial tcp 192.0.2.1:54321: connection refused", Unknown),
             ("refused\n\tat org.postgresql.A.b(A.java:1)\n\tat org.apache.kafka.C.d(C.java:1)", Other),
             ("refused\n\tat org.apache.kafka.C.d(C.java:1)\n\tat org.postgresql.A.b(A.java:1)", Kafka),

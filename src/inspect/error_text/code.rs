@@ -10,6 +10,7 @@ use super::attribution::Attribution;
 use super::entry::LogEntry;
 use super::failure::Stage;
 use super::keywords::{KeywordMatch, Keywords};
+use super::librdkafka;
 use super::variant::Variant;
 use crate::protocol::schema::ErrorCode;
 use crate::protocol::schema::error_codes::described;
@@ -50,6 +51,8 @@ pub(super) enum CodeEvidence {
     /// A number in an entry that may not be about Kafka.
     BareNumber,
     Wording,
+    /// A local error of librdkafka with the same meaning.
+    Local,
     Number,
     Name,
 }
@@ -91,6 +94,9 @@ pub(super) fn find(entry: &LogEntry) -> Vec<FoundCode> {
             Attribution::Unknown if !has_name => add(error, CodeEvidence::BareNumber),
             Attribution::Unknown | Attribution::Other => {}
         }
+    }
+    if !has_name && let Some(error) = librdkafka::counterpart(entry) {
+        add(error, CodeEvidence::Local);
     }
     // The description next to a name may well have the keywords of another code.
     if codes.iter().all(|code| code.evidence == CodeEvidence::BareNumber)
@@ -250,6 +256,10 @@ impl FoundCode {
             }
             CodeEvidence::Wording => {
                 let note = "The text does not name the code, so this is a guess from its wording.";
+                explanation.about.push(note.to_owned());
+            }
+            CodeEvidence::Local => {
+                let note = "librdkafka raised a local error with this meaning, so a response need not have the code.";
                 explanation.about.push(note.to_owned());
             }
             CodeEvidence::Number | CodeEvidence::Name => {}

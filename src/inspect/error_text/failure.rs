@@ -6,9 +6,10 @@ use serde::Deserialize;
 
 use super::ClueExplanation;
 use super::attribution::Attribution;
-use super::code::FoundCode;
+use super::code::{CodeEvidence, FoundCode};
 use super::entry::LogEntry;
 use super::keywords::{self, Keywords};
+use super::librdkafka;
 use super::variant::Variant;
 
 static FAILURES: LazyLock<Vec<ClassicFailure>> = LazyLock::new(|| {
@@ -100,7 +101,8 @@ impl FoundFailure {
             Keywords::new(all.into_iter())
         });
         let mut found = Vec::from_iter(KEYWORDS.find(entry).into_iter().map(|found| found.value));
-        if is_local_to_librdkafka(entry) {
+        if librdkafka::has_local_error(entry) && codes.iter().all(|code| code.evidence != CodeEvidence::Local)
+        {
             let row = FAILURES.iter().position(|failure| failure.stage == Stage::Librdkafka)?;
             found.push(FailurePattern { row, is_common: false });
         }
@@ -148,15 +150,6 @@ impl ClassicFailure {
     fn names(&self, code: &FoundCode) -> bool {
         self.replaces.iter().any(|name| name == code.error.name)
     }
-}
-
-/// `Local: Timed out`, `code=_TIMED_OUT` or `RD_KAFKA_RESP_ERR__TIMED_OUT`.
-fn is_local_to_librdkafka(entry: &LogEntry) -> bool {
-    entry.prose().any(|at| match (entry.word(at), entry.gap(at + 1)) {
-        ("local", ": " | "_") => entry.as_written(at) == "Local" && entry.is_capitalized(at + 1),
-        ("code", "=_") | ("err", "__") | ("error", "._") => true,
-        _ => false,
-    })
 }
 
 #[cfg(test)]

@@ -22,6 +22,7 @@ mod entry;
 mod failure;
 mod keywords;
 mod layout;
+mod librdkafka;
 mod mention;
 mod names;
 mod next_step;
