@@ -210,6 +210,8 @@ const COUNTED_IN_ALL: usize = 1024;
 /// The maximum length of a host name or a topic name, and the part of one that is hardly readable by chance.
 const MAX_NAME: u64 = 255;
 const MIN_NAME_START: u64 = 8;
+/// The evidence from the start of a host name in a field for one.
+const HOST_NAME: i32 = 24 * BIT;
 
 /// Arrays that are never empty in the messages of a working client or broker.
 const NEVER_EMPTY: [(&str, &str); 5] = [
@@ -339,7 +341,12 @@ impl<'s> Scorer<'s> {
         if !field.type_name.ends_with("string") || is_within_text || !name.iter().all(u8::is_ascii_graphic) {
             return None;
         }
-        Some(length_bits(stated as i64, prefix.len() as i32) * BIT + text_weight(field, name, COUNTED) as i32)
+        // The numbers before the first broker also pass for a size, a correlation id and a count of topics.
+        let host = if &*field.name == "Host" && begins_like_host(name) { HOST_NAME } else { 0 };
+        Some(
+            host + length_bits(stated as i64, prefix.len() as i32) * BIT
+                + text_weight(field, name, COUNTED) as i32,
+        )
     }
 
     /// Weighs a string or bytes.
@@ -393,6 +400,17 @@ impl<'s> Scorer<'s> {
             _ => self.weigh(length_bits(length, prefix)),
         }
     }
+}
+
+/// Whether a name begins like that of a broker's host, such as `kafka-0.` or `b-1.`, rather than that of a topic.
+fn begins_like_host(name: &[u8]) -> bool {
+    let Some((first, _)) = str::from_utf8(name).ok().and_then(|name| name.split_once('.')) else {
+        return false;
+    };
+    let is_server = first.contains(|letter: char| letter.is_ascii_digit())
+        || first.contains("kafka")
+        || first.contains("broker");
+    is_server && name.iter().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'.'))
 }
 
 /// Whether an array has elements in every meaningful message.

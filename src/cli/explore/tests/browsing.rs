@@ -128,8 +128,8 @@ fn the_active_filter_is_visible_and_can_be_edited() {
     let screen = explorer.press("f<left><left><left><back>!<enter>", NARROW);
     assert!(screen.contains("--where 'connection != 4'"), "{screen}");
     assert!(explorer.press("f<clear>errors<enter>", NARROW).contains("└ --errors ─"));
-    // The request has no error, so the filter is removed.
-    assert!(!explorer.press("rf", NARROW).contains("errors"));
+    // The request has no error, but the filter stays.
+    assert!(explorer.press("rf", NARROW).contains("filter: errors"));
 }
 
 #[test]

@@ -11,6 +11,7 @@ use crate::protocol::layout::compiled::Op;
 use crate::protocol::layout::{Catalogue, Kind, builtin};
 use crate::protocol::schema::{Api, Direction, Exchange, Form, payload_names};
 use crate::protocol::tree::{DiagnosticKind, Limits, Tree};
+use crate::protocol::validate::Validator;
 
 /// The evidence against a part, since most inputs are frames.
 const PART: i32 = 6 * BIT;
@@ -97,7 +98,10 @@ pub(crate) fn bodies<'c>(
 
 /// Whether a body has a value that violates a rule of the protocol.
 fn breaks_rule(catalogue: &Catalogue, body: &Part, bytes: &[u8]) -> bool {
-    let tree = without_records(catalogue, body, bytes);
+    let Part::Body(direction, key, version) = *body else { return false };
+    let Some(layout) = catalogue.body_layout(direction, key, version) else { return false };
+    let mut tree = without_records(catalogue, body, bytes);
+    Validator::new(layout).annotate(&mut tree, bytes);
     tree.diagnostics.iter().any(
         |found| matches!(&found.kind, DiagnosticKind::Violation(violation) if !violation.rule.is_tolerated),
     )
@@ -105,7 +109,7 @@ fn breaks_rule(catalogue: &Catalogue, body: &Part, bytes: &[u8]) -> bool {
 
 fn without_records(catalogue: &Catalogue, body: &Part, bytes: &[u8]) -> Tree {
     let mut decoder = Decoder::for_judging(catalogue);
-    decoder.limits = Limits { records: false, rules: true, ..decoder.limits };
+    decoder.limits.records = false;
     let mut tree = Tree::new();
     body.decode(&mut decoder, Frame::unsized_bytes(bytes), &mut tree);
     tree
