@@ -104,7 +104,7 @@ fn a_record_of_tiered_storage_is_not_the_one_of_the_metadata_log_with_its_number
 
 /// The title of the tree of some bytes, if there is one.
 fn title(bytes: &[u8]) -> String {
-    let text = kdissect(["-"]).run_with(bytes).text();
+    let text = kdissect(["-"]).run_with(bytes).text().to_owned();
     text.lines().skip_while(|line| *line != "object tree").nth(1).unwrap_or_default().to_owned()
 }
 
@@ -165,7 +165,7 @@ fn the_playground_and_the_program_agree_on_the_mistakes_of_the_corpus() {
             if text.is_empty() {
                 continue;
             }
-            let printed = kdissect(["--format", "json", "-"]).run_with(text.as_bytes()).text();
+            let printed = kdissect(["--format", "json", "-"]).run_with(text.as_bytes()).text().to_owned();
             let of_program = Vec::from_iter(printed.lines().map(|line| {
                 let message: serde_json::Value = serde_json::from_str(line).unwrap();
                 (

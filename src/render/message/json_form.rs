@@ -155,7 +155,7 @@ fn after_digits(text: &[u8]) -> Option<&[u8]> {
 mod tests {
     use super::*;
 
-    fn is_json(text: &str) -> bool {
+    fn parses(text: &str) -> bool {
         serde_json::from_str::<serde::de::IgnoredAny>(text).is_ok()
     }
 
@@ -182,7 +182,7 @@ mod tests {
             assert_eq!(is_plain_json(text.as_bytes()), Some(()), "{text}");
         }
         let deep = "[".repeat(1000) + &"]".repeat(1000);
-        assert_eq!((is_plain_json(deep.as_bytes()), is_json(&deep)), (None, true));
+        assert_eq!((is_plain_json(deep.as_bytes()), parses(&deep)), (None, true));
     }
 
     /// Random changes of JSON, and random text of its characters: everything that is recognized must be JSON.
@@ -211,7 +211,7 @@ mod tests {
             if is_plain_json(&text).is_some() {
                 taken += 1;
                 let text = String::from_utf8(text).unwrap();
-                assert!(is_json(&text), "{text}, seed {seed}");
+                assert!(parses(&text), "{text}, seed {seed}");
             }
         }
         assert!(taken > 10_000, "{taken}, seed {seed}");
