@@ -1,6 +1,6 @@
 //! The broker that `kdissect tour broker` explains. It needs only the standard library.
 //!
-//!     cargo run --example toy_broker [PORT]
+//!     rustc --edition 2024 examples/toy_broker.rs && ./toy_broker [PORT]
 //!     echo hello | kcat -b 127.0.0.1:9092 -t greetings -P
 //!     kcat -b 127.0.0.1:9092 -t greetings -C -o beginning -e
 //!

@@ -96,6 +96,14 @@ try {
 
   // An exercise, on a phone.
   await page.resize(390, 844);
+  await open(address("playground.html") + "#exercise=encoding-2");
+  assert.match(await text("#status .error"), /key/);
+  assert.doesNotMatch(await text("#status"), /crc/i);
+  assert.ok(await page.run(() => {
+    const byte = document.getElementById("byte-121"), status = document.getElementById("status");
+    const { x, y, width, height } = byte.getBoundingClientRect();
+    return scrollY === 0 && document.elementFromPoint(x + width / 2, y + height / 2) === byte && status.scrollHeight <= status.clientHeight;
+  }));
   await open(address("playground.html") + "#exercise=first-messages-1");
   assert.match(await text("#status"), /^Not solved yet/);
   await page.click("#byte-50");

@@ -281,8 +281,10 @@ fn first_messages_introduces_each_term_once() {
 #[test]
 fn the_tour_of_the_encoding_shows_every_byte_of_its_request_once_and_in_order() {
     let tour = tours().remove(0);
-    let request = excerpts(&tour)[0].1;
+    assert!(tour.messages[excerpts(&tour)[0].1].bytes.len() < 30);
+    let request = excerpts(&tour)[1].1;
     let message = &tour.messages[request];
+    assert_eq!(message.bytes.len(), 698);
     let mut end = 0;
     for part in tour.steps.iter().flat_map(|step| &step.parts) {
         let Part::Excerpt(excerpt) = part else { continue };

@@ -71,6 +71,8 @@ pub struct Tour {
     pub title: String,
     /// One sentence about it.
     pub about: String,
+    /// Whether its excerpts name the fields that it leaves out.
+    pub marks_skips: bool,
     /// The steps.
     pub steps: Vec<Step>,
     /// The messages of the conversation.
@@ -167,8 +169,8 @@ impl Tour {
         let recording = Recording::read(capture, catalogue);
         let resolver = Resolver::new(&script, &recording, catalogue)?;
         let steps = script.steps.iter().map(|step| resolver.step(step)).collect::<Result<_, _>>()?;
-        let Script { title, about, .. } = script;
-        Ok(Tour { name: name.to_owned(), title, about, steps, messages: recording.messages })
+        let Script { title, about, marks_skips, .. } = script;
+        Ok(Tour { name: name.to_owned(), title, about, marks_skips, steps, messages: recording.messages })
     }
 }
 

@@ -59,7 +59,10 @@ impl<'r> Resolver<'r> {
                 number.checked_sub(1).and_then(|before| found.map(|(index, _)| index).nth(before))
             }
             Selector::ResponseTo(name) => {
-                let request = self.named(name)?;
+                let request = match Selector::read(name) {
+                    Some(request) => self.select(&request)?,
+                    None => self.named(name)?,
+                };
                 self.messages.iter().position(|message| message.request == Some(request))
             }
         };

@@ -17,7 +17,8 @@
 //!
 //! `>` selects a message, gives it a name, and shows the fields below it. A response is `response to hello`;
 //! `> hello` alone shows more of a message that has a name. `?` is a check. A `*term*` must be in the glossary,
-//! and exercises may use it from then on.
+//! and exercises may use it from then on. With the line `skips: marked` below the title, excerpts name the fields
+//! that the tour leaves out.
 
 use super::ScriptError;
 
@@ -26,6 +27,7 @@ use super::ScriptError;
 pub struct Script<'s> {
     pub title: String,
     pub about: String,
+    pub marks_skips: bool,
     pub steps: Vec<StepText<'s>>,
 }
 
@@ -61,14 +63,15 @@ pub enum Selector<'s> {
     /// A request: its API, its number among those of the API (from 1), and its client id, if given. Only
     /// requests with that client id count.
     Request(&'s str, usize, Option<&'s str>),
-    /// The response to a message with a name.
+    /// The response to a request, which is given by its name or its selector.
     ResponseTo(&'s str),
 }
 
 impl<'s> Script<'s> {
     /// Reads a script.
     pub fn read(text: &'s str) -> Result<Script<'s>, ScriptError> {
-        let mut script = Script { title: String::new(), about: String::new(), steps: Vec::new() };
+        let mut script =
+            Script { title: String::new(), about: String::new(), marks_skips: false, steps: Vec::new() };
         let mut lines = text.lines().enumerate().map(|(index, line)| (index + 1, line.trim_end())).peekable();
         while let Some((number, line)) = lines.next() {
             let error = |reason: &str| ScriptError { line: number, reason: reason.to_owned() };
@@ -82,6 +85,10 @@ impl<'s> Script<'s> {
             }
             if let Some(about) = line.strip_prefix("about: ") {
                 script.about = joined(about, rest);
+                continue;
+            }
+            if line == "skips: marked" {
+                script.marks_skips = true;
                 continue;
             }
             if let Some(title) = line.strip_prefix("## ") {
@@ -121,7 +128,7 @@ fn joined<'s>(first: &str, rest: impl Iterator<Item = (usize, &'s str)>) -> Stri
 
 impl<'s> Selector<'s> {
     /// Reads `Fetch request`, `Fetch request 2`, `Fetch request 2 by billing-service` or `response to fetch`.
-    fn read(text: &'s str) -> Option<Selector<'s>> {
+    pub fn read(text: &'s str) -> Option<Selector<'s>> {
         if let Some(name) = text.strip_prefix("response to ") {
             return Some(Selector::ResponseTo(name));
         }

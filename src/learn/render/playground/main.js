@@ -101,7 +101,8 @@ const draw = (keep) => {
     const line = wanted.map((path) => made.lineAt(path)).find((index) => index >= 0);
     made.grid.cursor = Math.min(cursor, Math.max(0, made.message.size - 1));
     if (line !== undefined) made.selectLine(line);
-  } else {
+  } else if (current.exercise && view.firstProblem !== null) made.grid.moveTo(view.firstProblem);
+  else {
     const error = made.message.lines.findIndex((/** @type {unknown} */ _, /** @type {number} */ line) => made.message.kind(line) === ERROR);
     if (!made.selectMark() && error >= 0) made.tree.reveal(error);
   }

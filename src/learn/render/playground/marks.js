@@ -14,6 +14,7 @@ const linkTo = () => undefined;
  * @property {string[]} problems
  * @property {string | null} hint
  * @property {boolean} hasRepair
+ * @property {number | null} firstProblem The offset of the first of the problems.
  * @property {boolean} hasSecrets
  * @property {number | null} version
  * @property {number[]} versions

@@ -16,7 +16,8 @@ use crate::learn::playground::{
     Decoded, Draft, Edited, Exercise, Reading, Request, Samples, catalogue, frames, link,
 };
 use crate::protocol::schema::Direction;
-use crate::render::message::diagnostics::malformed_texts;
+use crate::protocol::tree::{Diagnostic, DiagnosticKind, Severity, Tree};
+use crate::render::message::diagnostics::DiagnosticTexts;
 use crate::render::message::html::{Words, write_data};
 use crate::render::message::page::title;
 use crate::render::message::repair::{Diagnosis, Hints};
@@ -119,13 +120,17 @@ fn view(
     write_data(&mut data, view, &Options::default(), None, &mut words, &mut explanations, EXPLAINED)
         .map_err(|error| error.to_string())?;
     let has_repair = diagnosis.as_ref().is_some_and(|found| found.repair.is_ok());
+    let errors = shown_errors(tree, exercise.is_some());
+    let mut texts = DiagnosticTexts::new(tree);
+    let problems = Vec::from_iter(errors.iter().filter_map(|error| texts.of(error.node as usize)));
     Ok(json!({
         "title": title(view),
         "data": String::from_utf8_lossy(&data),
         "explanations": String::from_utf8_lossy(&explanations),
         "words": format!("[{}]", String::from_utf8_lossy(&words.take_new())),
         "changed": before.map(Draft::decode).transpose()?.map_or_else(Vec::new, |before| decoded.changed_since(&before)),
-        "problems": malformed_texts(tree),
+        "problems": problems,
+        "firstProblem": errors.first().map(|error| error.offset),
         "hint": diagnosis.as_ref().and_then(Diagnosis::words),
         "hasRepair": has_repair,
         "hasSecrets": has_secrets,
@@ -133,6 +138,17 @@ fn view(
         "versions": decoded.versions(),
         "verdict": exercise.map(|exercise| exercise.check(decoded)).transpose()?,
     }))
+}
+
+/// The errors for the status. Any wrong byte in a batch also breaks its checksum, which would distract from an exercise.
+fn shown_errors(tree: &Tree, is_exercise: bool) -> Vec<&Diagnostic> {
+    let is_checksum = |error: &&Diagnostic| matches!(error.kind, DiagnosticKind::Checksum { .. });
+    let mut errors =
+        Vec::from_iter(tree.diagnostics.iter().filter(|found| found.severity() == Severity::Malformed));
+    if is_exercise && !errors.iter().all(is_checksum) {
+        errors.retain(|error| !is_checksum(error));
+    }
+    errors
 }
 
 /// Searches the mistake in a draft, if it has one.

@@ -1,6 +1,6 @@
 //! The rows of an excerpt: the bytes of a field, and its line in the object tree.
 
-use super::TourView;
+use super::{TourView, skips};
 use crate::inspect::explain::{Explainer, Explanation};
 use crate::learn::tour::{Excerpt, Message};
 use crate::protocol::layout::{Flags, Kind};
@@ -20,6 +20,10 @@ const MOST_LETTERS: usize = 40;
 
 /// A field with its bytes.
 pub struct Row {
+    /// The mark for the fields before it that the tour leaves out.
+    pub skipped_before: Option<String>,
+    /// The mark for the rest of the message, if the tour shows no later field.
+    pub skipped_after: Option<String>,
     /// The structure that it is in, if it is another than that of the previous row: `Topics[0]`.
     pub parent: Option<String>,
     /// Whether it is in a structure, and not in the message itself.
@@ -71,7 +75,10 @@ pub fn rows(view: TourView<'_>, excerpt: &Excerpt) -> Vec<Row> {
             let first = node.start() as usize;
             let is_new = field.parent != parent;
             parent = &field.parent;
+            let [skipped_before, skipped_after] = skips::around(view.tour, excerpt.message, field.node);
             Row {
+                skipped_before,
+                skipped_after,
                 parent: Some(&field.parent).filter(|parent| is_new && !parent.is_empty()).cloned(),
                 is_nested: !field.parent.is_empty(),
                 node: field.node,

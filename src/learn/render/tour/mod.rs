@@ -3,6 +3,7 @@
 mod excerpt;
 pub mod html;
 pub(crate) mod markdown;
+mod skips;
 pub mod text;
 
 use crate::learn::tour::{Excerpt, Message, Part, Tour};

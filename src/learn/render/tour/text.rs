@@ -126,7 +126,18 @@ pub(super) fn write_excerpt(
     let bytes = 3 * rows.iter().map(cells).max().unwrap_or(0).min(ROW);
     let left = INDENT.len() + offset + 1 + bytes + 2;
     for row in &rows {
+        write_skip(text, row.skipped_before.as_deref(), width, theme);
         write_row(text, row, (offset, bytes), width.saturating_sub(left).max(LEAST), theme);
+        write_skip(text, row.skipped_after.as_deref(), width, theme);
+    }
+}
+
+fn write_skip(text: &mut Vec<u8>, mark: Option<&str>, width: usize, theme: &Theme) {
+    let Some(mark) = mark else { return };
+    for line in textwrap::wrap(mark, width.saturating_sub(INDENT.len()).max(LEAST)) {
+        text.extend_from_slice(INDENT.as_bytes());
+        theme.paint(text, Role::Location, &line);
+        text.push(b'\n');
     }
 }
 

@@ -115,6 +115,7 @@ impl<'t> Steps<'t> {
         let rows: Vec<String> = cells.chunks(ROW).map(|row| row.join(" ")).collect();
         let region = class(row.region);
         html! {
+            (skip(row.skipped_before.as_deref()))
             @if let Some(parent) = &row.parent { tr.parent { td {} td {} td.field { @for part in parent.split_inclusive('.') { (part) wbr; } } } }
             tr id=[id] {
                 td.offset { (row.offset) }
@@ -128,8 +129,13 @@ impl<'t> Steps<'t> {
                     @for reason in &row.explanation.reasons { p.about { (Escaped(reason)) } }
                 } }
             }
+            (skip(row.skipped_after.as_deref()))
         }
     }
+}
+
+fn skip(mark: Option<&str>) -> Markup {
+    html! { @if let Some(mark) = mark { tr.parent { td {} td {} td.field { (mark) } } } }
 }
 
 fn hex(byte: Option<u8>) -> String {
