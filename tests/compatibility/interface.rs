@@ -14,7 +14,7 @@ use crate::common::program::{Ran, Run, kdissect};
 use crate::common::{commands, files, files_below, samples};
 
 /// The listing of the newest release, which has only what the earlier ones lack.
-const LISTING: &str = "tests/compatibility/c0124166/interface.txt";
+const LISTING: &str = "tests/compatibility/8c431933/interface.txt";
 const EARLIER: &str = concat!(
     include_str!("interface.txt"),
     include_str!("4b15caf/interface.txt"),
@@ -22,7 +22,8 @@ const EARLIER: &str = concat!(
     include_str!("0be84552/interface.txt"),
     include_str!("694cc3b7/interface.txt"),
     include_str!("401eedb6/interface.txt"),
-    include_str!("7af69edb/interface.txt")
+    include_str!("7af69edb/interface.txt"),
+    include_str!("c0124166/interface.txt")
 );
 
 /// Runs this program or a released one, with arguments that are separated by white space.
@@ -185,7 +186,8 @@ fn finding_ids_are_still_there() {
         include_str!("b49c3fcb/finding_ids.txt"),
         include_str!("0be84552/finding_ids.txt"),
         include_str!("401eedb6/finding_ids.txt"),
-        include_str!("7af69edb/finding_ids.txt")
+        include_str!("7af69edb/finding_ids.txt"),
+        include_str!("8c431933/finding_ids.txt")
     );
     for id in released.lines() {
         assert_eq!(Kind::find(id).map(|kind| kind.id), Some(id));

@@ -14,5 +14,6 @@ mod library_401eedb6;
 mod library_4b15caf;
 mod library_694cc3b7;
 mod library_7af69edb;
+mod library_8c431933;
 mod library_b49c3fcb;
 mod stored_files;
