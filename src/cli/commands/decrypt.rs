@@ -20,7 +20,7 @@ Anyone who has the output can read its traffic, including passwords.
 Examples:
   kdissect decrypt --keylog keys.txt capture.pcap -o with_secrets.pcapng
   kdissect decrypt --keylog keys.txt --plain capture.pcap -o plain.pcapng
-  kdissect decrypt --keylog keys.txt --plain capture.pcap | tshark -r - -Y kafka
+  kdissect decrypt --keylog keys.txt --plain capture.pcap | tshark -r - -d tcp.port==9093,kafka
 
 Exit status: 0 on success, 1 if the input is malformed or the result incomplete, 2 on wrong usage, \
 unreadable input or missing secrets.";
