@@ -194,7 +194,7 @@ mod tests {
 
     fn start(bytes: impl Read + Send + 'static) -> ReadAhead {
         let input = CaptureInput::stream("", bytes);
-        ReadAhead::start(vec![input], MaxWindow::default()).unwrap_or_else(|_| panic!("no thread"))
+        ReadAhead::start(vec![input], MaxWindow::SMALLEST).unwrap_or_else(|_| panic!("no thread"))
     }
 
     fn describe(item: &Item<'_>) -> String {
