@@ -73,7 +73,7 @@ fn a_report_has_the_tables_of_the_text() {
     let found: Vec<String> = rows.map(cells).collect();
     let words = |line: &str| line.split_whitespace().collect::<Vec<_>>().join(" ");
     let expected: Vec<String> =
-        text.lines().filter(|line| !line.is_empty() && !line.starts_with("By ")).map(words).collect();
+        text.lines().skip(1).filter(|line| !line.is_empty() && !line.starts_with("By ")).map(words).collect();
     assert_eq!((found, tables.len()), (expected, 3));
 }
 

@@ -29,7 +29,7 @@ fn notes_follow_the_result_and_are_counted() {
     let file = "samples/walkthroughs/stuck.pcap.zst";
     let count = kdissect(["list", file]).run().text().matches("has no response").count();
     let shown = on_terminal(&format!("stats {file}"));
-    assert!(shown.lines().nth(1).unwrap().trim_end().ends_with("errors"), "{shown}");
+    assert!(shown.lines().nth(3).unwrap().trim_end().ends_with("errors"), "{shown}");
     let words = crate::common::folded(&shown);
     assert_eq!(words.matches("has no response").count(), 1);
     assert!(
@@ -63,12 +63,53 @@ fn a_snap_length_truncates_messages_and_explains_the_status() {
 }
 
 #[test]
-fn only_a_terminal_gets_json_without_hex_digits() {
-    let arguments = "check --show consumer-stuck samples/walkthroughs/stuck.pcap.zst";
-    let shown = on_terminal(arguments);
-    assert!(shown.contains(r#"{"total": 123} (17 bytes,"#) && !shown.contains("ef bb bf"), "{shown}");
-    let piped = kdissect(arguments.split(' ')).run().ok();
-    assert!(piped.contains("ef bb bf") && piped.contains("byte order mark"), "{piped}");
+fn text_has_no_hex_digits_unless_a_character_is_invisible() {
+    let arguments = "--view tree --docs none --message 160 samples/walkthroughs/stuck.pcap.zst";
+    for shown in [on_terminal(arguments), kdissect(arguments.split(' ')).run().ok()] {
+        assert!(
+            shown.contains(r#"= {"total": 122} (JSON, "#) && shown.contains(r#"= "order-22" ("#),
+            "{shown}"
+        );
+        assert_eq!(shown.matches(" 7b 22 ").count(), 1, "{shown}");
+        assert!(shown.contains("ef bb bf 7b 22 "), "{shown}");
+    }
+}
+
+#[test]
+fn fetch_requests_in_flight_share_one_note_after_the_rows() {
+    let file = "samples/walkthroughs/unclean_election.pcap.zst";
+    let unanswered = kdissect(["list", file, "--where", "unanswered && api == Fetch"]).run();
+    let is_in_flight = |line: &&str| line.contains("→") && line.contains("capture ended");
+    let count = unanswered.text().lines().filter(is_in_flight).count();
+    let shown = crate::common::folded(&on_terminal(&format!("list --partitions --api Fetch {file}")));
+    let (rows, note) =
+        shown.split_once(&format!("note: {count} Fetch requests were in flight")).expect(&shown);
+    assert!(rows.contains(" response Fetch ") && !note.contains(" response Fetch "), "{shown}");
+    assert_eq!(shown.matches("capture ended").count(), 1, "{shown}");
+}
+
+#[test]
+fn statistics_open_with_their_scale_and_count_the_other_rows() {
+    let file = "samples/captures/java_errors.pcap";
+    for filter in [&[][..], &["--api", "Metadata"]] {
+        let sizes = kdissect(["list", file, "--fields", "size"]).args(filter).run().ok();
+        let sizes = Vec::from_iter(sizes.lines().skip(1).map(|size| size.trim().parse::<u64>().unwrap()));
+        let text = kdissect(["stats", file]).args(filter).run().ok();
+        let first = text.lines().next().unwrap();
+        assert!(first.contains(&format!(" s, {} messages (", sizes.len())), "{first}");
+        assert!(first.contains(&format!(" {} bytes (", sizes.iter().sum::<u64>())), "{first}");
+    }
+    assert!(!on_terminal(&format!("stats {file}")).lines().next().unwrap().contains("bytes"));
+    for table in ["api", "client", "connection", "client_id+api"] {
+        let text = |options: &[&str]| kdissect(["stats", file, "--by", table]).args(options).run().ok();
+        let all = text(&["--top", "1000"]);
+        assert!(!all.contains("others"), "{all}");
+        for options in [&["--top", "2"][..], &["--top", "2", "--reverse"]] {
+            let short = text(options);
+            let summed = all.lines().count() - short.lines().count() + 1;
+            assert!(short.contains(&format!("others ({summed}) ")), "{short}");
+        }
+    }
 }
 
 #[test]

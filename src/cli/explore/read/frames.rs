@@ -53,6 +53,8 @@ fn identified(heading: &Heading, reason: &Reason) -> Identified {
 
 #[cfg(test)]
 mod tests {
+    use std::path::Path;
+
     use std::path::PathBuf;
 
     use super::*;
