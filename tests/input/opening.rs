@@ -146,6 +146,15 @@ fn a_truncated_name_is_evidence_if_it_is_readable() {
 }
 
 #[test]
+fn a_subscription_can_end_within_a_topic_name() {
+    let start = |topic: &str| [&[0, 0, 0, 0, 0, 1], &string(topic)[..44]].concat();
+    assert!(
+        title(&start("warehouse-stock-movements-by-region-and-supplier")).starts_with("ConsumerProtocol")
+    );
+    assert!(!title(&start(&"\u{91}\x07".repeat(16))).starts_with("ConsumerProtocol"));
+}
+
+#[test]
 fn a_count_without_its_plus_one_does_not_hide_api_versions() {
     for id in [7_i32, 0x4f74_d28b] {
         for api in [[0, 18, 0, 3, 0, 4], [0, 1, 0, 0, 0, 16]] {

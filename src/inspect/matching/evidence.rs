@@ -137,6 +137,13 @@ pub(super) fn tree_fit(tree: &Tree, bytes: &[u8]) -> Option<Fit> {
             false => _ = scorer.open(node_type, node.start() as usize),
         }
     }
+    if let [error] = &tree.diagnostics[..]
+        && !error.in_payload
+        && let Some(layout) = tree.layout(error.layout)
+    {
+        scorer.layout = layout;
+        scorer.truncated_name = scorer.weigh_truncated_name(error).unwrap_or(0);
+    }
     Some(scorer.finish(bytes.len(), 0, false))
 }
 
@@ -322,11 +329,8 @@ impl<'s> Scorer<'s> {
 
     /// The weight of the string that an error is about, if the bytes end within it and it looks like a name.
     fn weigh_truncated_name(&self, error: &Diagnostic) -> Option<i32> {
-        let DiagnosticKind::Length {
-            stated: stated @ ..=MAX_NAME,
-            found: found @ MIN_NAME_START..,
-            limit: Limit::Cut { .. },
-        } = error.kind
+        let DiagnosticKind::Length { stated: stated @ ..=MAX_NAME, found: found @ MIN_NAME_START.., .. } =
+            error.kind
         else {
             return None;
         };
@@ -565,7 +569,8 @@ impl Receiver for Scorer<'_> {
         }
         if diagnostic.severity() == Severity::Malformed {
             self.lacking = lacking(&diagnostic);
-            self.truncated_name = self.weigh_truncated_name(&diagnostic).unwrap_or(0);
+            let is_cut = matches!(diagnostic.kind, DiagnosticKind::Length { limit: Limit::Cut { .. }, .. });
+            self.truncated_name = self.weigh_truncated_name(&diagnostic).filter(|_| is_cut).unwrap_or(0);
         }
         match diagnostic.severity() {
             Severity::Malformed if self.lacking.is_some_and(|bytes| bytes <= self.missing) => {

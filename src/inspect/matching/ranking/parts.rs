@@ -160,6 +160,9 @@ fn payloads(catalogue: &Catalogue, bytes: &[u8], has_size: bool) -> Vec<Reading>
                 Form::Record => are_records(&tree, bytes).then(|| unmistakable(bytes)),
                 _ => tree_fit(&tree, bytes).map(|fit| Fit { evidence: fit.evidence - PAYLOAD, ..fit }),
             };
+            // A field that ends in the middle was rather misread, unless it is a readable name.
+            let fit =
+                fit.filter(|fit| flaw != Flaw::Cut || fit.truncated_name > 0).map(Fit::with_truncated_name);
             // Numbers alone are the start of many payloads.
             let Some(mut fit) = fit.filter(|fit| flaw == Flaw::None || fit.has_strings) else { continue };
             if has_length {
@@ -190,8 +193,9 @@ fn flaw_of(tree: &Tree, len: usize) -> Option<Flaw> {
     for found in &tree.diagnostics {
         flaw = match found.kind {
             _ if found.in_payload => Flaw::Inside,
-            // The last fields were left out. One that ends in the middle was rather misread.
+            // The last fields were left out.
             DiagnosticKind::Short { wanted, .. } if found.offset as usize == len => Flaw::Short(wanted),
+            DiagnosticKind::Length { .. } => Flaw::Cut,
             DiagnosticKind::Rest { bytes: bytes @ ..=MAX_EXTRA } => Flaw::Extra(bytes),
             _ => return None,
         };
