@@ -283,10 +283,18 @@ fn keywords_count_within_one_clause() {
 }
 
 #[test]
+fn local_errors_of_librdkafka_get_the_code_with_the_same_meaning() {
+    for local in ["Local: Unknown partition", "KafkaError{code=_UNKNOWN_TOPIC,val=-188}"] {
+        assert_eq!(titles(local), ["UNKNOWN_TOPIC_OR_PARTITION, error code 3"]);
+    }
+}
+
+#[test]
 fn errors_of_the_client_get_no_error_code() {
     for local in [
-        "Local: Unknown partition",
-        "KafkaError{code=_UNKNOWN_TOPIC,val=-188}",
+        "Local: Unknown group",
+        "Undefined offset with no reset policy for partitions: [orders-0]",
+        "Commit cannot be completed since the group has already rebalanced",
         "org.apache.kafka.common.errors.TimeoutException: Expiring 3 record(s) for orders-0",
         "RecordTooLargeException: 2000088 bytes when serialized, above max.request.size",
     ] {

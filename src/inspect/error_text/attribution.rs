@@ -5,6 +5,7 @@ use std::sync::LazyLock;
 
 use super::entry::LogEntry;
 use super::keywords::Keywords;
+use super::librdkafka;
 use super::next_step::is_usual_port;
 
 /// The software that an entry is about, which need not be the one that logged it.
@@ -148,15 +149,7 @@ const KAFKA_WORDS: Signs = Signs {
         "failed to open connection to & failed to dial",
         "unable to dial",
     ],
-    marks: &[
-        "client/metadata",
-        "consumer/x/",
-        "producer/x/",
-        "local: message timed out",
-        "local: timed out",
-        "local: ssl error",
-        "local: authentication failure",
-    ],
+    marks: &["client/metadata", "consumer/x/", "producer/x/"],
     has_port: is_usual_port,
 };
 
@@ -187,7 +180,7 @@ impl Attribution {
                 return signs.attribution;
             }
         }
-        Attribution::Unknown
+        if librdkafka::has_network_error(entry) { Attribution::Kafka } else { Attribution::Unknown }
     }
 }
 
@@ -214,6 +207,8 @@ mod tests {
             ("invalid url in bootstrap.servers: mq.example:6379", Kafka),
             ("bootstrap.servers is set; redis: connection refused", Other),
             ("Timeout expired after 60000ms while awaiting EndTxn(true)", Kafka),
+            ("delivery failed: Local: Timed out", Kafka),
+            ("ping printer.local: Timed out", Unknown),
             ("Timeout expired while waiting for the transaction", Unknown),
             ("dial tcp 192.0.2.1:54321: connection refused", Unknown),
             ("refused\n\tat org.postgresql.A.b(A.java:1)\n\tat org.apache.kafka.C.d(C.java:1)", Other),

@@ -20,12 +20,25 @@ pub(super) fn has_local_error(entry: &LogEntry) -> bool {
     entry.prose().any(|at| precedes_local_error(entry, at))
 }
 
+/// Whether an entry has a local error whose words alone could be those of any network client.
+pub(super) fn has_network_error(entry: &LogEntry) -> bool {
+    ["message timed out", "timed out", "ssl error", "authentication failure"]
+        .iter()
+        .any(|words| has(entry, words))
+}
+
 /// The error code that means the same as the local error of an entry.
 pub(super) fn counterpart(entry: &LogEntry) -> Option<&'static ErrorCode> {
-    entry.prose().filter(|at| precedes_local_error(entry, *at)).find_map(|at| {
-        let follows = |words: &str| words.split(' ').zip(at + 1..).all(|(word, at)| entry.word(at) == word);
-        ErrorCode::find(COUNTERPARTS.iter().find(|(words, _)| follows(words))?.1)
-    })
+    if !has_local_error(entry) {
+        return None;
+    }
+    ErrorCode::find(COUNTERPARTS.iter().find(|(words, _)| has(entry, words))?.1)
+}
+
+/// Whether an entry has a local error that begins with these words.
+fn has(entry: &LogEntry, words: &str) -> bool {
+    let mut starts = entry.prose().filter(|at| precedes_local_error(entry, *at));
+    starts.any(|at| words.split(' ').zip(at + 1..).all(|(word, at)| entry.word(at) == word))
 }
 
 fn precedes_local_error(entry: &LogEntry, at: usize) -> bool {
