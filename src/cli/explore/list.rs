@@ -113,7 +113,9 @@ impl List {
 
     /// Shows only messages that match a filter, and at most `first`.
     pub fn set_filter(&mut self, mut filter: Filter, first: Option<u64>, text: FilterText) {
-        self.last_selected = self.wanted.or(self.index_at(self.selected)).or(self.last_selected);
+        let stays_at_top = self.ranking.key.is_some() && !self.keeps_selection();
+        let selected = self.index_at(self.selected);
+        self.last_selected = self.wanted.or(selected.or(self.last_selected).filter(|_| !stays_at_top));
         self.wanted = self.last_selected;
         self.filter_text = text;
         self.guest = None;

@@ -53,9 +53,7 @@ fn identified(heading: &Heading, reason: &Reason) -> Identified {
 
 #[cfg(test)]
 mod tests {
-    use std::path::Path;
-
-    use std::path::PathBuf;
+    use std::path::{Path, PathBuf};
 
     use super::*;
     use crate::cli::explore::index::Shared;

@@ -75,6 +75,15 @@ fn sorting_shows_the_top_until_a_message_is_selected() {
 }
 
 #[test]
+fn a_filter_leaves_a_sorted_list_at_its_top() {
+    for keys in ["se", "es"] {
+        let mut explorer = explorer(ERRORS);
+        explorer.press(keys, NARROW);
+        assert_eq!((explorer.list.selected, explorer.listed()[0]), (0, 141));
+    }
+}
+
+#[test]
 fn messages_that_arrive_later_are_sorted_in() {
     let mut explorer = explorer(ERRORS);
     explorer.press("ss<home>", NARROW);
