@@ -48,8 +48,9 @@ pub(crate) fn write_tables(
     let mut is_first = true;
     for ArrangedTable { table, summed } in tables {
         let is_empty = table.is_empty();
-        // The names of errors are as wide as half of the other columns, and most APIs have none.
-        let has_remarks = matches!(table, Statistics::Apis(_));
+        // The names of errors are as wide as half of the other columns, and most APIs have none. The value of a
+        // profile means nothing without its aspect.
+        let has_remarks = matches!(table, Statistics::Apis(_) | Statistics::Profiles(_));
         let table = Described::of(table, catalogue);
         let mut title = if is_first { Vec::new() } else { vec![b'\n'] };
         theme.paint(&mut title, Role::Note, &table.heading);

@@ -18,12 +18,9 @@ pub enum TextForm {
 /// Appends bytes as text, unless they have invisible characters. Unless `full`, a long text is truncated.
 pub fn write(out: &mut Vec<u8>, bytes: &[u8], full: bool) -> Option<TextForm> {
     let is_plain = are_plain(bytes);
-    let mut is_one_line = true;
     if !is_plain {
         for letter in str::from_utf8(bytes).ok()?.chars() {
-            if matches!(letter, '\n' | '\r' | '\t') {
-                is_one_line = false;
-            } else if !escape::is_printed(letter) {
+            if !escape::is_printed(letter) && !matches!(letter, '\n' | '\r' | '\t') {
                 return None;
             }
         }
@@ -34,8 +31,12 @@ pub fn write(out: &mut Vec<u8>, bytes: &[u8], full: bool) -> Option<TextForm> {
     }
     let shown = &bytes[..shown_len(bytes, full)];
     let ellipsis = if shown.len() < bytes.len() { "…" } else { "" };
-    if is_one_line && is_json(bytes, is_plain) {
-        out.extend_from_slice(shown);
+    // Many encoders end each document with a line feed.
+    let line = bytes.strip_suffix(b"\n").unwrap_or(bytes);
+    if (is_plain || !line.iter().any(u8::is_ascii_control)) && is_json(line, is_plain) {
+        let (json, line_feed) = shown.split_at(line.len().min(shown.len()));
+        out.extend_from_slice(json);
+        escaped(out, line_feed, false);
         out.extend_from_slice(ellipsis.as_bytes());
         return Some(TextForm::Json);
     }
@@ -62,6 +63,7 @@ mod tests {
         {
             assert_eq!(shown(text.as_bytes()).unwrap(), expected);
         }
+        assert_eq!(shown(b"[\"a\"]\n").unwrap(), r#"["a"]\n"#);
         assert!(shown("日".repeat(40).as_bytes()).unwrap().ends_with("日…\""));
     }
 
