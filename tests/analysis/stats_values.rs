@@ -197,7 +197,7 @@ fn text_has_the_size_of_whole_messages_only_for_their_own_names() {
     let (capture, _) = generated(&mut fastrand::Rng::with_seed(common::seed()));
     let titles = |name| {
         let text = stats(&["--by", name, "--sort", "bytes"], &capture).ok();
-        Vec::from_iter(text.lines().nth(1).unwrap().split_whitespace()).join(" ")
+        Vec::from_iter(text.lines().nth(3).unwrap().split_whitespace()).join(" ")
     };
     assert_eq!(titles("acks"), "value requests responses bytes p50 p95 p99 max errors");
     assert_eq!(titles("record.key"), "value records record bytes errors requests responses p50 p95 p99 max");

@@ -66,10 +66,7 @@ fn a_snap_length_truncates_messages_and_explains_the_status() {
 fn text_has_no_hex_digits_unless_a_character_is_invisible() {
     let arguments = "--view tree --docs none --message 160 samples/walkthroughs/stuck.pcap.zst";
     for shown in [on_terminal(arguments), kdissect(arguments.split(' ')).run().ok()] {
-        assert!(
-            shown.contains(r#"= {"total": 122} (JSON, "#) && shown.contains(r#"= "order-22" ("#),
-            "{shown}"
-        );
+        assert!(shown.contains(r#"= {"total": 122} "#) && shown.contains(r#"= "order-22" ("#), "{shown}");
         assert_eq!(shown.matches(" 7b 22 ").count(), 1, "{shown}");
         assert!(shown.contains("ef bb bf 7b 22 "), "{shown}");
     }

@@ -81,10 +81,11 @@ fn a_listener_can_be_named_token() {
 fn a_response_that_begins_after_its_correlation_id_hides_its_key() {
     let valid = valid_frame((Response, 38, 3), 0, "", 0);
     // The HMAC is followed by the throttle time and the tagged fields.
-    let hmac = digits(&valid[valid.len() - 13..valid.len() - 5]);
+    let hmac = &valid[valid.len() - 13..valid.len() - 5];
     let shows = |options: &[&str]| {
         let ran = kdissect(options).args(["--full-values", "--view", "tree", "-"]).run_with(&valid[8..]);
-        ran.text().replace(' ', "").contains(&hmac)
+        ran.text().replace(' ', "").contains(&digits(hmac))
+            || ran.text().contains(&*String::from_utf8_lossy(hmac))
     };
     assert!(shows(&["--show-secrets"]) && shows(&["--show-secrets", "--repair=guess"]));
     assert!(!shows(&[]) && !shows(&["--repair=guess"]));

@@ -153,7 +153,8 @@ impl<'a> Piece<'a> {
         const DATA: usize = 16;
         let is_data = self.text.chars().take(LONGEST).filter(char::is_ascii_hexdigit).count() >= DATA;
         if is_data || payload::may_have_secret(self.text.as_bytes()) {
-            return format!("a word of {} characters", self.text.chars().count());
+            let noun = if self.text.contains(' ') { "string" } else { "word" };
+            return format!("a {noun} of {} characters", self.text.chars().count());
         }
         let mut shown: String = self.text.chars().take(LONGEST).map(printable).collect();
         if self.text.chars().nth(LONGEST).is_some() {

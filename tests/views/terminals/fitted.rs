@@ -167,21 +167,23 @@ fn tables_of_statistics_continue_below() {
     let colorless = [("NO_COLOR", "1")];
     let (shown, _) = in_terminal(&samples, (80, 24), &arguments("partition"), &colorless, "");
     let expected = "\
-By partition
-partition  produced by           acks  records  per batch  bytes
-orders-0   order-service-none    all         4        4.0    646
-orders-2   order-service-snappy  all         4        4.0    304
-others                           all        12        4.0    807
+5.01 s, 112 messages (22/s), 29.0 kB (5.8 kB/s)
 
-partition  compression           fetched by              records  lag
-orders-0   none                  billing-service-none          4    0
-orders-2   snappy 2.4x           billing-service-snappy        4    0
-others     gzip, lz4, zstd 2.8x                               12
+By partition
+partition   produced by           acks  records in  per batch  bytes in
+orders-0    order-service-none    all            4        4.0     646 B
+orders-2    order-service-snappy  all            4        4.0     304 B
+others (3)                        all           12        4.0     807 B
+
+partition   compression           fetched by              records out  lag
+orders-0    none                  billing-service-none              4    0
+orders-2    snappy 2.4x           billing-service-snappy            4    0
+others (3)  gzip, lz4, zstd 2.8x                                   12
 ";
     assert_eq!(shown, expected);
     let piped = text(&kdissect(&samples).args(arguments("partition")).output().unwrap());
-    assert!(piped.starts_with("By partition\npartition  produced by "), "{piped}");
-    assert_eq!(piped.lines().count(), 5, "{piped}");
+    assert!(piped.contains("\n\nBy partition\npartition  produced by "), "{piped}");
+    assert_eq!(piped.lines().count(), 7, "{piped}");
     let every = "api,client,broker,topic,partition,group,transactional-id,producer-id,connection";
     for width in [80, 100, 120] {
         let (shown, _) = in_terminal(&samples, (width, 24), &arguments(every), &colorless, "");

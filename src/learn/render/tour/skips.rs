@@ -3,7 +3,6 @@
 use std::ops::Range;
 
 use crate::learn::tour::{Part, Tour};
-use crate::protocol::layout::Kind;
 use crate::protocol::tree::Tree;
 use crate::render::text::{count, string};
 
@@ -36,7 +35,7 @@ fn mark(tree: &Tree, nodes: Range<usize>) -> Option<String> {
     let names = if fields.len() <= NAMED {
         Vec::from_iter(fields.iter().map(|field| name(tree, *field))).join(", ")
     } else {
-        format!("{} to {}", name(tree, fields[0]), name(tree, *fields.last()?))
+        format!("from {} through {}", name(tree, fields[0]), name(tree, *fields.last()?))
     };
     Some(format!("… {} skipped: {names}", string(|out| count(out, bytes.into(), "byte"))))
 }
@@ -44,7 +43,7 @@ fn mark(tree: &Tree, nodes: Range<usize>) -> Option<String> {
 fn name(tree: &Tree, node: usize) -> String {
     let own = |node: usize| &tree.field_of(&tree.nodes[node]).name;
     match tree.ancestors(node).next() {
-        Some(array) if tree.nodes[node].kind() == Kind::Length => format!("{}.{}", own(array), own(node)),
+        Some(array) if matches!(&**own(node), "length" | "count") => format!("{}.{}", own(array), own(node)),
         _ => own(node).to_string(),
     }
 }

@@ -218,7 +218,7 @@ fn sizes_and_times() -> Vec<Property> {
         Property::new(
             &["packet", "frame.number"],
             NUMBER,
-            "[numbers of all packets](../asking.md#to-wireshark-and-back) with its bytes",
+            "[numbers of all packets](../asking.md#use-kdissect-with-wireshark) with its bytes",
             Several(Level::Message, packets),
         )
         .differing(),
