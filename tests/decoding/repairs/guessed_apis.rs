@@ -48,13 +48,16 @@ scored_sweep_tests!(sure_repairs_of_lone_responses_are_right, one_in = 200);
 #[test]
 #[ignore = "slow"]
 fn a_repair_is_a_guess_if_another_api_comes_close_and_sure_with_the_request() {
-    // An ApiVersions v4 response whose count is n instead of n+1. With one byte less, it is a Fetch response.
-    let response = "00000013 00000009 0000 01 0003 0000 000c 00 00000000 00";
-    let alone = kdissect(["--hex", response]).run();
-    assert!(alone.errors.contains("a guess") && alone.errors.contains("ApiVersions"), "{}", alone.errors);
-    let request = digits(&valid_frame((Request, 18, 4), 9, "shop", 0));
-    let paired = kdissect(["--hex", &format!("{request} {response}")]).run();
-    assert!(paired.errors.contains("--repair applies"), "{}", paired.errors);
+    // ApiVersions v4 responses whose count is n instead of n+1. With one byte less, zeros fit other APIs as well.
+    for (api, is_guess) in [("0003 0000 000c", false), ("0000 0000 0000", true)] {
+        let response = format!("00000013 00000009 0000 01 {api} 00 00000000 00");
+        let alone = kdissect(["--hex", &response]).run().errors;
+        assert!(alone.contains("a guess") == is_guess && alone.contains("ApiVersions"), "{alone}");
+        assert!(is_guess || alone.contains("ApiKeys at 0x000a seems to be n instead of compact"), "{alone}");
+        let request = digits(&valid_frame((Request, 18, 4), 9, "shop", 0));
+        let paired = kdissect(["--hex", &format!("{request} {response}")]).run();
+        assert!(paired.errors.contains("--repair applies"), "{}", paired.errors);
+    }
 }
 
 #[test]
