@@ -167,6 +167,7 @@ fn a_count_without_its_plus_one_does_not_hide_api_versions() {
 #[test]
 #[ignore = "needs ../shared"]
 fn the_playground_and_the_program_agree_on_the_mistakes_of_the_corpus() {
+    let mut different = Vec::new();
     for line in std::fs::read_to_string(crate::common::shared("corpus/mistakes.jsonl")).unwrap().lines() {
         let case: serde_json::Value = serde_json::from_str(line).unwrap();
         let [request, response] = ["request", "response"].map(|key| case[key].as_str().unwrap_or_default());
@@ -174,23 +175,41 @@ fn the_playground_and_the_program_agree_on_the_mistakes_of_the_corpus() {
             if text.is_empty() {
                 continue;
             }
-            let printed = kdissect(["--format", "json", "-"]).run_with(text.as_bytes()).text().to_owned();
-            let of_program = Vec::from_iter(printed.lines().map(|line| {
-                let message: serde_json::Value = serde_json::from_str(line).unwrap();
-                (
-                    message["apiKey"].as_i64(),
-                    message["apiVersion"].as_i64(),
-                    message["problems"][0].as_str().map(str::to_owned),
-                )
-            }));
-            let opened = kdissect::learn::playground::frames(text.as_bytes(), "").unwrap_or_default();
-            let of_playground = Vec::from_iter(opened.iter().map(|opened| {
+            let printed = kdissect(["--format", "json", "-"]).run_with(text.as_bytes()).json_lines();
+            let opened = kdissect::learn::playground::frames(text.as_bytes(), "");
+            if printed.iter().any(|message| message["payload"].is_string()) {
+                assert!(opened.unwrap_err().contains("a part of a message"), "{text}");
+                continue;
+            }
+            let opened = opened.unwrap_or_default();
+            assert_eq!(opened.len(), printed.len(), "{text}");
+            for (opened, message) in opened.iter().zip(&printed) {
+                // The playground adds a missing size field, which moves all offsets.
+                let is_moved = opened.notes.iter().any(|note| note.contains("no size field"));
+                assert!(!is_moved || message["size"].is_null(), "{text}");
+                let comparable = |error: &str| match error.split_once(" at 0x") {
+                    Some((field, _)) if is_moved => field.to_owned(),
+                    _ => error.to_owned(),
+                };
                 let decoded = opened.draft.decode().unwrap();
-                let first =
-                    kdissect::render::message::diagnostics::malformed_texts(&decoded.tree).into_iter().next();
-                (decoded.heading.api_key.map(i64::from), decoded.heading.api_version.map(i64::from), first)
-            }));
-            assert_eq!(of_playground, of_program, "{}: {text}", case["id"]);
+                let errors = kdissect::render::message::diagnostics::malformed_texts(&decoded.tree);
+                let of_playground = (
+                    [decoded.heading.api_key, decoded.heading.api_version]
+                        .map(|number| number.map(i64::from)),
+                    errors.first().map(|error| comparable(error)),
+                );
+                let of_program = (
+                    ["apiKey", "apiVersion"].map(|key| message[key].as_i64()),
+                    message["problems"][0].as_str().map(comparable),
+                );
+                if of_playground != of_program {
+                    different.push(format!("{text}: {of_playground:?} instead of {of_program:?}"));
+                }
+                let link = kdissect::learn::playground::link::to_draft(&opened.draft, &decoded.tree);
+                let shared = kdissect::learn::playground::link::open(&link.fragment).unwrap();
+                assert_eq!(shared.draft.reading, opened.draft.reading);
+            }
         }
     }
+    assert!(different.is_empty(), "{different:#?}");
 }

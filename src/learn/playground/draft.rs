@@ -52,6 +52,17 @@ pub enum Reading {
         /// Whether it takes the place of a request or of a response.
         sender: Direction,
     },
+    /// Bytes that match no request or response.
+    Unknown {
+        /// Whether they begin with a size field.
+        sized: bool,
+    },
+}
+
+impl Reading {
+    fn frame(self, bytes: &[u8]) -> Frame<'_> {
+        Frame { bytes, sized: self != Reading::Unknown { sized: false } }
+    }
 }
 
 /// A byte of a draft. Its secrecy moves with it.
@@ -97,6 +108,7 @@ impl Draft {
             _ if tree.nodes.first().is_some_and(|root| root.is_builtin(builtin::SASL_TOKEN)) => {
                 Reading::Token { sender: heading.direction }
             }
+            ReadAs::Other => Reading::Unknown { sized: true },
             _ => Reading::Request,
         };
         Draft { bytes: bytes.to_vec(), reading, secrets: tree.secret_ranges(bytes) }
@@ -195,13 +207,14 @@ fn decode(bytes: &[u8], reading: Reading) -> Result<(Tree, Heading), String> {
     if bytes.len() > MAX_FRAME {
         return Err(format!("The frame has {} bytes; the playground takes up to {MAX_FRAME}.", bytes.len()));
     }
-    let (frame, mut tree, mut decoder) = (Frame { bytes, sized: true }, Tree::new(), decoder());
+    let (frame, mut tree, mut decoder) = (reading.frame(bytes), Tree::new(), decoder());
     let heading = match reading {
         Reading::Request => decoder.request(frame, &mut tree),
         Reading::Response { api, version, enveloped } => {
             decoder.response_with(frame, (api, version), enveloped, &mut tree)
         }
         Reading::Token { sender } => decoder.token(frame, sender, &mut tree),
+        Reading::Unknown { .. } => decoder.unrecognized(frame, &mut tree),
     };
     if tree.is_limited() || tree.has_next_section() {
         return Err(format!(
@@ -215,7 +228,7 @@ fn decode(bytes: &[u8], reading: Reading) -> Result<(Tree, Heading), String> {
 impl Decoded<'_> {
     /// Its frame.
     pub fn frame(&self) -> Frame<'_> {
-        Frame { bytes: &self.draft.bytes, sized: true }
+        self.draft.reading.frame(&self.draft.bytes)
     }
 
     pub(super) fn data(&self) -> Data<'_> {

@@ -8,7 +8,8 @@
 //!
 //! `bytes` is URL-safe base64. `length` comes before it, so that a link that was cut off is not taken for a frame
 //! that was. `token=client` and `token=broker` are SASL tokens without a header, `enveloped=KEY.VERSION` is the
-//! request in an envelope, and `hidden` says that secrets were replaced.
+//! request in an envelope, and `hidden` says that secrets were replaced. `unknown=frame` and `unknown=bytes` are
+//! unidentified bytes with and without a size field.
 
 use std::collections::BTreeMap;
 use std::str::FromStr;
@@ -32,8 +33,19 @@ const FILLER: u8 = b'A';
 const MAX_FRAGMENT: usize = MAX_FRAME / 3 * 4 + 256;
 /// The maximum number of characters that an error quotes.
 const QUOTED: usize = 40;
-const KEYS: [&str; 10] =
-    ["request", "response", "token", "api", "version", "enveloped", "hidden", "length", "bytes", "exercise"];
+const KEYS: [&str; 11] = [
+    "request",
+    "response",
+    "token",
+    "unknown",
+    "api",
+    "version",
+    "enveloped",
+    "hidden",
+    "length",
+    "bytes",
+    "exercise",
+];
 
 /// The link to a frame.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
@@ -55,6 +67,8 @@ pub fn to_draft(draft: &Draft, tree: &Tree) -> Link {
         }
         Reading::Token { sender: Direction::Request } => "token=client".to_owned(),
         Reading::Token { sender: Direction::Response } => "token=broker".to_owned(),
+        Reading::Unknown { sized: true } => "unknown=frame".to_owned(),
+        Reading::Unknown { sized: false } => "unknown=bytes".to_owned(),
     };
     if hidden > 0 {
         fragment += "&hidden";
@@ -158,9 +172,9 @@ impl<'f> Parts<'f> {
     }
 
     fn reading(&self) -> Result<Reading, String> {
-        match ["request", "response", "token"].map(|key| self.0.get(key).copied()) {
-            [Some(""), None, None] => Ok(Reading::Request),
-            [None, Some(""), None] => {
+        match ["request", "response", "token", "unknown"].map(|key| self.0.get(key).copied()) {
+            [Some(""), None, None, None] => Ok(Reading::Request),
+            [None, Some(""), None, None] => {
                 let enveloped = self.0.get("enveloped").map(|text| {
                     let (api, version) = text.split_once('.').unwrap_or((text, ""));
                     Ok::<_, String>((number("enveloped", api)?, number("enveloped", version)?))
@@ -168,10 +182,12 @@ impl<'f> Parts<'f> {
                 let (api, version) = (self.number("api")?, self.number("version")?);
                 Ok(Reading::Response { api, version, enveloped: enveloped.transpose()? })
             }
-            [None, None, Some("client")] => Ok(Reading::Token { sender: Direction::Request }),
-            [None, None, Some("broker")] => Ok(Reading::Token { sender: Direction::Response }),
+            [None, None, Some("client"), None] => Ok(Reading::Token { sender: Direction::Request }),
+            [None, None, Some("broker"), None] => Ok(Reading::Token { sender: Direction::Response }),
+[None, None, None, Some("frame")] => Ok(Reading::Unknown { sized: true }),
+[None, None, None, Some("bytes")] => Ok(Reading::Unknown { sized: false }),
             _ => {
-                Err("The link is damaged: expected one of request, response, token=client and token=broker."
+                Err("The link is damaged: expected one of request, response, token=client, token=broker and unknown."
                     .to_owned())
             }
         }

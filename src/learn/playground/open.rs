@@ -21,6 +21,10 @@ const CAPTURE: &str =
 
 const PART: &str =
     "This looks like a part of a message. The playground takes frames; the page \"Dissect\" takes parts too.";
+const GUESS: &str =
+    "A response does not name its API and version, so they are a guess. \"Read as\" has the others.";
+const UNKNOWN: &str =
+    "The bytes match no request or response. Under \"Read as\", choose what they should be.";
 
 /// A frame as it was opened.
 #[derive(Serialize, Debug)]
@@ -69,15 +73,18 @@ pub fn frames(input: &[u8], name: &str) -> Result<Vec<Opened>, String> {
                 return Err(PART.to_owned());
             }
             let mut opened = Opened::new(Draft::of(found.frame.bytes, &found.heading, tree));
-            if !found.frame.sized {
+            if let Reading::Unknown { sized } = &mut opened.draft.reading {
+                *sized = found.frame.sized;
+            } else if !found.frame.sized {
                 opened.draft = opened.draft.with_size()?;
                 opened.notes.push("The input had no size field, so the playground has added one.".to_owned());
             }
             if let Some(reading) = named(name).filter(|_| all.is_empty() && place.is_last) {
                 opened.draft = Draft::edited(opened.draft.marked(), reading)?;
+            } else if matches!(opened.draft.reading, Reading::Unknown { .. }) {
+                opened.notes.push(UNKNOWN.to_owned());
             } else if !found.reason.candidates().is_empty() {
-                let note = "A response does not name its API and version, so they are a guess. \"Read as\" has the others.";
-                opened.notes.push(note.to_owned());
+                opened.notes.push(GUESS.to_owned());
             }
             let heading = opened.draft.decode()?.heading;
             opened.title = match heading.api_key.zip(heading.api_version) {
@@ -87,7 +94,7 @@ pub fn frames(input: &[u8], name: &str) -> Result<Vec<Opened>, String> {
                 None => format!("{} bytes", opened.draft.bytes.len()),
             };
             all.push(opened);
-Ok(Next::Rest)
+            Ok(Next::Rest)
         })?;
     }
     if all.is_empty() { Err("The input has no bytes.".to_owned()) } else { Ok(all) }

@@ -93,6 +93,7 @@ fn menus(samples: Samples<'_>) -> Json {
         ("request", Reading::Request),
         ("SASL token of a client", Reading::Token { sender: Direction::Request }),
         ("SASL token of a broker", Reading::Token { sender: Direction::Response }),
+        ("unknown message", Reading::Unknown { sized: true }),
     ];
     let mut responses = Vec::from_iter(responses);
     responses.index_sort_by_key(|(name, _)| name.split(' ').next().map(str::to_owned));
