@@ -470,8 +470,12 @@ impl<'s> Lagging<'s> {
         else {
             return;
         };
-        let times = self.0.iter().filter_map(|(_, trend)| trend.rising()).reduce(Period::hull);
-        let evidence = Evidence { times, ..longest.evidence.clone() };
+        let mut evidence = longest.evidence.clone();
+        self.0
+            .iter()
+            .filter_map(|(_, trend)| trend.evidence.times)
+            .flat_map(|times| [times.start, times.end])
+            .for_each(|time| evidence.extend_to(Some(time)));
         let partitions = || self.0.iter().map(|(read, _)| read.partition);
         let topic = cluster.topic_name(read.partition.topic);
         let partition_count = cluster.topic(read.partition.topic).and_then(|topic| topic.partition_count);
@@ -483,7 +487,7 @@ impl<'s> Lagging<'s> {
         let consumed = concurrent.consumed();
         let digits = usize::from(arriving < 5.0);
         let measured =
-            concurrent.common_period().map(Period::duration).filter(|time| *time != evidence.duration());
+            concurrent.common_period().map(Period::duration).filter(|time| *time < evidence.duration());
         let during = measured.map(|time| format!("For {time}, ")).unwrap_or_default();
         let symptom = |verb| {
             format!(

@@ -104,12 +104,6 @@ impl Trend {
         times.find(|time| *time > start && self.lags.at(*time) >= noticeable).or(self.evidence.last())
     }
 
-    /// The time from the rise of the lag to the end of the trend.
-    pub fn rising(&self) -> Option<Period> {
-        let trend = self.evidence.times?;
-        Some(Period::new(self.late_rise().unwrap_or(trend.start), trend.end))
-    }
-
     /// The last position before the lag rose, if the reader first moved on and then stood still for most of the trend.
     pub fn late_rise(&self) -> Option<Time> {
         let trend = self.evidence.times?;
