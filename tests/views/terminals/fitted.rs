@@ -57,23 +57,9 @@ fn with_locations_last(letters: &str) -> String {
     others + &locations
 }
 
-/// Rewrites a line of a pipe as a terminal has it, if it is a key or a value of text.
-fn with_text_first(line: &str) -> Option<String> {
-    let (name, value) = line.split_once(" bytes = ")?;
-    let (digits, quoted) = value.split_once('"')?;
-    let size = Vec::from_iter(digits.split(' ').take(2)).join(" ");
-    let (text, after) = quoted.rsplit_once("\" (").filter(|(_, after)| after.contains("varint len="))?;
-    if after.starts_with("JSON") {
-        Some(format!("{name} bytes = {} ({size}, {after}", text.replace("\\\"", "\"")))
-    } else {
-        Some(format!("{name} bytes = \"{text}\" ({size}) ({after}"))
-    }
-}
-
 /// Checks that a terminal shows the letters of a pipe.
 fn assert_same_letters(shown: &str, piped: &str, arguments: &[&str]) {
-    let lines = piped.lines().map(|line| with_text_first(line).unwrap_or_else(|| line.to_owned()));
-    let piped = with_locations_last(&letters(&Vec::from_iter(lines).join("\n")));
+    let piped = with_locations_last(&letters(piped));
     let shown = with_locations_last(&letters(shown));
     let same = piped.chars().zip(shown.chars()).take_while(|(piped, shown)| piped == shown).count();
     let [piped, shown] = [piped, shown].map(|text| String::from_iter(text.chars().skip(same).take(1000)));
@@ -182,7 +168,7 @@ others (3)  gzip, lz4, zstd 2.8x                                   12
 ";
     assert_eq!(shown, expected);
     let piped = text(&kdissect(&samples).args(arguments("partition")).output().unwrap());
-    assert!(piped.contains("\n\nBy partition\npartition  produced by "), "{piped}");
+    assert!(piped.contains("\n\nBy partition\npartition   produced by "), "{piped}");
     assert_eq!(piped.lines().count(), 7, "{piped}");
     let every = "api,client,broker,topic,partition,group,transactional-id,producer-id,connection";
     for width in [80, 100, 120] {
@@ -275,6 +261,7 @@ fn lists_and_the_first_table_keep_their_columns() {
     assert_eq!(titles, ["#", "time", "partition", "offset", "key", "value,", "headers"]);
     assert!(!shown(120, &["list", "-f", "%k", "payments-0"]).contains("headers"));
     let table = shown(120, &["stats", "--by", "api", "captures/java_errors.pcap"]);
+    let (_scale, table) = table.split_once("\n\n").unwrap();
     assert!(!table.contains("\n\n") && table.contains("\n+-- OFFSET_OUT_OF_RANGE (1)\n"), "{table}");
 }
 
