@@ -21,14 +21,6 @@ impl Datum {
         Datum { cell, ..self }
     }
 
-    /// The same count as a number of bytes. An empty cell or a bound stays as it is.
-    pub(super) fn of_bytes(self) -> Datum {
-        match self.cell.text().parse() {
-            Ok(bytes) => self.shown_as(Cell::size(bytes)),
-            Err(_) => self,
-        }
-    }
-
     /// The same value with an empty cell if it is not worth showing.
     pub(super) fn hidden_if(self, is_hidden: bool) -> Datum {
         if is_hidden { self.shown_as(Cell::right(String::new())) } else { self }
@@ -43,6 +35,16 @@ pub fn count(count: u64) -> Datum {
 /// A count whose cell is empty if it is 0.
 pub fn nonzero(number: u64) -> Datum {
     count(number).hidden_if(number == 0)
+}
+
+/// A number of bytes.
+pub(super) fn size(bytes: u64) -> Datum {
+    Datum { cell: Cell::size(bytes), json: bytes.into() }
+}
+
+/// A number of bytes whose cell is empty if it is 0.
+pub(super) fn nonzero_size(bytes: u64) -> Datum {
+    size(bytes).hidden_if(bytes == 0)
 }
 
 /// A number that can be unknown.

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::Columns;
-use super::datum::{Datum, count, elapsed, known, name, nonzero, short, text};
+use super::datum::{Datum, count, elapsed, known, name, nonzero, short, size, text};
 use super::ledger::offsets;
 use super::records::partition_name;
 use crate::analysis::{
@@ -46,13 +46,13 @@ pub(super) fn follower(row: &mut Columns, partition: Option<&Partition>, counts:
     row.single("position", "position", known(counts.position));
     row.single("lag", "lagOffsets", known(counts.lag));
     row.add("records", "records", count(counts.records));
-    row.add("bytes", "bytes", count(counts.bytes).of_bytes());
+    row.add("bytes", "bytes", size(counts.bytes));
     row.single_json("durationNanoseconds", counts.duration);
     // The rate of a single response means nothing.
     let seconds = counts.duration.map(|time| time as f64 / 1e9).filter(|seconds| *seconds >= 1.0);
-    let rate = |amount: u64| known(seconds.map(|seconds| (amount as f64 / seconds).round() as u64));
-    row.single("records/s", "recordsPerSecond", rate(counts.records));
-    row.single("bytes/s", "bytesPerSecond", rate(counts.bytes).of_bytes());
+    let rate = |amount: u64| seconds.map(|seconds| (amount as f64 / seconds).round() as u64);
+    row.single("records/s", "recordsPerSecond", known(rate(counts.records)));
+    row.single("bytes/s", "bytesPerSecond", rate(counts.bytes).map_or(known::<u64>(None), size));
     row.single("behind for", "behindNanoseconds", elapsed(counts.behind));
     row.single("without data", "stalledNanoseconds", elapsed(counts.stalled));
     row.single("longest silence", "silentNanoseconds", elapsed(counts.silent));

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::datum::{Datum, average, codecs, count, elapsed, known, name, nonzero, short};
+use super::datum::{Datum, average, codecs, count, elapsed, known, name, nonzero, nonzero_size, short, size};
 use super::{Columns, Figure};
 use crate::analysis::{
     Partition, PartitionCounts, ProducerCounts, RecordCounts, TopicCounts, TransactionCounts,
@@ -22,7 +22,7 @@ pub(super) fn topic(row: &mut Columns, topic: Option<&String>, counts: &TopicCou
     short_headings(row, produced);
     row.json("producedBatches", produced.batches);
     row.shown("per batch", average(produced.transferred, produced.batches));
-    row.add("bytes in", "producedBytes", nonzero(produced.bytes).of_bytes());
+    row.add("bytes in", "producedBytes", nonzero_size(produced.bytes));
     row.text("compression", codecs(as_sent(produced, fetched).codecs).cell);
     row.json("producedCompression", codecs(produced.codecs).json);
     row.json("fetchedCompression", codecs(fetched.codecs).json);
@@ -31,7 +31,7 @@ pub(super) fn topic(row: &mut Columns, topic: Option<&String>, counts: &TopicCou
     row.json("fetchRequests", fetched.requests);
     row.add("records out", "fetchedRecords", nonzero(fetched.records));
     other_fetched_records(row, fetched);
-    row.add("bytes out", "fetchedBytes", nonzero(fetched.bytes).of_bytes());
+    row.add("bytes out", "fetchedBytes", nonzero_size(fetched.bytes));
 
     row.add("errors", "errors", nonzero(counts.errors));
     row.cluster(counts.cluster.as_deref());
@@ -50,7 +50,7 @@ pub(super) fn partition(row: &mut Columns, partition: Option<&Partition>, counts
     unwritten_records(row, produced);
     short_headings(row, produced);
     row.shown("per batch", average(sent.transferred, sent.batches));
-    row.add("bytes in", "produced.bytes", nonzero(produced.bytes).of_bytes());
+    row.add("bytes in", "produced.bytes", nonzero_size(produced.bytes));
     row.text("compression", Cell::plain(format!("{}{ratio}", codecs(sent.codecs).cell.text())));
     describe_batches(row.object("produced"), produced);
 
@@ -78,7 +78,7 @@ pub(super) fn transactional_id(row: &mut Columns, id: Option<&String>, counts: &
     row.add("unknown", "unknown", nonzero(counts.unknown));
     row.add("longest", "longestNanoseconds", elapsed(counts.longest));
     row.add("records", "records", count(counts.records));
-    row.add("bytes", "bytes", count(counts.bytes).of_bytes());
+    row.add("bytes", "bytes", size(counts.bytes));
     row.add("errors", "errors", nonzero(counts.errors));
     row.cluster(counts.cluster.as_deref());
 }
@@ -92,7 +92,7 @@ pub(super) fn producer_id(row: &mut Columns, id: Option<&i64>, counts: &Producer
     row.add("batches", "batches", count(counts.batches));
     row.add("records", "records", count(counts.records));
     row.shown("per batch", average(counts.records, counts.batches));
-    row.add("bytes", "bytes", count(counts.bytes).of_bytes());
+    row.add("bytes", "bytes", size(counts.bytes));
     row.add("errors", "errors", nonzero(counts.errors));
     row.cluster(counts.cluster.as_deref());
 }

@@ -4,7 +4,9 @@ use std::net::SocketAddr;
 
 use serde_json::{Map, Value, json};
 
-use super::datum::{Datum, count, elapsed, known, latencies, name, nonzero, short, text, time};
+use super::datum::{
+    Datum, count, elapsed, known, latencies, name, nonzero, nonzero_size, short, size, text, time,
+};
 use super::{Columns, Figure};
 use crate::analysis::render::{address_text, end_text};
 use crate::analysis::{
@@ -51,7 +53,7 @@ pub(super) fn api(
     row.mark("saslToken", api == Some(&Api::Token));
     row.add("requests", "requests", count(counts.requests));
     row.add("responses", "responses", count(counts.responses).hidden_if(all_are_answered));
-    row.add("bytes", "bytes", count(counts.bytes).of_bytes());
+    row.add("bytes", "bytes", size(counts.bytes));
     row.latencies(&counts.latencies.last_byte());
     row.json("firstByteNanoseconds", latencies(&counts.latencies.first_byte()));
     row.add("transfer", "transferNanoseconds", transfer(&counts.latencies.transfer()));
@@ -82,7 +84,7 @@ pub(super) fn client(
     row.single("principal", "principal", name(counts.principal.as_deref()));
     row.add("connections", "connections", count(counts.connections));
     row.add("requests", "requests", count(counts.requests));
-    row.add("bytes", "bytes", count(counts.bytes).of_bytes());
+    row.add("bytes", "bytes", size(counts.bytes));
     row.add("errors", "errors", nonzero(counts.errors));
     row.single_json("apiVersions", versions(&mut counts.versions.iter(), catalogue));
     row.text("removed in Kafka 4", Cell::plain(first_removed(counts, catalogue)));
@@ -96,7 +98,7 @@ pub(super) fn broker(row: &mut Columns, broker: Option<&SocketAddr>, counts: &Br
     row.single("node id", "nodeId", known(counts.node_id));
     row.add("connections", "connections", count(counts.connections));
     row.add("requests", "requests", count(counts.requests));
-    row.add("bytes", "bytes", count(counts.bytes).of_bytes());
+    row.add("bytes", "bytes", size(counts.bytes));
     row.latencies(&counts.latencies);
     row.add("errors", "errors", nonzero(counts.errors));
     row.cluster(counts.cluster.as_deref());
@@ -112,7 +114,7 @@ pub(super) fn connection(row: &mut Columns, connection: Option<&u64>, counts: &C
     // The messages of an encrypted connection are unknown.
     let json = if counts.is_encrypted { Value::Null } else { counts.messages.into() };
     row.add("messages", "messages", Datum { json, ..nonzero(counts.messages) });
-    row.add("bytes", "bytes", count(counts.bytes).of_bytes());
+    row.add("bytes", "bytes", size(counts.bytes));
     row.single("duration", "durationNanoseconds", elapsed(counts.duration));
     row.single("round trip", "roundTripNanoseconds", round_trip(counts));
     row.mark("isRoundTripUpperBound", connection.is_some() && counts.is_round_trip_upper_bound);
@@ -123,7 +125,7 @@ pub(super) fn connection(row: &mut Columns, connection: Option<&u64>, counts: &C
     row.json("spuriousRetransmissions", counts.spurious_retransmissions);
     row.json("clientFullWindows", counts.full_windows[0]);
     row.json("brokerFullWindows", counts.full_windows[1]);
-    row.add("missing", "missingBytes", nonzero(counts.missing).of_bytes());
+    row.add("missing", "missingBytes", nonzero_size(counts.missing));
 
     let flag = counts.end.map(|end| match end.flag {
         EndFlag::Fin => "FIN",

@@ -4,7 +4,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::Value;
 
-use super::datum::{Datum, count, nonzero, short};
+use super::datum::{Datum, count, nonzero, nonzero_size, short, size};
 use super::{Columns, Figure};
 use crate::analysis::counts::KEY_SEPARATOR;
 use crate::analysis::{ValueCounts, ValueTable};
@@ -21,27 +21,27 @@ pub(super) fn value(row: &mut Columns, key: Option<&String>, counts: &ValueCount
     let messages = &counts.messages;
     let is_upper_bound = key.is_none() && table.is_sum_upper_bound;
     // Log segments have no messages.
-    let of_messages = |number: u64| -> Datum {
+    let of_messages = |number: u64, datum: fn(u64) -> Datum| {
         if is_upper_bound {
             return count(number).shown_as(Cell::measured(format!("<={number}"), number));
         }
-        count(number).hidden_if(messages.requests + messages.responses == 0)
+        datum(number).hidden_if(messages.requests + messages.responses == 0)
     };
-    let errors = of_messages(messages.errors).hidden_if(messages.errors == 0);
+    let errors = of_messages(messages.errors, count).hidden_if(messages.errors == 0);
     row.mark("isUpperBound", is_upper_bound);
     if !grouping.is_of_parts() {
-        row.add("requests", "requests", of_messages(messages.requests));
-        row.add("responses", "responses", of_messages(messages.responses));
-        row.add("bytes", "bytes", of_messages(messages.bytes).of_bytes());
+        row.add("requests", "requests", of_messages(messages.requests, count));
+        row.add("responses", "responses", of_messages(messages.responses, count));
+        row.add("bytes", "bytes", of_messages(messages.bytes, size));
         row.latencies(&messages.latencies);
         row.add("errors", "errors", errors);
         return;
     }
     row.add("records", "records", nonzero(counts.amount.records));
-    row.add("record bytes", "recordBytes", nonzero(counts.amount.bytes).of_bytes());
+    row.add("record bytes", "recordBytes", nonzero_size(counts.amount.bytes));
     row.add("errors", "errors", errors);
-    row.add("requests", "requests", of_messages(messages.requests));
-    row.add("responses", "responses", of_messages(messages.responses));
+    row.add("requests", "requests", of_messages(messages.requests, count));
+    row.add("responses", "responses", of_messages(messages.responses, count));
     if grouping.lists_partitions() {
         row.add("rows", "rows", count(counts.amount.rows));
     }
