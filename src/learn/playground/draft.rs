@@ -7,10 +7,10 @@ use serde::{Deserialize, Serialize};
 
 use super::catalogue;
 use crate::inspect::explain::Explainer;
-use crate::protocol::decode::{Decoder, Frame, Heading};
-use crate::protocol::layout::{Kind, builtin};
+use crate::protocol::decode::{Decoder, Frame, FrameKind, Heading};
+use crate::protocol::layout::Kind;
 use crate::protocol::schema::Direction;
-use crate::protocol::tree::{Data, Limits, ReadAs, Tree};
+use crate::protocol::tree::{Data, Limits, Tree};
 
 /// The maximum size of a frame in bytes. Each keystroke decodes and draws all of it.
 pub const MAX_FRAME: usize = 256 << 10;
@@ -100,18 +100,14 @@ pub struct Decoded<'d> {
 
 impl Draft {
     /// The draft of a frame that was decoded into `tree`.
-    pub fn of(bytes: &[u8], heading: &Heading, tree: &Tree) -> Draft {
-        let reading = match tree.read_as {
-            ReadAs::Response { asked: (api, version), enveloped } => {
-                Reading::Response { api, version, enveloped }
-            }
-            _ if tree.nodes.first().is_some_and(|root| root.is_builtin(builtin::SASL_TOKEN)) => {
-                Reading::Token { sender: heading.direction }
-            }
-            ReadAs::Other => Reading::Unknown { sized: true },
-            _ => Reading::Request,
+    pub fn of(frame: Frame<'_>, heading: &Heading, tree: &Tree) -> Draft {
+        let reading = match FrameKind::of(heading, tree) {
+            FrameKind::Request | FrameKind::Body(..) => Reading::Request,
+            FrameKind::Response((api, version), enveloped) => Reading::Response { api, version, enveloped },
+            FrameKind::Token { sender, .. } => Reading::Token { sender },
+            FrameKind::Unrecognized => Reading::Unknown { sized: frame.sized },
         };
-        Draft { bytes: bytes.to_vec(), reading, secrets: tree.secret_ranges(bytes) }
+        Draft { bytes: frame.bytes.to_vec(), reading, secrets: tree.secret_ranges(frame.bytes) }
     }
 
     /// The draft of some bytes.

@@ -72,16 +72,15 @@ pub fn frames(input: &[u8], name: &str) -> Result<Vec<Opened>, String> {
             if found.reason == Reason::Part {
                 return Err(PART.to_owned());
             }
-            let mut opened = Opened::new(Draft::of(found.frame.bytes, &found.heading, tree));
-            if let Reading::Unknown { sized } = &mut opened.draft.reading {
-                *sized = found.frame.sized;
-            } else if !found.frame.sized {
+            let mut opened = Opened::new(Draft::of(found.frame, &found.heading, tree));
+            let is_unknown = matches!(opened.draft.reading, Reading::Unknown { .. });
+            if !is_unknown && !found.frame.sized {
                 opened.draft = opened.draft.with_size()?;
                 opened.notes.push("The input had no size field, so the playground has added one.".to_owned());
             }
             if let Some(reading) = named(name).filter(|_| all.is_empty() && place.is_last) {
                 opened.draft = Draft::edited(opened.draft.marked(), reading)?;
-            } else if matches!(opened.draft.reading, Reading::Unknown { .. }) {
+            } else if is_unknown {
                 opened.notes.push(UNKNOWN.to_owned());
             } else if !found.reason.candidates().is_empty() {
                 opened.notes.push(GUESS.to_owned());

@@ -16,13 +16,14 @@ use crate::protocol::tree::{DiagnosticKind, ReadAs, Tree};
 /// be a token.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Interpretation {
-    kind: Kind,
+    kind: FrameKind,
     /// The ranges of the frame that are secret, in ascending order.
     secrets: Vec<Range<usize>>,
 }
 
+/// What a frame was decoded as.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-enum Kind {
+pub(crate) enum FrameKind {
     Request,
     /// API key and version of the request, and those of the request that it carried.
     Response((i16, i16), Option<(i16, i16)>),
@@ -39,19 +40,24 @@ enum Kind {
 impl Interpretation {
     /// The interpretation of a frame that was decoded into `tree`.
     pub fn of(frame: Frame<'_>, heading: &Heading, tree: &Tree) -> Interpretation {
+        Interpretation { kind: FrameKind::of(heading, tree), secrets: secrets(frame, tree) }
+    }
+}
+
+impl FrameKind {
+    pub fn of(heading: &Heading, tree: &Tree) -> FrameKind {
         let is_token = tree.nodes.first().is_some_and(|root| root.is_builtin(builtin::SASL_TOKEN));
-        let kind = match tree.read_as {
-            ReadAs::Request => Kind::Request,
-            ReadAs::Response { asked, enveloped } => Kind::Response(asked, enveloped),
-            ReadAs::Body(direction, key, version) => Kind::Body(direction, key, version),
+        match tree.read_as {
+            ReadAs::Request => FrameKind::Request,
+            ReadAs::Response { asked, enveloped } => FrameKind::Response(asked, enveloped),
+            ReadAs::Body(direction, key, version) => FrameKind::Body(direction, key, version),
             _ if is_token => {
                 let is_stray = |kind: &DiagnosticKind| *kind == DiagnosticKind::StrayToken;
                 let is_agreed = !tree.diagnostics.iter().any(|diagnostic| is_stray(&diagnostic.kind));
-                Kind::Token { sender: heading.direction, is_agreed }
+                FrameKind::Token { sender: heading.direction, is_agreed }
             }
-            _ => Kind::Unrecognized,
-        };
-        Interpretation { kind, secrets: secrets(frame, tree) }
+            _ => FrameKind::Unrecognized,
+        }
     }
 }
 
@@ -83,11 +89,13 @@ impl Decoder<'_> {
         tree: &mut Tree,
     ) -> Heading {
         let mut heading = match interpretation.kind {
-            Kind::Request => self.request(frame, tree),
-            Kind::Response(asked, enveloped) => self.response_with(frame, asked, enveloped, tree),
-            Kind::Body(direction, key, version) => self.body(frame.bytes, direction, (key, version), tree),
-            Kind::Token { sender, is_agreed } => self.token_after(frame, sender, is_agreed, tree),
-            Kind::Unrecognized => self.unrecognized(frame, tree),
+            FrameKind::Request => self.request(frame, tree),
+            FrameKind::Response(asked, enveloped) => self.response_with(frame, asked, enveloped, tree),
+            FrameKind::Body(direction, key, version) => {
+                self.body(frame.bytes, direction, (key, version), tree)
+            }
+            FrameKind::Token { sender, is_agreed } => self.token_after(frame, sender, is_agreed, tree),
+            FrameKind::Unrecognized => self.unrecognized(frame, tree),
         };
         if !interpretation.secrets.is_empty() {
             tree.conceal_ranges(&interpretation.secrets);

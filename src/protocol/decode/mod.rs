@@ -19,5 +19,6 @@ mod token;
 pub use conceal::text_has_secret;
 pub use decoder::{Decoder, Heading};
 pub use frame::Frame;
+pub(crate) use interpretation::FrameKind;
 pub use interpretation::Interpretation;
 pub use placement::{Placement, Rival};

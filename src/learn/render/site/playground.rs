@@ -14,7 +14,7 @@ pub const FILE: &str = "playground.html";
 /// The address that opens a message in the playground, with its secrets hidden. `root` is the way from the page
 /// to the first directory. It leads nowhere useful unless the site has the module.
 pub fn href(root: &str, view: View<'_>) -> String {
-    let draft = Draft::of(view.frame.bytes, view.heading, view.tree);
+    let draft = Draft::of(view.frame, view.heading, view.tree);
     format!("{root}{FILE}#{}", link::to_draft(&draft, view.tree).fragment)
 }
 
