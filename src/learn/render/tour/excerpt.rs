@@ -1,6 +1,7 @@
 //! The rows of an excerpt: the bytes of a field, and its line in the object tree.
 
-use super::{TourView, skips};
+use super::TourView;
+use super::skips::ShownFields;
 use crate::inspect::explain::{Explainer, Explanation};
 use crate::learn::tour::{Excerpt, Message};
 use crate::protocol::layout::{Flags, Kind};
@@ -60,6 +61,7 @@ pub fn rows(view: TourView<'_>, excerpt: &Excerpt) -> Vec<Row> {
     };
     let mut explainer = Explainer::new(&message.tree, of_message.data(), &message.heading, view.catalogue)
         .with_secrets(view.show_secrets);
+    let shown_fields = view.tour.marks_skips.then(|| ShownFields::of(view.tour, excerpt.message));
     let mut parent = "";
     let fields = excerpt.fields.iter();
     fields
@@ -75,7 +77,8 @@ pub fn rows(view: TourView<'_>, excerpt: &Excerpt) -> Vec<Row> {
             let first = node.start() as usize;
             let is_new = field.parent != parent;
             parent = &field.parent;
-            let [skipped_before, skipped_after] = skips::around(view.tour, excerpt.message, field.node);
+            let [skipped_before, skipped_after] =
+                shown_fields.as_ref().map_or([None, None], |fields| fields.marks_around(field.node));
             Row {
                 skipped_before,
                 skipped_after,

@@ -1,5 +1,6 @@
 //! The fields that a tour leaves out. Whoever writes a parser from its excerpts must know that they are there.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 use crate::learn::tour::{Part, Tour};
@@ -9,23 +10,32 @@ use crate::render::text::{count, string};
 /// The number of fields that a mark names.
 const NAMED: usize = 3;
 
-/// The marks before and after a field that is shown. Only the last such field of a message has one after it.
-pub fn around(tour: &Tour, message: usize, node: usize) -> [Option<String>; 2] {
-    if !tour.marks_skips {
-        return [None, None];
-    }
-    let tree = &tour.messages[message].tree;
-    let mut shown = Vec::new();
-    for part in tour.steps.iter().flat_map(|step| &step.parts) {
-        if let Part::Excerpt(excerpt) = part
-            && excerpt.message == message
-        {
-            shown.extend(excerpt.fields.iter().map(|field| field.node));
+/// The fields of a message that a tour shows in any of its excerpts.
+pub struct ShownFields<'t> {
+    tree: &'t Tree,
+    nodes: BTreeSet<usize>,
+}
+
+impl ShownFields<'_> {
+    pub fn of(tour: &Tour, message: usize) -> ShownFields<'_> {
+        let mut nodes = BTreeSet::new();
+        for part in tour.steps.iter().flat_map(|step| &step.parts) {
+            if let Part::Excerpt(excerpt) = part
+                && excerpt.message == message
+            {
+                nodes.extend(excerpt.fields.iter().map(|field| field.node));
+            }
         }
+        ShownFields { tree: &tour.messages[message].tree, nodes }
     }
-    let start = shown.iter().filter(|other| **other < node).max().map_or(0, |previous| tree.end(*previous));
-    let is_last = shown.iter().all(|other| *other <= node);
-    [mark(tree, start..node), if is_last { mark(tree, tree.end(node)..tree.nodes.len()) } else { None }]
+
+    /// The marks before and after one of them. Only the last has one after it.
+    pub fn marks_around(&self, node: usize) -> [Option<String>; 2] {
+        let tree = self.tree;
+        let start = self.nodes.range(..node).next_back().map_or(0, |previous| tree.end(*previous));
+        let is_last = self.nodes.last() == Some(&node);
+        [mark(tree, start..node), if is_last { mark(tree, tree.end(node)..tree.nodes.len()) } else { None }]
+    }
 }
 
 fn mark(tree: &Tree, nodes: Range<usize>) -> Option<String> {
