@@ -1,6 +1,6 @@
 //! The decrypted streams of all TLS connections in a capture, whatever protocol they contain.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::HashMap;
 
 use super::connection::{Decryption, Event, TlsConnection};
 use super::content_type::HANDSHAKE;
@@ -15,7 +15,7 @@ use crate::capture::tcp::{
 };
 use crate::capture::{Endpoint, Packet, Period, Segment};
 use crate::input::made_up::TlsMark;
-use crate::support::budget::Share;
+use crate::support::budget::{Share, Table};
 
 const NOT_DECRYPTED: &str = "parts of connections were not decrypted";
 /// The memory for data that waits for gaps, in bytes. Beyond it, data is passed on out of order, but none is lost.
@@ -75,7 +75,7 @@ struct State {
     shared: Decryption,
     connections: HashMap<ConnectionId, Connection>,
     /// The endpoints that may be the servers of decrypted connections.
-    servers: HashSet<Endpoint>,
+    servers: Table<Endpoint, ()>,
     counts: TlsCounts,
     /// The secrets of closed connections.
     secrets: String,
@@ -125,13 +125,14 @@ impl TlsStreams {
         let limits = Limits::within(log.budget.available(Share::Connections) / 2);
         // Each connection also has its keys and the beginning of a record.
         let limits = Limits { connections: limits.connections / 32, ..limits };
+        let servers = log.budget.table("failed attempts to connect may have been left out");
         let mut shared = Decryption::default();
         shared.log = log;
         let last = PacketRef::new(0, None);
         let state = State {
             shared,
             connections: HashMap::new(),
-            servers: HashSet::new(),
+            servers,
             counts: TlsCounts::default(),
             secrets: String::new(),
             held: 0,
@@ -198,9 +199,9 @@ impl<O: PlainReceiver> Handler<'_, O> {
         work(tls, &mut self.state.shared, &mut |event| match event {
             Event::Data { flow, bytes, packet, is_aligned, .. } => {
                 if !std::mem::replace(is_decrypted, true) {
-                    self.state.servers.insert(opening.to);
+                    self.state.servers.insert(opening.to, ());
                     if !opening.client_is_known {
-                        self.state.servers.insert(opening.from);
+                        self.state.servers.insert(opening.from, ());
                     }
                     self.output.open(id, &Opening { tls_mark: Some(TlsMark::Used), ..*opening });
                 }
@@ -301,7 +302,7 @@ impl<O: PlainReceiver> Receiver for Handler<'_, O> {
         let Some(&Connection { opening, .. }) = self.state.connections.get(&id) else { return };
         // Without these attempts, a broker that is down would seem to be frozen. Attempts to other servers are left
         // out, since those would seem never to have worked.
-        if self.state.servers.contains(&opening.to) {
+        if self.state.servers.get(&opening.to).is_some() {
             self.state.connections.remove(&id);
             self.output.failed_attempt(id, &opening, is_refused.then_some(self.state.last));
         }
