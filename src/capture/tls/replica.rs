@@ -1,5 +1,5 @@
 //! New packets for the connections of a capture, with what happened around their messages: how they began and
-//! ended, acknowledgments, retransmissions and full windows. No byte of the original packets is copied.
+//! ended, acknowledgments, retransmissions, full windows and gaps. No byte of the original packets is copied.
 
 use std::collections::VecDeque;
 use std::io::Write;
@@ -11,14 +11,16 @@ use super::streams::PlainReceiver;
 use super::synthetic::{Flag, SyntheticPackets};
 use crate::capture::tcp::{ConnectionId, Flow, Key, Opening, PacketRef};
 use crate::capture::{
-    CaptureNote, ClosedConnection, ConnectionNote, Duration, Endpoint, Message, Preamble, Segment, Side,
-    TlsNote, elapsed,
+    CaptureNote, ClosedConnection, ConnectionGap, ConnectionNote, Duration, Endpoint, GapKind, Message,
+    Period, Preamble, Segment, Side, Time, TlsNote, elapsed,
 };
 
 /// The number of packets that wait for earlier messages. With more, they are written before those.
 const MAX_WAITING: usize = 1 << 16;
 /// Old data within this time after new data was reordered or captured twice, not sent again.
 const REORDERED: Duration = Duration::from_millis(3);
+/// The length of a gap between messages: that of the shortest response. The true length is often unknown.
+const GAP: u64 = 8;
 
 /// Writes the messages of a capture in connections like the original ones. It needs each segment before the
 /// connection or the message that follows from it.
@@ -38,13 +40,42 @@ pub struct Replica<W: Write> {
 struct Original {
     /// The endpoint that sends forward.
     from: Endpoint,
-    /// The number of its last packet.
-    last: Option<u64>,
+    has_handshake: bool,
+    last: Option<PacketRef>,
     /// For each direction: the sequence number after its last data, and its first and last packet with data.
     next: [Option<u32>; 2],
     data: [Option<[PacketRef; 2]>; 2],
     /// The version and the cipher suite of TLS.
     tls: Option<(u16, u16)>,
+    /// The progress of each direction of the copy.
+    copies: [CopiedFlow; 2],
+}
+
+/// A direction of a new connection. It needs a gap wherever it lacks messages, or else their absence would be blamed on
+/// the sender.
+#[derive(Default)]
+struct CopiedFlow {
+    has_messages: bool,
+    is_within_message: bool,
+    /// The first and the last end of the gaps that are still to be written. A gap can be reported before earlier
+    /// messages.
+    gap_ends: Option<Period>,
+}
+
+impl CopiedFlow {
+    fn add_gap(&mut self, period: Period) {
+        Period::extend(&mut self.gap_ends, Some(period.end));
+    }
+
+    /// Whether a gap belongs before a packet with this time. Without a time, all gaps do.
+    fn take_gap(&mut self, time: Option<Time>) -> bool {
+        let has_reached = |end: Time| time.is_none_or(|time| end <= time);
+        if self.is_within_message || !self.gap_ends.is_some_and(|ends| has_reached(ends.start)) {
+            return false;
+        }
+        self.gap_ends.take_if(|ends| has_reached(ends.end));
+        true
+    }
 }
 
 impl Original {
@@ -54,7 +85,7 @@ impl Original {
 
     /// The packet that stands for a segment, unless it has new data or says nothing.
     fn see(&mut self, segment: &Segment<'_>, packet: PacketRef) -> Option<Flag> {
-        let (own, is_first) = (self.flow(segment.source).index(), self.last.replace(packet.number).is_none());
+        let (own, is_first) = (self.flow(segment.source).index(), self.last.replace(packet).is_none());
         let end = segment.sequence.wrapping_add(segment.length + u32::from(segment.syn));
         let is_new = self.next[own].is_none_or(|next| end.wrapping_sub(next).cast_signed() > 0);
         if segment.syn || is_new && segment.length > 0 {
@@ -99,7 +130,15 @@ impl<W: Write> Replica<W> {
         self.ids.insert(Key::between(&opening.from, &opening.to), id);
         self.originals.insert(
             id,
-            Original { from: opening.from, last: None, next: [None; 2], data: [None; 2], tls: None },
+            Original {
+                from: opening.from,
+                has_handshake: opening.client_is_known,
+                last: None,
+                next: [None; 2],
+                data: [None; 2],
+                tls: None,
+                copies: Default::default(),
+            },
         );
         self.packets.open(id, &Opening { from, to, client_is_known: false, ..*opening });
         if self.current.is_none_or(|first| !first.has_invented_acks) {
@@ -109,10 +148,34 @@ impl<W: Write> Replica<W> {
 
     /// Writes a message, which must have the new endpoints, with `bytes` in place of its own.
     pub fn message(&mut self, message: &Message<'_>, bytes: &[u8]) {
+        let id = ConnectionId(message.connection);
         self.write_before(message.first.number + 1);
-        let written = self.packets.begin_message(message, bytes);
+        self.skip_gaps(id, message.first.time);
+        let (flow, written) = self.packets.begin_message(message, bytes);
+        self.set_within_message(id, flow, true);
         self.write_before(message.last.number + 1);
-        self.packets.end_message(message, bytes, written, "");
+        self.packets.end_message(message, bytes, (flow, written), "");
+        self.set_within_message(id, flow, false);
+    }
+
+    /// Leaves a gap in place of a message, which must have the original endpoints.
+    pub fn leave_out(&mut self, message: &Message<'_>) {
+        let Some(original) = self.originals.get_mut(&ConnectionId(message.connection)) else { return };
+        let copy = &mut original.copies[original.flow(message.from).index()];
+        // A connection that was joined midway is known to lack its first messages.
+        if original.has_handshake || copy.has_messages {
+            copy.add_gap(Period::covering(message.first.time, message.last.time));
+        }
+    }
+
+    /// Leaves a gap where the capture has one. Gaps within a message are written with that message.
+    pub fn gap(&mut self, gap: &ConnectionGap) {
+        let Some(original) = self.originals.get_mut(&ConnectionId(gap.connection)) else { return };
+        for (side, sender) in [(Side::Client, gap.client), (Side::Broker, gap.broker)] {
+            if gap.kind == GapKind::Messages && gap.sender.is_none_or(|known| known == side) {
+                original.copies[original.flow(sender).index()].add_gap(gap.period);
+            }
+        }
     }
 
     /// Writes a stand-in for data that a note describes.
@@ -157,7 +220,7 @@ impl<W: Write> Replica<W> {
                     self.first_data(id.0, ends[1], &stand_ins::hello(false, version, suite));
                 }
             }
-            self.write_before(last.map_or(0, |last| last + 1));
+            self.write_before(last.map_or(0, |last| last.number + 1));
         }
         self.current = next;
         let Some(original) = self.originals.remove(&id) else { return };
@@ -174,8 +237,16 @@ impl<W: Write> Replica<W> {
         if connection.may_lack_response
             && let Some([_, last]) = original.data[flow(Side::Client).index()]
         {
-            self.packets.gap(id, flow(Side::Broker), Some(connection.missing.max(8)));
+            self.packets.gap(id, flow(Side::Broker), Some(connection.missing.max(GAP)));
             self.packets.control(id, flow(Side::Client), Flag::None, last);
+        }
+        for flow in Flow::BOTH {
+            if original.copies[flow.index()].gap_ends.is_some()
+                && let Some(last) = original.last
+            {
+                self.packets.gap(id, flow, Some(GAP));
+                self.packets.control(id, flow.other(), Flag::None, last);
+            }
         }
         let time = connection.ended_at().or(connection.first.time);
         self.packets.end(
@@ -183,6 +254,27 @@ impl<W: Write> Replica<W> {
             connection.end.map(|end| (flow(end.by), end.flag)),
             PacketRef { time, ..connection.first },
         );
+    }
+
+    fn set_within_message(&mut self, id: ConnectionId, flow: Flow, is_within: bool) {
+        if let Some(original) = self.originals.get_mut(&id) {
+            let copy = &mut original.copies[flow.index()];
+            copy.has_messages = true;
+            copy.is_within_message = is_within;
+        }
+    }
+
+    /// Skips the sequence numbers of the gaps before a packet, which will show them. Returns whether there were any.
+    fn skip_gaps(&mut self, id: ConnectionId, time: Option<Time>) -> bool {
+        let Some(original) = self.originals.get_mut(&id) else { return false };
+        let mut has_skipped = false;
+        for flow in Flow::BOTH {
+            if original.copies[flow.index()].take_gap(time) {
+                self.packets.gap(id, flow, Some(GAP));
+                has_skipped = true;
+            }
+        }
+        has_skipped
     }
 
     /// Writes bytes at the time of the first data of a sender.
@@ -210,7 +302,10 @@ impl<W: Write> Replica<W> {
         while let Some(&(id, flow, flag, packet)) = self.waiting.front().filter(|next| next.3.number < number)
         {
             self.waiting.pop_front();
-            self.packets.control(id, flow, flag, packet);
+            // A stand-in for the first data can still follow, and would not be recognized after a gap.
+            let shows_gap =
+                flag == Flag::Acknowledgment && self.packets.has_data(id) && self.skip_gaps(id, packet.time);
+            self.packets.control(id, flow, if shows_gap { Flag::None } else { flag }, packet);
         }
     }
 }

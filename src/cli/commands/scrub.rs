@@ -17,8 +17,8 @@ use crate::cli::terminal::streams::{Output, say};
 use kdissect::capture::tcp::{ConnectionId, Opening, PacketRef};
 use kdissect::capture::tls::Replica;
 use kdissect::capture::{
-    CaptureNote, ClosedConnection, Endpoint, Identity, Message, Segment, SelectedConnections, SessionSink,
-    TopicNames,
+    CaptureNote, ClosedConnection, Endpoint, Gap, Identity, Message, Segment, SelectedConnections,
+    SessionSink, TopicNames,
 };
 use kdissect::inspect::scrub::{Losses, Scrubber};
 use kdissect::protocol::layout::{Catalogue, Node};
@@ -274,6 +274,7 @@ impl Sink for Scrubbed<'_> {
         };
         if !is_scrubbed {
             self.left_out += 1;
+            self.replica.leave_out(message);
             return Ok(());
         }
         (message.from, message.to) = (self.endpoint(message.from), self.endpoint(message.to));
@@ -308,6 +309,12 @@ impl SessionSink for Scrubbed<'_> {
 
     fn see_segment(&mut self, segment: &Segment<'_>) {
         self.replica.segment(segment);
+    }
+
+    fn see_gap(&mut self, gap: &Gap) {
+        if let Gap::Connection(gap) = gap {
+            self.replica.gap(gap);
+        }
     }
 
     fn see_note(&mut self, note: &CaptureNote) -> bool {

@@ -18,6 +18,8 @@ use crate::common::sweep::{Sweep, sweep_tests};
 /// Without a key, each run has other names.
 const SCRUB: &[&str] = &["scrub", "--key", "key"];
 const DECRYPT: &[&str] = &["decrypt", "--plain"];
+/// The notes about missed, truncated and undecrypted packets all say this.
+const INCOMPLETE: &str = "so messages can be missing";
 
 #[test]
 fn holds_for_a_sample() {
@@ -70,6 +72,35 @@ fn decryption_adds_no_warning_whichever_packet_is_missing(sweep: &Sweep) {
             assert!(ids.is_empty(), "{} without packet {dropped}: {ids:?}", recording.name);
         }
     }
+}
+
+sweep_tests!(scrubbing_keeps_the_gap_whichever_packet_is_missing, one_in = 64, thinned_by = 8);
+fn scrubbing_keeps_the_gap_whichever_packet_is_missing(sweep: &Sweep) {
+    for recording in Recording::selected("silent/queue_backoff.librdkafka,kafkajs_tls") {
+        let truth = recording.accusations(file(&recording.packets));
+        let with_data = (0..recording.packets.len()).filter(|index| recording.packets[*index].has_data);
+        for dropped in sweep.of(with_data) {
+            let case = format!("{} without packet {dropped}", recording.name);
+            let mut packets = recording.packets.clone();
+            packets.remove(dropped);
+            let scrubbed = copy(SCRUB, &recording, &packets);
+            assert_eq!(has_gap(&scrubbed.bytes), scrubbed.errors.contains(INCOMPLETE), "{case}");
+            assert!(added(&truth, recording.accusations(scrubbed.bytes)).is_empty(), "{case}");
+        }
+    }
+}
+
+#[test]
+fn scrubbing_invents_no_gap() {
+    let recording = Recording::selected("silent/queue_backoff.librdkafka").next().unwrap();
+    // A capture that begins midway can begin with a response, which is left out.
+    for start in [0, 126, 127, 128] {
+        assert!(!has_gap(&copy(SCRUB, &recording, &recording.packets[start..]).bytes), "{start}");
+    }
+}
+
+fn has_gap(capture: &[u8]) -> bool {
+    kdissect(["list", "-"]).run_with(capture).errors.contains(INCOMPLETE)
 }
 
 #[test]
