@@ -1,7 +1,7 @@
 //! New packets for the connections of a capture, with what happened around their messages: how they began and
 //! ended, acknowledgments, retransmissions, full windows and gaps. No byte of the original packets is copied.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::io::Write;
 
 use foldhash::HashMap;
@@ -21,6 +21,8 @@ const MAX_WAITING: usize = 1 << 16;
 const REORDERED: Duration = Duration::from_millis(3);
 /// The length of a gap between messages: that of the shortest response. The true length is often unknown.
 const GAP: u64 = 8;
+/// The number of gaps that can wait in a direction. Beyond it, each new gap replaces the last one.
+const MAX_GAPS: usize = 256;
 
 /// Writes the messages of a capture in connections like the original ones. It needs each segment before the
 /// connection or the message that follows from it.
@@ -57,24 +59,25 @@ struct Original {
 struct CopiedFlow {
     has_messages: bool,
     is_within_message: bool,
-    /// The first and the last end of the gaps that are still to be written. A gap can be reported before earlier
-    /// messages.
-    gap_ends: Option<Period>,
+    /// The ends of the gaps that are still to be written. A gap can be reported before earlier messages.
+    gap_ends: BTreeSet<Time>,
 }
 
 impl CopiedFlow {
     fn add_gap(&mut self, period: Period) {
-        Period::extend(&mut self.gap_ends, Some(period.end));
+        if self.gap_ends.len() == MAX_GAPS {
+            self.gap_ends.pop_last();
+        }
+        self.gap_ends.insert(period.end);
     }
 
     /// Whether a gap belongs before a packet with this time. Without a time, all gaps do.
     fn take_gap(&mut self, time: Option<Time>) -> bool {
-        let has_reached = |end: Time| time.is_none_or(|time| end <= time);
-        if self.is_within_message || !self.gap_ends.is_some_and(|ends| has_reached(ends.start)) {
-            return false;
+        let waiting = self.gap_ends.len();
+        if !self.is_within_message {
+            self.gap_ends.retain(|end| time.is_some_and(|time| time < *end));
         }
-        self.gap_ends.take_if(|ends| has_reached(ends.end));
-        true
+        self.gap_ends.len() < waiting
     }
 }
 
@@ -241,7 +244,7 @@ impl<W: Write> Replica<W> {
             self.packets.control(id, flow(Side::Client), Flag::None, last);
         }
         for flow in Flow::BOTH {
-            if original.copies[flow.index()].gap_ends.is_some()
+            if !original.copies[flow.index()].gap_ends.is_empty()
                 && let Some(last) = original.last
             {
                 self.packets.gap(id, flow, Some(GAP));
