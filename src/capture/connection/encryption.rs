@@ -182,7 +182,7 @@ impl SessionConnection {
     pub fn unanswered_hello(&self) -> Option<ClientHello> {
         let hello = self.encryption.client_hello?;
         let server = &self.flows[hello.flow.other()];
-        (server.has_begun && !server.has_data).then_some(hello)
+        (server.has_begun && !server.has_data && !server.has_gap).then_some(hello)
     }
 
     /// Whether bytes are the first TLS record of a direction.

@@ -15,7 +15,7 @@ use crate::common::{files_below, samples};
 pub const SECOND: i64 = 1_000_000_000;
 const ETHERNET: u16 = 1;
 /// The findings about the mistakes of senders, besides the rules of a conversation.
-const ABOUT_SENDERS: [&str; 7] = [
+const ABOUT_SENDERS: [&str; 8] = [
     "malformed-message",
     "invalid-message",
     "batch-before-offset",
@@ -23,6 +23,7 @@ const ABOUT_SENDERS: [&str; 7] = [
     "wrong-topic",
     "other-protocol",
     "tls-expected",
+    "tls-refused",
 ];
 
 pub struct Recording {
