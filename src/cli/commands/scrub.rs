@@ -243,7 +243,7 @@ impl Scrubbed<'_> {
             (
                 parts,
                 ["other part of a message", "other parts of messages"],
-                "replaced by zeros: truncated or not decoded",
+                "replaced by zeros or filler: truncated or not decoded",
             ),
         ] {
             if count > 0 {

@@ -1,7 +1,7 @@
 //! Messages for passing on: names are replaced consistently, and contents by filler of the same length.
 //!
 //! The result is built from zeros. Only numbers, lengths and names that are part of Kafka are copied to it,
-//! and everything else is replaced. What cannot be decoded stays zero.
+//! and everything else is replaced. What cannot be decoded stays zero, but a truncated field stays truncated.
 
 mod keywords;
 mod names;
@@ -17,7 +17,7 @@ use crate::protocol::codec::protobuf::{Head, Wire};
 use crate::protocol::decode::payload::sasl_part;
 use crate::protocol::layout::{Field, Flags, Kind, Node, builtin};
 use crate::protocol::schema::{Role, Secrecy};
-use crate::protocol::tree::{Data, Tree};
+use crate::protocol::tree::{Data, DiagnosticKind, Limit, Tree};
 use crate::support::budget::Budget;
 
 /// What contents become.
@@ -105,6 +105,9 @@ impl Scrubber {
             }
             index += 1;
         }
+        if !is_doubted {
+            truncated_field(frame, tree, out);
+        }
         true
     }
 
@@ -187,6 +190,26 @@ impl Scrubber {
             Kind::Diagnostic | Kind::Bits => {}
             _ => self.losses.parts += u64::from(!bytes.is_empty()),
         }
+    }
+}
+
+/// Writes the field in which a truncated frame ends. Zeros would be an empty field, followed by others that were never
+/// sent.
+fn truncated_field(frame: &[u8], tree: &Tree, out: &mut [u8]) {
+    /// A byte of a varint that is not its last.
+    const UNFINISHED: u8 = 0x80;
+    let Some(rest) = tree.nodes.last().filter(|node| node.is_builtin(builtin::UNDECODED)) else { return };
+    let Some(diagnostic) = tree.diagnostics.iter().find(|found| found.offset == rest.start()) else { return };
+    let start = rest.start() as usize;
+    let (Some(bytes), Some(out)) = (frame.get(start..), out.get_mut(start..)) else { return };
+    match diagnostic.kind {
+        DiagnosticKind::Length { stated, found, limit: Limit::Cut { size } } if stated <= size.into() => {
+            let (prefix, content) = out.split_at_mut(bytes.len().saturating_sub(found as usize));
+            prefix.copy_from_slice(&bytes[..prefix.len()]);
+            content.fill(FILLER);
+        }
+        DiagnosticKind::Short { limit: Limit::Cut { .. }, .. } => out.fill(UNFINISHED),
+        _ => {}
     }
 }
 

@@ -2,7 +2,7 @@
 //! as severe. Findings that need keys or values can be missing.
 //!
 //! No copy adds an accusation of a sender or `records-skipped`, whether it is made by `cut`, `decrypt --plain` or
-//! `scrub`, and even if packets are missing. A copy of a whole recording adds no warning or error of any kind.
+//! `scrub`, and even if packets are missing or truncated. A copy of a whole recording adds no warning or error of any kind.
 
 use std::fs;
 
@@ -11,6 +11,7 @@ use kdissect::capture::{Layers, PacketReader};
 use kdissect::findings::Severity;
 
 use super::recording::{Packet, Recording, file, input, reader};
+use super::vantage::Vantage::{Blackout, Requests, SnapLength};
 use super::{Verdicts, added, missed_packets};
 use crate::common::program::{Ran, Run, kdissect};
 use crate::common::sweep::{Sweep, sweep_tests};
@@ -38,7 +39,7 @@ fn holds_for_all_recordings() {
 
 #[test]
 fn copies_accuse_nobody_in_a_sample() {
-    super::hold(accuse_nobody, "kafkajs_tls");
+    super::hold(accuse_nobody, "kafkajs_tls,java_sasl_scram");
 }
 
 #[test]
@@ -161,6 +162,9 @@ fn accuse_nobody(recording: &Recording, verdicts: Verdicts<'_>) {
     };
     judge(&["cut"], "whole", &recording.packets);
     let mut variants = missed_packets::variants(recording);
+    for vantage in [Blackout, Requests, SnapLength(96), SnapLength(160)] {
+        variants.push((vantage.name(), vantage.packets(recording)));
+    }
     variants.push(("whole".to_owned(), recording.packets.clone()));
     for (name, packets) in variants {
         judge(SCRUB, &name, &packets);
