@@ -4,7 +4,7 @@ mod doubt;
 
 pub(super) use self::doubt::Examinations;
 pub(crate) use self::doubt::MAX_MISCOUNT;
-use self::doubt::Trust;
+use self::doubt::{Trust, placement_before};
 use super::frame_buffer::FrameBuffer;
 use super::receiver::{
     CapturedFrame, Completeness, Expected, Foreign, FrameReceiver, Plausibility, SkipReason, Skipped,
@@ -344,7 +344,7 @@ impl Framer {
             let holed = self.buffer.has_gap();
             self.emit(
                 if holed { Completeness::WithGaps } else { Completeness::Whole },
-                Placement::ALONE,
+                placement_before(rest),
                 receiver,
             );
         }
@@ -382,7 +382,7 @@ impl Framer {
                     receiver.frame(&CapturedFrame {
                         offset: self.position,
                         size: Some((whole - 4) as u32),
-                        placement: Placement::ALONE,
+                        placement: placement_before(rest),
                         known: mine,
                         pieces: &[],
                         not_kept: 0,

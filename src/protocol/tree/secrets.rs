@@ -378,8 +378,12 @@ impl Tree {
                     structures.push(Structure { end: self.end(index), outer, is_secret: None });
                     current = Some(structures.len() - 1);
                 }
+                // The value has spilled into the fields after it, so the flag is misread too.
+                (Kind::Bool, Some(current)) if self.is_odd(node, data) => {
+                    structures[current].is_secret = Some(true);
+                }
                 (Kind::Bool, Some(current)) if self.field_of(node).flags_secrets => {
-                    structures[current].is_secret = Some(node.int(data) != 0);
+                    structures[current].is_secret.get_or_insert(node.int(data) != 0);
                 }
                 (Kind::String, Some(current)) if self.field_of(node).secrecy == Secrecy::IfConfigIs => {
                     values.push((index, current));

@@ -208,6 +208,30 @@ fn a_repair_that_moves_a_field_hides_what_takes_its_place() {
 }
 
 #[test]
+fn a_flag_that_is_pushed_out_of_its_frame_still_hides_the_value() {
+    let all = planted(&mut Decoder::new(catalogue()), false);
+    // In this version, the last byte of the frame is the flag.
+    let planted = all.iter().find(|planted| planted.name == "DescribeConfigsResponse v0").unwrap();
+    let len = planted.frame.len();
+    let shown = |bytes: &[u8]| visible(&after_heartbeat(planted, bytes));
+    for at in len - 8..len {
+        let mut bytes = planted.frame.clone();
+        bytes.insert(at, 0);
+        assert_eq!(planted.needles().find(&shown(&bytes)), None, "{at}");
+    }
+
+    let mut without_flag = planted.frame[..len - 1].to_vec();
+    without_flag.insert(len - 8, b'x');
+    assert_eq!(planted.needles().find(&shown(&without_flag)), None);
+
+    // A packet can also end within the size of the next response.
+    for next in [&[][..], &[0], &[0, 0, 1]] {
+        let bytes = shown(&[&planted.frame, next].concat());
+        assert!(String::from_utf8_lossy(&bytes).contains("604800042"), "{next:?}");
+    }
+}
+
+#[test]
 fn a_token_after_a_stray_byte_is_no_batch() {
     let request =
         b"\0\0\0\x35\0\x24\0\0\x02\0\0\0\x05\0\x03app\0\x25n,,\x01auth=Bearer Hn4tRw8ZpcKd2Vx6Qs\x01\x01\0";

@@ -13,7 +13,7 @@ use crate::capture::framing::receiver::{Completeness, Expected, FrameReceiver, P
 use crate::capture::framing::search::size_field;
 use crate::capture::tcp::PacketRef;
 use crate::input::conversation::split::{Outcome, Window, WindowEnd};
-use crate::protocol::decode::Placement;
+use crate::protocol::decode::{Placement, Rival};
 
 /// The length of a size field and a header with a client id of the usual length.
 const HEAD: usize = 64;
@@ -340,6 +340,14 @@ impl Framer {
         self.emit(Completeness::Whole, placement, receiver);
         self.data(&others, packet, receiver);
     }
+}
+
+/// What the `rest` of a packet says about the end of the frame before it, if that is too short for the splitter to
+/// judge. Sizes below 16 MiB begin with a zero, so another byte is more likely one that the frame's size leaves out.
+#[inline]
+pub(super) fn placement_before(rest: &[u8]) -> Placement {
+    let is_stray = size_field(rest).is_none() && rest.first().is_some_and(|byte| *byte != 0);
+    Placement { rival: is_stray.then_some(Rival::Boundary), ..Placement::ALONE }
 }
 
 /// Whether the first bytes of a frame can be a header, or those after its size field may be none.
