@@ -55,6 +55,13 @@ fn missed_packets_accuse_nobody_in_any_recording() {
     super::hold_for_all("missed packets", accuse_nobody, 24);
 }
 
+#[test]
+fn a_consumer_that_joins_during_a_blackout_skips_nothing() {
+    let recording = Recording::selected("healthy/scale_up.kafkajs").next().unwrap();
+    let found = recording.accusations(file(&Blackout.packets(&recording)));
+    assert!(found.is_empty(), "{found:?}");
+}
+
 fn accuse_nobody(recording: &Recording, verdicts: Verdicts<'_>) {
     let truth = recording.accusations(file(&recording.packets));
     for (name, packets) in missed_packets::variants(recording) {
