@@ -1,7 +1,7 @@
 //! New packets for the connections of a capture, with what happened around their messages: how they began and
 //! ended, acknowledgments, retransmissions, full windows and gaps. No byte of the original packets is copied.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 use std::io::Write;
 
 use foldhash::HashMap;
@@ -21,7 +21,7 @@ const MAX_WAITING: usize = 1 << 16;
 const REORDERED: Duration = Duration::from_millis(3);
 /// The length of a gap between messages: that of the shortest response. The true length is often unknown.
 const GAP: u64 = 8;
-/// The number of gaps that can wait in a direction. Beyond it, each new gap replaces the last one.
+/// The number of gaps that can wait in a direction. Beyond it, the last one grows.
 const MAX_GAPS: usize = 256;
 
 /// Writes the messages of a capture in connections like the original ones. It needs each segment before the
@@ -59,25 +59,27 @@ struct Original {
 struct CopiedFlow {
     has_messages: bool,
     is_within_message: bool,
-    /// The ends of the gaps that are still to be written. A gap can be reported before earlier messages.
-    gap_ends: BTreeSet<Time>,
+    /// The gaps that are still to be written. One can be reported before earlier messages.
+    gaps: Vec<Period>,
 }
 
 impl CopiedFlow {
     fn add_gap(&mut self, period: Period) {
-        if self.gap_ends.len() == MAX_GAPS {
-            self.gap_ends.pop_last();
+        match self.gaps.get_mut(MAX_GAPS - 1) {
+            Some(last) => *last = last.hull(period),
+            None => self.gaps.push(period),
         }
-        self.gap_ends.insert(period.end);
     }
 
-    /// Whether a gap belongs before a packet with this time. Without a time, all gaps do.
-    fn take_gap(&mut self, time: Option<Time>) -> bool {
-        let waiting = self.gap_ends.len();
+    /// Whether a gap belongs before a packet with this time. Without a time, all gaps do. A gap starts with the last
+    /// packet that its sender sent before it, so each later packet that `is_own` must show it.
+    fn take_gap(&mut self, time: Option<Time>, is_own: bool) -> bool {
+        let waiting = self.gaps.len();
+        let is_due = |gap: &Period| time.is_none_or(|time| gap.end <= time || is_own && gap.start < time);
         if !self.is_within_message {
-            self.gap_ends.retain(|end| time.is_some_and(|time| time < *end));
+            self.gaps.retain(|gap| !is_due(gap));
         }
-        self.gap_ends.len() < waiting
+        self.gaps.len() < waiting
     }
 }
 
@@ -153,7 +155,9 @@ impl<W: Write> Replica<W> {
     pub fn message(&mut self, message: &Message<'_>, bytes: &[u8]) {
         let id = ConnectionId(message.connection);
         self.write_before(message.first.number + 1);
-        self.skip_gaps(id, message.first.time);
+        if let Some(flow) = self.packets.flow_of(message) {
+            self.skip_gaps(id, flow, message.first.time);
+        }
         let (flow, written) = self.packets.begin_message(message, bytes);
         self.set_within_message(id, flow, true);
         self.write_before(message.last.number + 1);
@@ -244,7 +248,7 @@ impl<W: Write> Replica<W> {
             self.packets.control(id, flow(Side::Client), Flag::None, last);
         }
         for flow in Flow::BOTH {
-            if !original.copies[flow.index()].gap_ends.is_empty()
+            if !original.copies[flow.index()].gaps.is_empty()
                 && let Some(last) = original.last
             {
                 self.packets.gap(id, flow, Some(GAP));
@@ -268,11 +272,11 @@ impl<W: Write> Replica<W> {
     }
 
     /// Skips the sequence numbers of the gaps before a packet, which will show them. Returns whether there were any.
-    fn skip_gaps(&mut self, id: ConnectionId, time: Option<Time>) -> bool {
+    fn skip_gaps(&mut self, id: ConnectionId, sender: Flow, time: Option<Time>) -> bool {
         let Some(original) = self.originals.get_mut(&id) else { return false };
         let mut has_skipped = false;
         for flow in Flow::BOTH {
-            if original.copies[flow.index()].take_gap(time) {
+            if original.copies[flow.index()].take_gap(time, flow == sender) {
                 self.packets.gap(id, flow, Some(GAP));
                 has_skipped = true;
             }
@@ -306,8 +310,9 @@ impl<W: Write> Replica<W> {
         {
             self.waiting.pop_front();
             // A stand-in for the first data can still follow, and would not be recognized after a gap.
-            let shows_gap =
-                flag == Flag::Acknowledgment && self.packets.has_data(id) && self.skip_gaps(id, packet.time);
+            let shows_gap = flag == Flag::Acknowledgment
+                && self.packets.has_data(id)
+                && self.skip_gaps(id, flow, packet.time);
             self.packets.control(id, flow, if shows_gap { Flag::None } else { flag }, packet);
         }
     }

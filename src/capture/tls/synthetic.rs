@@ -108,15 +108,21 @@ impl<W: Write> SyntheticPackets<W> {
             let packet = message.first;
             self.open(id, &Opening { from: client, to: broker, client_is_known: true, tls_mark, packet });
         }
-        let flow = if self.connections[&id].tcp.ends[0] == SocketAddr::from(message.from) {
-            Flow::Forward
-        } else {
-            Flow::Backward
-        };
+        let flow = self.flow_of(message).expect("the connection is open");
         let is_divided = message.first.number != message.last.number;
         let first = if is_divided { bytes.len().saturating_sub(1).min(MAX_FIRST) } else { 0 };
         self.data(id, flow, &bytes[..first], message.first, true);
         (flow, first)
+    }
+
+    /// The direction of a message, if its connection is open.
+    pub(super) fn flow_of(&self, message: &Message<'_>) -> Option<Flow> {
+        let connection = self.connections.get(&ConnectionId(message.connection))?;
+        Some(if connection.tcp.ends[0] == SocketAddr::from(message.from) {
+            Flow::Forward
+        } else {
+            Flow::Backward
+        })
     }
 
     /// Writes the other packets.
