@@ -34,9 +34,7 @@ pub(super) fn readings(catalogue: &Catalogue, bytes: &[u8], after_size: Option<&
     let mut found = payloads(catalogue, bytes, after_size.is_some());
     let content = after_size.unwrap_or(bytes);
     for (part, mut fit) in bodies(catalogue, catalogue.apis(), content) {
-        let decode = || without_records(catalogue, &part, content);
-        let tree = fit.has_error_code.then(decode);
-        if tree.as_ref().is_some_and(|tree| has_foreign_error(catalogue, &part, tree, content)) {
+        if fit.has_error_code && has_foreign_error(catalogue, &part, content) {
             fit.evidence = fit.evidence.saturating_sub(FOREIGN_ERROR);
         }
         let flaw = Flaw::of(fit, SizeField::Absent);
@@ -54,10 +52,7 @@ pub(super) fn readings(catalogue: &Catalogue, bytes: &[u8], after_size: Option<&
             let is_credible = reading.is_credible;
             reading =
                 Reading { is_credible, ..Reading::new(Subject::Headless(part), SizeField::Exact, flaw, fit) };
-        } else if reading.is_credible
-            && !fit.is_verified
-            && breaks_rule(catalogue, &part, tree.unwrap_or_else(decode), content)
-        {
+        } else if reading.is_credible && !fit.is_verified && breaks_rule(catalogue, &part, content) {
             reading.score -= BROKEN_RULE;
         }
         found.push(reading);
@@ -102,9 +97,10 @@ pub(crate) fn bodies<'c>(
 }
 
 /// Whether a body has a value that violates a rule of the protocol.
-fn breaks_rule(catalogue: &Catalogue, body: &Part, mut tree: Tree, bytes: &[u8]) -> bool {
+fn breaks_rule(catalogue: &Catalogue, body: &Part, bytes: &[u8]) -> bool {
     let Part::Body(direction, key, version) = *body else { return false };
     let Some(layout) = catalogue.body_layout(direction, key, version) else { return false };
+    let mut tree = without_records(catalogue, body, bytes);
     Validator::new(layout).annotate(&mut tree, bytes);
     tree.diagnostics.iter().any(
         |found| matches!(&found.kind, DiagnosticKind::Violation(violation) if !violation.rule.is_tolerated),
@@ -121,9 +117,10 @@ fn without_records(catalogue: &Catalogue, body: &Part, bytes: &[u8]) -> Tree {
 
 /// Whether a body has an error code that its API is not known to answer with. The version that a payload begins with
 /// reads as one of the first codes.
-fn has_foreign_error(catalogue: &Catalogue, body: &Part, tree: &Tree, bytes: &[u8]) -> bool {
+fn has_foreign_error(catalogue: &Catalogue, body: &Part, bytes: &[u8]) -> bool {
     let Part::Body(Direction::Response, key, _) = *body else { return false };
     let Some(exchange) = Exchange::of(&catalogue.api_name(key)) else { return false };
+    let tree = without_records(catalogue, body, bytes);
     tree.nodes.iter().filter(|node| node.kind() == Kind::Int && node.is_in_frame()).any(|node| {
         let errors = tree.field_of(node).meaning.filter(|meaning| meaning.is_error_code());
         let code = node.int(bytes);
