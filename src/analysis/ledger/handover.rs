@@ -56,19 +56,13 @@ impl Ledger {
         }
         let vacant = ReaderAccount::new(own.key, reader, partition, client);
         let mut own = std::mem::replace(self.accounts.at_mut(vacant.key.index()), vacant);
-        let may_lack_last_response =
-            self.readers.is_overdue(self.account(key).connection, start.request.time);
         let group = self.accounts.at_mut(key.index());
         if group.last.number > start.request.number && !is_same_client {
             group.exceptions_mut().rival = Some([group.client, client]);
         } else if group.position != Some(start.to) {
-            // After a blackout, a new consumer can appear before any older connection shows a gap.
             let is_observed = group.is_exact
-                && !may_lack_last_response
                 && start.reason != StartReason::Unknown
-                && [group.client, client]
-                    .iter()
-                    .all(|one| cluster.coverage().is_complete_since(*one, group.last.time));
+                && self.readers.is_takeover_observed(group, client, start.request.time, cluster);
             let mut step = Move::following(start, group.position);
             group.book(&mut step, None, is_observed);
             self.news.push(LedgerEntry::Moved(key, step));

@@ -179,7 +179,6 @@ impl Ledger {
             fetcher.partitions.push(partition);
         }
 
-        let may_lack_last_response = self.readers.is_overdue(self.account(key).connection, request.time);
         let is_contested = self.readers.is_busy(self.account(key), exchange);
         let (account, coverage) = (self.accounts.at_mut(key.index()), cluster.coverage());
         let is_new_connection = account.connection != connection;
@@ -205,10 +204,7 @@ impl Ledger {
                         // After a refusal it goes to another broker, which a capture at one broker would lack.
                         let is_followed = account.refused_by.is_some_and(|broker| broker != exchange.broker);
                         (account.is_exact || is_followed)
-                            && !may_lack_last_response
-                            && [account.client, client]
-                                .iter()
-                                .all(|one| coverage.is_complete_since(*one, account.last.time))
+                            && self.readers.is_takeover_observed(account, client, request.time, cluster)
                     }
                 };
             // A consumer that ran before the capture takes its position along to a new leader.

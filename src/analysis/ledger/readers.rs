@@ -152,9 +152,23 @@ impl Readers {
         self.groups.get(&client) == Some(&GroupKey::OTHERS)
     }
 
-    /// Whether the capture has neither a response that was due by a time, nor the end of its connection.
-    pub fn is_overdue(&self, connection: u64, now: Option<Time>) -> bool {
-        self.connections.get(&connection).is_some_and(|fetcher| fetcher.lacks_response && fetcher.due < now)
+    /// Whether the capture has all that a reader fetched before `client` continues on a new connection.
+    pub fn is_takeover_observed(
+        &self,
+        account: &ReaderAccount,
+        client: ClientKey,
+        now: Option<Time>,
+        cluster: &Cluster,
+    ) -> bool {
+        // After a blackout, a new connection can appear before the old one shows a gap.
+        let is_overdue = self
+            .connections
+            .get(&account.connection)
+            .is_some_and(|fetcher| fetcher.lacks_response && fetcher.due < now);
+        !is_overdue
+            && [account.client, client]
+                .iter()
+                .all(|one| cluster.coverage().is_complete_since(*one, account.last.time))
     }
 
     /// Whether another connection to the same broker still fetches for an account.
