@@ -57,10 +57,17 @@ struct Original {
 /// the sender.
 #[derive(Default)]
 struct CopiedFlow {
-    has_messages: bool,
-    is_within_message: bool,
+    progress: Progress,
     /// The gaps that are still to be written. One can be reported before earlier messages.
     gaps: Vec<Period>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Default)]
+enum Progress {
+    #[default]
+    NoMessage,
+    WithinMessage,
+    AfterMessage,
 }
 
 impl CopiedFlow {
@@ -76,7 +83,7 @@ impl CopiedFlow {
     fn take_gap(&mut self, time: Option<Time>, is_own: bool) -> bool {
         let waiting = self.gaps.len();
         let is_due = |gap: &Period| time.is_none_or(|time| gap.end <= time || is_own && gap.start < time);
-        if !self.is_within_message {
+        if self.progress != Progress::WithinMessage {
             self.gaps.retain(|gap| !is_due(gap));
         }
         self.gaps.len() < waiting
@@ -155,14 +162,13 @@ impl<W: Write> Replica<W> {
     pub fn message(&mut self, message: &Message<'_>, bytes: &[u8]) {
         let id = ConnectionId(message.connection);
         self.write_before(message.first.number + 1);
-        if let Some(flow) = self.packets.flow_of(message) {
-            self.skip_gaps(id, flow, message.first.time);
-        }
-        let (flow, written) = self.packets.begin_message(message, bytes);
-        self.set_within_message(id, flow, true);
+        let flow = self.packets.connect(message);
+        self.skip_gaps(id, flow, message.first.time);
+        let written = self.packets.begin_message(message, flow, bytes);
+        self.set_progress(id, flow, Progress::WithinMessage);
         self.write_before(message.last.number + 1);
         self.packets.end_message(message, bytes, (flow, written), "");
-        self.set_within_message(id, flow, false);
+        self.set_progress(id, flow, Progress::AfterMessage);
     }
 
     /// Leaves a gap in place of a message, which must have the original endpoints.
@@ -170,7 +176,7 @@ impl<W: Write> Replica<W> {
         let Some(original) = self.originals.get_mut(&ConnectionId(message.connection)) else { return };
         let copy = &mut original.copies[original.flow(message.from).index()];
         // A connection that was joined midway is known to lack its first messages.
-        if original.has_handshake || copy.has_messages {
+        if original.has_handshake || copy.progress != Progress::NoMessage {
             copy.add_gap(Period::covering(message.first.time, message.last.time));
         }
     }
@@ -244,15 +250,13 @@ impl<W: Write> Replica<W> {
         if connection.may_lack_response
             && let Some([_, last]) = original.data[flow(Side::Client).index()]
         {
-            self.packets.gap(id, flow(Side::Broker), Some(connection.missing.max(GAP)));
-            self.packets.control(id, flow(Side::Client), Flag::None, last);
+            self.packets.final_gap(id, flow(Side::Broker), connection.missing.max(GAP), last);
         }
         for flow in Flow::BOTH {
             if !original.copies[flow.index()].gaps.is_empty()
                 && let Some(last) = original.last
             {
-                self.packets.gap(id, flow, Some(GAP));
-                self.packets.control(id, flow.other(), Flag::None, last);
+                self.packets.final_gap(id, flow, GAP, last);
             }
         }
         let time = connection.ended_at().or(connection.first.time);
@@ -263,11 +267,9 @@ impl<W: Write> Replica<W> {
         );
     }
 
-    fn set_within_message(&mut self, id: ConnectionId, flow: Flow, is_within: bool) {
+    fn set_progress(&mut self, id: ConnectionId, flow: Flow, progress: Progress) {
         if let Some(original) = self.originals.get_mut(&id) {
-            let copy = &mut original.copies[flow.index()];
-            copy.has_messages = true;
-            copy.is_within_message = is_within;
+            original.copies[flow.index()].progress = progress;
         }
     }
 

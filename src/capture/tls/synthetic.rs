@@ -89,12 +89,13 @@ impl<W: Write> SyntheticPackets<W> {
     /// the times of the original ones, and the last one has the comment. Bytes that are missing at the end
     /// are in truncated packets. If the connection is not open, it begins with the message.
     pub fn message(&mut self, message: &Message<'_>, bytes: &[u8], comment: &str) {
-        let written = self.begin_message(message, bytes);
-        self.end_message(message, bytes, written, comment);
+        let flow = self.connect(message);
+        let written = self.begin_message(message, flow, bytes);
+        self.end_message(message, bytes, (flow, written), comment);
     }
 
-    /// Writes the first packet of a message that had several. Returns its direction and the number of its bytes.
-    pub(super) fn begin_message(&mut self, message: &Message<'_>, bytes: &[u8]) -> (Flow, usize) {
+    /// Prepares the connection of a message, and returns the direction of the message.
+    pub(super) fn connect(&mut self, message: &Message<'_>) -> Flow {
         let id = ConnectionId(message.connection);
         let [client, broker] = message.ends();
         let tls_mark = match message.is_encrypted {
@@ -108,21 +109,16 @@ impl<W: Write> SyntheticPackets<W> {
             let packet = message.first;
             self.open(id, &Opening { from: client, to: broker, client_is_known: true, tls_mark, packet });
         }
-        let flow = self.flow_of(message).expect("the connection is open");
-        let is_divided = message.first.number != message.last.number;
-        let first = if is_divided { bytes.len().saturating_sub(1).min(MAX_FIRST) } else { 0 };
-        self.data(id, flow, &bytes[..first], message.first, true);
-        (flow, first)
+        let is_forward = self.connections[&id].tcp.ends[0] == SocketAddr::from(message.from);
+        if is_forward { Flow::Forward } else { Flow::Backward }
     }
 
-    /// The direction of a message, if its connection is open.
-    pub(super) fn flow_of(&self, message: &Message<'_>) -> Option<Flow> {
-        let connection = self.connections.get(&ConnectionId(message.connection))?;
-        Some(if connection.tcp.ends[0] == SocketAddr::from(message.from) {
-            Flow::Forward
-        } else {
-            Flow::Backward
-        })
+    /// Writes the first packet of a message that had several. Returns the number of its bytes.
+    pub(super) fn begin_message(&mut self, message: &Message<'_>, flow: Flow, bytes: &[u8]) -> usize {
+        let is_divided = message.first.number != message.last.number;
+        let first = if is_divided { bytes.len().saturating_sub(1).min(MAX_FIRST) } else { 0 };
+        self.data(ConnectionId(message.connection), flow, &bytes[..first], message.first, true);
+        first
     }
 
     /// Writes the other packets.
@@ -188,6 +184,12 @@ impl<W: Write> SyntheticPackets<W> {
             None => {}
         }
         self.connections.remove(&id);
+    }
+
+    /// Writes a gap that no data follows, so that only an acknowledgment can show it.
+    pub(super) fn final_gap(&mut self, id: ConnectionId, flow: Flow, length: u64, packet: PacketRef) {
+        self.gap(id, flow, Some(length));
+        self.segment(id, flow.other(), Flag::None, &[], packet);
     }
 
     /// Writes a segment without new data.
