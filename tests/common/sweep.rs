@@ -24,6 +24,7 @@ pub enum Portion {
 
 /// Assigns each case to a portion. It does so at random, since nested loops would resonate with a fixed step.
 /// The first case is always in the sample, so that no seed leaves that empty.
+#[derive(Clone)]
 pub struct Sweep {
     portion: Portion,
     one_in: u32,

@@ -3,6 +3,7 @@
 
 use std::io;
 use std::ops::Range;
+use std::thread;
 
 use kdissect::capture::file::is_capture;
 use kdissect::input::conversation::Wanted;
@@ -147,6 +148,26 @@ fn each_edit(sweep: &Sweep, one_in: u32, mut look: impl FnMut(&str, &[u8], &Need
     }
 }
 
+/// Looks for secrets in the `output` for each edited message and its number. The cores take the messages in turns.
+fn assert_no_leak(sweep: &Sweep, one_in: u32, output: fn(usize, &[u8]) -> Vec<u8>) {
+    let cores = thread::available_parallelism().map_or(1, usize::from);
+    thread::scope(|scope| {
+        for core in 0..cores {
+            let sweep = sweep.clone();
+            scope.spawn(move || {
+                let (mut leaks, mut number) = (Leaks::default(), 0);
+                each_edit(&sweep, one_in, |name, input, needles| {
+                    if number % cores == core {
+                        leaks.look(needles, &output(number, input), || format!("{name} (case {number})"));
+                    }
+                    number += 1;
+                });
+                leaks.none();
+            });
+        }
+    });
+}
+
 /// The bytes of an input that are not marked as secret, with the diagnostics.
 fn visible(input: &[u8]) -> Vec<u8> {
     if is_capture(input) {
@@ -169,9 +190,7 @@ fn visible(input: &[u8]) -> Vec<u8> {
 }
 
 fn secrets_stay_marked(sweep: &Sweep) {
-    let mut leaks = Leaks::default();
-    each_edit(sweep, 32, |name, input, needles| leaks.look(needles, &visible(input), || name.to_owned()));
-    leaks.none();
+    assert_no_leak(sweep, 32, |_, input| visible(input));
 }
 sweep_tests!(secrets_stay_marked);
 
@@ -182,15 +201,10 @@ fn the_program_shows_no_secret(sweep: &Sweep) {
         &["--repair=guess", "--format", "json"],
         &["--repair", "--format", "raw"],
     ];
-    let mut options = OPTIONS.iter().cycle();
-    let mut leaks = Leaks::default();
-    each_edit(sweep, 150, |name, input, needles| {
-        let options = options.next().unwrap();
-        let ran = kdissect(*options).arg("-").run_with(input);
-        let output = [ran.bytes, ran.errors.into_bytes()].concat();
-        leaks.look(needles, &output, || format!("{name}, {options:?}"));
+    assert_no_leak(sweep, 150, |number, input| {
+        let ran = kdissect(OPTIONS[number % OPTIONS.len()]).arg("-").run_with(input);
+        [ran.bytes, ran.errors.into_bytes()].concat()
     });
-    leaks.none();
 }
 sweep_tests!(the_program_shows_no_secret);
 
