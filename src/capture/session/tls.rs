@@ -9,7 +9,7 @@ use crate::capture::tcp::{ConnectionId, Flow, PacketRef, StreamPosition};
 use crate::capture::tls::content_type::{APPLICATION_DATA, CHANGE_CIPHER_SPEC, HANDSHAKE};
 use crate::capture::tls::handshake::CLIENT_HELLO;
 use crate::capture::tls::{Decryption, Event, KeyLog, TlsConnection, is_tls};
-use crate::capture::{ConnectionEnd, Side};
+use crate::capture::{ConnectionEnd, Side, Time};
 use crate::capture::{GapKind, Period};
 
 /// The reported length of a gap whose length is unknown. It is longer than any message, so that the next one
@@ -109,7 +109,7 @@ impl StreamHandler<'_, '_> {
         let flow = position.flow;
         // The server has responded.
         conn.encryption.client_hello.take_if(|hello| hello.flow != flow);
-        self.with_tls(conn, position, |tls, shared, out| {
+        self.with_tls(conn, position, packet.time, |tls, shared, out| {
             tls.data(flow, bytes, packet, position.is_ahead, shared, out);
         });
         if conn.encryption.tls.as_ref().is_some_and(|tls| tls.is_incomplete(flow)) {
@@ -156,17 +156,19 @@ impl StreamHandler<'_, '_> {
         true
     }
 
-    /// Works with the TLS state of a connection, and processes the events.
+    /// Works with the TLS state of a connection, and processes the events. `time` is that of the data, which is
+    /// earlier than the current packet if TCP has waited for a missing one.
     pub(super) fn with_tls(
         &mut self,
         conn: &mut SessionConnection,
         position: StreamPosition,
+        time: Option<Time>,
         work: impl FnOnce(&mut TlsConnection, &mut Decryption, &mut dyn FnMut(Event<'_>)),
     ) {
         let Some(mut tls) = conn.encryption.tls.take() else { return };
         let Some(mut shared) = self.state.tls.take() else { return };
         tls.presumed_client = conn.client_flow();
-        work(&mut tls, &mut shared, &mut |event| self.tls_event(conn, position, event));
+        work(&mut tls, &mut shared, &mut |event| self.tls_event(conn, position, time, event));
         // The gap itself is reported when its length is known.
         conn.flows[position.flow].has_gap |= tls.is_incomplete(position.flow);
         conn.encryption.tls = Some(tls);
@@ -181,7 +183,9 @@ impl StreamHandler<'_, '_> {
             return;
         }
         let Some(mut conn) = self.state.connections.take(position.connection) else { return };
-        self.with_tls(&mut conn, position, |tls, shared, out| tls.end(position.flow, shared, out));
+        self.with_tls(&mut conn, position, self.state.progress.time, |tls, shared, out| {
+            tls.end(position.flow, shared, out)
+        });
         self.state.put(position.connection, conn);
     }
 
@@ -191,10 +195,16 @@ impl StreamHandler<'_, '_> {
             self.state.presume_sides(conn);
         }
         let position = StreamPosition { connection, flow: Flow::Forward, offset: 0, is_ahead: false };
-        self.with_tls(conn, position, |tls, shared, out| tls.finish(shared, out));
+        self.with_tls(conn, position, self.state.progress.time, |tls, shared, out| tls.finish(shared, out));
     }
 
-    fn tls_event(&mut self, conn: &mut SessionConnection, position: StreamPosition, event: Event<'_>) {
+    fn tls_event(
+        &mut self,
+        conn: &mut SessionConnection,
+        position: StreamPosition,
+        time: Option<Time>,
+        event: Event<'_>,
+    ) {
         let (client, note) = match event {
             Event::Data { flow, bytes, packet, earlier, is_aligned } => {
                 if !earlier.is_empty() {
@@ -216,7 +226,7 @@ impl StreamHandler<'_, '_> {
                     conn,
                     position,
                     length.unwrap_or(UNKNOWN_LENGTH),
-                    Period::covering(self.state.progress.time, self.state.progress.time),
+                    Period::covering(time, time),
                 );
             }
             // There was nothing to decrypt.
