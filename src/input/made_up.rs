@@ -65,7 +65,7 @@ pub(crate) struct Connection {
     pub has_checksums: bool,
 }
 
-/// The flags of a segment. All but the first SYN acknowledge what the other side has sent.
+/// The flags of a segment. All but the first SYN have ACK.
 #[derive(Clone, Copy, PartialEq, Eq, Default)]
 pub(crate) enum Flags {
     Syn,
@@ -86,6 +86,8 @@ pub(crate) struct Content<'c> {
     /// Whether the sender has no room for more data.
     pub is_window_full: bool,
     pub options: &'c [u8],
+    /// By default, it covers all that the other side has sent.
+    pub acknowledgment: Option<u32>,
 }
 
 impl Connection {
@@ -94,13 +96,13 @@ impl Connection {
     /// # Errors
     /// If the data or the options do not fit into a packet.
     pub fn send(&mut self, side: usize, content: Content<'_>, out: &mut Vec<u8>) -> io::Result<()> {
-        let Content { flags, data, missing, is_window_full, options } = content;
+        let Content { flags, data, missing, is_window_full, options, acknowledgment } = content;
         let (from, to) = (self.ends[side], self.ends[1 - side]);
         let window = if is_window_full { 0 } else { u16::MAX };
         let mut tcp = TcpHeader::new(from.port(), to.port(), self.next[side], window);
         (tcp.syn, tcp.ack) = (matches!(flags, Flags::Syn | Flags::SynAck), flags != Flags::Syn);
         (tcp.fin, tcp.rst, tcp.psh) = (flags == Flags::Fin, flags == Flags::Reset, !data.is_empty());
-        tcp.acknowledgment_number = if tcp.ack { self.next[1 - side] } else { 0 };
+        tcp.acknowledgment_number = if tcp.ack { acknowledgment.unwrap_or(self.next[1 - side]) } else { 0 };
         let mark = self.tls_mark.map_or(&[][..], |mark| mark.option());
         let invented = if self.has_invented_acks { &INVENTED_ACKS[..] } else { &[] };
         tcp.set_options_raw(&[mark, invented, options].concat()).map_err(io::Error::other)?;

@@ -409,6 +409,8 @@ fn connections_fail_in_the_same_way() {
         (1, true, ' ', &b"\x15\x03\x03\0\x02\x02\x46"[..]),
         (1, true, 'F', &b""[..]),
     );
+    let response = (1, true, ' ', &b"\0\0\0\x10\0\0\0\x01\0\0\0\0\0\x01\0\x12\0\0\0\0"[..]);
+    let keepalive = (15_000, false, 'A', &b"\0"[..]);
     let open = |data| vec![syn, (1, true, 'S', b""), (1, false, ' ', b""), (1, false, ' ', data)];
     let findings = |capture: &[u8]| {
         let json = program::kdissect(["check", "--format", "json", "-"]).run_with(capture).json();
@@ -422,6 +424,9 @@ fn connections_fail_in_the_same_way() {
         [open(request), vec![alert, fin]].concat(),
         [open(request), vec![(1, true, ' ', b"HTTP/1.1 400 secret\r\n\r\n"), fin]].concat(),
         [open(request), vec![(300, false, 'A', request); 4], vec![fin]].concat(),
+        [open(request), vec![(600, false, 'A', request); 4], vec![(1, false, 'F', b"")]].concat(),
+        [open(request), vec![response, (1, false, ' ', b""), keepalive, (1, true, 'R', b"")]].concat(),
+        [open(request), vec![response, keepalive, (1, true, ' ', b""), (1, true, 'R', b"")]].concat(),
         [open(&hello), vec![alert, fin]].concat(),
         [open(request), vec![(1, true, ' ', b"\0\0\0\x0a\0\0\0\x07\0\0\0\0\0\0"), fin]].concat(),
         [open(&hello), vec![fin]].concat(),

@@ -1,24 +1,24 @@
 //! New packets for the connections of a capture, with what happened around their messages: how they began and
-//! ended, acknowledgments, retransmissions, full windows and gaps. No byte of the original packets is copied.
+//! ended, acknowledgments, retransmissions, keepalives, full windows and gaps. No byte of the original packets is
+//! copied.
 
 use std::collections::VecDeque;
 use std::io::Write;
 
 use foldhash::HashMap;
 
+use super::original_tcp::{OriginalTcp, Signal};
 use super::stand_ins;
 use super::streams::PlainReceiver;
 use super::synthetic::{Flag, SyntheticPackets};
-use crate::capture::tcp::{ConnectionId, Flow, Key, Opening, PacketRef};
+use crate::capture::tcp::{ConnectionId, EndFlag, Flow, Key, Opening, PacketRef};
 use crate::capture::{
-    CaptureNote, ClosedConnection, ConnectionGap, ConnectionNote, Duration, Endpoint, GapKind, Message,
-    Period, Preamble, Segment, Side, Time, TlsNote, elapsed,
+    CaptureNote, ClosedConnection, ConnectionGap, ConnectionNote, Endpoint, GapKind, Message, Period,
+    Preamble, Segment, Side, Time, TlsNote,
 };
 
 /// The number of packets that wait for earlier messages. With more, they are written before those.
 const MAX_WAITING: usize = 1 << 16;
-/// Old data within this time after new data was reordered or captured twice, not sent again.
-const REORDERED: Duration = Duration::from_millis(3);
 /// The length of a gap between messages: that of the shortest response. The true length is often unknown.
 const GAP: u64 = 8;
 /// The number of gaps that can wait in a direction. Beyond it, the last one grows.
@@ -34,8 +34,8 @@ pub struct Replica<W: Write> {
     originals: HashMap<ConnectionId, Original>,
     /// The last segment. It can still turn out to begin a new connection.
     current: Option<Segment<'static>>,
-    /// Packets without new data. Messages can arrive much later than their segments.
-    waiting: VecDeque<(ConnectionId, Flow, Flag, PacketRef)>,
+    /// The segments that are still to be copied. Messages can arrive much later than their segments.
+    waiting: VecDeque<(ConnectionId, Signal)>,
 }
 
 /// An open connection of the capture.
@@ -43,10 +43,7 @@ struct Original {
     /// The endpoint that sends forward.
     from: Endpoint,
     has_handshake: bool,
-    last: Option<PacketRef>,
-    /// For each direction: the sequence number after its last data, and its first and last packet with data.
-    next: [Option<u32>; 2],
-    data: [Option<[PacketRef; 2]>; 2],
+    tcp: OriginalTcp,
     /// The version and the cipher suite of TLS.
     tls: Option<(u16, u16)>,
     /// The progress of each direction of the copy.
@@ -94,33 +91,6 @@ impl Original {
     fn flow(&self, sender: Endpoint) -> Flow {
         if sender == self.from { Flow::Forward } else { Flow::Backward }
     }
-
-    /// The packet that stands for a segment, unless it has new data or says nothing.
-    fn see(&mut self, segment: &Segment<'_>, packet: PacketRef) -> Option<Flag> {
-        let (own, is_first) = (self.flow(segment.source).index(), self.last.replace(packet).is_none());
-        let end = segment.sequence.wrapping_add(segment.length + u32::from(segment.syn));
-        let is_new = self.next[own].is_none_or(|next| end.wrapping_sub(next).cast_signed() > 0);
-        if segment.syn || is_new && segment.length > 0 {
-            self.next[own] = Some(end);
-        }
-        if is_new && segment.length > 0 {
-            self.data[own].get_or_insert([packet; 2])[1] = packet;
-        }
-        let before = self.data[own].and_then(|[_, last]| last.time);
-        let is_late = elapsed(before, packet.time).is_some_and(|pause| pause.abs() > REORDERED);
-        let numbers = segment.acknowledgment.zip(self.next[1 - own]);
-        let has_all = numbers.is_some_and(|(number, next)| number.wrapping_sub(next).cast_signed() >= 0);
-        Some(match segment {
-            Segment { syn: true, .. } => Flag::Syn,
-            _ if is_first => Flag::None,
-            Segment { rst: true, .. } | Segment { fin: true, length: 0, .. } => return None,
-            Segment { length: 2.., .. } if !is_new && is_late => Flag::Repeated,
-            Segment { window: 0, .. } => Flag::FullWindow,
-            Segment { dsack: true, .. } => Flag::Dsack,
-            Segment { length: 0, .. } if has_all => Flag::Acknowledgment,
-            _ => return None,
-        })
-    }
 }
 
 impl<W: Write> Replica<W> {
@@ -132,7 +102,11 @@ impl<W: Write> Replica<W> {
 
     /// Sees the next segment of the capture.
     pub fn segment(&mut self, segment: &Segment<'_>) {
-        self.write_before(if self.waiting.len() < MAX_WAITING { 0 } else { self.waiting[0].3.number + 1 });
+        self.write_before(if self.waiting.len() < MAX_WAITING {
+            0
+        } else {
+            self.waiting[0].1.packet.number + 1
+        });
         self.current = Some(segment.with_payload(&[]));
     }
 
@@ -145,9 +119,7 @@ impl<W: Write> Replica<W> {
             Original {
                 from: opening.from,
                 has_handshake: opening.client_is_known,
-                last: None,
-                next: [None; 2],
-                data: [None; 2],
+                tcp: OriginalTcp::default(),
                 tls: None,
                 copies: Default::default(),
             },
@@ -222,11 +194,13 @@ impl<W: Write> Replica<W> {
     pub fn close(&mut self, connection: &ClosedConnection) {
         let (id, ends) = (ConnectionId(connection.number), [connection.client, connection.broker]);
         // A SYN that ends a connection belongs to the next one.
-        let is_reused =
-            self.originals.get(&id).is_some_and(|original| original.data.iter().any(Option::is_some));
+        let is_reused = self
+            .originals
+            .get(&id)
+            .is_some_and(|original| Flow::BOTH.iter().any(|flow| original.tcp.data(*flow).is_some()));
         let next = self.current.take_if(|segment| segment.syn && (is_reused || connection.end.is_some()));
         self.write_before(0);
-        if let Some(&Original { last, tls, .. }) = self.originals.get(&id) {
+        if let Some(&Original { tcp: OriginalTcp { last, .. }, tls, .. }) = self.originals.get(&id) {
             if connection.is_encrypted && connection.has_handshake && !self.packets.has_data(id) {
                 self.first_data(id.0, ends[0], &stand_ins::hello(true, 0x0303, 0));
                 if let Some((version, suite)) = tls {
@@ -243,28 +217,36 @@ impl<W: Write> Replica<W> {
         }
         let flow = |side: Side| original.flow(ends[side as usize]);
         for (side, bytes) in stand_ins::last_records(connection) {
-            if let Some([_, last]) = original.data[flow(side).index()] {
+            if let Some([_, last]) = original.tcp.data(flow(side)) {
                 self.packets.data(id, flow(side), &bytes, last, true);
             }
         }
         if connection.may_lack_response
-            && let Some([_, last]) = original.data[flow(Side::Client).index()]
+            && let Some([_, last]) = original.tcp.data(flow(Side::Client))
         {
             self.packets.final_gap(id, flow(Side::Broker), connection.missing.max(GAP), last);
         }
         for flow in Flow::BOTH {
             if !original.copies[flow.index()].gaps.is_empty()
-                && let Some(last) = original.last
+                && let Some(last) = original.tcp.last
             {
                 self.packets.final_gap(id, flow, GAP, last);
             }
         }
-        let time = connection.ended_at().or(connection.first.time);
-        self.packets.end(
-            id,
-            connection.end.map(|end| (flow(end.by), end.flag)),
-            PacketRef { time, ..connection.first },
-        );
+        if let Some(end) = connection.end {
+            let (first, time) = (flow(end.by), connection.ended_at().or(connection.first.time));
+            self.packets.control(id, first, end.flag.into(), PacketRef { time, ..connection.first });
+            // A host that is cut off or frozen does not close its side.
+            if let Some((reply, packet)) =
+                original.tcp.end(first.other()).filter(|_| end.flag == EndFlag::Fin)
+            {
+                self.packets.control(id, first.other(), reply.into(), packet);
+                if reply == EndFlag::Fin {
+                    self.packets.control(id, first, Flag::None, packet);
+                }
+            }
+        }
+        self.packets.end(id, None, connection.first);
     }
 
     fn set_progress(&mut self, id: ConnectionId, flow: Flow, progress: Progress) {
@@ -292,7 +274,7 @@ impl<W: Write> Replica<W> {
         let id = ConnectionId(connection);
         let Some(original) = self.originals.get(&id) else { return };
         let flow = original.flow(sender);
-        if let Some([first, _]) = original.data[flow.index()] {
+        if let Some([first, _]) = original.tcp.data(flow) {
             self.write_before(first.number + 1);
             self.packets.data(id, flow, bytes, first, true);
         }
@@ -304,18 +286,29 @@ impl<W: Write> Replica<W> {
             && let Some(id) = self.ids.get(&Key::between(&segment.source, &segment.destination))
             && let Some(original) = self.originals.get_mut(id)
         {
-            let packet = segment.packet_ref();
-            let flag = original.see(&segment, packet);
-            self.waiting.extend(flag.map(|flag| (*id, original.flow(segment.source), flag, packet)));
+            let signal = original.tcp.see(original.flow(segment.source), &segment);
+            self.waiting.push_back((*id, signal));
         }
-        while let Some(&(id, flow, flag, packet)) = self.waiting.front().filter(|next| next.3.number < number)
-        {
+        while let Some(&(id, signal)) = self.waiting.front().filter(|(_, next)| next.packet.number < number) {
             self.waiting.pop_front();
-            // A stand-in for the first data can still follow, and would not be recognized after a gap.
-            let shows_gap = flag == Flag::Acknowledgment
-                && self.packets.has_data(id)
-                && self.skip_gaps(id, flow, packet.time);
-            self.packets.control(id, flow, if shows_gap { Flag::None } else { flag }, packet);
+            self.write(id, signal);
         }
+    }
+
+    fn write(&mut self, id: ConnectionId, Signal { flow, packet, flag, received_before }: Signal) {
+        if let Some(number) = received_before {
+            self.packets.receive_before(id, flow, number);
+        }
+        let Some(mut flag) = flag else { return };
+        if flag == Flag::Acknowledgment {
+            // A stand-in for the first data can still follow, and would not be recognized after a gap.
+            if self.packets.has_data(id) && self.skip_gaps(id, flow, packet.time) {
+                flag = Flag::None;
+            } else if received_before.is_none() {
+                // A window update would look like a delayed ACK of data that the copy has written late.
+                return;
+            }
+        }
+        self.packets.control(id, flow, flag, packet);
     }
 }

@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 
 use foldhash::HashMap;
 
+use super::in_flight::InFlight;
 use super::streams::PlainReceiver;
 use super::waiting_comments::WaitingComments;
 use crate::capture::file::{Comments, PacketWriter};
@@ -19,6 +20,8 @@ const MAX_FIRST: usize = 1448;
 /// The number of sequence numbers to skip for a gap of unknown length. It is longer than usual messages, so
 /// that the next one is searched for.
 const UNKNOWN_GAP: u32 = 1 << 24;
+/// A packet number after all others.
+pub(super) const EVERYTHING: u64 = u64::MAX;
 
 /// Writes decrypted streams as TCP packets with valid checksums and the original endpoints. The time of a
 /// packet is that of the original packet with the last byte of the TLS record.
@@ -41,6 +44,19 @@ struct Connection {
     /// For each direction: the last acknowledgment that it has sent, and its last bytes.
     acknowledged: [u32; 2],
     tails: [Option<[u8; 2]>; 2],
+    /// For each direction: its unacknowledged data, and the first original packet that its sender has not received.
+    in_flight: [InFlight; 2],
+    received_before: [u64; 2],
+}
+
+impl Connection {
+    /// The acknowledgment number for the next segment of a direction.
+    fn acknowledgment(&mut self, flow: Flow) -> u32 {
+        let other = flow.other().index();
+        self.in_flight[other]
+            .sequence_from(self.received_before[flow.index()])
+            .unwrap_or(self.tcp.next[other])
+    }
 }
 
 /// The flags of a segment without data.
@@ -54,11 +70,21 @@ pub(super) enum Flag {
     /// A report that the last bytes were received twice.
     Dsack,
     FullWindow,
+    Keepalive,
     Syn,
     Fin,
     Reset,
     /// No flag, but this number of bytes that were not captured.
     Truncated(u16),
+}
+
+impl From<EndFlag> for Flag {
+    fn from(flag: EndFlag) -> Flag {
+        match flag {
+            EndFlag::Fin => Flag::Fin,
+            EndFlag::Reset => Flag::Reset,
+        }
+    }
 }
 
 impl<W: Write> SyntheticPackets<W> {
@@ -167,6 +193,13 @@ impl<W: Write> SyntheticPackets<W> {
         }
     }
 
+    /// Lets the next segments of a direction acknowledge only the data of the original packets before this one.
+    pub(super) fn receive_before(&mut self, id: ConnectionId, flow: Flow, packet: u64) {
+        if let Some(connection) = self.connections.get_mut(&id) {
+            connection.received_before[flow.index()] = packet;
+        }
+    }
+
     /// Whether a connection is open and has data.
     pub fn has_data(&self, id: ConnectionId) -> bool {
         self.connections.get(&id).is_some_and(|connection| connection.has_data != [false; 2])
@@ -189,15 +222,21 @@ impl<W: Write> SyntheticPackets<W> {
     /// Writes a gap that no data follows, so that only an acknowledgment can show it.
     pub(super) fn final_gap(&mut self, id: ConnectionId, flow: Flow, length: u64, packet: PacketRef) {
         self.gap(id, flow, Some(length));
+        self.receive_before(id, flow.other(), EVERYTHING);
         self.segment(id, flow.other(), Flag::None, &[], packet);
     }
 
     /// Writes a segment without new data.
     pub(super) fn control(&mut self, id: ConnectionId, flow: Flow, flag: Flag, packet: PacketRef) {
         let Some(connection) = self.connections.get_mut(&id) else { return };
-        let (own, other) = (flow.index(), flow.other().index());
+        let (own, acknowledgment) = (flow.index(), connection.acknowledgment(flow));
         match (flag, connection.tails[own]) {
-            (Flag::Acknowledgment, _) if connection.acknowledged[own] == connection.tcp.next[other] => {}
+            (Flag::Acknowledgment, _) if connection.acknowledged[own] == acknowledgment => {}
+            (Flag::Keepalive, _) if !connection.has_data[own] => {}
+            (Flag::Keepalive, _) => {
+                connection.tcp.next[own] = connection.tcp.next[own].wrapping_sub(1);
+                self.segment(id, flow, flag, &[], packet);
+            }
             (Flag::Repeated, None) => {}
             (Flag::Repeated, Some(tail)) => {
                 connection.tcp.next[own] = connection.tcp.next[own].wrapping_sub(tail.len() as u32);
@@ -230,11 +269,18 @@ impl<W: Write> SyntheticPackets<W> {
             (Flag::Reset, _) => Flags::Reset,
             _ => Flags::Ack,
         };
-        let end = if flags == Flags::Syn { 0 } else { connection.tcp.next[1 - own] };
+        let end = if flags == Flags::Syn { 0 } else { connection.acknowledgment(flow) };
         connection.acknowledged[own] = end;
         let options = if flag == Flag::Dsack { sack_option(end.wrapping_sub(2), end) } else { Vec::new() };
-        let content =
-            Content { flags, data, missing, is_window_full: flag == Flag::FullWindow, options: &options };
+        let content = Content {
+            flags,
+            data,
+            missing,
+            is_window_full: flag == Flag::FullWindow,
+            options: &options,
+            acknowledgment: Some(end),
+        };
+        let start = connection.tcp.next[own];
         let result = connection.tcp.send(own, content, &mut self.buffer).and_then(|()| {
             let packet = Packet {
                 number: packet.number,
@@ -246,6 +292,12 @@ impl<W: Write> SyntheticPackets<W> {
             self.writer.comment_on_packet(&self.original_comments.take(packet.number));
             self.writer.packet_with_comment(&packet, &self.comment)
         });
+        if flag == Flag::Keepalive {
+            // It has taken the sequence number of the last byte.
+            connection.tcp.skip(own, 1);
+        } else if flag != Flag::Repeated && (!data.is_empty() || missing > 0) {
+            connection.in_flight[own].add(packet.number, start..connection.tcp.next[own]);
+        }
         if let (Err(error), None) = (result, &self.error) {
             self.error = Some(error);
         }
@@ -276,6 +328,8 @@ impl<W: Write> PlainReceiver for SyntheticPackets<W> {
                 has_handshake: opening.client_is_known,
                 acknowledged: [0; 2],
                 tails: [None; 2],
+                in_flight: Default::default(),
+                received_before: [EVERYTHING; 2],
             },
         );
         // Without SYN, it shows that the connection was joined midway.

@@ -1,9 +1,11 @@
 //! Scrubbing adds no finding: for each one in a scrubbed recording, the original has one with the same id that is at least
-//! as severe. Findings that need keys or values can be missing.
+//! as severe. It keeps the warnings and errors, except those that need names, keys, values or undecrypted TLS. The copy
+//! has a FIN or RST only from the senders that sent one.
 //!
 //! No copy adds an accusation of a sender or `records-skipped`, whether it is made by `cut`, `decrypt --plain` or
 //! `scrub`, and even if packets are missing or truncated. A copy of a whole recording adds no warning or error of any kind.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 
 use kdissect::CaptureInput;
@@ -22,6 +24,10 @@ const DECRYPT: &[&str] = &["decrypt", "--plain"];
 /// The notes about missed, truncated and undecrypted packets all say this.
 const INCOMPLETE: &str = "so messages can be missing";
 
+/// The warnings and errors that can depend on names, keys or values.
+const ABOUT_CONTENT: [&str; 4] =
+    ["partitioner-mismatch", "restart-loop", "retry-duplicates", "retry-reordered"];
+
 #[test]
 fn holds_for_a_sample() {
     // They have keys in several partitions, batches of equal size after a lost response, and quotas.
@@ -34,6 +40,7 @@ fn holds_for_a_sample() {
 #[test]
 #[ignore = "slow"]
 fn holds_for_all_recordings() {
+    super::hold(law, "further/unclean_election");
     super::hold_for_all("scrubbing", law, 8);
 }
 
@@ -100,6 +107,24 @@ fn scrubbing_invents_no_gap() {
     }
 }
 
+#[test]
+fn one_missed_tls_packet_leaves_one_gap() {
+    let recording = Recording::selected("librdkafka_sasl_tls").next().unwrap();
+    let mut packets = recording.packets.clone();
+    // More responses are captured before TCP stops waiting for this one.
+    packets.remove(108);
+    let scrubbed = copy(SCRUB, &recording, &packets).bytes;
+    let (mut reader, mut layers) = (PacketReader::new(&scrubbed[..]), Layers::new());
+    let (mut next, mut gaps) = (BTreeMap::new(), 0);
+    while let Some(packet) = reader.next_packet().transpose().unwrap() {
+        let Some(segment) = layers.segment(&packet).unwrap() else { continue };
+        let end = segment.sequence + segment.length + u32::from(segment.syn || segment.fin);
+        let expected = next.insert([segment.source, segment.destination], end);
+        gaps += usize::from(expected.is_some_and(|expected| expected < segment.sequence));
+    }
+    assert_eq!(gaps, 1);
+}
+
 fn has_gap(capture: &[u8]) -> bool {
     kdissect(["list", "-"]).run_with(capture).errors.contains(INCOMPLETE)
 }
@@ -107,14 +132,7 @@ fn has_gap(capture: &[u8]) -> bool {
 #[test]
 fn decryption_ends_only_the_connections_that_ended() {
     let recording = Recording::selected("kafkajs_tls").next().unwrap();
-    let has_end = |capture: &[u8]| {
-        let (mut reader, mut layers) = (PacketReader::new(capture), Layers::new());
-        let mut has_end = false;
-        while let Some(packet) = reader.next_packet().transpose().unwrap() {
-            has_end |= layers.segment(&packet).unwrap().is_some_and(|segment| segment.fin || segment.rst);
-        }
-        has_end
-    };
+    let has_end = |capture: &[u8]| !closing_ports(capture).is_empty();
     let mut open = recording.packets.clone();
     open.retain(|packet| !has_end(&file(std::slice::from_ref(packet))));
     open.truncate(open.len() / 3);
@@ -136,8 +154,26 @@ fn law(recording: &Recording, verdicts: Verdicts<'_>) {
     let scrubbed = copy(SCRUB, recording, &recording.packets);
     assert!(!scrubbed.bytes.is_empty(), "{}: {}", recording.name, scrubbed.errors);
     let truth = recording.reader().check(input(&recording.packets), |_| {}).list;
+    let original_ends = closing_ports(&file(&recording.packets));
+    assert!(closing_ports(&scrubbed.bytes).is_subset(&original_ends), "{}", recording.name);
     let found = reader().check(vec![CaptureInput::from_bytes("scrubbed", scrubbed.bytes)], |_| {}).list;
+    if !scrubbed.errors.contains("was not decrypted") {
+        let mut alarms = recording.alarms(&recording.packets);
+        alarms.retain(|alarm| !ABOUT_CONTENT.contains(&alarm.kind.id));
+        verdicts("only_in_original", &recording.packets, added(&found, alarms));
+    }
     verdicts("scrubbed", &recording.packets, added(&truth, found));
+}
+
+/// The source and destination ports of the segments with FIN or RST.
+fn closing_ports(capture: &[u8]) -> BTreeSet<[u16; 2]> {
+    let (mut reader, mut layers) = (PacketReader::new(capture), Layers::new());
+    let mut ports = BTreeSet::new();
+    while let Some(packet) = reader.next_packet().transpose().unwrap() {
+        let end = layers.segment(&packet).unwrap().filter(|segment| segment.fin || segment.rst);
+        ports.extend(end.map(|segment| [segment.source.port, segment.destination.port]));
+    }
+    ports
 }
 
 fn add_no_alarm(recording: &Recording, verdicts: Verdicts<'_>) {
