@@ -8,3 +8,4 @@ mod production;
 #[cfg(unix)]
 mod safe_output;
 mod scrub;
+mod scrub_faults;

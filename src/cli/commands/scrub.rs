@@ -222,7 +222,7 @@ impl Scrubbed<'_> {
 
     /// Reports what is missing in the output.
     fn report(&self) {
-        let Losses { batches, malformed, parts } = self.scrubber.losses();
+        let Losses { batches, truncated, malformed, parts } = self.scrubber.losses();
         for (count, names, text) in [
             (
                 self.empty,
@@ -235,10 +235,11 @@ impl Scrubbed<'_> {
                 ["malformed message", "malformed messages"],
                 "of which only the header and some numbers are kept",
             ),
+            (batches, ["record batch", "record batches"], "with zeros as records: malformed"),
             (
-                batches,
-                ["record batch", "record batches"],
-                "with zeros as records: malformed, or not compressible to the same size",
+                truncated,
+                ["message", "messages"],
+                "truncated at a batch that could not be decompressed, or compressed to the same size",
             ),
             (
                 parts,

@@ -22,6 +22,10 @@ use crate::support::budget::Budget;
 
 /// What contents become.
 const FILLER: u8 = b'x';
+/// A byte of a varint that is not its last.
+const UNFINISHED: u8 = 0x80;
+/// The number of extra zeros up to which the end of a body confirms its lengths.
+const MAX_PADDING: u64 = 8;
 
 /// Replaces names and contents in messages.
 pub struct Scrubber {
@@ -30,12 +34,13 @@ pub struct Scrubber {
     budget: Budget,
 }
 
-/// The numbers of parts that became zeros.
+/// The numbers of parts that became zeros, or were left out.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
 pub struct Losses {
-    /// Batches and compressed messages whose records could not be replaced in the same length, or not be
-    /// decoded.
+    /// Batches whose records could not be decoded.
     pub batches: u64,
+    /// Messages that end at a batch whose records could not be decompressed, or compressed to the same length.
+    pub truncated: u64,
     /// Malformed messages, of which little more than the header was copied.
     pub malformed: u64,
     /// Other parts that could not be decoded.
@@ -66,7 +71,7 @@ impl Scrubber {
 
     /// Replaces the names and contents of a message. `tree` is the decoded `frame`; its records are not used.
     /// The API and version must be certain. Returns `false` if it is too long or a malformed token, and `out`
-    /// is not to be used.
+    /// is not to be used. It is shorter than the frame if the message had to be [truncated](Losses::truncated).
     pub fn message(&mut self, frame: &[u8], tree: &Tree, out: &mut Vec<u8>) -> bool {
         out.clear();
         let is_doubted = tree.is_doubted();
@@ -80,6 +85,7 @@ impl Scrubber {
         }
         self.losses.malformed += u64::from(is_doubted);
         out.resize(frame.len(), 0);
+        let has_true_lengths = is_doubted && is_padded(frame, tree);
         let data = tree.data(frame);
         let mut index = 0;
         while index < tree.nodes.len() {
@@ -90,13 +96,26 @@ impl Scrubber {
                 index += 1;
                 continue;
             };
-            if is_doubted && !node.flags().contains(Flags::HEADER) && !node.is_builtin(builtin::SIZE) {
-                doubted_leaf(node, data, target);
+            let is_batch = node.kind() == Kind::Batch;
+            if is_doubted
+                && !(is_batch && has_true_lengths)
+                && !node.flags().contains(Flags::HEADER)
+                && !node.is_builtin(builtin::SIZE)
+            {
+                doubted_leaf(node, data, has_true_lengths, target);
                 index += 1;
                 continue;
             }
-            if node.kind() == Kind::Batch {
-                self.losses.batches += u64::from(!records::entry(&frame[start..stop], target, &self.budget));
+            if is_batch {
+                if !records::entry(&frame[start..stop], target, &self.budget) {
+                    // Zeros would look like corrupt data from its sender. A truncated packet blames nobody.
+                    if let Some(header) = records::compressed_header_len(&frame[start..stop]) {
+                        out.truncate(start + header);
+                        self.losses.truncated += 1;
+                        return true;
+                    }
+                    self.losses.batches += 1;
+                }
                 index = tree.end(index);
                 continue;
             }
@@ -196,8 +215,6 @@ impl Scrubber {
 /// Writes the field in which a truncated frame ends. Zeros would be an empty field, followed by others that were never
 /// sent.
 fn truncated_field(frame: &[u8], tree: &Tree, out: &mut [u8]) {
-    /// A byte of a varint that is not its last.
-    const UNFINISHED: u8 = 0x80;
     let Some(rest) = tree.nodes.last().filter(|node| node.is_builtin(builtin::UNDECODED)) else { return };
     let Some(diagnostic) = tree.diagnostics.iter().find(|found| found.offset == rest.start()) else { return };
     let start = rest.start() as usize;
@@ -213,13 +230,21 @@ fn truncated_field(frame: &[u8], tree: &Tree, out: &mut [u8]) {
     }
 }
 
+/// Whether a few zeros after its body are all that is wrong with a message. Some clients send those, and Kafka ignores
+/// them.
+fn is_padded(frame: &[u8], tree: &Tree) -> bool {
+    tree.only_trailing(&[]).is_some_and(|count| {
+        (1..=MAX_PADDING).contains(&count) && frame.iter().rev().take(count as usize).all(|byte| *byte == 0)
+    })
+}
+
 /// Writes a leaf of a malformed message to `out`. Numbers in it can be parts of names, so only small ones are
-/// copied, in which at most one byte can be a character.
-fn doubted_leaf(node: &Node, data: Data<'_>, out: &mut [u8]) {
+/// copied, in which at most one byte can be a character, and lengths that are known to be true.
+fn doubted_leaf(node: &Node, data: Data<'_>, has_true_lengths: bool, out: &mut [u8]) {
     let bytes = node.bytes(data);
     let number = match node.kind() {
         Kind::Bool | Kind::Int | Kind::Uint | Kind::Uvarint | Kind::Varint | Kind::Length => bytes.len(),
-        Kind::NullString | Kind::NullBytes => bytes.len(),
+        Kind::NullString | Kind::NullBytes | Kind::NullStruct => bytes.len(),
         Kind::String | Kind::Bytes => node.content(data).start - node.start() as usize,
         _ => return,
     };
@@ -228,7 +253,10 @@ fn doubted_leaf(node: &Node, data: Data<'_>, out: &mut [u8]) {
         let characters = number.iter().filter(is_character).count();
         characters == 0 || characters == 1 && matches!(number, [0, ..])
     };
-    let Some(number) = bytes.get(..number).filter(is_small) else { return };
+    let is_true_length = has_true_lengths && matches!(node.kind(), Kind::Length | Kind::String | Kind::Bytes);
+    let Some(number) = bytes.get(..number).filter(|number| is_true_length || is_small(number)) else {
+        return;
+    };
     if let Some((prefix, content)) = out.split_at_mut_checked(number.len()) {
         prefix.copy_from_slice(number);
         content.fill(FILLER);

@@ -1,20 +1,26 @@
 //! Replacing the keys, values and headers of records. All lengths, offsets and timestamps stay.
 
-use super::FILLER;
-use crate::protocol::codec::primitive::parsed;
+use super::{FILLER, UNFINISHED};
+use crate::protocol::codec::primitive::{parsed, varlong};
 use crate::protocol::codec::{legacy_message, record, record_batch as batch};
 use crate::protocol::compression::{Codec, Compression, DecompressError};
 use crate::support::budget::{Budget, Share};
 
 /// The number of attempts to compress records to the same length.
 const ATTEMPTS: usize = 12;
+/// The first contents of a compressed batch can begin with the last of these letters, to adjust its compressed size.
+const NOISE: &[u8; ATTEMPTS - 1] = b"lkjihgfedcb";
+/// Shorter contents get no noise, since they could not be told from real ones.
+const MIN_NOISY: usize = 3;
 
 /// Whether a key or a value looks like the filler that replaces it. Equal filler does not mean equal originals.
 pub(crate) fn is_filler(content: &[u8]) -> bool {
-    /// The last letters of the noise with which the first contents of a compressed batch can begin.
-    const NOISE: &[u8; ATTEMPTS - 1] = b"lkjihgfedcb";
     let start = content.iter().rposition(|byte| *byte != FILLER).map_or(0, |last| last + 1);
-    start < content.len() && NOISE.ends_with(&content[..start])
+    if start < content.len() {
+        NOISE.ends_with(&content[..start])
+    } else {
+        start >= MIN_NOISY && NOISE.windows(start).any(|noise| noise == content)
+    }
 }
 
 /// Writes a record batch or a message (magic 0 and 1) to `out`, which has the same length and consists of
@@ -23,7 +29,19 @@ pub(super) fn entry(bytes: &[u8], out: &mut [u8], budget: &Budget) -> bool {
     any_entry(bytes, out, &mut 0, Some(budget))
 }
 
-/// The first `noise` bytes of contents differ from each other. Without a budget, the entry must not be compressed.
+/// The length of the header of a compressed batch or message that has a valid checksum.
+pub(super) fn compressed_header_len(bytes: &[u8]) -> Option<usize> {
+    let (attributes, head) = match parsed(batch::batch_header(bytes)) {
+        Some(header) => (header.attributes, batch::RECORD_BATCH_OVERHEAD),
+        None => {
+            (parsed(legacy_message::message(bytes))?.header.attributes.into(), batch::MESSAGE_KEY_OFFSET_V0)
+        }
+    };
+    let is_compressed = matches!(Compression::of(attributes), Compression::With(_));
+    (is_compressed && batch::has_valid_checksum(bytes)?).then_some(head)
+}
+
+/// The first contents get `noise` bytes of [`NOISE`]. Without a budget, the entry must not be compressed.
 fn any_entry(bytes: &[u8], out: &mut [u8], noise: &mut usize, budget: Option<&Budget>) -> bool {
     let (crc_at, head) = match bytes.get(batch::MAGIC_OFFSET) {
         Some(0) => (batch::MESSAGE_CRC_OFFSET, batch::MESSAGE_KEY_OFFSET_V0),
@@ -46,6 +64,8 @@ fn any_entry(bytes: &[u8], out: &mut [u8], noise: &mut usize, budget: Option<&Bu
             let is_control = header.attributes & batch::CONTROL_FLAG_MASK != 0;
             if records(&bytes[whole.clone()], &mut out[whole], noise, is_control).is_none() {
                 out[head..].fill(0);
+            } else {
+                truncated_record(rest, same_place(rest, bytes, out));
             }
         }
         return true;
@@ -91,7 +111,7 @@ fn compressed(
     let mut plain = Vec::new();
     if let Some(error) = codec.decompress(from, budget.limit(Share::Tables) / 3, &mut plain).error {
         if error == DecompressError::TooLarge {
-            budget.report("the records of very large batches were replaced by zeros");
+            budget.report("the records of very large batches were left out");
         }
         return None;
     }
@@ -154,6 +174,35 @@ fn records(from: &[u8], to: &mut [u8], noise: &mut usize, is_control: bool) -> O
     Some(())
 }
 
+/// Writes the start of a record, with its numbers and lengths. Zeros would be a malformed record.
+fn truncated_record(from: &[u8], to: &mut [u8]) {
+    /// Positions among the varints of a record. From the key on, all but the count of the headers are lengths.
+    const KEY: usize = 4;
+    const HEADER_COUNT: usize = 6;
+    let length = match varlong(from) {
+        Ok((rest @ ([] | [0, ..]), length)) if length > rest.len() as i64 => length,
+        Err(_) if from.len() < size_of::<i32>() => 0,
+        // It is malformed, so its numbers can be text.
+        _ => return,
+    };
+    let mut rest = from;
+    for position in 0.. {
+        let Ok((after, number)) = varlong(rest) else {
+            return same_place(rest, from, to).fill(UNFINISHED);
+        };
+        if position >= KEY && !(-1..length).contains(&number) {
+            return to.fill(0);
+        }
+        let encoded = &rest[..rest.len() - after.len()];
+        same_place(encoded, from, to).copy_from_slice(encoded);
+        let is_length = position >= KEY && position != HEADER_COUNT;
+        let content;
+        (content, rest) =
+            after.split_at(if is_length { number.clamp(0, after.len() as i64) as usize } else { 0 });
+        same_place(content, from, to).fill(FILLER);
+    }
+}
+
 /// The bytes of `to` that are where `part` is in `from`.
 fn same_place<'t>(part: &[u8], from: &[u8], to: &'t mut [u8]) -> &'t mut [u8] {
     &mut to[nom::Offset::offset(from, part)..][..part.len()]
@@ -161,10 +210,9 @@ fn same_place<'t>(part: &[u8], from: &[u8], to: &'t mut [u8]) -> &'t mut [u8] {
 
 fn fill(content: &mut [u8], noise: &mut usize) {
     content.fill(FILLER);
-    for byte in content.iter_mut().take(*noise) {
-        *byte = b'a' + (*noise % 23) as u8;
-        *noise -= 1;
-    }
+    let count = if content.len() < MIN_NOISY { 0 } else { content.len().min(*noise) };
+    content[..count].copy_from_slice(&NOISE[NOISE.len() - *noise..][..count]);
+    *noise -= count;
 }
 
 #[cfg(test)]
@@ -228,8 +276,10 @@ mod tests {
         for noise in 0..ATTEMPTS {
             let mut content = *b"customer-123456";
             assert!(!is_filler(&content));
-            fill(&mut content, &mut { noise });
-            assert!(is_filler(&content), "{noise}");
+            for len in 1..=content.len() {
+                fill(&mut content[..len], &mut { noise });
+                assert!(is_filler(&content[..len]), "{noise} {len}");
+            }
         }
         assert!(!is_filler(b"") && !is_filler(b"b") && !is_filler(b"tax"));
     }

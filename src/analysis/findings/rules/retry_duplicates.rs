@@ -94,6 +94,8 @@ struct Attempt {
     /// The earlier request with the same records.
     repeats: Option<u64>,
     failure: Option<FailedWrite>,
+    /// Whether its connection has ended without a response.
+    is_unanswered: bool,
     /// The attempt with the same records that has been acknowledged.
     twin: Option<Twin>,
 }
@@ -188,12 +190,15 @@ impl Observer for State {
                 length: records.map_or(0, <[u8]>::len),
                 timestamp: batch.base_timestamp,
             };
-            let is_repeated = |earlier: Content| {
+            let is_repeated = |attempt: &Attempt| {
+                let earlier = attempt.content;
                 let has_same_time = earlier.timestamp == content.timestamp && content.timestamp > 0;
                 if earlier.hash == content.hash {
-                    return has_same_time
-                        || content.hash != writer.last_hash
-                            && !is_scrubbed(&batch, frame.get(sent.place.clone()));
+                    if is_scrubbed(&batch, frame.get(sent.place.clone())) {
+                        // Two instances of an application can write at the same time.
+                        return has_same_time && attempt.has_failed(exchange.request.time);
+                    }
+                    return has_same_time || content.hash != writer.last_hash;
                 }
                 has_same_time
                     && records.is_some_and(|records| match batch.codec {
@@ -205,7 +210,7 @@ impl Observer for State {
                 writer.doubtful.iter().find(|earlier| {
                     earlier.is_unlikely() == is_unlikely
                         && earlier.is_given_up_by(exchange)
-                        && is_repeated(earlier.content)
+                        && is_repeated(earlier)
                 })
             };
             let repeats = find(false).or_else(|| find(true)).map(|earlier| earlier.request);
@@ -218,6 +223,7 @@ impl Observer for State {
                 content,
                 repeats,
                 failure: None,
+                is_unanswered: false,
                 twin: None,
             };
             if let Some(records) = records
@@ -250,6 +256,12 @@ impl Observer for State {
             self.reset = Some(exchange.connection);
         }
         if exchange.response.is_none() && exchange.outcome != Outcome::Unknown {
+            for sent in &produce.partitions {
+                let Some(writer) = self.writers.get_mut((exchange.client, sent.partition)) else { continue };
+                for attempt in &mut writer.doubtful {
+                    attempt.is_unanswered |= attempt.request == exchange.request.number;
+                }
+            }
             return;
         }
         let now = exchange.last().time;
@@ -357,6 +369,11 @@ impl Attempt {
             Continuity::OtherProcess => false,
         };
         self.twin.is_none() && (self.failure.is_some() || is_overdue)
+    }
+
+    /// Whether it shows a reason for a retry at this time.
+    fn has_failed(&self, retry: Option<Time>) -> bool {
+        self.failure.is_some() || self.is_unanswered || self.has_timed_out(retry)
     }
 
     /// Whether the broker or the producer had stopped waiting by the time of the retry.
