@@ -41,6 +41,28 @@ fn a_request_with_an_extra_zero_gets_no_other_fault() {
 }
 
 #[test]
+fn a_batch_stays_valid_whatever_follows_its_request() {
+    let mut frame = [&produce(1, -1, &["QQQQ"])[..], b"QQQQ"].concat();
+    frame[3] += 4;
+    assert!(!scrub_alike(0, 9, &frame).windows(2).any(|bytes| bytes == b"QQ"));
+}
+
+#[test]
+fn a_misread_request_does_not_get_acks_0() {
+    let blames_broker = |request: &[u8]| {
+        let mut talk = Conversation::default();
+        talk.connect(50000);
+        talk.send(50000, request);
+        talk.answer(50000, &produced(1, &[0]));
+        let scrubbed = kdissect(["scrub", "-"]).run_with(&talk.file()).bytes;
+        kdissect(["check", "-"]).run_with(&scrubbed).text().contains("response-to-acks-0")
+    };
+    assert!(blames_broker(&produce(1, 0, &["a"])));
+    // Text is where Acks should be.
+    assert!(!blames_broker(b"\0\0\0\x13\0\0\0\x09\0\0\0\x01\0\0\0\0billing"));
+}
+
+#[test]
 fn a_truncated_record_is_not_malformed_and_shows_no_content() {
     let record = json!({
         "timestamp": 1_700_000_000_000_i64,

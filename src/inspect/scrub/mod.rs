@@ -14,6 +14,7 @@ use names::Names;
 pub(crate) use records::is_filler;
 
 use crate::protocol::codec::protobuf::{Head, Wire};
+use crate::protocol::codec::record_batch::has_valid_checksum;
 use crate::protocol::decode::payload::sasl_part;
 use crate::protocol::layout::{Field, Flags, Kind, Node, builtin};
 use crate::protocol::schema::{Role, Secrecy};
@@ -230,12 +231,15 @@ fn truncated_field(frame: &[u8], tree: &Tree, out: &mut [u8]) {
     }
 }
 
-/// Whether a few zeros after its body are all that is wrong with a message. Some clients send those, and Kafka ignores
-/// them.
+/// Whether extra bytes after its body, which Kafka ignores, are all that is wrong with a message. They can also be a
+/// sign that it was misread, unless they are a few zeros, or the checksum of a batch confirms the layout.
 fn is_padded(frame: &[u8], tree: &Tree) -> bool {
-    tree.only_trailing(&[]).is_some_and(|count| {
-        (1..=MAX_PADDING).contains(&count) && frame.iter().rev().take(count as usize).all(|byte| *byte == 0)
-    })
+    let Some(count @ 1..) = tree.only_trailing(&[]) else { return false };
+    let is_verified = |node: &Node| {
+        node.kind() == Kind::Batch && has_valid_checksum(node.bytes(tree.data(frame))) == Some(true)
+    };
+    count <= MAX_PADDING && frame.iter().rev().take(count as usize).all(|byte| *byte == 0)
+        || tree.nodes.iter().any(is_verified)
 }
 
 /// Writes a leaf of a malformed message to `out`. Numbers in it can be parts of names, so only small ones are
@@ -255,6 +259,10 @@ fn doubted_leaf(node: &Node, data: Data<'_>, has_true_lengths: bool, out: &mut [
     };
     let is_true_length = has_true_lengths && matches!(node.kind(), Kind::Length | Kind::String | Kind::Bytes);
     let Some(number) = bytes.get(..number).filter(|number| is_true_length || is_small(number)) else {
+        // A misread number stays nonsense. Zero would have a meaning, such as acks=0.
+        if node.kind() == Kind::Int && !has_true_lengths {
+            out.fill(FILLER);
+        }
         return;
     };
     if let Some((prefix, content)) = out.split_at_mut_checked(number.len()) {
