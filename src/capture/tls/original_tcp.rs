@@ -12,6 +12,7 @@ const REORDERED: Duration = Duration::from_millis(3);
 #[derive(Default)]
 pub(super) struct OriginalTcp {
     pub last: Option<PacketRef>,
+    begins_with_data: bool,
     senders: [Sender; 2],
 }
 
@@ -80,6 +81,7 @@ impl OriginalTcp {
 
     fn flag(&mut self, flow: Flow, segment: &Segment<'_>, packet: PacketRef) -> Option<Flag> {
         let is_first = self.last.replace(packet).is_none();
+        self.begins_with_data |= is_first && !segment.syn && segment.length > 0;
         let own = &mut self.senders[flow.index()];
         let end = segment.sequence.wrapping_add(segment.length + u32::from(segment.syn));
         let is_new = is_beyond(end, own.next);
@@ -100,6 +102,8 @@ impl OriginalTcp {
         let before = own.data.and_then(|[_, last]| last.time);
         let is_late = elapsed(before, packet.time).is_some_and(|pause| pause.abs() > REORDERED);
         Some(match segment {
+            // The handshake was captured after the first data, and would begin another connection in the copy.
+            Segment { syn: true, .. } if self.begins_with_data => return None,
             Segment { syn: true, .. } => Flag::Syn,
             _ if is_first => Flag::None,
             Segment { rst: true, .. } | Segment { fin: true, length: 0, .. } => return None,

@@ -43,6 +43,8 @@ struct Original {
     /// The endpoint that sends forward.
     from: Endpoint,
     has_handshake: bool,
+    /// Whether one of its messages was left out.
+    has_omission: bool,
     tcp: OriginalTcp,
     /// The version and the cipher suite of TLS.
     tls: Option<(u16, u16)>,
@@ -119,6 +121,7 @@ impl<W: Write> Replica<W> {
             Original {
                 from: opening.from,
                 has_handshake: opening.client_is_known,
+                has_omission: false,
                 tcp: OriginalTcp::default(),
                 tls: None,
                 copies: Default::default(),
@@ -146,11 +149,17 @@ impl<W: Write> Replica<W> {
     /// Leaves a gap in place of a message, which must have the original endpoints.
     pub fn leave_out(&mut self, message: &Message<'_>) {
         let Some(original) = self.originals.get_mut(&ConnectionId(message.connection)) else { return };
+        original.has_omission = true;
         let copy = &mut original.copies[original.flow(message.from).index()];
         // A connection that was joined midway is known to lack its first messages.
         if original.has_handshake || copy.progress != Progress::NoMessage {
             copy.add_gap(Period::covering(message.first.time, message.last.time));
         }
+    }
+
+    /// Whether a message of a connection was [left out](Replica::leave_out).
+    pub fn has_omission(&self, connection: u64) -> bool {
+        self.originals.get(&ConnectionId(connection)).is_some_and(|original| original.has_omission)
     }
 
     /// Leaves a gap where the capture has one. Gaps within a message are written with that message.
@@ -242,7 +251,7 @@ impl<W: Write> Replica<W> {
             {
                 self.packets.control(id, first.other(), reply.into(), packet);
                 if reply == EndFlag::Fin {
-                    self.packets.control(id, first, Flag::None, packet);
+                    self.packets.control(id, first, Flag::Acknowledgment, packet);
                 }
             }
         }

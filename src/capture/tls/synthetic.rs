@@ -244,7 +244,7 @@ impl<W: Write> SyntheticPackets<W> {
             }
             (Flag::Syn, _) if connection.has_data[own] => {}
             (Flag::Syn, _) => {
-                connection.tcp.next[own] = 0;
+                connection.tcp.next[own] = initial_sequence(id);
                 self.segment(id, flow, flag, &[], packet);
             }
             _ => self.segment(id, flow, flag, &[], packet),
@@ -304,6 +304,12 @@ impl<W: Write> SyntheticPackets<W> {
     }
 }
 
+/// Connections between the same endpoints need distant sequence numbers, or else the second one would look like a
+/// retransmission of the first. Multiples of the golden ratio are spread most evenly.
+fn initial_sequence(id: ConnectionId) -> u32 {
+    (id.0 as u32).wrapping_mul(0x9e37_79b9)
+}
+
 /// A selective acknowledgment of one block (RFC 2018).
 fn sack_option(left: u32, right: u32) -> Vec<u8> {
     const KIND_AND_LENGTH: [u8; 2] = [5, 10];
@@ -315,7 +321,7 @@ impl<W: Write> PlainReceiver for SyntheticPackets<W> {
         let ends = [opening.from, opening.to].map(SocketAddr::from);
         let tcp = made_up::Connection {
             ends,
-            next: [0; 2],
+            next: [initial_sequence(id); 2],
             tls_mark: opening.tls_mark,
             has_invented_acks: true,
             has_checksums: true,
@@ -422,7 +428,12 @@ mod tests {
                 let segment = layers.segment(&packet).unwrap().unwrap();
                 if !segment.payload.is_empty() {
                     let time = segment.time.unwrap().0;
-                    found.push((segment.source, segment.sequence, time, segment.payload.to_vec()));
+                    found.push((
+                        segment.source,
+                        segment.sequence - initial_sequence(id),
+                        time,
+                        segment.payload.to_vec(),
+                    ));
                 }
             }
             // The SYN of each side takes a sequence number.

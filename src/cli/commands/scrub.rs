@@ -262,7 +262,9 @@ impl Sink for Scrubbed<'_> {
         let is_certain = match message.identity {
             // The header of an unknown API or version can be anything.
             Identity::Request => message.heading.header_version.is_some(),
-            Identity::Response(_) | Identity::Token => true,
+            Identity::Response(_) => true,
+            // Only the handshake before it identifies a token in the copy.
+            Identity::Token => !self.replica.has_omission(message.connection),
             Identity::Unmatched(_) | Identity::Unidentified => false,
         };
         let is_scrubbed = match is_certain {

@@ -12,7 +12,7 @@ use kdissect::CaptureInput;
 use kdissect::capture::{Layers, PacketReader};
 use kdissect::findings::Severity;
 
-use super::recording::{Packet, Recording, file, input, reader};
+use super::recording::{Packet, Recording, SECOND, file, input, reader};
 use super::vantage::Vantage::{Blackout, Requests, SnapLength};
 use super::{Verdicts, added, missed_packets};
 use crate::common::program::{Ran, Run, kdissect};
@@ -118,11 +118,61 @@ fn one_missed_tls_packet_leaves_one_gap() {
     let (mut next, mut gaps) = (BTreeMap::new(), 0);
     while let Some(packet) = reader.next_packet().transpose().unwrap() {
         let Some(segment) = layers.segment(&packet).unwrap() else { continue };
-        let end = segment.sequence + segment.length + u32::from(segment.syn || segment.fin);
+        let end = segment.sequence.wrapping_add(segment.length + u32::from(segment.syn || segment.fin));
         let expected = next.insert([segment.source, segment.destination], end);
         gaps += usize::from(expected.is_some_and(|expected| expected < segment.sequence));
     }
     assert_eq!(gaps, 1);
+}
+
+/// The number of messages in a capture.
+fn message_count(capture: &[u8]) -> usize {
+    let listed = kdissect(["list", "-"]).run_with(capture);
+    listed.text().lines().filter(|line| line.contains(['→', '←'])).count()
+}
+
+#[test]
+fn copies_keep_connections_that_reuse_their_ports() {
+    for (name, command) in
+        [("java_sasl_plain", SCRUB), ("java_sasl_plain", &["cut", "--messages"]), ("kafkajs_tls", DECRYPT)]
+    {
+        let recording = Recording::selected(name).next().unwrap();
+        let [start, end] = recording.times();
+        let mut again = recording.packets.clone();
+        for packet in &mut again {
+            packet.captured.time += end - start + SECOND;
+            // The first bytes of the sequence and acknowledgment numbers, after Ethernet and IPv4.
+            for at in [38, 42] {
+                packet.captured.data[at] = packet.captured.data[at].wrapping_add(0x60);
+            }
+        }
+        let once = message_count(&copy(command, &recording, &recording.packets).bytes);
+        let twice =
+            message_count(&copy(command, &recording, &[&recording.packets[..], &again].concat()).bytes);
+        assert!(once > 0 && twice == 2 * once, "{command:?}: {once} and {twice}");
+    }
+}
+
+#[test]
+fn a_handshake_that_is_captured_late_accuses_nobody() {
+    let recording = Recording::selected("librdkafka_sasl_plain").next().unwrap();
+    let mut packets = recording.packets.clone();
+    let first_data = packets.iter().position(|packet| packet.has_data).unwrap();
+    packets[..=first_data].rotate_right(1);
+    let scrubbed = copy(SCRUB, &recording, &packets).bytes;
+    assert_eq!(message_count(&scrubbed), message_count(&file(&packets)));
+    assert!(added(&recording.accusations(file(&packets)), recording.accusations(scrubbed)).is_empty());
+}
+
+#[test]
+fn tokens_without_their_handshake_are_counted_as_left_out() {
+    let recording = Recording::selected("java_0_10_sasl_tokens").next().unwrap();
+    assert!(!copy(SCRUB, &recording, &recording.packets).errors.contains("left out"));
+    let mut responses = recording.packets.clone();
+    responses.retain(|packet| packet.from.port() < packet.to.port());
+    let scrubbed = copy(SCRUB, &recording, &responses);
+    let lost = message_count(&file(&responses)) - message_count(&scrubbed.bytes);
+    assert!(scrubbed.errors.contains(&format!(" {lost} messages left out")), "{lost}: {}", scrubbed.errors);
 }
 
 fn has_gap(capture: &[u8]) -> bool {
