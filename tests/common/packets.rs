@@ -1,8 +1,9 @@
 //! Creates packets from TCP segments and the layers around them.
 
+use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
-use kdissect::capture::Segment;
+use kdissect::capture::{Layers, PacketReader, Segment, Time};
 
 /// A TCP segment to wrap in layers.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -409,4 +410,15 @@ pub fn fragments(packet: &[u8], ip: usize, size: usize, identification: u16) -> 
         fragment
     };
     data.chunks(size).enumerate().map(fragment).collect()
+}
+
+/// The source port and the time of each FIN and RST, and whether it is a RST.
+pub fn fins_and_resets(capture: &[u8]) -> BTreeSet<(u16, Option<Time>, bool)> {
+    let (mut reader, mut layers) = (PacketReader::new(capture), Layers::new());
+    let mut ends = BTreeSet::new();
+    while let Some(packet) = reader.next_packet().transpose().unwrap() {
+        let end = layers.segment(&packet).unwrap().filter(|segment| segment.fin || segment.rst);
+        ends.extend(end.map(|segment| (segment.source.port, segment.time, segment.rst)));
+    }
+    ends
 }

@@ -6,6 +6,7 @@ use crate::common;
 use std::collections::BTreeSet;
 use std::fs;
 
+use common::packets::fins_and_resets;
 use common::program::{self, Run};
 use kdissect::inspect::scrub::Scrubber;
 use kdissect::protocol::decode::Decoder;
@@ -429,6 +430,8 @@ fn connections_fail_in_the_same_way() {
         [open(request), vec![response, keepalive, (1, true, ' ', b""), (1, true, 'R', b"")]].concat(),
         [open(&hello), vec![alert, fin]].concat(),
         [open(request), vec![(1, true, ' ', b"\0\0\0\x0a\0\0\0\x07\0\0\0\0\0\0"), fin]].concat(),
+        [open(request), vec![(1, false, 'F', b""), response, (1, false, 'R', b"")]].concat(),
+        [open(request), vec![response, (1, false, 'F', b""), fin]].concat(),
         [open(&hello), vec![fin]].concat(),
         [open(b"PROXY TCP4 10.9.9.9 10.0.0.2 1 9092\r\n"), vec![fin]].concat(),
     ] {
@@ -436,6 +439,7 @@ fn connections_fail_in_the_same_way() {
         let (before, scrubbed) =
             (findings(&capture), program::kdissect(["scrub", "-"]).run_with(&capture).bytes);
         assert_eq!(findings(&scrubbed), before, "{steps:?}");
+        assert_eq!(fins_and_resets(&scrubbed), fins_and_resets(&capture), "{steps:?}");
         assert!(!scrubbed.windows(6).any(|bytes| bytes == b"secret" || bytes == b"10.9.9"));
         all.insert(before);
     }

@@ -2,6 +2,7 @@
 
 use super::in_flight::InFlight;
 use super::synthetic::{EVERYTHING, Flag};
+use crate::capture::connection::FinOrRst;
 use crate::capture::tcp::{EndFlag, Flow, PacketRef};
 use crate::capture::{Duration, Segment, elapsed};
 
@@ -12,6 +13,8 @@ const REORDERED: Duration = Duration::from_millis(3);
 #[derive(Default)]
 pub(super) struct OriginalTcp {
     pub last: Option<PacketRef>,
+    /// The first FIN and the first RST of each direction, in their order.
+    pub ends: Vec<FinOrRst>,
     begins_with_data: bool,
     senders: [Sender; 2],
 }
@@ -30,8 +33,6 @@ struct Sender {
     acknowledgment: Option<u32>,
     /// Whether it has yet to answer a keepalive.
     is_probed: bool,
-    /// Its first FIN or RST.
-    end: Option<(EndFlag, PacketRef)>,
 }
 
 /// What a copy keeps of a segment.
@@ -49,11 +50,6 @@ impl OriginalTcp {
     /// The first and the last packet with data.
     pub fn data(&self, flow: Flow) -> Option<[PacketRef; 2]> {
         self.senders[flow.index()].data
-    }
-
-    /// The first FIN or RST.
-    pub fn end(&self, flow: Flow) -> Option<(EndFlag, PacketRef)> {
-        self.senders[flow.index()].end
     }
 
     pub fn see(&mut self, flow: Flow, segment: &Segment<'_>) -> Signal {
@@ -97,7 +93,10 @@ impl OriginalTcp {
             own.in_flight.add(packet.number, segment.sequence..end);
         }
         if segment.fin || segment.rst {
-            own.end.get_or_insert((if segment.rst { EndFlag::Reset } else { EndFlag::Fin }, packet));
+            let flag = if segment.rst { EndFlag::Reset } else { EndFlag::Fin };
+            if !self.ends.iter().any(|end| (end.flow, end.flag) == (flow, flag)) {
+                self.ends.push(FinOrRst { flow, flag, packet });
+            }
         }
         let before = own.data.and_then(|[_, last]| last.time);
         let is_late = elapsed(before, packet.time).is_some_and(|pause| pause.abs() > REORDERED);

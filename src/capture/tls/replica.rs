@@ -246,12 +246,14 @@ impl<W: Write> Replica<W> {
             let (first, time) = (flow(end.by), connection.ended_at().or(connection.first.time));
             self.packets.control(id, first, end.flag.into(), PacketRef { time, ..connection.first });
             // A host that is cut off or frozen does not close its side.
-            if let Some((reply, packet)) =
-                original.tcp.end(first.other()).filter(|_| end.flag == EndFlag::Fin)
+            let mut later =
+                original.tcp.ends.iter().skip_while(|seen| (seen.flow, seen.flag) != (first, end.flag));
+            if end.flag == EndFlag::Fin
+                && let Some(second) = later.nth(1)
             {
-                self.packets.control(id, first.other(), reply.into(), packet);
-                if reply == EndFlag::Fin {
-                    self.packets.control(id, first, Flag::Acknowledgment, packet);
+                self.packets.control(id, second.flow, second.flag.into(), second.packet);
+                if second.flag == EndFlag::Fin {
+                    self.packets.control(id, first, Flag::Acknowledgment, second.packet);
                 }
             }
         }

@@ -1,11 +1,11 @@
 //! Scrubbing adds no finding: for each one in a scrubbed recording, the original has one with the same id that is at least
-//! as severe. It keeps the warnings and errors, except those that need names, keys, values or undecrypted TLS. The copy
-//! has a FIN or RST only from the senders that sent one.
+//! as severe. It keeps the warnings and errors, except those that need names, keys, values or TLS itself. The copy
+//! has no FIN or RST that the original lacks.
 //!
 //! No copy adds an accusation of a sender or `records-skipped`, whether it is made by `cut`, `decrypt --plain` or
 //! `scrub`, and even if packets are missing or truncated. A copy of a whole recording adds no warning or error of any kind.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fs;
 
 use kdissect::CaptureInput;
@@ -15,6 +15,7 @@ use kdissect::findings::Severity;
 use super::recording::{Packet, Recording, SECOND, file, input, reader};
 use super::vantage::Vantage::{Blackout, Requests, SnapLength};
 use super::{Verdicts, added, missed_packets};
+use crate::common::packets::fins_and_resets;
 use crate::common::program::{Ran, Run, kdissect};
 use crate::common::sweep::{Sweep, sweep_tests};
 
@@ -24,9 +25,15 @@ const DECRYPT: &[&str] = &["decrypt", "--plain"];
 /// The notes about missed, truncated and undecrypted packets all say this.
 const INCOMPLETE: &str = "so messages can be missing";
 
-/// The warnings and errors that can depend on names, keys or values.
-const ABOUT_CONTENT: [&str; 4] =
-    ["partitioner-mismatch", "restart-loop", "retry-duplicates", "retry-reordered"];
+/// The warnings and errors that can depend on names, keys, values, loopback addresses or the TLS handshake.
+const ABOUT_CONTENT: [&str; 6] = [
+    "partitioner-mismatch",
+    "restart-loop",
+    "retry-duplicates",
+    "retry-reordered",
+    "reconnect-loop",
+    "slow-connect",
+];
 
 #[test]
 fn holds_for_a_sample() {
@@ -182,7 +189,7 @@ fn has_gap(capture: &[u8]) -> bool {
 #[test]
 fn decryption_ends_only_the_connections_that_ended() {
     let recording = Recording::selected("kafkajs_tls").next().unwrap();
-    let has_end = |capture: &[u8]| !closing_ports(capture).is_empty();
+    let has_end = |capture: &[u8]| !fins_and_resets(capture).is_empty();
     let mut open = recording.packets.clone();
     open.retain(|packet| !has_end(&file(std::slice::from_ref(packet))));
     open.truncate(open.len() / 3);
@@ -204,8 +211,8 @@ fn law(recording: &Recording, verdicts: Verdicts<'_>) {
     let scrubbed = copy(SCRUB, recording, &recording.packets);
     assert!(!scrubbed.bytes.is_empty(), "{}: {}", recording.name, scrubbed.errors);
     let truth = recording.reader().check(input(&recording.packets), |_| {}).list;
-    let original_ends = closing_ports(&file(&recording.packets));
-    assert!(closing_ports(&scrubbed.bytes).is_subset(&original_ends), "{}", recording.name);
+    let original_ends = fins_and_resets(&file(&recording.packets));
+    assert!(fins_and_resets(&scrubbed.bytes).is_subset(&original_ends), "{}", recording.name);
     let found = reader().check(vec![CaptureInput::from_bytes("scrubbed", scrubbed.bytes)], |_| {}).list;
     if !scrubbed.errors.contains("was not decrypted") {
         let mut alarms = recording.alarms(&recording.packets);
@@ -213,17 +220,6 @@ fn law(recording: &Recording, verdicts: Verdicts<'_>) {
         verdicts("only_in_original", &recording.packets, added(&found, alarms));
     }
     verdicts("scrubbed", &recording.packets, added(&truth, found));
-}
-
-/// The source and destination ports of the segments with FIN or RST.
-fn closing_ports(capture: &[u8]) -> BTreeSet<[u16; 2]> {
-    let (mut reader, mut layers) = (PacketReader::new(capture), Layers::new());
-    let mut ports = BTreeSet::new();
-    while let Some(packet) = reader.next_packet().transpose().unwrap() {
-        let end = layers.segment(&packet).unwrap().filter(|segment| segment.fin || segment.rst);
-        ports.extend(end.map(|segment| [segment.source.port, segment.destination.port]));
-    }
-    ports
 }
 
 fn add_no_alarm(recording: &Recording, verdicts: Verdicts<'_>) {
