@@ -58,7 +58,8 @@ fn a_misread_request_does_not_get_acks_0() {
         kdissect(["check", "-"]).run_with(&scrubbed).text().contains("response-to-acks-0")
     };
     assert!(blames_broker(&produce(1, 0, &["a"])));
-    // Text is where Acks should be.
+    // Text is where the transactional id should be, and then where Acks should be.
+    assert!(!blames_broker(b"\0\0\0\x16\0\0\0\x09\0\0\0\x01\0\0\0billing-app"));
     assert!(!blames_broker(b"\0\0\0\x13\0\0\0\x09\0\0\0\x01\0\0\0\0billing"));
 }
 

@@ -1,7 +1,8 @@
 //! Messages for passing on: names are replaced consistently, and contents by filler of the same length.
 //!
 //! The result is built from zeros. Only numbers, lengths and names that are part of Kafka are copied to it,
-//! and everything else is replaced. What cannot be decoded stays zero, but a truncated field stays truncated.
+//! and everything else is replaced. A truncated field stays truncated, and one that cannot be decoded becomes zeros
+//! or filler.
 
 mod keywords;
 mod names;
@@ -25,7 +26,7 @@ use crate::support::budget::Budget;
 const FILLER: u8 = b'x';
 /// A byte of a varint that is not its last.
 const UNFINISHED: u8 = 0x80;
-/// The number of extra zeros up to which the end of a body confirms its lengths.
+/// The number of extra bytes up to which the end of a body confirms its lengths.
 const MAX_PADDING: u64 = 8;
 
 /// Replaces names and contents in messages.
@@ -232,20 +233,31 @@ fn truncated_field(frame: &[u8], tree: &Tree, out: &mut [u8]) {
 }
 
 /// Whether extra bytes after its body, which Kafka ignores, are all that is wrong with a message. They can also be a
-/// sign that it was misread, unless they are a few zeros, or the checksum of a batch confirms the layout.
+/// sign that it was misread, unless they are a few flags, or the checksum of a batch confirms the layout.
 fn is_padded(frame: &[u8], tree: &Tree) -> bool {
     let Some(count @ 1..) = tree.only_trailing(&[]) else { return false };
     let is_verified = |node: &Node| {
         node.kind() == Kind::Batch && has_valid_checksum(node.bytes(tree.data(frame))) == Some(true)
     };
-    count <= MAX_PADDING && frame.iter().rev().take(count as usize).all(|byte| *byte == 0)
+    count <= MAX_PADDING && are_flags(&frame[frame.len().saturating_sub(count as usize)..])
         || tree.nodes.iter().any(is_verified)
+}
+
+/// Whether all bytes are 0 or 1.
+fn are_flags(bytes: &[u8]) -> bool {
+    bytes.iter().all(|byte| *byte <= 1)
 }
 
 /// Writes a leaf of a malformed message to `out`. Numbers in it can be parts of names, so only small ones are
 /// copied, in which at most one byte can be a character, and lengths that are known to be true.
 fn doubted_leaf(node: &Node, data: Data<'_>, has_true_lengths: bool, out: &mut [u8]) {
     let bytes = node.bytes(data);
+    // What was misread or not decoded stays nonsense. Zeros would have a meaning, such as acks=0.
+    let is_value =
+        matches!(node.kind(), Kind::Int | Kind::String | Kind::Bytes) || node.is_builtin(builtin::UNDECODED);
+    if is_value && !has_true_lengths && !are_flags(bytes) {
+        out.fill(FILLER);
+    }
     let number = match node.kind() {
         Kind::Bool | Kind::Int | Kind::Uint | Kind::Uvarint | Kind::Varint | Kind::Length => bytes.len(),
         Kind::NullString | Kind::NullBytes | Kind::NullStruct => bytes.len(),
@@ -259,10 +271,6 @@ fn doubted_leaf(node: &Node, data: Data<'_>, has_true_lengths: bool, out: &mut [
     };
     let is_true_length = has_true_lengths && matches!(node.kind(), Kind::Length | Kind::String | Kind::Bytes);
     let Some(number) = bytes.get(..number).filter(|number| is_true_length || is_small(number)) else {
-        // A misread number stays nonsense. Zero would have a meaning, such as acks=0.
-        if node.kind() == Kind::Int && !has_true_lengths {
-            out.fill(FILLER);
-        }
         return;
     };
     if let Some((prefix, content)) = out.split_at_mut_checked(number.len()) {
