@@ -11,6 +11,7 @@ use super::original_tcp::{OriginalTcp, Signal};
 use super::stand_ins;
 use super::streams::PlainReceiver;
 use super::synthetic::{Flag, SyntheticPackets};
+use crate::capture::connection::FinOrRst;
 use crate::capture::tcp::{ConnectionId, EndFlag, Flow, Key, Opening, PacketRef};
 use crate::capture::{
     CaptureNote, ClosedConnection, ConnectionGap, ConnectionNote, Endpoint, GapKind, Message, Period,
@@ -243,21 +244,26 @@ impl<W: Write> Replica<W> {
             }
         }
         if let Some(end) = connection.end {
-            let (first, time) = (flow(end.by), connection.ended_at().or(connection.first.time));
-            self.packets.control(id, first, end.flag.into(), PacketRef { time, ..connection.first });
-            // A host that is cut off or frozen does not close its side.
-            let mut later =
-                original.tcp.ends.iter().skip_while(|seen| (seen.flow, seen.flag) != (first, end.flag));
-            if end.flag == EndFlag::Fin
-                && let Some(second) = later.nth(1)
-            {
-                self.packets.control(id, second.flow, second.flag.into(), second.packet);
-                if second.flag == EndFlag::Fin {
-                    self.packets.control(id, first, Flag::Acknowledgment, second.packet);
-                }
-            }
+            let packet =
+                PacketRef { time: connection.ended_at().or(connection.first.time), ..connection.first };
+            self.write_end(id, FinOrRst { flow: flow(end.by), flag: end.flag, packet }, &original.tcp.ends);
         }
         self.packets.end(id, None, connection.first);
+    }
+
+    /// Writes the first FIN or RST, and the one that was `seen` to complete a half close. A host that is cut off or
+    /// frozen sends none.
+    fn write_end(&mut self, id: ConnectionId, first: FinOrRst, seen: &[FinOrRst]) {
+        self.packets.control(id, first.flow, first.flag.into(), first.packet);
+        let second = seen.iter().skip_while(|end| (end.flow, end.flag) != (first.flow, first.flag)).nth(1);
+        if first.flag == EndFlag::Fin
+            && let Some(second) = second
+        {
+            self.packets.control(id, second.flow, second.flag.into(), second.packet);
+            if second.flag == EndFlag::Fin {
+                self.packets.control(id, first.flow, Flag::Acknowledgment, second.packet);
+            }
+        }
     }
 
     fn set_progress(&mut self, id: ConnectionId, flow: Flow, progress: Progress) {
