@@ -65,7 +65,7 @@ struct CopiedFlow {
 #[derive(Clone, Copy, PartialEq, Eq, Default)]
 enum Progress {
     #[default]
-    NoMessage,
+    Start,
     WithinMessage,
     AfterMessage,
 }
@@ -153,7 +153,7 @@ impl<W: Write> Replica<W> {
         original.has_omission = true;
         let copy = &mut original.copies[original.flow(message.from).index()];
         // A connection that was joined midway is known to lack its first messages.
-        if original.has_handshake || copy.progress != Progress::NoMessage {
+        if original.has_handshake || copy.progress != Progress::Start {
             copy.add_gap(Period::covering(message.first.time, message.last.time));
         }
     }
