@@ -20,6 +20,9 @@ const MAX_FIRST: usize = 1448;
 /// The number of sequence numbers to skip for a gap of unknown length. It is longer than usual messages, so
 /// that the next one is searched for.
 const UNKNOWN_GAP: u32 = 1 << 24;
+/// The step between initial sequence numbers: 2³² divided by the golden ratio, which spreads them most evenly. If a
+/// port is reused, the second connection would otherwise look like a retransmission of the first.
+const SEQUENCE_STEP: u32 = 0x9e37_79b9;
 /// A packet number after all others.
 pub(super) const EVERYTHING: u64 = u64::MAX;
 
@@ -28,6 +31,8 @@ pub(super) const EVERYTHING: u64 = u64::MAX;
 pub struct SyntheticPackets<W: Write> {
     writer: PacketWriter<W>,
     connections: HashMap<ConnectionId, Connection>,
+    /// The initial sequence number of the next connection.
+    next_initial: u32,
     buffer: Vec<u8>,
     /// The comment of the next packet.
     comment: String,
@@ -39,6 +44,7 @@ pub struct SyntheticPackets<W: Write> {
 struct Connection {
     /// Its sides are the indexes of the directions.
     tcp: made_up::Connection,
+    initial_sequence: u32,
     has_data: [bool; 2],
     has_handshake: bool,
     /// For each direction: the last acknowledgment that it has sent, and its last bytes.
@@ -93,6 +99,7 @@ impl<W: Write> SyntheticPackets<W> {
         SyntheticPackets {
             writer: PacketWriter::new(out),
             connections: HashMap::default(),
+            next_initial: 0,
             buffer: Vec::new(),
             comment: String::new(),
             original_comments: WaitingComments::default(),
@@ -244,7 +251,7 @@ impl<W: Write> SyntheticPackets<W> {
             }
             (Flag::Syn, _) if connection.has_data[own] => {}
             (Flag::Syn, _) => {
-                connection.tcp.next[own] = initial_sequence(id);
+                connection.tcp.next[own] = connection.initial_sequence;
                 self.segment(id, flow, flag, &[], packet);
             }
             _ => self.segment(id, flow, flag, &[], packet),
@@ -304,12 +311,6 @@ impl<W: Write> SyntheticPackets<W> {
     }
 }
 
-/// Connections between the same endpoints need distant sequence numbers, or else the second one would look like a
-/// retransmission of the first. Multiples of the golden ratio are spread most evenly.
-fn initial_sequence(id: ConnectionId) -> u32 {
-    (id.0 as u32).wrapping_mul(0x9e37_79b9)
-}
-
 /// A selective acknowledgment of one block (RFC 2018).
 fn sack_option(left: u32, right: u32) -> Vec<u8> {
     const KIND_AND_LENGTH: [u8; 2] = [5, 10];
@@ -319,9 +320,11 @@ fn sack_option(left: u32, right: u32) -> Vec<u8> {
 impl<W: Write> PlainReceiver for SyntheticPackets<W> {
     fn open(&mut self, id: ConnectionId, opening: &Opening) {
         let ends = [opening.from, opening.to].map(SocketAddr::from);
+        let initial_sequence = self.next_initial;
+        self.next_initial = initial_sequence.wrapping_add(SEQUENCE_STEP);
         let tcp = made_up::Connection {
             ends,
-            next: [initial_sequence(id); 2],
+            next: [initial_sequence; 2],
             tls_mark: opening.tls_mark,
             has_invented_acks: true,
             has_checksums: true,
@@ -330,6 +333,7 @@ impl<W: Write> PlainReceiver for SyntheticPackets<W> {
             id,
             Connection {
                 tcp,
+                initial_sequence,
                 has_data: [false; 2],
                 has_handshake: opening.client_is_known,
                 acknowledged: [0; 2],
@@ -428,12 +432,7 @@ mod tests {
                 let segment = layers.segment(&packet).unwrap().unwrap();
                 if !segment.payload.is_empty() {
                     let time = segment.time.unwrap().0;
-                    found.push((
-                        segment.source,
-                        segment.sequence - initial_sequence(id),
-                        time,
-                        segment.payload.to_vec(),
-                    ));
+                    found.push((segment.source, segment.sequence, time, segment.payload.to_vec()));
                 }
             }
             // The SYN of each side takes a sequence number.
