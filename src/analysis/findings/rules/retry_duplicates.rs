@@ -194,11 +194,12 @@ impl Observer for State {
                 let earlier = attempt.content;
                 let has_same_time = earlier.timestamp == content.timestamp && content.timestamp > 0;
                 if earlier.hash == content.hash {
-                    if is_scrubbed(&batch, frame.get(sent.place.clone())) {
+                    let is_real = || !is_scrubbed(&batch, frame.get(sent.place.clone()));
+                    if has_same_time {
                         // Two instances of an application can write at the same time.
-                        return has_same_time && attempt.has_failed(exchange.request.time);
+                        return attempt.has_failed(exchange.request.time) || is_real();
                     }
-                    return has_same_time || content.hash != writer.last_hash;
+                    return content.hash != writer.last_hash && is_real();
                 }
                 has_same_time
                     && records.is_some_and(|records| match batch.codec {
