@@ -2,6 +2,7 @@
 
 use super::flows::{EarlierSegments, key};
 use super::wakeup::IDLE;
+use crate::capture::tcp::is_after;
 use crate::capture::{
     ConnectionGap, Duration, Endpoint, EndpointPair, Period, SECOND, Segment, Time, elapsed,
 };
@@ -263,9 +264,4 @@ fn advances(next: &mut Option<u32>, segment: &Segment<'_>) -> bool {
 /// A keepalive probe can have one byte.
 fn has_data(segment: &Segment<'_>) -> bool {
     segment.length > 1
-}
-
-/// Compares sequence numbers, which wrap around.
-fn is_after(number: u32, other: u32) -> bool {
-    number.wrapping_sub(other) as i32 > 0
 }

@@ -53,6 +53,11 @@ struct Due {
     packet: u64,
 }
 
+/// Sequence numbers wrap around, so their order follows from the sign of the difference.
+pub(crate) fn is_after(number: u32, other: u32) -> bool {
+    number.wrapping_sub(other).cast_signed() > 0
+}
+
 /// The TCP connections of a capture.
 pub struct Tcp {
     limits: Limits,

@@ -3,7 +3,7 @@
 use super::in_flight::InFlight;
 use super::synthetic::{EVERYTHING, Flag};
 use crate::capture::connection::FinOrRst;
-use crate::capture::tcp::{EndFlag, Flow, PacketRef};
+use crate::capture::tcp::{EndFlag, Flow, PacketRef, is_after};
 use crate::capture::{Duration, Segment, elapsed};
 
 /// Old data within this time after new data was reordered or captured twice, not sent again.
@@ -63,15 +63,15 @@ impl OriginalTcp {
 
     fn acknowledge(&mut self, flow: Flow, number: u32, packet: PacketRef) -> Option<u64> {
         let highest = &mut self.senders[flow.index()].acknowledgment;
-        if !is_beyond(number, *highest) {
+        if highest.is_some_and(|highest| !is_after(number, highest)) {
             return None;
         }
         *highest = Some(number);
         let other = &mut self.senders[flow.other().index()];
-        other.has_hole &= other.next.is_some_and(|next| is_beyond(next, Some(number)));
+        other.has_hole &= other.next.is_some_and(|next| is_after(next, number));
         // Data that is acknowledged before it was seen can still follow in a later packet.
         let all =
-            if is_beyond(number, other.next) && other.next.is_some() { EVERYTHING } else { packet.number };
+            if other.next.is_some_and(|next| is_after(number, next)) { EVERYTHING } else { packet.number };
         Some(other.in_flight.packet_after(number).filter(|_| !other.has_hole).unwrap_or(all))
     }
 
@@ -80,11 +80,11 @@ impl OriginalTcp {
         self.begins_with_data |= is_first && !segment.syn && segment.length > 0;
         let own = &mut self.senders[flow.index()];
         let end = segment.sequence.wrapping_add(segment.length + u32::from(segment.syn));
-        let is_new = is_beyond(end, own.next);
+        let is_new = own.next.is_none_or(|next| is_after(end, next));
         // RFC 9293, section 3.8.4.
         let is_keepalive = segment.length <= 1 && own.next == Some(segment.sequence.wrapping_add(1));
         let answers_keepalive = std::mem::take(&mut own.is_probed);
-        own.has_hole |= segment.length > 0 && own.next.is_some() && is_beyond(segment.sequence, own.next);
+        own.has_hole |= segment.length > 0 && own.next.is_some_and(|next| is_after(segment.sequence, next));
         if segment.syn || is_new && segment.length > 0 {
             own.next = Some(end);
         }
@@ -115,9 +115,4 @@ impl OriginalTcp {
             _ => return None,
         })
     }
-}
-
-/// Sequence numbers wrap around, so their order follows from the sign of the difference.
-fn is_beyond(number: u32, known: Option<u32>) -> bool {
-    known.is_none_or(|known| number.wrapping_sub(known).cast_signed() > 0)
 }
