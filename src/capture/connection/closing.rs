@@ -6,12 +6,24 @@ use crate::capture::other_traffic::{OtherKind, TcpContent};
 use crate::capture::tcp::{EndFlag, Flow, PacketRef};
 use crate::capture::{ClosedConnection, ConnectionEnd, ProxyRefusal, Time};
 
-/// The first FIN or RST of a connection.
+/// A FIN or RST of a connection.
 #[derive(Clone, Copy)]
 pub struct FinOrRst {
+    /// Its direction.
     pub flow: Flow,
+    /// Which of the two it is.
     pub flag: EndFlag,
+    /// The packet that shows it.
     pub packet: PacketRef,
+}
+
+impl FinOrRst {
+    /// Adds it to the earlier ones of its connection, unless it repeats one of them.
+    pub(crate) fn add_to(self, ends: &mut Vec<FinOrRst>) {
+        if !ends.iter().any(|end| (end.flow, end.flag) == (self.flow, self.flag)) {
+            ends.push(self);
+        }
+    }
 }
 
 impl SessionConnection {

@@ -94,9 +94,7 @@ impl OriginalTcp {
         }
         if segment.fin || segment.rst {
             let flag = if segment.rst { EndFlag::Reset } else { EndFlag::Fin };
-            if !self.ends.iter().any(|end| (end.flow, end.flag) == (flow, flag)) {
-                self.ends.push(FinOrRst { flow, flag, packet });
-            }
+            FinOrRst { flow, flag, packet }.add_to(&mut self.ends);
         }
         let before = own.data.and_then(|[_, last]| last.time);
         let is_late = elapsed(before, packet.time).is_some_and(|pause| pause.abs() > REORDERED);

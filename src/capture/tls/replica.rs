@@ -12,7 +12,7 @@ use super::stand_ins;
 use super::streams::PlainReceiver;
 use super::synthetic::{Flag, SyntheticPackets};
 use crate::capture::connection::FinOrRst;
-use crate::capture::tcp::{ConnectionId, EndFlag, Flow, Key, Opening, PacketRef};
+use crate::capture::tcp::{ConnectionId, Flow, Key, Opening, PacketRef};
 use crate::capture::{
     CaptureNote, ClosedConnection, ConnectionGap, ConnectionNote, Endpoint, GapKind, Message, Period,
     Preamble, Segment, Side, Time, TlsNote,
@@ -246,24 +246,10 @@ impl<W: Write> Replica<W> {
         if let Some(end) = connection.end {
             let packet =
                 PacketRef { time: connection.ended_at().or(connection.first.time), ..connection.first };
-            self.write_end(id, FinOrRst { flow: flow(end.by), flag: end.flag, packet }, &original.tcp.ends);
+            let first = FinOrRst { flow: flow(end.by), flag: end.flag, packet };
+            self.packets.write_end(id, first, &original.tcp.ends);
         }
         self.packets.end(id, None, connection.first);
-    }
-
-    /// Writes the first FIN or RST, and the one that was `seen` to complete a half close. A host that is cut off or
-    /// frozen sends none.
-    fn write_end(&mut self, id: ConnectionId, first: FinOrRst, seen: &[FinOrRst]) {
-        self.packets.control(id, first.flow, first.flag.into(), first.packet);
-        let second = seen.iter().skip_while(|end| (end.flow, end.flag) != (first.flow, first.flag)).nth(1);
-        if first.flag == EndFlag::Fin
-            && let Some(second) = second
-        {
-            self.packets.control(id, second.flow, second.flag.into(), second.packet);
-            if second.flag == EndFlag::Fin {
-                self.packets.control(id, first.flow, Flag::Acknowledgment, second.packet);
-            }
-        }
     }
 
     fn set_progress(&mut self, id: ConnectionId, flow: Flow, progress: Progress) {

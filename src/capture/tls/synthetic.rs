@@ -8,6 +8,7 @@ use foldhash::HashMap;
 use super::in_flight::InFlight;
 use super::streams::PlainReceiver;
 use super::waiting_comments::WaitingComments;
+use crate::capture::connection::FinOrRst;
 use crate::capture::file::{Comments, PacketWriter};
 use crate::capture::tcp::{ConnectionId, EndFlag, Flow, Opening, PacketRef};
 use crate::capture::{Message, Packet};
@@ -210,6 +211,21 @@ impl<W: Write> SyntheticPackets<W> {
     /// Whether a connection is open and has data.
     pub fn has_data(&self, id: ConnectionId) -> bool {
         self.connections.get(&id).is_some_and(|connection| connection.has_data != [false; 2])
+    }
+
+    /// Writes the first FIN or RST, and the one that was `seen` to complete a half close. A host that is cut off or
+    /// frozen sends none.
+    pub(super) fn write_end(&mut self, id: ConnectionId, first: FinOrRst, seen: &[FinOrRst]) {
+        self.control(id, first.flow, first.flag.into(), first.packet);
+        let second = seen.iter().skip_while(|end| (end.flow, end.flag) != (first.flow, first.flag)).nth(1);
+        if first.flag == EndFlag::Fin
+            && let Some(second) = second
+        {
+            self.control(id, second.flow, second.flag.into(), second.packet);
+            if second.flag == EndFlag::Fin {
+                self.control(id, first.flow, Flag::Acknowledgment, second.packet);
+            }
+        }
     }
 
     /// Writes the end of a connection: who ended it first, and how. `None` means that it stays open.
