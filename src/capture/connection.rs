@@ -18,7 +18,7 @@ mod proxy;
 mod record_packets;
 mod request_infos;
 
-pub(crate) use closing::FinOrRst;
+pub use closing::FinOrRst;
 pub(crate) use deferred::{MAX_RESPONSE_WAIT, RESPONSE_WAIT, ReleaseCondition};
 pub(crate) use encryption::ClientHello;
 

@@ -58,6 +58,7 @@ mod tunnel;
 
 pub use crate::inspect::topic_names::TopicNames;
 pub use closed::ClosedConnection;
+pub use connection::FinOrRst;
 pub use connection::Side;
 pub use detached::DetachedMessage;
 pub(crate) use endpoint_pair::EndpointPair;

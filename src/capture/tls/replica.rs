@@ -249,7 +249,7 @@ impl<W: Write> Replica<W> {
             let first = FinOrRst { flow: flow(end.by), flag: end.flag, packet };
             self.packets.write_end(id, first, &original.tcp.ends);
         }
-        self.packets.end(id, None, connection.first);
+        self.packets.forget(id);
     }
 
     fn set_progress(&mut self, id: ConnectionId, flow: Flow, progress: Progress) {

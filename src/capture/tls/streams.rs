@@ -39,8 +39,8 @@ pub trait PlainReceiver {
     /// The next bytes of a direction are missing. Their number is `None` if it is unknown.
     fn gap(&mut self, connection: ConnectionId, flow: Flow, length: Option<u64>);
 
-    /// No more data follows. `end` is the first FIN or RST, and `last` is its packet, or else the current one.
-    fn close(&mut self, connection: ConnectionId, end: Option<(Flow, EndFlag)>, last: PacketRef);
+    /// No more data follows. `last` is the packet with the first of the `ends`, or else the current one.
+    fn close(&mut self, connection: ConnectionId, ends: &[FinOrRst], last: PacketRef);
 
     /// An attempt to connect to the server of a decrypted connection has failed. `refusal` is the packet with
     /// the RST, if there was one.
@@ -61,7 +61,7 @@ impl PlainReceiver for NoReceiver {
     fn open(&mut self, _: ConnectionId, _: &Opening) {}
     fn data(&mut self, _: ConnectionId, _: Flow, _: &[u8], _: PacketRef, _: bool) {}
     fn gap(&mut self, _: ConnectionId, _: Flow, _: Option<u64>) {}
-    fn close(&mut self, _: ConnectionId, _: Option<(Flow, EndFlag)>, _: PacketRef) {}
+    fn close(&mut self, _: ConnectionId, _: &[FinOrRst], _: PacketRef) {}
 }
 
 /// Decrypts the TLS connections of a capture.
@@ -106,7 +106,7 @@ struct Connection {
     /// The directions in which TCP waits for missing data.
     is_waiting: [bool; 2],
     held: HeldData,
-    end: Option<FinOrRst>,
+    ends: Vec<FinOrRst>,
     /// The reason why it is not decrypted.
     reason: Option<Reason>,
 }
@@ -250,7 +250,7 @@ impl<O: PlainReceiver> Receiver for Handler<'_, O> {
             is_decrypted: false,
             is_waiting: [false; 2],
             held: HeldData::default(),
-            end: None,
+            ends: Vec::new(),
             reason: None,
         };
         self.state.connections.insert(connection, new);
@@ -290,7 +290,7 @@ impl<O: PlainReceiver> Receiver for Handler<'_, O> {
 
     fn fin_or_rst(&mut self, connection: ConnectionId, flow: Flow, flag: EndFlag, packet: PacketRef) {
         if let Some(connection) = self.state.connections.get_mut(&connection) {
-            connection.end.get_or_insert(FinOrRst { flow, flag, packet });
+            FinOrRst { flow, flag, packet }.add_to(&mut connection.ends);
         }
     }
 
@@ -322,8 +322,8 @@ impl<O: PlainReceiver> Receiver for Handler<'_, O> {
         if closed.is_decrypted {
             self.state.counts.decrypted += 1;
             closed.held.release(connection, self.output);
-            let last = closed.end.map_or(self.state.last, |end| end.packet);
-            self.output.close(connection, closed.end.map(|end| (end.flow, end.flag)), last);
+            let last = closed.ends.first().map_or(self.state.last, |end| end.packet);
+            self.output.close(connection, &closed.ends, last);
         } else if closed.reason.is_some() {
             self.state.counts.unreadable += 1;
             self.state.counts.reason = self.state.counts.reason.take().or(closed.reason);

@@ -228,17 +228,8 @@ impl<W: Write> SyntheticPackets<W> {
         }
     }
 
-    /// Writes the end of a connection: who ended it first, and how. `None` means that it stays open.
-    pub fn end(&mut self, id: ConnectionId, end: Option<(Flow, EndFlag)>, packet: PacketRef) {
-        match end {
-            Some((flow, EndFlag::Fin)) => {
-                self.segment(id, flow, Flag::Fin, &[], packet);
-                self.segment(id, flow.other(), Flag::Fin, &[], packet);
-                self.segment(id, flow, Flag::None, &[], packet);
-            }
-            Some((flow, EndFlag::Reset)) => self.segment(id, flow, Flag::Reset, &[], packet),
-            None => {}
-        }
+    /// Frees the state of a connection that gets no more packets.
+    pub fn forget(&mut self, id: ConnectionId) {
         self.connections.remove(&id);
     }
 
@@ -388,20 +379,23 @@ impl<W: Write> PlainReceiver for SyntheticPackets<W> {
     fn failed_attempt(&mut self, id: ConnectionId, opening: &Opening, refusal: Option<PacketRef>) {
         self.open(id, &Opening { client_is_known: false, ..*opening });
         self.segment(id, Flow::Forward, Flag::Syn, &[], opening.packet);
-        match refusal {
-            Some(packet) => self.end(id, Some((Flow::Backward, EndFlag::Reset)), packet),
-            None => self.end(id, None, opening.packet),
+        if let Some(packet) = refusal {
+            self.segment(id, Flow::Backward, Flag::Reset, &[], packet);
         }
+        self.forget(id);
     }
 
-    fn close(&mut self, id: ConnectionId, end: Option<(Flow, EndFlag)>, last: PacketRef) {
-        if end.is_none_or(|(_, flag)| flag == EndFlag::Reset) {
+    fn close(&mut self, id: ConnectionId, ends: &[FinOrRst], last: PacketRef) {
+        if ends.first().is_none_or(|end| end.flag == EndFlag::Reset) {
             // Without a FIN, only these show a final gap, and for how long the connection was observed.
             for flow in Flow::BOTH {
                 self.control(id, flow, Flag::Acknowledgment, last);
             }
         }
-        self.end(id, end, last);
+        if let Some(&first) = ends.first() {
+            self.write_end(id, first, ends);
+        }
+        self.forget(id);
     }
 }
 
@@ -424,7 +418,8 @@ mod tests {
             packets.data(id, Flow::Forward, b"request", at(20), true);
             packets.gap(id, Flow::Backward, Some(100));
             packets.data(id, Flow::Backward, b"odd", at(30), true);
-            packets.close(id, Some((Flow::Forward, EndFlag::Fin)), at(40));
+            let ends = Flow::BOTH.map(|flow| FinOrRst { flow, flag: EndFlag::Fin, packet: at(40) });
+            packets.close(id, &ends, at(40));
             let file = packets.finish().unwrap();
 
             let (mut reader, mut layers) = (PacketReader::new(&file[..]), Layers::new());

@@ -18,9 +18,9 @@ use crate::cli::inputs::sources::captures;
 use crate::cli::output::output_files;
 use crate::cli::terminal::streams::{Output, say};
 use kdissect::capture::file::{Comments, PacketWriter};
-use kdissect::capture::tcp::{ConnectionId, EndFlag, Flow, Opening, PacketRef};
+use kdissect::capture::tcp::{ConnectionId, Flow, Opening, PacketRef};
 use kdissect::capture::tls::{PlainReceiver, SyntheticPackets, TlsStreams};
-use kdissect::capture::{ClosedConnection, Message, SelectedConnections, SessionSink, TopicNames};
+use kdissect::capture::{ClosedConnection, FinOrRst, Message, SelectedConnections, SessionSink, TopicNames};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::query::Filter;
 use kdissect::query::reader::PacketItem;
@@ -214,7 +214,7 @@ impl<W: Write> Sink for Copy<'_, W> {
 
 impl<W: Write> SessionSink for Copy<'_, W> {
     fn see_closed(&mut self, connection: &ClosedConnection) {
-        self.packets.end(ConnectionId(connection.number), None, connection.first);
+        self.packets.forget(ConnectionId(connection.number));
     }
 }
 
@@ -225,7 +225,7 @@ impl PlainReceiver for Wanted<'_> {
     fn open(&mut self, _: ConnectionId, _: &Opening) {}
     fn data(&mut self, _: ConnectionId, _: Flow, _: &[u8], _: PacketRef, _: bool) {}
     fn gap(&mut self, _: ConnectionId, _: Flow, _: Option<u64>) {}
-    fn close(&mut self, _: ConnectionId, _: Option<(Flow, EndFlag)>, _: PacketRef) {}
+    fn close(&mut self, _: ConnectionId, _: &[FinOrRst], _: PacketRef) {}
 
     fn wants_secrets(&self, opening: &Opening) -> bool {
         self.0.has_packet(&opening.from, &opening.to, opening.packet.number)

@@ -330,7 +330,7 @@ impl SessionSink for Scrubbed<'_> {
             self.empty += u64::from(!connection.is_kafka);
             self.replica.close(connection);
         } else {
-            self.replica.packets.end(ConnectionId(connection.number), None, connection.first);
+            self.replica.packets.forget(ConnectionId(connection.number));
         }
     }
 }

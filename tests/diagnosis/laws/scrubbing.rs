@@ -199,6 +199,19 @@ fn decryption_ends_only_the_connections_that_ended() {
 }
 
 #[test]
+fn decryption_leaves_a_half_close_unanswered() {
+    let recording = Recording::selected("kafkajs_tls").next().unwrap();
+    let ends = |packets: &[Packet]| fins_and_resets(&file(packets));
+    let first = recording.packets.chunks(1).position(|packet| !ends(packet).is_empty()).unwrap();
+    let half_closed = &recording.packets[..=first];
+    assert_eq!(fins_and_resets(&copy(DECRYPT, &recording, half_closed).bytes), ends(half_closed));
+
+    let whole = fins_and_resets(&copy(DECRYPT, &recording, &recording.packets).bytes);
+    let peer = recording.packets[first].to.port();
+    assert!(whole.is_subset(&ends(&recording.packets)) && whole.iter().any(|(port, ..)| *port == peer));
+}
+
+#[test]
 fn decryption_says_that_it_omits_unencrypted_connections() {
     let [encrypted, plain] =
         ["kafkajs_tls", "java_transactions"].map(|name| Recording::selected(name).next().unwrap());
