@@ -195,7 +195,9 @@ impl TcpConnection {
             if self.is_captured[other.index()]
                 && segment.acknowledgment.is_some_and(|next| self.streams[other.index()].lacks_fin(next))
             {
-                cx.receiver.fin_or_rst(id, other, EndFlag::Fin, packet);
+                // A half close can have been acknowledged long before.
+                let time = self.streams[other.index()].missed_fin().or(packet.time);
+                cx.receiver.fin_or_rst(id, other, EndFlag::Fin, PacketRef { time, ..packet });
             }
             let flag = if segment.rst { EndFlag::Reset } else { EndFlag::Fin };
             cx.receiver.fin_or_rst(id, flow, flag, packet);

@@ -222,6 +222,22 @@ mod tests {
     }
 
     #[test]
+    fn a_missed_fin_has_the_time_of_its_first_acknowledgment() {
+        let is_timeout = |patience| {
+            let mut talk = checked();
+            talk.exchange(50000, ("Heartbeat", 0), 1, &[], &[]);
+            talk.send_records(50000, &[]);
+            talk.acknowledge(50000, false, 512);
+            talk.wait(patience);
+            talk.lose(50000, true, 1);
+            talk.wait(40_000);
+            talk.half_close(50000, false);
+            talk.found().contains(&("request-timeout", 1))
+        };
+        assert_eq!([2, 30_000].map(is_timeout), [false, true]);
+    }
+
+    #[test]
     fn an_acknowledgment_shows_a_missed_fin() {
         let found = |length| {
             let mut talk = checked();
