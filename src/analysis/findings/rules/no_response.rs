@@ -261,8 +261,10 @@ fn judge(
     let has_handed_over =
         availability.at(broker).zip(closed).is_some_and(|(uptime, closed)| uptime.has_handed_over(closed));
     let may_have_recovered = |part: &&Part<'_>| {
+        // A gap between the request and the end of its connection can hide a retry, or the client's own FIN.
+        let since = part.evidence.last().min(part.facts.last_end);
         (part.answered.is_some() || is_once && part.evidence.count == 1)
-            && !cluster.coverage().has_all_messages(part.client, part.facts.last_end, None)
+            && !cluster.coverage().has_all_messages(part.client, since, None)
     };
     let api = report.catalogue.api_name(main.api).into_owned();
     let size = main.facts.request.size;
@@ -451,6 +453,21 @@ mod tests {
         };
         assert_eq!(found(300), []);
         assert_eq!(found(0), [("no-response", 6), ("reconnect-loop", 6)]);
+    }
+
+    #[test]
+    fn a_gap_after_the_request_can_hide_that_the_client_closed_first() {
+        let severity = |lost: u32| {
+            let mut talk = checked();
+            talk.exchange(50000, ("Heartbeat", 0), 1, &[], &[]);
+            talk.send_records(50000, &[]);
+            talk.wait(2);
+            talk.lose(50000, true, lost);
+            talk.wait(2);
+            talk.half_close(50000, false);
+            talk.findings().iter().find(|found| found.kind.id == "no-response").unwrap().severity
+        };
+        assert_eq!([24, 0].map(severity), [Info, Error]);
     }
 
     #[test]
