@@ -8,6 +8,7 @@ pub mod columns;
 pub mod filter;
 pub mod given_filters;
 mod guesses;
+mod leading_options;
 pub mod message_parts;
 pub mod name_tips;
 pub mod options;

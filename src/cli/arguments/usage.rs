@@ -14,7 +14,7 @@ use owo_colors::Stream;
 
 use super::options::Args;
 use super::settings::has_colors;
-use super::{api_versions, guesses, output_names, short_help, wildcards};
+use super::{api_versions, guesses, leading_options, output_names, short_help, wildcards};
 use crate::cli::exit::{self, Outcome};
 use crate::cli::output::output_files;
 use crate::cli::terminal::streams::{forbid_styles, print, say, write_error};
@@ -62,7 +62,7 @@ pub fn show_examples() {
 
 /// The words of the command line, with wildcards expanded if the shell has not done that.
 fn words(program: &Command) -> Vec<OsString> {
-    let typed = env::args_os().collect();
+    let typed = leading_options::after_command(program, env::args_os().collect());
     if cfg!(windows) { wildcards::expanded(program, typed) } else { typed }
 }
 
