@@ -47,7 +47,7 @@ fn a_response_without_its_request_is_decoded_as_stated() {
     let line = run(&format!("list {AS_END_TXN}"), END_TXN).ok();
     assert!(line.contains("EndTxn v1") && line.contains("INVALID_TXN_STATE"), "{line}");
     assert_eq!(selected(AS_END_TXN, &[END_TXN, &conversation()].concat(), 0), 1);
-    assert_eq!(run("--api EndTxn", END_TXN).status, 2, "the version is needed");
+    assert_eq!(selected("--api EndTxn", END_TXN, 0), 1);
 }
 
 #[test]

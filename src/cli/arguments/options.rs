@@ -169,7 +169,7 @@ pub struct InputArgs {
     #[arg(long, value_name = "NAME-OR-KEY", value_delimiter = ',')]
     pub api: Vec<String>,
 
-    /// API version of the responses; in a conversation, only show these versions
+    /// API version of the responses, by default the best match; in a conversation, only show these versions
     #[arg(long, value_name = "N", allow_negative_numbers = true, value_delimiter = ',')]
     pub api_version: Vec<i16>,
 }
@@ -260,9 +260,9 @@ pub struct OutputArgs {
     #[arg(long, value_name = "N")]
     pub max_elements: Option<usize>,
 
-    /// Level of detail for record batches
-    #[arg(long, value_enum, default_value_t = RecordsArg::Full)]
-    pub records: RecordsArg,
+    /// Level of detail for record batches; by default full
+    #[arg(long, value_enum)]
+    pub records: Option<RecordsArg>,
 
     /// Maximum number of tree nodes in memory (16 bytes each), such as 500k, 2M or 1G. Text output still shows larger
     /// messages in full; JSON and HTML leave the rest undecoded, so for them the default grows with --max-memory
@@ -307,6 +307,13 @@ pub struct OutputArgs {
     #[arg(long, value_name = "RELATED", value_delimiter = ',', value_parser = relation)]
     #[arg(help_heading = "Captures")]
     pub with: Vec<Relation>,
+}
+
+impl OutputArgs {
+    /// The level of detail for record batches.
+    pub fn records(&self) -> RecordsArg {
+        self.records.unwrap_or(RecordsArg::Full)
+    }
 }
 
 /// Parses the name of an output format.
@@ -382,7 +389,7 @@ pub enum RepairArg {
 /// Amount of field documentation.
 #[derive(ValueEnum, Clone, Copy, PartialEq, Eq, Debug)]
 pub enum DocsArg {
-    /// Shortened to fit the end of the line
+    /// The first sentence, at the end of the line
     Short,
     /// In full, wrapped below the line if long
     Full,

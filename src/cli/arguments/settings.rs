@@ -156,9 +156,7 @@ pub fn wanted(input: &InputArgs, catalogue: &Catalogue) -> Result<Wanted, Error>
                 "--api cannot be used with --request; requests contain their API key".to_owned(),
             ));
         }
-        (Some(_), None) => {
-            return Err(Error("--api requires --api-version, unless the input has the requests".to_owned()));
-        }
+        (Some(name), None) => return Ok(Wanted::ResponsesOf(api(catalogue, name)?.key)),
         (None, Some(_)) => {
             return Err(Error("--api-version requires --api, unless the input has the requests".to_owned()));
         }
@@ -206,7 +204,7 @@ pub fn options(output: &OutputArgs) -> Options {
         full_values: output.full_values,
         max_depth: output.max_depth.unwrap_or(usize::MAX),
         max_elements: output.max_elements.unwrap_or(usize::MAX),
-        records: match output.records {
+        records: match output.records() {
             RecordsArg::None => RecordsDepth::None,
             RecordsArg::Batches => RecordsDepth::Batches,
             RecordsArg::Full => RecordsDepth::Full,
@@ -221,7 +219,7 @@ pub fn options(output: &OutputArgs) -> Options {
             && selection(output).is_none()
             && output.max_elements.is_none()
             && output.literal.is_none()
-            && output.records == RecordsArg::Full,
+            && output.records() == RecordsArg::Full,
         literal: output.literal,
     }
 }
@@ -274,7 +272,7 @@ pub fn limits(output: &OutputArgs) -> Limits {
             .filter(|_| is_tree)
             .map_or(usize::MAX, |elements| elements.max(WHOLE_ARRAY)),
         decompressed: budget::decompressed(),
-        records: output.records == RecordsArg::Full || is_whole,
+        records: output.records() == RecordsArg::Full || is_whole,
         rules: true,
         ..Limits::default()
     }

@@ -2,6 +2,7 @@
 
 use crate::cli::arguments::options::{OutputArgs, RecordsArg, ViewArg};
 use crate::cli::exit::Error;
+use crate::cli::terminal::streams::say;
 use kdissect::render::printer::Form;
 
 /// Checks the options that the compact view cannot follow.
@@ -12,10 +13,15 @@ pub(super) fn check_view(args: &OutputArgs) -> Result<(), Error> {
     if args.format.is_text() && !args.format.is_plain_text() {
         return Err(Error("--view compact cannot be shown as Markdown, AsciiDoc or SVG".to_owned()));
     }
-    if args.max_depth.is_some() || args.max_elements.is_some() || args.records != RecordsArg::Full {
+    if args.max_depth.is_some() || args.max_elements.is_some() || args.records() != RecordsArg::Full {
         return Err(Error(
             "--view compact cannot be used with --max-depth, --max-elements or --records".to_owned(),
         ));
+    }
+    if args.records.is_some() && args.format.is_plain_text() && args.at.is_none() {
+        say(
+            "note: --view compact ignores --records full; to see the records, use --fields key,value instead of both",
+        );
     }
     Ok(())
 }

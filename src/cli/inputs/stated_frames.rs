@@ -77,6 +77,8 @@ struct Seen {
     has_error: bool,
     /// Whether a frame is a valid request, and not only a few numbers that look like one.
     has_certain_request: bool,
+    /// Whether a frame is a request with a client id, valid or not.
+    has_client: bool,
     /// Whether a frame answers an earlier one.
     has_exchange: bool,
     /// Whether a frame has the direction, API and version of the filter.
@@ -90,6 +92,13 @@ struct Seen {
 impl Look<'_> {
     /// Whether a description fits the frames, or at least nothing certain speaks against it.
     fn can_describe(&self, wanted: Wanted) -> bool {
+        if let Wanted::ResponsesOf(_) = wanted {
+            // Some version fits many a request, so only the plain interpretation can decide.
+            let plain = self.read_as(Wanted::Any);
+            let has_faulty_request =
+                plain.has_client && self.filter.direction.is_none() && self.read_as(wanted).has_error;
+            return !plain.has_certain() && !has_faulty_request;
+        }
         if self.read_as(wanted).has_error {
             return !self.read_as(Wanted::Any).contradicts(wanted);
         }
@@ -143,6 +152,7 @@ impl Look<'_> {
         let NumberedFrame { found, tree, number, .. } = frame;
         let is_valid = tree.is_sound() && found.reason != Reason::Nothing;
         seen.has_error |= !is_valid && self.filter.wants_number(*number);
+        seen.has_client |= found.heading.client_id.as_ref().is_some_and(|id| !id.is_empty());
         // A damaged batch leaves no doubt about the message around it.
         let has_valid_fields = tree.only_trailing(&[Kind::Records]) == Some(0);
         match found.reason {

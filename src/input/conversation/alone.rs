@@ -66,7 +66,7 @@ impl Conversation {
 
     /// The message whose end an input begins with, if that is its best interpretation.
     fn missing_start(&self, catalogue: &Catalogue, input: &[u8], ranking: &Ranking) -> Option<MissingStart> {
-        if matches!(self.wanted, Wanted::Responses(_)) {
+        if self.wanted.is_responses() {
             return None;
         }
         MissingStart::of(catalogue, input).filter(|found| found.beats(ranking))

@@ -94,7 +94,7 @@ impl Identifier<'_> {
             Wanted::Responses(Some((key, version))) => {
                 (decoder.response(frame, key, version, tree), Identity::Specified)
             }
-            Wanted::Responses(None) => return None,
+            Wanted::Responses(None) | Wanted::ResponsesOf(_) => return None,
             Wanted::Any => {
                 if let Some(answer) = self.valid_answer(decoder, frame, tree) {
                     return Some(answer);
@@ -146,12 +146,12 @@ impl Identifier<'_> {
                 (decoder.response(frame, key, version, tree), Identity::Specified)
             }
             (_, Some(Role::Answer), Some(request)) => answer(request, decoder, frame, tree),
-            (Wanted::Responses(None), ..)
+            (Wanted::Responses(None) | Wanted::ResponsesOf(_), ..)
                 if payload::token_sender(frame.content()) == Some(Direction::Response) =>
             {
                 (decoder.token(frame, Direction::Response, tree), Identity::Token)
             }
-            (Wanted::Responses(None), ..) => {
+            (Wanted::Responses(None) | Wanted::ResponsesOf(_), ..) => {
                 let candidates = self.ranking_of(decoder.catalogue(), message).responses();
                 guessed(decoder, frame, candidates, tree)
             }

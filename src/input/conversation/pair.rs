@@ -101,13 +101,14 @@ impl Pairing {
             Wanted::Any => (None, self.in_turn().as_ref().map(Pending::api)),
             Wanted::Requests => (Some(Direction::Request), None),
             Wanted::Responses(api) => (Some(Direction::Response), api),
+            Wanted::ResponsesOf(_) => (Some(Direction::Response), None),
         };
         work(Context {
             catalogue,
             sender,
             request_of: &request_of,
             in_turn,
-            guesses: matches!(wanted, Wanted::Any | Wanted::Responses(None)),
+            guesses: wanted.needs_guesses(),
             client_id: self.recent.last_client_id(),
             last_ids: self.last_ids,
         })

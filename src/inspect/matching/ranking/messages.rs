@@ -123,7 +123,7 @@ impl<'f> Extent<'f> {
     /// Returns its readings as a message.
     pub fn readings(&self, catalogue: &Catalogue, clues: &Clues<'_>, search: Search) -> Vec<Reading> {
         let mut request = None;
-        if !matches!(clues.wanted, Wanted::Responses(_)) {
+        if !clues.wanted.is_responses() {
             request = self.request(catalogue);
         }
         let mut found = match (clues.wanted, (clues.request_of)(self.frame)) {
@@ -146,7 +146,7 @@ impl<'f> Extent<'f> {
             {
                 Vec::new()
             }
-            (_, None) => self.responses(catalogue, search),
+            (_, None) => self.responses(catalogue, search, clues.wanted),
         };
         if let Some(request) = request.as_ref().filter(|request| request.is_credible) {
             // Only one in 16,000 correlation ids looks like the API key and version of a request. Small ones look like
@@ -229,14 +229,14 @@ impl<'f> Extent<'f> {
         Some(Reading { is_credible: self.size != SizeField::Absurd || reading.is_credible, ..reading })
     }
 
-    fn responses(&self, catalogue: &Catalogue, search: Search) -> Vec<Reading> {
+    fn responses(&self, catalogue: &Catalogue, search: Search, wanted: Wanted) -> Vec<Reading> {
         let frame = self.weighed();
         let layouts = match search {
             Search::Filling => filling(catalogue, frame),
             Search::All => possible(catalogue, frame).collect(),
         };
         let mut found = Vec::new();
-        for responses in layouts {
+        for responses in layouts.into_iter().filter(|responses| wanted.allows(responses.api_key)) {
             let as_it_is = fit(frame, &responses.header, Some(&responses.body));
             found.push(self.response(responses, Flaw::of(as_it_is, self.size), as_it_is));
             // Many brokers confuse the two versions of the header.
@@ -294,12 +294,13 @@ impl<'f> Extent<'f> {
 
     /// Returns the responses that it would be after one correction. Many layouts can be decoded as far as the right
     /// one, but few match all bytes after that.
-    pub fn repaired(&self, catalogue: &Catalogue) -> Vec<Reading> {
+    pub fn repaired(&self, catalogue: &Catalogue, wanted: Wanted) -> Vec<Reading> {
         let len = self.frame.content().len();
         if len > MAX_REPAIRED_LEN {
             return Vec::new();
         }
-        let all = nearest(catalogue, self.frame);
+        let mut all = nearest(catalogue, self.frame);
+        all.retain(|(responses, _)| wanted.allows(responses.api_key));
         let mut found = Vec::new();
         // A mistake often makes a message look like another version, while its own stops early.
         let mut promising =

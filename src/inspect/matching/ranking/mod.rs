@@ -62,6 +62,28 @@ pub enum Wanted {
     Requests,
     /// Responses, of this API key and version if specified.
     Responses(Option<(i16, i16)>),
+    /// Responses of this API key, in any version.
+    ResponsesOf(i16),
+}
+
+impl Wanted {
+    /// Whether no frame is a request.
+    pub(crate) fn is_responses(self) -> bool {
+        matches!(self, Wanted::Responses(_) | Wanted::ResponsesOf(_))
+    }
+
+    /// Whether the layout of a response without its request has to be guessed.
+    pub(crate) fn needs_guesses(self) -> bool {
+        matches!(self, Wanted::Any | Wanted::Responses(None) | Wanted::ResponsesOf(_))
+    }
+
+    /// Whether such a guess may be of this API.
+    fn allows(self, api_key: i16) -> bool {
+        match self {
+            Wanted::ResponsesOf(wanted) => wanted == api_key,
+            _ => true,
+        }
+    }
 }
 
 /// What is known apart from the bytes.
@@ -380,15 +402,15 @@ impl Ranking {
 
     /// Adds the messages that the bytes would be after one correction, unless they are explained without that.
     fn add_repaired(&mut self, catalogue: &Catalogue, extents: &[Extent<'_>], wanted: Wanted) {
-        if !matches!(wanted, Wanted::Responses(_)) && self.best().is_some_and(Reading::is_among_other_bytes) {
+        if !wanted.is_responses() && self.best().is_some_and(Reading::is_among_other_bytes) {
             self.effort = Effort::Repairs;
             self.add(extents.iter().filter_map(|extent| extent.repaired_request(catalogue)).collect());
         }
-        if matches!(wanted, Wanted::Any | Wanted::Responses(None))
+        if wanted.needs_guesses()
             && let Some(extent) = self.extent_to_repair(extents)
         {
             self.effort = Effort::Repairs;
-            self.add(extent.repaired(catalogue));
+            self.add(extent.repaired(catalogue, wanted));
         }
     }
 
