@@ -123,9 +123,9 @@ fn different_versions() {
 a: a.bin, MetadataResponse v9, response header v1, 109 bytes on the wire
 b: b.bin, MetadataResponse v12, response header v1, 121 bytes on the wire
 
-~ correlation_id              = 7 -> 8                      [0x0004, 4B] / [0x0004, 4B] unique to each request
-+ Topics[\"orders\"].TopicId    = BwcHBwcHBwcHBwcHBwcHBw      - / [0x0037, 16B] not a field of v9
-- ClusterAuthorizedOperations = -2147483648 (not requested) [0x0068, 4B] / - not a field of v12
+~ correlation_id              = 7 -> 8                     [0x0004, 4B] / [0x0004, 4B] unique to each request
++ Topics[\"orders\"].TopicId    = BwcHBwcHBwcHBwcHBwcHBw     - / [0x0037, 16B] not a field of v9
+- ClusterAuthorizedOperations = -2147483648 (not provided) [0x0068, 4B] / - not a field of v12
 
 22 fields equal, 1 changed, 1 only in a, 1 only in b
 ";
@@ -335,7 +335,7 @@ fn json_has_all_that_the_text_has() {
             { "path": "Topics[0].TopicId", "change": "onlyInB", "remark": "not a field of v9",
               "a": null, "b": { "value": "BwcHBwcHBwcHBwcHBwcHBw", "offset": 55, "length": 16 } },
             { "path": "ClusterAuthorizedOperations", "change": "onlyInA", "remark": "not a field of v12",
-              "a": { "value": "-2147483648 (not requested)", "offset": 104, "length": 4 }, "b": null },
+              "a": { "value": "-2147483648 (not provided)", "offset": 104, "length": 4 }, "b": null },
         ],
     });
     assert_eq!(printed, expected);

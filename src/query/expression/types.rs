@@ -330,7 +330,7 @@ fn named(catalogue: &Catalogue, meaning: &Meaning, text: &str) -> Option<i64> {
     }
     // Producers are configured with `acks=all`.
     let is_it = |name: &str| bare(name) == wanted || (wanted == "all" && name.starts_with("all "));
-    meaning.names().find(|(_, name)| is_it(name)).map(|(number, _)| number)
+    meaning.accepted_names().find(|(_, name)| is_it(name)).map(|(number, _)| number)
 }
 
 fn names(catalogue: &Catalogue, meaning: &Meaning) -> Vec<String> {

@@ -301,7 +301,7 @@ mod tests {
             ("unixNano", 1_700_000_000_123_456_789, " (2023-11-14T22:13:20.123456789Z)"),
             ("authorizedOperations", 0x108, " (READ, DESCRIBE)"),
             ("authorizedOperations", 0, " (none)"),
-            ("authorizedOperations", -2_147_483_648, " (not requested)"),
+            ("authorizedOperations", -2_147_483_648, " (not provided)"),
             ("leaderId", 5, ""),
             ("leaderId", -1, " (no leader)"),
         ] {

@@ -278,8 +278,8 @@ fn integer_bits(field: &Field, number: i64, size: i32) -> i32 {
         number_bits(None, highest - number, size) - 6
     } else if number % MIB == 0 && field.name.ends_with("Bytes") {
         number_bits(None, number / MIB, size) - 1
-    } else if field.meaning.is_none() {
-        // Ids and hashes can be any number.
+    } else if field.meaning.is_none() || field.role == Some(Role::Offset) {
+        // Ids, offsets and hashes can be any number.
         -2
     } else {
         bits
