@@ -11,8 +11,9 @@ use std::process::Command;
 
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::schema::source::definition_files;
+use kdissect::protocol::schema::summary::split_summary;
 use kdissect::protocol::schema::{
-    FieldDefinition, FieldType, Meanings, Message, MessageKind, Versions, read_message,
+    ErrorCode, FieldDefinition, FieldType, Meanings, Message, MessageKind, Versions, read_message,
 };
 
 /// The jars that contain definitions.
@@ -384,13 +385,9 @@ fn constants(text: &str) -> impl Iterator<Item = &str> {
         .filter(move |word| word.contains('_') && word.chars().all(is_part))
 }
 
+/// The explanations of single codes are in `errors.json`. Streams and Connect have theirs in the details of a doc.
 #[test]
-fn the_doc_of_an_error_code_names_an_error() {
-    // Apache Kafka never sets these, as their documentation says.
-    const ALWAYS_ZERO: [&str; 2] = [
-        "DeleteAclsResponse.FilterResults.MatchingAcls.ErrorCode",
-        "DescribeTopicPartitionsResponse.Topics.Partitions.ErrorCode",
-    ];
+fn the_doc_of_an_error_code_names_no_error() {
     let (catalogue, meanings) = (Catalogue::embedded(), Meanings::get());
     let kinds = ["error", "assignorError", "connectError"].map(|name| meanings.named(name).unwrap());
     let (mut codes, mut wrong) = (0, Vec::new());
@@ -401,18 +398,47 @@ fn the_doc_of_an_error_code_names_an_error() {
             continue;
         };
         codes += 1;
-        let is_name = |word: &str| (-1..200).any(|code| meaning.name(code) == Some(word));
-        let mut named = constants(&field.about).peekable();
-        let fits = match named.peek() {
-            Some(_) => named.all(is_name),
-            None => ALWAYS_ZERO.contains(&&*path) && field.about.to_lowercase().contains("always 0"),
+        let named = Vec::from_iter(constants(&field.about));
+        let fits = if meaning.is_error_code() {
+            named.is_empty()
+        } else {
+            !named.is_empty() && named.iter().all(|word| meaning.names().any(|(_, name)| name == *word))
         };
         if !fits {
             wrong.push(format!("{path}: {}", field.about));
         }
     }
     assert!(codes > 120, "{codes}");
-    assert!(wrong.is_empty(), "no error or an unknown one:\n{}", wrong.join("\n"));
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+/// Whether a doc begins with a whole sentence that fits the tree.
+fn has_summary(doc: &str) -> bool {
+    let summary = split_summary(doc).0;
+    (10..=78).contains(&summary.len())
+        && summary.ends_with('.')
+        && !["e.g.", "i.e.", ".."].iter().any(|end| summary.ends_with(end))
+        && summary.matches('(').count() == summary.matches(')').count()
+}
+
+#[test]
+fn every_doc_of_ours_begins_with_a_summary() {
+    for doc in ["", "No period at its end", "A listener, e.g. CONTROLLER.", &format!("{}.", "x".repeat(78))] {
+        assert!(!has_summary(doc), "{doc}");
+    }
+    let catalogue = Catalogue::embedded();
+    let mut docs = Vec::from_iter(documented(&catalogue).into_iter().map(|(_, _, field)| &*field.about));
+    for error in ErrorCode::all() {
+        for about in error.special.iter().map(|special| &*special.about).chain([error.about]) {
+            assert_eq!(constants(split_summary(about).0).find(|word| ErrorCode::find(word).is_some()), None);
+            docs.push(about);
+        }
+    }
+    docs.retain(|doc| !has_summary(doc));
+    assert!(docs.is_empty(), "{}", docs.join("\n"));
+    for field in kdissect::protocol::layout::builtin::fields() {
+        assert!(field.doc.len() <= 78, "{}", field.doc);
+    }
 }
 
 /// For example, "The topic name." adds nothing to `TopicName`.

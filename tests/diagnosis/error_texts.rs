@@ -548,7 +548,7 @@ fn a_detail_overrides_the_usual_explanation() {
         ("kafka: NETWORK_EXCEPTION", "[ReplicaFetcher replicaId=2]", "written twice", "fetches again"),
         ("NOT_ENOUGH_REPLICAS", "cannot verify the partition of a transaction", "min.insync", "coordinator"),
         ("INVALID_TXN_STATE", "not added to the transaction", "transaction calls", "verification failed"),
-        ("kafka: UNSUPPORTED_VERSION", "in ApiVersionsResponse", "Use a version", "normal negotiation"),
+        ("kafka: UNSUPPORTED_VERSION", "in ApiVersionsResponse", "or a feature", "normal negotiation"),
         (
             "Failed authentication with b (SSL handshake failed)",
             "[SocketServer id=1]",
@@ -567,7 +567,7 @@ fn a_detail_overrides_the_usual_explanation() {
             "both sides",
             "Find the client",
         ),
-        ("FENCED_MEMBER_EPOCH", "a greater member epoch", "is older", "is greater"),
+        ("FENCED_MEMBER_EPOCH", "a greater member epoch", "does not match", "is greater"),
         ("9000 bytes when serialized, larger than", "buffer.memory", "max.request.size", "buffer.memory"),
         (&format!("Invalid receive, size {large}"), "524288", "socket.request.max.bytes", "uses SASL"),
         ("kafka: bad frame size 120000123", "(invalid response size)", "A broker's", "client's own limit"),

@@ -19,7 +19,8 @@ fn definitions_of_payloads_may_be_a_users_too() {
     fs::create_dir_all(&folder).unwrap();
     fs::write(folder.join(name), definition.replace("AssignedPartitions", "GivenPartitions")).unwrap();
     let show = |options: &[&str]| {
-        let mut command = program::kdissect(["--view", "tree"]);
+        // Only our own docs have summaries.
+        let mut command = program::kdissect(["--view", "tree", "--docs", "full"]);
         command.args(options);
         let output =
             command.arg(common::samples().join("clients/java_sync_group_range.bin")).output().unwrap();

@@ -18,7 +18,7 @@ use kdissect::render::printer::{FORMATS, Form, Printer};
 use kdissect::support::escape;
 
 const LEGEND: &str = "\
-retriable  whether Kafka's clients retry the request
+retriable  whether the Java exception is a RetriableException; clients can decide otherwise
 APIs       the APIs that document the error; others can return it too
 
 Examples:

@@ -72,7 +72,7 @@ builtin! {
     /// The size of a batch.
     BATCH_LENGTH = 23: "batchLength", "int32", "number of bytes that follow this field, up to the end of the batch";
     /// The epoch of the partition's leader.
-    PARTITION_LEADER_EPOCH = 24: "partitionLeaderEpoch", "int32", "epoch of the leader that appended the batch; not covered by the crc";
+    PARTITION_LEADER_EPOCH = 24: "partitionLeaderEpoch", "int32", "leader epoch, set by the broker on append; not covered by the crc";
     /// The format.
     MAGIC = 25: "magic", "int8", "format: 0 and 1 for messages, 2 for a batch; always the 17th byte";
     /// The checksum of a batch.
@@ -82,7 +82,7 @@ builtin! {
     /// The offset of the last record.
     LAST_OFFSET_DELTA = 28: "lastOffsetDelta", "int32", "offset of the last record minus baseOffset; not changed by compaction";
     /// The timestamp that the timestamp deltas are relative to.
-    BASE_TIMESTAMP = 29: "baseTimestamp", "int64", "timestamp that each timestampDelta is added to, or the delete horizon";
+    BASE_TIMESTAMP = 29: "baseTimestamp", "int64", "timestamp that each timestampDelta is added to";
     /// The maximum timestamp.
     MAX_TIMESTAMP = 30: "maxTimestamp", "int64", "maximum timestamp; with log append time, that of every record";
     /// The producer.
@@ -90,7 +90,7 @@ builtin! {
     /// The epoch of the producer.
     PRODUCER_EPOCH = 32: "producerEpoch", "int16", "distinguishes a producer from its older instances; -1 for none";
     /// The sequence number of the first record.
-    BASE_SEQUENCE = 33: "baseSequence", "int32", "sequence number of the first record; -1 if the producer is not idempotent";
+    BASE_SEQUENCE = 33: "baseSequence", "int32", "sequence number of the first record; -1 without idempotence and in markers";
     /// The number of records.
     RECORD_COUNT = 34: "recordCount", "int32", "number of records in the batch; 0 if compaction removed them all";
     /// A record.
@@ -126,7 +126,7 @@ builtin! {
     /// Whether the records are control records, in the attributes.
     IS_CONTROL = 50: "isControl", "bit 5", "whether the records are markers that clients do not see";
     /// Whether the base timestamp is a delete horizon, in the attributes.
-    HAS_DELETE_HORIZON = 51: "hasDeleteHorizon", "bit 6", "whether baseTimestamp is the delete horizon of tombstones and markers";
+    HAS_DELETE_HORIZON = 51: "hasDeleteHorizon", "bit 6", "whether baseTimestamp is also the delete horizon of tombstones and markers";
     /// Records compressed by an unknown codec.
     COMPRESSED = 52: "compressed", "", "";
     /// The available part of a truncated batch.

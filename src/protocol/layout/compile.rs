@@ -309,6 +309,8 @@ impl Compiler<'_> {
         field.versions = versions;
         field.map_key = definition.map_key;
         field.is_broker_id = definition.entity_type.as_deref() == Some("brokerId");
+        field.is_transactional_id = definition.entity_type.as_deref() == Some("transactionalId");
+        field.has_summary = self.message.has_own_docs;
         // In versions in which the field cannot be null, the default is that of its type.
         field.default = default::of_definition(definition).filter(|value| nullable || *value != Value::Null);
         self.add_field(field)

@@ -8,6 +8,7 @@ use super::value::Value;
 use super::{Flags, Kind, Node, NodeType};
 use crate::protocol::codec::protobuf;
 use crate::protocol::codec::scalar::Scalar;
+use crate::protocol::schema::summary::{MAX_SUMMARY, split_summary};
 use crate::protocol::schema::{
     Absence, Format, Meaning, MessageKind, NameRule, Role, Secrecy, Slot, Versions,
 };
@@ -67,6 +68,8 @@ pub struct Field {
     pub type_name: Cow<'static, str>,
     /// Its full doc.
     pub doc: Arc<str>,
+    /// Whether the first sentence of its doc is a summary. Others' docs are not written that way.
+    pub(crate) has_summary: bool,
     /// The meaning of its values.
     pub meaning: Option<&'static Meaning>,
     /// The meaning of null and empty, for an array.
@@ -77,6 +80,8 @@ pub struct Field {
     pub map_key: bool,
     /// Whether its value is the id of a broker.
     pub(crate) is_broker_id: bool,
+    /// Whether its value is a transactional id.
+    pub(crate) is_transactional_id: bool,
     /// The entity that it names; for an array, the entity that its elements name.
     pub entity: Option<Entity>,
     /// The purpose for which the program uses it.
@@ -126,9 +131,7 @@ struct JsonTexts {
     key: Box<[u8]>,
 }
 
-/// The maximum number of characters of a doc that is shown in full.
-const DOC_WHOLE: usize = 78;
-/// The number of characters that a longer doc is truncated to.
+/// The number of characters that are left of a doc that is too long for the tree.
 const DOC_CUT: usize = 75;
 
 impl Field {
@@ -139,11 +142,13 @@ impl Field {
             other_names: Vec::new(),
             type_name,
             doc,
+            has_summary: false,
             meaning: None,
             absence: None,
             versions: Versions::ALL,
             map_key: false,
             is_broker_id: false,
+            is_transactional_id: false,
             entity: None,
             role: None,
             slot: None,
@@ -187,6 +192,17 @@ impl Field {
         &self.texts().label
     }
 
+    /// The summary of its doc, or all of a doc that has none.
+    pub fn summary(&self) -> &str {
+        if self.has_summary { split_summary(&self.doc).0 } else { &self.doc }
+    }
+
+    /// Whether its values are Kafka's error codes. Streams and Connect have codes of their own.
+    #[inline]
+    pub fn is_error_code(&self) -> bool {
+        self.meaning.is_some_and(Meaning::is_error_code)
+    }
+
     /// Its doc as shown in the tree, with a leading space; empty if it has none.
     #[inline]
     pub(crate) fn short_doc(&self) -> &str {
@@ -219,7 +235,7 @@ impl Field {
     fn texts(&self) -> &Texts {
         self.texts.get_or_init(|| {
             // The docs of a user's definitions can contain any characters.
-            let (name, type_name, doc) = (&*self.name, &*self.type_name, escape::line(&self.doc));
+            let (name, type_name, doc) = (&*self.name, &*self.type_name, escape::line(self.summary()));
             let label = match (name.is_empty(), type_name.is_empty()) {
                 (true, _) => type_name.into(),
                 (_, true) => name.into(),
@@ -240,7 +256,7 @@ fn short_doc(doc: &str) -> String {
     if doc.is_empty() {
         return String::new();
     }
-    match doc.char_indices().nth(DOC_WHOLE) {
+    match doc.char_indices().nth(MAX_SUMMARY) {
         None => format!(" {doc}"),
         Some(_) => {
             let cut = doc.char_indices().nth(DOC_CUT).map_or(doc.len(), |(at, _)| at);

@@ -4,7 +4,7 @@ use bitflags::bitflags;
 
 use super::compiled::{Entity, Op, Step};
 use super::{Field, Layout};
-use crate::protocol::schema::{Meaning, Role};
+use crate::protocol::schema::Role;
 
 bitflags! {
     /// What a value stands for. An array or a structure has the marks of everything that can be in it.
@@ -76,7 +76,7 @@ fn mark_step(layout: &Layout, step: &Step, array: Option<&Field>, marks: &mut [M
         (_, _, Some(Role::Partition)) => Marks::PARTITION,
         (_, _, Some(Role::ThrottleTime)) => Marks::THROTTLE_TIME,
         _ if array.is_some_and(|array| array.role == Some(Role::Partitions)) => Marks::LISTED_PARTITION,
-        _ if field.meaning.is_some_and(Meaning::is_error_code) => Marks::ERROR_CODE,
+        _ if field.is_error_code() => Marks::ERROR_CODE,
         _ => Marks::empty(),
     };
     marks[usize::from(step.field)] = own;

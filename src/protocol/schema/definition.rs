@@ -64,6 +64,8 @@ pub struct Message {
     pub kind: MessageKind,
     /// Its purpose, in our own words. Empty for requests and responses; see `super::ApiHistory` for those.
     pub about: Arc<str>,
+    /// Whether the docs of its fields are ours, so that each begins with a [summary](super::summary).
+    pub has_own_docs: bool,
     /// The API key of a request or response; the record type of a metadata or coordinator record.
     pub api_key: Option<i16>,
     /// The listeners that serve it (`broker`, `controller`, `zkBroker`). Requests only.

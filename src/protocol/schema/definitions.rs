@@ -72,6 +72,9 @@ impl Direction {
     }
 }
 
+/// The API whose docs are those of the documentation page.
+const DOCUMENTED_API: &str = "DescribeTransactions";
+
 /// A definition, parsed on first use.
 pub struct Definition {
     /// The name in Kafka, such as `FetchRequest`.
@@ -95,7 +98,8 @@ impl Definition {
     pub fn message(&self) -> &Message {
         self.message.get_or_init(|| {
             // A test parses every embedded file, and a user's files are parsed when they are loaded.
-            read_message(&self.name, &self.text).expect("embedded definitions are valid")
+            let message = read_message(&self.name, &self.text).expect("embedded definitions are valid");
+            Message { has_own_docs: !self.name.starts_with(DOCUMENTED_API), ..message }
         })
     }
 

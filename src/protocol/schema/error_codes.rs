@@ -2,10 +2,12 @@
 //! `errors.json`, and the numbers are in `meanings.json`.
 
 use std::collections::HashMap;
+use std::fmt;
 use std::sync::OnceLock;
 
 use serde::{Deserialize, Serialize};
 
+use super::definitions::embedded_api_name;
 use super::exchanges::Exchange;
 use super::meanings::Meanings;
 use super::spelling::bare;
@@ -52,7 +54,7 @@ pub struct ErrorCode {
     pub code: i16,
     /// The name in Kafka, such as `NOT_COORDINATOR`.
     pub name: &'static str,
-    /// Whether Kafka's clients send the request again after this error.
+    /// Whether Kafka classifies it as retriable: its Java exception is a `RetriableException`.
     pub retriable: bool,
     /// The meaning.
     pub about: &'static str,
@@ -60,6 +62,9 @@ pub struct ErrorCode {
     pub action: &'static str,
     /// The names of APIs that are known to answer with it.
     pub apis: Vec<&'static str>,
+    /// What it means in particular APIs instead.
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    pub special: &'static [SpecialMeaning],
     #[serde(skip)]
     appended: Appended,
     /// Patterns for the sentences that clients print instead of the name.
@@ -71,6 +76,34 @@ pub struct ErrorCode {
     /// Whether other software has an error of this name too.
     #[serde(skip)]
     pub(crate) has_common_name: bool,
+}
+
+/// The meaning that an error code has only in some APIs.
+#[derive(Serialize, Deserialize, Debug)]
+#[serde(deny_unknown_fields)]
+pub struct SpecialMeaning {
+    /// The names of the APIs.
+    pub apis: Vec<String>,
+    /// The meaning.
+    pub about: String,
+    /// What to do, unless that is the same as in other APIs.
+    pub action: Option<String>,
+}
+
+impl fmt::Display for SpecialMeaning {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(out, "in {}: {}", self.apis.join(", "), self.about)?;
+        self.action.iter().try_for_each(|action| write!(out, " {action}"))
+    }
+}
+
+/// What an error code means in one API, and what to do about it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct ErrorAdvice {
+    /// The meaning, which begins with a [summary](super::summary).
+    pub about: &'static str,
+    /// What a client or its user should do.
+    pub action: &'static str,
 }
 
 /// Whether the records of a Produce request are in the leader's log despite an error.
@@ -111,6 +144,8 @@ struct ErrorDescription {
     common: bool,
     about: String,
     action: String,
+    #[serde(default)]
+    special: Vec<SpecialMeaning>,
 }
 
 impl ErrorCode {
@@ -137,6 +172,7 @@ impl ErrorCode {
                     has_common_name: entry.common,
                     about: &entry.about,
                     action: &entry.action,
+                    special: &entry.special,
                     apis: apis.map(|(api, _)| api.as_str()).collect(),
                 })
             });
@@ -171,6 +207,19 @@ impl ErrorCode {
         by_stem.get(stem(name)).copied()
     }
 
+    /// Its meaning and action in a response of the API with this key.
+    pub fn in_api(&self, key: Option<i16>) -> ErrorAdvice {
+        let is_of_api = |special: &&SpecialMeaning| {
+            key.and_then(embedded_api_name).is_some_and(|name| special.apis.iter().any(|api| api == name))
+        };
+        match self.special.iter().find(is_of_api) {
+            Some(SpecialMeaning { about, action, .. }) => {
+                ErrorAdvice { about, action: action.as_deref().unwrap_or(self.action) }
+            }
+            None => ErrorAdvice { about: self.about, action: self.action },
+        }
+    }
+
     /// A warning for those who know the error only from a client's message.
     pub(crate) fn caveat(&self) -> Option<&'static str> {
         self.local.then_some("This error can also be raised locally, without any response from a broker.")
@@ -190,6 +239,23 @@ mod tests {
                 assert!(text.ends_with('.') && text.is_ascii() && text.len() < 200, "{}: {text}", error.name);
             }
         }
+    }
+
+    #[test]
+    fn a_special_meaning_applies_to_its_apis_only() {
+        let definitions = crate::protocol::schema::Definitions::embedded();
+        for error in ErrorCode::all() {
+            for special in error.special {
+                for name in &special.apis {
+                    let api = definitions.find_api(name).unwrap();
+                    assert_eq!(error.in_api(Some(api.key)).about, special.about, "{} in {name}", error.name);
+                }
+            }
+        }
+        let stale = ErrorCode::find("STALE_CONTROLLER_EPOCH").unwrap();
+        let about = |api| stale.in_api(definitions.find_api(api).map(|api| api.key)).about;
+        assert!(about("LeaderAndIsr").contains("leader epoch"));
+        assert_eq!([about("UpdateMetadata"), about("unknown")], [stale.about; 2]);
     }
 
     #[test]

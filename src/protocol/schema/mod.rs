@@ -21,6 +21,7 @@ pub(crate) mod default;
 mod payload_names;
 mod secret_text;
 pub mod spelling;
+pub mod summary;
 pub(crate) mod topic;
 
 pub use bindings::Role;
@@ -29,7 +30,7 @@ pub use definition::{
     CommonStruct, DeclaredHeader, FieldDefault, FieldDefinition, FieldType, Message, MessageKind,
 };
 pub use definitions::{Api, Definition, Definitions, Direction};
-pub use error_codes::ErrorCode;
+pub use error_codes::{ErrorAdvice, ErrorCode};
 pub(crate) use exchanges::{Effect, Exchange};
 pub(crate) use history::History;
 pub use meanings::Meanings;

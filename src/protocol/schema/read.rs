@@ -108,6 +108,7 @@ impl Reader<'_> {
             name: self.name(&mut keys)?,
             kind,
             about: self.text(&mut keys, "about")?.unwrap_or_default().into(),
+            has_own_docs: false,
             api_key: self.small_number(&mut keys, "apiKey")?,
             listeners: self.text_list(&mut keys, "listeners")?,
             valid_versions: self.valid_versions(&mut keys)?,

@@ -4,6 +4,7 @@ use std::io::{self, Write};
 
 use crate::inspect::error_text::{ErrorText, MAX_CLUES};
 use crate::protocol::schema::ErrorCode;
+use crate::protocol::schema::summary::split_summary;
 use crate::render::table::{Cell, Table};
 use crate::render::text::string;
 use crate::render::theme::{Role, Theme};
@@ -20,7 +21,7 @@ pub(crate) fn write_errors(out: &mut dyn Write, errors: &[ErrorCode], theme: &Th
             Cell::right(error.code.to_string()),
             Cell::of(Role::Heading, error.name),
             Cell::plain(yes_or_no(error.retriable).to_owned()),
-            Cell::plain(error.about.to_owned()),
+            Cell::plain(split_summary(error.about).0.to_owned()),
         ]
     }));
     out.write_all(&table.text(theme))
@@ -46,7 +47,8 @@ pub fn write_error(out: &mut dyn Write, error: &ErrorCode, width: usize, theme: 
         ("action: ", error.action.to_owned()),
         ("APIs: ", if error.apis.is_empty() { "-".to_owned() } else { error.apis.join(", ") }),
     ];
-    for (name, value) in facts {
+    let special = error.special.iter().map(|special| ("", special.to_string()));
+    for (name, value) in facts.into_iter().chain(special) {
         let options = textwrap::Options::new(width.max(40)).subsequent_indent("  ");
         writeln!(text, "{}", textwrap::fill(&format!("{name}{value}"), options))?;
     }

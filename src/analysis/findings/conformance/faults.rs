@@ -232,6 +232,7 @@ impl Conformance<'_> {
             if let FaultDetail::ErrorCode(code) = detail
                 && let Some(known) = described(code)
             {
+                let known = known.in_api(api);
                 finding.advise(format!("{} {}", known.about, known.action));
             }
             if *is_in_batch {

@@ -153,6 +153,7 @@ pub(super) fn add<'r>(report: &'r mut Report<'_>, kind: &'static Kind, failure: 
     if let Some(action) = advice(failure, mode) {
         finding.advise(action);
     } else if let Some(code) = described(failure.code) {
+        let code = code.in_api(Some(failure.api));
         // Some codes need no action from a client, and their text says what happens next.
         let lead = if code.action.starts_with("The ") { "Check the broker log. " } else { "" };
         finding.infer(code.about.replace("; ", ", and ")).advise(format!("{lead}{}", code.action));

@@ -43,7 +43,10 @@ pub fn errors(site: &Site<'_>) -> String {
     let rows = html! {
         tbody { @for error in ErrorCode::all() { tr id=(error.name) {
             td.number { (error.code) }
-            td { b { (breakable(error.name)) } br; (error.about) br; span.action { (error.action) } }
+            td {
+                b { (breakable(error.name)) } br; (error.about) br; span.action { (error.action) }
+                @for special in error.special { br; span.action { (special) } }
+            }
             td data-label="retriable" { @if error.retriable { "yes" } @else { "no" } }
             td data-label="APIs" { (apis(site, error)) }
         } } }

@@ -1,5 +1,9 @@
 """Sentences about error codes."""
 
+import json
+import re
+from pathlib import Path
+
 from claims.brokers import known
 from claims.patterns import node, shows_list
 from claims.table import ACTIONS, Claim, advises, never, remark, require, says
@@ -73,30 +77,40 @@ HOLDUPS = {
     "The broker's metadata is older than the client's": "UNKNOWN_LEADER_EPOCH",
     "The new leader's high watermark is not advancing": "OFFSET_NOT_AVAILABLE",
 }
-# Likely causes that give the meaning of a code.
-MEANINGS = {
-    "The broker did not finish within the timeout in the request": "REQUEST_TIMED_OUT",
-    "The broker is not available": "BROKER_NOT_AVAILABLE",
-    "The broker has no replica of the partition that can answer": "REPLICA_NOT_AVAILABLE",
-    "A broker got a request from a controller that has been replaced": "STALE_CONTROLLER_EPOCH",
-    "The generation in the request is stale: the group has rebalanced": "ILLEGAL_GENERATION",
-    "The group is rebalancing": "REBALANCE_IN_PROGRESS",
-    "There is no such group": "GROUP_ID_NOT_FOUND",
-    "The broker does not know the fetch session, which may have been evicted": "FETCH_SESSION_ID_NOT_FOUND",
-    "The fetch session epoch is not the expected one": "INVALID_FETCH_SESSION_EPOCH",
-    "The leader epoch in the request is older than the broker's leader epoch": "FENCED_LEADER_EPOCH",
-    "The broker and the controller disagree about the broker's registration": "STALE_BROKER_EPOCH",
-    "The member has to join with the id in this response": "MEMBER_ID_REQUIRED",
-    "The version of the state in the request is stale": "INVALID_UPDATE_VERSION",
-    "The requests of a fetch session mix topic names and topic ids": "FETCH_SESSION_TOPIC_ID_ERROR",
-    "The member epoch is older than the one that the coordinator knows": "FENCED_MEMBER_EPOCH",
-    "The request has a stale member epoch": "STALE_MEMBER_EPOCH",
-    "The consumer no longer holds the acquisition lock, so it cannot acknowledge the record": "INVALID_RECORD_STATE",
-    "The preferred leader is not in sync or not alive": "PREFERRED_LEADER_NOT_AVAILABLE",
-    "No live replica can become the leader": "ELIGIBLE_LEADERS_NOT_AVAILABLE",
-    "The partition is not being moved, so there is nothing to cancel": "NO_REASSIGNMENT_IN_PROGRESS",
-    "The assignment of replicas to brokers is not valid": "INVALID_REPLICA_ASSIGNMENT",
-}
+# The codes whose meaning can be given as a likely cause.
+EXPLAINED = [
+    "REQUEST_TIMED_OUT",
+    "BROKER_NOT_AVAILABLE",
+    "REPLICA_NOT_AVAILABLE",
+    "STALE_CONTROLLER_EPOCH",
+    "ILLEGAL_GENERATION",
+    "REBALANCE_IN_PROGRESS",
+    "GROUP_ID_NOT_FOUND",
+    "FETCH_SESSION_ID_NOT_FOUND",
+    "INVALID_FETCH_SESSION_EPOCH",
+    "FENCED_LEADER_EPOCH",
+    "STALE_BROKER_EPOCH",
+    "MEMBER_ID_REQUIRED",
+    "INVALID_UPDATE_VERSION",
+    "FETCH_SESSION_TOPIC_ID_ERROR",
+    "FENCED_MEMBER_EPOCH",
+    "STALE_MEMBER_EPOCH",
+    "INVALID_RECORD_STATE",
+    "PREFERRED_LEADER_NOT_AVAILABLE",
+    "ELIGIBLE_LEADERS_NOT_AVAILABLE",
+    "NO_REASSIGNMENT_IN_PROGRESS",
+    "INVALID_REPLICA_ASSIGNMENT",
+]
+ERRORS = json.loads((Path(__file__).resolve().parents[5] / "src/protocol/schema/errors.json").read_text())
+
+
+def sentences_about(code: str) -> list[str]:
+    """The sentences with which a finding explains a code, in any API."""
+    texts = [entry["about"] for entry in [ERRORS[code], *ERRORS[code].get("special", [])]]
+    return [each for text in texts for each in text.replace("; ", ", and ").removesuffix(".").split(". ")]
+
+
+MEANINGS = sorted({sentence for code in EXPLAINED for sentence in sentences_about(code)})
 
 
 def refusals(claim: Claim, code: str, during: Span | None = None) -> list[Call]:
@@ -198,10 +212,10 @@ def is_held_up_by_broker(claim: Claim, cause: str) -> None:
     require(any(each.broker for each in faults), "nothing was wrong with a broker")
 
 
-@says("request-refused keeps-failing", f"({'|'.join(MEANINGS)})")
+@says("request-refused keeps-failing", f"({'|'.join(map(re.escape, MEANINGS))})")
 def has_meaning(claim: Claim, meaning: str) -> None:
-    code = MEANINGS[meaning]
-    require(claim.facts["error"] == code, f"that is the meaning of {code}")
+    code = claim.facts["error"]
+    require(code in EXPLAINED and meaning in sentences_about(code), f"that is not the meaning of {code}")
     require_code(claim, code)
     if code in ("STALE_BROKER_EPOCH", "STALE_CONTROLLER_EPOCH"):
         connections = [call.connection for call in refusals(claim, code, claim.around)]
