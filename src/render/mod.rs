@@ -33,10 +33,11 @@ pub use theme::Theme;
 use self::message::marks::ByteMarks;
 use self::message::repair::Diagnosis;
 use self::message::tree::ShownDocs;
+use self::theme::Text;
 use crate::capture::TopicNames;
 use crate::inspect::explain::Explainer;
 use crate::protocol::decode::{Frame, Heading};
-use crate::protocol::layout::Catalogue;
+use crate::protocol::layout::{Catalogue, Node};
 use crate::protocol::tree::{Data, Tree};
 
 /// A decoded message with everything that renderers need.
@@ -58,6 +59,10 @@ pub struct View<'v> {
     pub number: u64,
     /// Whether lines that repeat in every record or tag have docs too, as on reference pages.
     pub has_all_docs: bool,
+    /// Whether elements say which one they are. The zeros of the smallest instances on a page stand for nothing.
+    pub has_labels: bool,
+    /// What the message holds, for the line below its title.
+    pub summary: Option<&'v Text>,
     /// The bytes that are wrong, misread or repaired.
     pub marks: &'v ByteMarks,
     /// What is known about the cause, if the message is flawed.
@@ -78,6 +83,8 @@ impl<'v> View<'v> {
             names: None,
             number: 1,
             has_all_docs: false,
+            has_labels: true,
+            summary: None,
             marks: ByteMarks::NONE,
             diagnosis: None,
             shown_docs: None,
@@ -114,6 +121,12 @@ impl<'v> View<'v> {
         Explainer::new(self.tree, self.data(), self.heading, self.catalogue).with_secrets(self.show_secrets)
     }
 
+    /// Whether the value of a node is a secret that is not shown.
+    #[inline]
+    pub(crate) fn hides(&self, node: &Node) -> bool {
+        node.is_secret() && !self.show_secrets
+    }
+
     /// The data that the nodes refer to.
     #[inline]
     pub fn data(&self) -> Data<'v> {
@@ -124,7 +137,7 @@ impl<'v> View<'v> {
 /// Amount of field documentation to show.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
 pub enum Docs {
-    /// Shortened to fit the end of the line.
+    /// The summary, which fits the end of the line.
     #[default]
     Short,
     /// In full, wrapped below the line if long.

@@ -7,6 +7,7 @@ mod form;
 use std::io::{self, BufWriter, IntoInnerError, Write};
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use super::capture::details::counted_details;
 use super::message::asciidoc::{self, write_asciidoc};
 use super::message::byte_layout::write_byte_layout;
 use super::message::explanation::{line_of, write_explanation};
@@ -19,11 +20,12 @@ use super::message::page::{legend, title, write_message, write_title};
 use super::message::raw::write_raw;
 use super::message::repair::Block;
 use super::message::svg::write_picture;
-use super::message::tree::{Fitting, Piece, Place, ShownDocs, annotated, append_tree, write_tree};
+use super::message::tree::{Piece, Place, ShownDocs, annotated, append_tree, write_tree};
 use super::page::html::write_html;
 use super::page::{self, Documented};
 use super::theme::{Role, Text};
 use super::{Docs, Options, Theme, View, catalogue, diff};
+use crate::capture::Message;
 use crate::inspect::diff::Comparison;
 use crate::inspect::error_text::ErrorText;
 use crate::inspect::matching::names::Alternative;
@@ -123,14 +125,12 @@ impl<'p> Printer<'p> {
 
     /// Writes the annotated rows of a message, or of a piece of a log file.
     pub fn dump(&self, out: &mut dyn Write, view: View<'_>, piece: Option<Piece>) -> io::Result<()> {
-        let fitting = Fitting::of_text(&self.options);
         annotated::draw(
             &mut |text| self.theme.write(out, text),
             self.with_shown_docs(view),
             &self.options,
             &self.theme,
             piece,
-            fitting,
         )
     }
 
@@ -321,6 +321,20 @@ impl<'p> Printer<'p> {
                 }
             }
         }
+    }
+
+    /// Whether a message has a [summary](Printer::summary) below its title, as on a terminal.
+    pub fn has_summaries(&self) -> bool {
+        self.options.fit && matches!(self.form, Form::Page) && self.outline.is_none() && !self.is_annotated
+    }
+
+    /// What a message holds, in the words of `list`.
+    pub fn summary(&self, message: &Message<'_>) -> Option<Text> {
+        // Elements that are not in memory would be missing from the counts.
+        if !self.has_summaries() || message.tree.folds().iter().any(|fold| !fold.is_filtered) {
+            return None;
+        }
+        Some(counted_details(message, self.catalogue, &self.theme)).filter(|text| !text.is_empty())
     }
 
     /// Writes the text of a message.

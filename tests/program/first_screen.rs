@@ -119,10 +119,12 @@ fn a_list_names_a_byte_order_mark_unless_it_has_a_format() {
 }
 
 #[test]
-fn a_doc_on_its_own_lines_is_whole() {
-    let arguments = "--view tree samples/produce_request_v11.bin";
-    assert!(kdissect(arguments.split(' ')).run().ok().contains("...\n"));
-    assert!(!on_terminal(arguments).contains("..."));
+fn only_the_docs_of_the_documentation_page_are_truncated() {
+    for (file, is_truncated) in [("produce_request_v11", false), ("describe_transactions_request_v0", true)] {
+        let arguments = format!("--view tree samples/{file}.bin");
+        assert_eq!(kdissect(arguments.split(' ')).run().ok().contains("..."), is_truncated);
+        assert_eq!(on_terminal(&arguments).contains("..."), is_truncated);
+    }
 }
 
 #[test]

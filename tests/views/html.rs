@@ -95,9 +95,16 @@ fn spaces(entry: &PageItem) -> Vec<(String, u64, Vec<u8>)> {
 fn lines(entry: &PageItem, words: &[Value]) -> Vec<Line> {
     let spaces = spaces(entry);
     let mut next = vec![0];
+    let mut labels = std::collections::HashMap::new();
+    let mut labeled = 0;
+    for label in entry.data["labels"].as_array().unwrap() {
+        labeled += label[0].as_u64().unwrap() as usize;
+        labels.insert(labeled, label[3].as_str().or(label[1].as_str()).unwrap());
+    }
     let lines = entry.data["lines"].as_array().unwrap().iter();
     lines
-        .map(|line| {
+        .enumerate()
+        .map(|(number, line)| {
             let word = line[0].as_u64().map_or(&line[0], |number| &words[number as usize]);
             let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
             let (kind, depth) = (word[3].as_u64().unwrap(), word[4].as_u64().unwrap());
@@ -123,7 +130,15 @@ fn lines(entry: &PageItem, words: &[Value]) -> Vec<Line> {
                 let offset = position - start + *origin as usize;
                 let name = text(&word[0]).replace("[#]", &format!("[{}]", line[3]));
                 let equals = if value.is_empty() { "" } else { "= " };
-                format!("{name} {equals}{value} [{codec}{plus}0x{offset:04x}, {len}B] {}", text(&word[1]))
+                let label = labels.get(&number).copied().unwrap_or_default();
+                // The panel has the whole doc, and an action that the tree lacks.
+                let doc = match word[1].as_array() {
+                    Some(texts) => {
+                        texts[1..].iter().map(text).filter(|text| !text.starts_with("Action: ")).collect()
+                    }
+                    None => text(&word[1]),
+                };
+                format!("{name} {equals}{value} [{codec}{plus}0x{offset:04x}, {len}B] {label}{doc}")
             };
             Line { text: shown, bytes: position..position + if covers { len } else { 0 }, depth }
         })

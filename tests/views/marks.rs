@@ -74,8 +74,9 @@ fn values_from_the_wrong_place_are_dimmed() {
         &["--request", "--color", "always", "--view", "tree"],
     );
     let color = |name: &str| text.rsplit_once(name).unwrap().0.rsplit_once("\x1b[").unwrap().1.to_owned();
-    assert_eq!(color("AllowAutoTopicCreation bool"), "38;5;244m", "{text}");
-    assert_ne!(color("correlation_id int32"), "38;5;244m");
+    assert_eq!(color("AllowAutoTopicCreation \x1b"), "38;5;244m", "{text}");
+    assert_ne!(color("correlation_id \x1b"), "38;5;244m");
+    assert_eq!(color("int16\x1b"), "38;5;244m", "types are always dimmed");
 }
 
 #[test]

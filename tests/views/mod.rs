@@ -18,6 +18,7 @@ mod pages;
 mod pictures;
 mod raw;
 mod refused_records;
+mod remarks;
 mod site;
 mod terminals;
 mod tour;

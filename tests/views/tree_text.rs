@@ -179,12 +179,12 @@ fn only_the_content_of_a_value_is_bold() {
     let output = crate::common::program::kdissect(arguments).env("COLORFGBG", "").output().unwrap();
     let shown = String::from_utf8(output.stdout).unwrap();
     let bold = |name: &str| {
-        let line = shown.lines().find(|line| line.contains(name)).unwrap();
+        let line = shown.lines().find(|line| line.contains(&format!("m{name} \x1b"))).unwrap();
         String::from_iter(line.split("\x1b[1m").skip(1).map(|rest| rest.split('\x1b').next().unwrap()))
     };
-    assert_eq!(bold("Acks int16"), "-1 (all in-sync replicas)");
-    assert_eq!(bold("Name string"), "\"orders\"");
-    assert_eq!(bold("key bytes"), "\"order-1\"");
-    assert_eq!(bold("TopicData []") + &bold("length uvarint"), "");
+    assert_eq!(bold("Acks"), "-1 (all in-sync replicas)");
+    assert_eq!(bold("Name"), "\"orders\"");
+    assert_eq!(bold("key"), "\"order-1\"");
+    assert_eq!(bold("TopicData") + &bold("length"), "");
     assert!(!shown.contains("48;5;"), "no name has a background");
 }

@@ -166,8 +166,12 @@ impl<'scope, 'a: 'scope> Trees<'_, 'scope, '_, 'a> {
         let nodes = message.tree.nodes.len();
         let is_section = message.tree.section() != (0..nodes);
         let is_large = nodes > LARGE && !printer.has_pieces();
-        if is_section || is_large || message.frame.bytes.len() > LARGE_FRAME || printer.shows_docs_once() {
+        let is_for_terminal = printer.shows_docs_once() || printer.has_summaries();
+        if is_section || is_large || message.frame.bytes.len() > LARGE_FRAME || is_for_terminal {
             self.finish()?;
+            // The summary of a repaired message is that of its faulty bytes.
+            let summary =
+                if matches!(flaw, Some(Flaw::Repaired(_))) { None } else { printer.summary(message) };
             let view = printer.view(message.tree, message.frame, message.heading).with_names(names);
             let view = Flaw::add(flaw.as_ref(), view.with_number(message.number));
             about.write(&mut self.presenter.out, printer)?;
@@ -175,7 +179,7 @@ impl<'scope, 'a: 'scope> Trees<'_, 'scope, '_, 'a> {
                 return facts.write_line(&mut self.presenter.out, view, &mut self.clock);
             }
             write_block(&mut self.presenter.out, printer, view)?;
-            printer.message(&mut self.presenter.out, view)?;
+            printer.message(&mut self.presenter.out, View { summary: summary.as_ref(), ..view })?;
             // The malformed fields have been counted, and are shown in the tree.
             let (source, diagnostics) =
                 ((message.frame, message.heading, message.number), &mut Diagnostics::default());

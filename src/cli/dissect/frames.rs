@@ -12,6 +12,7 @@ use kdissect::inspect::matching::names::alternatives;
 use kdissect::inspect::matching::repair::{Asked, Suspect};
 use kdissect::query::expression::Context;
 use kdissect::query::frames::{FrameReader, InputEnd, Next, NumberedFrame};
+use kdissect::render::View;
 use kdissect::render::printer::AboutFrame;
 
 /// What is known about the sender of frames, apart from their bytes.
@@ -161,11 +162,14 @@ impl FramePrinter<'_, '_> {
         let Identified { mut frame, is_rest, is_unsized: mut lacks_size, .. } = read.found;
         let mut heading = read.found.heading.clone();
         let examined = &comments.examined;
+        let mut summary = None;
         if let Some(repaired) = &examined.repaired {
             let faulty = std::mem::take(read.tree);
             heading = repaired.show(read.decoder, &faulty, self.presenter.printer.show_secrets, read.tree);
             frame = repaired.frame();
             lacks_size = false;
+        } else if self.presenter.printer.has_summaries() && !is_rest {
+            summary = self.presenter.printer.summary(&read.message().0);
         }
         let (tree, all_names) = read.tree_with_names();
         let names = all_names.of_message(tree, tree.data(frame.bytes));
@@ -198,6 +202,7 @@ impl FramePrinter<'_, '_> {
             let view =
                 self.presenter.printer.view(tree, frame, &heading).with_names(&names).with_number(number);
             let view = view.with_marks(&changes).with_diagnosis(examined.diagnosis.as_deref());
+            let view = View { summary: summary.as_ref(), ..view };
             if self.presenter.is_undivided() {
                 tree.report_sections(budget::get());
             }

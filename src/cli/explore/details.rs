@@ -33,10 +33,12 @@ pub fn details(opener: &Opener, opened: &Opened, heading: &str) -> Vec<Paragraph
         paragraphs.push((Some(Role::Diagnostic), format!("hint: {}", escape::line(&hint))));
     }
     each_line(opener.view(opened), &place, is_short, |line| {
+        let details = line.details();
         paragraphs.push((Some(Role::Region(line.region)), line.name));
         let value = if line.value.is_empty() { String::new() } else { format!("= {}", line.value) };
         paragraphs.push((Some(Role::Value), value));
-        paragraphs.extend([(Some(Role::Location), bytes(opened)), (None, line.doc)]);
+        paragraphs.push((Some(Role::Location), bytes(opened)));
+        paragraphs.extend(details.into_iter().map(|paragraph| (None, paragraph)));
         false
     });
     if opened.selected == 0 || opened.body() == Some(node) {

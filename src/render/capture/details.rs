@@ -2,13 +2,14 @@
 
 use super::heading::{UNASKED, UNFINISHED, broken_off, error_text};
 use crate::capture::{FirstError, Identity, Message, OtherHalf, Summary};
+use crate::inspect::walk::Walk;
 use crate::protocol::layout::{Catalogue, Marks};
 use crate::query::Filter;
 use crate::query::expression::Row;
 use crate::query::rows::RowFilter;
 use crate::render::quoted::quoted;
 use crate::render::text::{CommaList, bytes_counted, count, decimal, string};
-use crate::render::theme::{Canvas, Role, Theme};
+use crate::render::theme::{Canvas, Role, Text, Theme};
 
 /// The maximum number of topics and of groups to name. The line counts the others.
 const TOPICS: usize = 3;
@@ -118,7 +119,17 @@ pub fn write_details(
     details_with(out, message, ShownError::first(message).as_ref(), catalogue, theme)
 }
 
-/// The same with one of its errors.
+/// The last column of a message whose fields are at hand, so that its other errors can be counted.
+pub(crate) fn counted_details(message: &Message<'_>, catalogue: &Catalogue, theme: &Theme) -> Text {
+    let errors = Walk::new(message.tree, message.tree.data(message.frame.bytes), Marks::ERROR_CODE);
+    let error =
+        ShownError::first(message).map(|first| ShownError { others: errors.skip(1).count() as u64, ..first });
+    let mut text = Text::new();
+    details_with(&mut text, message, error.as_ref(), catalogue, theme);
+    text
+}
+
+/// Writes the last column with one of the message's errors.
 pub(super) fn details_with(
     out: &mut impl Canvas,
     message: &Message<'_>,

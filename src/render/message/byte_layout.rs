@@ -6,18 +6,26 @@ use std::ops::Range;
 use super::emphasis::Emphasis;
 use super::marks::ByteMarks;
 use super::region::color_runs;
+use super::tree::Fitting;
 use crate::render::text::{count, hex, hex_byte};
 use crate::render::theme::{Role, Sink, Text, Theme};
 use crate::render::{Options, View};
 
 /// Bytes per row.
 const ROW: usize = 16;
-/// Larger frames are shortened to their first and last rows.
-const MAX_BYTES: usize = 4096;
-/// The number of first and of last rows of a shortened layout.
-const END_ROWS: usize = 16;
 /// The number of wrong or changed places that a shortened layout has too.
 const MARKED_PLACES: usize = 8;
+
+/// The size above which a layout is shortened, and the rows that are left.
+struct Shortening {
+    max_bytes: usize,
+    first_rows: usize,
+    last_rows: usize,
+}
+
+const USUAL: Shortening = Shortening { max_bytes: 4096, first_rows: 16, last_rows: 16 };
+/// With these rows, the tree begins on the first screen.
+const ON_TERMINAL: Shortening = Shortening { max_bytes: 512, first_rows: 9, last_rows: 2 };
 
 /// Writes the byte layout of a message, with its heading.
 ///
@@ -62,13 +70,14 @@ pub(crate) fn draw_byte_layout(
     let secrets = if view.show_secrets { Vec::new() } else { view.tree.secret_ranges(bytes) };
     let mut painter = RowPainter { theme, marks: view.marks, runs: &runs, secrets: &secrets, origin, digits };
     let rows = bytes.len().div_ceil(ROW);
-    let whole = options.all_rows || bytes.len() <= MAX_BYTES;
+    let shortening = if Fitting::of(view, options, theme) == Fitting::Terminal { ON_TERMINAL } else { USUAL };
+    let whole = options.all_rows || bytes.len() <= shortening.max_bytes;
     let places = view.marks.wrong.iter().chain(&view.marks.changed).take(MARKED_PLACES);
     let marked_rows = Vec::from_iter(places.map(|range| range.start as usize / ROW));
     let shown = |row: usize| {
         whole
-            || row < END_ROWS
-            || row + END_ROWS >= rows
+            || row < shortening.first_rows
+            || row + shortening.last_rows >= rows
             || marked_rows.iter().any(|marked| marked.abs_diff(row) <= 1)
     };
     // Text in a pipe is a dump that can be read back, so it has no carets.

@@ -49,7 +49,7 @@ pub fn write_explanation(
 
     writer.title(&path, &line, view);
     writer.diagnostics(view, index);
-    writer.paragraphs("doc", std::slice::from_ref(&line.doc));
+    writer.paragraphs("doc", &[line.whole_doc().to_owned()]);
     writer.bytes(view, index);
     // A struct has no value apart from those of its fields.
     if !line.value.is_empty() && view.tree.nodes[index].kind() != Kind::Struct {
@@ -57,6 +57,10 @@ pub fn write_explanation(
         writer.text.extend_from_slice(INDENT.as_bytes());
         theme.paint_value(&mut writer.text, view, index, &line.value);
         writer.text.push(b'\n');
+    }
+    if let Some(error) = line.error {
+        writer.paragraphs("meaning", &[error.about.to_owned()]);
+        writer.paragraphs("action", &[error.action.to_owned()]);
     }
     writer.paragraphs("from bytes to value", &explanation.steps);
     writer.paragraphs("reasons for the encoding", &explanation.reasons);

@@ -74,7 +74,8 @@ fn parent_end(view: View<'_>, node: usize) -> usize {
 fn row(view: View<'_>, line: Line, docs: Docs) -> Row {
     let node = &view.tree.nodes[line.node];
     let mut row = Row { depth: line.depth - 1, ..Row::default() };
-    let Line { name, value, doc, location, leaf, bytes, .. } = line;
+    let doc = if docs == Docs::None { String::new() } else { line.long_remark() };
+    let Line { name, value, location, leaf, bytes, .. } = line;
     if location.is_empty() {
         // A diagnostic, or a note on elements that are not in memory.
         row.cells[2] = name;
@@ -93,7 +94,6 @@ fn row(view: View<'_>, line: Line, docs: Docs) -> Row {
         Some((name, type_name)) => (name.to_owned(), type_name.to_owned()),
         None => (name, String::new()),
     };
-    let doc = if docs == Docs::None { String::new() } else { doc };
     row.cells =
         [String::from_utf8_lossy(&start).into_owned(), node.len().to_string(), name, type_name, value, doc];
     row

@@ -1,6 +1,7 @@
 //! What a folded line says about the fields that it hides: `"orders" INVALID_RECORD`.
 
 use super::element_key::ElementKey;
+use super::remarks::error_name;
 use crate::inspect::walk::Walk;
 use crate::protocol::layout::{Flags, Marks};
 use crate::protocol::tree::Severity;
@@ -66,10 +67,7 @@ impl<'v> FoldLabels<'v> {
         if tree.diagnostic(error).is_some() {
             return "malformed".to_owned();
         }
-        let node = &tree.nodes[error];
-        let code = node.int(self.view.data());
-        let name = tree.field_of(node).meaning.and_then(|meaning| meaning.name(code));
-        name.map_or_else(|| format!("error {code}"), str::to_owned)
+        error_name(tree.nodes[error].int(self.view.data()) as i16).into_owned()
     }
 }
 

@@ -23,6 +23,7 @@ mod payload_tests;
 pub(crate) mod raw;
 pub(super) mod record_text;
 pub mod region;
+mod remarks;
 pub mod repair;
 mod scalar;
 pub mod svg;

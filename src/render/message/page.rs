@@ -22,6 +22,11 @@ pub fn write_message(
     theme: &Theme,
 ) -> io::Result<()> {
     write_title(out, view, theme)?;
+    if let Some(summary) = view.summary {
+        let mut line = summary.clone();
+        line.push(b'\n');
+        theme.write(out, &line)?;
+    }
     out.write_all(b"\n")?;
     write_byte_layout(out, view, options, theme)?;
     out.write_all(b"\n")?;

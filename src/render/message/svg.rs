@@ -13,7 +13,7 @@ use super::html::class;
 use super::html::escape::Escaped;
 use super::page::title;
 use super::region::Region;
-use super::tree::{Fitting, annotated, draw_tree};
+use super::tree::{annotated, draw_tree};
 use crate::render::fit::columns;
 use crate::render::theme::{Role, Text};
 use crate::render::{Options, Theme, View};
@@ -97,7 +97,7 @@ fn draw_text(view: View<'_>, options: &Options, is_annotated: bool, most: usize)
         picture.y += LINE;
     }
     if is_annotated {
-        annotated::draw(&mut |text| tree.add(text), view, &options, &theme, None, Fitting::Page)?;
+        annotated::draw(&mut |text| tree.add(text), view, &options, &theme, None)?;
     } else if options.has_fields {
         draw_tree(&mut |text| tree.add(text), view, &options, &theme)?;
     }

@@ -27,6 +27,9 @@ use crate::support::escape;
 
 /// The heading of a message's definition.
 pub const DEFINITION_HEADING: &str = "kafka message schema (.json)";
+/// Says whose words a page has, since its definitions look like Kafka's own files.
+const OWN_DOCS: &str =
+    "The field docs are kdissect's own, not Kafka's, and versions that Kafka 4 removed are kept.";
 /// The heading of the list of record types.
 pub const RECORD_TYPES_HEADING: &str = "Record types";
 
@@ -98,7 +101,7 @@ impl Documented for ApiPage<'_> {
             definition: (sample.kind == SampleKind::Smallest)
                 .then_some((&*sample.layout.name, sample.definition)),
         });
-        let paragraphs = [&*self.introduction].into_iter().chain(self.about).collect();
+        let paragraphs = [&*self.introduction].into_iter().chain(self.about).chain(self.origin).collect();
         Content {
             title: self.title,
             version: self.version,
@@ -121,6 +124,8 @@ pub struct ApiPage<'c> {
     pub introduction: String,
     /// The purpose of the API, as a paragraph after the introduction, if the page has one.
     pub about: Option<&'c str>,
+    /// A line that says whose docs these are, if they are ours.
+    pub origin: Option<&'static str>,
     /// Facts about the API and its messages, as names and values.
     pub facts: Vec<(&'static str, String)>,
     /// Why Kafka would refuse the smallest request, if it would.
@@ -186,12 +191,16 @@ impl<'c> ApiPage<'c> {
         let error = realistic::error_response(catalogue, api.key, version).and_then(|error| {
             sample(Direction::Response, SampleKind::Error { about: error.about }, error.frame)
         });
+        let has_own_docs = [Direction::Request, Direction::Response].into_iter().all(|direction| {
+            catalogue.message(api, direction, version).is_some_and(|found| found.message().has_own_docs)
+        });
         Some(ApiPage {
             catalogue,
             title: &api.name,
             version,
             introduction: introduction::introduction(catalogue, api, &request, &response),
             about: about(&api.name),
+            origin: has_own_docs.then_some(OWN_DOCS),
             facts: facts::facts(catalogue, api, &request, &response),
             refusal: refusal::refusal(catalogue, &request),
             request,
@@ -210,7 +219,8 @@ impl<'c> ApiPage<'c> {
     pub fn view<'v>(&'v self, sample: &'v Sample<'_>) -> View<'v> {
         let frame = Frame { bytes: &sample.bytes, sized: true };
         let catalogue = self.catalogue;
-        View { has_all_docs: true, ..View::new(&sample.tree, frame, &sample.heading, catalogue) }
+        let has_labels = sample.kind != SampleKind::Smallest;
+        View { has_all_docs: true, has_labels, ..View::new(&sample.tree, frame, &sample.heading, catalogue) }
     }
 }
 

@@ -298,6 +298,9 @@ impl Documented for StructurePage<'_> {
         if self.structure.is_metadata_log() {
             paragraphs.extend(METADATA_LOG_FORMAT);
         }
+        if definition.is_none_or(|definition| definition.message().has_own_docs) {
+            paragraphs.push(super::OWN_DOCS);
+        }
         Content {
             title: name,
             version: self.version,

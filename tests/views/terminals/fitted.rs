@@ -101,9 +101,11 @@ fn nothing_is_lost() {
             let after_hint =
                 shown.strip_prefix("hint: for an overview").and_then(|rest| rest.split_once('\n'));
             assert_eq!(after_hint.is_some(), arguments.iter().any(|argument| argument.ends_with(".pcap")));
-            after_hint.map_or(&shown[..], |(_, rest)| rest).to_owned()
+            without_overview(after_hint.map_or(&shown[..], |(_, rest)| rest))
         };
-        let piped = |arguments: &[&str]| text(&kdissect(&samples).args(arguments).output().unwrap());
+        let piped = |arguments: &[&str]| {
+            without_overview(&text(&kdissect(&samples).args(arguments).output().unwrap()))
+        };
         if arguments[0] == "apis" || arguments.contains(&"--docs") {
             assert_same_letters(&on_terminal(&arguments), &piped(&arguments), &arguments);
             continue;
@@ -118,9 +120,26 @@ fn nothing_is_lost() {
         let docs = BTreeSet::from_iter(in_pipe.lines().filter_map(|line| Some(line.rsplit_once("B] ")?.1)));
         assert!(docs.len() > 10, "{arguments:?}");
         for doc in docs.into_iter().filter(|doc| !is_about_length(doc)) {
-            assert!(shown.contains(&letters(doc.trim_end_matches("..."))), "{arguments:?}: {doc}");
+            assert!(shown.contains(&letters(doc)), "{arguments:?}: {doc}");
         }
     }
+}
+
+/// Leaves out what a terminal has in another form: the summary below a title, and a byte layout above 512 bytes.
+fn without_overview(text: &str) -> String {
+    let mut kept = String::new();
+    let mut is_skipping = false;
+    for line in text.lines() {
+        is_skipping &= !line.is_empty();
+        if !is_skipping {
+            kept += line;
+            kept.push('\n');
+        }
+        let size =
+            line.strip_prefix("byte layout (").and_then(|rest| rest.split(' ').next()?.parse::<u32>().ok());
+        is_skipping |= line.ends_with(" wire") || size.is_some_and(|size| size > 512);
+    }
+    kept
 }
 
 fn is_about_length(doc: &str) -> bool {

@@ -1,5 +1,5 @@
 //! The tree in a terminal says what it says in a pipe, within the width and with each location beside its name.
-//! Only record data that is text looks different, and a doc that gets its own rows is whole.
+//! Only record data that is text looks different.
 
 use std::fs;
 
@@ -43,21 +43,20 @@ fn check(view: View<'_>, docs: Docs, width: usize) {
     let lines = parts::lines(view);
     let (piped_nodes, shown_nodes) = (rows_of_nodes(&piped), rows_of_nodes(&shown));
     assert_eq!((piped_nodes.len(), shown_nodes.len()), (lines.len(), lines.len()), "{shown}");
-    let wide = [docs, Docs::Full].map(|docs| written(view, docs, Some(10_000)));
-    let [wide_nodes, with_whole_docs] = wide.each_ref().map(|text| rows_of_nodes(text));
+    let wide = written(view, docs, Some(10_000));
+    let wide_nodes = rows_of_nodes(&wide);
     for (index, (line, rows)) in lines.iter().zip(shown_nodes).enumerate() {
         let letters = |rows: &[&str]| rows.concat().replacen(&line.location, "", 1).replace([' ', '|'], "");
         let whole = &wide_nodes[index];
         if !matches!(line.name.as_str(), "key bytes" | "value bytes") {
             assert_eq!(letters(whole), letters(&piped_nodes[index]));
         }
-        let expected = if docs == Docs::Short && rows.len() > 1 { &with_whole_docs[index] } else { whole };
-        assert_eq!(letters(&rows), letters(expected), "{width} columns");
+        assert_eq!(letters(&rows), letters(whole), "{width} columns");
         let Some((head, _)) = rows[0].split_once(&line.location) else {
             panic!("{width} columns: the location is not beside the name: {rows:#?}");
         };
         if head.contains(" = ") {
-            let rest = whole[0].strip_prefix(head).unwrap();
+            let rest = whole[0].strip_prefix(head.trim_end()).unwrap().trim_start();
             assert!(rest.starts_with(['(', '=', '[']), "{width} columns: a value is split: {rows:#?}");
         }
     }
@@ -92,6 +91,64 @@ fn requests_with_records_and_payloads() {
         for width in (60..=120).step_by(4) {
             check(View::new(&tree, frame, &heading, catalogue()), Docs::Short, width);
         }
+    }
+}
+
+#[test]
+fn a_wide_terminal_has_columns_that_cost_no_line() {
+    let mut decoder = Decoder::new(catalogue());
+    let mut tree = Tree::new();
+    for name in ["offset_commit_request_v9.bin", "fetch_request_v17.bin", "create_topics_request_v7.bin"] {
+        let bytes = fs::read(samples().join(name)).unwrap();
+        let frame = Frame { bytes: &bytes, sized: true };
+        let heading = decoder.request(frame, &mut tree);
+        let view = View::new(&tree, frame, &heading, catalogue());
+        let percent_in_column = |width| {
+            let text = written(view, Docs::Short, width);
+            let places = Vec::from_iter(text.lines().filter_map(|row| row.find("[0x")));
+            let counts = places.iter().map(|place| places.iter().filter(|other| *other == place).count());
+            100 * counts.max().unwrap() / places.len()
+        };
+        assert!(percent_in_column(Some(200)) >= 90, "{name}");
+        assert!(percent_in_column(Some(159)) < 50 && percent_in_column(None) < 50, "{name}");
+        let rows = |width| written(view, Docs::Short, Some(width)).lines().count();
+        for width in [160, 175, 200] {
+            check(view, Docs::Short, width);
+            assert!(rows(width) <= rows(159), "{name}");
+        }
+    }
+}
+
+#[test]
+#[ignore = "needs script"]
+fn the_first_screen_says_what_a_message_holds() {
+    for input in [&["offset_commit_response_v8_errors.bin"][..], &["produce_request_v11.bin"]] {
+        let shown = on_terminal(120, input);
+        let summary = shown.lines().skip_while(|row| !row.ends_with("on the wire")).nth(1).unwrap();
+        let piped = |command: &[&str]| {
+            super::text(&super::kdissect(&samples()).args(command).args(input).output().unwrap())
+        };
+        assert!(summary.len() > 10 && piped(&["list"]).contains(&format!("  {summary}\n")), "{summary}");
+        assert!(!piped(&[]).contains(summary));
+    }
+    let large = ["--message", "2", "captures/java_errors.pcap"];
+    let shown = on_terminal(80, &large);
+    assert!(
+        shown.lines().take(24).any(|row| row == "object tree") && shown.contains("--view bytes"),
+        "{shown}"
+    );
+    assert!(!on_terminal(80, &[&large[..], &["--view", "bytes"]].concat()).contains("more bytes"));
+}
+
+#[test]
+#[ignore = "needs script"]
+fn a_narrow_terminal_explains_each_error_and_labels_each_element() {
+    let shown = on_terminal(80, &["--view", "tree", "offset_commit_response_v8_errors.bin"]);
+    let words = common::folded(&shown.replace('|', ""));
+    for part in
+        ["partition 0 +--", "partition 1, ILLEGAL_GENERATION", "is not the group's current generation"]
+    {
+        assert!(words.contains(part), "{part}: {shown}");
     }
 }
 

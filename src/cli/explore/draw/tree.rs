@@ -135,8 +135,8 @@ fn line(
         spans.push(type_name);
     }
     spans.extend(value);
-    if !line.doc.is_empty() && used(&spans) + LEAST_DOC <= width {
-        spans.push(Span::styled(format!("  {}", line.doc), palette.style(Role::Doc)));
+    if !line.summary.is_empty() && used(&spans) + LEAST_DOC <= width {
+        spans.push(Span::styled(format!("  {}", line.summary), palette.style(Role::Doc)));
     }
     Line::from(spans)
 }

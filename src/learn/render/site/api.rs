@@ -63,6 +63,7 @@ fn article(site: &Site<'_>, entry: &ApiEntry<'_>, page: &ApiPage<'_>) -> io::Res
     let mut content = page.content();
     // The purpose is shown with its links instead.
     content.paragraphs = vec![page.introduction.as_str()];
+    content.paragraphs.extend(page.origin);
     // The refusal is shown beside the smallest request instead.
     for part in &mut content.parts {
         if part.remark == page.refusal.as_deref() {

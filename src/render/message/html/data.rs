@@ -13,7 +13,7 @@
 //!   value or the text of a diagnostic, the index of an element, and the position, if it is not the expected
 //!   one. A line is expected to begin with its parent, or after the previous line with the same parent.
 //! - `labels` has the [key and the errors](FoldLabel) of each line with one of them, after its distance from the last such
-//!   line. Distances compress better than indexes.
+//!   line. Distances compress better than indexes. The label of the unfolded line follows, unless it is just the key.
 //! - `searched` has the [texts](super::searched) of each line that a search compares.
 //!
 //! The explanations are an array of their own, in the order of the lines: steps, and the numbers of reasons.
@@ -102,7 +102,7 @@ pub fn write_data(
         let index = write_word(&mut word, view, &line, (kind, depth), &path, &paths)?;
         paths.push(path);
         searched.add(&line)?;
-        labels.add(number, line.node)?;
+        labels.add(number, &line)?;
         if let Some(emphasis) = view.marks.of_node(view.tree, line.node) {
             marked.push([number, emphasis as usize]);
         }
@@ -169,8 +169,8 @@ struct LabelList<'v> {
 }
 
 impl LabelList<'_> {
-    fn add(&mut self, number: usize, node: usize) -> io::Result<()> {
-        let FoldLabel { key, errors } = self.labels.of(node);
+    fn add(&mut self, number: usize, line: &Line) -> io::Result<()> {
+        let FoldLabel { key, errors } = self.labels.of(line.node);
         if key.is_empty() && errors.is_empty() {
             return Ok(());
         }
@@ -180,9 +180,13 @@ impl LabelList<'_> {
         write!(self.json, "[{},", number - self.last)?;
         self.last = number;
         write_json_string(&mut self.json, &key)?;
-        if !errors.is_empty() {
+        if !errors.is_empty() || line.label != key {
             self.json.push(b',');
             write_json_string(&mut self.json, &errors)?;
+        }
+        if line.label != key {
+            self.json.push(b',');
+            write_json_string(&mut self.json, &line.label)?;
         }
         self.json.push(b']');
         Ok(())
@@ -210,7 +214,11 @@ fn write_word(
     word.push(b'[');
     write_json_string(&mut *word, &name)?;
     word.push(b',');
-    write_json_string(&mut *word, &line.doc)?;
+    if line.summary == line.whole_doc() {
+        write_json_string(&mut *word, &line.summary)?;
+    } else {
+        write_json(&mut *word, &[vec![line.summary.clone()], line.details()].concat())?;
+    }
     write!(word, ",\"{}\",{},{depth}", class(line.region), kind as u8)?;
     let part = path_part(path, paths, index.as_deref());
     if kind.is_field() && part.strip_prefix('.') != Some(line.bare_name()) {

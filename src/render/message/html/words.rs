@@ -1,8 +1,9 @@
 //! The names and docs of fields, which the data of messages refers to by number.
 //!
 //! The word of a line is a JSON array: name and type, doc, region, kind, depth, and the field's part of a path
-//! if that is not the first word of the name. `[#]` stands for the index of an element. The reasons for an
-//! encoding are words too, each a string.
+//! if that is not the first word of the name. `[#]` stands for the index of an element. If the panel says more
+//! than the line, the doc is an array: the summary, and then the panel's paragraphs. The reasons for an encoding are
+//! words too, each a string.
 
 use std::collections::HashMap;
 

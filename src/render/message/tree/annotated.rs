@@ -16,11 +16,11 @@ use std::borrow::Cow;
 use std::io;
 use std::ops::Range;
 
-use super::doc::shortened;
 use super::parts::Line;
-use super::{FLUSH_AT, Fitting, Piece, TreeWriter};
+use super::{FLUSH_AT, Piece, TreeWriter};
 use crate::input::text::language::LiteralSyntax;
 use crate::protocol::layout::Kind;
+use crate::protocol::schema::summary::MAX_SUMMARY;
 use crate::protocol::tree::Severity;
 use crate::render::fit::{columns, wrap};
 use crate::render::message::emphasis::Emphasis;
@@ -34,8 +34,8 @@ use crate::support::escape;
 const ROW: usize = 8;
 /// Longer fields have two rows that end with an ellipsis, unless values are shown in full.
 const WHOLE: usize = 64;
-/// The columns of a short doc, as in the tree, and the fewest that are worth showing beside a field.
-const DOC: Range<usize> = 24..78;
+/// The columns that the indent of a comment leaves for its text.
+const LEAST_COMMENT: usize = 24;
 /// The text before a doc.
 const DASH: &str = "  -- ";
 
@@ -46,18 +46,11 @@ pub fn draw(
     options: &Options,
     theme: &Theme,
     piece: Option<Piece>,
-    fitting: Fitting,
 ) -> io::Result<()> {
     let tree = view.tree;
     let (all, plain) = (Options { docs: Docs::Short, max_depth: usize::MAX, ..*options }, Theme::plain());
     let mut writer = TreeWriter::new(view, &all, &plain);
-    let mut index = match piece {
-        Some(piece) => {
-            writer.enter_piece(piece);
-            1
-        }
-        None => writer.enter_section(),
-    };
+    let mut index = writer.begin(piece);
     let ends =
         tree.buffers.iter().map(|buffer| buffer.start + buffer.len).chain([view.frame.bytes.len() as u32]);
     let syntax = options.literal.and_then(|language| language.literal.as_ref());
@@ -71,7 +64,6 @@ pub fn draw(
         hidden: HiddenBytes::of(view),
         margin: ends.map(|end| offset(view, end).len()).max().unwrap_or(0) + 2,
         syntax,
-        fitting,
     };
     if let Some(syntax) = syntax {
         rows.text.extend_from_slice(format!("{}\n", syntax.open).as_bytes());
@@ -84,7 +76,7 @@ pub fn draw(
         }
         // The title stands for the root.
         if line.depth > 0 || line.leaf {
-            let repeats_doc = !line.doc.is_empty() && writer.repeats_doc(line.node);
+            let repeats_doc = !line.remark().is_empty() && writer.repeats_doc(line.node);
             rows.line(&line, repeats_doc)?;
         }
         index = next;
@@ -120,6 +112,17 @@ fn in_comment<'t>(text: &'t str, options: &Options) -> Cow<'t, str> {
     if options.literal.is_some() { Cow::Owned(text.replace("\\u", "\\U")) } else { Cow::Borrowed(text) }
 }
 
+/// As many words of a doc as a summary has room for. Ours always fit.
+fn shortened(doc: &str) -> String {
+    const ELLIPSIS: &str = "...";
+    if columns(doc.as_bytes()) <= MAX_SUMMARY {
+        return doc.to_owned();
+    }
+    let rows = textwrap::wrap(doc, MAX_SUMMARY - ELLIPSIS.len());
+    let first = rows.first().map_or("", |row| row.trim_end_matches(['.', ',', ';', ':', ' ']));
+    format!("{first}{ELLIPSIS}")
+}
+
 /// An offset as in the byte layout: `0004`, or `lz4+0004` in decompressed bytes.
 pub fn offset(view: View<'_>, at: u32) -> String {
     crate::render::text::string(|text| super::offset(text, view.tree, at)).replace("0x", "")
@@ -138,7 +141,6 @@ struct Rows<'r> {
     margin: usize,
     /// The syntax of bytes, if the rows are source code.
     syntax: Option<&'static LiteralSyntax>,
-    fitting: Fitting,
 }
 
 impl Rows<'_> {
@@ -259,7 +261,8 @@ impl Rows<'_> {
         let Rows { options, theme, view: View { tree, .. }, .. } = *self;
         let room = options.width.saturating_sub(self.comment_column() + comment_mark(options).len() + 1);
         let (width, step) = if options.fit { (room, 1 + usize::from(room > 60)) } else { (usize::MAX, 2) };
-        let depth = (step * line.depth.saturating_sub(1)).min(width.saturating_sub(DOC.start + DASH.len()));
+        let depth =
+            (step * line.depth.saturating_sub(1)).min(width.saturating_sub(LEAST_COMMENT + DASH.len()));
         let (mut text, mut indent) = (Text::new(), Text::new());
         text.resize(depth, b' ');
         indent.resize(depth + DASH.len(), b' ');
@@ -279,18 +282,20 @@ impl Rows<'_> {
             text.push(b' ');
             theme.paint(&mut text, emphasis.of_value(), words);
         }
-        let beside = width.saturating_sub(columns(&text) + DASH.len()).min(DOC.end);
+        let beside = width.saturating_sub(columns(&text) + DASH.len()).min(MAX_SUMMARY);
         wrap(&mut text, 0, width, &indent);
-        if options.docs == Docs::None || line.doc.is_empty() {
+        let doc = match options.docs {
+            Docs::None => return text,
+            Docs::Short if line.label.is_empty() => shortened(&line.summary),
+            Docs::Short => line.label.clone(),
+            Docs::Full => line.long_remark(),
+        };
+        if doc.is_empty() {
             return text;
         }
-        let (length, is_short) = (columns(line.doc.as_bytes()), options.docs == Docs::Short);
-        let doc = in_comment(&line.doc, options);
-        let cut = |most| if is_short && length > most { shortened(&doc, most) } else { doc.to_string() };
-        let is_wrapped = self.fitting == Fitting::Terminal;
-        let least_beside = if is_wrapped { DOC.end } else { DOC.start };
-        if length <= beside || is_short && beside >= least_beside {
-            theme.paint(&mut text, Role::Location, &format!("{DASH}{}", cut(beside)));
+        let doc = in_comment(&doc, options);
+        if columns(doc.as_bytes()) <= beside {
+            theme.paint(&mut text, Role::Location, &format!("{DASH}{doc}"));
             return text;
         }
         if repeats_doc {
@@ -299,7 +304,6 @@ impl Rows<'_> {
         text.push(b'\n');
         let begin = text.len();
         text.resize(begin + depth, b' ');
-        let doc = cut(if is_wrapped { DOC.end } else { room.saturating_sub(indent.len()).max(DOC.start) });
         theme.paint(&mut text, Role::Location, &format!("{DASH}{doc}"));
         wrap(&mut text, begin, room, &indent);
         text

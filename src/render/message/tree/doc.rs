@@ -1,22 +1,14 @@
-//! The end of a line of the tree: the documentation of its node.
+//! The end of a line of the tree: the documentation of its node, or a remark on its value.
 
 use super::{BRANCH, TreeWriter, UNDER_LAST, UNDER_OTHER};
 use crate::protocol::encode::sample::EMPTY_BATCH;
 use crate::protocol::layout::{Field, Kind, LayoutId, Node, builtin};
 use crate::protocol::schema::Direction;
+use crate::protocol::schema::summary::{MAX_SUMMARY, split_summary};
 use crate::render::Docs;
+use crate::render::message::remarks::{about_value, can_have_label, error_advice, write_label};
 use crate::render::text::{count, decimal};
 use crate::render::theme::Role;
-
-/// The end of a doc that is not shown in full.
-pub(super) const ELLIPSIS: &str = "...";
-
-/// As many words of a doc as fit in a number of columns.
-pub(super) fn shortened(doc: &str, columns: usize) -> String {
-    let rows = textwrap::wrap(doc, columns - ELLIPSIS.len());
-    let first = rows.first().map_or("", |row| row.trim_end_matches(['.', ',', ';', ':', ' ']));
-    format!("{first}{ELLIPSIS}")
-}
 
 /// The doc of a line that has none in an ordinary tree, where it would repeat in every record or tag.
 #[cold]
@@ -50,47 +42,90 @@ fn reference_doc(node: Node, field: &Field) -> &str {
 }
 
 impl TreeWriter<'_> {
-    /// Writes the documentation and the end of the line.
+    /// Writes what follows the location, and the end of the line.
     #[inline]
     pub(super) fn doc(&mut self, index: usize, node: Node, field: &Field, is_last: bool) {
-        if self.options.docs == Docs::None {
-            return self.line.push(b'\n');
+        match self.options.docs {
+            Docs::None => {}
+            Docs::Short => self.remark(index, node, field),
+            Docs::Full => return self.full_doc(index, node, field, is_last),
         }
+        self.line.push(b'\n');
+    }
+
+    /// Writes what there is to say about the value, or else the short doc.
+    #[inline]
+    fn remark(&mut self, index: usize, node: Node, field: &Field) {
+        if let Some(words) = about_value(&self.view, node) {
+            self.line.push(b' ');
+            return self.theme.paint(&mut self.line, Role::Doc, words);
+        }
+        let begin = self.line.len();
+        self.label(index, node);
+        if self.line.len() == begin {
+            self.short_doc(index, node, field);
+        }
+    }
+
+    #[inline]
+    pub(super) fn label(&mut self, index: usize, node: Node) {
+        if can_have_label(node) {
+            write_label(&mut self.line, self.view, index, self.theme, &mut self.key_fields);
+        }
+    }
+
+    /// Writes all of a doc: beside the location if it is short, and otherwise below.
+    fn full_doc(&mut self, index: usize, node: Node, field: &Field, is_last: bool) {
+        let mut below = ["", ""];
+        if let Some(error) = error_advice(&self.view, node) {
+            self.remark(index, node, field);
+            below = [split_summary(error.about).1, &field.doc];
+        } else if field.doc.is_empty() || node.kind() == Kind::Tag {
+            self.remark(index, node, field);
+        } else if field.doc.chars().count() > MAX_SUMMARY {
+            below[0] = &field.doc;
+        } else {
+            self.line.push(b' ');
+            self.theme.paint(&mut self.line, Role::Doc, &field.doc);
+        }
+        self.line.push(b'\n');
+        for paragraph in below.into_iter().filter(|paragraph| !paragraph.is_empty()) {
+            self.wrapped_doc(paragraph, node.span() > 1, is_last);
+        }
+    }
+
+    /// Writes the doc of a node as far as it fits a line, after a space.
+    #[inline]
+    pub(super) fn short_doc(&mut self, index: usize, node: Node, field: &Field) {
         // The documentation of a tag is shown with its field.
         let short = if node.kind() == Kind::Tag { "" } else { field.short_doc() };
         let short =
             if self.view.has_all_docs && short.is_empty() { reference_doc(node, field) } else { short };
-        let full = self.options.docs == Docs::Full && short.ends_with("...") && !field.doc.ends_with("...");
-        let has_doc = !short.is_empty()
-            || matches!(node.kind(), Kind::Length | Kind::Body | Kind::Header | Kind::Uvarint);
-        if has_doc {
-            self.theme.begin(&mut self.line, Role::Doc);
-            let is_hidden = node.is_secret() && !self.view.show_secrets;
-            match node.kind() {
-                // The number of elements is the value of the field.
-                Kind::Length | Kind::Uvarint if is_hidden => {}
-                Kind::Length => self.length_doc(index),
-                Kind::Header => self.line.extend_from_slice(match self.view.heading.direction {
-                    Direction::Request => b" common request header".as_slice(),
-                    Direction::Response => b" common response header",
-                }),
-                Kind::Body => {
-                    self.line.extend_from_slice(b" message body, version ");
-                    let layout = self.view.tree.layout(node.layout());
-                    decimal(&mut self.line, layout.map_or(0, |layout| layout.version));
-                }
-                Kind::Uvarint if node.is_builtin(builtin::TAG_COUNT) => {
-                    self.follow(node.uvarint(self.data).into(), "tagged field");
-                }
-                _ if !full => self.line.extend_from_slice(short.as_bytes()),
-                _ => {}
+        if short.is_empty()
+            && !matches!(node.kind(), Kind::Length | Kind::Body | Kind::Header | Kind::Uvarint)
+        {
+            return;
+        }
+        self.theme.begin(&mut self.line, Role::Doc);
+        match node.kind() {
+            // The number of elements is the value of the field.
+            Kind::Length | Kind::Uvarint if self.view.hides(&node) => {}
+            Kind::Length => self.length_doc(index),
+            Kind::Header => self.line.extend_from_slice(match self.view.heading.direction {
+                Direction::Request => b" common request header".as_slice(),
+                Direction::Response => b" common response header",
+            }),
+            Kind::Body => {
+                self.line.extend_from_slice(b" message body, version ");
+                let layout = self.view.tree.layout(node.layout());
+                decimal(&mut self.line, layout.map_or(0, |layout| layout.version));
             }
-            self.theme.end(&mut self.line, Role::Doc);
+            Kind::Uvarint if node.is_builtin(builtin::TAG_COUNT) => {
+                self.follow(node.uvarint(self.data).into(), "tagged field");
+            }
+            _ => self.line.extend_from_slice(short.as_bytes()),
         }
-        self.line.push(b'\n');
-        if full {
-            self.wrapped_doc(&field.doc, node.span() > 1, is_last);
-        }
+        self.theme.end(&mut self.line, Role::Doc);
     }
 
     /// The indent of further lines of a node.
@@ -105,7 +140,7 @@ impl TreeWriter<'_> {
     }
 
     /// The number of columns for docs after an indent.
-    pub(super) fn doc_columns(&self, indent: &[u8]) -> usize {
+    fn doc_columns(&self, indent: &[u8]) -> usize {
         let least = if self.options.fit { 24 } else { 40 };
         self.options.width.saturating_sub(indent.len()).max(least)
     }

@@ -1,10 +1,9 @@
 //! The lines of the tree in a limited width.
 
-use super::doc::{ELLIPSIS, shortened};
 use super::{TreeWriter, UNDER_OTHER};
 use crate::render::fit::{columns, continue_below, head_of_field, wrap};
 use crate::render::theme::{Role, Text, Theme};
-use crate::render::{Docs, Options, View};
+use crate::render::{Options, View};
 
 /// In a terminal with fewer columns, the usual indent of a record would leave no room for its fields.
 const NARROW: usize = 120;
@@ -18,9 +17,9 @@ const LEAST_NAME: usize = 8;
 pub enum Fitting {
     /// Nothing, as in a pipe.
     None,
-    /// Documentation pages and pictures keep the order of each line, and give a short doc one row.
+    /// Documentation pages and pictures keep the order of each line.
     Page,
-    /// A location stays beside its name, and docs are wrapped.
+    /// A location stays beside its name.
     Terminal,
 }
 
@@ -53,44 +52,54 @@ pub(super) struct LineParts {
     pub doc: usize,
 }
 
+/// What becomes of the text after a location if the line is too long.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Overflow {
+    /// It is left out, since an earlier line had it.
+    Dropped,
+    /// A doc gets rows of its own.
+    Doc,
+    /// A label keeps its colors, and can share a row with the rest of its element.
+    Label,
+}
+
 impl TreeWriter<'_> {
-    /// Makes the last written line fit the width. A doc that does not fit beside the rest stands below it, where
-    /// a terminal has room for the `whole_doc`. Without a `whole_doc`, it is left out.
-    pub(super) fn fit(
-        &mut self,
-        parts: LineParts,
-        whole_doc: Option<&str>,
-        has_children: bool,
-        is_last: bool,
-    ) {
+    /// Makes the last written line fit the width.
+    pub(super) fn fit(&mut self, parts: LineParts, overflow: Overflow, has_children: bool, is_last: bool) {
         let width = self.options.width;
         let begin = parts.branch;
         let first = self.line[begin..].iter().position(|byte| *byte == b'\n').unwrap_or(0);
         if first <= width || columns(&self.line[begin..begin + first]) <= width {
-            return;
+            return self.align(parts, begin + first);
         }
         let below = self.line.split_off(begin + first);
-        let mut doc = String::from_utf8_lossy(&self.line.split_off(parts.doc)).trim().to_owned();
+        let remark = self.line.split_off(parts.doc);
         let mut indent = Text::new();
         self.theme.begin(&mut indent, Role::Branch);
         indent.extend_from_slice(&self.below(has_children, is_last));
         self.theme.end(&mut indent, Role::Branch);
         self.fit_field(parts, &indent);
-        self.line.push(b'\n');
-        let Some(whole_doc) = whole_doc else { return };
-        if self.fitting == Fitting::Page && self.options.docs != Docs::Full {
-            let room = self.doc_columns(&indent);
-            if doc.chars().count() > room {
-                doc = shortened(&doc, room);
+        if overflow == Overflow::Label {
+            self.continue_with_label(remark, &indent);
+            self.line.push(b'\n');
+        } else {
+            self.line.push(b'\n');
+            if overflow == Overflow::Doc {
+                self.wrapped_doc(String::from_utf8_lossy(&remark).trim(), has_children, is_last);
             }
         }
-        if self.fitting == Fitting::Terminal && doc.ends_with(ELLIPSIS) {
-            whole_doc.clone_into(&mut doc);
-        }
-        if !doc.is_empty() {
-            self.wrapped_doc(&doc, has_children, is_last);
-        }
         self.line.copy(&below, 1..below.len());
+    }
+
+    /// Appends a label, which begins with a space, to the last row if that has room, and otherwise below it.
+    fn continue_with_label(&mut self, mut label: Text, indent: &Text) {
+        let row = self.line.rsplit(|byte| *byte == b'\n').next().unwrap_or_default();
+        if columns(row) + columns(&label) < self.options.width {
+            self.line.push(b' ');
+            self.line.copy(&label, 0..label.len());
+        } else {
+            continue_below(&mut self.line, &label.split_off(1), self.options.width, indent);
+        }
     }
 
     /// Breaks the last line, which has neither its doc nor its newline.

@@ -1,5 +1,6 @@
 //! The object tree: one line for each node, in the layout of the documentation.
 
+mod alignment;
 pub(crate) mod annotated;
 mod doc;
 mod fitted;
@@ -21,6 +22,7 @@ pub use shown_docs::ShownDocs;
 
 use super::diagnostics::{DiagnosticTexts, note_text};
 use super::region::Region;
+use super::remarks::{can_have_label, depends_on_value};
 use crate::protocol::decode::records::{RecordBase, SetBase};
 use crate::protocol::layout::{Flags, Kind, Node, builtin};
 use crate::protocol::tree::{Data, Fold, Severity};
@@ -28,7 +30,8 @@ use crate::render::dates::Dates;
 use crate::render::text::{count, decimal};
 use crate::render::theme::{Role, Sink, Text, Theme};
 use crate::render::{Options, RecordsDepth, View};
-use fitted::LineParts;
+use alignment::Alignment;
+use fitted::{LineParts, Overflow};
 use location::Space;
 pub(super) use name::has_value;
 use pattern::{Gap, Patterns, has_patterns};
@@ -54,6 +57,7 @@ pub fn write_tree(out: &mut dyn Write, view: View<'_>, options: &Options, theme:
 /// Passes the lines of [`write_tree`] to a sink.
 pub(crate) fn draw_tree(sink: Sink<'_>, view: View<'_>, options: &Options, theme: &Theme) -> io::Result<()> {
     let mut writer = TreeWriter::new(view, options, theme);
+    writer.choose_columns(None);
     let first = writer.enter_section();
     writer.write(sink, first)
 }
@@ -71,6 +75,7 @@ pub fn append_tree(
     end: usize,
 ) {
     let mut writer = TreeWriter::new(view, options, theme);
+    writer.choose_columns(None);
     theme.append(text, |text| {
         std::mem::swap(&mut writer.line, text);
         writer.end = end;
@@ -106,6 +111,7 @@ pub(crate) fn write_piece(
     piece: Piece,
 ) -> io::Result<()> {
     let mut writer = TreeWriter::new(view, options, theme);
+    writer.choose_columns(Some(piece));
     writer.enter_piece(piece);
     writer.write(&mut |text| theme.write(out, text), 1)
 }
@@ -118,6 +124,7 @@ struct TreeWriter<'w> {
     /// The prefix of lines at this depth, including the branch.
     prefix: Vec<u8>,
     fitting: Fitting,
+    alignment: Alignment,
     /// The columns of each level in the prefix.
     level: usize,
     /// The address space of the current node, and its bytes.
@@ -127,6 +134,8 @@ struct TreeWriter<'w> {
     parents: Vec<Parent>,
     patterns: Patterns,
     has_patterns: bool,
+    /// A buffer for the labels of elements.
+    key_fields: Vec<usize>,
     /// The index of the first node that is not to be written.
     end: usize,
     /// The base of relative offsets.
@@ -155,6 +164,8 @@ impl<'w> TreeWriter<'w> {
         let fitting = Fitting::of(view, options, theme);
         TreeWriter {
             fitting,
+            alignment: Alignment::None,
+            key_fields: Vec::new(),
             level: fitting.level(options.width),
             view,
             options,
@@ -184,6 +195,13 @@ impl<'w> TreeWriter<'w> {
             }
         }
         sink(&self.line)
+    }
+
+    /// Moves to the start of a piece, or else of the tree. Returns the index of the first node to write.
+    fn begin(&mut self, piece: Option<Piece>) -> usize {
+        let Some(piece) = piece else { return self.enter_section() };
+        self.enter_piece(piece);
+        1
     }
 
     /// Moves to the section in memory, if the options ask for that. Returns the index of its first node.
@@ -251,7 +269,7 @@ impl<'w> TreeWriter<'w> {
             if self.options.fit {
                 let end = self.line.len() - 1;
                 let parts = LineParts { branch: begin, name: end, location: end, doc: end };
-                self.fit(parts, None, false, self.surroundings(next).0);
+                self.fit(parts, Overflow::Dropped, false, self.surroundings(next).0);
             }
             return next;
         }
@@ -303,6 +321,9 @@ impl<'w> TreeWriter<'w> {
         });
         let begin_of_doc = self.line.len();
         self.doc(index, node, field, is_last);
+        if self.patterns.is_learning() && depends_on_value(node, field) {
+            self.patterns.mark(begin_of_doc, self.line.len(), index, Gap::Remark);
+        }
         if self.options.fit {
             let parts = LineParts {
                 branch: begin_of_line,
@@ -310,9 +331,14 @@ impl<'w> TreeWriter<'w> {
                 location: begin_of_location,
                 doc: begin_of_doc,
             };
-            let has_doc = self.line[begin_of_doc] != b'\n';
-            let whole_doc = if has_doc && self.repeats_doc(index) { None } else { Some(&*field.doc) };
-            self.fit(parts, whole_doc, end > index + 1, is_last);
+            let overflow = if self.line[begin_of_doc] == b'\n' || self.repeats_doc(index) {
+                Overflow::Dropped
+            } else if can_have_label(node) {
+                Overflow::Label
+            } else {
+                Overflow::Doc
+            };
+            self.fit(parts, overflow, end > index + 1, is_last);
         }
         if end > index + 1 {
             return self.enter(index, node.kind(), region, is_last);

@@ -37,6 +37,8 @@ impl TreeWriter<'_> {
         self.theme.begin(line, role);
         let data = self.data;
         let version = || self.view.tree.layout(node.layout()).map_or(0, |layout| layout.version);
+        // The length of the type at the end of the line.
+        let mut type_len = 0;
         match node.kind() {
             Kind::Message
                 if node.layout() == LayoutId::BUILTIN
@@ -61,6 +63,7 @@ impl TreeWriter<'_> {
             Kind::Body => {
                 line.extend_from_slice(field.name.as_bytes());
                 line.extend_from_slice(b" struct");
+                type_len = "struct".len();
             }
             Kind::Tag => {
                 line.extend_from_slice(b"tag ");
@@ -94,10 +97,24 @@ impl TreeWriter<'_> {
                 if node.kind() != Kind::Record {
                     line.push(b' ');
                     line.extend_from_slice(named.as_bytes());
+                    type_len = named.len();
                 }
             }
-            _ => line.extend_from_slice(field.label().as_bytes()),
+            _ => {
+                line.extend_from_slice(field.label().as_bytes());
+                type_len = if field.name.is_empty() { 0 } else { field.type_name.len() };
+            }
         }
         self.theme.end(line, role);
+        if self.theme.paints_values() {
+            self.dim_type(type_len);
+        }
+    }
+
+    /// Lets the last `len` bytes recede, so that the name and the value stand out.
+    fn dim_type(&mut self, len: usize) {
+        let start = self.line.len() - len;
+        let type_name = self.line.split_off(start);
+        self.theme.paint(&mut self.line, Role::Doc, &String::from_utf8_lossy(&type_name));
     }
 }

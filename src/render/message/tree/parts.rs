@@ -5,7 +5,9 @@ use std::ops::Range;
 use super::name::has_value;
 use super::{Fitting, Piece, Place, TreeWriter};
 use crate::protocol::layout::Kind;
+use crate::protocol::schema::ErrorAdvice;
 use crate::render::message::region::Region;
+use crate::render::message::remarks::{about_value, error_advice};
 use crate::render::{Options, Theme, View};
 use crate::support::escape;
 
@@ -26,8 +28,14 @@ pub struct Line {
     pub value: String,
     /// `[0x0004, 4B]`; empty for a diagnostic and for elements that are not in memory.
     pub location: String,
-    /// The documentation in full; empty if there is none.
+    /// The doc of its field in full; empty if there is none.
     pub doc: String,
+    /// The meaning of its value where that is known, and otherwise the summary of the doc.
+    pub summary: String,
+    /// The key and the errors of an element; empty if it has neither.
+    pub label: String,
+    /// The explanation of its error code, unless that is 0, unknown or hidden.
+    pub error: Option<ErrorAdvice>,
     /// The offsets of its bytes, as nodes have them; empty for a diagnostic.
     pub bytes: Range<u32>,
 }
@@ -36,6 +44,37 @@ impl Line {
     /// The name without the type.
     pub(crate) fn bare_name(&self) -> &str {
         self.name.split_once(' ').map_or(&self.name, |(name, _)| name)
+    }
+
+    /// The text after the location.
+    pub fn remark(&self) -> &str {
+        if self.label.is_empty() { &self.summary } else { &self.label }
+    }
+
+    /// The text after the location, where there is room for whole docs.
+    pub(crate) fn long_remark(&self) -> String {
+        match self.error {
+            Some(error) => format!("{} {}", error.about, self.doc),
+            None if self.doc.is_empty() => self.remark().to_owned(),
+            None => self.doc.clone(),
+        }
+    }
+
+    /// The doc, or the meaning of the value if the field has no doc.
+    pub(crate) fn whole_doc(&self) -> &str {
+        if self.doc.is_empty() { &self.summary } else { &self.doc }
+    }
+
+    /// The paragraphs of a detail pane: the meaning of an error and its action, and the whole doc.
+    pub fn details(&self) -> Vec<String> {
+        let mut paragraphs = Vec::new();
+        if let Some(error) = self.error {
+            paragraphs.extend([error.about.to_owned(), format!("Action: {}", error.action)]);
+        }
+        if !self.whole_doc().is_empty() {
+            paragraphs.push(self.whole_doc().to_owned());
+        }
+        paragraphs
     }
 }
 
@@ -111,6 +150,9 @@ impl TreeWriter<'_> {
             value: String::new(),
             location: String::new(),
             doc: String::new(),
+            summary: String::new(),
+            label: String::new(),
+            error: error_advice(&self.view, node),
             bytes: node.start()..node.stop(),
         };
         if node.kind() == Kind::Diagnostic {
@@ -139,10 +181,18 @@ impl TreeWriter<'_> {
         line.value = self.take();
         self.location(node);
         line.location = self.take();
-        self.doc(index, node, field, false);
-        line.doc = self.take();
-        if line.doc == field.short_doc().trim_start() {
+        self.label(index, node);
+        line.label = self.take();
+        self.short_doc(index, node, field);
+        line.summary = self.take();
+        if line.summary == field.short_doc().trim_start() {
+            line.summary = escape::line(field.summary()).into_owned();
             line.doc = escape::line(&field.doc).into_owned();
+        } else {
+            line.doc.clone_from(&line.summary);
+        }
+        if let Some(words) = about_value(&self.view, node) {
+            words.clone_into(&mut line.summary);
         }
         if tree.end(index) > index + 1 {
             // Depth is not limited here, as nothing is written.

@@ -35,6 +35,8 @@ pub enum Gap {
     Value(usize),
     /// The location of a node.
     Location(usize),
+    /// What follows the location of a node, with the end of the line.
+    Remark(usize),
 }
 
 /// The range of a gap in the text from which a pattern is created.
@@ -71,6 +73,12 @@ impl Patterns {
         }
     }
 
+    /// Whether a pattern is being created.
+    #[inline]
+    pub fn is_learning(&self) -> bool {
+        self.marks.is_some()
+    }
+
     /// Sets the prefix of lines at a depth. Patterns with another prefix are removed.
     fn set_prefix(&mut self, depth: usize, prefix: &[u8]) {
         while self.levels.len() <= depth {
@@ -92,7 +100,7 @@ impl Pattern {
     }
 }
 
-/// Whether the field determines the line of a node, except for its value and location.
+/// Whether the field determines the line of a node, except for its gaps.
 fn is_regular(node: Node) -> bool {
     match node.kind() {
         // Their documentation depends on the value.
@@ -166,6 +174,10 @@ impl TreeWriter<'_> {
                     let (index, node) = (index + node, tree.nodes[index + node]);
                     self.value(index, node, tree.field_of(&node));
                     self.location(node);
+                }
+                Gap::Remark(node) => {
+                    let (index, node) = (index + node, tree.nodes[index + node]);
+                    self.doc(index, node, tree.field_of(&node), false);
                 }
                 Gap::Location(node) => {
                     self.location(tree.nodes[index + node]);

@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use super::TreeWriter;
 use crate::protocol::layout::Kind;
+use crate::render::message::remarks::{about_value, can_have_label};
 
 /// The fields whose docs have been shown in a run. The messages must be written in order.
 #[derive(Default)]
@@ -25,6 +26,8 @@ struct ShownFields {
 struct DocumentedField {
     name: Arc<str>,
     doc: Arc<str>,
+    /// The words in place of the doc, which differ for each error code.
+    about_value: Option<&'static str>,
 }
 
 impl ShownDocs {
@@ -44,7 +47,15 @@ impl TreeWriter<'_> {
         let Some(shown) = self.view.shown_docs else { return false };
         let node = &self.view.tree.nodes[index];
         let field = self.view.tree.field_of(node);
-        let field = DocumentedField { name: Arc::clone(&field.name), doc: Arc::clone(&field.doc) };
+        if can_have_label(*node) && field.doc.is_empty() {
+            // Each label is news.
+            return false;
+        }
+        let field = DocumentedField {
+            name: Arc::clone(&field.name),
+            doc: Arc::clone(&field.doc),
+            about_value: about_value(&self.view, *node),
+        };
         let mut kinds = self.parents.iter().map(|parent| parent.kind).chain([node.kind()]);
         let is_new = if kinds.any(|kind| matches!(kind, Kind::Frame | Kind::Header)) {
             shown.fields().of_run.insert(field)

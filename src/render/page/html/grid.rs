@@ -16,7 +16,7 @@ const ROW: usize = 16;
 struct Cell {
     /// The byte; `None` if it is secret.
     byte: Option<u8>,
-    /// The classes for its region and fields.
+    /// The classes for its region and fields, and for the ends of its own field.
     classes: String,
     /// The names of the field and the region.
     title: String,
@@ -79,7 +79,9 @@ fn cells(section: &Section<'_>) -> Vec<Cell> {
             let next = secrets.partition_point(|secret| secret.end <= place);
             let is_secret = secrets.get(next).is_some_and(|secret| secret.contains(&place));
             let byte = section.view.frame.bytes.get(place).copied().filter(|_| !is_secret);
-            cells.push(Cell { byte, classes: classes.clone(), title: title.clone() });
+            let first = if place == node.start() as usize { " first" } else { "" };
+            let last = if place + 1 == node.stop() as usize { " last" } else { "" };
+            cells.push(Cell { byte, classes: format!("{classes}{first}{last}"), title: title.clone() });
         }
     }
     cells

@@ -24,7 +24,7 @@ fn item(section: &Section<'_>, index: usize) -> Markup {
     html! {
         "\n"
         li {
-            div.line id={ (section.id) "-" (index) } tabindex="0" { (text(&lines[index])) }
+            div.line id={ (section.id) "-" (index) } tabindex="0" { (text(&lines[index], &lines[index].summary)) }
             @if !children.is_empty() { ul { @for child in children { (item(section, child)) } } }
         }
     }
@@ -46,14 +46,14 @@ pub fn notes(section: &Section<'_>) -> Markup {
                     span.path { @for ancestor in section.ancestors[index].iter().skip(1) {
                         (Escaped(section.lines[*ancestor].bare_name())) " \u{203a} "
                     } }
-                    (text(line)) " " span.region { "(" (line.region.name()) ")" }
+                    (text(line, &line.details().join(" "))) " " span.region { "(" (line.region.name()) ")" }
                 }
             }
         }
     }
 }
 
-fn text(Line { region, name, value, location, doc, .. }: &Line) -> Markup {
+fn text(Line { region, name, value, location, label, .. }: &Line, doc: &str) -> Markup {
     html! {
         @if location.is_empty() {
             // A diagnostic about the previous line, not a field.
@@ -62,7 +62,8 @@ fn text(Line { region, name, value, location, doc, .. }: &Line) -> Markup {
             code.name.(class(*region)) { (Escaped(name)) }
             @if !value.is_empty() { " " code.value { "= " (Escaped(value)) } }
             " " code.location { (location) }
-            @if !doc.is_empty() { " " span.doc { (Escaped(doc)) } }
+            @if !label.is_empty() { " " span.which { (Escaped(label)) } }
+            @else if !doc.is_empty() { " " span.doc { (Escaped(doc)) } }
         }
     }
 }

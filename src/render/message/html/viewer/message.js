@@ -23,12 +23,12 @@ class Message {
   constructor(entry, [data, explained], prefix = "") {
     const { spaces, hidden = [], lines, labels, searched, marks = [], marked = [] } = JSON.parse(data);
     Object.assign(this, { entry, lines, searched, explained, prefix });
-    /** The key and the errors that a line shows while it is folded. */
+    /** The key and the errors that a line shows while it is folded, and its label otherwise. */
     this.labels = new Map();
     let labeled = 0;
-    for (const [distance, key, errors = ""] of labels) {
+    for (const [distance, key, errors = "", label = key] of labels) {
       labeled += distance;
-      this.labels.set(labeled, { key, errors });
+      this.labels.set(labeled, { key, errors, label });
     }
     let start = 0;
     this.spaces = spaces.map(([codec, origin, base64]) => {
@@ -79,11 +79,18 @@ class Message {
 
   kind(index) { return this.word(index)[3]; }
   region(index) { return this.word(index)[2]; }
-  doc(index) { return this.word(index)[1]; }
+  doc(index) { return [this.word(index)[1]].flat()[0]; }
+  label(index) { return this.labels.get(index)?.label ?? ""; }
   depth(index) { return this.word(index)[4]; }
   value(index) { return this.lines[index][2] ?? ""; }
   isElement(index) { return typeof this.lines[index][3] === "number"; }
   hasChildren(index) { return this.ends[index] > index + 1; }
+
+  /** The paragraphs that the panel has about a line. */
+  details(index) {
+    const doc = this.word(index)[1];
+    return Array.isArray(doc) ? doc.slice(1) : [doc].filter(Boolean);
+  }
 
   /** The positions of its bytes. */
   range(index) {
@@ -110,7 +117,8 @@ class Message {
   text(index) {
     const value = this.value(index);
     if (this.kind(index) > PART) return value;
-    return [this.name(index), value && `= ${value}`, this.location(index), this.doc(index)].filter(Boolean).join(" ");
+    const remark = this.label(index) || this.doc(index);
+    return [this.name(index), value && `= ${value}`, this.location(index), remark].filter(Boolean).join(" ");
   }
 
   /** Whether a line has a text in lower case. The program says which of its texts `--grep` compares. */

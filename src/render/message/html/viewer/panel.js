@@ -27,7 +27,7 @@ class Panel {
       element("p", {}, element(`code.name.${message.region(index)}`, {}, message.name(index)),
         value && " ", value && element("code.value", {}, `= ${value}`), " ", element("code.location", {}, message.location(index))),
     ];
-    if (message.doc(index)) parts.push(element("p.doc", {}, message.doc(index)));
+    parts.push(...message.details(index).map((paragraph) => element("p.doc", {}, paragraph)));
     parts.push(this.bits(index), ...this.explanation(index));
     if (path) parts.push(element("p.path", {}, element("a", { href: linkTo(message, path) }, path)));
     this.element.replaceChildren(...parts.filter(Boolean));

@@ -91,7 +91,8 @@ class Tree {
     text.append(element("span.field", {}, element(`code.name.${message.region(index)}`, {}, name),
       value && " ", value && element("code.value", {}, `= ${key || value}`),
       errors && " ", errors && element("code.error", {}, errors), " ", element("code.location", {}, message.location(index))));
-    if (message.doc(index)) text.append(" ", element("span.doc", {}, message.doc(index)));
+    if (message.label(index) && !this.folded.has(index)) text.append(" ", element("span.which", {}, message.label(index)));
+    else if (message.doc(index)) text.append(" ", element("span.doc", {}, message.doc(index)));
     if (path) {
       const link = linkTo(message, path);
       text.append(element("a.link", { href: link, tabindex: -1, "aria-label": `Link to ${path}`, title: `Link to ${path}` }));
