@@ -3,6 +3,7 @@
 mod account;
 mod command_line;
 mod completions_and_manual;
+mod damaged;
 mod first_screen;
 mod golden;
 mod kinds_of_input;

@@ -1,0 +1,191 @@
+//! The other half of the law for secrets: a damaged frame without any is shown. Real frames get one ordinary mistake
+//! each, and keep a correct size.
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+use kdissect::protocol::decode::Decoder;
+use kdissect::protocol::layout::{Flags, Kind, Node};
+use kdissect::protocol::schema::Direction;
+use kdissect::protocol::tree::Tree;
+
+use crate::common::messages::real_exchanges;
+use crate::common::program::{Run, kdissect};
+use crate::common::sweep::{Sweep, scored_sweep_tests};
+use crate::common::{self, catalogue};
+
+#[derive(Clone, Copy, Debug)]
+enum Mistake {
+    Dropped,
+    Widened,
+    OffByOne,
+    NoTagByte,
+}
+
+impl Mistake {
+    const ALL: [Mistake; 4] = [Mistake::Dropped, Mistake::Widened, Mistake::OffByOne, Mistake::NoTagByte];
+
+    fn applies_to(self, node: &Node) -> bool {
+        match self {
+            Mistake::Dropped => matches!(node.kind(), Kind::Int | Kind::Bool | Kind::String | Kind::Uuid),
+            Mistake::Widened => node.kind() == Kind::Int && node.len() < 8,
+            Mistake::OffByOne => matches!(node.kind(), Kind::String | Kind::Length),
+            Mistake::NoTagByte => node.kind() == Kind::TaggedFields,
+        }
+    }
+
+    fn apply(self, frame: &[u8], node: &Node, random: &mut fastrand::Rng) -> Vec<u8> {
+        let Range { start, end } = range_of(node);
+        let mut field = frame[start..end].to_vec();
+        match self {
+            Mistake::Dropped | Mistake::NoTagByte => field.clear(),
+            Mistake::Widened => field = node.int(frame).to_be_bytes()[8 - 2 * field.len()..].to_vec(),
+            Mistake::OffByOne => {
+                let text = if node.kind() == Kind::String { node.content(frame).len() } else { 0 };
+                let lowest = if node.flags().contains(Flags::COMPACT) { 0 } else { field.len() - text - 1 };
+                field[lowest] = field[lowest].wrapping_add_signed(if random.bool() { 1 } else { -1 });
+            }
+        }
+        sized(&[&frame[4..start], &field, &frame[end..]].concat())
+    }
+}
+
+fn range_of(node: &Node) -> Range<usize> {
+    node.start() as usize..node.stop() as usize
+}
+
+fn sized(content: &[u8]) -> Vec<u8> {
+    [&(content.len() as u32).to_be_bytes()[..], content].concat()
+}
+
+struct Case {
+    name: String,
+    /// The request, if the frame is a response that has one.
+    before: Vec<u8>,
+    valid: Vec<u8>,
+    damaged: Vec<u8>,
+    /// The values of the body that lie before the damage.
+    intact: Vec<Range<usize>>,
+}
+
+/// The leaves of a body, without those of records and payloads.
+fn values(tree: &Tree) -> Vec<Node> {
+    let mut index = tree.nodes.iter().position(|node| node.kind() == Kind::Body).unwrap();
+    let mut values = Vec::new();
+    while let Some(node) = tree.nodes.get(index) {
+        if tree.is_leaf(index) && !node.is_empty() {
+            values.push(*node);
+        }
+        index =
+            if matches!(node.kind(), Kind::Records | Kind::Payload) { tree.end(index) } else { index + 1 };
+    }
+    values
+}
+
+fn cases() -> Vec<Case> {
+    let mut random = fastrand::Rng::with_seed(common::seed());
+    let mut decoder = Decoder::new(catalogue());
+    let mut tree = Tree::new();
+    let mut seen = BTreeSet::new();
+    let mut cases = Vec::new();
+    for [request, mut response] in real_exchanges() {
+        let [key, version] = [4, 6].map(|at| i16::from_be_bytes([request[at], request[at + 1]]));
+        if !seen.insert((key, version)) {
+            continue;
+        }
+        response[4..8].copy_from_slice(&request[8..12]);
+        for (form, direction, before, frame) in [
+            ("request", Direction::Request, &[][..], &request),
+            ("response", Direction::Response, &request, &response),
+            ("lone response", Direction::Response, &[], &response),
+        ] {
+            common::decode(&mut decoder, (direction, key, version), frame, &mut tree);
+            if tree.holds_secret(0) {
+                continue;
+            }
+            let values = values(&tree);
+            for mistake in Mistake::ALL {
+                let places = Vec::from_iter(values.iter().filter(|node| mistake.applies_to(node)));
+                let Some(node) = random.choice(places) else { continue };
+                cases.push(Case {
+                    name: format!(
+                        "{} v{version} {form}, {mistake:?} at {}",
+                        catalogue().api_name(key),
+                        node.start()
+                    ),
+                    before: before.to_vec(),
+                    valid: frame.clone(),
+                    damaged: mistake.apply(frame, node, &mut random),
+                    intact: values
+                        .iter()
+                        .filter(|value| value.stop() <= node.start())
+                        .map(range_of)
+                        .collect(),
+                });
+            }
+        }
+    }
+    cases
+}
+
+fn shown(options: &[&str], frames: &[&[u8]]) -> String {
+    kdissect(["--view", "tree", "--docs", "none", "-"])
+        .args(options)
+        .run_with(&frames.concat())
+        .text()
+        .to_owned()
+}
+
+/// The last tree of an output.
+fn last_tree(text: &str) -> Vec<&str> {
+    text.lines().rev().take_while(|line| line.contains("+-- ")).collect()
+}
+
+/// What can go wrong, each with the highest share of the cases in percent.
+const FAULTS: [(&str, usize); 4] = [
+    ("hides bytes", 4),
+    ("changes the next frame", 2),
+    ("lacks earlier values", 3),
+    ("doubts its diagnosis", 1),
+];
+
+fn faults(Case { before, valid, damaged, intact, .. }: &Case) -> [bool; 4] {
+    let text = shown(&[], &[before, damaged]);
+    let tree = last_tree(&text).concat();
+    // A damaged frame can be a valid message of another API.
+    let lacks = |value: &Range<usize>| {
+        tree.contains("!!") && !tree.contains(&format!("[{:#06x}, {}B]", value.start, value.len()))
+    };
+    [
+        text.contains("(hidden") || text.contains("**"),
+        last_tree(&shown(&[], &[before, damaged, valid])) != last_tree(&shown(&[], &[before, valid, valid])),
+        intact.iter().any(lacks),
+        text.contains("--repair applies") && text.contains("; try --"),
+    ]
+}
+
+fn damaged_frames_are_shown(sweep: &Sweep) {
+    let cases = sweep.of(cases());
+    let mut missed = Vec::new();
+    for case in &cases {
+        for ((fault, _), _) in FAULTS.iter().zip(faults(case)).filter(|(_, has_it)| *has_it) {
+            missed.push(format!("{fault}: {}", case.name));
+            let hex = [&case.before, &case.damaged, &case.valid]
+                .map(|bytes| kdissect::protocol::codec::hex::pairs(bytes));
+            println!("{fault}: {}: {}", case.name, hex.join("|"));
+        }
+    }
+    let counts = FAULTS.map(|(fault, _)| missed.iter().filter(|miss| miss.starts_with(fault)).count());
+    if sweep.is_whole() {
+        common::report(format!(
+            "of {} damaged frames: {counts:?} for {:?}",
+            cases.len(),
+            FAULTS.map(|fault| fault.0)
+        ));
+        for ((fault, percent), count) in FAULTS.into_iter().zip(counts) {
+            assert!(100 * count <= percent * cases.len(), "{fault}: {count} of {}", cases.len());
+        }
+    }
+    sweep.assert_known_for_default_seed("secrets/damaged", &missed);
+}
+scored_sweep_tests!(damaged_frames_are_shown, one_in = 200, thinned_by = 4);
