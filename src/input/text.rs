@@ -29,6 +29,7 @@ mod logs;
 mod packets;
 mod place;
 mod plain;
+mod quotes;
 mod reading;
 #[cfg(test)]
 mod tests;

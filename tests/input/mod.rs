@@ -21,6 +21,7 @@ mod records_json;
 mod sample_and_encode;
 mod schemas;
 mod serializers;
+mod several_messages;
 mod source_code;
 mod spellings;
 mod test_runners;

@@ -11,12 +11,53 @@ mod python;
 use super::decoded::Found;
 use super::limits::TextLimits;
 use super::place::PlacedError;
+use super::quotes::contains;
+use super::wholeness::{frames, has_request_header, is_whole};
 
 /// The values of the first failed assertion, in the order of the text.
 pub(super) struct Assertion {
     pub values: [Found; 2],
     /// The position of another assertion with other values.
     pub next: Option<usize>,
+}
+
+impl Assertion {
+    /// Whether its labels are the names of variables in source code.
+    pub fn is_source_code(&self, text: &str) -> bool {
+        self.values.iter().all(|value| is_assigned(text, value.at))
+    }
+
+    /// Whether bytes are a message other than its values. Runners repeat parts of these in titles and diffs.
+    pub fn is_other_message(&self, found: &Found) -> bool {
+        /// The bytes up to the correlation id of a request.
+        const HEAD: usize = 12;
+        /// A size field, a correlation id and an error code.
+        const SHORTEST: usize = 10;
+        /// Searching all of long values would take quadratic time.
+        const SEARCHED: usize = 4096;
+        let bytes = &found.bytes;
+        if bytes.len() < SHORTEST || self.values.iter().any(|value| bytes.starts_with(&value.bytes)) {
+            return false;
+        }
+        if is_whole(bytes) {
+            return true;
+        }
+        let head = &bytes[..bytes.len().min(HEAD)];
+        let has_head = |value: &Found| contains(&value.bytes[..value.bytes.len().min(SEARCHED)], head);
+        let sizes = frames(bytes);
+        let has_size = bytes.starts_with(&[0, 0]) && (sizes.whole > 0 || sizes.missing.is_some());
+        (has_size || has_request_header(bytes))
+            && !contains(bytes, b"...")
+            && !self.values.iter().any(has_head)
+    }
+}
+
+/// Whether the text after a label, from `at` on, is assigned to it: `got := `, `actual = ` or `actual: Bytes = `.
+fn is_assigned(text: &str, at: usize) -> bool {
+    const LONGEST_TYPE: usize = 32;
+    let (before, after) = text.split_at(at);
+    let head = String::from_iter(after.chars().take(LONGEST_TYPE).take_while(|c| *c != '\n'));
+    before.trim_end().ends_with('=') || head.starts_with('=') || head.contains(" = ")
 }
 
 /// The role of a value in an assertion.

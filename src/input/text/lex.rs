@@ -12,6 +12,7 @@
 //! - Several constants or dumps are separate messages of one conversation, unless a size field shows that they
 //!   form a single message.
 //! - The elements of a list and the lines of plain hex are joined, unless each begins with a request header.
+//! - An element that is a whole message does not complete a short frame before it.
 //! - Comments are skipped, unless all the bytes are in comments.
 //! - File names are skipped. So are ids and hashes within a sentence, unless they may continue other bytes.
 //! - Numbers in brackets or between commas are decimal. They are hex if they contain letters, or are all padded
@@ -45,6 +46,7 @@ pub(super) mod quoted;
 mod row_ends;
 mod runs;
 mod scanner;
+mod short_frames;
 #[cfg(test)]
 mod tests;
 mod tokens;
@@ -65,6 +67,7 @@ use super::language::{Dialect, LANGUAGES};
 use super::limits::{TextLimits, is_limit};
 use super::logs::is_sound;
 use super::place::{Piece, PlacedError, TextErrorKind};
+use super::quotes::{self, QuoteSearch};
 use super::wholeness::{begins_request, frames, is_whole};
 
 /// Returns the messages in a text. There are none if it has no bytes, or only examples within much other text.
@@ -201,6 +204,8 @@ pub(super) fn read_beside(
     let between = dumps.first().map_or(0, |first| first.at)..dumps.last().map_or(0, |last| last.at);
     let mut found = Vec::new();
     let mut notes = Vec::new();
+    let mut remarks = Vec::new();
+    let mut search = QuoteSearch::default();
     let runs = match lex(text, Comments::Skipped, limits) {
         Ok(lexed) => lexed.runs,
         Err(error) if is_limit(&error) => return Err(error),
@@ -216,6 +221,16 @@ pub(super) fn read_beside(
         {
             continue;
         }
+        let above = &dumps[..dumps.partition_point(|dump| dump.at < run.found.at)];
+        if run.evidence() >= Evidence::Written
+            && run.error.is_none()
+            && search.source(bytes, above).is_some()
+            && above.last().is_some_and(|last| frames(&last.bytes).missing != Some(bytes.len()))
+        {
+            remarks.push(quotes::skipped(run.found.at));
+            notes.extend(run.found.notes);
+            continue;
+        }
         match run.evidence() {
             Evidence::Strong if run.error.is_none() && bytes.len() >= SHORTEST => found.push(run.found),
             Evidence::Strong => notes.push(runs::left_out(&run)),
@@ -225,6 +240,7 @@ pub(super) fn read_beside(
     }
     if let Some(first) = dumps.first_mut() {
         first.notes.extend(notes);
+        first.remarks.extend(remarks);
     }
     dumps.extend(found);
     dumps.sort_by_key(|found| found.at);

@@ -11,7 +11,7 @@ use super::packets::{Packet, capture, link_type, split};
 use super::place::{Piece, PlacedError, Places, TextErrorKind};
 use super::unwrap::unwrap;
 use super::wholeness::{frames, is_whole};
-use super::{TextError, directions, lex, unsized_lines};
+use super::{TextError, directions, lex, quotes, unsized_lines};
 use crate::inspect::matching::ranking::is_payload;
 
 /// The error for a text without bytes.
@@ -79,7 +79,8 @@ fn unwrapped(text: &str, limits: TextLimits) -> Result<Vec<Found>, PlacedError> 
 
 /// Finds the values of an assertion, or else all bytes. The `original` text still has the prefixes of a log.
 fn pasted(text: &str, original: &str, limits: TextLimits) -> Result<Vec<Found>, PlacedError> {
-    let found = find(text, Origin::of(original), limits);
+    let origin = Origin::of(original);
+    let found = find(text, origin, limits);
     if found.as_ref().is_err_and(is_limit) {
         return found;
     }
@@ -90,14 +91,14 @@ fn pasted(text: &str, original: &str, limits: TextLimits) -> Result<Vec<Found>, 
         Err(error) => return Err(error),
     };
     if let Some(assertion) = assertion {
-        return Ok(of_assertion(assertion, found.unwrap_or_default()));
+        return Ok(of_assertion(text, assertion, found.unwrap_or_default(), limits));
     }
     if let Some(error) = without_bytes(original)
         && !is_confirmed(original, &found, limits)
     {
         return payloads_of_log(found.unwrap_or_default(), error);
     }
-    found
+    Ok(quotes::remove(found?, origin))
 }
 
 /// The payloads among the fields that a log has printed, such as subscriptions. Without any, the log is an `error`.
@@ -165,12 +166,14 @@ fn is_confirmed(text: &str, found: &Result<Vec<Found>, PlacedError>, limits: Tex
     }
 }
 
-/// The values of an assertion, among the other frames of the text if it has any.
-fn of_assertion(Assertion { values, next }: Assertion, mut all: Vec<Found>) -> Vec<Found> {
+/// The values of an assertion, among the other frames of the text if all are whole. Otherwise the other messages get
+/// notes, and `diff` still has two values to compare.
+fn of_assertion(text: &str, assertion: Assertion, mut all: Vec<Found>, limits: TextLimits) -> Vec<Found> {
+    let Assertion { ref values, next } = assertion;
     let is_value = |found: &Found| values.iter().any(|value| value.bytes == found.bytes);
     let has = |value: &Found| all.iter().any(|found| found.bytes == value.bytes);
     if values.iter().all(has) && !all.iter().all(is_value) && all.iter().all(|found| is_whole(&found.bytes)) {
-        for value in &values {
+        for value in values {
             if let Some(found) =
                 all.iter_mut().find(|found| found.bytes == value.bytes && found.label.is_none())
             {
@@ -179,7 +182,22 @@ fn of_assertion(Assertion { values, next }: Assertion, mut all: Vec<Found>) -> V
         }
         return all;
     }
-    let [one, mut other] = values;
+    let has_more = all.len() > values.len() || all.iter().any(|found| !found.notes.is_empty());
+    if has_more && assertion.is_source_code(text) {
+        return all;
+    }
+    // The text as a whole may have too many words or a damaged dump.
+    if all.is_empty()
+        && let Ok(lexed) = lex::runs_in(text, limits)
+    {
+        all.extend(lexed.runs.into_iter().map(|run| run.found).filter(|found| is_whole(&found.bytes)));
+    }
+    all.retain(|found| next.is_none_or(|next| found.at < next) && assertion.is_other_message(found));
+    let [one, mut other] = assertion.values;
+    for found in all {
+        let message = "these bytes are left out; only the two values of the assertion are read";
+        other.notes.push(PlacedError::new(found.at, message));
+    }
     if let (Some(at), Some(_)) = (one.cut, other.cut)
         && one.bytes == other.bytes
     {

@@ -4,7 +4,7 @@ use std::sync::LazyLock;
 
 use regex::bytes::Regex;
 
-use super::{Operand, PRINT, depth, has_dots_in_middle, shortened, value};
+use super::{Operand, PRINT, depth, has_dots_in_middle, is_assigned, shortened, value};
 use crate::input::text::decoded::Found;
 use crate::input::text::place::{Piece, PlacedError};
 
@@ -23,7 +23,9 @@ pub(super) fn pairs(text: &str) -> Result<Vec<[Found; 2]>, PlacedError> {
         let is_pair = are_pair(first.role, second.role);
         if is_pair && (is_shortened(first.side.text) || is_shortened(second.side.text)) {
             error.get_or_insert(shortened(first.at, "the test runner", PRINT));
-        } else if is_pair && let Some(pair) = first.value().and_then(|one| Some([one, second.value()?])) {
+        } else if is_pair
+            && let Some(pair) = first.value(text).and_then(|one| Some([one, second.value(text)?]))
+        {
             pairs.push(pair);
             rest = &rest[1..];
         }
@@ -126,10 +128,19 @@ fn is_shortened(side: &str) -> bool {
 }
 
 impl Labelled<'_> {
-    fn value(&self) -> Option<Found> {
+    fn value(&self, text: &str) -> Option<Found> {
         let side = self.side.trim();
         let line = side.text.lines().next()?;
         let bare = |text: &'_ str| text.trim().trim_end_matches([',', ';']).to_owned();
+        // The bytes below `got := encode(request)` belong to other variables.
+        let is_call = bare(line).ends_with(')') && line.matches('(').count() == line.matches(')').count();
+        if is_call
+            && is_assigned(text, side.at)
+            && depth(line) == 0
+            && value(line, side.at, self.role).is_none()
+        {
+            return None;
+        }
         let paragraph = side
             .lines()
             .find(|line| line.text.trim().is_empty())

@@ -2,9 +2,11 @@
 //!
 //! Whatever could be a byte, in or between the runs that are read, is used or gets a note.
 
+use std::ops::Range;
+
 use super::literal::{Link, Literal, Value};
 use super::numbers::Reading;
-use super::{is_binary_data, is_text};
+use super::{is_binary_data, is_text, short_frames};
 use crate::input::text::decoded::{Found, MIXED};
 use crate::input::text::packets::link_type;
 use crate::input::text::place::PlacedError;
@@ -58,7 +60,7 @@ pub fn join(literals: Vec<Literal>, are_alone: bool) -> Vec<Run> {
 /// Adds the run of a chain. A list has several messages instead of pieces if each element begins with a header.
 fn push_chain(chain: Vec<Literal>, runs: &mut Vec<Run>) {
     if chain.iter().all(Literal::begins_request) {
-        runs.extend(chain.into_iter().filter_map(|literal| Run::of(vec![literal])));
+        runs.extend(chain.into_iter().flat_map(|literal| Run::of(vec![literal])));
     } else {
         runs.extend(Run::of(chain));
     }
@@ -66,20 +68,49 @@ fn push_chain(chain: Vec<Literal>, runs: &mut Vec<Run>) {
 
 impl Run {
     /// The bytes of literals that are linked: those from the first anchor to the last, and what is joined to them.
-    fn of(chain: Vec<Literal>) -> Option<Run> {
+    /// They are one run, unless a whole message follows a short one.
+    fn of(chain: Vec<Literal>) -> Vec<Run> {
         let is_joined = |literal: &&Literal| literal.link == Link::Joined;
-        let first = chain.iter().position(|literal| literal.is_anchor)?;
-        let last = chain.iter().rposition(|literal| literal.is_anchor)?;
+        let Some(first) = chain.iter().position(|literal| literal.is_anchor) else { return Vec::new() };
+        let last = chain.iter().rposition(|literal| literal.is_anchor).unwrap_or(first);
         let start = first - chain[1..=first].iter().rev().take_while(is_joined).count();
         let end = last + 1 + chain[last + 1..].iter().take_while(is_joined).count();
         let mut run = Run::default();
         run.found.at = chain[start].at;
+        let mut places = Vec::new();
+        let mut ends = Vec::new();
         for literal in chain.into_iter().take(end).skip(start) {
+            places.push(literal.at..literal.end);
             if !run.add(literal) {
                 break;
             }
+            ends.push(run.found.bytes.len());
         }
-        Some(run)
+        if run.error.is_some() {
+            return vec![run];
+        }
+        let mut runs = Vec::new();
+        for index in short_frames::followers(&run.found.bytes, &ends).into_iter().rev() {
+            runs.push(run.split_off(ends[index - 1], places[index - 1].end..places[index].start));
+        }
+        runs.push(run);
+        runs.reverse();
+        runs
+    }
+
+    /// Takes off the bytes from an offset on. The text `between` separates them from those before.
+    fn split_off(&mut self, offset: usize, between: Range<usize>) -> Run {
+        let first = &mut self.found;
+        let line_ends = first.line_ends.split_off(first.line_ends.partition_point(|end| *end <= offset));
+        let found = Found {
+            end: std::mem::replace(&mut first.end, between.start),
+            notation: first.notation,
+            line_ends: line_ends.into_iter().map(|end| end - offset).collect(),
+            cut: first.cut.take(),
+            may_continue: first.may_continue,
+            ..Found::new(between.end, first.bytes.split_off(offset))
+        };
+        Run { found, error: None, ambiguous: None, ..*self }
     }
 
     /// Appends a literal. Returns `false` if the bytes after it cannot be placed.
