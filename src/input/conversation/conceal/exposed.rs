@@ -1,0 +1,105 @@
+//! A message before it is concealed, and how far its identity and its extent can be trusted.
+
+use crate::input::conversation::begins_with_frame;
+use crate::input::conversation::identify::has_batch;
+use crate::inspect::matching::judge::ends_in_client_id;
+use crate::inspect::matching::{Candidate, Grade, names_client, request};
+use crate::protocol::api_keys::PRODUCE;
+use crate::protocol::decode::{Frame, Heading};
+use crate::protocol::layout::Catalogue;
+use crate::protocol::schema::Direction;
+use crate::protocol::tree::Tree;
+
+/// What the layout of a message rests on.
+#[derive(Clone, Copy)]
+pub(crate) enum Basis<'b> {
+    /// Its own header, or the word of the user.
+    Stated,
+    /// The correlation id of a request.
+    Paired,
+    /// Its place after a request with another correlation id.
+    InTurn,
+    /// The format or the place of a SASL token.
+    Token,
+    /// Its bytes, which match these responses.
+    Guess(&'b [Candidate]),
+    /// It has no layout. These messages are plausible, if any.
+    Unknown(&'b [Candidate]),
+}
+
+/// A message that has been decoded, and what is known about it.
+#[derive(Clone, Copy)]
+pub(crate) struct Exposed<'e> {
+    pub frame: Frame<'e>,
+    /// The input from its first byte on.
+    pub following: &'e [u8],
+    /// Its length, with the bytes that its size field leaves out.
+    pub len: usize,
+    pub basis: Basis<'e>,
+    /// Its direction, if a capture shows that.
+    pub sender: Option<Direction>,
+    pub awaited: &'e dyn Fn() -> Awaited,
+}
+
+/// Whether a request waits for a response that can carry a secret.
+#[derive(Clone, Copy)]
+pub(crate) enum Awaited {
+    NoSecret,
+    /// The message answers a later request. A broker answers in order, so the secret should no longer come.
+    OvertakenSecret,
+    Secret,
+}
+
+impl Exposed<'_> {
+    /// Whether its size field leads to another one, or to the end of a file.
+    pub(super) fn is_in_step(&self) -> bool {
+        self.sender.is_none()
+            && self.frame.is_whole()
+            && begins_with_frame(&self.following[self.frame.bytes.len()..])
+    }
+
+    /// Whether it is a captured request that is truncated within a readable client id, as by a short snap length.
+    pub(super) fn ends_in_client_id(&self) -> bool {
+        self.sender == Some(Direction::Request) && ends_in_client_id(self.frame)
+    }
+
+    /// Whether it is a request that is valid apart from its size field, and whose end the messages around it confirm.
+    pub(super) fn has_only_wrong_size(&self, catalogue: &Catalogue, heading: &Heading) -> bool {
+        let whole = Frame { bytes: &self.following[..self.len], ..self.frame };
+        matches!(self.basis, Basis::Stated)
+            && heading.direction == Direction::Request
+            && heading.placement.is_delimited
+            && heading.placement.rival.is_none()
+            && names_client(whole)
+            && request(catalogue, Frame::unsized_bytes(whole.content()))
+                .is_some_and(|found| found.fit.grade == Grade::Sound)
+    }
+
+    /// Whether a response with a secret can be among these bytes, or follow them.
+    pub(super) fn awaits_secret(&self) -> bool {
+        match (self.awaited)() {
+            Awaited::NoSecret => false,
+            // If the size leads nowhere, the correlation id may be other bytes of the response with the secret.
+            Awaited::OvertakenSecret => !self.is_in_step(),
+            Awaited::Secret => true,
+        }
+    }
+
+    /// Whether a correlation id, the user, or a credible request header says which API it belongs to.
+    pub(super) fn is_named(&self, heading: &Heading, tree: &Tree) -> bool {
+        match self.basis {
+            Basis::Token => true,
+            // After a wrong boundary in a file, both the request and the correlation id can be bytes of other messages.
+            Basis::Paired => self.sender.is_some() || tree.is_sound() || has_batch(tree),
+            Basis::Stated if heading.header_version.is_none() => false,
+            Basis::Stated if heading.direction == Direction::Response || has_batch(tree) => true,
+            Basis::Stated if self.ends_in_client_id() => true,
+            Basis::Stated => {
+                self.frame.is_whole()
+                    && (self.sender.is_some() || self.is_in_step())
+                    && heading.api_key != Some(PRODUCE)
+            }
+            Basis::InTurn | Basis::Guess(_) | Basis::Unknown(_) => false,
+        }
+    }
+}
