@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::VecDeque;
 
 use super::Time;
-use crate::input::conversation::conceal::{Awaited, Basis, Concealed, Concealer, Exposed};
+use crate::input::conversation::conceal::{Awaited, Basis, Concealer, Exposed, Mask};
 use crate::input::conversation::{Pending, PendingRequests, response_id};
 use crate::inspect::matching::guess::decode_response;
 use crate::inspect::matching::{Candidate, Grade, response, responses};
@@ -316,12 +316,21 @@ impl<T: Default> Exchange<T> {
                 Awaited::NoSecret
             }
         };
-        let message =
-            Exposed { frame, following: sent, len: sent.len(), basis, sender: Some(sender), awaited };
-        let concealed = self.concealers[sender as usize].message(decoder, &message, heading, tree);
-        // A request that has been taken must still be released.
-        if concealed == Concealed::Everything && !matches!(identity, Identity::Response(_)) {
-            *identity = Identity::Unidentified;
+        let message = Exposed {
+            frame,
+            following: sent,
+            len: sent.len(),
+            basis,
+            sender: Some(sender),
+            follows_wrong_size: false,
+            awaited,
+        };
+        if self.concealers[sender as usize].message(decoder, &message, heading, tree) == Mask::Frame {
+            *heading = decoder.masked(frame, tree);
+            // A request that has been taken must still be released.
+            if !matches!(identity, Identity::Response(_)) {
+                *identity = Identity::Unidentified;
+            }
         }
     }
 

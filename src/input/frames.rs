@@ -166,7 +166,7 @@ impl Frames {
                 Some(part) => self.part(&part, place.frame, decoder, tree),
                 None => {
                     let decoded = self.conversation.titled(decoder, place.frame, response, tree);
-                    let mut found = self.identified(place.following, decoded, catalogue, tree);
+                    let mut found = self.identified(place.following, decoded, decoder, tree);
                     found.is_unsized = false;
                     found.heading.placement.lacks_size = false;
                     found
@@ -195,7 +195,7 @@ impl Frames {
         stream.take(decoded.extent);
         let mut place = stream.current();
         place.frame.sized = decoded.extent.has_size;
-        Ok(Some((self.identified(place.following, decoded, catalogue, tree), place)))
+        Ok(Some((self.identified(place.following, decoded, decoder, tree), place)))
     }
 
     /// Decodes the bytes of the last message that its size field leaves out.
@@ -214,6 +214,7 @@ impl Frames {
     ) -> Identified<'f> {
         self.conversation.count_part();
         let (heading, alternatives) = part.decode(decoder, frame, tree);
+        decoder.decode_short_array(frame, &heading, tree);
         Identified { reason: Reason::Part, alternatives, ..Identified::certain(frame, heading) }
     }
 
@@ -225,7 +226,7 @@ impl Frames {
         tree: &mut Tree,
     ) -> Identified<'f> {
         let decoded = self.conversation.whole(decoder, bytes, tree);
-        self.identified(bytes, decoded, decoder.catalogue(), tree)
+        self.identified(bytes, decoded, decoder, tree)
     }
 
     /// The message that `window` begins with.
@@ -233,11 +234,13 @@ impl Frames {
         &mut self,
         window: &'f [u8],
         decoded: Decoded,
-        catalogue: &Catalogue,
-        tree: &Tree,
+        decoder: &mut Decoder<'_>,
+        tree: &mut Tree,
     ) -> Identified<'f> {
+        let catalogue = decoder.catalogue();
         let Decoded { extent, mut heading, reason, request, unanswered, ranking } = decoded;
         let frame = extent.frame(window);
+        decoder.decode_short_array(frame, &heading, tree);
         if heading.direction == Direction::Request {
             self.has_sized_request = frame.sized;
         }

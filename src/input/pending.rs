@@ -202,7 +202,7 @@ impl<Info, Time> PendingRequests<Info, Time> {
 
     /// Whether the response to any of them can carry a secret.
     pub fn awaits_secret(&self, catalogue: &Catalogue) -> bool {
-        self.apis().any(|(key, _)| catalogue.is_sensitive_api(Some(key)))
+        self.apis().any(|(key, version)| catalogue.can_carry_secret(Direction::Response, key, Some(version)))
     }
 
     /// All requests, oldest first.

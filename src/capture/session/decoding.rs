@@ -79,6 +79,7 @@ impl<'c> MessageDecoder<'c> {
             Placement { rival: extent.placement.rival.or(decoded.0.placement.rival), ..extent.placement };
         conn.exchange.conceal(&mut self.decoder, side.sends(), (frame, bytes), &mut decoded, &mut self.tree);
         let (heading, identity) = decoded;
+        self.decoder.decode_short_array(frame, &heading, &mut self.tree);
         DecodedFrame { number: self.count, frame, input: bytes, extent, flow, side, heading, identity }
     }
 

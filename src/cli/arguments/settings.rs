@@ -274,6 +274,7 @@ pub fn limits(output: &OutputArgs) -> Limits {
         decompressed: budget::decompressed(),
         records: output.records() == RecordsArg::Full || is_whole,
         rules: true,
+        shows_secrets: output.show_secrets,
         ..Limits::default()
     }
 }

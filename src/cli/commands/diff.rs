@@ -146,6 +146,7 @@ fn frame_numbers(text: &str) -> Result<FrameNumbers, String> {
 pub fn run(args: &DiffArgs, account: &RunAccount) -> Result<Outcome, Error> {
     let catalogue = settings::catalogue_with_records(&args.schemas, &args.values, account)?;
     let mut decoder = Decoder::new(catalogue);
+    decoder.limits.shows_secrets = args.show_secrets;
     decoder.limits.decompressed = budget::decompressed();
     // Both messages are in memory as a whole.
     decoder.limits = decoder.limits.undivided(&Budget::new(budget::get().bytes() / 2));
@@ -273,7 +274,9 @@ fn of_captures(
             seen: 0,
             account,
         };
-        written(read(reader.first(last), vec![input], &mut picker, account).1)?;
+        written(
+            read(reader.shows_secrets(args.show_secrets).first(last), vec![input], &mut picker, account).1,
+        )?;
         for (number, picked) in picker.picked {
             let absent = || Error(format!("{name}: no message {number}: the capture has {}", picker.seen));
             let (mut message, interpretation) = picked.ok_or_else(absent)?;

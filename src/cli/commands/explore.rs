@@ -71,6 +71,7 @@ pub fn run(args: &ExploreArgs, account: &RunAccount) -> Result<Outcome, Error> {
     let topic = args.messages.topic.clone();
     let input = InputArgs { input: args.input, topic, ..InputArgs::default() };
     let inputs = InputOptions {
+        show_secrets: args.show_secrets,
         files: args.files.clone(),
         input,
         ports: args.filter.port.clone(),

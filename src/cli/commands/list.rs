@@ -144,6 +144,7 @@ pub fn show(
     }
     let options = &mut inputs.message_options;
     options.product = Product::Messages;
+    options.shows_secrets = args.records.show_secrets;
     options.records = hints.is_some();
     options.columns = layout.columns();
     if !layout.order.holds_rows() {

@@ -119,6 +119,7 @@ pub fn explore(
     let mut decoder = Decoder::new(catalogue);
     (decoder.limits.nodes, decoder.limits.rules) = (NODES, true);
     decoder.limits.decompressed = super::budget::decompressed();
+    decoder.limits.shows_secrets = options.show_secrets;
     let opener = Opener::new(decoder, options.show_secrets);
     let mut list = List::new(shared.clone(), catalogue, options.time);
     list.set_filter(options.filter, options.first, FilterText::of_options(&options.given));

@@ -27,6 +27,7 @@ fn explorer(file: &str) -> Explorer {
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("samples").join(file);
     let keylogs = Vec::from_iter(Some(file.with_extension("keys")).filter(|keys| keys.exists()));
     let inputs = InputOptions {
+        show_secrets: false,
         files: vec![file],
         input: Default::default(),
         ports: Vec::new(),

@@ -44,6 +44,8 @@ pub struct MessageOptions {
     pub rules: bool,
     /// Whether records are decoded, so that mistakes within batches show.
     pub records: bool,
+    /// Whether the sink shows secrets.
+    pub shows_secrets: bool,
     /// The columns that the sink reads.
     pub columns: Vec<Column>,
     /// What the rows of a table need the names of topic ids for.
@@ -111,7 +113,7 @@ impl Inputs {
         let is_live = has_packets && !self.is_files();
         let options = self.message_options;
         let keys = options.keys.unwrap_or_else(|| KeyLog::new(budget::get()));
-        let mut reader = reader_with(catalogue, &options.ports, keys);
+        let mut reader = reader_with(catalogue, &options.ports, keys).shows_secrets(options.shows_secrets);
         reader = reader.filter(filter).columns(&options.columns).first(options.first).rules(options.rules);
         if !options.records {
             reader = reader.without_records();

@@ -141,7 +141,7 @@ impl Conversation {
         // The fields of batches are no secrets, and their values are searched when they are decoded.
         let is_entries =
             matches!(best.subject, Subject::Entries(EntryStart::First | EntryStart::AfterLength(_)));
-        if !best.fit.is_verified && !is_entries {
+        if !best.fit.is_verified && !is_entries && !decoder.limits.shows_secrets {
             conceal::guessed_part(decoder, input, tree);
         }
         self.count_part();
@@ -167,6 +167,9 @@ fn may_be_size(split: Split, frame: Frame<'_>) -> bool {
 
 /// Hides what would be a secret if a doubtful message were a body without a header.
 fn conceal_possible_body(decoder: &mut Decoder<'_>, input: &[u8], decoded: &mut Decoded, tree: &mut Tree) {
+    if decoder.limits.shows_secrets || decoded.heading.placement.is_cleared {
+        return;
+    }
     let is_guess = !matches!(decoded.reason, Reason::Certain | Reason::Paired);
     if !decoded.ranking.parts().is_empty() || is_guess && !tree.is_sound() {
         conceal::as_body(decoder, input, tree);

@@ -27,7 +27,7 @@ use crate::protocol::schema::Direction;
 use crate::protocol::tree::Tree;
 use crate::support::budget::Budget;
 use alone::{is_fragment, lacks_size};
-use conceal::{Awaited, Basis, Concealed, Concealer, Exposed};
+use conceal::{Awaited, Basis, Concealer, Exposed, Mask};
 use identify::{Allowance, Delimited, Identifier, Identity};
 use pair::Pairing;
 pub use split::Framing;
@@ -135,6 +135,8 @@ struct Progress {
     bytes: u64,
     /// Whether the next bytes can be the rest of the previous message.
     is_adrift: bool,
+    /// Whether any message did not end where its size field said.
+    has_wrong_size: bool,
 }
 
 impl Conversation {
@@ -426,8 +428,12 @@ impl Conversation {
             }
             _ => Awaited::Secret,
         };
-        let exposed = Exposed { frame, following: window, len, basis, sender: None, awaited };
-        if self.concealer.message(decoder, &exposed, &mut heading, tree) == Concealed::Everything {
+        let follows_wrong_size = self.progress.has_wrong_size;
+        let exposed =
+            Exposed { frame, following: window, len, basis, sender: None, follows_wrong_size, awaited };
+        self.progress.has_wrong_size |= !frame.is_whole() || len != frame.bytes.len();
+        if self.concealer.message(decoder, &exposed, &mut heading, tree) == Mask::Frame {
+            heading = decoder.masked(frame, tree);
             identity = Identity::Unknown(Vec::new());
         }
         if self.wanted == Wanted::Any {

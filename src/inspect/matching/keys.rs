@@ -11,6 +11,8 @@ const UUID_TEXT: usize = 22;
 const MIN_BINARY: usize = 20;
 /// Fewer bytes of a truncated key cannot be told from other data.
 const MIN_JUDGED: usize = 4;
+/// This many characters in a row are text rather than the bytes of numbers.
+const TEXT_BEFORE: usize = 3;
 
 /// Returns the ranges of the keys whose lengths are in the first `len` bytes of an input. They are in ascending order, do
 /// not overlap, and can extend beyond the input.
@@ -19,8 +21,17 @@ pub(crate) fn key_ranges(input: &[u8], len: usize) -> Vec<Range<usize>> {
     for start in 1..=len.min(input.len()) {
         let number = usize::from(input[start - 1]);
         let is_fixed = start < 2 || input[start - 2] == 0;
+        let is_uuid = is_fixed && number == UUID_TEXT && input[start..].iter().take(UUID_TEXT).all(is_base64);
+        // A character in the middle of a text is not the length of what follows it.
+        let is_in_text = start >= TEXT_BEFORE && input[start - TEXT_BEFORE..start].iter().all(is_printable);
+        if is_uuid {
+            continue;
+        }
         let compact = number.saturating_sub(1);
-        let is_key = |len: &usize| is_key(&input[start..input.len().min(start + len)], *len);
+        let is_key = |len: &usize| {
+            let bytes = &input[start..input.len().min(start + len)];
+            is_key(bytes, *len) && !(is_in_text && bytes.iter().all(is_printable))
+        };
         let Some(len) = is_fixed.then_some(number).into_iter().chain([compact]).find(is_key) else {
             continue;
         };
@@ -55,14 +66,21 @@ fn is_like_plain_token(bytes: &[u8]) -> bool {
 
 /// Names keep to one case for several letters. Base64 changes between the cases and digits at most characters.
 fn is_random_text(text: &[u8]) -> bool {
-    let is_base64 = text.iter().all(|byte| byte.is_ascii_alphanumeric() || b"+/=-_".contains(byte));
-    if !is_base64 || !text.iter().any(u8::is_ascii_uppercase) {
+    if !text.iter().all(is_base64) || !text.iter().any(u8::is_ascii_uppercase) {
         return false;
     }
     let class = |byte: u8| (byte.is_ascii_lowercase(), byte.is_ascii_uppercase());
     let changes = text.windows(2).filter(|pair| class(pair[0]) != class(pair[1])).count();
     let is_too_short_to_tell = text.len() < *LENGTHS.start();
     is_too_short_to_tell || text.iter().any(u8::is_ascii_lowercase) && 3 * changes >= text.len() - 1
+}
+
+fn is_base64(byte: &u8) -> bool {
+    byte.is_ascii_alphanumeric() || b"+/=-_".contains(byte)
+}
+
+fn is_printable(byte: &u8) -> bool {
+    matches!(byte, b' '..=b'~')
 }
 
 /// Numbers have runs of 0x00 or 0xff, and text has words, and few bytes with the high bit.
@@ -94,6 +112,12 @@ mod tests {
             ["kafka-1.shop.example", "OrderServiceConsumer", "MkU3OEVBNTcwNTJENDM2Qk", "größenänderungen"]
         {
             assert!(!hides(&[0, value.len() as u8], value.as_bytes()), "{value}");
+        }
+        for id in
+            ["MkU3OEVBNTcwNTJENDM2Qk", "app-1-MkU3OEVBNTcwNTJENDM2Qk-MkU3OEVBNTcwNTJENDM2Qk-and a long tail"]
+        {
+            let input = [&[0, id.len() as u8], id.as_bytes(), &[0; 4]].concat();
+            assert_eq!(key_ranges(&input, input.len()), [], "{id}");
         }
         assert!(!hides(&[0, 0, 0, 32], &Vec::from_iter((200_i32..208).flat_map(i32::to_be_bytes))));
     }

@@ -71,7 +71,7 @@ fn secrets_as(
     (direction, key, version): (Direction, i16, i16),
 ) -> Vec<Range<usize>> {
     let Some((header, body)) = catalogue.message_layout(direction, key, version) else { return Vec::new() };
-    if body.fields.iter().all(|field| field.secrecy == Secrecy::None) {
+    if !body.has_secret_field() {
         return Vec::new();
     }
     // The size field is whole, missing, or a byte shorter or longer.

@@ -105,7 +105,7 @@ impl Draft {
             FrameKind::Request | FrameKind::Body(..) => Reading::Request,
             FrameKind::Response((api, version), enveloped) => Reading::Response { api, version, enveloped },
             FrameKind::Token { sender, .. } => Reading::Token { sender },
-            FrameKind::Unrecognized => Reading::Unknown { sized: frame.sized },
+            FrameKind::Unrecognized | FrameKind::Masked => Reading::Unknown { sized: frame.sized },
         };
         Draft { bytes: frame.bytes.to_vec(), reading, secrets: tree.secret_ranges(frame.bytes) }
     }

@@ -11,9 +11,12 @@
 //!   differs by one replaced, inserted or deleted byte
 //! - in a guessed body, any value that would be a secret in one of the possible
 //!   bodies, or that follows the name of a secret config
+//!
+//! A [settled](Caution::Settled) frame is spared the guesses among these.
 
 use std::ops::Range;
 
+use super::caution::Caution;
 use super::cursor::{Cursor, Scope};
 use super::decoder::{Decoder, Heading};
 use super::fields::{FieldDecoder, Route};
@@ -22,11 +25,14 @@ use super::frame::Frame;
 use super::interpretation::Interpretation;
 use super::message::layout_ids;
 use super::payload;
-use crate::protocol::api_keys::SASL_AUTHENTICATE;
+use super::receiver::Receiver;
+use crate::protocol::api_keys::{
+    ALTER_USER_SCRAM_CREDENTIALS, CREATE_DELEGATION_TOKEN, DESCRIBE_DELEGATION_TOKEN, SASL_AUTHENTICATE,
+};
 use crate::protocol::codec::record_batch::has_valid_checksum;
-use crate::protocol::layout::{Flags, Kind, Node};
-use crate::protocol::schema::{Bindings, Direction, Secrecy, Versions};
-use crate::protocol::tree::{DiagnosticKind, Limit, Limits, ReadAs, Tree, is_small_integers};
+use crate::protocol::layout::{Flags, Kind, Node, NodeType, builtin};
+use crate::protocol::schema::{Bindings, Direction, Versions};
+use crate::protocol::tree::{Diagnostic, DiagnosticKind, Limit, Limits, ReadAs, Tree, is_small_integers};
 
 /// Longer frames are not checked against all sensitive messages, since these are short.
 const MAX_DISGUISED: usize = 1 << 20;
@@ -38,6 +44,10 @@ const MIN_BEFORE_SECRET: usize = 8;
 const KEY_TO_CLIENT_ID: usize = 9;
 /// The number of bytes at the start of a value that show whether it is a structure of integers.
 const TELLING_START: usize = 8;
+/// A shorter value is in the place of a secret by chance.
+const MIN_SECRET: usize = 4;
+/// An HMAC or a SCRAM key has at least 16 bytes, of which one may be lost.
+const MIN_KEY: usize = 15;
 
 /// Whether a text has a password, a token or a key, to judge by its shape.
 pub fn text_has_secret(text: &str) -> bool {
@@ -46,7 +56,10 @@ pub fn text_has_secret(text: &str) -> bool {
 
 /// Whether bytes are no secret, although they are in its place if their input is a message with this API key.
 pub(crate) fn is_no_secret(api_key: i16, value: &[u8]) -> bool {
-    if value.len() >= 3 && is_small_integers(value) {
+    let is_key =
+        matches!(api_key, CREATE_DELEGATION_TOKEN..=DESCRIBE_DELEGATION_TOKEN | ALTER_USER_SCRAM_CREDENTIALS);
+    let min_len = if is_key { MIN_KEY } else { MIN_SECRET };
+    if value.len() < min_len || is_small_integers(value) {
         return true;
     }
     // SaslAuthenticate is hardly more than a bytes field, so many other messages match it by chance. Their bytes begin with
@@ -99,6 +112,9 @@ impl Decoder<'_> {
         let next = trailing(tree).filter(|at| {
             matches!(frame.bytes.get(*at..), Some([0, _, _, _, 0, key, ..]) if self.is_sensitive_key(*key))
         });
+        if self.caution == Caution::Settled {
+            return next;
+        }
         // The small correlation id of a response can be the key of such a request.
         let has_small_id = directions == [Direction::Response] && frame.content().starts_with(&[0; 3]);
         let is_id = |at: usize| has_small_id && at == frame.header_at() + 3;
@@ -117,11 +133,16 @@ impl Decoder<'_> {
             && self.has_sensitive_header(Frame { bytes, sized: true })
     }
 
-    /// Like [`Decoder::unrecognized`], but conceals the whole frame.
-    pub(crate) fn unrecognized_secret(&mut self, frame: Frame<'_>, tree: &mut Tree) -> Heading {
-        let heading = self.unrecognized(frame, tree);
+    /// Replaces the content of `tree` with one hidden run of bytes. Fields would give away lengths and numbers.
+    pub(crate) fn masked(&mut self, frame: Frame<'_>, tree: &mut Tree) -> Heading {
+        tree.start(&self.limits);
+        tree.read_as = ReadAs::Other;
+        let root = tree.open(NodeType::new(Kind::Message, Flags::empty(), builtin::UNKNOWN_MESSAGE), 0);
+        tree.add_diagnostic(Diagnostic::new(builtin::UNKNOWN_MESSAGE, 0, DiagnosticKind::Masked));
+        tree.leaf(NodeType::new(Kind::Raw, Flags::empty(), builtin::UNDECODED), 0, frame.bytes.len());
+        tree.close(root, frame.bytes.len());
         tree.conceal_all();
-        heading
+        Heading { answered: false, ..Heading::new(Direction::Request) }
     }
 
     /// Conceals secrets that can only be detected in the complete message. `is_sensitive` is whether messages
@@ -165,8 +186,14 @@ impl Decoder<'_> {
         form: Form,
         tree: &mut Tree,
     ) {
-        let shapes = Bindings::get().shapes();
-        conceal_token(frame, &|bytes| shapes.token_at(bytes), tree);
+        if self.limits.shows_secrets {
+            return;
+        }
+        if self.caution == Caution::Settled {
+            self.conceal_marked(frame, tree);
+        } else {
+            conceal_token(frame, &|bytes| Bindings::get().shapes().token_at(bytes), tree);
+        }
         if let Some(start) = self.misplaced_request_at(frame, directions, tree) {
             conceal_suspected(frame, std::slice::from_ref(&(start..frame.bytes.len())), tree);
         }
@@ -220,9 +247,9 @@ impl Decoder<'_> {
         form: Form,
         tree: &mut Tree,
     ) {
-        let (scope, limits) = (Scope { records: false, ..self.scope() }, self.limits);
+        let (scope, limits) = (Scope { records: false, caution: Caution::Full, ..self.scope() }, self.limits);
         let Some(message_layout) = self.layout(direction, key, version) else { return };
-        if message_layout.body.fields.iter().all(|field| field.secrecy == Secrecy::None) {
+        if !message_layout.body.has_secret_field() {
             return;
         }
         let mut other = Tree::new();

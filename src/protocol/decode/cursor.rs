@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 
+use super::caution::Caution;
 use super::receiver::Receiver;
 use crate::protocol::codec::primitive::{self, Parsed, PrimitiveError};
 use crate::protocol::layout::record_schemas::TopicSchemas;
@@ -28,6 +29,8 @@ pub struct Scope<'c> {
     pub fast_paths: bool,
     /// The user's schemas for records without a schema id.
     pub schemas: TopicSchemas<'c>,
+    /// How cautiously a malformed message is decoded.
+    pub(crate) caution: Caution,
 }
 
 impl Scope<'_> {
@@ -38,6 +41,7 @@ impl Scope<'_> {
         records: true,
         fast_paths: true,
         schemas: TopicSchemas { key: None, value: None },
+        caution: Caution::Full,
     };
 }
 
@@ -189,10 +193,23 @@ impl<'b, R: Receiver> Cursor<'b, R> {
     #[cold]
     pub fn raw(&mut self, field: u16, len: usize) {
         if len > 0 {
-            let is_secret = self.is_sensitive
-                || self.receiver.tree().is_some_and(|tree| tree.takes_nodes())
-                    && Bindings::get().shapes().may_have_secret(&self.rest[..len]);
+            let is_secret = self.may_be_secret(len);
             self.leaf(NodeType::new(Kind::Raw, Flags::SECRET.only_if(is_secret), field), len);
+        }
+    }
+
+    /// Whether the next `len` bytes must be hidden if they cannot be decoded.
+    pub(super) fn may_be_secret(&mut self, len: usize) -> bool {
+        if self.is_sensitive {
+            return true;
+        }
+        if !self.receiver.tree().is_some_and(|tree| tree.takes_nodes()) {
+            return false;
+        }
+        let shapes = Bindings::get().shapes();
+        match self.scope.caution {
+            Caution::Full | Caution::Identified => shapes.may_have_secret(&self.rest[..len]),
+            Caution::Settled => shapes.has_marked_secret(&self.rest[..len]),
         }
     }
 

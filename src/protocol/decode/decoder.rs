@@ -7,6 +7,7 @@ use std::sync::Arc;
 use foldhash::fast::RandomState;
 use serde::{Deserialize, Serialize};
 
+use super::caution::Caution;
 use super::conceal::Form;
 use super::cursor::{Cursor, Scope, Stopped};
 use super::fields::{FieldDecoder, Route};
@@ -43,6 +44,7 @@ pub struct Decoder<'c> {
     pub(super) is_shown: bool,
     /// Whether bodies that cannot name a topic id stay undecoded. Such trees must not be shown.
     pub(crate) is_for_names: bool,
+    pub(super) caution: Caution,
 }
 
 /// The number of recent lookups for each direction. Kafka's API keys are below it.
@@ -67,8 +69,6 @@ pub(super) struct MessageLayout<'c> {
     /// layouts.
     pub(super) ids: (LayoutId, LayoutId),
     pub(super) ids_in: Option<u64>,
-    /// Whether messages of its API can carry secrets.
-    is_sensitive: bool,
     /// Its rules, found on first use.
     validator: Option<Validator>,
 }
@@ -135,6 +135,7 @@ impl<'c> Decoder<'c> {
             recent: [[None; RECENT]; 2],
             is_shown: true,
             is_for_names: false,
+            caution: Caution::Full,
         }
     }
 
@@ -153,7 +154,7 @@ impl<'c> Decoder<'c> {
     pub(crate) fn scope(&self) -> Scope<'c> {
         let (catalogue, schemas) = (Some(self.catalogue), self.schemas);
         let Limits { records, fast_paths, .. } = self.limits;
-        Scope { catalogue, topic: self.topic, records, fast_paths, schemas }
+        Scope { catalogue, topic: self.topic, records, fast_paths, schemas, caution: self.caution }
     }
 
     /// Selects the user's schemas for records whose message does not name their topic.
@@ -215,7 +216,6 @@ impl<'c> Decoder<'c> {
             ids: (LayoutId::BUILTIN, LayoutId::BUILTIN),
             ids_in: None,
             validator: None,
-            is_sensitive: body.is_sensitive,
         })
     }
 
@@ -407,7 +407,7 @@ impl<'c> Decoder<'c> {
             framed(frame, direction, title, &scope, tree, |fields| self.unknown(fields, frame, heading));
             return self.catalogue.is_sensitive_api(heading.api_key);
         };
-        let is_sensitive = layout.is_sensitive;
+        let is_sensitive = scope.caution.distrusts(layout.body);
         let ids = layout_ids(tree, layout);
         let title = NodeType::new(Kind::Message, Flags::empty(), 0).in_layout(ids.1);
         framed(frame, direction, title, &scope, tree, |fields| {

@@ -19,6 +19,8 @@ pub struct Interpretation {
     kind: FrameKind,
     /// The ranges of the frame that are secret, in ascending order.
     secrets: Vec<Range<usize>>,
+    /// See [`Placement::is_cleared`](super::Placement::is_cleared).
+    is_cleared: bool,
 }
 
 /// What a frame was decoded as.
@@ -35,12 +37,17 @@ pub(crate) enum FrameKind {
         is_agreed: bool,
     },
     Unrecognized,
+    Masked,
 }
 
 impl Interpretation {
     /// The interpretation of a frame that was decoded into `tree`.
     pub fn of(frame: Frame<'_>, heading: &Heading, tree: &Tree) -> Interpretation {
-        Interpretation { kind: FrameKind::of(heading, tree), secrets: secrets(frame, tree) }
+        Interpretation {
+            kind: FrameKind::of(heading, tree),
+            secrets: secrets(frame, tree),
+            is_cleared: heading.placement.is_cleared,
+        }
     }
 }
 
@@ -56,6 +63,7 @@ impl FrameKind {
                 let is_agreed = !tree.diagnostics.iter().any(|diagnostic| is_stray(&diagnostic.kind));
                 FrameKind::Token { sender: heading.direction, is_agreed }
             }
+            _ if tree.is_masked() => FrameKind::Masked,
             _ => FrameKind::Unrecognized,
         }
     }
@@ -96,11 +104,16 @@ impl Decoder<'_> {
             }
             FrameKind::Token { sender, is_agreed } => self.token_after(frame, sender, is_agreed, tree),
             FrameKind::Unrecognized => self.unrecognized(frame, tree),
+            FrameKind::Masked => self.masked(frame, tree),
         };
+        if interpretation.is_cleared && self.clear(frame, &mut heading, tree) {
+            return heading;
+        }
         if !interpretation.secrets.is_empty() {
             tree.conceal_ranges(&interpretation.secrets);
             forget_hidden(frame, &mut heading, tree);
         }
+        self.decode_short_array(frame, &heading, tree);
         heading
     }
 }
@@ -135,7 +148,7 @@ mod tests {
         let mut decoder = Decoder::new(&catalogue);
         let frame = Frame { bytes: b"\0\0\0\x06secret", sized: true };
         let mut tree = Tree::new();
-        let heading = decoder.unrecognized_secret(frame, &mut tree);
+        let heading = decoder.masked(frame, &mut tree);
         let interpretation = Interpretation::of(frame, &heading, &tree);
         decoder.unrecognized(frame, &mut tree);
         assert!(!tree.secret_ranges(frame.bytes).contains(&(0..10)));

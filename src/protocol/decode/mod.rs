@@ -1,5 +1,6 @@
 //! Decodes bytes to a tree: frames, headers, bodies, records and payloads.
 
+pub(crate) mod caution;
 pub(crate) mod conceal;
 pub mod cursor;
 pub mod decoder;

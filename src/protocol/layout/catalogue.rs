@@ -149,6 +149,19 @@ impl Catalogue {
         api_key.is_some_and(|key| self.sensitive_apis().contains(&key))
     }
 
+    /// Whether the requests or the responses of an API can carry a secret: in a version, or in any if that is in doubt.
+    pub(crate) fn can_carry_secret(&self, direction: Direction, key: i16, version: Option<i16>) -> bool {
+        if !self.is_sensitive_api(Some(key)) {
+            return false;
+        }
+        let can =
+            |version| self.body_layout(direction, key, version).is_none_or(|body| body.has_secret_field());
+        match version {
+            Some(version) => can(version),
+            None => self.api(key).is_some_and(|api| api.versions.iter().any(can)),
+        }
+    }
+
     /// The keys of the APIs whose messages can carry secrets.
     pub(crate) fn sensitive_apis(&self) -> &[i16] {
         self.sensitive_apis.get_or_init(|| {

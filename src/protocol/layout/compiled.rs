@@ -57,6 +57,13 @@ pub struct Layout {
     pub flags_secrets: bool,
 }
 
+impl Layout {
+    /// Whether one of its own fields can be secret.
+    pub(crate) fn has_secret_field(&self) -> bool {
+        self.is_sensitive && self.fields.iter().any(|field| field.secrecy != Secrecy::None)
+    }
+}
+
 /// A field, an array element, or the message itself: the information that is shared by all of its nodes.
 #[derive(Debug)]
 pub struct Field {

@@ -231,6 +231,16 @@ impl Bindings {
         self.secret_configs.iter().any(|pattern| matches(pattern, &name))
     }
 
+    /// Whether bytes have the name of a secret config or the shape of a secret anywhere, whatever their lengths say.
+    pub fn may_have_secret_config(&self, bytes: &[u8]) -> bool {
+        let text = String::from_utf8_lossy(bytes).to_ascii_lowercase();
+        // Some shapes extend to the end of a value.
+        let mut values = bytes.split(u8::is_ascii_control);
+        self.secret_configs.iter().any(|pattern| text.contains(pattern.trim_matches('*')))
+            || self.shapes().has_marked_secret(bytes)
+            || values.any(|value| self.shapes().has_marked_secret(value))
+    }
+
     /// Whether a name is part of Kafka or its clients.
     pub fn is_public_name(&self, name: &[u8]) -> bool {
         self.public_names.iter().any(|known| known.as_bytes() == name)

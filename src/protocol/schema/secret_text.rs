@@ -72,6 +72,11 @@ impl Shapes {
         self.token_at(bytes).is_some() || self.may_have_secret_in_records(bytes)
     }
 
+    /// Whether bytes have a name or a prefix that marks a secret. A PLAIN token has neither.
+    pub fn has_marked_secret(&self, bytes: &[u8]) -> bool {
+        self.marked_token_at(bytes).is_some() || self.may_have_secret_in_records(bytes)
+    }
+
     /// Like [`Shapes::may_have_secret`], for the bytes of records. SASL tokens are not searched for: records
     /// do not contain any, but compressed bytes often look like one.
     pub fn may_have_secret_in_records(&self, bytes: &[u8]) -> bool {
@@ -107,7 +112,7 @@ fn is_other_data(bytes: &[u8], start: usize) -> bool {
 fn after_long_string(bytes: &[u8]) -> Option<&[u8]> {
     let [0, len @ b' '..=b'~', rest @ ..] = bytes else { return None };
     let (text, after) = rest.split_at_checked(usize::from(*len))?;
-    if text.iter().all(u8::is_ascii_graphic) { Some(after) } else { None }
+    if text.iter().all(|byte| matches!(byte, b' '..=b'~')) { Some(after) } else { None }
 }
 
 /// Compiles all patterns of several groups to a single expression.

@@ -106,6 +106,8 @@ pub struct Limits {
     pub rules: bool,
     /// Whether the fast paths for well-formed input are used. The result is the same without them.
     pub fast_paths: bool,
+    /// Whether the user wants to see secrets, so that no message is hidden or left undecoded on suspicion.
+    pub shows_secrets: bool,
 }
 
 impl Default for Limits {
@@ -118,6 +120,7 @@ impl Default for Limits {
             records: true,
             rules: false,
             fast_paths: true,
+            shows_secrets: false,
         }
     }
 }

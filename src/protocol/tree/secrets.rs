@@ -31,7 +31,12 @@ impl Tree {
     /// Whether the value of the frame's size field is concealed.
     pub fn hides_size(&self) -> bool {
         let mut beginning = self.nodes.iter().take(3);
-        beginning.any(|node| node.is_builtin(builtin::SIZE) && node.is_secret())
+        beginning.any(|node| node.is_builtin(builtin::SIZE) && node.is_secret()) || self.is_masked()
+    }
+
+    /// Whether the whole frame is one hidden run of bytes.
+    pub(crate) fn is_masked(&self) -> bool {
+        self.diagnostics.first().is_some_and(|first| matches!(first.kind, DiagnosticKind::Masked))
     }
 
     /// Whether bytes are concealed that only may be secret, because the message is malformed or its layout is in doubt.

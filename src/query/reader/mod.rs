@@ -164,6 +164,13 @@ impl<'d> Reader<'d> {
         self
     }
 
+    /// Whether secrets will be shown, so that no message is left undecoded on suspicion of holding one.
+    #[doc(hidden)]
+    pub fn shows_secrets(mut self, shows_secrets: bool) -> Self {
+        self.settings.limits.shows_secrets = shows_secrets;
+        self
+    }
+
     /// Whether files are read by several threads. By default they are where it saves time.
     pub fn threads(self, threads: bool) -> Self {
         Reader { threads: Some(threads), ..self }

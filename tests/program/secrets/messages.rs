@@ -102,7 +102,10 @@ impl Leaks {
     pub fn look(&mut self, needles: &Needles, output: &[u8], what: impl FnOnce() -> String) {
         self.looked_at += 1;
         if let Some((form, around)) = needles.find(output) {
-            self.found.push(format!("{}: as {form}: …{around}…", what()));
+            let leak = format!("{}: as {form}: …{around}…", what());
+            // A whole sweep takes an hour.
+            common::report(format!("leak: {leak}"));
+            self.found.push(leak);
         }
     }
 

@@ -80,6 +80,7 @@ mod tests {
     fn all_have_another(catalogue: &'static Catalogue, files: Vec<PathBuf>) -> Result<(), Error> {
         let shared = Shared::new();
         let inputs = InputOptions {
+            show_secrets: false,
             account: Default::default(),
             files,
             input: Default::default(),

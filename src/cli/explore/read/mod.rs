@@ -36,6 +36,8 @@ pub struct InputOptions {
     pub ports: Vec<u16>,
     /// Key logs with the secrets of TLS sessions.
     pub keylogs: Vec<PathBuf>,
+    /// Whether secrets are shown.
+    pub show_secrets: bool,
     /// The account of the run.
     pub account: RunAccount,
 }
@@ -58,6 +60,7 @@ pub fn read(inputs: &InputOptions, catalogue: &'static Catalogue, shared: &Share
         tree: Tree::new(),
         frames: reader_with(catalogue, &[], KeyLog::new(budget::get()))
             .without_records()
+            .shows_secrets(inputs.show_secrets)
             .frame_reader(Stated::FRAMES),
         frame_indexes: Vec::new(),
     };
@@ -71,7 +74,11 @@ pub fn read(inputs: &InputOptions, catalogue: &'static Catalogue, shared: &Share
     if !captures.is_empty() {
         // Filters apply to the list, so that they can be changed.
         let packets = reader_with(catalogue, &inputs.ports, key_log(&inputs.keylogs, &inputs.account)?);
-        reader.captures(captures, packets.without_records(), &inputs.account)?;
+        reader.captures(
+            captures,
+            packets.without_records().shows_secrets(inputs.show_secrets),
+            &inputs.account,
+        )?;
     }
     Ok(())
 }

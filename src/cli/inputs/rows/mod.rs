@@ -50,6 +50,7 @@ impl Inputs {
         } else {
             self.message_options.product =
                 if tables == [Table::Messages] { Product::Messages } else { Product::Rows };
+            self.message_options.shows_secrets = selection.shows_secrets;
             exported.needed_names = self.message_options.row_names;
             let mut filter = selection.filter.clone();
             if selection.is_strict {

@@ -2,13 +2,16 @@
 
 use crate::input::conversation::begins_with_frame;
 use crate::input::conversation::identify::has_batch;
-use crate::inspect::matching::judge::ends_in_client_id;
+use crate::inspect::matching::judge::{client_id, ends_in_client_id};
 use crate::inspect::matching::{Candidate, Grade, names_client, request};
-use crate::protocol::api_keys::PRODUCE;
-use crate::protocol::decode::{Frame, Heading};
+use crate::protocol::api_keys::{CREATE_TOPICS, PRODUCE};
+use crate::protocol::decode::{Decoder, Frame, Heading};
 use crate::protocol::layout::Catalogue;
-use crate::protocol::schema::Direction;
+use crate::protocol::schema::{Bindings, Direction};
 use crate::protocol::tree::Tree;
+
+/// A client id of this length confirms the header of a Produce request.
+const MIN_PRODUCER_NAME: usize = 4;
 
 /// What the layout of a message rests on.
 #[derive(Clone, Copy)]
@@ -38,6 +41,8 @@ pub(crate) struct Exposed<'e> {
     pub basis: Basis<'e>,
     /// Its direction, if a capture shows that.
     pub sender: Option<Direction>,
+    /// Whether an earlier message of a file did not end where its size field said.
+    pub follows_wrong_size: bool,
     pub awaited: &'e dyn Fn() -> Awaited,
 }
 
@@ -83,6 +88,33 @@ impl Exposed<'_> {
             Awaited::OvertakenSecret => !self.is_in_step(),
             Awaited::Secret => true,
         }
+    }
+
+    /// Whether there is no doubt about what it is and where it ends, and such a message has no place for a secret.
+    pub(super) fn is_settled(&self, decoder: &Decoder<'_>, heading: &Heading, tree: &Tree) -> bool {
+        let frame = self.frame;
+        // The heading can lack the key, if a guess has hidden it.
+        let (Some(layout), Some(_)) = (tree.root_layout(), heading.header_version) else { return false };
+        let Some(key) = layout.api_key else { return false };
+        let is_harmless = match (self.basis, heading.direction) {
+            (Basis::Paired, _) => {
+                !layout.has_secret_field()
+                    && !self.follows_wrong_size
+                    && !decoder.has_sensitive_key(frame.content())
+            }
+            (Basis::Stated, Direction::Request) if names_client(frame) => match key {
+                // Any small correlation id of a response is also the key of Produce, and a count can be a short length.
+                PRODUCE => client_id(frame).is_some_and(|id| id.len() >= MIN_PRODUCER_NAME),
+                CREATE_TOPICS => !Bindings::get().may_have_secret_config(frame.bytes),
+                _ => !decoder.catalogue().can_carry_secret(Direction::Request, key, None),
+            },
+            _ => false,
+        };
+        let is_delimited = match self.sender {
+            Some(_) => frame.is_whole() && heading.placement.rival.is_none(),
+            None => self.is_in_step(),
+        };
+        is_harmless && is_delimited && frame.sized && self.len == frame.bytes.len() && !self.awaits_secret()
     }
 
     /// Whether a correlation id, the user, or a credible request header says which API it belongs to.

@@ -2,7 +2,8 @@
 //!
 //! The decoder has marked the secrets of the layout that it was given. This step hides what is secret if that layout or
 //! the boundaries are wrong. It fails closed: while a secret is near, bytes that no field claims are hidden without
-//! any search.
+//! any search. Hiding is a guess too, so a frame that is [settled](Exposed::is_settled) is spared it, and so are all frames
+//! if the user wants to see secrets.
 
 mod exposed;
 mod rules;
@@ -21,15 +22,17 @@ use crate::protocol::schema::{Direction, Rules};
 use crate::protocol::tree::Tree;
 use rules::{
     conceal_keys, conceal_mislabeled_token, conceal_other_layouts, conceal_similar, conceal_swallowed,
-    conceal_unclaimed, may_hold_login, needs_search,
+    conceal_unclaimed, may_hold_login, needs_search, swallowed_request_at,
 };
 
-/// How much of a message is left to see.
+/// The bytes of a message that must not be shown.
+#[must_use]
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Concealed {
-    Secrets,
-    /// The frame may be the middle of a secret, and is now unrecognized.
-    Everything,
+pub(crate) enum Mask {
+    /// Those of the nodes that are marked as secret, if any.
+    Nodes,
+    /// All of them, since the frame may be the middle of a secret. Its API and its ids would be bytes of that.
+    Frame,
 }
 
 /// Conceals the messages of one stream. Its state is how near a secret is.
@@ -87,10 +90,15 @@ impl Concealer {
         message: &Exposed<'_>,
         heading: &mut Heading,
         tree: &mut Tree,
-    ) -> Concealed {
-        if heading.direction == Direction::Request {
-            conceal_mislabeled_token(message.frame, heading, tree);
+    ) -> Mask {
+        if decoder.limits.shows_secrets {
+            if !tree.is_sound() {
+                decoder.clear(message.frame, heading, tree);
+            }
+            return Mask::Nodes;
         }
+        let has_token =
+            heading.direction == Direction::Request && conceal_mislabeled_token(message.frame, heading, tree);
         // One byte too many moves the flag that marks a config as sensitive, and can leave the frame valid.
         if heading.placement.rival == Some(Rival::Boundary) {
             tree.conceal_unflagged(0);
@@ -99,9 +107,25 @@ impl Concealer {
         let is_valid = tree.is_sound() && !tree.is_doubted() && message.len == message.frame.bytes.len();
         if is_certain && is_valid && !may_hold_login(message.frame, heading) {
             *self = self.after_valid(message, heading, tree);
-            return Concealed::Secrets;
+            return Mask::Nodes;
+        }
+        if !has_token
+            && self.may_clear(decoder, message, heading, tree)
+            && decoder.clear(message.frame, heading, tree)
+        {
+            *self = Concealer::Clear;
+            return Mask::Nodes;
         }
         self.doubtful_message(decoder, message, heading, tree)
+    }
+
+    /// Whether a message is settled, and no other message can have left a secret in it.
+    #[cold]
+    fn may_clear(self, decoder: &Decoder<'_>, message: &Exposed<'_>, heading: &Heading, tree: &Tree) -> bool {
+        (tree.is_doubted() || !tree.is_sound())
+            && !self.is_suspicious()
+            && message.is_settled(decoder, heading, tree)
+            && swallowed_request_at(decoder, message).is_none()
     }
 
     #[inline]
@@ -124,15 +148,14 @@ impl Concealer {
         message: &Exposed<'_>,
         heading: &mut Heading,
         tree: &mut Tree,
-    ) -> Concealed {
+    ) -> Mask {
         let frame = message.frame;
         if self.may_be_within_secret(message, heading, tree) {
-            *heading = decoder.unrecognized_secret(frame, tree);
             *self = match *self {
                 Concealer::Overrun if message.is_in_step() => Concealer::Rest,
                 _ => Concealer::Overrun,
             };
-            return Concealed::Everything;
+            return Mask::Frame;
         }
         let suspicion = self.hide(decoder, message, heading, tree);
         forget_hidden(frame, heading, tree);
@@ -141,7 +164,7 @@ impl Concealer {
         if !suspicion.overruns && message.len == frame.bytes.len() && message.is_in_step() {
             tree.reveal_if_only_numbers(frame.bytes);
         }
-        Concealed::Secrets
+        Mask::Nodes
     }
 
     /// Applies the rules that a doubtful message calls for.
@@ -155,7 +178,8 @@ impl Concealer {
         let Exposed { frame, basis, .. } = *message;
         let catalogue = decoder.catalogue();
         conceal_other_layouts(decoder, message, tree);
-        let is_sensitive = |found: &Candidate| catalogue.is_sensitive_api(Some(found.api_key));
+        let is_sensitive =
+            |found: &Candidate| catalogue.can_carry_secret(found.direction, found.api_key, None);
         let is_near_secret = catalogue.is_sensitive_api(heading.api_key)
             || message.awaits_secret()
             || matches!(self, Concealer::Rest | Concealer::Overrun) && !heading.placement.is_delimited
@@ -214,11 +238,7 @@ impl Concealer {
                 _ if may_be_anything && message.sender.is_some() => Concealer::AfterSecret,
                 _ => Concealer::Clear,
             }
-        } else if is_misread
-            && (catalogue.is_sensitive_api(heading.api_key)
-                || !message.is_in_step()
-                || !message.is_named(heading, tree))
-        {
+        } else if is_misread && (catalogue.is_sensitive_api(heading.api_key) || !message.is_in_step()) {
             Concealer::Overrun
         } else {
             Concealer::Rest
@@ -267,10 +287,6 @@ impl Concealer {
 
     /// Decodes the bytes of the previous message that its size field leaves out.
     pub fn rest(self, decoder: &mut Decoder<'_>, rest: Frame<'_>, tree: &mut Tree) -> Heading {
-        if self == Concealer::Clear {
-            decoder.unrecognized(rest, tree)
-        } else {
-            decoder.unrecognized_secret(rest, tree)
-        }
+        if self == Concealer::Clear { decoder.unrecognized(rest, tree) } else { decoder.masked(rest, tree) }
     }
 }

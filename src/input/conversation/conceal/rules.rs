@@ -54,22 +54,25 @@ pub(crate) fn as_body(decoder: &mut Decoder<'_>, input: &[u8], tree: &mut Tree) 
     }
 }
 
-/// Conceals the body of a SaslAuthenticate request under another API key, which can make it a valid request.
+/// Conceals the body of a SaslAuthenticate request under another API key, which can make it a valid request. Returns
+/// whether the frame has one.
 #[inline]
-pub(super) fn conceal_mislabeled_token(frame: Frame<'_>, heading: &Heading, tree: &mut Tree) {
-    let Ok((body, _)) = client_id(frame.content()) else { return };
+pub(super) fn conceal_mislabeled_token(frame: Frame<'_>, heading: &Heading, tree: &mut Tree) -> bool {
+    let Ok((body, _)) = client_id(frame.content()) else { return false };
     let token = match (uint32(body), body) {
         (Ok((token, len)), _) if len as usize == token.len() => token,
         (_, [0, flexible @ .., 0]) => match uvarint(flexible) {
             Ok((token, len)) if len as usize == token.len() + 1 => token,
-            _ => return,
+            _ => return false,
         },
-        _ => return,
+        _ => return false,
     };
-    if heading.api_key != Some(SASL_AUTHENTICATE) && payload::token_sender(token).is_some() {
-        let start = frame.bytes.len() - token.len() - 1;
-        tree.conceal_other_reading(std::slice::from_ref(&(start..frame.bytes.len())), frame.bytes.len());
+    if heading.api_key == Some(SASL_AUTHENTICATE) || payload::token_sender(token).is_none() {
+        return false;
     }
+    let start = frame.bytes.len() - token.len() - 1;
+    tree.conceal_other_reading(std::slice::from_ref(&(start..frame.bytes.len())), frame.bytes.len());
+    true
 }
 
 /// Conceals what is secret in the other messages that a frame may be.
@@ -205,14 +208,15 @@ pub(super) fn may_hold_login(frame: Frame<'_>, heading: &Heading) -> bool {
 
 /// Conceals a request with secrets that a truncated message has taken for the rest of a value. Returns whether there is one.
 pub(super) fn conceal_swallowed(decoder: &Decoder<'_>, message: &Exposed<'_>, tree: &mut Tree) -> bool {
-    let Exposed { frame, following, .. } = *message;
-    let len = frame.bytes.len();
-    let mut starts = frame.header_at() + 4..len;
-    let Some(start) = starts.find(|at| decoder.begins_sensitive_request(&following[*at..])) else {
-        return false;
-    };
-    conceal_suspected(frame, std::slice::from_ref(&(start..len)), tree);
+    let Some(start) = swallowed_request_at(decoder, message) else { return false };
+    conceal_suspected(message.frame, std::slice::from_ref(&(start..message.frame.bytes.len())), tree);
     // A repair reads these bytes as other fields, and must hide them too.
     tree.sensitive_records += 1;
     true
+}
+
+/// The offset of a request with secrets, including its size field, in the middle of a message.
+pub(super) fn swallowed_request_at(decoder: &Decoder<'_>, message: &Exposed<'_>) -> Option<usize> {
+    let Exposed { frame, following, .. } = *message;
+    (frame.header_at() + 4..frame.bytes.len()).find(|at| decoder.begins_sensitive_request(&following[*at..]))
 }

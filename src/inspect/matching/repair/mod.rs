@@ -116,6 +116,8 @@ pub struct Repairer<'c> {
     pub is_stored: bool,
     /// Whether something other than its size field confirms where the message ends.
     pub is_delimited: bool,
+    /// Whether the message was cleared of holding a secret.
+    pub is_cleared: bool,
     /// The number of steps that have been taken.
     pub work: usize,
     /// Whether a search was given up.
@@ -133,6 +135,7 @@ impl<'c> Repairer<'c> {
             is_inside: false,
             is_stored: false,
             is_delimited: false,
+            is_cleared: false,
             work: 0,
             is_limited: false,
         }
@@ -269,6 +272,7 @@ impl<'c> Repairer<'c> {
         verdict.may_be_truncated = matches!((unedited.ending, lacking), (Ending::Cut(missing), Some(lacking @ 1..MAX_TRUNCATED)) if lacking as usize >= missing);
         // The edits read the bytes as other fields, and so may any other message that they resemble.
         if !verdict.explanations.is_empty()
+            && !self.is_cleared
             && let Some(secret) = suspected_secrets(self.catalogue, first.subject.bytes, None).first()
         {
             for found in &mut verdict.explanations {

@@ -62,6 +62,7 @@ impl DiagnosticKind {
             | Trailing { .. }
             | BadSize { .. }
             | Unrecognized
+            | Masked
             | RegistryValue { .. }
             | UnknownApi { .. }
             | UnknownVersion { .. }

@@ -115,6 +115,8 @@ pub enum DiagnosticKind {
     },
     /// A frame that is neither a valid request nor matches any response.
     Unrecognized,
+    /// A frame that is not decoded, since it may be the middle of a secret.
+    Masked,
     /// Unrecognized bytes that begin with the prefix of the Schema Registry.
     RegistryValue {
         /// The id in the prefix.

@@ -68,6 +68,7 @@ pub(super) fn text_of(tree: &Tree, diagnostic: &Diagnostic) -> Clauses {
             "it looks like a record value with the Schema Registry prefix, for schema id {schema_id}"
         ],
         Kind::Unrecognized => "not a known request, and no response matches all bytes".into(),
+        Kind::Masked => "not decoded, since these bytes may be part of a secret".into(),
         Kind::UnknownApi { key } => clauses!["unknown API key {key}", "body not decoded"],
         Kind::UnknownVersion { ref api, version, known, is_probe } => {
             let text =

@@ -322,6 +322,7 @@ impl Hints {
         repairer.is_inside = tree.is_sound() && suspect.wrong_id().is_none();
         repairer.is_stored = suspect.is_stored;
         repairer.is_delimited = heading.placement.is_delimited;
+        repairer.is_cleared = heading.placement.is_cleared;
         repairer.work = self.work;
         let mut diagnosis =
             if is_part { in_part(&mut repairer, patient) } else { in_frame(&mut repairer, patient) };
