@@ -8,7 +8,7 @@ use super::html_findings;
 use crate::capture::file::is_capture;
 use crate::capture::{self, NeededNames, Note, SessionSink, Sink, TopicNames};
 use crate::input::frame_stream::FrameStream;
-use crate::input::frames::{LOST, Stated};
+use crate::input::frames::{LINE_BREAK, LOST, Stated};
 use crate::input::log::content::is_segment;
 use crate::input::log::{LogFile, LogFileKind};
 use crate::input::text::{self, Content, join};
@@ -96,10 +96,13 @@ impl Page<'_> {
         let stream = FrameStream::in_memory(bytes)
             .with_line_ends(line_ends.to_vec())
             .with_budget(&self.printer.budget);
-        let end = reader.read(stream, |NumberedFrame { found, tree, .. }| {
+        let end = reader.read(stream, |NumberedFrame { mut found, tree, .. }| {
             let diagnosis =
                 hints.diagnose_frame(self.printer.catalogue, &found.suspect(tree), found.is_unsized);
             let hint = diagnosis.as_ref().and_then(Diagnosis::words);
+            if diagnosis.as_ref().is_some_and(Diagnosis::is_confident) {
+                found.confirm();
+            }
             self.report_limits(tree);
             let others = found.reason.candidates().get(1..).unwrap_or_default();
             let alternatives = alternatives(self.printer.catalogue, others);
@@ -119,6 +122,7 @@ impl Page<'_> {
         match end {
             InputEnd::Done => Ok(()),
             InputEnd::Lost => self.printer.note(&mut self.out, LOST),
+            InputEnd::LineBreak => self.printer.note(&mut self.out, LINE_BREAK),
             InputEnd::Unreadable(error) => Err(error),
         }
     }

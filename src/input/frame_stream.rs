@@ -121,6 +121,11 @@ impl<R: Read> FrameStream<R> {
         Ok(self.done < self.buffer.len())
     }
 
+    /// Whether nothing but a line break follows the last frame, as when `echo` or an editor has written the file.
+    pub(crate) fn ends_with_line_break(&self) -> bool {
+        self.is_over && matches!(self.buffer[self.done + self.current..], [b'\n'] | [b'\r', b'\n'])
+    }
+
     /// Lets `decide` look at the next bytes, and reads more of them until it has enough.
     pub(crate) fn look<T>(
         &mut self,
@@ -171,7 +176,8 @@ impl<R: Read> FrameStream<R> {
     /// The frame that was read last.
     pub(crate) fn current(&self) -> Streamed<'_> {
         let following = &self.buffer[self.done..];
-        let is_last = self.is_over && self.current == following.len();
+        let is_last =
+            self.is_over && self.current == following.len() || self.rest == 0 && self.ends_with_line_break();
         Streamed {
             frame: Frame { bytes: &following[..self.current], sized: true },
             following,

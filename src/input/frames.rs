@@ -39,6 +39,9 @@ pub const NO_SIZE: &str = "missing size field; decoded without it, as with --no-
 /// The diagnostic for a frame that [is lost](Streamed::is_lost).
 pub const LOST: &str = "the start of the next frame is unknown; the rest of the input is skipped";
 
+/// The diagnostic for an input that ends with a line break after its last frame.
+pub const LINE_BREAK: &str = "a newline (LF or CR LF) follows the last frame; it is not part of the protocol";
+
 /// Identifies frames in order. A response can be in another input than its request.
 pub struct Frames {
     conversation: Conversation,
@@ -362,6 +365,13 @@ impl<'f> Identified<'f> {
         };
         let others = self.about_parts(catalogue);
         self.unmatched.iter().chain(&doubt).chain(&others).map(|note| format!("note: {note}")).collect()
+    }
+
+    /// Drops the other interpretations of a message, once a high-confidence repair has explained it.
+    pub fn confirm(&mut self) {
+        if self.reason != Reason::Part {
+            self.ranking = Ranking::default();
+        }
     }
 
     /// Says which part of a message its input was taken for, or can be.

@@ -7,7 +7,7 @@ use super::repair::Examined;
 use super::{Diagnostics, Presenter, RunError};
 use crate::cli::budget;
 use kdissect::input::frame_stream::FrameStream;
-use kdissect::input::frames::{Identified, LOST, NO_SIZE};
+use kdissect::input::frames::{Identified, LINE_BREAK, LOST, NO_SIZE};
 use kdissect::inspect::matching::names::alternatives;
 use kdissect::inspect::matching::repair::{Asked, Suspect};
 use kdissect::query::expression::Context;
@@ -51,6 +51,7 @@ impl FramePrinter<'_, '_> {
         match end {
             InputEnd::Done => Ok(()),
             InputEnd::Lost => Ok(self.presenter.complain(self.name, LOST)?),
+            InputEnd::LineBreak => Ok(self.presenter.complain(self.name, LINE_BREAK)?),
             InputEnd::Unreadable(error) => Err(unreadable(self.name, &error)),
         }
     }
@@ -69,6 +70,9 @@ impl FramePrinter<'_, '_> {
             format!("frame {number}")
         };
         let comments = self.comment(&frame, &label);
+        if comments.examined.is_confident {
+            frame.found.confirm();
+        }
         let about = self.about(&frame.found, &comments, place.as_deref());
         let is_shown = self.show_frame(frame, &comments, about, place.as_deref().unwrap_or(name))?;
         Ok(match &comments.examined.repaired {

@@ -9,7 +9,7 @@ use kdissect::input::frames::Identified;
 use kdissect::protocol::decode::Frame;
 use kdissect::protocol::tree::Tree;
 use kdissect::query::frames::{FrameReader, Next, NumberedFrame};
-use kdissect::render::message::repair::Hints;
+use kdissect::render::message::repair::{Diagnosis, Hints};
 
 /// What a first pass over the frames has found.
 #[derive(Default)]
@@ -66,7 +66,7 @@ impl Presenter<'_> {
                     survey.malformed += 1;
                     if survey.first.is_none() {
                         let block =
-                            if number > 1 { self.block_of(&input.name, &found, tree)? } else { Vec::new() };
+                            if number > 1 { self.block_of(&input.name, found, tree)? } else { Vec::new() };
                         survey.first = Some(FirstProblem { number, block });
                     }
                 }
@@ -77,9 +77,12 @@ impl Presenter<'_> {
     }
 
     /// The diagnosis of a frame, after the notes that say what it rests on.
-    fn block_of(&self, name: &str, found: &Identified<'_>, tree: &Tree) -> io::Result<Vec<u8>> {
+    fn block_of(&self, name: &str, mut found: Identified<'_>, tree: &Tree) -> io::Result<Vec<u8>> {
         let diagnosis =
             Hints::default().diagnose_frame(self.printer.catalogue, &found.suspect(tree), found.is_unsized);
+        if diagnosis.as_ref().is_some_and(Diagnosis::is_confident) {
+            found.confirm();
+        }
         let view = self.printer.view(tree, found.frame, &found.heading).with_diagnosis(diagnosis.as_ref());
         let mut block = Vec::new();
         for note in found.notes(self.printer.catalogue) {

@@ -24,13 +24,16 @@ pub(super) struct Examined {
     pub remark: Option<String>,
     /// Whether nothing is shown, since the output would be taken for corrected bytes.
     pub is_withheld: bool,
+    /// Whether there is a high-confidence repair, applied or not.
+    pub is_confident: bool,
 }
 
 impl Examined {
     /// For a message that is not to be repaired.
     fn of(diagnosis: Option<Diagnosis>, form: Form) -> Examined {
         let hint = diagnosis.as_ref().and_then(|diagnosis| diagnosis.hint_in(form));
-        Examined { hint, diagnosis: diagnosis.map(Box::new), ..Examined::default() }
+        let is_confident = diagnosis.as_ref().is_some_and(Diagnosis::is_confident);
+        Examined { hint, is_confident, diagnosis: diagnosis.map(Box::new), ..Examined::default() }
     }
 
     /// Whether the hint accounts for all errors of the message.
@@ -69,7 +72,13 @@ impl Presenter<'_> {
             if repaired.has_defaults() { "; missing fields have their default values" } else { "" };
         let hint = if is_sure { description } else { format!("a guess: {description}") };
         let remark = Some(format!("repaired: {hint}{defaults}"));
-        Examined { hint: Some(hint), repaired: Some(repaired), remark, ..Examined::default() }
+        Examined {
+            hint: Some(hint),
+            repaired: Some(repaired),
+            remark,
+            is_confident: is_sure,
+            ..Examined::default()
+        }
     }
 
     /// Keeps the cause of a message for the end, if a terminal shows the message and is standard error too. Returns

@@ -67,6 +67,8 @@ pub enum InputEnd {
     Done,
     /// The start of the next frame is [unknown](crate::input::frames::LOST).
     Lost,
+    /// Only a [line break](crate::input::frames::LINE_BREAK) is left.
+    LineBreak,
     /// The input cannot be read any further.
     Unreadable(io::Error),
 }
@@ -159,6 +161,9 @@ impl<'d> FrameReader<'d> {
             }
             if selection.as_ref().is_some_and(FrameSelection::has_enough) {
                 return Ok(InputEnd::Done);
+            }
+            if stream.ends_with_line_break() {
+                return Ok(InputEnd::LineBreak);
             }
         }
     }

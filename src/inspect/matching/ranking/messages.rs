@@ -84,8 +84,17 @@ impl<'f> Extent<'f> {
 
     /// Whether it begins with the API key, the version and the client id of a request, as other data does not.
     pub fn names_request(&self, catalogue: &Catalogue) -> bool {
-        names_client(self.frame)
-            && request(catalogue, self.frame).is_some_and(|found| found.is_known && found.api_key != PRODUCE)
+        names_client(self.frame) && self.has_distinct_key(catalogue)
+    }
+
+    /// Whether it begins with the header of a request other than Produce, however short its client id is.
+    pub fn has_distinct_header(&self, catalogue: &Catalogue) -> bool {
+        let is_letter = matches!(parsed(client_id(self.frame.content())), Some(Some([byte])) if byte.is_ascii_alphanumeric());
+        (is_letter || names_client(self.frame)) && self.has_distinct_key(catalogue)
+    }
+
+    fn has_distinct_key(&self, catalogue: &Catalogue) -> bool {
+        request(catalogue, self.frame).is_some_and(|found| found.is_known && found.api_key != PRODUCE)
     }
 
     /// Whether it begins with the intact header of a request. That of Produce is also the first broker of a Metadata

@@ -280,6 +280,11 @@ pub(crate) fn rank(catalogue: &Catalogue, choices: Choices<'_>, clues: &Clues<'_
     if extents[0].size.is_present() && extents[0].has_request_header(catalogue) {
         ranking.readings.retain(|reading| !reading.is_far_fetched_response());
     }
+    // A known key and version with a readable client id are too much of a coincidence in a response that is malformed too.
+    if clues.wanted == Wanted::Any && extents[0].size.delimits() && extents[0].has_distinct_header(catalogue)
+    {
+        ranking.readings.retain(|reading| !reading.is_malformed_response());
+    }
     ranking
 }
 

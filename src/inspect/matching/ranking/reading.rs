@@ -226,6 +226,12 @@ impl Reading {
         is_guessed && self.size == SizeField::Missing && !self.flaw.keeps_layout()
     }
 
+    /// Whether it is a response without a request that has a flaw, and no valid checksum to speak for it.
+    pub(super) fn is_malformed_response(&self) -> bool {
+        let is_guessed = matches!(self.subject, Subject::Message { direction: Direction::Response, .. });
+        is_guessed && self.flaw != Flaw::None && !self.fit.is_verified
+    }
+
     /// The direction, if it is a message.
     pub fn direction(&self) -> Option<Direction> {
         match self.subject {

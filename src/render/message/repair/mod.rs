@@ -164,6 +164,11 @@ impl Diagnosis {
         self.repair.iter().chain(&self.rivals)
     }
 
+    /// Whether it has a high-confidence repair.
+    pub fn is_confident(&self) -> bool {
+        self.repair.as_ref().is_ok_and(|repair| repair.is_sure)
+    }
+
     /// Whether the hint accounts for all errors of the message.
     pub fn is_explanation(&self) -> bool {
         self.repair.is_ok()
