@@ -189,3 +189,88 @@ fn damaged_frames_are_shown(sweep: &Sweep) {
     sweep.assert_known_for_default_seed("secrets/damaged", &missed);
 }
 scored_sweep_tests!(damaged_frames_are_shown, one_in = 200, thinned_by = 4);
+
+/// A request with a header that is not flexible, and the correlation id 7.
+fn request(key: u8, version: u8, client_id: &str, body: &[u8]) -> Vec<u8> {
+    sized(&[&[0, key, 0, version, 0, 0, 0, 7], &string(client_id)[..], body].concat())
+}
+
+fn string(text: &str) -> Vec<u8> {
+    [&(text.len() as u16).to_be_bytes(), text.as_bytes()].concat()
+}
+
+#[test]
+fn a_frame_that_may_be_within_a_secret_is_one_hidden_run() {
+    // The token is longer than its frame, and what follows is a valid SaslHandshake response.
+    let login = request(36, 1, "shop", b"\0\0\0\x60abcd");
+    let token = sized(b"\0\0\x30\x39\0\0\0\0\0\x02\0\x05PLAIN\0\x06GSSAPI");
+    let input = [&login[..], &token].concat();
+    for arguments in
+        [&[][..], &["--format", "json"], &["--format", "html"], &["list"], &["list", "--format", "json"]]
+    {
+        let hidden = kdissect(arguments).arg("-").run_with(&input);
+        assert!(!hidden.text().contains("12345,") && !hidden.text().contains(" 12345"), "{arguments:?}");
+        assert!(!hidden.text().contains("SaslHandshake"), "{arguments:?}: {}", hidden.text());
+    }
+    let text = shown(&[], &[&input]);
+    let run = format!("(hidden, {} bytes)", token.len());
+    assert!(matches!(last_tree(&text)[..], [leaf, _] if leaf.contains(&run)), "{text}");
+    let text = shown(&["--show-secrets"], &[&input]);
+    assert!(text.contains("GSSAPI") && !text.contains("hidden"), "{text}");
+}
+
+#[test]
+fn a_damaged_create_topics_request_is_hidden_only_with_a_secret() {
+    for (name, is_secret) in [("cleanup.policy", false), ("remote.storage.password", true)] {
+        // The replication factor is missing.
+        let numbers = [0, 0, 0, 3, 0, 0, 0, 0, 0, 0, 0, 1];
+        let body = [
+            &[0, 0, 0, 1],
+            &string("orders")[..],
+            &numbers,
+            &string(name),
+            &string("compact"),
+            &[0, 0, 1, 0, 0],
+        ];
+        let text = shown(&["--repair"], &[&request(19, 3, "shop", &body.concat())]);
+        assert_eq!(text.contains("hidden"), is_secret, "{text}");
+        assert_eq!(text.contains("\"compact\""), !is_secret, "{text}");
+    }
+}
+
+#[test]
+fn an_array_that_lacks_bytes_shows_its_elements() {
+    for (count, has_elements) in [(3, true), (11, false)] {
+        let partitions = [0, 0, 0, count, 0, 0, 0, 41, 0, 0, 0, 42, 0, 0];
+        let body = [&string("billing")[..], &[0, 0, 0, 1], &string("orders"), &partitions].concat();
+        let text = shown(&[], &[&request(9, 3, "shop", &body)]);
+        let tree = last_tree(&text);
+        assert_eq!(tree.iter().any(|line| line.contains(": 42")), has_elements, "{text}");
+        let first = tree.iter().rfind(|line| line.contains("!!")).unwrap();
+        assert!(first.contains(&format!("{count} elements")), "{text}");
+    }
+}
+
+#[test]
+fn a_final_newline_is_no_message() {
+    let frame = request(18, 0, "shop", &[]);
+    for (end, is_newline) in [(&b"\n"[..], true), (b"\r\n", true), (b"\x01", false)] {
+        for command in [&["-"][..], &["list", "-"], &["stats", "-"], &["check", "-"]] {
+            let ran = kdissect(command).run_with(&[&frame, end].concat());
+            let said = format!("{}{}", ran.text(), ran.errors);
+            assert_eq!(said.contains("a newline"), is_newline, "{command:?}: {said}");
+            assert!(!is_newline || !said.contains("UnknownMessage"), "{command:?}: {said}");
+            assert_eq!(ran.status, 1, "{command:?}: {said}");
+        }
+    }
+}
+
+#[test]
+fn a_short_client_id_identifies_a_damaged_request() {
+    for client_id in ["c", "c1", "shop"] {
+        // The replica id and most of the partition are missing.
+        let body = [&[0, 0, 0, 1], &string("orders")[..], &[0, 0, 0, 1, 0, 0]].concat();
+        let text = shown(&[], &[&request(2, 1, client_id, &body)]);
+        assert!(text.contains("ListOffsetsRequest") && !text.contains("Response"), "{text}");
+    }
+}

@@ -117,7 +117,7 @@ mod tests {
             ["MkU3OEVBNTcwNTJENDM2Qk", "app-1-MkU3OEVBNTcwNTJENDM2Qk-MkU3OEVBNTcwNTJENDM2Qk-and a long tail"]
         {
             let input = [&[0, id.len() as u8], id.as_bytes(), &[0; 4]].concat();
-            assert_eq!(key_ranges(&input, input.len()), [], "{id}");
+            assert!(key_ranges(&input, input.len()).is_empty(), "{id}");
         }
         assert!(!hides(&[0, 0, 0, 32], &Vec::from_iter((200_i32..208).flat_map(i32::to_be_bytes))));
     }
