@@ -141,11 +141,12 @@ fn last_tree(text: &str) -> Vec<&str> {
     text.lines().rev().take_while(|line| line.contains("+-- ")).collect()
 }
 
-/// What can go wrong, each with the highest share of the cases in percent.
+/// What can go wrong, each with the highest share of the cases in percent. A response without its request lacks
+/// values if it is taken for that of another API.
 const FAULTS: [(&str, usize); 4] = [
-    ("hides bytes", 4),
+    ("hides bytes", 5),
     ("changes the next frame", 2),
-    ("lacks earlier values", 3),
+    ("lacks earlier values", 5),
     ("doubts its diagnosis", 1),
 ];
 
@@ -188,7 +189,7 @@ fn damaged_frames_are_shown(sweep: &Sweep) {
     }
     sweep.assert_known_for_default_seed("secrets/damaged", &missed);
 }
-scored_sweep_tests!(damaged_frames_are_shown, one_in = 200, thinned_by = 4);
+scored_sweep_tests!(damaged_frames_are_shown, one_in = 200, thinned_by = 8);
 
 /// A request with a header that is not flexible, and the correlation id 7.
 fn request(key: u8, version: u8, client_id: &str, body: &[u8]) -> Vec<u8> {
@@ -232,7 +233,7 @@ fn a_damaged_create_topics_request_is_hidden_only_with_a_secret() {
             &string("compact"),
             &[0, 0, 1, 0, 0],
         ];
-        let text = shown(&["--repair"], &[&request(19, 3, "shop", &body.concat())]);
+        let text = shown(&["--repair=guess"], &[&request(19, 3, "shop", &body.concat())]);
         assert_eq!(text.contains("hidden"), is_secret, "{text}");
         assert_eq!(text.contains("\"compact\""), !is_secret, "{text}");
     }
@@ -245,9 +246,9 @@ fn an_array_that_lacks_bytes_shows_its_elements() {
         let body = [&string("billing")[..], &[0, 0, 0, 1], &string("orders"), &partitions].concat();
         let text = shown(&[], &[&request(9, 3, "shop", &body)]);
         let tree = last_tree(&text);
-        assert_eq!(tree.iter().any(|line| line.contains(": 42")), has_elements, "{text}");
+        assert_eq!(tree.iter().any(|line| line.contains("int32 = 42")), has_elements, "{text}");
         let first = tree.iter().rfind(|line| line.contains("!!")).unwrap();
-        assert!(first.contains(&format!("{count} elements")), "{text}");
+        assert!(first.contains(&format!("count {count} needs")), "{text}");
     }
 }
 

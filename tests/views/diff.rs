@@ -417,8 +417,8 @@ fn a_broken_frame_is_compared_as_far_as_it_goes() {
     let (printed, complaints, code) =
         diff(&folder("broken"), &[whole.to_str().unwrap(), broken.to_str().unwrap()]);
     assert_eq!(code, 1);
-    assert!(printed.contains("\n- Topics[\"orders\"]       = struct "), "{printed}");
-    assert!(printed.contains("\n+ Topics.undecoded bytes = "), "{printed}");
+    assert!(printed.contains("\n~ Topics    = 1 element -> 100 elements "), "{printed}");
+    assert!(printed.contains("\n42 fields equal, 1 changed, 1 only in b\n"), "{printed}");
     assert!(complaints.contains("MetadataResponse v12: Topics at 0x0065: count 100 needs"), "{complaints}");
 }
 

@@ -257,7 +257,7 @@ impl<'scope, 'a: 'scope> Trees<'_, 'scope, '_, 'a> {
 
     /// Shows a message as its sender meant it.
     fn present_repaired(&mut self, message: &mut Message<'_>, names: &TopicNames) -> io::Result<()> {
-        let Examined { hint, diagnosis, repaired, remark, is_withheld } = match message.suspect() {
+        let Examined { hint, diagnosis, repaired, remark, is_withheld, .. } = match message.suspect() {
             Some(suspect) => self.presenter.examine(&suspect, message.lacks_size()),
             None => self.presenter.without_repair(None, &"a part of the message is missing"),
         };

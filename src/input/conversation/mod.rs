@@ -137,6 +137,20 @@ struct Progress {
     is_adrift: bool,
     /// Whether any message did not end where its size field said.
     has_wrong_size: bool,
+    /// The correlation id of the previous message, if that is a response that fills its frame.
+    response_id: Option<i32>,
+}
+
+impl Progress {
+    /// Notes the next message. Returns whether it is a response that repeats or increments the correlation id of the
+    /// one before it. Zeros are everywhere, so they do not count.
+    fn continues_responses(&mut self, frame: Frame<'_>, len: usize, heading: &Heading) -> bool {
+        let fills_frame = frame.sized && frame.is_whole() && len == frame.bytes.len();
+        let id = frame.content().first_chunk().map(|bytes| i32::from_be_bytes(*bytes));
+        let id = id.filter(|id| *id > 0 && fills_frame && heading.direction == Direction::Response);
+        let previous = std::mem::replace(&mut self.response_id, id);
+        id.zip(previous).is_some_and(|(id, previous)| matches!(id - previous, 0 | 1))
+    }
 }
 
 impl Conversation {
@@ -432,6 +446,9 @@ impl Conversation {
         let exposed =
             Exposed { frame, following: window, len, basis, sender: None, follows_wrong_size, awaited };
         self.progress.has_wrong_size |= !frame.is_whole() || len != frame.bytes.len();
+        if self.progress.continues_responses(frame, len, &heading) && tree.is_sound() {
+            self.concealer.confirm_boundary();
+        }
         if self.concealer.message(decoder, &exposed, &mut heading, tree) == Mask::Frame {
             heading = decoder.masked(frame, tree);
             identity = Identity::Unknown(Vec::new());

@@ -46,20 +46,22 @@ const KEY_TO_CLIENT_ID: usize = 9;
 const TELLING_START: usize = 8;
 /// A shorter value is in the place of a secret by chance.
 const MIN_SECRET: usize = 4;
-/// An HMAC or a SCRAM key has at least 16 bytes, of which one may be lost.
-const MIN_KEY: usize = 15;
+/// The length of the shortest HMAC or SCRAM key.
+const MIN_KEY: usize = 16;
 
 /// Whether a text has a password, a token or a key, to judge by its shape.
 pub fn text_has_secret(text: &str) -> bool {
     Bindings::get().shapes().has_secret(text.as_bytes())
 }
 
+/// Whether all secrets of an API are HMACs or SCRAM keys.
+fn has_only_keys(api_key: i16) -> bool {
+    matches!(api_key, CREATE_DELEGATION_TOKEN..=DESCRIBE_DELEGATION_TOKEN | ALTER_USER_SCRAM_CREDENTIALS)
+}
+
 /// Whether bytes are no secret, although they are in its place if their input is a message with this API key.
 pub(crate) fn is_no_secret(api_key: i16, value: &[u8]) -> bool {
-    let is_key =
-        matches!(api_key, CREATE_DELEGATION_TOKEN..=DESCRIBE_DELEGATION_TOKEN | ALTER_USER_SCRAM_CREDENTIALS);
-    let min_len = if is_key { MIN_KEY } else { MIN_SECRET };
-    if value.len() < min_len || is_small_integers(value) {
+    if value.len() < MIN_SECRET || is_small_integers(value) {
         return true;
     }
     // SaslAuthenticate is hardly more than a bytes field, so many other messages match it by chance. Their bytes begin with
@@ -270,6 +272,9 @@ impl Decoder<'_> {
             other.conceal_from(0, frame.bytes, 0);
             let mut ranges = other.secret_ranges(frame.bytes);
             ranges.retain(|range| !is_no_secret(key, &frame.bytes[range.clone()]));
+            if self.caution == Caution::Settled && has_only_keys(key) {
+                ranges.retain(|range| range.len() >= MIN_KEY);
+            }
             conceal_suspected(frame, &ranges, tree);
         } else if let Form::Beginning { reach } = form
             && let Some(first) = other.first_secret(frame.bytes)

@@ -69,6 +69,13 @@ impl Concealer {
         matches!(self, Concealer::Tokens | Concealer::Rest | Concealer::Overrun)
     }
 
+    /// Notes that a new message begins with the next frame, which is therefore not the rest of a secret.
+    pub fn confirm_boundary(&mut self) {
+        if matches!(self, Concealer::Rest | Concealer::Overrun) {
+            *self = Concealer::Clear;
+        }
+    }
+
     /// Rules out the interpretations of some bytes that could show a secret which `frame` hides.
     pub fn narrow<'f>(self, decoder: &Decoder<'_>, frame: Frame<'_>, scope: Scope<'f>) -> Scope<'f> {
         let Some(bare) = scope.bytes().map(Frame::unsized_bytes) else { return scope };
