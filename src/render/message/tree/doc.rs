@@ -41,6 +41,17 @@ fn reference_doc(node: Node, field: &Field) -> &str {
     }
 }
 
+/// Whether the doc of a node is that of its field, rather than one that [`TreeWriter::short_doc`] derives.
+#[inline]
+pub(super) fn shows_field_doc(node: Node, field: &Field) -> bool {
+    match node.kind() {
+        // The documentation of a tag is shown with its field.
+        Kind::Tag | Kind::Length | Kind::Header | Kind::Body => false,
+        Kind::Uvarint if node.is_secret() || node.is_builtin(builtin::TAG_COUNT) => false,
+        _ => !field.doc.is_empty(),
+    }
+}
+
 impl TreeWriter<'_> {
     /// Writes what follows the location, and the end of the line.
     #[inline]

@@ -56,10 +56,7 @@ pub fn write_tree(out: &mut dyn Write, view: View<'_>, options: &Options, theme:
 
 /// Passes the lines of [`write_tree`] to a sink.
 pub(crate) fn draw_tree(sink: Sink<'_>, view: View<'_>, options: &Options, theme: &Theme) -> io::Result<()> {
-    let mut writer = TreeWriter::new(view, options, theme);
-    writer.choose_columns(None);
-    let first = writer.enter_section();
-    writer.write(sink, first)
+    TreeWriter::new(view, options, theme).write(sink, None)
 }
 
 /// Appends a part of the object tree of a message: the nodes from a place up to, but not including, the one
@@ -110,10 +107,7 @@ pub(crate) fn write_piece(
     theme: &Theme,
     piece: Piece,
 ) -> io::Result<()> {
-    let mut writer = TreeWriter::new(view, options, theme);
-    writer.choose_columns(Some(piece));
-    writer.enter_piece(piece);
-    writer.write(&mut |text| theme.write(out, text), 1)
+    TreeWriter::new(view, options, theme).write(&mut |text| theme.write(out, text), Some(piece))
 }
 
 struct TreeWriter<'w> {
@@ -184,8 +178,10 @@ impl<'w> TreeWriter<'w> {
         }
     }
 
-    /// Writes the nodes from `index`.
-    fn write(&mut self, sink: Sink<'_>, mut index: usize) -> io::Result<()> {
+    /// Writes the tree, which can be a piece of a larger one.
+    fn write(&mut self, sink: Sink<'_>, piece: Option<Piece>) -> io::Result<()> {
+        self.choose_columns(piece);
+        let mut index = self.begin(piece);
         self.line.reserve(FLUSH_AT + 4096);
         while index < self.view.tree.nodes.len().min(self.end) {
             index = self.node(index);

@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use super::doc::shows_field_doc;
 use super::name::has_value;
 use super::{Fitting, Piece, Place, TreeWriter};
 use crate::protocol::layout::Kind;
@@ -183,12 +184,12 @@ impl TreeWriter<'_> {
         line.location = self.take();
         self.label(index, node);
         line.label = self.take();
-        self.short_doc(index, node, field);
-        line.summary = self.take();
-        if line.summary == field.short_doc().trim_start() {
+        if shows_field_doc(node, field) {
             line.summary = escape::line(field.summary()).into_owned();
             line.doc = escape::line(&field.doc).into_owned();
         } else {
+            self.short_doc(index, node, field);
+            line.summary = self.take();
             line.doc.clone_from(&line.summary);
         }
         if let Some(words) = about_value(&self.view, node) {
