@@ -104,6 +104,8 @@ pub struct Identified<'f> {
     /// Whether it is no message, but the bytes of the one before it that a wrong size field leaves out. They have no number of
     /// their own.
     pub is_rest: bool,
+    /// Whether the user has named its API, so that only the version can be a guess.
+    pub has_stated_api: bool,
 }
 
 impl Frames {
@@ -273,6 +275,7 @@ impl Frames {
             asked,
             unmatched,
             ranking,
+            has_stated_api: matches!(self.conversation.wanted, Wanted::ResponsesOf(_)),
             ..Identified::certain(frame, heading)
         }
     }
@@ -307,6 +310,7 @@ impl<'f> Identified<'f> {
             alternatives: Vec::new(),
             is_unsized: false,
             is_rest: false,
+            has_stated_api: false,
         }
     }
 
@@ -327,7 +331,11 @@ impl<'f> Identified<'f> {
 
     /// The notes on a frame whose type is ambiguous, with the options that resolve it.
     pub fn notes(&self, catalogue: &Catalogue) -> Vec<String> {
-        const ADVICE: &str = "specify the API with --response --api NAME --api-version N";
+        let (advice, tried) = if self.has_stated_api {
+            ("specify the version with --api-version N", "version")
+        } else {
+            ("specify the API with --response --api NAME --api-version N", "response")
+        };
         let names = |candidates| names(catalogue, candidates);
         // The smallest message of an API has no text, and is not other data either.
         let is_smallest = || self.frame.content().iter().all(|byte| matches!(byte, 0..=2 | 0xff));
@@ -337,12 +345,12 @@ impl<'f> Identified<'f> {
             }
             Reason::Fits(candidates) if candidates[0].fit.is_weak(self.frame.content().len()) => {
                 Some(format!(
-                    "weak guess: the request is unknown, and the values only weakly suggest {} ({ADVICE})",
+                    "weak guess: the request is unknown, and the values only weakly suggest {} ({advice})",
                     names(candidates)
                 ))
             }
             Reason::Fits(candidates) if candidates.len() > 1 => Some(format!(
-                "the request is unknown; shown as {}, also possible: {} ({ADVICE})",
+                "the request is unknown; shown as {}, also possible: {} ({advice})",
                 names(&candidates[..1]),
                 names(&candidates[1..])
             )),
@@ -350,17 +358,16 @@ impl<'f> Identified<'f> {
                 if !candidates[0].fit.has_strings && !candidates[0].fit.is_verified && !is_smallest() =>
             {
                 Some(format!(
-                    "the request is unknown; shown as {}, based on numeric fields alone ({ADVICE})",
+                    "the request is unknown; shown as {}, based on numeric fields alone ({advice})",
                     names(candidates)
                 ))
             }
             Reason::Certain if self.is_bare_produce(catalogue) => Some(
                 "weak guess: a Produce request without client id and topics may be other data".to_owned(),
             ),
-            Reason::Nearest(candidates) => Some(format!(
-                "no response matches all bytes; closest match: {} ({ADVICE})",
-                names(candidates)
-            )),
+            Reason::Nearest(candidates) => {
+                Some(format!("no {tried} matches all bytes; closest match: {} ({advice})", names(candidates)))
+            }
             _ => None,
         };
         let others = self.about_parts(catalogue);

@@ -35,6 +35,7 @@ pub fn titles(text: &[u8]) -> Vec<Title> {
         is_guess |= [
             "note: the request is unknown",
             "note: no response matches",
+            "note: no version matches",
             "note: weak guess",
             "note: not a frame",
             "note: the header may be missing",

@@ -6,7 +6,7 @@ use std::sync::LazyLock;
 
 use serde_json::Value;
 
-use crate::common::program::kdissect;
+use crate::common::program::{Run, kdissect};
 use crate::common::sweep::{Sweep, sweep_tests};
 use crate::common::{files, files_below, folded, samples, shared};
 
@@ -191,4 +191,14 @@ fn expressions_accept_the_label_of_a_value_and_its_alias() {
     assert!(String::from_utf8(matches("not provided").stdout).unwrap().contains("Metadata"));
     assert_eq!(matches("not requested").stdout, matches("not provided").stdout);
     assert_eq!(matches("not known").status.code(), Some(2));
+}
+
+#[test]
+fn a_note_asks_only_for_what_is_not_stated() {
+    // The last byte of the throttle time is missing.
+    let hex = "00000025 00000007 00000001 00066f7264657273 00000001 00000000 0000 0000000000000005 000000";
+    let stated = kdissect(["--api", "Produce", "--hex", hex]).run();
+    assert!(stated.text().contains("specify the version with --api-version N"), "{}", stated.text());
+    assert!(!stated.text().contains("--api NAME") && !stated.text().contains("no response matches"));
+    assert!(kdissect(["--hex", hex]).run().text().contains("--api NAME"));
 }

@@ -117,7 +117,7 @@ pub(crate) struct Needed(pub usize);
 
 /// Decodes frames in order and remembers the requests.
 pub struct Conversation {
-    wanted: Wanted,
+    pub(super) wanted: Wanted,
     likely_response: Option<(i16, i16)>,
     budget: Budget,
     splitter: Splitter,
