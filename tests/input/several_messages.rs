@@ -42,6 +42,7 @@ fn messages_beside_an_assertion_have_notes() {
 
 #[test]
 fn a_quote_is_no_message() {
+    check("DUMP\n\nresending 00000012001200000000000700086b696c6e2d776562", &[22], &[4]);
     check("DUMP\n\nwrong bytes: 00 12 00 00 00 00 00 07 00 08 6b", &[22], &[4]);
     check("DUMP\n\nstopped at [0, 0, 0, 7, 0, 8, 107, 105, 108, 110]", &[22], &[4]);
     check("sent FIRST\nthe parser stopped at 00 00 00 00 01 00 03 77 65", &[17], &[2]);
@@ -56,6 +57,7 @@ fn other_bytes_and_constants_are_no_quotes() {
 #[test]
 fn a_short_element_does_not_borrow_from_a_whole_one() {
     check("['SHORT', 'NEWER']", &[17, 17], &[]);
+    check("['SHORT', 'SHORT', 'FIRST']", &[17, 17, 17], &[]);
     check("[\n \"SHORT\",\n \"RESPONSE\"\n]", &[17, 14], &[]);
     check("['FIRST', 'SHORT', 'NEWER', 'SHORT', 'SECOND']", &[34, 34, 17], &[]);
     check("[[0,0,0,11,0,18,0,0,0,0,0,1,255,255], [0,0,0,10,0,18,9,9,0,0,0,2,255,255]]", &[14, 14], &[]);

@@ -176,11 +176,16 @@ pub(super) fn text_sources(
         Content::Dumps(dumps) => without_excess_guesses(&name, join(dumps), account),
     };
     let single = dumps.len() == 1;
+    let mut line = 0;
+    let mut number_in_line = 0;
     let input = |dump: Dump| {
+        number_in_line = if dump.line == line { number_in_line + 1 } else { 1 };
+        line = dump.line;
         let name = match dump.label {
             Some(label) => format!("{name}, {label}"),
             None if single => name.clone(),
-            None => format!("{name}, line {}", dump.line),
+            None if number_in_line > 1 => format!("{name}, line {line}, part {number_in_line}"),
+            None => format!("{name}, line {line}"),
         };
         remember_reading(&name, &dump, account);
         let frames = FrameInput { line_ends: dump.line_ends, ..FrameInput::new(name, dump.bytes) };

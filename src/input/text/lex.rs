@@ -213,15 +213,19 @@ pub(super) fn read_beside(
     };
     for run in runs {
         let bytes = &run.found.bytes;
+        let above = &dumps[..dumps.partition_point(|dump| dump.at < run.found.at)];
         // A command or a title may show the bytes of a dump again.
         if dumps
             .iter()
             .take(COMPARED)
             .any(|dump| dump.bytes.starts_with(bytes) || dump.bytes.ends_with(bytes))
         {
+            // A whole frame below its dump may also have been sent again.
+            if is_whole(bytes) && above.last().is_some_and(|last| last.bytes == *bytes) {
+                remarks.push(quotes::skipped(run.found.at));
+            }
             continue;
         }
-        let above = &dumps[..dumps.partition_point(|dump| dump.at < run.found.at)];
         if run.evidence() >= Evidence::Written
             && run.error.is_none()
             && search.source(bytes, above).is_some()

@@ -64,7 +64,7 @@ pub(super) fn remove(all: Vec<Found>, origin: Origin) -> Vec<Found> {
 
 /// The remark on a quote.
 pub(super) fn skipped(at: usize) -> PlacedError {
-    PlacedError::new(at, "these bytes repeat a part of a dump above, and are skipped")
+    PlacedError::new(at, "these bytes are already in a dump above, and are skipped")
 }
 
 /// Whether bytes have a part, which must not be empty.

@@ -7,8 +7,10 @@ use crate::input::text::wholeness::{begins_request, frames, is_whole};
 
 /// A size field, a correlation id and an error code.
 const SHORTEST: usize = 10;
+/// The length of a UUID, which is the longest field of a fixed size.
+const MAX_MISSING: usize = 16;
 
-/// Returns the indexes of the whole frames that follow a short one. The elements end at the offsets `ends`.
+/// Returns the indexes of the frames that follow a short one. The elements end at the offsets `ends`.
 pub fn followers(bytes: &[u8], ends: &[usize]) -> Vec<usize> {
     let mut followers = Vec::new();
     if ends.len() < 2 || is_whole(bytes) {
@@ -40,7 +42,9 @@ pub fn followers(bytes: &[u8], ends: &[usize]) -> Vec<usize> {
 
 /// Whether an element is a message, rather than a field of the `short` frame, which lacks `missing` bytes.
 fn is_next_message(element: &[u8], short: &[u8], missing: usize) -> bool {
-    if short.len() <= 4 || element.len() < SHORTEST || !is_whole(element) {
+    // An encoder that leaves out a field does so in the next message too.
+    let is_short_too = frames(element).missing.is_some_and(|lacking| lacking <= MAX_MISSING);
+    if short.len() <= 4 || element.len() < SHORTEST || !(is_whole(element) || is_short_too) {
         return false;
     }
     let correlation_id = &element[4..8];
