@@ -61,6 +61,16 @@ impl Conformance<'_> {
         }
     }
 
+    /// Reports the newline that an input has after its last frame.
+    pub fn line_break(&mut self, input: &str) {
+        let place = FaultPlace { message: Some(self.last_frame), ..self.file(input, None) };
+        self.is_malformed = true;
+        self.add(place, &MALFORMED, Severity::Error, FaultDetail::None, || {
+            "The last frame is followed by a newline (LF or CR LF), which is not part of the protocol."
+                .to_owned()
+        });
+    }
+
     /// Sees a frame that the filter has not selected. A selected response is still compared with it.
     pub fn skip_frame(&mut self, number: u64, frame: &Identified<'_>, tree: &Tree) {
         self.pairs.add(number, frame, tree);

@@ -16,7 +16,7 @@ use crate::cli::terminal::streams::{say, written};
 use kdissect::analysis::findings::{Check, Conformance, Listener};
 use kdissect::analysis::render::findings::Origin;
 use kdissect::input::conversation::Reason;
-use kdissect::input::frames::{LINE_BREAK, LOST, NO_SIZE};
+use kdissect::input::frames::{LOST, NO_SIZE};
 use kdissect::protocol::codec::hex;
 use kdissect::protocol::decode::frame::other_format;
 use kdissect::protocol::layout::Catalogue;
@@ -144,7 +144,7 @@ fn hex_argument(input: &Input) -> Option<String> {
 struct OthersRead {
     /// Whether a pasted frame may have a secret.
     has_pasted_secret: bool,
-    /// Whether an input, or its end, is not Kafka at all.
+    /// Whether an input is not Kafka at all.
     has_foreign: bool,
 }
 
@@ -211,10 +211,7 @@ fn read_others(
         match end {
             Ok(InputEnd::Done) => {}
             Ok(InputEnd::Lost) => say(format!("{name}: {LOST}")),
-            Ok(InputEnd::LineBreak) => {
-                others.has_foreign = true;
-                account.flaw(&format!("{name}: {LINE_BREAK}"));
-            }
+            Ok(InputEnd::LineBreak) => found.line_break(&name),
             Ok(InputEnd::Unreadable(error)) => return Err(failed(&name, error)),
             Err(format) => {
                 others.has_foreign = true;
