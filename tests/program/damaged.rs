@@ -240,6 +240,32 @@ fn a_damaged_create_topics_request_is_hidden_only_with_a_secret() {
 }
 
 #[test]
+fn a_password_that_a_missing_string_makes_a_name_is_hidden() {
+    for (name, is_secret) in [("cleanup.policy", false), ("ssl.key.password", true)] {
+        let numbers = [0, 0, 0, 3, 0, 1, 0, 0, 0, 0, 0, 0, 0, 2];
+        let configs = ["retention.ms", name, "compact"].map(string).concat();
+        let body = [&[0, 0, 0, 1], &string("orders")[..], &numbers, &configs, &[0, 0, 1, 0, 0]].concat();
+        let text = shown(&[], &[&request(19, 3, "shop", &body)]);
+        assert_eq!(text.contains("compact"), !is_secret, "{text}");
+    }
+}
+
+#[test]
+fn a_captured_request_without_its_api_key_hides_a_key() {
+    let mut random = fastrand::Rng::with_seed(1);
+    let hmac = Vec::from_iter((0..32).map(|_| random.u8(..)));
+    for (value, is_secret) in [(&hmac[..], true), (&[b'a'; 32], false)] {
+        let renewal = request(39, 1, "shop", &[&[0, 0, 0, 32], value, &[0; 8]].concat());
+        let mut conversation = common::conversation::Conversation::default();
+        conversation.connect(40000);
+        conversation.send(40000, &sized(&renewal[6..]));
+        let text = shown(&["--port", "9092", "--full-values"], &[&conversation.file()]);
+        let start = kdissect::protocol::codec::hex::pairs(&value[..6]);
+        assert_eq!(text.contains(&start), !is_secret, "{text}");
+    }
+}
+
+#[test]
 fn an_array_that_lacks_bytes_shows_its_elements() {
     for (count, has_elements) in [(3, true), (11, false)] {
         let partitions = [0, 0, 0, count, 0, 0, 0, 41, 0, 0, 0, 42, 0, 0];

@@ -44,7 +44,7 @@ const MIN_BEFORE_SECRET: usize = 8;
 const KEY_TO_CLIENT_ID: usize = 9;
 /// The number of bytes at the start of a value that show whether it is a structure of integers.
 const TELLING_START: usize = 8;
-/// A shorter value is in the place of a secret by chance.
+/// A shorter value is in the place of a token or a key by chance.
 const MIN_SECRET: usize = 4;
 /// The length of the shortest HMAC or SCRAM key.
 const MIN_KEY: usize = 16;
@@ -61,7 +61,9 @@ fn has_only_keys(api_key: i16) -> bool {
 
 /// Whether bytes are no secret, although they are in its place if their input is a message with this API key.
 pub(crate) fn is_no_secret(api_key: i16, value: &[u8]) -> bool {
-    if value.len() < MIN_SECRET || is_small_integers(value) {
+    // The value of a config can be a password of any length.
+    let is_token_or_key = api_key == SASL_AUTHENTICATE || has_only_keys(api_key);
+    if (is_token_or_key && value.len() < MIN_SECRET) || is_small_integers(value) {
         return true;
     }
     // SaslAuthenticate is hardly more than a bytes field, so many other messages match it by chance. Their bytes begin with

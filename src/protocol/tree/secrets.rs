@@ -127,7 +127,9 @@ impl Tree {
         let is_cut = misfits().all(|diagnostic| diagnostic.kind.is_end());
         let doubt = misfits().map(|diagnostic| diagnostic.offset).min();
         let odd = self.nodes[first..].iter().filter(|node| !is_cut && self.is_odd(node, data));
-        let Some(doubt) = doubt.into_iter().chain(odd.map(Node::start)).min() else { return };
+        let shifted = self.nodes[first..].iter().find(|node| !is_cut && self.is_misplaced_name(node, data));
+        let doubts = doubt.into_iter().chain(odd.map(Node::start)).chain(shifted.map(Node::stop));
+        let Some(doubt) = doubts.min() else { return };
         for node in &mut self.nodes[first..] {
             // A bytes field accepts any content, so it may have swallowed other fields.
             if node.start() >= doubt || !is_cut && node.kind() == Kind::Bytes {
@@ -138,6 +140,13 @@ impl Tree {
             self.conceal_unflagged(first);
         }
         self.conceal_diagnostics(first, doubt);
+    }
+
+    /// Whether the value of a config is the name of a secret one. After a missing string, that secret is the next name.
+    fn is_misplaced_name(&self, node: &Node, data: Data<'_>) -> bool {
+        node.kind() == Kind::String
+            && self.field_of(node).secrecy == Secrecy::IfConfigIs
+            && Bindings::get().is_secret_config(data.slice(node.content(data)))
     }
 
     /// Conceals numbers that directly follow a secret and begin with text. They have the end of the secret if its

@@ -5,6 +5,7 @@ use crate::input::conversation::identify::has_batch;
 use crate::inspect::matching::judge::{client_id, ends_in_client_id};
 use crate::inspect::matching::{Candidate, Grade, names_client, request};
 use crate::protocol::api_keys::{CREATE_TOPICS, PRODUCE};
+use crate::protocol::codec::frame;
 use crate::protocol::decode::{Decoder, Frame, Heading};
 use crate::protocol::layout::Catalogue;
 use crate::protocol::schema::{Bindings, Direction};
@@ -130,6 +131,8 @@ impl Exposed<'_> {
                 self.frame.is_whole()
                     && (self.sender.is_some() || self.is_in_step())
                     && heading.api_key != Some(PRODUCE)
+                    // Without its API key, a request passes for another up to the length of the client id.
+                    && (tree.is_sound() || frame::client_id(self.frame.content()).is_ok())
             }
             Basis::InTurn | Basis::Guess(_) | Basis::Unknown(_) => false,
         }
