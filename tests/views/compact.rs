@@ -88,9 +88,12 @@ fn tags_are_shown_by_their_names() {
 fn a_malformed_message_keeps_its_diagnosis_and_its_rest() {
     let ran = run(&["--view", "compact", "metadata_response_v12_wrong_count.bin"]);
     assert_eq!(ran.status, 1);
-    for part in
-        ["error: the count of Topics at 0x0065 is 100", "!! MetadataResponse", "undecoded bytes = 123 bytes"]
-    {
+    for part in [
+        "error: the count of Topics at 0x0065 is 100",
+        "!! MetadataResponse",
+        "Topics[\"orders\"]: ErrorCode = 0",
+        "Topics[1]: undecoded bytes = 1 byte 00",
+    ] {
         assert!(ran.text().contains(part), "{}", ran.text());
     }
 }

@@ -44,7 +44,10 @@ struct PageItem {
 
 /// A line of the object tree, put together as the script of the page does.
 struct Line {
+    /// With the whole doc.
     text: String,
+    /// With only the label or the summary, as in a row of the tree.
+    row: String,
     /// What it covers; empty for bits and diagnostics.
     bytes: std::ops::Range<usize>,
     depth: u64,
@@ -117,6 +120,7 @@ fn lines(entry: &PageItem, words: &[Value]) -> Vec<Line> {
             }
             next.push(position);
             let value = text(&line[2]);
+            let mut row = None;
             let shown = if kind > 1 {
                 value
             } else {
@@ -138,9 +142,13 @@ fn lines(entry: &PageItem, words: &[Value]) -> Vec<Line> {
                     }
                     None => text(&word[1]),
                 };
-                format!("{name} {equals}{value} [{codec}{plus}0x{offset:04x}, {len}B] {label}{doc}")
+                let field = format!("{name} {equals}{value} [{codec}{plus}0x{offset:04x}, {len}B]");
+                let summary = text(word[1].get(0).unwrap_or(&word[1]));
+                row = Some(format!("{field} {}", if label.is_empty() { &summary } else { label }));
+                format!("{field} {label}{doc}")
             };
-            Line { text: shown, bytes: position..position + if covers { len } else { 0 }, depth }
+            let row = row.unwrap_or_else(|| shown.clone());
+            Line { text: shown, row, bytes: position..position + if covers { len } else { 0 }, depth }
         })
         .collect()
 }
@@ -484,7 +492,7 @@ fn a_browser_shows_the_tree() {
         let text: String = line.split('<').skip(1).map(|piece| piece.split_once('>').unwrap().1).collect();
         let text =
             text.replace("&lt;", "<").replace("&gt;", ">").replace("&nbsp;", "\u{a0}").replace("&amp;", "&");
-        assert_eq!(without_space(&text), without_space(&expected.text));
+        assert_eq!(without_space(&text), without_space(&expected.row));
     }
     let selected: Vec<&String> =
         shown.iter().filter(|line| line.contains("aria-selected=\"true\"")).collect();

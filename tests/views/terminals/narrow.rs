@@ -128,7 +128,11 @@ fn the_first_screen_says_what_a_message_holds() {
         let piped = |command: &[&str]| {
             super::text(&super::kdissect(&samples()).args(command).args(input).output().unwrap())
         };
-        assert!(summary.len() > 10 && piped(&["list"]).contains(&format!("  {summary}\n")), "{summary}");
+        let size = samples().join(input[0]).metadata().unwrap().len();
+        assert!(
+            summary.len() > 10 && piped(&["list"]).contains(&format!(" {size} {summary}\n")),
+            "{summary}"
+        );
         assert!(!piped(&[]).contains(summary));
     }
     let large = ["--message", "2", "captures/java_errors.pcap"];

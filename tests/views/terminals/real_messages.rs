@@ -81,7 +81,7 @@ fn a_large_metadata_tree_is_hardly_longer_than_in_a_pipe() {
 #[test]
 #[ignore = "needs script"]
 fn a_doc_with_its_own_lines_is_shown_once() {
-    let long = "Leader epoch, raised with every leader election";
+    let long = "Counter that increases with every leader election";
     let partitions = occurrences(&piped(&METADATA), long);
     assert!(partitions > 5);
     for view in ["page", "tree", "annotated"] {
