@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 use kdissect::capture::framing::{
     CapturedFrame, Foreign, FrameLimits, FrameReceiver, Framer, Plausibility, Skipped,
 };
+use kdissect::capture::tcp::SeqNumber;
 use kdissect::capture::tcp::{
     Beginning, CloseReason, ConnectionId, GapReason, Limits, Opening, PacketRef, Receiver, StreamPosition,
     Tcp,
@@ -58,8 +59,8 @@ fn reassembly(connections: u32, length: u32) {
         time: Some(Time(0)),
         source: endpoint(2, connection as u16 + 1),
         destination: endpoint(1, 9092),
-        sequence,
-        acknowledgment: Some(1),
+        sequence: SeqNumber(sequence),
+        acknowledgment: Some(SeqNumber(1)),
         syn: false,
         fin: false,
         rst: false,

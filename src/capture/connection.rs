@@ -26,8 +26,6 @@ use std::borrow::Cow;
 use std::ops::Range;
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
-
 use self::deferred::DeferredResponses;
 use self::encryption::Encryption;
 use self::flows::{Flows, JudgeAllowance};
@@ -37,39 +35,12 @@ use self::request_infos::{MAX_SHARED_SUMMARY, RequestInfos};
 use super::missing::Lacks;
 use super::recognition::{Backlog, Recognition};
 use super::rules::offers::Offer;
+pub use super::side::Side;
 use super::tcp::{Flow, Opening, PacketRef, StreamPosition};
 use super::{CaptureNote, ConnectFailure, ConnectionNote, Endpoint, Exchange, ForeignResponse, RequestInfo};
 use crate::input::conversation::split::Splitter;
 use crate::protocol::decode::Placement;
 use crate::protocol::decode::frame::other_format;
-use crate::protocol::schema::Direction;
-
-/// A side of a connection.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-pub enum Side {
-    /// It sends requests.
-    Client,
-    /// It sends responses.
-    Broker,
-}
-
-impl Side {
-    /// The direction of its messages.
-    pub(crate) fn sends(self) -> Direction {
-        match self {
-            Side::Client => Direction::Request,
-            Side::Broker => Direction::Response,
-        }
-    }
-
-    /// The name of the side, for messages.
-    pub fn word(self) -> &'static str {
-        match self {
-            Side::Client => "client",
-            Side::Broker => "broker",
-        }
-    }
-}
 
 /// How much of a frame the capture has, and in which packets.
 #[derive(Clone)]
@@ -217,7 +188,7 @@ impl SessionConnection {
     /// The direction of responses.
     #[inline]
     pub fn broker_flow(&self) -> Flow {
-        self.client_flow().other()
+        !self.client_flow()
     }
 
     /// The side that sends in a direction.

@@ -102,7 +102,7 @@ impl Handshake {
     /// The result at the end of the connection. `tls` may have decrypted the alert.
     pub fn failure(&self, tls: Option<&TlsConnection>, has_ended: bool) -> Option<FailedHandshake> {
         let FailedHandshake { by, alert } = self.failure?;
-        let flow = if by == Side::Client { self.client } else { self.client.other() };
+        let flow = if by == Side::Client { self.client } else { !self.client };
         let alert = alert.or_else(|| tls?.alert(flow));
         alert.map_or(has_ended, is_fatal).then_some(FailedHandshake { by, alert })
     }

@@ -48,6 +48,7 @@ mod rules;
 mod segment;
 mod selection;
 mod session;
+mod side;
 mod silences;
 mod sink;
 mod summary;

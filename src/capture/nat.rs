@@ -8,7 +8,7 @@ use std::collections::HashMap;
 
 use foldhash::fast::RandomState;
 
-use super::tcp::{Key, Tcp};
+use super::tcp::{Key, SeqNumber, Tcp};
 use super::{CaptureNote, Duration, Endpoint, Segment, elapsed};
 
 /// The number of first segments that are remembered, by their sequence numbers. Copies follow within a few packets.
@@ -22,7 +22,7 @@ const COMPARED: usize = 16;
 #[derive(Default)]
 pub(super) struct Translations {
     /// The sequence numbers of `first`, which take less of the processor's cache.
-    sequences: Vec<u32>,
+    sequences: Vec<SeqNumber>,
     first: Vec<Option<(Segment<'static>, Option<[u8; COMPARED]>)>>,
     copies: HashMap<Key, Translation, RandomState>,
     /// The number of copies after those of forgotten connections were last removed.
@@ -33,7 +33,7 @@ pub(super) struct Translations {
 struct Translation {
     /// The sender and the sequence number of the first segment of the copy.
     source: Endpoint,
-    sequence: u32,
+    sequence: SeqNumber,
     /// The sender and the receiver of its original.
     original: [Endpoint; 2],
 }
@@ -52,9 +52,9 @@ impl Translations {
 
     /// Remembers the first segment of a connection.
     pub fn opened(&mut self, segment: &Segment<'_>) {
-        self.sequences.resize(RECENT, 0);
+        self.sequences.resize(RECENT, SeqNumber(0));
         self.first.resize(RECENT, None);
-        let place = segment.sequence as usize % RECENT;
+        let place = segment.sequence.0 as usize % RECENT;
         self.sequences[place] = segment.sequence;
         self.first[place] = Some((segment.with_payload(&[]), segment.payload.first_chunk().copied()));
     }
@@ -62,7 +62,7 @@ impl Translations {
     /// If a segment is a copy, returns the sender and the receiver of its original.
     #[inline]
     pub fn original(&mut self, segment: &Segment<'_>, tcp: &Tcp) -> Option<[Endpoint; 2]> {
-        let is_repeated = self.sequences.get(segment.sequence as usize % RECENT) == Some(&segment.sequence);
+        let is_repeated = self.sequences.get(segment.sequence.0 as usize % RECENT) == Some(&segment.sequence);
         if is_repeated || !self.copies.is_empty() { self.look_up(segment, tcp) } else { None }
     }
 
@@ -82,7 +82,7 @@ impl Translations {
             }
             self.copies.remove(&key);
         }
-        let (first, data) = self.first.get(segment.sequence as usize % RECENT)?.as_ref()?;
+        let (first, data) = self.first.get(segment.sequence.0 as usize % RECENT)?.as_ref()?;
         let Segment { source, destination, sequence, .. } = *segment;
         let is_copy = (first.sequence, first.acknowledgment, first.syn)
             == (sequence, segment.acknowledgment, segment.syn)

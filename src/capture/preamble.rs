@@ -129,7 +129,7 @@ impl PreambleReader {
         bytes: &'b [u8],
         found: &mut Option<Box<Preamble>>,
     ) -> Cow<'b, [u8]> {
-        let (next, buffer) = (&mut self.next[flow.index()], &mut self.buffers[flow.index()]);
+        let (next, buffer) = (&mut self.next[flow], &mut self.buffers[flow]);
         if *next == Next::Data {
             return bytes.into();
         }

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::net::{IpAddr, SocketAddr};
 
-use super::tcp::PacketRef;
+use super::tcp::{PacketRef, SeqNumber};
 use super::{InFile, Time};
 use crate::input::made_up::TlsMark;
 use serde::{Deserialize, Serialize};
@@ -46,9 +46,9 @@ pub struct Segment<'s> {
     /// The receiver.
     pub destination: Endpoint,
     /// The sequence number of the first byte, or of SYN.
-    pub sequence: u32,
+    pub sequence: SeqNumber,
     /// The acknowledgment number, if ACK is set.
-    pub acknowledgment: Option<u32>,
+    pub acknowledgment: Option<SeqNumber>,
     /// The SYN flag: opens the connection.
     pub syn: bool,
     /// The FIN flag: the sender has no more data.
@@ -92,7 +92,7 @@ impl Segment<'_> {
             time: None,
             source,
             destination,
-            sequence: 0,
+            sequence: SeqNumber(0),
             acknowledgment: None,
             syn: false,
             fin: false,
@@ -106,6 +106,12 @@ impl Segment<'_> {
             payload,
             length: payload.len() as u32,
         }
+    }
+
+    /// The sequence number after it. SYN and FIN take one each.
+    #[inline]
+    pub fn end(&self) -> SeqNumber {
+        self.sequence + self.length + u32::from(self.syn) + u32::from(self.fin)
     }
 
     /// Its packet.

@@ -48,7 +48,7 @@ impl Silences {
         let since = self.recent.iter_mut().rev().take_while(|silence| silence.period.start >= gap.start);
         let within = since.filter(|silence| silence.period.end <= gap.end);
         let silence = within.max_by_key(|silence| silence.period.duration())?;
-        if silence.streams.contains(&(connection, flow.other())) {
+        if silence.streams.contains(&(connection, !flow)) {
             self.last_blackout = self.last_blackout.max(Some(silence.period.start));
             return Some(silence.period);
         }

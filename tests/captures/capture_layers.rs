@@ -1,6 +1,7 @@
 //! TCP segments are extracted from packets of all link types and tunnels.
 
 use crate::common;
+use kdissect::capture::tcp::SeqNumber;
 
 use Layer::*;
 use common::packets::{
@@ -439,7 +440,10 @@ fn packets_that_etherparse_builds() {
         let mut layers = Layers::new();
         let found = only(&mut layers, &packet(&data, 1)).unwrap();
         assert_eq!((found.source.port, found.destination.port), ports);
-        assert_eq!((found.sequence, found.acknowledgment, found.payload), (sequence, Some(17), &payload[..]));
+        assert_eq!(
+            (found.sequence, found.acknowledgment, found.payload),
+            (SeqNumber(sequence), Some(SeqNumber(17)), &payload[..])
+        );
         assert_eq!(found.source.address.is_ipv4(), is_v4);
     }
 }

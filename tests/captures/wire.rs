@@ -1,6 +1,7 @@
 //! Writes conversations packet by packet, and collects what a session makes of them.
 
 use kdissect::capture::SessionSink;
+use kdissect::capture::tcp::SeqNumber;
 use kdissect::capture::{
     CaptureNote, ClosedConnection, Endpoint, Message, Segment, Session, Settings, Side, Sink, Summary, Time,
     TopicNames,
@@ -75,8 +76,8 @@ impl Wire {
             time: None,
             source,
             destination,
-            sequence,
-            acknowledgment: Some(next),
+            sequence: SeqNumber(sequence),
+            acknowledgment: Some(SeqNumber(next)),
             syn: false,
             fin: false,
             rst: false,

@@ -51,8 +51,8 @@ impl TcpSegment {
         TcpSegment {
             source: SocketAddr::new(segment.source.address, segment.source.port),
             destination: SocketAddr::new(segment.destination.address, segment.destination.port),
-            sequence: segment.sequence,
-            acknowledgment: segment.acknowledgment,
+            sequence: segment.sequence.0,
+            acknowledgment: segment.acknowledgment.map(|number| number.0),
             syn: segment.syn,
             fin: segment.fin,
             rst: segment.rst,

@@ -216,7 +216,7 @@ impl Receiver for Segments {
     fn data(&mut self, position: StreamPosition, bytes: &[u8], _: PacketRef) {
         let input = self.0.entry(position.connection).or_default();
         for part in bytes.chunks(usize::from(u16::MAX)) {
-            input.push(position.flow.index() as u8);
+            input.push(position.flow as u8);
             input.extend((part.len() as u16).to_be_bytes());
             input.extend(part);
         }

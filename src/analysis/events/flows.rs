@@ -5,6 +5,7 @@ use super::retransmissions::{OldSegment, Retransmissions};
 use super::round_trip::{RoundTrip, Stopwatch, leg};
 use super::wakeup::{Wakeup, WakeupWatch};
 use crate::analysis::keys::ClientKey;
+use crate::capture::tcp::{Flow, SeqNumber};
 use crate::capture::{Duration, Endpoint, EndpointPair, Period, Segment, Time};
 use crate::support::budget::{Budget, HeapSize, Share, Table};
 
@@ -44,7 +45,7 @@ impl SlowAck {
 
 /// The segments of one side of a connection.
 #[derive(Clone, Copy, Default, Debug)]
-pub struct Flow {
+pub struct FlowCounts {
     /// The size of its stream, including what was not captured.
     pub bytes: u64,
     pub syns: u32,
@@ -114,9 +115,9 @@ struct Sender {
     delay: u32,
     segments: u32,
     /// The sequence number after the last data.
-    next: u32,
+    next: SeqNumber,
     /// The highest acknowledgment of the other side, if it `has_acknowledgments`.
-    acknowledged: u32,
+    acknowledged: SeqNumber,
     /// How often that has come while more data was outstanding.
     partial_acknowledgments: u8,
     has_acknowledgments: bool,
@@ -181,15 +182,15 @@ struct Pair {
 #[derive(Clone, Copy)]
 struct Owner {
     client: ClientKey,
-    /// Its place among the senders.
-    side: u8,
+    /// The direction in which it sends.
+    flow: Flow,
     has_hung_up: bool,
 }
 
 /// What few connections have.
 #[derive(Default)]
 struct Rare {
-    flows: [Flow; 2],
+    flows: [FlowCounts; 2],
     repeats: [Retransmissions; 2],
 }
 
@@ -207,10 +208,13 @@ pub(in crate::analysis) struct Flows {
     rare: crate::support::budget::Account,
 }
 
-/// The key of a connection, and the place of the first endpoint in it.
-pub(super) fn key(from: Endpoint, to: Endpoint) -> (EndpointPair, usize) {
-    let is_reversed = (from.port, from.address) > (to.port, to.address);
-    (EndpointPair::new(if is_reversed { [to, from] } else { [from, to] }), usize::from(is_reversed))
+/// The key of a connection, and the direction from one endpoint to the other. The lower port sends forward.
+pub(super) fn key(from: Endpoint, to: Endpoint) -> (EndpointPair, Flow) {
+    if (from.port, from.address) > (to.port, to.address) {
+        (EndpointPair::new([to, from]), Flow::Backward)
+    } else {
+        (EndpointPair::new([from, to]), Flow::Forward)
+    }
 }
 
 impl Flows {
@@ -222,18 +226,18 @@ impl Flows {
 
     /// Names the client of a connection. Returns the open connections that this client has ended.
     pub fn assign(&mut self, [from, broker]: [Endpoint; 2], client: ClientKey) -> Closing {
-        let (key, side) = key(from, broker);
+        let (key, flow) = key(from, broker);
         if let Some(pair) = self.pairs.get_mut(&key)
             && pair.owner.is_none_or(|owner| !owner.has_hung_up)
         {
-            pair.owner = Some(Owner { client, side: side as u8, has_hung_up: false });
+            pair.owner = Some(Owner { client, flow, has_hung_up: false });
         }
         self.closing.get(&client).copied().unwrap_or_default()
     }
 
     pub fn add(&mut self, segment: &Segment<'_>, on_slow_ack: impl FnOnce(SlowAck)) {
         let Segment { sequence, length, time, .. } = *segment;
-        let (key, side) = key(segment.source, segment.destination);
+        let (key, flow) = key(segment.source, segment.destination);
         // Acknowledgments can follow the end of their connection, and nothing would remove their row.
         let pair = match segment.syn || length > 0 {
             true => self.pairs.get_or_insert_with(&key, || (key.clone(), Pair::default())),
@@ -246,15 +250,15 @@ impl Flows {
         *has_invented_acks |= segment.has_invented_acks;
         let is_bare = length == 0 && !(segment.syn || segment.fin || segment.rst);
         // The one that ends a handshake has the time at which the connection was established.
-        if *has_invented_acks && is_bare && !senders[side].is_opening {
+        if *has_invented_acks && is_bare && !senders[flow].is_opening {
             return;
         }
-        senders[side].has_closed |= segment.fin || segment.rst;
+        senders[flow].has_closed |= segment.fin || segment.rst;
         // A client that only answers the broker's FIN lives on.
         if (segment.fin || segment.rst)
-            && !senders[1 - side].has_closed
+            && !senders[!flow].has_closed
             && let Some(owner) = owner
-            && usize::from(owner.side) == side
+            && owner.flow == flow
             && !owner.has_hung_up
             && let Some(closing) = self.closing.get_or_default(&owner.client)
         {
@@ -263,20 +267,19 @@ impl Flows {
             closing.last = time;
         }
         let now = time.map_or(0, |time| time.0);
-        wakeups.add(segment, side, senders[side].is_unacknowledged);
-        senders[side].has_network_reset |= segment.hop == Segment::FROM_NETWORK;
+        wakeups.add(segment, flow, senders[flow].is_unacknowledged);
+        senders[flow].has_network_reset |= segment.hop == Segment::FROM_NETWORK;
         if segment.hop == Segment::NEW_POINT {
             for sender in senders.iter_mut() {
                 sender.stopwatch = Stopwatch::default();
                 sender.has_moved = true;
             }
         }
-        let other = &mut senders[1 - side];
+        let other = &mut senders[!flow];
         let was_in_flight = other.is_unacknowledged;
-        // Sequence numbers wrap around, so their order follows from the sign of the difference.
         if other.is_unacknowledged
             && !segment.rst
-            && segment.acknowledgment.is_some_and(|number| number.wrapping_sub(other.next) as i32 >= 0)
+            && segment.acknowledgment.is_some_and(|number| number >= other.next)
         {
             other.is_unacknowledged = false;
             other.has_bare_acknowledgment |= length == 0 && !segment.fin;
@@ -291,12 +294,12 @@ impl Flows {
         }
         if let Some(number) = segment.acknowledgment.filter(|_| !segment.rst) {
             let measured = other.stopwatch.acknowledged(number, now);
-            let progress = number.wrapping_sub(other.acknowledged) as i32;
+            let progress = number - other.acknowledged;
             if other.has_acknowledgments && progress > 0 {
                 let mut retransmitted = None;
                 if let Some(rare) = rare {
-                    rare.flows[1 - side].trailing_retransmissions = 0;
-                    retransmitted = rare.flows[1 - side].retransmissions.times;
+                    rare.flows[!flow].trailing_retransmissions = 0;
+                    retransmitted = rare.flows[!flow].retransmissions.times;
                 }
                 if was_in_flight
                     && !*has_invented_acks
@@ -311,10 +314,10 @@ impl Flows {
             let is_partial = other.is_unacknowledged && length == 0;
             other.partial_acknowledgments = other.partial_acknowledgments.saturating_add(is_partial.into());
         }
-        let own = &mut senders[side];
+        let own = &mut senders[flow];
         let since = Time(now) - Time(own.advanced);
         if segment.syn {
-            (own.next, own.advanced, own.syns) = (sequence.wrapping_add(1), now, own.syns.saturating_add(1));
+            (own.next, own.advanced, own.syns) = (sequence + 1, now, own.syns.saturating_add(1));
             own.is_opening = segment.acknowledgment.is_none();
             own.stopwatch = Stopwatch::default();
             own.stopwatch.sent(own.next, now);
@@ -327,7 +330,7 @@ impl Flows {
         if own.syns == 0 && own.segments == 0 {
             own.next = sequence;
         }
-        let new_bytes = sequence.wrapping_add(length).wrapping_sub(own.next) as i32;
+        let new_bytes = sequence + length - own.next;
         let is_new = length > 0 && new_bytes > 0;
         // Probes for a connection that is idle repeat the last byte.
         let is_old = !is_new && length > 1;
@@ -341,7 +344,7 @@ impl Flows {
         if is_new {
             own.bytes += new_bytes as u64;
             own.was_full = length >= FULL_SEGMENT;
-            (own.next, own.advanced) = (sequence.wrapping_add(length), now);
+            (own.next, own.advanced) = (sequence + length, now);
             (own.delay, own.is_unacknowledged) = (0, true);
             own.stopwatch.sent(own.next, now);
         }
@@ -351,30 +354,31 @@ impl Flows {
         }
         let Some(Rare { flows, repeats }) = rare.as_deref_mut() else { return };
         if follows_gap {
-            repeats[side].gap(expected, sequence, now);
+            repeats[flow].gap(expected, sequence, now);
         }
         let old = OldSegment {
             sequence,
             now,
             since_new: since,
-            beyond_acknowledged: sequence.wrapping_sub(own.acknowledged) as i32,
+            beyond_acknowledged: sequence - own.acknowledged,
             partial_acknowledgments: own.partial_acknowledgments,
             segments: own.segments,
             round_trip: *round_trip,
         };
-        let is_again = is_old && repeats[side].add(&old, time);
-        let Flow { retransmissions, held_back, full_windows, trailing_retransmissions: trailing, .. } =
-            &mut flows[side];
+        let is_again = is_old && repeats[flow].add(&old, time);
+        let FlowCounts {
+            retransmissions, held_back, full_windows, trailing_retransmissions: trailing, ..
+        } = &mut flows[flow];
         *trailing = if is_new { 0 } else { trailing.saturating_add(is_again.into()) };
         for (is_it, found) in [(is_again, retransmissions), (was_held, held_back), (is_full, full_windows)] {
             if is_it {
                 found.add(time);
             }
         }
-        let other = &mut flows[1 - side];
+        let other = &mut flows[!flow];
         if segment.dsack
             && other.retransmissions.count > 0
-            && repeats[1 - side].dsack(senders[1 - side].acknowledged, now, senders[1 - side].segments)
+            && repeats[!flow].dsack(senders[!flow].acknowledged, now, senders[!flow].segments)
         {
             other.retransmissions.count -= 1;
             other.spurious.add(time);
@@ -389,7 +393,7 @@ impl Flows {
         EarlierSegments {
             has_syn: senders.iter().any(|sender| sender.syns > 0),
             client_data: last_data(&senders[first]),
-            broker_data: last_data(&senders[1 - first]),
+            broker_data: last_data(&senders[!first]),
         }
     }
 
@@ -405,7 +409,7 @@ impl Flows {
         let has_bare_acknowledgments = senders.iter().any(|sender| sender.has_bare_acknowledgment);
         let legs = RoundTrip {
             to_broker: senders[first].stopwatch.shortest,
-            to_client: senders[1 - first].stopwatch.shortest,
+            to_client: senders[!first].stopwatch.shortest,
             latest_to_broker: if has_bare_acknowledgments { senders[first].stopwatch.latest } else { None },
             is_exact: senders.iter().all(|sender| sender.syns > 0),
         };
@@ -414,13 +418,13 @@ impl Flows {
 
     /// The last time at which the receiver of a message has announced a full window.
     pub fn last_full_window(&self, receiver: Endpoint, sender: Endpoint) -> Option<Time> {
-        let (key, side) = key(receiver, sender);
-        let times = self.pairs.get(&key)?.rare.as_ref()?.flows[side].full_windows.times?;
+        let (key, flow) = key(receiver, sender);
+        let times = self.pairs.get(&key)?.rare.as_ref()?.flows[flow].full_windows.times?;
         Some(times.end)
     }
 
     /// Removes a connection. Returns the flows of the client and of the broker, and the round trip.
-    pub fn take(&mut self, client: Endpoint, broker: Endpoint) -> ([Flow; 2], Option<Duration>) {
+    pub fn take(&mut self, client: Endpoint, broker: Endpoint) -> ([FlowCounts; 2], Option<Duration>) {
         let (key, first) = key(client, broker);
         let by_acknowledgments = self.round_trip(client, broker).total();
         let Pair { senders, round_trip, established, owner, wakeups, rare, .. } =
@@ -431,24 +435,24 @@ impl Flows {
             self.closing.insert(client, Closing { count: count - 1, last });
         }
         self.rare.release(rare.as_deref().map_or(0, size_of_val));
-        let flow = |side: usize| {
-            let Sender { bytes, advanced, syns, is_unacknowledged, .. } = senders[side];
-            Flow {
+        let counts = |flow: Flow| {
+            let Sender { bytes, advanced, syns, is_unacknowledged, .. } = senders[flow];
+            FlowCounts {
                 bytes,
-                segments: senders[side].segments,
+                segments: senders[flow].segments,
                 syns: syns.into(),
                 established: (established != 0).then_some(Time(established)),
                 last_data: (bytes > 0 && advanced != 0).then_some(Time(advanced)),
                 is_acknowledged: !is_unacknowledged,
-                wakeup: wakeups.unanswered(side),
-                has_network_reset: senders[side].has_network_reset,
-                has_acknowledgments: senders[side].has_acknowledgments,
-                lost: rare.as_ref().map(|rare| rare.repeats[side].lost()).unwrap_or_default(),
-                ..rare.as_ref().map_or_else(Flow::default, |rare| rare.flows[side])
+                wakeup: wakeups.unanswered(flow),
+                has_network_reset: senders[flow].has_network_reset,
+                has_acknowledgments: senders[flow].has_acknowledgments,
+                lost: rare.as_ref().map(|rare| rare.repeats[flow].lost()).unwrap_or_default(),
+                ..rare.as_ref().map_or_else(FlowCounts::default, |rare| rare.flows[flow])
             }
         };
         (
-            [first, 1 - first].map(flow),
+            [first, !first].map(counts),
             Some(round_trip).filter(|time| *time > Duration::ZERO).or(by_acknowledgments),
         )
     }
@@ -472,32 +476,38 @@ mod tests {
     fn lost(fate: Fate, copies: usize) -> u64 {
         let ends = [50000, 9092].map(|port| Endpoint { address: [10, 0, 0, 1].into(), port });
         let (mut flows, mut now) = (Flows::new(&Budget::default()), 0);
-        let mut send = |microseconds: i64, side: usize, sequence, acknowledgment: Option<u32>, length| {
+        let mut send = |microseconds: i64, flow: Flow, sequence, acknowledgment: Option<u32>, length| {
             now += microseconds * 1000;
             let segment = Segment {
                 time: Some(Time(now)),
-                sequence,
-                acknowledgment,
+                sequence: SeqNumber(sequence),
+                acknowledgment: acknowledgment.map(SeqNumber),
                 syn: acknowledgment.is_none(),
                 length,
-                ..Segment::between(ends[side], ends[1 - side], &[])
+                ..Segment::between(ends[flow], ends[!flow], &[])
             };
             (0..copies).for_each(|_| flows.add(&segment, |_| {}));
         };
-        send(1, 0, u32::MAX, None, 0);
-        send(500, 0, 0, Some(0), 0);
+        send(1, Flow::Forward, u32::MAX, None, 0);
+        send(500, Flow::Forward, 0, Some(0), 0);
         for burst in 0..2012 {
             let (start, fate) = (burst * 500, if burst < 2000 { Fate::Arrives } else { fate });
             for index in
                 (0..5).filter(|index| *index != 1 || matches!(fate, Fate::Arrives | Fate::LostAfterCapturer))
             {
-                send(10, 0, start + index * 100, Some(0), 100);
+                send(10, Flow::Forward, start + index * 100, Some(0), 100);
             }
             if !matches!(fate, Fate::Arrives | Fate::Missed) {
-                (0..4).for_each(|_| send(10, 1, 0, Some(start + 100), 0));
-                send(if fate == Fate::Reordered { 10 } else { 500 }, 0, start + 100, Some(0), 100);
+                (0..4).for_each(|_| send(10, Flow::Backward, 0, Some(start + 100), 0));
+                send(
+                    if fate == Fate::Reordered { 10 } else { 500 },
+                    Flow::Forward,
+                    start + 100,
+                    Some(0),
+                    100,
+                );
             }
-            send(500, 1, 0, Some(start + 500), 0);
+            send(500, Flow::Backward, 0, Some(start + 500), 0);
         }
         flows.take(ends[0], ends[1]).0[0].lost.count
     }

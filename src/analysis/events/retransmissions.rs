@@ -3,6 +3,7 @@
 //! A packet that only the capturer missed is never sent again, so it does not count.
 
 use super::flows::Occurrences;
+use crate::capture::tcp::SeqNumber;
 use crate::capture::{Duration, Time};
 
 /// A segment that comes within this time after a later one can be reordered or captured twice.
@@ -16,7 +17,7 @@ const SEGMENTS_PER_LOSS: u64 = 100;
 
 /// A segment whose data is not beyond all earlier data. `now` is in nanoseconds.
 pub(super) struct OldSegment {
-    pub sequence: u32,
+    pub sequence: SeqNumber,
     pub now: i64,
     /// The time since the sender's last new data.
     pub since_new: Duration,
@@ -38,7 +39,7 @@ pub(super) struct Retransmissions {
     last: Option<Seen>,
     last_dsack: Option<Seen>,
     /// The last segment whose predecessor had not been captured, and the start of the data that was missing.
-    after_gap: Option<(Seen, u32)>,
+    after_gap: Option<(Seen, SeqNumber)>,
     episode: Occurrences,
     /// The number of segments before the episode.
     episode_start: u32,
@@ -47,7 +48,7 @@ pub(super) struct Retransmissions {
 
 #[derive(Clone, Copy)]
 struct Seen {
-    sequence: u32,
+    sequence: SeqNumber,
     time: i64,
 }
 
@@ -61,7 +62,7 @@ impl Seen {
 
 impl Retransmissions {
     /// Notes that the data from `expected` up to a new segment has not been captured.
-    pub fn gap(&mut self, expected: u32, sequence: u32, now: i64) {
+    pub fn gap(&mut self, expected: SeqNumber, sequence: SeqNumber, now: i64) {
         self.after_gap = Some((Seen { sequence, time: now }, expected));
     }
 
@@ -76,7 +77,7 @@ impl Retransmissions {
         };
         // The sender cannot react to a loss in much less than a round trip.
         let is_overtaken = self.after_gap.is_some_and(|(later, start)| {
-            old.sequence.wrapping_sub(start) < later.sequence.wrapping_sub(start)
+            old.sequence.steps_from(start) < later.sequence.steps_from(start)
                 && Time(old.now) - Time(later.time) < old.round_trip / 2
         });
         let is_again = old.since_new > REORDERED || is_asked_for;
@@ -96,7 +97,7 @@ impl Retransmissions {
     }
 
     /// Adds a D-SACK of the receiver. Returns `false` for a copy of the previous one.
-    pub fn dsack(&mut self, acknowledgment: u32, now: i64, segments: u32) -> bool {
+    pub fn dsack(&mut self, acknowledgment: SeqNumber, now: i64, segments: u32) -> bool {
         let seen = Seen { sequence: acknowledgment, time: now };
         if seen.is_copy_of(self.last_dsack.take()) && self.is_doubled(segments) {
             return false;

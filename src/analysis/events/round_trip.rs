@@ -4,6 +4,7 @@
 //! wherever the capturer is.
 
 use crate::capture::Duration;
+use crate::capture::tcp::SeqNumber;
 
 use std::num::NonZeroU32;
 
@@ -61,7 +62,7 @@ pub(super) fn leg(microseconds: NonZeroU32) -> Duration {
 #[derive(Default)]
 pub(super) struct Stopwatch {
     /// The sequence number after the timed segment.
-    end: u32,
+    end: SeqNumber,
     /// Its time in microseconds, which wrap around.
     started: Option<NonZeroU32>,
     pub shortest: Option<NonZeroU32>,
@@ -70,7 +71,7 @@ pub(super) struct Stopwatch {
 
 impl Stopwatch {
     /// Notes new data. `now` is in nanoseconds, and 0 if unknown.
-    pub fn sent(&mut self, end: u32, now: i64) {
+    pub fn sent(&mut self, end: SeqNumber, now: i64) {
         if self.started.is_none() {
             (self.end, self.started) = (end, NonZeroU32::new((now / 1000) as u32));
         }
@@ -84,8 +85,8 @@ impl Stopwatch {
     }
 
     /// Returns the time of the timed segment, if this acknowledges it.
-    pub fn acknowledged(&mut self, number: u32, now: i64) -> Option<Duration> {
-        let is_reached = number.wrapping_sub(self.end) as i32 >= 0;
+    pub fn acknowledged(&mut self, number: SeqNumber, now: i64) -> Option<Duration> {
+        let is_reached = number >= self.end;
         let started = self.started.take_if(|_| is_reached)?;
         // The clocks of two interfaces can differ, which makes the time negative.
         let time = u32::try_from(((now / 1000) as u32).wrapping_sub(started.get()) as i32).ok()?;
@@ -104,8 +105,8 @@ mod tests {
         let mut watch = Stopwatch::default();
         for millisecond in 100..300_u32 {
             let now = i64::from(millisecond) * 1_000_000;
-            watch.sent(millisecond, now);
-            watch.acknowledged(millisecond - if millisecond < 200 { 25 } else { 65 }, now);
+            watch.sent(SeqNumber(millisecond), now);
+            watch.acknowledged(SeqNumber(millisecond) - if millisecond < 200 { 25 } else { 65 }, now);
             assert_eq!(watch.shortest.map(leg), (millisecond >= 125).then_some(Duration::from_millis(25)));
         }
     }

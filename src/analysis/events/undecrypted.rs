@@ -2,7 +2,7 @@
 
 use super::flows::{EarlierSegments, key};
 use super::wakeup::IDLE;
-use crate::capture::tcp::is_after;
+use crate::capture::tcp::SeqNumber;
 use crate::capture::{
     ConnectionGap, Duration, Endpoint, EndpointPair, Period, SECOND, Segment, Time, elapsed,
 };
@@ -56,8 +56,8 @@ struct Watch {
     /// The time from which prompt answers count.
     greeted: Time,
     /// The sequence numbers after the last data of each side.
-    client_next: Option<u32>,
-    broker_next: Option<u32>,
+    client_next: Option<SeqNumber>,
+    broker_next: Option<SeqNumber>,
     /// The time of the last new data of the client, or of the last segment of the broker.
     last_progress: Time,
     last_answer: Option<Time>,
@@ -169,7 +169,7 @@ impl Watch {
     fn add_of_broker(&mut self, segment: &Segment<'_>, now: Time, emit: &mut impl FnMut(Undecrypted)) {
         self.last_progress = now;
         // The capture has missed an answer.
-        if self.broker_next.is_some_and(|next| is_after(segment.sequence, next)) {
+        if self.broker_next.is_some_and(|next| segment.sequence > next) {
             self.wait = None;
         }
         if advances(&mut self.broker_next, segment) {
@@ -181,7 +181,7 @@ impl Watch {
         if let Some(received) = segment.acknowledgment {
             let next = self.broker_next.get_or_insert(received);
             // The client has got an answer that the capture lacks. A FIN takes one number.
-            if is_after(received, next.wrapping_add(1)) {
+            if received > *next + 1 {
                 *next = received;
                 self.wait = None;
                 self.answer(now, emit);
@@ -252,9 +252,9 @@ impl Watch {
 }
 
 /// Moves a sequence number to the end of a segment, if that has new data.
-fn advances(next: &mut Option<u32>, segment: &Segment<'_>) -> bool {
-    let end = segment.sequence.wrapping_add(segment.length);
-    let is_new = has_data(segment) && next.is_none_or(|next| is_after(end, next));
+fn advances(next: &mut Option<SeqNumber>, segment: &Segment<'_>) -> bool {
+    let end = segment.sequence + segment.length;
+    let is_new = has_data(segment) && next.is_none_or(|next| end > next);
     if is_new {
         *next = Some(end);
     }

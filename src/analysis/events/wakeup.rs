@@ -1,6 +1,7 @@
 //! The first segment after a silence, and whether the other side still knew the connection. TCP shows this without
 //! any message, so also under TLS and for keepalives.
 
+use crate::capture::tcp::Flow;
 use crate::capture::{Duration, Period, SECOND, Segment, Time};
 
 /// The silence after which a connection is idle.
@@ -17,7 +18,7 @@ pub struct Wakeup {
     pub has_data: bool,
     /// Whether a reset came as the reply to a segment.
     pub is_reset: bool,
-    side: u8,
+    flow: Flow,
 }
 
 /// The state for one connection.
@@ -32,14 +33,14 @@ impl WakeupWatch {
     /// Adds a segment of a side. `is_waiting` is whether earlier data of that side is unacknowledged: the pause
     /// before a retransmission is no idle time.
     #[inline]
-    pub fn add(&mut self, segment: &Segment<'_>, side: usize, is_waiting: bool) {
+    pub fn add(&mut self, segment: &Segment<'_>, flow: Flow, is_waiting: bool) {
         let Some(now) = segment.time else { return };
         let last = Time(std::mem::replace(&mut self.last, now.0));
         let has_data = segment.length > ALERT;
         let is_closing = segment.fin || segment.rst;
         match &mut self.unanswered {
             Some(wakeup) if wakeup.is_reset => {}
-            Some(wakeup) if usize::from(wakeup.side) == side => {
+            Some(wakeup) if wakeup.flow == flow => {
                 wakeup.has_data |= has_data;
                 if is_closing && now - wakeup.silence.end < SECOND {
                     self.unanswered = None;
@@ -52,13 +53,13 @@ impl WakeupWatch {
                 let is_keepalive = segment.length <= 1 && !segment.syn;
                 if was_idle && !is_closing && (has_data || is_keepalive) {
                     let silence = Period::new(last, now);
-                    self.unanswered = Some(Wakeup { silence, has_data, is_reset: false, side: side as u8 });
+                    self.unanswered = Some(Wakeup { silence, has_data, is_reset: false, flow });
                 }
             }
         }
     }
 
-    pub fn unanswered(&self, side: usize) -> Option<Wakeup> {
-        self.unanswered.filter(|wakeup| usize::from(wakeup.side) == side)
+    pub fn unanswered(&self, flow: Flow) -> Option<Wakeup> {
+        self.unanswered.filter(|wakeup| wakeup.flow == flow)
     }
 }

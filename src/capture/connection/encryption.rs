@@ -72,7 +72,7 @@ impl Encryption {
     /// Passes the next bytes of a direction to the handshake, if one is in progress.
     pub(super) fn follow_handshake(&mut self, flow: Flow, bytes: &[u8]) {
         if !self.has_more_than_alerts {
-            let is_first = !std::mem::replace(&mut self.has_sent[flow.index()], true);
+            let is_first = !std::mem::replace(&mut self.has_sent[flow], true);
             self.has_more_than_alerts = !is_first || !may_be_alert(bytes);
         }
 
@@ -141,7 +141,7 @@ impl Encryption {
 
     /// Adds bytes to the first record of a direction. Returns its hello once it is complete.
     fn gather_hello(&mut self, flow: Flow, bytes: &[u8]) -> Option<Hello> {
-        let record = &mut self.partial_hellos[flow.index()];
+        let record = &mut self.partial_hellos[flow];
         let room = MAX_HELLO_LEN - record.len();
         record.extend_from_slice(&bytes[..bytes.len().min(room)]);
         let length = tls::record::header(record).map_or(0, |(_, header)| header.length);
@@ -164,14 +164,14 @@ fn may_be_alert(bytes: &[u8]) -> bool {
 impl SessionConnection {
     /// Detects TLS that is not decrypted. Returns the hello of a side once it is complete.
     pub fn read_hello(&mut self, flow: Flow, bytes: &[u8], packet: PacketRef) -> Option<Hello> {
-        let is_continued = !self.encryption.partial_hellos[flow.index()].is_empty();
+        let is_continued = !self.encryption.partial_hellos[flow].is_empty();
         if !is_continued && !self.begins_with_tls(flow, bytes) {
             return None;
         }
         self.encryption.is_used = true;
         self.set_foreign();
         let hello = self.encryption.gather_hello(flow, bytes)?;
-        self.assume_client(if hello.is_client { flow } else { flow.other() });
+        self.assume_client(if hello.is_client { flow } else { !flow });
         if hello.is_client {
             self.encryption.client_hello = Some(ClientHello { flow, packet });
         }
@@ -181,7 +181,7 @@ impl SessionConnection {
     /// The ClientHello, if the other side was captured but has not sent data.
     pub fn unanswered_hello(&self) -> Option<ClientHello> {
         let hello = self.encryption.client_hello?;
-        let server = &self.flows[hello.flow.other()];
+        let server = &self.flows[!hello.flow];
         (server.has_begun && !server.has_data && !server.has_gap).then_some(hello)
     }
 

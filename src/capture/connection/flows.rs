@@ -43,14 +43,14 @@ impl Index<Flow> for Flows {
 
     #[inline]
     fn index(&self, flow: Flow) -> &FlowState {
-        &self.0[flow.index()]
+        &self.0[flow]
     }
 }
 
 impl IndexMut<Flow> for Flows {
     #[inline]
     fn index_mut(&mut self, flow: Flow) -> &mut FlowState {
-        &mut self.0[flow.index()]
+        &mut self.0[flow]
     }
 }
 

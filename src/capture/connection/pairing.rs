@@ -30,7 +30,7 @@ impl SessionConnection {
         }
         // What the client's stream has skipped since this packet will not arrive any more. But data that was buffered
         // for recognition is processed before that gap, which ends the first request.
-        let requests = &self.flows[flow.other()];
+        let requests = &self.flows[!flow];
         self.doubts.has_late_requests =
             is_ahead && (packet.number > requests.skipped_at || !requests.has_gap);
         // The first response in the capture need not be the first since it began.

@@ -9,6 +9,7 @@ use super::link;
 use super::note::{Header, LayerNoteKind};
 use super::packet_slice::PacketSlice;
 use crate::capture::file::Packet;
+use crate::capture::tcp::SeqNumber;
 use crate::capture::{Endpoint, InFile, Segment};
 use crate::input::made_up::{TlsMark, has_invented_acks};
 
@@ -28,8 +29,8 @@ const TIMESTAMPS: u8 = 8;
 struct TcpHeader {
     source_port: u16,
     destination_port: u16,
-    sequence: u32,
-    acknowledgment: u32,
+    sequence: SeqNumber,
+    acknowledgment: SeqNumber,
     /// In bytes.
     data_offset: u8,
     flags: u8,
@@ -37,11 +38,16 @@ struct TcpHeader {
 }
 
 #[inline]
+fn seq_number(input: &[u8]) -> IResult<&[u8], SeqNumber, ()> {
+    be_u32.map(SeqNumber).parse(input)
+}
+
+#[inline]
 fn header(input: &[u8]) -> IResult<&[u8], TcpHeader, ()> {
     let (input, source_port) = be_u16(input)?;
     let (input, destination_port) = be_u16(input)?;
-    let (input, sequence) = be_u32(input)?;
-    let (input, acknowledgment) = be_u32(input)?;
+    let (input, sequence) = seq_number(input)?;
+    let (input, acknowledgment) = seq_number(input)?;
     let (input, words) = be_u8(input)?;
     let (input, flags) = be_u8(input)?;
     let (input, window) = be_u16(input)?;
@@ -65,8 +71,8 @@ fn option(input: &[u8]) -> IResult<&[u8], (u8, &[u8]), ()> {
 }
 
 /// The edges of a block of a selective acknowledgment (RFC 2018).
-fn block(input: &[u8]) -> IResult<&[u8], (u32, u32), ()> {
-    (be_u32, be_u32).parse(input)
+fn block(input: &[u8]) -> IResult<&[u8], (SeqNumber, SeqNumber), ()> {
+    (seq_number, seq_number).parse(input)
 }
 
 /// A TCP segment and its header.
@@ -108,10 +114,8 @@ impl<'d> TcpSegment<'d> {
         }
         let sack = nom::combinator::iterator(self.options, option).find(|(kind, _)| *kind == SACK);
         let Some(Ok((rest, (left, right)))) = sack.map(|(_, blocks)| block(blocks)) else { return false };
-        let is_at_most = |first: u32, second: u32| second.wrapping_sub(first).cast_signed() >= 0;
-        let is_within =
-            block(rest).is_ok_and(|(_, second)| is_at_most(second.0, left) && is_at_most(right, second.1));
-        is_at_most(right, self.head.acknowledgment) || is_within
+        let is_within = block(rest).is_ok_and(|(_, second)| second.0 <= left && right <= second.1);
+        right <= self.head.acknowledgment || is_within
     }
 
     /// The sender's value in the timestamps option (RFC 7323).

@@ -5,6 +5,7 @@
 //! has cut the same bytes into different segments.
 
 use super::Clock;
+use crate::capture::tcp::SeqNumber;
 use crate::capture::{Duration, Period, SECOND, Segment, Time};
 
 /// The time by which the copies of a segment can differ after the clocks are corrected.
@@ -31,7 +32,7 @@ pub(super) struct Extent {
     sequences: Bounds,
     acknowledgments: Bounds,
     /// The sequence number of the last SYN.
-    pub initial: Option<u32>,
+    pub initial: Option<SeqNumber>,
     pub has_reset: bool,
     pub has_data: bool,
     /// The data that never appears, in order.
@@ -41,14 +42,14 @@ pub(super) struct Extent {
 /// The lowest and the highest of numbers that wrap around.
 #[derive(Default)]
 struct Bounds {
-    lowest: Option<u32>,
-    highest: Option<u32>,
+    lowest: Option<SeqNumber>,
+    highest: Option<SeqNumber>,
 }
 
 #[derive(Clone, Copy)]
 struct MissingData {
-    start: u32,
-    end: u32,
+    start: SeqNumber,
+    end: SeqNumber,
     /// The times of the segments before and after it.
     times: Period,
 }
@@ -93,7 +94,7 @@ impl Extent {
             _ => {}
         }
         let is_early = time <= self.times.start + MARGIN;
-        self.sequences.add(segment.sequence, end(segment), is_early);
+        self.sequences.add(segment.sequence, segment.end(), is_early);
         if let Some(number) = segment.acknowledgment {
             self.acknowledgments.add(number, number, is_early);
         }
@@ -154,7 +155,7 @@ impl Extent {
         if segment.rst {
             return !self.has_reset;
         }
-        self.sequences.is_below(end(segment))
+        self.sequences.is_below(segment.end())
             || segment.acknowledgment.is_some_and(|number| self.acknowledgments.is_below(number))
     }
 
@@ -173,7 +174,7 @@ impl Extent {
             }
             self.gaps.remove(index);
             *room += 1;
-            let after = MissingData { start: end(segment), ..gap };
+            let after = MissingData { start: segment.end(), ..gap };
             let before = MissingData { end: segment.sequence, ..gap };
             for rest in [after, before] {
                 if is_ahead(rest.end, rest.start) && *room > 0 {
@@ -187,11 +188,11 @@ impl Extent {
 
 impl Bounds {
     /// Adds a range of numbers. Only early ones can be the lowest; later ones have wrapped around.
-    fn add(&mut self, start: u32, end: u32, is_early: bool) {
+    fn add(&mut self, start: SeqNumber, end: SeqNumber, is_early: bool) {
         if self.lowest.is_none() || is_early && self.is_above(start) {
             self.lowest = Some(start);
         }
-        if self.highest.is_none_or(|highest| end.wrapping_sub(highest).cast_signed() > 0) {
+        if self.highest.is_none_or(|highest| end > highest) {
             self.highest = Some(end);
         }
     }
@@ -201,33 +202,25 @@ impl Bounds {
         let (Some(lowest), Some(highest), Some(start)) = (self.lowest, self.highest, other.lowest) else {
             return true;
         };
-        start.wrapping_sub(lowest) <= highest.wrapping_sub(lowest).saturating_add(MAX_DISTANCE)
+        start.steps_from(lowest) <= highest.steps_from(lowest).saturating_add(MAX_DISTANCE)
     }
 
-    fn is_above(&self, number: u32) -> bool {
+    fn is_above(&self, number: SeqNumber) -> bool {
         self.lowest.is_none_or(|lowest| is_ahead(lowest, number))
     }
 
-    fn is_below(&self, number: u32) -> bool {
+    fn is_below(&self, number: SeqNumber) -> bool {
         self.highest.is_none_or(|highest| is_ahead(number, highest))
     }
 }
 
 impl MissingData {
     fn overlaps(&self, segment: &Segment<'_>) -> bool {
-        let end = end(segment);
+        let end = segment.end();
         end != segment.sequence && is_ahead(end, self.start) && is_ahead(self.end, segment.sequence)
     }
 }
 
-/// The sequence number after a segment.
-fn end(segment: &Segment<'_>) -> u32 {
-    segment
-        .sequence
-        .wrapping_add(segment.length)
-        .wrapping_add(u32::from(segment.syn) + u32::from(segment.fin))
-}
-
-fn is_ahead(number: u32, of: u32) -> bool {
-    (1..=MAX_DISTANCE).contains(&number.wrapping_sub(of))
+fn is_ahead(number: SeqNumber, of: SeqNumber) -> bool {
+    (1..=MAX_DISTANCE).contains(&number.steps_from(of))
 }

@@ -7,6 +7,7 @@ use std::net::IpAddr;
 use foldhash::HashMap;
 
 use super::extent::Extent;
+use crate::capture::tcp::SeqNumber;
 use crate::capture::{Endpoint, EndpointPair, Period, Segment, Time};
 
 /// The number of a flow. The two of a connection differ in the lowest bit.
@@ -231,9 +232,7 @@ impl FlowTable {
 
     /// A segment of one flow, as another view of its connection has it.
     pub fn translate<'s>(&self, segment: &Segment<'s>, from: FlowId, to: FlowId) -> Segment<'s> {
-        let convert = |number: u32, from, to| {
-            number.wrapping_add(self.get(from).shift).wrapping_sub(self.get(to).shift)
-        };
+        let convert = |number: SeqNumber, from, to| number + self.get(from).shift - self.get(to).shift;
         Segment {
             source: self.get(to).source,
             destination: self.get(to).destination,

@@ -21,6 +21,7 @@ use foldhash::quality::FixedState;
 
 use super::flows::{FlowId, FlowTable, Shifts};
 use super::survey::{SurveyedFile, are_simultaneous};
+use crate::capture::tcp::SeqNumber;
 use crate::capture::{Segment, Time};
 
 /// The size of the samples of all files, and the minimum for that of one file.
@@ -63,8 +64,8 @@ struct Sighting {
     file: usize,
     flow: Option<FlowId>,
     time: Time,
-    sequence: u32,
-    acknowledgment: Option<u32>,
+    sequence: SeqNumber,
+    acknowledgment: Option<SeqNumber>,
     has_timestamp: bool,
     /// Whether the file has the fingerprint on another flow too, or at another place in this one.
     is_ambiguous: bool,
@@ -121,7 +122,7 @@ struct Overlap {
     matches: Vec<Match>,
     conflicts: usize,
     /// The first acknowledgment number of each flow, until one has had two.
-    acknowledgments: HashMap<Option<FlowId>, u32>,
+    acknowledgments: HashMap<Option<FlowId>, SeqNumber>,
     has_progress: bool,
 }
 
@@ -141,7 +142,7 @@ impl Samples {
         let sender = seen.timestamp.map_or_else(|| hash((segment.source, segment.destination)), u64::from);
         let is_opening = segment.syn && segment.acknowledgment.is_none();
         self.exact.add(hash((numbers, sender)), seen, is_opening);
-        if seen.timestamp.is_none() && segment.sequence >= MIN_RANDOM {
+        if seen.timestamp.is_none() && segment.sequence.0 >= MIN_RANDOM {
             self.numbers.add(hash(numbers), seen, is_opening);
         }
         if !segment.payload.is_empty() {
@@ -308,9 +309,8 @@ fn is_unique([first, second]: [&Sighting; 2]) -> bool {
 }
 
 fn shifts([first, second]: [&Sighting; 2]) -> Shifts {
-    let reverse =
-        first.acknowledgment.zip(second.acknowledgment).map_or(0, |(from, to)| to.wrapping_sub(from));
-    [second.sequence.wrapping_sub(first.sequence), reverse]
+    let reverse = first.acknowledgment.zip(second.acknowledgment).map_or(0, |(from, to)| to.steps_from(from));
+    [second.sequence.steps_from(first.sequence), reverse]
 }
 
 fn hash(value: impl Hash) -> u64 {

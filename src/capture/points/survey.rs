@@ -126,6 +126,7 @@ mod tests {
 
     use super::Survey;
     use crate::capture::points::Comparison;
+    use crate::capture::tcp::SeqNumber;
     use crate::capture::{Endpoint, Segment, Time};
 
     #[test]
@@ -139,8 +140,8 @@ mod tests {
                 let time = Time::from_millis(i64::from(milliseconds));
                 let segment = Segment {
                     time: Some(time),
-                    sequence: times[0],
-                    acknowledgment: Some(milliseconds),
+                    sequence: SeqNumber(times[0]),
+                    acknowledgment: Some(SeqNumber(milliseconds)),
                     ..Segment::between(clients[file], broker, &[])
                 };
                 survey.add(file, &segment, time, None);

@@ -11,6 +11,7 @@ use foldhash::HashMap;
 
 use super::flows::{FlowId, Hosts};
 use super::plan::Plan;
+use crate::capture::tcp::SeqNumber;
 use crate::capture::{Duration, Period, Segment, Time};
 
 /// A transmission is compared with at least this many before and after it. Four times as many are kept. If
@@ -76,7 +77,7 @@ pub(super) struct Transit {
     /// The start of the last transmission of each flow.
     positions: HashMap<FlowId, i64>,
     /// The last acknowledgment of each flow's data at each point.
-    acknowledgments: HashMap<(FlowId, usize), u32>,
+    acknowledgments: HashMap<(FlowId, usize), SeqNumber>,
     crossings: BTreeMap<Way, Crossing>,
 }
 
@@ -124,13 +125,13 @@ impl Transit {
             return;
         }
         let position = self.positions.entry(flow).or_default();
-        let distance = segment.sequence.wrapping_sub(*position as u32).cast_signed();
+        let distance = segment.sequence - SeqNumber(*position as u32);
         *position = position.saturating_add(distance.into());
         let start = *position;
         let end = start.saturating_add(i64::from(segment.length) + i64::from(segment.syn));
         let acknowledged = self.acknowledgments.get(&(flow, point));
-        let acknowledged = acknowledged
-            .map(|number| start.saturating_add(number.wrapping_sub(segment.sequence).cast_signed().into()));
+        let acknowledged =
+            acknowledged.map(|number| start.saturating_add((*number - segment.sequence).into()));
         self.recent.push(Transmission {
             number: self.count,
             flow,

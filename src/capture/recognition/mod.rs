@@ -131,20 +131,19 @@ impl Recognition {
 
     /// Records that a direction begins with a message.
     pub fn align(&mut self, flow: Flow) {
-        self.halves[flow.index()].is_aligned = true;
+        self.halves[flow].is_aligned = true;
     }
 
     /// Records a gap in a direction. The data after it can begin within a message.
     pub fn lose_alignment(&mut self, flow: Flow) {
-        self.halves[flow.index()].is_aligned = false;
+        self.halves[flow].is_aligned = false;
     }
 
     /// Whether data does not need buffering, since it begins with a request beyond doubt.
     pub fn is_certain(&self, flow: Flow, bytes: &[u8], decoder: &Decoder<'_>) -> bool {
-        let is_first = self.client == Some(flow) && self.halves[flow.index()].is_aligned;
+        let is_first = self.client == Some(flow) && self.halves[flow].is_aligned;
         // With more connections than fit in memory, many are joined midway again and again.
-        let asks_broker =
-            || self.client.is_none() && self.prior[flow.index()] == KNOWN_BROKER && are_frames(bytes);
+        let asks_broker = || self.client.is_none() && self.prior[flow] == KNOWN_BROKER && are_frames(bytes);
         self.held.is_empty()
             && (is_first || asks_broker())
             && (boundary::request(decoder.catalogue(), None, bytes) == Plausibility::Certain
@@ -155,7 +154,7 @@ impl Recognition {
     /// Whether the first bytes of a client are a request, whatever its size field says and even without one. For a
     /// likely broker, the header suffices.
     fn is_faulty_request(&self, flow: Flow, bytes: &[u8], catalogue: &Catalogue) -> bool {
-        let is_for_broker = self.prior[flow.index()] > 0;
+        let is_for_broker = self.prior[flow] > 0;
         let is_request = |content: &[u8]| {
             let is_named = boundary::request_header(catalogue, None, content) == Plausibility::Certain;
             let is_possible =
@@ -182,7 +181,7 @@ impl Recognition {
     /// frame for a request, and so does this. Where a broker is merely expected, the frame must be whole, and have a
     /// client id after its key and version.
     pub fn has_absurd_request(&self, is_known: bool) -> bool {
-        let half = &self.halves[Flow::Forward.index()];
+        let half = &self.halves[Flow::Forward];
         let frame = Frame::split(&half.bytes).0;
         let is_size = frame
             .size()
@@ -202,8 +201,8 @@ impl Recognition {
     pub fn is_from_broker(&self, flow: Flow, bytes: &[u8]) -> bool {
         self.held.is_empty()
             && self.client.is_none()
-            && self.prior[flow.other().index()] == KNOWN_BROKER
-            && self.prior[flow.index()] != KNOWN_BROKER
+            && self.prior[!flow] == KNOWN_BROKER
+            && self.prior[flow] != KNOWN_BROKER
             && are_frames(bytes)
     }
 
@@ -225,7 +224,7 @@ impl Recognition {
     ) -> Verdict {
         let StreamPosition { flow, is_ahead, .. } = position;
         self.held.push(Held { flow, length: bytes.len(), packet, is_ahead });
-        self.halves[flow.index()].push(bytes);
+        self.halves[flow].push(bytes);
         self.follow(decoder, false);
         self.verdict(CERTAIN)
     }
@@ -243,7 +242,7 @@ impl Recognition {
 
     /// Whether data of a direction is buffered.
     pub fn holds(&self, flow: Flow) -> bool {
-        !self.halves[flow.index()].bytes.is_empty()
+        !self.halves[flow].bytes.is_empty()
     }
 
     /// Whether the limit is exceeded.
@@ -258,9 +257,9 @@ impl Recognition {
         let mut rests = [0, 1].map(|flow: usize| &self.halves[flow].bytes[..]);
         let release = |held: &Held| {
             let Held { flow, length, packet, is_ahead } = *held;
-            let (bytes, after) = rests[flow.index()].split_at(length);
-            rests[flow.index()] = after;
-            let start = &mut starts[flow.index()];
+            let (bytes, after) = rests[flow].split_at(length);
+            rests[flow] = after;
+            let start = &mut starts[flow];
             let skipped = start.map(|start| start.min(length));
             *start = start.filter(|start| *start >= length).map(|start| start - length);
             ReleasedSegment { flow, packet, is_ahead, skipped, bytes: bytes[skipped.unwrap_or(0)..].into() }
@@ -283,7 +282,7 @@ impl Recognition {
 
     /// The offset of the first message in a direction, if it is known.
     fn start(&self, flow: Flow, direction: Direction) -> Option<usize> {
-        let half = &self.halves[flow.index()];
+        let half = &self.halves[flow];
         if half.is_aligned { None } else { half.start(direction) }
     }
 
@@ -298,17 +297,16 @@ impl Recognition {
     }
 
     fn weight(&self, client: Flow) -> i32 {
-        let (requests, responses) = (&self.halves[client.index()], &self.halves[client.other().index()]);
+        let (requests, responses) = (&self.halves[client], &self.halves[!client]);
         let is_something =
             requests.has_messages(Direction::Request) || responses.has_messages(Direction::Response);
-        let prior = if is_something { self.prior[client.index()] } else { 0 };
+        let prior = if is_something { self.prior[client] } else { 0 };
         prior + requests.weight(Direction::Request) + responses.weight(Direction::Response)
     }
 
     fn verdict(&self, least: i32) -> Verdict {
-        let may_be_client = |client: Flow| self.halves[client.index()].weight(Direction::Request) >= 0;
-        if self.client.is_some_and(|client| self.halves[client.index()].is_aligned && !may_be_client(client))
-        {
+        let may_be_client = |client: Flow| self.halves[client].weight(Direction::Request) >= 0;
+        if self.client.is_some_and(|client| self.halves[client].is_aligned && !may_be_client(client)) {
             return Verdict::Foreign;
         }
         let [forward, backward] = [Flow::Forward, Flow::Backward].map(|client| match self.client {
@@ -323,9 +321,9 @@ impl Recognition {
             (Flow::Backward, backward, forward)
         };
         // The client's next data can be more conclusive than a single response.
-        let (requests, responses) = (&self.halves[client.index()], &self.halves[client.other().index()]);
+        let (requests, responses) = (&self.halves[client], &self.halves[!client]);
         let is_early = least == CERTAIN
-            && self.prior[client.index()] == 0
+            && self.prior[client] == 0
             && requests.bytes.is_empty()
             && responses.frames(Direction::Response) < 2;
         if !is_early && weight >= least && weight - other >= MIN_MARGIN {

@@ -106,7 +106,7 @@ impl EventQueue {
     pub fn add(&mut self, mut queued: Queued) {
         self.bytes += queued.event.length();
         let opposite =
-            queued.event.flow().filter(|_| self.overtaking == Some(queued.connection)).map(Flow::other);
+            queued.event.flow().filter(|_| self.overtaking == Some(queued.connection)).map(|flow| !flow);
         let is_before = |other: &Queued| {
             other.packet <= queued.packet
                 || other.connection == queued.connection

@@ -107,7 +107,7 @@ impl FrameReceiver for FrameHandler<'_, '_> {
         }
         let mut extent = extent_of(captured);
         if let Some(records) = &mut self.conn.encryption.record_packets {
-            records[self.flow.index()].complete(&mut extent);
+            records[self.flow].complete(&mut extent);
         }
         match self.conn.side(self.flow) {
             Side::Client => self.request(captured.frame(), &extent),
@@ -202,7 +202,7 @@ impl FrameHandler<'_, '_> {
         self.conn.may_have_late_requests()
             && (self.conn.doubts.has_late_requests
                 || !self.conn.deferred.is_empty()
-                || self.is_searched(self.flow.other(), response))
+                || self.is_searched(!self.flow, response))
     }
 
     /// Whether the request of a response can be among the client's bytes that are being searched for the next
@@ -226,7 +226,7 @@ impl FrameHandler<'_, '_> {
 
     /// Repeats the search for responses, which are found by the correlation ids of their requests.
     fn search_responses(&mut self) {
-        let flow = self.flow.other();
+        let flow = !self.flow;
         let Some(mut framer) = self.conn.take_framer(flow) else { return };
         let mut frames =
             FrameHandler { state: &mut *self.state, output: &mut *self.output, conn: &mut *self.conn, flow };

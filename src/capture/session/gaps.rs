@@ -166,7 +166,7 @@ impl StreamHandler<'_, '_> {
             conn.lacks.add(Lack::Missed);
             self.state.report_gap(
                 conn,
-                flow.other(),
+                !flow,
                 GapKind::Messages,
                 Period { start: sent, end: due },
                 self.output,

@@ -21,7 +21,7 @@ impl SessionState<'_> {
 
     /// Records that reassembly reached its limit and skipped a gap.
     pub(super) fn skipped_early(&mut self, conn: &mut SessionConnection, flow: Flow) {
-        if !conn.flows[flow.other()].has_begun {
+        if !conn.flows[!flow].has_begun {
             // Without acknowledgments, every wait for a packet that the capture lacks ends like this. It is only a loss
             // if the packet still comes.
             conn.doubts.has_skipped_early = true;

@@ -53,7 +53,7 @@ impl StreamHandler<'_, '_> {
             return false;
         }
         if recognition.is_from_broker(position.flow, bytes) {
-            conn.set_client(position.flow.other());
+            conn.set_client(!position.flow);
             return false;
         }
         let now = self.state.progress.read;

@@ -234,8 +234,8 @@ impl StreamHandler<'_, '_> {
         self.state.progress.framed_at = packet.time;
         conn.flows[flow].fed_at = packet.time;
         conn.flows[flow].lacks_records = false;
-        if conn.flows[flow.other()].may_end_with_turn() {
-            self.end_turn(conn, flow.other());
+        if conn.flows[!flow].may_end_with_turn() {
+            self.end_turn(conn, !flow);
         }
         // After a gap, a segment that is a plausible message says more than the size fields before it.
         if conn.flows.any_has_gap()

@@ -45,7 +45,7 @@ fn idle_connections_are_dropped_if_they_do_not_fit() {
             session.segment(&first, &mut output);
             let (packet, length) = (first.packet + 1, request.len() as u32);
             session.segment(
-                &Segment { packet, sequence: 1, syn: false, payload: request, length, ..first },
+                &Segment { packet, sequence: first.end(), syn: false, payload: request, length, ..first },
                 &mut output,
             );
         }

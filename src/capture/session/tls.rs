@@ -20,7 +20,7 @@ pub(super) const UNKNOWN_LENGTH: u64 = 1 << 33;
 pub(super) fn tls_end(conn: &SessionConnection) -> Option<CaptureNote> {
     let tls = conn.encryption.tls.as_ref().filter(|tls| tls.is_established())?;
     let client = tls.client().unwrap_or(conn.client_flow());
-    let flows = [client, client.other()];
+    let flows = [client, !client];
     // The connection may not be Kafka, so that its sides are only known by TLS.
     let by = |flow: Flow| if flow == client { Side::Client } else { Side::Broker };
     let ended = conn.ended(conn.opening.packet.time);
@@ -208,8 +208,7 @@ impl StreamHandler<'_, '_> {
         let (client, note) = match event {
             Event::Data { flow, bytes, packet, earlier, is_aligned } => {
                 if !earlier.is_empty() {
-                    conn.encryption.record_packets.get_or_insert_default()[flow.index()]
-                        .add(earlier, packet.number);
+                    conn.encryption.record_packets.get_or_insert_default()[flow].add(earlier, packet.number);
                 }
                 if conn.flows[flow].is_midway() && is_aligned {
                     // The handshake was captured, but not SYN.

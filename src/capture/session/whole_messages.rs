@@ -68,10 +68,10 @@ impl SessionConnection {
         let side = self.side(flow);
         let is_next = self.is_undisturbed()
             && !self.splitter.distrusts(side.sends())
-            && !self.flows[flow.other()].may_end_with_turn()
+            && !self.flows[!flow].may_end_with_turn()
             && match side {
                 Side::Client => {
-                    let responses = &self.flows[flow.other()];
+                    let responses = &self.flows[!flow];
                     !self.exchange.expects_tokens() && !responses.is_searching()
                 }
                 Side::Broker => {

@@ -4,6 +4,7 @@ use super::limits::Limits;
 use super::receiver::{CloseReason, ConnectionId, EndFlag, Flow, PacketRef, Receiver, TcpNote};
 use super::recent::RecentBytes;
 use super::stream::{Stream, StreamContext};
+use crate::capture::tcp::SeqNumber;
 use crate::capture::{Endpoint, Segment};
 
 /// The relation of a segment to the connection with the same endpoints.
@@ -55,7 +56,7 @@ pub(super) struct TcpConnection {
     /// Whether it is in the list of connections whose gaps are to be skipped.
     pub is_due: bool,
     /// For each direction, the sequence number after the last segment that was out of the window.
-    out_of_window: [Option<u32>; 2],
+    out_of_window: [Option<SeqNumber>; 2],
 }
 
 /// The state that the streams of all connections share.
@@ -119,11 +120,11 @@ impl TcpConnection {
     /// Determines whether a segment belongs to this connection.
     pub fn belongs(&mut self, segment: &Segment<'_>) -> Belongs {
         let flow = self.flow(segment);
-        let stream = &self.streams[flow.index()];
-        let other = &self.streams[flow.other().index()];
+        let stream = &self.streams[flow];
+        let other = &self.streams[!flow];
         if segment.syn {
             let fits_other = match segment.acknowledgment {
-                Some(next) => other.accepts_syn(next.wrapping_sub(1)) || other.has_sent(next),
+                Some(next) => other.accepts_syn(next - 1) || other.has_sent(next),
                 // Before this SYN, the other side can only have sent the SYN-ACK.
                 None => !stream.is_unknown() || other.is_unknown() || other.has_syn(),
             };
@@ -143,8 +144,7 @@ impl TcpConnection {
         }
         // A single invalid sequence number must not end the connection. Two segments of one direction that agree
         // begin a new one, also with a response between them.
-        let expected =
-            self.out_of_window[flow.index()].replace(segment.sequence.wrapping_add(segment.length));
+        let expected = self.out_of_window[flow].replace(segment.sequence + segment.length);
         if expected == Some(segment.sequence) { Belongs::No } else { Belongs::OutOfWindow }
     }
 
@@ -163,7 +163,7 @@ impl TcpConnection {
             return false;
         }
         self.segments += 1;
-        self.is_captured[flow.index()] = true;
+        self.is_captured[flow] = true;
         let packet = segment.packet_ref();
         let mut cx = shared.context(self.id, flow, self.segments, packet);
         own.deliver(segment.payload, packet, &mut cx);
@@ -177,9 +177,9 @@ impl TcpConnection {
         let flow = self.flow(segment);
         let packet = segment.packet_ref();
         let id = self.id;
-        let mut cx = shared.context(id, flow.other(), self.segments, packet);
+        let mut cx = shared.context(id, !flow, self.segments, packet);
         if self.state == State::Closed {
-            let length = self.streams[flow.index()].undelivered(segment);
+            let length = self.streams[flow].undelivered(segment);
             if length > 0 && has_data(segment) {
                 cx.receiver.after_close(id, flow, segment, length);
             }
@@ -187,23 +187,23 @@ impl TcpConnection {
         }
         if self.setup == Setup::Connecting && (!segment.syn || segment.acknowledgment.is_some()) {
             let is_reply = flow == Flow::Backward
-                && segment.acknowledgment.is_some_and(|next| self.streams[0].has_sent(next));
+                && segment.acknowledgment.is_some_and(|next| self.streams[Flow::Forward].has_sent(next));
             self.setup = if segment.rst && is_reply { Setup::Refused } else { Setup::Over };
         }
         if segment.fin || segment.rst {
-            let other = flow.other();
-            if self.is_captured[other.index()]
-                && segment.acknowledgment.is_some_and(|next| self.streams[other.index()].lacks_fin(next))
+            let other = !flow;
+            if self.is_captured[other]
+                && segment.acknowledgment.is_some_and(|next| self.streams[other].lacks_fin(next))
             {
                 // A half close can have been acknowledged long before.
-                let time = self.streams[other.index()].missed_fin().or(packet.time);
+                let time = self.streams[other].missed_fin().or(packet.time);
                 cx.receiver.fin_or_rst(id, other, EndFlag::Fin, PacketRef { time, ..packet });
             }
             let flag = if segment.rst { EndFlag::Reset } else { EndFlag::Fin };
             cx.receiver.fin_or_rst(id, flow, flag, packet);
         }
-        self.is_captured[flow.index()] = true;
-        let is_other_captured = self.is_captured[flow.other().index()];
+        self.is_captured[flow] = true;
+        let is_other_captured = self.is_captured[!flow];
         let [forward, backward] = &mut self.streams;
         let (own, other) = if flow == Flow::Forward { (forward, backward) } else { (backward, forward) };
         cx.is_ahead = own.is_behind();
@@ -211,7 +211,7 @@ impl TcpConnection {
             self.has_unseen |=
                 segment.acknowledgment.is_some_and(|next| own.has_syn() || other.has_advanced_unseen(next));
             if self.has_unseen {
-                cx.receiver.not_captured(id, flow.other());
+                cx.receiver.not_captured(id, !flow);
             }
             // Brokers never speak first, so all that the client can acknowledge by then is the SYN-ACK.
             if let Some(next) =
@@ -223,8 +223,8 @@ impl TcpConnection {
         // The data that the sender has acknowledged precedes the data that it sends.
         match segment.acknowledgment {
             // A SYN-ACK has the initial sequence number of the other side, whose SYN can be missing.
-            Some(next) if segment.syn => other.syn(next.wrapping_sub(1), &mut cx),
-            Some(next) if !segment.rst || next != 0 => other.acknowledge(next, &mut cx),
+            Some(next) if segment.syn => other.syn(next - 1, &mut cx),
+            Some(next) if !segment.rst || next != SeqNumber(0) => other.acknowledge(next, &mut cx),
             _ => {}
         }
         if has_data(segment)
@@ -275,7 +275,7 @@ impl TcpConnection {
         if self.state != State::Open {
             return self.is_complete();
         }
-        let finished = self.streams[0].is_finished() || self.streams[1].is_finished();
+        let finished = self.streams.iter().any(Stream::is_finished);
         if finished {
             let both = self.streams.iter().all(|stream| stream.is_finished() || stream.is_unknown());
             if both {
@@ -319,11 +319,11 @@ impl TcpConnection {
         self.each_stream(&mut shared, Stream::flush);
         let receiver = shared.receiver;
         for flow in Flow::BOTH {
-            if self.has_unseen && !self.is_captured[flow.index()] {
+            if self.has_unseen && !self.is_captured[flow] {
                 receiver.not_captured(self.id, flow);
             }
-            if self.is_captured[flow.index()]
-                && let time @ Some(_) = self.streams[flow.index()].missed_fin()
+            if self.is_captured[flow]
+                && let time @ Some(_) = self.streams[flow].missed_fin()
             {
                 receiver.fin_or_rst(self.id, flow, EndFlag::Fin, PacketRef::new(0, time));
             }
@@ -343,9 +343,9 @@ impl TcpConnection {
     fn each_stream(&mut self, shared: &mut Shared<'_>, work: impl Fn(&mut Stream, &mut StreamContext<'_>)) {
         for flow in Flow::BOTH {
             let mut cx = shared.context(self.id, flow, self.segments, PacketRef::new(0, None));
-            let other = flow.other().index();
+            let other = !flow;
             cx.is_ahead = self.is_captured[other] && self.streams[other].is_behind();
-            work(&mut self.streams[flow.index()], &mut cx);
+            work(&mut self.streams[flow], &mut cx);
         }
     }
 }

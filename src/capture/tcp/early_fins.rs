@@ -8,6 +8,7 @@ use std::collections::HashMap;
 use foldhash::fast::RandomState;
 
 use super::{Key, PacketRef};
+use crate::capture::tcp::SeqNumber;
 use crate::capture::{Endpoint, Segment};
 
 /// The number of FINs that are remembered. When it is reached, the older half is forgotten.
@@ -18,7 +19,7 @@ pub(super) struct EarlyFins(HashMap<Key, EarlyFin, RandomState>);
 
 struct EarlyFin {
     sender: Endpoint,
-    sequence: u32,
+    sequence: SeqNumber,
     packet: PacketRef,
 }
 
@@ -38,7 +39,7 @@ impl EarlyFins {
     pub fn take(&mut self, key: &Key, first: &Segment<'_>) -> Option<PacketRef> {
         let fin = self.0.remove(key)?;
         // The FIN itself counts as a byte, which need not have been acknowledged yet.
-        let is_of_connection = first.acknowledgment?.wrapping_sub(fin.sequence) <= 1;
+        let is_of_connection = first.acknowledgment?.steps_from(fin.sequence) <= 1;
         (fin.sender == first.destination && !first.syn && is_of_connection).then_some(fin.packet)
     }
 }

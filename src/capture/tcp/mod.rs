@@ -17,6 +17,7 @@ mod limits;
 mod receiver;
 mod recent;
 mod reorder_buffer;
+mod seq_number;
 mod stream;
 #[cfg(test)]
 mod tests;
@@ -35,6 +36,7 @@ pub use receiver::{
     Receiver, StreamPosition, TcpNote,
 };
 use recent::RecentBytes;
+pub use seq_number::SeqNumber;
 
 /// The number of segments, counted over all connections, for which a connection stays open after RST. Data
 /// that was in flight can still follow.
@@ -51,11 +53,6 @@ struct Due {
     count: u64,
     /// The packet by which it was known to be missed.
     packet: u64,
-}
-
-/// Sequence numbers wrap around, so their order follows from the sign of the difference.
-pub(crate) fn is_after(number: u32, other: u32) -> bool {
-    number.wrapping_sub(other).cast_signed() > 0
 }
 
 /// The TCP connections of a capture.

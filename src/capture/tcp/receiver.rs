@@ -1,5 +1,7 @@
 //! The interface between reassembly and its receiver.
 
+use std::ops::{Index, IndexMut, Not};
+
 use serde::{Deserialize, Serialize};
 
 use crate::capture::{Endpoint, InFile, Period, Segment, Time};
@@ -21,18 +23,33 @@ pub enum Flow {
 impl Flow {
     /// Both directions.
     pub const BOTH: [Flow; 2] = [Flow::Forward, Flow::Backward];
+}
 
-    /// The other direction.
-    pub fn other(self) -> Flow {
+impl Not for Flow {
+    type Output = Flow;
+
+    #[inline]
+    fn not(self) -> Flow {
         match self {
             Flow::Forward => Flow::Backward,
             Flow::Backward => Flow::Forward,
         }
     }
+}
 
-    /// 0 or 1.
-    pub fn index(self) -> usize {
-        self as usize
+impl<T> Index<Flow> for [T; 2] {
+    type Output = T;
+
+    #[inline]
+    fn index(&self, flow: Flow) -> &T {
+        &self[flow as usize]
+    }
+}
+
+impl<T> IndexMut<Flow> for [T; 2] {
+    #[inline]
+    fn index_mut(&mut self, flow: Flow) -> &mut T {
+        &mut self[flow as usize]
     }
 }
 

@@ -26,6 +26,7 @@ use super::receiver::{ConnectionId, Flow, GapReason, PacketRef, Receiver, Stream
 use super::recent::{RecentBytes, Slot};
 use super::reorder_buffer::ReorderBuffer;
 use crate::capture::Time;
+use crate::capture::tcp::SeqNumber;
 
 /// Everything outside of a stream that it needs to process a segment.
 pub(super) struct StreamContext<'c> {
@@ -65,7 +66,7 @@ pub(super) struct Stream {
     fin: Option<i64>,
     start: Start,
     /// The sequence number of position 0.
-    zero: u32,
+    zero: SeqNumber,
     /// The entry of [`RecentBytes`] with the last delivered bytes.
     recent: Slot,
     /// Whether all data up to FIN has been delivered.
@@ -77,7 +78,7 @@ pub(super) struct Stream {
     /// The time of the last segment before which nothing was missing.
     complete_at: Option<Time>,
     /// The sequence number of SYN.
-    syn: Option<u32>,
+    syn: Option<SeqNumber>,
     hints: StartHints,
     /// The end of the data that was retransmitted.
     retransmitted_until: Option<i64>,
@@ -96,7 +97,7 @@ impl Stream {
             acknowledged: None,
             fin: None,
             start: Start::Unknown,
-            zero: 0,
+            zero: SeqNumber(0),
             recent: Slot::default(),
             is_finished: false,
             is_disturbed: false,
@@ -204,9 +205,9 @@ impl Stream {
 
     /// The position of a sequence number. Of all that differ by a wraparound, it is the one nearest to the next byte.
     #[inline]
-    fn position(&self, sequence: u32) -> i64 {
-        let next_sequence = self.zero.wrapping_add(self.next as u32);
-        self.next + i64::from(sequence.wrapping_sub(next_sequence) as i32)
+    fn position(&self, sequence: SeqNumber) -> i64 {
+        let next_sequence = self.zero + self.next as u32;
+        self.next + i64::from(sequence - next_sequence)
     }
 
     /// The position of the first buffered byte, or of the first that a truncated packet lacks.

@@ -190,7 +190,7 @@ impl TlsConnection {
 
     /// Whether bytes of a direction are missing or could not be decrypted since the last record.
     pub(crate) fn is_incomplete(&self, flow: Flow) -> bool {
-        self.sides[flow.index()].missing.is_some()
+        self.sides[flow].missing.is_some()
     }
 
     /// Whether the parameters of the connection have been reported.
@@ -216,12 +216,12 @@ impl TlsConnection {
 
     /// The number of bytes of a direction, including those that are missing.
     pub fn received(&self, flow: Flow) -> u64 {
-        self.sides[flow.index()].received
+        self.sides[flow].received
     }
 
     /// The last alert of a direction.
     pub fn alert(&self, flow: Flow) -> Option<Alert> {
-        self.sides[flow.index()].alert
+        self.sides[flow].alert
     }
 
     /// Processes the next bytes of a direction. `is_ahead` is whether the sender had already received data of
@@ -239,7 +239,7 @@ impl TlsConnection {
         if self.is_joined && shared.log.is_growing && self.received(flow) == 0 {
             shared.log.refresh();
         }
-        self.sides[flow.index()].received += bytes.len() as u64;
+        self.sides[flow].received += bytes.len() as u64;
         if !self.has_client_hello() {
             self.search.see(flow, bytes);
         }
@@ -282,7 +282,7 @@ impl TlsConnection {
         if self.waiting.take().is_some() {
             self.sides.iter_mut().for_each(Side::close);
         }
-        let side = &mut self.sides[flow.index()];
+        let side = &mut self.sides[flow];
         side.received += length;
         if !matches!(side.phase, Phase::Opaque) {
             *side.missing.get_or_insert(0) += side.pending.len() as u64 + length;
@@ -299,7 +299,7 @@ impl TlsConnection {
         self.look_again(true, shared, out);
         // The missing records can have had all the data of this direction.
         let has_data = self.has_data();
-        let side = &mut self.sides[flow.index()];
+        let side = &mut self.sides[flow];
         if side.missing.take().is_some() && has_data {
             out(Event::Gap { flow, length: None });
         }
@@ -349,7 +349,7 @@ impl TlsConnection {
             if let Some(waiting) = &mut self.waiting {
                 return waiting.push(Waiting { flow, bytes: rest.to_vec(), packet });
             }
-            let side = &mut self.sides[flow.index()];
+            let side = &mut self.sides[flow];
             if matches!(side.phase, Phase::Opaque) {
                 return;
             }
@@ -396,7 +396,7 @@ impl TlsConnection {
                 }
                 record.clear();
                 shared.spare = record;
-                self.sides[flow.index()].pending_packets.clear();
+                self.sides[flow].pending_packets.clear();
             } else if rest.is_empty() {
                 side.pending_packets.add(packet.number);
             }
@@ -412,11 +412,11 @@ impl TlsConnection {
         shared: &mut Decryption,
         out: Out<'_>,
     ) -> Option<Vec<u8>> {
-        let mut buffer = std::mem::take(&mut self.sides[flow.index()].pending);
+        let mut buffer = std::mem::take(&mut self.sides[flow].pending);
         buffer.extend_from_slice(bytes);
         let mut at = 0;
         while let Some((header, rest)) = buffer[at..].split_first_chunk::<HEADER>() {
-            let side = &mut self.sides[flow.index()];
+            let side = &mut self.sides[flow];
             if let Some(length) = side.body_length(header) {
                 let Some((body, after)) = rest.split_at_checked(length) else { break };
                 let is_record = match side.phase {
@@ -431,16 +431,16 @@ impl TlsConnection {
                 side.missing = Some(missing + at as u64);
                 let record = Record { header, body, before: Some(&buffer[..at]), packet };
                 if is_record && self.open(flow, &record, shared, out) {
-                    self.sides[flow.index()].is_aligned = true;
+                    self.sides[flow].is_aligned = true;
                     let end = at + HEADER + length;
                     return Some(buffer.split_off(end));
                 }
-                self.sides[flow.index()].missing = Some(missing);
+                self.sides[flow].missing = Some(missing);
             }
             at += 1;
         }
         buffer.drain(..at);
-        let side = &mut self.sides[flow.index()];
+        let side = &mut self.sides[flow];
         side.missing = Some(side.missing.unwrap_or(0) + at as u64);
         side.pending = buffer;
         None
@@ -448,13 +448,13 @@ impl TlsConnection {
 
     /// Processes a complete record.
     fn record(&mut self, flow: Flow, record: &Record<'_>, shared: &mut Decryption, out: Out<'_>) {
-        self.sides[flow.index()].records += 1;
+        self.sides[flow].records += 1;
         if self.open(flow, record, shared, out) {
             return;
         }
         // Without their secret, early data cannot be read.
         let is_early = self.has_early_data && self.client == Some(flow);
-        let side = &mut self.sides[flow.index()];
+        let side = &mut self.sides[flow];
         // All secrets have been tried.
         let most = if matches!(side.phase, Phase::Joined) { 1 } else { MAX_FAILED };
         if is_early && !side.has_opened {
@@ -474,7 +474,7 @@ impl TlsConnection {
     /// Reads a record if it is authentic. Otherwise changes nothing and returns `false`.
     fn open(&mut self, flow: Flow, record: &Record<'_>, shared: &mut Decryption, out: Out<'_>) -> bool {
         let Record { header, body, packet, .. } = *record;
-        let side = &mut self.sides[flow.index()];
+        let side = &mut self.sides[flow];
         match &side.phase {
             Phase::Opaque => return true,
             // Not encrypted in TLS 1.3, and without a sequence number.
@@ -499,14 +499,14 @@ impl TlsConnection {
         shared.plain = plain;
         let is_plain_alert = opened.is_none() && header[0] == ALERT && body.len() == 2;
         if is_plain_alert {
-            self.sides[flow.index()].alert = Alert::parse(body);
+            self.sides[flow].alert = Alert::parse(body);
         }
         opened.is_some() || is_plain_alert
     }
 
     /// Decrypts a record.
     fn unseal(&mut self, attempt: &mut Attempt<'_, '_>) -> Option<Opened> {
-        let side = &mut self.sides[attempt.flow.index()];
+        let side = &mut self.sides[attempt.flow];
         let next = side.sequence;
         if let Phase::Sealed(protection, _) = &mut side.phase {
             let Some(missing) = side.missing else {
@@ -531,7 +531,7 @@ impl TlsConnection {
     /// Updates the state of a direction after a record was decrypted.
     fn proceed(&mut self, flow: Flow, opened: &Opened, out: Out<'_>) {
         let client = self.client.unwrap_or(self.presumed_client);
-        let side = &mut self.sides[flow.index()];
+        let side = &mut self.sides[flow];
         let is_first = !side.has_data && opened.sequence == 0;
         let is_data = matches!(side.phase, Phase::Sealed(_, Stage::Application));
         if side.missing.take().is_some() && is_data && !is_first {
@@ -557,7 +557,7 @@ impl TlsConnection {
         shared: &mut Decryption,
         out: Out<'_>,
     ) {
-        let side = &mut self.sides[flow.index()];
+        let side = &mut self.sides[flow];
         match kind {
             APPLICATION_DATA if matches!(side.phase, Phase::Sealed(_, Stage::Early)) => {
                 let kept: usize = self.early.iter().map(|(bytes, _)| bytes.len()).sum();
@@ -571,13 +571,13 @@ impl TlsConnection {
                 side.has_data = true;
                 self.establish(out);
                 if !content.is_empty() {
-                    let earlier = self.sides[flow.index()].pending_packets.runs();
+                    let earlier = self.sides[flow].pending_packets.runs();
                     out(Event::Data { flow, bytes: content, packet, earlier, is_aligned: !self.is_joined });
                 }
             }
             HANDSHAKE => {
                 let mut rest = content;
-                while let Some((message, after)) = self.sides[flow.index()].messages.next(rest) {
+                while let Some((message, after)) = self.sides[flow].messages.next(rest) {
                     self.message(flow, &message, packet, shared, out);
                     rest = after;
                 }
@@ -598,7 +598,7 @@ impl TlsConnection {
 
     /// Stops reading a direction, since its records are not authentic from this one on.
     fn give_up(&mut self, flow: Flow, record: u64, log: &KeyLog, out: Out<'_>) {
-        let side = &mut self.sides[flow.index()];
+        let side = &mut self.sides[flow];
         let has_opened = side.has_opened;
         side.close();
         side.failed = None;

@@ -34,7 +34,7 @@ impl HeldData {
     }
 
     pub fn push(&mut self, flow: Flow, content: PlainPiece) {
-        let reached = &mut self.reached[flow.index()];
+        let reached = &mut self.reached[flow];
         if let PlainPiece::Data { bytes, packet, .. } = &content {
             *reached = packet.number.max(*reached);
             self.memory += bytes.len();

@@ -64,11 +64,11 @@ impl TlsConnection {
     pub(super) fn try_other_keys(&mut self, attempt: &mut Attempt<'_, '_>) -> Option<Opened> {
         let (flow, log) = (attempt.flow, &attempt.shared.log);
         let is_client = self.client == Some(flow);
-        let missing = self.sides[flow.index()].missing;
+        let missing = self.sides[flow].missing;
         let suite = self.suite();
         let secret = |stage| log.secret(&self.client_random, secret_kind(stage, is_client));
         let mut keys: Vec<(Suite, Vec<u8>, Stage)> = Vec::new();
-        match &self.sides[flow.index()].phase {
+        match &self.sides[flow].phase {
             Phase::Joined => return self.identify(attempt),
             Phase::Plain if !self.has_server_hello => {
                 // The suite of early data is that of the resumed session.
@@ -93,7 +93,7 @@ impl TlsConnection {
                 }
                 // A key update was lost.
                 if *stage == Stage::Application && missing.is_some() {
-                    let secret = updated(suite.hash(), &self.sides[flow.index()].secret);
+                    let secret = updated(suite.hash(), &self.sides[flow].secret);
                     keys.push((suite, secret, Stage::Application));
                 }
             }
@@ -113,7 +113,7 @@ impl TlsConnection {
     ) -> Option<Opened> {
         let mut protection = Protection::with_traffic_secret(suite, secret)?;
         let (sequence, content) = attempt.search(&mut protection, 0, lost)?;
-        let side = &mut self.sides[attempt.flow.index()];
+        let side = &mut self.sides[attempt.flow];
         side.seal(protection, stage);
         side.secret = secret.to_vec();
         side.messages.clear();
@@ -186,7 +186,7 @@ impl TlsConnection {
                     if let Some(opened) = self.try_secret(attempt, keys, most) {
                         attempt.shared.log.set_used(random);
                         self.client_random = *random;
-                        self.client = Some(if *is_client { flow } else { flow.other() });
+                        self.client = Some(if *is_client { flow } else { !flow });
                         (self.parameters.version, self.parameters.suite) = (TLS_1_3, Some(*suite));
                         return Some(opened);
                     }
@@ -200,7 +200,7 @@ impl TlsConnection {
     fn identify_old(&mut self, attempt: &mut Attempt<'_, '_>) -> Option<Opened> {
         let flow = attempt.flow;
         let is_client = self.client? == flow;
-        let most = self.sides[flow.index()].missing.unwrap_or(0) / 32 + 1;
+        let most = self.sides[flow].missing.unwrap_or(0) / 32 + 1;
         let known = self.client_random;
         for random in self.candidates(attempt.shared, usize::MAX) {
             self.client_random = random;
@@ -213,7 +213,7 @@ impl TlsConnection {
                 let found = attempt.search(&mut protection, 0, most);
                 if let Some((sequence, content)) = found {
                     attempt.shared.log.set_used(&random);
-                    self.sides[flow.index()].seal(protection, Stage::Application);
+                    self.sides[flow].seal(protection, Stage::Application);
                     return Some(Opened { sequence, content, lost: None });
                 }
             }

@@ -4,17 +4,19 @@
 use std::collections::VecDeque;
 use std::ops::Range;
 
+use crate::capture::tcp::SeqNumber;
+
 /// The number of packets that are remembered. Older ones count as received.
 const MAX_PACKETS: usize = 64;
 
 #[derive(Default)]
 pub(super) struct InFlight {
     /// The numbers of the original packets, with their sequence numbers.
-    packets: VecDeque<(u64, Range<u32>)>,
+    packets: VecDeque<(u64, Range<SeqNumber>)>,
 }
 
 impl InFlight {
-    pub fn add(&mut self, packet: u64, sequences: Range<u32>) {
+    pub fn add(&mut self, packet: u64, sequences: Range<SeqNumber>) {
         match self.packets.back_mut() {
             Some((last, known)) if *last == packet => known.end = sequences.end,
             _ => {
@@ -27,15 +29,15 @@ impl InFlight {
     }
 
     /// Forgets the packets that an acknowledgment covers, and returns the number of the next one.
-    pub fn packet_after(&mut self, acknowledgment: u32) -> Option<u64> {
-        while acknowledgment.wrapping_sub(self.packets.front()?.1.end).cast_signed() >= 0 {
+    pub fn packet_after(&mut self, acknowledgment: SeqNumber) -> Option<u64> {
+        while acknowledgment >= self.packets.front()?.1.end {
             self.packets.pop_front();
         }
         self.packets.front().map(|(packet, _)| *packet)
     }
 
     /// Forgets the packets before one, and returns the sequence number of the first data that remains.
-    pub fn sequence_from(&mut self, packet: u64) -> Option<u32> {
+    pub fn sequence_from(&mut self, packet: u64) -> Option<SeqNumber> {
         while self.packets.front()?.0 < packet {
             self.packets.pop_front();
         }

@@ -24,7 +24,7 @@ impl LimitedSearch {
         let Ok((body, header)) = record::header(bytes) else { return };
         let Some(nonce) = body.first_chunk() else { return };
         if header.content_type == APPLICATION_DATA {
-            self.is_before_1_3 |= std::mem::replace(&mut self.nonces[flow.index()], *nonce) == *nonce;
+            self.is_before_1_3 |= std::mem::replace(&mut self.nonces[flow], *nonce) == *nonce;
         }
         // TLS 1.3 disguises encrypted alerts as data.
         self.is_before_1_3 |= header.content_type == ALERT && header.length == body.len();

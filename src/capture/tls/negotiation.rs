@@ -62,8 +62,8 @@ impl TlsConnection {
                 let early = std::mem::take(&mut self.early);
                 if accepts_early_data && !early.is_empty() {
                     self.establish(out);
-                    let client = flow.other();
-                    self.sides[client.index()].has_data = true;
+                    let client = !flow;
+                    self.sides[client].has_data = true;
                     for (bytes, packet) in early {
                         out(Event::Data {
                             flow: client,
@@ -88,7 +88,7 @@ impl TlsConnection {
             }
             END_OF_EARLY_DATA if is_1_3 => self.seal(flow, Stage::Handshake, &shared.log),
             // The end of an authentication after the handshake changes no keys (RFC 8446, section 4.6.2).
-            FINISHED if matches!(self.sides[flow.index()].phase, Phase::Sealed(_, Stage::Application)) => {}
+            FINISHED if matches!(self.sides[flow].phase, Phase::Sealed(_, Stage::Application)) => {}
             FINISHED if is_1_3 => {
                 self.seal(flow, Stage::Application, &shared.log);
                 if self.client == Some(flow) {
@@ -97,7 +97,7 @@ impl TlsConnection {
             }
             KEY_UPDATE if is_1_3 => {
                 let suite = self.suite();
-                let side = &mut self.sides[flow.index()];
+                let side = &mut self.sides[flow];
                 let secret = updated(suite.hash(), &side.secret);
                 side.seal_with(suite, &secret, Stage::Application);
             }
@@ -115,11 +115,11 @@ impl TlsConnection {
     }
 
     fn server_hello(&mut self, flow: Flow, hello: Hello, shared: &mut Decryption, out: Out<'_>) {
-        let client = flow.other();
+        let client = !flow;
         self.parameters.version = hello.versions.first().copied().unwrap_or_default();
         if hello.is_retry() {
             // The client begins again, without early data.
-            self.sides[client.index()].phase = Phase::Plain;
+            self.sides[client].phase = Phase::Plain;
             self.early.clear();
             return;
         }
@@ -171,7 +171,7 @@ impl TlsConnection {
         log.set_used(&self.client_random);
         for flow in [Flow::Forward, Flow::Backward] {
             // The end of early data is a message of its own.
-            if !matches!(self.sides[flow.index()].phase, Phase::Sealed(_, Stage::Early)) {
+            if !matches!(self.sides[flow].phase, Phase::Sealed(_, Stage::Early)) {
                 self.seal(flow, Stage::Handshake, log);
             }
         }
@@ -203,7 +203,7 @@ impl TlsConnection {
         let is_client = self.client == Some(flow);
         let suite = self.suite();
         let stages = [stage, Stage::Application];
-        let side = &mut self.sides[flow.index()];
+        let side = &mut self.sides[flow];
         let is_sealed = stages.into_iter().any(|stage| {
             let secret = log.secret(&self.client_random, secret_kind(stage, is_client));
             secret.is_some_and(|secret| side.seal_with(suite, secret, stage))
@@ -259,7 +259,7 @@ impl TlsConnection {
             return;
         }
         if self.reason.is_none() && !self.has_client_hello() {
-            self.sides[flow.index()].phase = Phase::Joined;
+            self.sides[flow].phase = Phase::Joined;
             return;
         }
         if self.reason.is_none() {
@@ -277,7 +277,7 @@ impl TlsConnection {
                         log.remember(&self.offered[0], &master);
                     }
                     let is_client = self.client == Some(flow);
-                    let side = &mut self.sides[flow.index()];
+                    let side = &mut self.sides[flow];
                     side.messages.clear();
                     side.seal(if is_client { client } else { server }, Stage::Application);
                 }
@@ -285,7 +285,7 @@ impl TlsConnection {
             }
         }
         if self.reason.is_some() {
-            self.sides[flow.index()].close();
+            self.sides[flow].close();
         }
         let is_plain = |side: &Side| matches!(side.phase, Phase::Plain);
         if !self.sides.iter().any(is_plain) {

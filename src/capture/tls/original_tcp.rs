@@ -3,7 +3,7 @@
 use super::in_flight::InFlight;
 use super::synthetic::{EVERYTHING, Flag};
 use crate::capture::connection::FinOrRst;
-use crate::capture::tcp::{EndFlag, Flow, PacketRef, is_after};
+use crate::capture::tcp::{EndFlag, Flow, PacketRef, SeqNumber};
 use crate::capture::{Duration, Segment, elapsed};
 
 /// Old data within this time after new data was reordered or captured twice, not sent again.
@@ -22,7 +22,7 @@ pub(super) struct OriginalTcp {
 #[derive(Default)]
 struct Sender {
     /// The sequence number after its last data.
-    next: Option<u32>,
+    next: Option<SeqNumber>,
     /// Its first and last packet with data.
     data: Option<[PacketRef; 2]>,
     in_flight: InFlight,
@@ -30,7 +30,7 @@ struct Sender {
     /// its packets count as received.
     has_hole: bool,
     /// The highest acknowledgment number that it has sent.
-    acknowledgment: Option<u32>,
+    acknowledgment: Option<SeqNumber>,
     /// Whether it has yet to answer a keepalive.
     is_probed: bool,
 }
@@ -49,7 +49,7 @@ pub(super) struct Signal {
 impl OriginalTcp {
     /// The first and the last packet with data.
     pub fn data(&self, flow: Flow) -> Option<[PacketRef; 2]> {
-        self.senders[flow.index()].data
+        self.senders[flow].data
     }
 
     pub fn see(&mut self, flow: Flow, segment: &Segment<'_>) -> Signal {
@@ -57,34 +57,33 @@ impl OriginalTcp {
         let acknowledgment = segment.acknowledgment.filter(|_| !segment.rst);
         let received_before = acknowledgment.and_then(|number| self.acknowledge(flow, number, packet));
         let flag = self.flag(flow, segment, packet);
-        self.senders[flow.other().index()].is_probed |= flag == Some(Flag::Keepalive);
+        self.senders[!flow].is_probed |= flag == Some(Flag::Keepalive);
         Signal { flow, packet, flag, received_before }
     }
 
-    fn acknowledge(&mut self, flow: Flow, number: u32, packet: PacketRef) -> Option<u64> {
-        let highest = &mut self.senders[flow.index()].acknowledgment;
-        if highest.is_some_and(|highest| !is_after(number, highest)) {
+    fn acknowledge(&mut self, flow: Flow, number: SeqNumber, packet: PacketRef) -> Option<u64> {
+        let highest = &mut self.senders[flow].acknowledgment;
+        if highest.is_some_and(|highest| number <= highest) {
             return None;
         }
         *highest = Some(number);
-        let other = &mut self.senders[flow.other().index()];
-        other.has_hole &= other.next.is_some_and(|next| is_after(next, number));
+        let other = &mut self.senders[!flow];
+        other.has_hole &= other.next.is_some_and(|next| next > number);
         // Data that is acknowledged before it was seen can still follow in a later packet.
-        let all =
-            if other.next.is_some_and(|next| is_after(number, next)) { EVERYTHING } else { packet.number };
+        let all = if other.next.is_some_and(|next| number > next) { EVERYTHING } else { packet.number };
         Some(other.in_flight.packet_after(number).filter(|_| !other.has_hole).unwrap_or(all))
     }
 
     fn flag(&mut self, flow: Flow, segment: &Segment<'_>, packet: PacketRef) -> Option<Flag> {
         let is_first = self.last.replace(packet).is_none();
         self.begins_with_data |= is_first && !segment.syn && segment.length > 0;
-        let own = &mut self.senders[flow.index()];
-        let end = segment.sequence.wrapping_add(segment.length + u32::from(segment.syn));
-        let is_new = own.next.is_none_or(|next| is_after(end, next));
+        let own = &mut self.senders[flow];
+        let end = segment.sequence + segment.length + u32::from(segment.syn);
+        let is_new = own.next.is_none_or(|next| end > next);
         // RFC 9293, section 3.8.4.
-        let is_keepalive = segment.length <= 1 && own.next == Some(segment.sequence.wrapping_add(1));
+        let is_keepalive = segment.length <= 1 && own.next == Some(segment.sequence + 1);
         let answers_keepalive = std::mem::take(&mut own.is_probed);
-        own.has_hole |= segment.length > 0 && own.next.is_some_and(|next| is_after(segment.sequence, next));
+        own.has_hole |= segment.length > 0 && own.next.is_some_and(|next| segment.sequence > next);
         if segment.syn || is_new && segment.length > 0 {
             own.next = Some(end);
         }

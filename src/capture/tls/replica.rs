@@ -151,7 +151,8 @@ impl<W: Write> Replica<W> {
     pub fn leave_out(&mut self, message: &Message<'_>) {
         let Some(original) = self.originals.get_mut(&ConnectionId(message.connection)) else { return };
         original.has_omission = true;
-        let copy = &mut original.copies[original.flow(message.from).index()];
+        let flow = original.flow(message.from);
+        let copy = &mut original.copies[flow];
         // A connection that was joined midway is known to lack its first messages.
         if original.has_handshake || copy.progress != Progress::Start {
             copy.add_gap(Period::covering(message.first.time, message.last.time));
@@ -168,7 +169,8 @@ impl<W: Write> Replica<W> {
         let Some(original) = self.originals.get_mut(&ConnectionId(gap.connection)) else { return };
         for (side, sender) in [(Side::Client, gap.client), (Side::Broker, gap.broker)] {
             if gap.kind == GapKind::Messages && gap.sender.is_none_or(|known| known == side) {
-                original.copies[original.flow(sender).index()].add_gap(gap.period);
+                let flow = original.flow(sender);
+                original.copies[flow].add_gap(gap.period);
             }
         }
     }
@@ -212,20 +214,20 @@ impl<W: Write> Replica<W> {
         self.write_before(0);
         if let Some(&Original { tcp: OriginalTcp { last, .. }, tls, .. }) = self.originals.get(&id) {
             if connection.is_encrypted && connection.has_handshake && !self.packets.has_data(id) {
-                self.first_data(id.0, ends[0], &stand_ins::hello(true, 0x0303, 0));
+                self.first_data(id.0, connection.client, &stand_ins::hello(true, 0x0303, 0));
                 if let Some((version, suite)) = tls {
-                    self.first_data(id.0, ends[1], &stand_ins::hello(false, version, suite));
+                    self.first_data(id.0, connection.broker, &stand_ins::hello(false, version, suite));
                 }
             }
             self.write_before(last.map_or(0, |last| last.number + 1));
         }
         self.current = next;
         let Some(original) = self.originals.remove(&id) else { return };
-        let key = Key::between(&ends[0], &ends[1]);
+        let key = Key::between(&connection.client, &connection.broker);
         if self.ids.get(&key) == Some(&id) {
             self.ids.remove(&key);
         }
-        let flow = |side: Side| original.flow(ends[side as usize]);
+        let flow = |side: Side| original.flow(ends[side]);
         for (side, bytes) in stand_ins::last_records(connection) {
             if let Some([_, last]) = original.tcp.data(flow(side)) {
                 self.packets.data(id, flow(side), &bytes, last, true);
@@ -237,7 +239,7 @@ impl<W: Write> Replica<W> {
             self.packets.final_gap(id, flow(Side::Broker), connection.missing.max(GAP), last);
         }
         for flow in Flow::BOTH {
-            if !original.copies[flow.index()].gaps.is_empty()
+            if !original.copies[flow].gaps.is_empty()
                 && let Some(last) = original.tcp.last
             {
                 self.packets.final_gap(id, flow, GAP, last);
@@ -254,7 +256,7 @@ impl<W: Write> Replica<W> {
 
     fn set_progress(&mut self, id: ConnectionId, flow: Flow, progress: Progress) {
         if let Some(original) = self.originals.get_mut(&id) {
-            original.copies[flow.index()].progress = progress;
+            original.copies[flow].progress = progress;
         }
     }
 
@@ -263,7 +265,7 @@ impl<W: Write> Replica<W> {
         let Some(original) = self.originals.get_mut(&id) else { return false };
         let mut has_skipped = false;
         for flow in Flow::BOTH {
-            if original.copies[flow.index()].take_gap(time, flow == sender) {
+            if original.copies[flow].take_gap(time, flow == sender) {
                 self.packets.gap(id, flow, Some(GAP));
                 has_skipped = true;
             }

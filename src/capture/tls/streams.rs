@@ -258,7 +258,7 @@ impl<O: PlainReceiver> Receiver for Handler<'_, O> {
 
     fn data(&mut self, position: StreamPosition, bytes: &[u8], packet: PacketRef) {
         let Some(connection) = self.state.connections.get_mut(&position.connection) else { return };
-        let is_first = !std::mem::replace(&mut connection.has_data[position.flow.index()], true);
+        let is_first = !std::mem::replace(&mut connection.has_data[position.flow], true);
         if connection.tls.is_none() && is_tls(bytes) {
             let is_joined = bytes[0] != HANDSHAKE;
             if is_joined && connection.has_gap || !is_joined && is_first {
@@ -283,7 +283,7 @@ impl<O: PlainReceiver> Receiver for Handler<'_, O> {
 
     fn waiting(&mut self, id: ConnectionId, flow: Flow, is_waiting: bool) {
         if let Some(connection) = self.state.connections.get_mut(&id) {
-            connection.is_waiting[flow.index()] = is_waiting;
+            connection.is_waiting[flow] = is_waiting;
         }
         self.release(id);
     }

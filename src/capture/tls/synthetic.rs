@@ -10,7 +10,7 @@ use super::streams::PlainReceiver;
 use super::waiting_comments::WaitingComments;
 use crate::capture::connection::FinOrRst;
 use crate::capture::file::{Comments, PacketWriter};
-use crate::capture::tcp::{ConnectionId, EndFlag, Flow, Opening, PacketRef};
+use crate::capture::tcp::{ConnectionId, EndFlag, Flow, Opening, PacketRef, SeqNumber};
 use crate::capture::{Message, Packet};
 use crate::input::made_up::{self, Content, Flags, LINKTYPE_RAW, TlsMark};
 
@@ -33,7 +33,7 @@ pub struct SyntheticPackets<W: Write> {
     writer: PacketWriter<W>,
     connections: HashMap<ConnectionId, Connection>,
     /// The initial sequence number of the next connection.
-    next_initial: u32,
+    next_initial: SeqNumber,
     buffer: Vec<u8>,
     /// The comment of the next packet.
     comment: String,
@@ -45,11 +45,11 @@ pub struct SyntheticPackets<W: Write> {
 struct Connection {
     /// Its sides are the indexes of the directions.
     tcp: made_up::Connection,
-    initial_sequence: u32,
+    initial_sequence: SeqNumber,
     has_data: [bool; 2],
     has_handshake: bool,
     /// For each direction: the last acknowledgment that it has sent, and its last bytes.
-    acknowledged: [u32; 2],
+    acknowledged: [SeqNumber; 2],
     tails: [Option<[u8; 2]>; 2],
     /// For each direction: its unacknowledged data, and the first original packet that its sender has not received.
     in_flight: [InFlight; 2],
@@ -58,11 +58,16 @@ struct Connection {
 
 impl Connection {
     /// The acknowledgment number for the next segment of a direction.
-    fn acknowledgment(&mut self, flow: Flow) -> u32 {
-        let other = flow.other().index();
-        self.in_flight[other]
-            .sequence_from(self.received_before[flow.index()])
-            .unwrap_or(self.tcp.next[other])
+    fn acknowledgment(&mut self, flow: Flow) -> SeqNumber {
+        self.in_flight[!flow].sequence_from(self.received_before[flow]).unwrap_or(self.next(!flow))
+    }
+
+    fn next(&self, flow: Flow) -> SeqNumber {
+        SeqNumber(self.tcp.next[flow])
+    }
+
+    fn continue_at(&mut self, flow: Flow, sequence: SeqNumber) {
+        self.tcp.next[flow] = sequence.0;
     }
 }
 
@@ -100,7 +105,7 @@ impl<W: Write> SyntheticPackets<W> {
         SyntheticPackets {
             writer: PacketWriter::new(out),
             connections: HashMap::default(),
-            next_initial: 0,
+            next_initial: SeqNumber(0),
             buffer: Vec::new(),
             comment: String::new(),
             original_comments: WaitingComments::default(),
@@ -143,7 +148,7 @@ impl<W: Write> SyntheticPackets<W> {
             let packet = message.first;
             self.open(id, &Opening { from: client, to: broker, client_is_known: true, tls_mark, packet });
         }
-        let is_forward = self.connections[&id].tcp.ends[0] == SocketAddr::from(message.from);
+        let is_forward = self.connections[&id].tcp.ends[Flow::Forward] == SocketAddr::from(message.from);
         if is_forward { Flow::Forward } else { Flow::Backward }
     }
 
@@ -204,7 +209,7 @@ impl<W: Write> SyntheticPackets<W> {
     /// Lets the next segments of a direction acknowledge only the data of the original packets before this one.
     pub(super) fn receive_before(&mut self, id: ConnectionId, flow: Flow, packet: u64) {
         if let Some(connection) = self.connections.get_mut(&id) {
-            connection.received_before[flow.index()] = packet;
+            connection.received_before[flow] = packet;
         }
     }
 
@@ -236,29 +241,29 @@ impl<W: Write> SyntheticPackets<W> {
     /// Writes a gap that no data follows, so that only an acknowledgment can show it.
     pub(super) fn final_gap(&mut self, id: ConnectionId, flow: Flow, length: u64, packet: PacketRef) {
         self.gap(id, flow, Some(length));
-        self.receive_before(id, flow.other(), EVERYTHING);
-        self.segment(id, flow.other(), Flag::None, &[], packet);
+        self.receive_before(id, !flow, EVERYTHING);
+        self.segment(id, !flow, Flag::None, &[], packet);
     }
 
     /// Writes a segment without new data.
     pub(super) fn control(&mut self, id: ConnectionId, flow: Flow, flag: Flag, packet: PacketRef) {
         let Some(connection) = self.connections.get_mut(&id) else { return };
-        let (own, acknowledgment) = (flow.index(), connection.acknowledgment(flow));
-        match (flag, connection.tails[own]) {
-            (Flag::Acknowledgment, _) if connection.acknowledged[own] == acknowledgment => {}
-            (Flag::Keepalive, _) if !connection.has_data[own] => {}
+        let acknowledgment = connection.acknowledgment(flow);
+        match (flag, connection.tails[flow]) {
+            (Flag::Acknowledgment, _) if connection.acknowledged[flow] == acknowledgment => {}
+            (Flag::Keepalive, _) if !connection.has_data[flow] => {}
             (Flag::Keepalive, _) => {
-                connection.tcp.next[own] = connection.tcp.next[own].wrapping_sub(1);
+                connection.continue_at(flow, connection.next(flow) - 1);
                 self.segment(id, flow, flag, &[], packet);
             }
             (Flag::Repeated, None) => {}
             (Flag::Repeated, Some(tail)) => {
-                connection.tcp.next[own] = connection.tcp.next[own].wrapping_sub(tail.len() as u32);
+                connection.continue_at(flow, connection.next(flow) - tail.len() as u32);
                 self.segment(id, flow, flag, &tail, packet);
             }
-            (Flag::Syn, _) if connection.has_data[own] => {}
+            (Flag::Syn, _) if connection.has_data[flow] => {}
             (Flag::Syn, _) => {
-                connection.tcp.next[own] = connection.initial_sequence;
+                connection.continue_at(flow, connection.initial_sequence);
                 self.segment(id, flow, flag, &[], packet);
             }
             _ => self.segment(id, flow, flag, &[], packet),
@@ -267,9 +272,9 @@ impl<W: Write> SyntheticPackets<W> {
 
     fn segment(&mut self, id: ConnectionId, flow: Flow, flag: Flag, data: &[u8], packet: PacketRef) {
         let Some(connection) = self.connections.get_mut(&id) else { return };
-        let (own, missing) = (flow.index(), if let Flag::Truncated(missing) = flag { missing } else { 0 });
+        let missing = if let Flag::Truncated(missing) = flag { missing } else { 0 };
         if !data.is_empty() || missing > 0 || matches!(flag, Flag::Syn | Flag::Fin) {
-            let tail = &mut connection.tails[own];
+            let tail = &mut connection.tails[flow];
             *tail = if let [only] = data {
                 tail.map(|[_, last]| [last, *only])
             } else {
@@ -283,19 +288,19 @@ impl<W: Write> SyntheticPackets<W> {
             (Flag::Reset, _) => Flags::Reset,
             _ => Flags::Ack,
         };
-        let end = if flags == Flags::Syn { 0 } else { connection.acknowledgment(flow) };
-        connection.acknowledged[own] = end;
-        let options = if flag == Flag::Dsack { sack_option(end.wrapping_sub(2), end) } else { Vec::new() };
+        let end = if flags == Flags::Syn { SeqNumber(0) } else { connection.acknowledgment(flow) };
+        connection.acknowledged[flow] = end;
+        let options = if flag == Flag::Dsack { sack_option(end - 2, end) } else { Vec::new() };
         let content = Content {
             flags,
             data,
             missing,
             is_window_full: flag == Flag::FullWindow,
             options: &options,
-            acknowledgment: Some(end),
+            acknowledgment: Some(end.0),
         };
-        let start = connection.tcp.next[own];
-        let result = connection.tcp.send(own, content, &mut self.buffer).and_then(|()| {
+        let start = connection.next(flow);
+        let result = connection.tcp.send(flow as usize, content, &mut self.buffer).and_then(|()| {
             let packet = Packet {
                 number: packet.number,
                 time: packet.time,
@@ -308,9 +313,10 @@ impl<W: Write> SyntheticPackets<W> {
         });
         if flag == Flag::Keepalive {
             // It has taken the sequence number of the last byte.
-            connection.tcp.skip(own, 1);
+            connection.continue_at(flow, connection.next(flow) + 1);
         } else if flag != Flag::Repeated && (!data.is_empty() || missing > 0) {
-            connection.in_flight[own].add(packet.number, start..connection.tcp.next[own]);
+            let sent = start..connection.next(flow);
+            connection.in_flight[flow].add(packet.number, sent);
         }
         if let (Err(error), None) = (result, &self.error) {
             self.error = Some(error);
@@ -319,19 +325,19 @@ impl<W: Write> SyntheticPackets<W> {
 }
 
 /// A selective acknowledgment of one block (RFC 2018).
-fn sack_option(left: u32, right: u32) -> Vec<u8> {
+fn sack_option(left: SeqNumber, right: SeqNumber) -> Vec<u8> {
     const KIND_AND_LENGTH: [u8; 2] = [5, 10];
-    [&KIND_AND_LENGTH[..], &left.to_be_bytes(), &right.to_be_bytes()].concat()
+    [&KIND_AND_LENGTH[..], &left.0.to_be_bytes(), &right.0.to_be_bytes()].concat()
 }
 
 impl<W: Write> PlainReceiver for SyntheticPackets<W> {
     fn open(&mut self, id: ConnectionId, opening: &Opening) {
         let ends = [opening.from, opening.to].map(SocketAddr::from);
         let initial_sequence = self.next_initial;
-        self.next_initial = initial_sequence.wrapping_add(SEQUENCE_STEP);
+        self.next_initial = initial_sequence + SEQUENCE_STEP;
         let tcp = made_up::Connection {
             ends,
-            next: [initial_sequence; 2],
+            next: [initial_sequence.0; 2],
             tls_mark: opening.tls_mark,
             has_invented_acks: true,
             has_checksums: true,
@@ -343,7 +349,7 @@ impl<W: Write> PlainReceiver for SyntheticPackets<W> {
                 initial_sequence,
                 has_data: [false; 2],
                 has_handshake: opening.client_is_known,
-                acknowledged: [0; 2],
+                acknowledged: Default::default(),
                 tails: [None; 2],
                 in_flight: Default::default(),
                 received_before: [EVERYTHING; 2],
@@ -359,7 +365,7 @@ impl<W: Write> PlainReceiver for SyntheticPackets<W> {
 
     fn data(&mut self, id: ConnectionId, flow: Flow, bytes: &[u8], packet: PacketRef, is_aligned: bool) {
         let Some(connection) = self.connections.get_mut(&id) else { return };
-        let is_first = !std::mem::replace(&mut connection.has_data[flow.index()], true);
+        let is_first = !std::mem::replace(&mut connection.has_data[flow], true);
         if is_first && !is_aligned && connection.has_handshake {
             self.gap(id, flow, None);
         }
@@ -371,8 +377,8 @@ impl<W: Write> PlainReceiver for SyntheticPackets<W> {
     fn gap(&mut self, id: ConnectionId, flow: Flow, length: Option<u64>) {
         if let Some(connection) = self.connections.get_mut(&id) {
             let length = length.and_then(|length| u32::try_from(length).ok()).unwrap_or(UNKNOWN_GAP);
-            connection.tails[flow.index()] = None;
-            connection.tcp.skip(flow.index(), length.min(UNKNOWN_GAP));
+            connection.tails[flow] = None;
+            connection.continue_at(flow, connection.next(flow) + length.min(UNKNOWN_GAP));
         }
     }
 
@@ -443,7 +449,7 @@ mod tests {
                 let segment = layers.segment(&packet).unwrap().unwrap();
                 if !segment.payload.is_empty() {
                     let time = segment.time.unwrap().0;
-                    found.push((segment.source, segment.sequence, time, segment.payload.to_vec()));
+                    found.push((segment.source, segment.sequence.0, time, segment.payload.to_vec()));
                 }
             }
             // The SYN of each side takes a sequence number.

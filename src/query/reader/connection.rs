@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use super::{Outcome, Reader, Reading};
 use crate::capture::reader::Item;
-use crate::capture::{Endpoint, Segment, Sink, Time};
+use crate::capture::tcp::SeqNumber;
+use crate::capture::{Endpoint, Segment, Side, Sink, Time};
 use crate::protocol::schema::Direction;
 
 /// The bytes are passed on as TCP segments of at most this size.
@@ -34,7 +35,7 @@ pub struct Connection<'d, S> {
     sink: S,
     /// The client and the broker, and the next sequence number of each.
     ends: [Endpoint; 2],
-    sequences: [u32; 2],
+    sequences: [SeqNumber; 2],
     packets: u64,
     time: Option<Time>,
 }
@@ -43,7 +44,7 @@ impl<'d, S: Sink + Send> Connection<'d, S> {
     pub(super) fn new(reader: Reader<'d>, ends: [SocketAddr; 2], mut sink: S) -> Self {
         let reading = Reading::new(reader, vec![format!("{} -> {}", ends[0], ends[1])], true, &mut sink);
         let ends = ends.map(|end| Endpoint { address: end.ip(), port: end.port() });
-        Connection { reading, sink, ends, sequences: [0; 2], packets: 0, time: None }
+        Connection { reading, sink, ends, sequences: Default::default(), packets: 0, time: None }
     }
 
     /// Sets the time of the following bytes, since 1970-01-01T00:00:00Z. Without it, messages have no latency.
@@ -59,11 +60,12 @@ impl<'d, S: Sink + Send> Connection<'d, S> {
     pub fn feed(&mut self, direction: Direction, bytes: &[u8]) -> io::Result<()> {
         if self.packets == 0 {
             // The handshake tells the session that the first bytes begin a message.
-            self.segment(0, true, &[]);
-            self.segment(1, true, &[]);
+            self.segment(Side::Client, true, &[]);
+            self.segment(Side::Broker, true, &[]);
         }
+        let sender = if direction == Direction::Request { Side::Client } else { Side::Broker };
         for payload in bytes.chunks(SEGMENT) {
-            self.segment(usize::from(direction == Direction::Response), false, payload);
+            self.segment(sender, false, payload);
         }
         self.reading.pause(&mut self.sink);
         self.reading.check(&mut self.sink)
@@ -82,17 +84,17 @@ impl<'d, S: Sink + Send> Connection<'d, S> {
         Ok((self.reading.finish(&mut self.sink)?, self.sink))
     }
 
-    fn segment(&mut self, from: usize, syn: bool, payload: &[u8]) {
+    fn segment(&mut self, from: Side, syn: bool, payload: &[u8]) {
         self.packets += 1;
         let segment = Segment {
             packet: self.packets,
             time: self.time,
             sequence: self.sequences[from],
-            acknowledgment: (self.packets > 1).then_some(self.sequences[1 - from]),
+            acknowledgment: (self.packets > 1).then_some(self.sequences[!from]),
             syn,
-            ..Segment::between(self.ends[from], self.ends[1 - from], payload)
+            ..Segment::between(self.ends[from], self.ends[!from], payload)
         };
-        self.sequences[from] = segment.sequence.wrapping_add(segment.length + u32::from(syn));
+        self.sequences[from] = segment.end();
         self.reading.item(Item::Segment(segment), &mut self.sink);
     }
 }

@@ -125,7 +125,7 @@ fn one_missed_tls_packet_leaves_one_gap() {
     let (mut next, mut gaps) = (BTreeMap::new(), 0);
     while let Some(packet) = reader.next_packet().transpose().unwrap() {
         let Some(segment) = layers.segment(&packet).unwrap() else { continue };
-        let end = segment.sequence.wrapping_add(segment.length + u32::from(segment.syn || segment.fin));
+        let end = segment.end();
         let expected = next.insert([segment.source, segment.destination], end);
         gaps += usize::from(expected.is_some_and(|expected| expected < segment.sequence));
     }

@@ -3,6 +3,7 @@
 
 use kdissect::capture::SessionSink;
 use kdissect::capture::file::is_capture;
+use kdissect::capture::tcp::SeqNumber;
 use kdissect::capture::{
     CaptureNote, Endpoint, Layers, Message, Packet, PacketReader, Segment, Session, Settings, Sink, Time,
     TopicNames,
@@ -70,8 +71,8 @@ fn turns(mut input: &[u8], mut session: Session<'_>, checked: &mut Checked) {
             time: None,
             source: ends[side],
             destination: ends[1 - side],
-            sequence: next[side],
-            acknowledgment: (packet > 1).then_some(next[1 - side]),
+            sequence: SeqNumber(next[side]),
+            acknowledgment: (packet > 1).then_some(SeqNumber(next[1 - side])),
             syn,
             fin: false,
             rst: false,

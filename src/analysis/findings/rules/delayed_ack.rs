@@ -45,7 +45,7 @@ impl Observer for State {
             Some(&flow.held_back).filter(|held| held.count >= COUNT)
         });
         if let Some(client) = closed.client
-            && closed.flows[0].held_back.count >= COUNT
+            && closed.flows[Side::Client].held_back.count >= COUNT
         {
             self.clients.update(route(closed), |clients| note(clients, client));
         }
@@ -55,7 +55,7 @@ impl Observer for State {
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for ((route, side), evidence) in state.segments.iter() {
         let clients = state.clients.get(route).map_or(&[][..], Vec::as_slice);
-        let action = if side == Side::Broker.word() {
+        let action = if side == Side::Broker {
             "Look for a proxy or tunnel at the broker's address, and set TCP_NODELAY there. Kafka brokers \
              already set it."
         } else {

@@ -3,9 +3,9 @@
 use std::net::IpAddr;
 
 use super::prelude::*;
-use crate::analysis::events::{Flow, Occurrences};
+use crate::analysis::events::{FlowCounts, Occurrences};
 use crate::analysis::findings::Finding;
-use crate::capture::{Crossing, PointsNote};
+use crate::capture::{Crossing, PointsNote, Side};
 
 pub(super) static KIND: Kind = Kind {
     id: "packet-loss",
@@ -38,18 +38,18 @@ const SEGMENTS_PER_LOSS: u64 = 100;
 const RECURRING: u64 = 2;
 
 /// Segments by their route and their sender.
-pub(super) type Segments = Rows<(Route, &'static str), Evidence>;
+pub(super) type Segments = Rows<(Route, Side), Evidence>;
 
 /// Adds the segments that `select` finds in each direction of a Kafka connection.
 pub(super) fn collect(
     found: &mut Segments,
     closed: &Closed<'_>,
-    select: impl Fn(&Flow) -> Option<&Occurrences>,
+    select: impl Fn(&FlowCounts) -> Option<&Occurrences>,
 ) {
     if !closed.connection.is_kafka {
         return;
     }
-    for (flow, side) in closed.flows.iter().zip(["client", "broker"]) {
+    for (flow, side) in closed.flows.iter().zip(Side::BOTH) {
         if let Some(&Occurrences { count, times }) = select(flow) {
             found.update((route(closed), side), |all| {
                 all.merge(&Evidence { count, times, messages: Vec::new() })
@@ -61,7 +61,7 @@ pub(super) fn collect(
 pub(super) struct State {
     lost: Segments,
     /// The sums over all connections. Loss slows down a quiet connection so much that it has few retransmissions.
-    totals: Rows<(Route, &'static str), Total, 0>,
+    totals: Rows<(Route, Side), Total, 0>,
     /// The number of retransmissions that can all be spurious.
     unconfirmed: u64,
     /// Whether there are captures from several points.
@@ -69,7 +69,7 @@ pub(super) struct State {
     /// In that case, what happened between them, by sender and receiver.
     crossings: Rows<[IpAddr; 2], Crossing, 0>,
     /// In that case, a route with Kafka connections for each sender and receiver, and the side of the sender.
-    routes: Rows<[IpAddr; 2], (Route, &'static str), 0>,
+    routes: Rows<[IpAddr; 2], (Route, Side), 0>,
 }
 
 #[derive(Default)]
@@ -79,7 +79,7 @@ struct Total {
 }
 
 impl Total {
-    fn add(&mut self, flow: &Flow) {
+    fn add(&mut self, flow: &FlowCounts) {
         self.segments += u64::from(flow.segments);
         let Occurrences { count, times } = flow.retransmissions;
         // Data that never gets through shows a dead peer or path, and not a lossy one.
@@ -96,7 +96,7 @@ fn is_lossy(lost: u64, segments: u64) -> bool {
 
 impl State {
     /// The retransmissions of each lossy route and sender.
-    fn losses(&self) -> impl Iterator<Item = ((Route, &'static str), &Evidence)> {
+    fn losses(&self) -> impl Iterator<Item = ((Route, Side), &Evidence)> {
         let spread = self.totals.iter().filter(|(key, total)| {
             self.lost.get(*key).is_none() && is_lossy(total.retransmissions.count, total.segments)
         });
@@ -136,7 +136,7 @@ impl Observer for State {
         if !closed.connection.is_kafka {
             return;
         }
-        for (flow, side) in closed.flows.iter().zip(["client", "broker"]) {
+        for (flow, side) in closed.flows.iter().zip(Side::BOTH) {
             self.totals.update((route(closed), side), |total| total.add(flow));
             if !flow.has_acknowledgments {
                 self.unconfirmed += flow.lost.count;
@@ -183,9 +183,9 @@ fn report_crossings(state: &State, report: &mut Report<'_>) {
     }
 }
 
-fn describe(finding: &mut Finding, route: Route, side: &'static str, crossing: Option<&Crossing>) {
-    let receiver = if side == "client" { "broker" } else { "client" };
-    finding.fact("sender", side).advise(format!(
+fn describe(finding: &mut Finding, route: Route, side: Side, crossing: Option<&Crossing>) {
+    let receiver = !side;
+    finding.fact("sender", side.word()).advise(format!(
         "Look for congestion or faulty hardware on the path from the {side} to the {receiver}."
     ));
     let Some(crossing) = crossing else { return };
@@ -210,8 +210,8 @@ fn describe(finding: &mut Finding, route: Route, side: &'static str, crossing: O
 }
 
 /// The sender and the receiver of the segments of one side.
-fn hosts((client, broker): Route, side: &str) -> [IpAddr; 2] {
-    if side == "client" { [client, broker.address] } else { [broker.address, client] }
+fn hosts((client, broker): Route, side: Side) -> [IpAddr; 2] {
+    if side == Side::Client { [client, broker.address] } else { [broker.address, client] }
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ use std::net::{IpAddr, Ipv4Addr};
 
 use super::*;
 use crate::capture::tcp::{
-    CloseReason, ConnectionId, GapReason, Limits, Opening, Receiver, StreamPosition, Tcp,
+    CloseReason, ConnectionId, GapReason, Limits, Opening, Receiver, SeqNumber, StreamPosition, Tcp,
 };
 use crate::capture::{Endpoint, Period, Segment};
 use crate::support::testing::seed;
@@ -52,7 +52,7 @@ fn lost_and_truncated_packets_lose_only_their_frames() {
                 known[at..at + captured].fill(true);
                 segments.push(Segment {
                     packet: segments.len() as u64 + 1,
-                    sequence: first.wrapping_add(at as u32),
+                    sequence: SeqNumber(first) + at as u32,
                     length: length as u32,
                     ..Segment::between(end(50000), end(9092), &stream[at..at + captured])
                 });
@@ -71,7 +71,7 @@ fn lost_and_truncated_packets_lose_only_their_frames() {
         let mut tcp = Tcp::new(Limits::default());
         let Some(begin) = segments.first() else { continue };
         // SYN gives the position of the first frame, even if its bytes are missing.
-        let syn = Segment { sequence: first.wrapping_sub(1), syn: true, payload: b"", length: 0, ..*begin };
+        let syn = Segment { sequence: SeqNumber(first) - 1, syn: true, payload: b"", length: 0, ..*begin };
         tcp.segment(&syn, &mut joined);
         for segment in &segments {
             tcp.segment(segment, &mut joined);

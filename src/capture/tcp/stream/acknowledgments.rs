@@ -6,11 +6,12 @@
 use super::window::MAX_AHEAD;
 use super::{Stream, StreamContext};
 use crate::capture::Time;
+use crate::capture::tcp::SeqNumber;
 
 impl Stream {
     /// Processes an acknowledgment.
     #[inline]
-    pub fn acknowledge(&mut self, acknowledgment: u32, cx: &mut StreamContext<'_>) {
+    pub fn acknowledge(&mut self, acknowledgment: SeqNumber, cx: &mut StreamContext<'_>) {
         if self.is_unknown() {
             self.acknowledge_before_data(acknowledgment, cx);
             if self.is_unknown() {
@@ -33,7 +34,7 @@ impl Stream {
     /// Processes an acknowledgment if nothing follows from it: it is for delivered data, and the stream lacks nothing.
     /// Otherwise returns `false`.
     #[inline]
-    pub fn acknowledge_delivered(&mut self, acknowledgment: u32) -> bool {
+    pub fn acknowledge_delivered(&mut self, acknowledgment: SeqNumber) -> bool {
         let position = self.position(acknowledgment);
         if !self.lacks_nothing() || position > self.next {
             return false;
@@ -53,7 +54,7 @@ impl Stream {
     }
 
     /// Whether an acknowledgment is that of a FIN which is not in the capture.
-    pub fn lacks_fin(&self, acknowledgment: u32) -> bool {
+    pub fn lacks_fin(&self, acknowledgment: SeqNumber) -> bool {
         let data_end = self.buffer.end().unwrap_or(self.next);
         self.has_started() && self.fin.is_none() && self.position(acknowledgment) == data_end + 1
     }
@@ -69,7 +70,7 @@ impl Stream {
     }
 
     /// Whether an acknowledgment shows that a stream without any segment so far has advanced.
-    pub fn has_advanced_unseen(&self, acknowledgment: u32) -> bool {
+    pub fn has_advanced_unseen(&self, acknowledgment: SeqNumber) -> bool {
         self.hints.acknowledgment.is_some_and(|before| before != acknowledgment)
     }
 

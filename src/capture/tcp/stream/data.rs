@@ -3,7 +3,7 @@
 use super::window::MAX_AHEAD;
 use super::{Start, Stream, StreamContext};
 use crate::capture::Segment;
-use crate::capture::tcp::{GapReason, PacketRef, TcpNote};
+use crate::capture::tcp::{GapReason, PacketRef, SeqNumber, TcpNote};
 
 /// The part of a segment's data that has not been dealt with yet.
 struct Unplaced<'s> {
@@ -45,7 +45,7 @@ impl Stream {
     #[inline]
     pub fn segment(&mut self, segment: &Segment<'_>, cx: &mut StreamContext<'_>) {
         // SYN takes the sequence number before the data.
-        let sequence = segment.sequence.wrapping_add(u32::from(segment.syn));
+        let sequence = segment.sequence + u32::from(segment.syn);
         if segment.length == 0 && segment.payload.is_empty() && !segment.fin {
             self.empty_segment(sequence, cx);
         } else if self.is_in_order()
@@ -88,7 +88,7 @@ impl Stream {
 
     /// The sequence number of a mere acknowledgment says how much its sender has sent.
     #[inline]
-    fn empty_segment(&mut self, sequence: u32, cx: &mut StreamContext<'_>) {
+    fn empty_segment(&mut self, sequence: SeqNumber, cx: &mut StreamContext<'_>) {
         if self.is_unknown() {
             return self.expect_data_at(sequence, cx.packet.time);
         }
@@ -110,7 +110,7 @@ impl Stream {
     /// Processes a segment that is the first, early, repeated or truncated, or that has FIN.
     #[cold]
     #[inline(never)]
-    fn irregular_segment(&mut self, sequence: u32, segment: &Segment<'_>, cx: &mut StreamContext<'_>) {
+    fn irregular_segment(&mut self, sequence: SeqNumber, segment: &Segment<'_>, cx: &mut StreamContext<'_>) {
         self.is_disturbed = true;
         if self.is_unknown() {
             self.begin_without_syn(sequence, segment.payload, cx);

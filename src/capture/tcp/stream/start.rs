@@ -7,7 +7,7 @@
 use super::window::MAX_AHEAD;
 use super::{Stream, StreamContext};
 use crate::capture::Time;
-use crate::capture::tcp::Beginning;
+use crate::capture::tcp::{Beginning, SeqNumber};
 
 /// How much is known about the first byte.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -28,24 +28,24 @@ pub(super) enum Start {
 #[derive(Default)]
 pub(super) struct StartHints {
     /// The last acknowledgment.
-    pub acknowledgment: Option<u32>,
+    pub acknowledgment: Option<SeqNumber>,
     /// The sequence number of a SYN-ACK that is not in the capture, but was acknowledged.
-    implied_syn: Option<u32>,
+    implied_syn: Option<SeqNumber>,
     expected: Option<ExpectedStart>,
 }
 
 /// The next sequence number of a stream at some time before its first captured data.
 #[derive(Clone, Copy)]
 struct ExpectedStart {
-    sequence: u32,
+    sequence: SeqNumber,
     /// Whether the sender itself has stated it. An acknowledgment lags behind the data that is in flight.
     is_certain: bool,
 }
 
 impl ExpectedStart {
     /// Whether data lies between it and a later sequence number. A single number can be that of a FIN or a keepalive.
-    fn is_before(self, sequence: u32) -> bool {
-        (2..=MAX_AHEAD).contains(&i64::from(sequence.wrapping_sub(self.sequence)))
+    fn is_before(self, sequence: SeqNumber) -> bool {
+        (2..=MAX_AHEAD).contains(&i64::from(sequence - self.sequence))
     }
 }
 
@@ -55,12 +55,12 @@ impl Stream {
     }
 
     /// Whether this is the sequence number that follows SYN.
-    pub fn begins_at(&self, sequence: u32) -> bool {
-        self.syn == Some(sequence.wrapping_sub(1))
+    pub fn begins_at(&self, sequence: SeqNumber) -> bool {
+        self.syn == Some(sequence - 1)
     }
 
     /// Processes a SYN that belongs to the stream.
-    pub fn syn(&mut self, sequence: u32, cx: &mut StreamContext<'_>) {
+    pub fn syn(&mut self, sequence: SeqNumber, cx: &mut StreamContext<'_>) {
         if self.has_syn() {
             return;
         }
@@ -70,7 +70,7 @@ impl Stream {
             return;
         }
         // SYN takes a sequence number of its own.
-        let first_sequence = sequence.wrapping_add(1);
+        let first_sequence = sequence + 1;
         if self.is_unknown() {
             self.count_from(first_sequence);
         }
@@ -81,8 +81,8 @@ impl Stream {
     }
 
     /// Keeps the acknowledgment that completes a handshake, in case the capture has missed the SYN-ACK.
-    pub fn imply_syn(&mut self, acknowledgment: u32) {
-        self.hints.implied_syn.get_or_insert(acknowledgment.wrapping_sub(1));
+    pub fn imply_syn(&mut self, acknowledgment: SeqNumber) {
+        self.hints.implied_syn.get_or_insert(acknowledgment - 1);
     }
 
     /// Begins a stream without any segment so far at its implied SYN, so that missed data is a gap.
@@ -97,7 +97,7 @@ impl Stream {
 
     /// Keeps the acknowledgment in the first data of the other side, at which the reply should begin.
     #[inline]
-    pub fn expect_reply_at(&mut self, sequence: u32, time: Option<Time>) {
+    pub fn expect_reply_at(&mut self, sequence: SeqNumber, time: Option<Time>) {
         if self.is_unknown() && self.hints.expected.is_none() {
             self.hints.expected = Some(ExpectedStart { sequence, is_certain: false });
             self.complete_at = time;
@@ -105,7 +105,7 @@ impl Stream {
     }
 
     /// Keeps the sequence number of an empty segment that precedes all data.
-    pub(super) fn expect_data_at(&mut self, sequence: u32, time: Option<Time>) {
+    pub(super) fn expect_data_at(&mut self, sequence: SeqNumber, time: Option<Time>) {
         if self.hints.expected.is_none_or(|known| !known.is_certain || known.sequence == sequence) {
             self.hints.expected = Some(ExpectedStart { sequence, is_certain: true });
             self.complete_at = time;
@@ -113,14 +113,14 @@ impl Stream {
     }
 
     /// Processes an acknowledgment that precedes all data. The stream starts if that shows missed data.
-    pub(super) fn acknowledge_before_data(&mut self, acknowledgment: u32, cx: &mut StreamContext<'_>) {
+    pub(super) fn acknowledge_before_data(&mut self, acknowledgment: SeqNumber, cx: &mut StreamContext<'_>) {
         if let Some(expected) = &mut self.hints.expected
             && expected.is_certain
         {
             let sequence = expected.sequence;
             if expected.is_before(acknowledgment) {
                 self.start_before_gap(sequence, cx);
-            } else if acknowledgment == sequence.wrapping_add(1) {
+            } else if acknowledgment == sequence + 1 {
                 // A keepalive has the number before the next byte.
                 expected.sequence = acknowledgment;
             }
@@ -129,7 +129,12 @@ impl Stream {
     }
 
     /// Prepares for a first segment that is not a SYN.
-    pub(super) fn begin_without_syn(&mut self, sequence: u32, payload: &[u8], cx: &mut StreamContext<'_>) {
+    pub(super) fn begin_without_syn(
+        &mut self,
+        sequence: SeqNumber,
+        payload: &[u8],
+        cx: &mut StreamContext<'_>,
+    ) {
         // Whole messages can follow others that were in flight when the capture began.
         if let Some(expected) = self.hints.expected
             && expected.is_before(sequence)
@@ -142,7 +147,7 @@ impl Stream {
     }
 
     /// Starts at a byte that the capture lacks so far.
-    fn start_before_gap(&mut self, sequence: u32, cx: &mut StreamContext<'_>) {
+    fn start_before_gap(&mut self, sequence: SeqNumber, cx: &mut StreamContext<'_>) {
         self.count_from(sequence);
         self.gaps.sent_until = 0;
         self.start_at(0, Beginning::Midway, cx);
@@ -185,7 +190,7 @@ impl Stream {
     }
 
     /// Makes a sequence number position 0.
-    fn count_from(&mut self, sequence: u32) {
+    fn count_from(&mut self, sequence: SeqNumber) {
         self.zero = sequence;
         self.acknowledged = self.hints.acknowledgment.map(|acknowledgment| self.position(acknowledgment));
     }

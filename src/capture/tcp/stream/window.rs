@@ -2,6 +2,7 @@
 
 use super::{Start, Stream};
 use crate::capture::Segment;
+use crate::capture::tcp::SeqNumber;
 
 /// The maximum distance of a segment ahead of the delivered data, in bytes. Windows can have up to 1 GiB, but are
 /// rarely larger than 16 MiB. The rest is for data that was not captured.
@@ -51,11 +52,11 @@ impl Stream {
     }
 
     /// Whether a SYN with this sequence number can belong to the stream.
-    pub fn accepts_syn(&self, sequence: u32) -> bool {
+    pub fn accepts_syn(&self, sequence: SeqNumber) -> bool {
         if let Some(known) = self.syn {
             return known == sequence;
         }
-        let first_byte = self.position(sequence.wrapping_add(1));
+        let first_byte = self.position(sequence + 1);
         match self.start {
             Start::Unknown => true,
             Start::Provisional { .. } => self
@@ -66,7 +67,7 @@ impl Stream {
     }
 
     /// Whether a sequence number is in the range delivered since SYN. SYN can carry data (RFC 7413).
-    pub fn has_sent(&self, sequence: u32) -> bool {
+    pub fn has_sent(&self, sequence: SeqNumber) -> bool {
         self.has_syn() && (self.origin..=self.next).contains(&self.position(sequence))
     }
 }

@@ -94,7 +94,7 @@ pub fn endpoint(port: u16) -> Endpoint {
 
 /// A segment from the client, port 50000, to the broker, port 9092.
 pub fn request(sequence: u32, payload: &[u8]) -> Segment<'_> {
-    Segment { sequence, ..Segment::between(endpoint(50000), endpoint(9092), payload) }
+    Segment { sequence: SeqNumber(sequence), ..Segment::between(endpoint(50000), endpoint(9092), payload) }
 }
 
 /// A segment in the other direction.
@@ -104,7 +104,7 @@ pub fn response(sequence: u32, payload: &[u8]) -> Segment<'_> {
 
 /// An acknowledgment of the client's data.
 pub fn acknowledge(next: u32) -> Segment<'static> {
-    Segment { acknowledgment: Some(next), ..response(9000, b"") }
+    Segment { acknowledgment: Some(SeqNumber(next)), ..response(9000, b"") }
 }
 
 pub fn syn(segment: Segment<'_>) -> Segment<'_> {

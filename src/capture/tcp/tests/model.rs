@@ -55,7 +55,7 @@ fn conversation(rng: &mut Rng, streams: &[Vec<u8>; 2], conditions: Conditions) -
     }
     while at[0] < streams[0].len() || at[1] < streams[1].len() {
         let flow = if rng.bool() { Flow::Forward } else { Flow::Backward };
-        let (mine, other) = (flow.index(), flow.other().index());
+        let (mine, other) = (flow, !flow);
         let length = rng.usize(0..=300).min(streams[mine].len() - at[mine]);
         let bytes = streams[mine][at[mine]..at[mine] + length].to_vec();
         sent.push(Sent { bytes, length, ..plain(flow, at[mine], at[other]) });
@@ -129,11 +129,11 @@ fn check(rng: &mut Rng, conditions: Conditions) {
     let segments: Vec<Segment<'_>> = captured
         .iter()
         .map(|sent| {
-            let (mine, other) = (sent.flow.index(), sent.flow.other().index());
+            let (mine, other) = (sent.flow, !sent.flow);
             let is_first = sent.syn && sent.flow == Flow::Forward;
             Segment {
-                sequence: begin[mine].wrapping_add(sent.at as u32).wrapping_sub(u32::from(sent.syn)),
-                acknowledgment: (!is_first).then(|| begin[other].wrapping_add(sent.got as u32)),
+                sequence: SeqNumber(begin[mine]) + sent.at as u32 - u32::from(sent.syn),
+                acknowledgment: (!is_first).then(|| SeqNumber(begin[other]) + sent.got as u32),
                 syn: sent.syn,
                 fin: sent.fin,
                 rst: sent.rst,
@@ -148,9 +148,9 @@ fn check(rng: &mut Rng, conditions: Conditions) {
     let out = reassemble_with(Limits::default(), &segments);
     assert!(out.openings.len() <= 1, "{conditions:?}");
     for flow in [Flow::Forward, Flow::Backward] {
-        let (expected, cut) = model(&captured, flow, streams[flow.index()].len());
+        let (expected, cut) = model(&captured, flow, streams[flow].len());
         let client_side = out.openings.first().is_none_or(|(_, opening)| opening.from.port == 50000);
-        let name = if client_side { flow } else { flow.other() };
+        let name = if client_side { flow } else { !flow };
         let found = out.streams.get(&(ConnectionId(1), name));
         let found = found.map_or(&[][..], |output| &output.bytes[..]);
         // Without SYN the stream begins with the first captured byte.
@@ -228,7 +228,7 @@ fn random_segments_do_not_panic() {
                 Segment {
                     source,
                     destination,
-                    acknowledgment: rng.bool().then(|| number(&mut rng)),
+                    acknowledgment: rng.bool().then(|| SeqNumber(number(&mut rng))),
                     syn: rng.u8(..) < 5,
                     fin: rng.u8(..) < 5,
                     rst: rng.u8(..) < 5,
@@ -260,12 +260,12 @@ impl Receiver for Places {
         assert_eq!(self.open.insert(connection, [0, 0]), None);
     }
     fn data(&mut self, position: StreamPosition, bytes: &[u8], _: PacketRef) {
-        let next = &mut self.open.get_mut(&position.connection).unwrap()[position.flow.index()];
+        let next = &mut self.open.get_mut(&position.connection).unwrap()[position.flow];
         assert_eq!(position.offset, *next);
         *next += bytes.len() as u64;
     }
     fn gap(&mut self, position: StreamPosition, length: u64, _: GapReason, _: Period) {
-        let next = &mut self.open.get_mut(&position.connection).unwrap()[position.flow.index()];
+        let next = &mut self.open.get_mut(&position.connection).unwrap()[position.flow];
         assert_eq!(position.offset, *next);
         *next += length;
     }

@@ -186,7 +186,7 @@ fn a_capture_may_start_in_the_middle() {
 
 #[test]
 fn a_syn_ack_gives_the_start_of_a_stream_without_syn() {
-    let answer = Segment { acknowledgment: Some(100), ..syn(response(500, b"")) };
+    let answer = Segment { acknowledgment: Some(SeqNumber(100)), ..syn(response(500, b"")) };
     let out = reassemble(&[answer, request(102, b"cd"), request(100, b"ab"), syn(request(99, b""))]);
     assert_eq!(out.text(1, Forward), "abcd");
     assert_eq!(out.openings.len(), 1);
@@ -197,8 +197,10 @@ fn a_syn_ack_gives_the_start_of_a_stream_without_syn() {
 
 #[test]
 fn data_that_is_missed_together_with_the_syn_ack_is_a_gap() {
-    let client =
-        |sequence, next, payload| Segment { acknowledgment: Some(next), ..request(sequence, payload) };
+    let client = |sequence, next, payload| Segment {
+        acknowledgment: Some(SeqNumber(next)),
+        ..request(sequence, payload)
+    };
     let backward = |end: u32| {
         let opening = [syn(request(99, b"")), client(100, 501, b""), client(100, 501, b"ab")];
         let closing = [fin(response(end, b"")), fin(client(102, end + 1, b""))];
@@ -209,7 +211,7 @@ fn data_that_is_missed_together_with_the_syn_ack_is_a_gap() {
 
 #[test]
 fn syn_may_carry_data() {
-    let answer = Segment { acknowledgment: Some(103), ..syn(response(500, b"")) };
+    let answer = Segment { acknowledgment: Some(SeqNumber(103)), ..syn(response(500, b"")) };
     let out = reassemble(&[syn(request(99, b"abc")), answer, request(103, b"def"), response(501, b"x")]);
     assert_eq!((out.text(1, Forward), out.text(1, Backward)), ("abcdef".into(), "x".into()));
     assert_eq!(out.openings.len(), 1);
@@ -418,7 +420,7 @@ fn closed_connections_are_forgotten_in_the_end() {
 #[test]
 fn a_reply_that_begins_after_the_acknowledgment_in_its_request_follows_a_gap() {
     let reply = |sequence| {
-        let asked = Segment { acknowledgment: Some(500), ..request(100, b"abc") };
+        let asked = Segment { acknowledgment: Some(SeqNumber(500)), ..request(100, b"abc") };
         reassemble(&[asked, response(sequence, b"xyz")]).text(1, Flow::Backward)
     };
     assert_eq!([504, 500, 497].map(reply), ["....xyz", "xyz", "xyz"]);
@@ -426,7 +428,7 @@ fn a_reply_that_begins_after_the_acknowledgment_in_its_request_follows_a_gap() {
 
 #[test]
 fn an_empty_segment_shows_where_the_first_data_must_begin() {
-    let received = |next| Segment { acknowledgment: Some(next), ..request(103, b"") };
+    let received = |next| Segment { acknowledgment: Some(SeqNumber(next)), ..request(103, b"") };
     let reply = |later: &[Segment<'_>]| {
         reassemble(&[&[request(100, b"abc"), response(500, b"")], later].concat()).text(1, Flow::Backward)
     };

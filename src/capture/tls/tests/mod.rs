@@ -34,9 +34,9 @@ fn read(is_joined: bool, key_log: &str, parts: &[Part]) -> Found {
     let mut connection = TlsConnection::new(is_joined);
     let mut found = Found::default();
     let mut out = |event: Event<'_>| match event {
-        Event::Data { flow, bytes, .. } => found.data[flow.index()].extend(bytes),
+        Event::Data { flow, bytes, .. } => found.data[flow].extend(bytes),
         Event::Gap { flow, length } => {
-            found.gaps.push((flow.index(), length, found.data[flow.index()].len()));
+            found.gaps.push((flow as usize, length, found.data[flow].len()));
         }
         Event::Established { parameters, reason, .. } => {
             found.parameters = Some(parameters.to_string());
@@ -347,7 +347,7 @@ fn secrets_can_be_logged_at_any_time_of_a_live_connection() {
                     &mut shared,
                     &mut |event| {
                         if let Event::Data { flow, bytes, .. } = event {
-                            found[flow.index()].extend_from_slice(bytes);
+                            found[flow].extend_from_slice(bytes);
                         }
                     },
                 );

@@ -4,7 +4,7 @@ use std::net::IpAddr;
 
 use crate::analysis::cluster::Cluster;
 use crate::analysis::coverage::View;
-use crate::analysis::events::{Closed, Exchange, Flow, SlowAck, Stamp};
+use crate::analysis::events::{Closed, Exchange, FlowCounts, SlowAck, Stamp};
 use crate::analysis::findings::Evidence;
 use crate::analysis::findings::report::Route;
 use crate::analysis::findings::tools::episode_log::EpisodeLog;
@@ -124,7 +124,7 @@ impl Drops {
         let connection = closed.connection;
         let number = connection.number;
         let route = (connection.client.address, connection.broker);
-        if let Some(time) = closed.flows[0].established
+        if let Some(time) = closed.flows[Side::Client].established
             && (connection.is_kafka || connection.is_kafka_port)
         {
             self.reachable.update(route, |times| times.add(Some(time)));
@@ -132,7 +132,7 @@ impl Drops {
         // Coverage does not have the gaps of a connection that is not decrypted.
         let is_whole = connection.missing == 0
             && (closed.flows.iter().all(|flow| flow.has_acknowledgments)
-                || is_stuck_from_start(&closed.flows[0]));
+                || is_stuck_from_start(&closed.flows[Side::Client]));
         let is_to_broker =
             connection.is_kafka || connection.hides_messages() && connection.is_kafka_port && is_whole;
         for (flow, side) in closed.flows.iter().zip([Side::Client, Side::Broker]) {
@@ -219,6 +219,6 @@ impl Drops {
 
 /// Whether a side has done little else than retransmit. Then the other direction is empty because the capture began
 /// during the outage, and not because it was left out.
-fn is_stuck_from_start(flow: &Flow) -> bool {
+fn is_stuck_from_start(flow: &FlowCounts) -> bool {
     flow.trailing_retransmissions > flow.segments / 2
 }

@@ -4,12 +4,13 @@ use std::net::IpAddr;
 
 use crate::analysis::cluster::{ClientKey, Cluster};
 use crate::analysis::events::wakeup::IDLE;
-use crate::analysis::events::{Closed, Details, Exchange, Flow, UndecryptedWait};
+use crate::analysis::events::{Closed, Details, Exchange, FlowCounts, UndecryptedWait};
 use crate::analysis::findings::Evidence;
 use crate::analysis::findings::tools::episode_log::note;
 use crate::analysis::findings::tools::rows::Rows;
 use crate::analysis::findings::views::availability::{Availability, identified};
 use crate::analysis::findings::views::turns::Turn;
+use crate::capture::Side;
 use crate::capture::{Duration, Endpoint, Period, SECOND, Time};
 use crate::protocol::api_keys::{API_VERSIONS, HEARTBEAT};
 use crate::support::budget::Budget;
@@ -105,7 +106,7 @@ impl Silences {
         if connection.is_kafka_port && connection.failure.is_none() {
             self.selected.at(connection.broker);
         }
-        let Flow { retransmissions, .. } = closed.flows[0];
+        let FlowCounts { retransmissions, .. } = closed.flows[Side::Client];
         if let Some(times) = retransmissions.times
             && retransmissions.count >= RETRANSMISSIONS
         {
