@@ -13,12 +13,14 @@
 //! - [`ConversationRule`]: what requests and responses must have in common.
 //! - [`Session`]: combines all of these, and pairs each [`Message`] with its request.
 //! - `relays`: pairs the connections on both sides of a load balancer or another relay.
+//! - [`copy`]: writes messages or decrypted streams as new packets.
 //! - [`reader`]: takes the packets of files and streams to a session, which passes its messages to a [`Sink`].
 
 pub mod batch;
 mod brokers;
 mod closed;
 mod connection;
+pub mod copy;
 mod detached;
 mod dropped;
 mod endpoint_pair;

@@ -7,8 +7,7 @@
 //! ```
 //!
 //! [`TlsConnection`] takes the streams of a connection, and returns the data in them together with the packets
-//! that completed each record. [`TlsStreams`] does so for all connections of a capture, and
-//! [`SyntheticPackets`] writes the data as TCP packets.
+//! that completed each record. [`TlsStreams`] does so for all connections of a capture.
 
 mod aead;
 mod alert;
@@ -23,25 +22,19 @@ mod held_data;
 mod hello;
 mod host_names;
 mod identify;
-mod in_flight;
 mod key_log;
 mod limited_search;
 mod mac;
 mod negotiation;
-mod original_tcp;
 mod parameters;
 mod protection;
 pub(super) mod record;
-mod replica;
 mod secrets;
 mod side;
-mod stand_ins;
 mod streams;
 mod suites;
-mod synthetic;
 #[cfg(test)]
 mod tests;
-mod waiting_comments;
 
 pub(crate) use alert::Alert;
 pub(crate) use certificate::Certificate;
@@ -54,7 +47,5 @@ pub use key_log::{KeyLog, Random};
 pub use parameters::Reason;
 pub(crate) use parameters::{Parameters, version_name};
 pub(crate) use record::is_tls;
-pub use replica::Replica;
 pub use streams::{NoReceiver, PlainReceiver, TlsCounts, TlsStreams};
 pub(crate) use suites::Suite;
-pub use synthetic::SyntheticPackets;

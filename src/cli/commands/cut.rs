@@ -17,9 +17,10 @@ use crate::cli::inputs::packet_files::{
 use crate::cli::inputs::sources::captures;
 use crate::cli::output::output_files;
 use crate::cli::terminal::streams::{Output, say};
+use kdissect::capture::copy::SyntheticPackets;
 use kdissect::capture::file::{Comments, PacketWriter};
 use kdissect::capture::tcp::{ConnectionId, Flow, Opening, PacketRef};
-use kdissect::capture::tls::{PlainReceiver, SyntheticPackets, TlsStreams};
+use kdissect::capture::tls::{PlainReceiver, TlsStreams};
 use kdissect::capture::{ClosedConnection, FinOrRst, Message, SelectedConnections, SessionSink, TopicNames};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::query::Filter;

@@ -10,8 +10,9 @@ use crate::cli::inputs::packet_files::{
     Failure, OutputFile, decrypt_item, finish_packets, read_packets, refuse_streams,
 };
 use crate::cli::terminal::streams::{Output, say};
+use kdissect::capture::copy::SyntheticPackets;
 use kdissect::capture::file::PacketWriter;
-use kdissect::capture::tls::{NoReceiver, SyntheticPackets, TlsCounts, TlsStreams};
+use kdissect::capture::tls::{NoReceiver, TlsCounts, TlsStreams};
 use kdissect::query::reader::PacketItem;
 
 const EXAMPLES: &str = "\

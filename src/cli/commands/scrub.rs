@@ -14,8 +14,8 @@ use crate::cli::inputs::matching_messages::Found;
 use crate::cli::inputs::packet_files::{Failure, OutputFile, refuse_streams};
 use crate::cli::inputs::sources::captures;
 use crate::cli::terminal::streams::{Output, say};
+use kdissect::capture::copy::Replica;
 use kdissect::capture::tcp::{ConnectionId, Opening, PacketRef};
-use kdissect::capture::tls::Replica;
 use kdissect::capture::{
     CaptureNote, ClosedConnection, Endpoint, Gap, Identity, Message, Segment, SelectedConnections,
     SessionSink, TopicNames,

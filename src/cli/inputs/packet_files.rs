@@ -10,7 +10,8 @@ use crate::cli::exit::{Error, Outcome};
 use crate::cli::output::output_files;
 use crate::cli::terminal::streams::{Output, say, written};
 use kdissect::Reader;
-use kdissect::capture::tls::{PlainReceiver, SyntheticPackets, TlsStreams};
+use kdissect::capture::copy::SyntheticPackets;
+use kdissect::capture::tls::{PlainReceiver, TlsStreams};
 use kdissect::query::reader::PacketItem;
 use kdissect::support::escape;
 

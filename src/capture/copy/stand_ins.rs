@@ -1,8 +1,8 @@
 //! Bytes that stand for data of other protocols. They show what it was, and have nothing of its content.
 
-use super::alert::Alert;
-use super::content_type::{ALERT, APPLICATION_DATA, CHANGE_CIPHER_SPEC, HANDSHAKE};
-use super::handshake::{CLIENT_HELLO, SERVER_HELLO};
+use crate::capture::tls::Alert;
+use crate::capture::tls::content_type::{ALERT, APPLICATION_DATA, CHANGE_CIPHER_SPEC, HANDSHAKE};
+use crate::capture::tls::handshake::{CLIENT_HELLO, SERVER_HELLO};
 use crate::capture::{ClosedConnection, FailedHandshake, ForeignResponse, Side};
 
 pub(super) const PROXY_HEADER: &[u8] = b"PROXY UNKNOWN\r\n";

@@ -6,11 +6,11 @@ use std::net::SocketAddr;
 use foldhash::HashMap;
 
 use super::in_flight::InFlight;
-use super::streams::PlainReceiver;
 use super::waiting_comments::WaitingComments;
 use crate::capture::connection::FinOrRst;
 use crate::capture::file::{Comments, PacketWriter};
 use crate::capture::tcp::{ConnectionId, EndFlag, Flow, Opening, PacketRef, SeqNumber};
+use crate::capture::tls::PlainReceiver;
 use crate::capture::{Message, Packet};
 use crate::input::made_up::{self, Content, Flags, LINKTYPE_RAW, TlsMark};
 

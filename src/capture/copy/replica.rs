@@ -9,10 +9,10 @@ use foldhash::HashMap;
 
 use super::original_tcp::{OriginalTcp, Signal};
 use super::stand_ins;
-use super::streams::PlainReceiver;
 use super::synthetic::{Flag, SyntheticPackets};
 use crate::capture::connection::FinOrRst;
 use crate::capture::tcp::{ConnectionId, Flow, Key, Opening, PacketRef};
+use crate::capture::tls::PlainReceiver;
 use crate::capture::{
     CaptureNote, ClosedConnection, ConnectionGap, ConnectionNote, Endpoint, GapKind, Message, Period,
     Preamble, Segment, Side, Time, TlsNote,
