@@ -68,6 +68,7 @@ fn reassembly(connections: u32, length: u32) {
         dsack: false,
         tls_mark: None,
         has_invented_acks: false,
+        is_marked_retransmission: false,
         hop: 0,
         snap_length: 0,
         payload: &payload,

@@ -63,6 +63,8 @@ pub struct Segment<'s> {
     pub tls_mark: Option<TlsMark>,
     /// Whether it shows that the acknowledgments of its connection are made up, so that their times are no evidence.
     pub has_invented_acks: bool,
+    /// Whether it stands for a retransmission in a scrubbed copy, which lacks the segments that showed this.
+    pub is_marked_retransmission: bool,
     /// Identifies the place on its way where the packet was captured, by its hop limit and its interface. Copies of a
     /// packet from before and after a router differ in it.
     pub hop: u16,
@@ -101,6 +103,7 @@ impl Segment<'_> {
             dsack: false,
             tls_mark: None,
             has_invented_acks: false,
+            is_marked_retransmission: false,
             hop: 0,
             snap_length: 0,
             payload,
@@ -140,6 +143,7 @@ impl Segment<'_> {
             dsack,
             tls_mark,
             has_invented_acks: self.has_invented_acks,
+            is_marked_retransmission: self.is_marked_retransmission,
             hop,
             snap_length,
             payload,

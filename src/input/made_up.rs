@@ -10,6 +10,8 @@ pub(crate) const LINKTYPE_RAW: u16 = 101;
 const HOP_LIMIT: u8 = 64;
 /// Says that the times of acknowledgments were not observed. This TCP option follows the [`TlsMark`], if there is one.
 const INVENTED_ACKS: &[u8; 8] = b"\xfe\x08kd:ACK";
+/// Says that a segment stands for a retransmission. This TCP option is the last one.
+pub(crate) const RETRANSMISSION: &[u8; 8] = b"\xfe\x08kd:RTX";
 /// The options in the handshakes of proxy recordings that lack this mark: an MSS of 65,000 and a window scale of 14.
 const UNMARKED_SYN_OPTIONS: &[u8; 8] = &[2, 4, 0xfd, 0xe8, 1, 3, 3, 14];
 

@@ -9,6 +9,7 @@ mod capture_layers;
 mod captures_transformed;
 mod connections;
 mod conversation_rules;
+mod copied_loss;
 mod expected_messages;
 mod foreign_captures;
 mod invented_packets;

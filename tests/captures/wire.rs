@@ -85,6 +85,7 @@ impl Wire {
             dsack: false,
             tls_mark: None,
             has_invented_acks: false,
+            is_marked_retransmission: false,
             hop: 64,
             snap_length: 0,
             payload: &[],

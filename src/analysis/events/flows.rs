@@ -1,13 +1,13 @@
 //! What TCP segments show about a connection: retransmissions, full receive windows and late acknowledgments.
 
 use super::Closing;
-use super::retransmissions::{OldSegment, Retransmissions};
+use super::loss_episodes::LossEpisodes;
 use super::round_trip::{RoundTrip, Stopwatch, leg};
 use super::wakeup::{Wakeup, WakeupWatch};
 use crate::analysis::keys::ClientKey;
-use crate::capture::tcp::{Flow, SeqNumber};
+use crate::capture::tcp::{Classified, Classifier, Flow, SegmentKind, SendState};
 use crate::capture::{Duration, Endpoint, EndpointPair, Period, Segment, Time};
-use crate::support::budget::{Budget, HeapSize, Share, Table};
+use crate::support::budget::{Account, Budget, HeapSize, Share, Table};
 
 /// The minimum delay of an acknowledgment. Linux waits 40 ms, other systems up to 200 ms.
 const DELAYED: Duration = Duration::from_millis(35);
@@ -105,31 +105,19 @@ impl Occurrences {
     }
 }
 
-/// A side of an open connection. There can be 100,000 of them, so its times are nanoseconds with 0 for none.
+/// A side of an open connection. There can be 100,000 of them, so it is small.
 #[derive(Default)]
 struct Sender {
     bytes: u64,
-    /// The time of the last new data, or before that of the SYN.
-    advanced: i64,
-    /// The time from then to a delayed acknowledgment of all data, in microseconds.
+    /// The time from its last new data to a delayed acknowledgment of all data, in microseconds.
     delay: u32,
-    segments: u32,
-    /// The sequence number after the last data.
-    next: SeqNumber,
-    /// The highest acknowledgment of the other side, if it `has_acknowledgments`.
-    acknowledged: SeqNumber,
-    /// How often that has come while more data was outstanding.
-    partial_acknowledgments: u8,
-    has_acknowledgments: bool,
     /// Whether a segment without data has acknowledged its data.
     has_bare_acknowledgment: bool,
     syns: u8,
-    is_opening: bool,
     /// Whether it has sent FIN or RST.
     has_closed: bool,
     /// Whether its last new data filled a segment.
     was_full: bool,
-    is_unacknowledged: bool,
     /// Whether another host's capture has taken over, from which the legs of the round trip differ.
     has_moved: bool,
     has_network_reset: bool,
@@ -137,17 +125,30 @@ struct Sender {
 }
 
 impl Sender {
+    /// Adds a segment with new `bytes`, a `pause` after the previous one. Returns whether it has waited for a delayed
+    /// acknowledgment.
+    fn add_new(&mut self, length: u32, bytes: u32, pause: Duration) -> bool {
+        // Full segments that follow an acknowledgment have waited for the congestion window of a long path.
+        let is_bulk = self.was_full && length >= FULL_SEGMENT;
+        let follows_delay = self.delay > 0 && pause <= Duration::from_micros(self.delay.into()) + CONTINUED;
+        self.bytes += u64::from(bytes);
+        self.was_full = length >= FULL_SEGMENT;
+        self.delay = 0;
+        follows_delay && bytes <= length && !is_bulk
+    }
+
     /// Describes an acknowledgment of its data, if that is slow.
     fn slow_ack(
         &self,
+        state: &SendState,
         ack: &Segment<'_>,
         bytes: u32,
         measured: Option<Duration>,
         retransmitted: Option<Period>,
     ) -> Option<SlowAck> {
         let time = ack.time?;
-        let waited = self.stopwatch.current(time.0).max(time - Time(self.advanced));
-        let minimum = if self.is_unacknowledged { SlowAck::MIN_WAIT } else { SlowAck::MIN_LAST_WAIT };
+        let waited = self.stopwatch.current(time.0).max(time - Time(state.advanced));
+        let minimum = if state.is_unacknowledged { SlowAck::MIN_WAIT } else { SlowAck::MIN_LAST_WAIT };
         if waited < minimum {
             return None;
         }
@@ -159,7 +160,7 @@ impl Sender {
             receiver: ack.source,
             time,
             bytes,
-            is_partial: self.is_unacknowledged,
+            is_partial: state.is_unacknowledged,
             waited,
             round_trip: measured.filter(is_exact),
             shortest: leg(self.stopwatch.shortest?),
@@ -170,7 +171,8 @@ impl Sender {
 #[derive(Default)]
 struct Pair {
     senders: [Sender; 2],
-    round_trip: Duration,
+    tcp: Classifier,
+    /// In nanoseconds, with 0 for none.
     established: i64,
     owner: Option<Owner>,
     wakeups: WakeupWatch,
@@ -191,7 +193,113 @@ struct Owner {
 #[derive(Default)]
 struct Rare {
     flows: [FlowCounts; 2],
-    repeats: [Retransmissions; 2],
+    episodes: [LossEpisodes; 2],
+}
+
+const RARE_MEMORY: usize = size_of::<Rare>() + Classifier::DISORDER_MEMORY;
+
+impl Pair {
+    /// Adds what a segment says about the data of the other direction, which was in the state `before`.
+    #[inline]
+    fn add_acknowledgment(
+        &mut self,
+        flow: Flow,
+        segment: &Segment<'_>,
+        classified: Classified,
+        before: &SendState,
+    ) -> Option<SlowAck> {
+        let now = segment.time.unwrap_or(Time(0));
+        let other = &mut self.senders[!flow];
+        let state = &self.tcp.senders[!flow];
+        if segment.length > 0 {
+            // Data that follows a response can be a reaction to it, like the next Fetch after a long poll.
+            other.delay = 0;
+        } else if before.is_unacknowledged && !state.is_unacknowledged && !segment.fin {
+            other.has_bare_acknowledgment = true;
+            let delay = now - Time(state.advanced);
+            if delay >= DELAYED {
+                other.delay = u32::try_from(delay.as_nanos() / 1000).unwrap_or(0);
+            }
+        }
+        if segment.rst {
+            return None;
+        }
+        let measured = other.stopwatch.acknowledged(segment.acknowledgment?, now.0);
+        let bytes @ 1.. = classified.newly_acknowledged? else { return None };
+        let mut retransmitted = None;
+        if let Some(rare) = &mut self.rare {
+            rare.flows[!flow].trailing_retransmissions = 0;
+            retransmitted = rare.flows[!flow].retransmissions.times;
+        }
+        if !before.is_unacknowledged || self.has_invented_acks {
+            return None;
+        }
+        other.slow_ack(state, segment, bytes, measured, retransmitted)
+    }
+
+    /// Adds what a segment says about its sender, which was in the state `before`.
+    #[inline]
+    fn add_sent(
+        &mut self,
+        flow: Flow,
+        segment: &Segment<'_>,
+        classified: Classified,
+        before: &SendState,
+        account: &mut Account,
+    ) {
+        let Segment { sequence, length, time, .. } = *segment;
+        let now = time.unwrap_or(Time(0));
+        let own = &mut self.senders[flow];
+        if segment.syn {
+            own.syns = own.syns.saturating_add(1);
+            own.has_closed = false;
+            own.stopwatch = Stopwatch::default();
+            own.stopwatch.sent(sequence + 1, now.0);
+            return;
+        }
+        if before.is_opening && !segment.rst {
+            self.established = now.0;
+        }
+        let mut was_held = false;
+        let is_out_of_order = match classified.kind {
+            SegmentKind::New(bytes) => {
+                was_held = own.add_new(length, bytes, now - Time(before.advanced));
+                if self.tcp.senders[flow].is_unacknowledged {
+                    own.stopwatch.sent(sequence + length, now.0);
+                }
+                bytes > length
+            }
+            SegmentKind::Retransmitted | SegmentKind::Reordered | SegmentKind::Duplicate => true,
+            SegmentKind::Control | SegmentKind::Keepalive => false,
+        };
+        let is_full = segment.window == 0 && !segment.rst;
+        if (is_out_of_order || was_held || is_full) && self.rare.is_none() && account.take(RARE_MEMORY) {
+            self.rare = Some(Box::default());
+        }
+        let Some(Rare { flows, episodes }) = self.rare.as_deref_mut() else { return };
+        let counts = &mut flows[flow];
+        match classified.kind {
+            SegmentKind::New(_) => counts.trailing_retransmissions = 0,
+            SegmentKind::Retransmitted => {
+                counts.trailing_retransmissions = counts.trailing_retransmissions.saturating_add(1);
+                counts.retransmissions.add(time);
+                episodes[flow].add(self.tcp.transmissions(flow), time);
+            }
+            _ => {}
+        }
+        if was_held {
+            counts.held_back.add(time);
+        }
+        if is_full {
+            counts.full_windows.add(time);
+        }
+        let other = &mut flows[!flow];
+        if classified.is_dsack && other.retransmissions.count > 0 {
+            other.retransmissions.count -= 1;
+            other.spurious.add(time);
+            episodes[!flow].remove_spurious();
+        }
+    }
 }
 
 impl HeapSize for EndpointPair {
@@ -205,7 +313,7 @@ pub(in crate::analysis) struct Flows {
     pairs: Table<EndpointPair, Pair>,
     /// Those on which each client has sent FIN or RST.
     closing: Table<ClientKey, Closing>,
-    rare: crate::support::budget::Account,
+    rare: Account,
 }
 
 /// The key of a connection, and the direction from one endpoint to the other. The lower port sends forward.
@@ -235,23 +343,23 @@ impl Flows {
         self.closing.get(&client).copied().unwrap_or_default()
     }
 
-    pub fn add(&mut self, segment: &Segment<'_>, on_slow_ack: impl FnOnce(SlowAck)) {
-        let Segment { sequence, length, time, .. } = *segment;
+    /// Adds a segment, and returns what it is. One that is not counted passes for a mere acknowledgment.
+    pub fn add(&mut self, segment: &Segment<'_>, on_slow_ack: impl FnOnce(SlowAck)) -> Classified {
+        let Segment { length, time, .. } = *segment;
         let (key, flow) = key(segment.source, segment.destination);
         // Acknowledgments can follow the end of their connection, and nothing would remove their row.
         let pair = match segment.syn || length > 0 {
             true => self.pairs.get_or_insert_with(&key, || (key.clone(), Pair::default())),
             false => self.pairs.get_mut(&key),
         };
-        let Some(Pair { senders, round_trip, established, owner, wakeups, has_invented_acks, rare }) = pair
-        else {
-            return;
-        };
+        let Some(pair) = pair else { return Classified::default() };
+        let before = pair.tcp.senders;
+        let Pair { senders, owner, wakeups, has_invented_acks, .. } = pair;
         *has_invented_acks |= segment.has_invented_acks;
         let is_bare = length == 0 && !(segment.syn || segment.fin || segment.rst);
         // The one that ends a handshake has the time at which the connection was established.
-        if *has_invented_acks && is_bare && !senders[flow].is_opening {
-            return;
+        if *has_invented_acks && is_bare && !before[flow].is_opening {
+            return Classified::default();
         }
         senders[flow].has_closed |= segment.fin || segment.rst;
         // A client that only answers the broker's FIN lives on.
@@ -266,8 +374,7 @@ impl Flows {
             closing.count += 1;
             closing.last = time;
         }
-        let now = time.map_or(0, |time| time.0);
-        wakeups.add(segment, flow, senders[flow].is_unacknowledged);
+        wakeups.add(segment, flow, before[flow].is_unacknowledged);
         senders[flow].has_network_reset |= segment.hop == Segment::FROM_NETWORK;
         if segment.hop == Segment::NEW_POINT {
             for sender in senders.iter_mut() {
@@ -275,125 +382,23 @@ impl Flows {
                 sender.has_moved = true;
             }
         }
-        let other = &mut senders[!flow];
-        let was_in_flight = other.is_unacknowledged;
-        if other.is_unacknowledged
-            && !segment.rst
-            && segment.acknowledgment.is_some_and(|number| number >= other.next)
-        {
-            other.is_unacknowledged = false;
-            other.has_bare_acknowledgment |= length == 0 && !segment.fin;
-            let delay = Time(now) - Time(other.advanced);
-            if delay >= DELAYED && length == 0 && !segment.fin {
-                other.delay = u32::try_from(delay.as_nanos() / 1000).unwrap_or(0);
-            }
+        let classified = pair.tcp.classify(flow, segment);
+        if let Some(slow) = pair.add_acknowledgment(flow, segment, classified, &before[!flow]) {
+            on_slow_ack(slow);
         }
-        if length > 0 {
-            // Data that follows a response can be a reaction to it, like the next Fetch after a long poll.
-            other.delay = 0;
-        }
-        if let Some(number) = segment.acknowledgment.filter(|_| !segment.rst) {
-            let measured = other.stopwatch.acknowledged(number, now);
-            let progress = number - other.acknowledged;
-            if other.has_acknowledgments && progress > 0 {
-                let mut retransmitted = None;
-                if let Some(rare) = rare {
-                    rare.flows[!flow].trailing_retransmissions = 0;
-                    retransmitted = rare.flows[!flow].retransmissions.times;
-                }
-                if was_in_flight
-                    && !*has_invented_acks
-                    && let Some(slow) = other.slow_ack(segment, progress as u32, measured, retransmitted)
-                {
-                    on_slow_ack(slow);
-                }
-            }
-            if !std::mem::replace(&mut other.has_acknowledgments, true) || progress > 0 {
-                (other.acknowledged, other.partial_acknowledgments) = (number, 0);
-            }
-            let is_partial = other.is_unacknowledged && length == 0;
-            other.partial_acknowledgments = other.partial_acknowledgments.saturating_add(is_partial.into());
-        }
-        let own = &mut senders[flow];
-        let since = Time(now) - Time(own.advanced);
-        if segment.syn {
-            (own.next, own.advanced, own.syns) = (sequence + 1, now, own.syns.saturating_add(1));
-            own.is_opening = segment.acknowledgment.is_none();
-            own.stopwatch = Stopwatch::default();
-            own.stopwatch.sent(own.next, now);
-            return;
-        }
-        if std::mem::take(&mut own.is_opening) && !segment.rst {
-            *round_trip = since;
-            *established = now;
-        }
-        if own.syns == 0 && own.segments == 0 {
-            own.next = sequence;
-        }
-        let new_bytes = sequence + length - own.next;
-        let is_new = length > 0 && new_bytes > 0;
-        // Probes for a connection that is idle repeat the last byte.
-        let is_old = !is_new && length > 1;
-        let (expected, follows_gap) = (own.next, is_new && new_bytes as u32 > length);
-        // Full segments that follow an acknowledgment have waited for the congestion window of a long path.
-        let is_bulk = own.was_full && length >= FULL_SEGMENT;
-        let follows_delay = own.delay > 0 && since <= Duration::from_micros(own.delay.into()) + CONTINUED;
-        let was_held = is_new && !follows_gap && follows_delay && !is_bulk;
-        let is_full = segment.window == 0 && !segment.rst;
-        own.segments = own.segments.saturating_add(u32::from(length > 0));
-        if is_new {
-            own.bytes += new_bytes as u64;
-            own.was_full = length >= FULL_SEGMENT;
-            (own.next, own.advanced) = (sequence + length, now);
-            (own.delay, own.is_unacknowledged) = (0, true);
-            own.stopwatch.sent(own.next, now);
-        }
-        let is_rare = is_old || follows_gap || was_held || is_full;
-        if is_rare && rare.is_none() && self.rare.take(size_of::<Rare>()) {
-            *rare = Some(Box::default());
-        }
-        let Some(Rare { flows, repeats }) = rare.as_deref_mut() else { return };
-        if follows_gap {
-            repeats[flow].gap(expected, sequence, now);
-        }
-        let old = OldSegment {
-            sequence,
-            now,
-            since_new: since,
-            beyond_acknowledged: sequence - own.acknowledged,
-            partial_acknowledgments: own.partial_acknowledgments,
-            segments: own.segments,
-            round_trip: *round_trip,
-        };
-        let is_again = is_old && repeats[flow].add(&old, time);
-        let FlowCounts {
-            retransmissions, held_back, full_windows, trailing_retransmissions: trailing, ..
-        } = &mut flows[flow];
-        *trailing = if is_new { 0 } else { trailing.saturating_add(is_again.into()) };
-        for (is_it, found) in [(is_again, retransmissions), (was_held, held_back), (is_full, full_windows)] {
-            if is_it {
-                found.add(time);
-            }
-        }
-        let other = &mut flows[!flow];
-        if segment.dsack
-            && other.retransmissions.count > 0
-            && repeats[!flow].dsack(senders[!flow].acknowledged, now, senders[!flow].segments)
-        {
-            other.retransmissions.count -= 1;
-            other.spurious.add(time);
-        }
+        pair.add_sent(flow, segment, classified, &before[flow], &mut self.rare);
+        classified
     }
 
     /// What the segments of an open connection have shown so far.
     pub fn so_far(&self, client: Endpoint, broker: Endpoint) -> EarlierSegments {
         let (key, first) = key(client, broker);
-        let Some(Pair { senders, .. }) = self.pairs.get(&key) else { return EarlierSegments::default() };
-        let last_data = |sender: &Sender| (sender.bytes > 0).then_some(Time(sender.advanced));
+        let Some(Pair { senders, tcp, .. }) = self.pairs.get(&key) else { return EarlierSegments::default() };
+        let last_data = |flow: Flow| (senders[flow].bytes > 0).then_some(Time(tcp.senders[flow].advanced));
         EarlierSegments {
             has_syn: senders.iter().any(|sender| sender.syns > 0),
-            client_data: last_data(&senders[first]),
-            broker_data: last_data(&senders[!first]),
+            client_data: last_data(first),
+            broker_data: last_data(!first),
         }
     }
 
@@ -403,7 +408,7 @@ impl Flows {
             return RoundTrip::default();
         }
         let (key, first) = key(client, broker);
-        let Some(Pair { senders, round_trip, .. }) = self.pairs.get(&key) else {
+        let Some(Pair { senders, tcp, .. }) = self.pairs.get(&key) else {
             return RoundTrip::default();
         };
         let has_bare_acknowledgments = senders.iter().any(|sender| sender.has_bare_acknowledgment);
@@ -413,7 +418,7 @@ impl Flows {
             latest_to_broker: if has_bare_acknowledgments { senders[first].stopwatch.latest } else { None },
             is_exact: senders.iter().all(|sender| sender.syns > 0),
         };
-        if senders[first].has_moved && legs.is_exact { legs.with_total(*round_trip) } else { legs }
+        if senders[first].has_moved && legs.is_exact { legs.with_total(tcp.round_trip) } else { legs }
     }
 
     /// The last time at which the receiver of a message has announced a full window.
@@ -427,33 +432,36 @@ impl Flows {
     pub fn take(&mut self, client: Endpoint, broker: Endpoint) -> ([FlowCounts; 2], Option<Duration>) {
         let (key, first) = key(client, broker);
         let by_acknowledgments = self.round_trip(client, broker).total();
-        let Pair { senders, round_trip, established, owner, wakeups, rare, .. } =
+        let Pair { senders, tcp, established, owner, wakeups, rare, .. } =
             self.pairs.remove(&key).unwrap_or_default();
         if let Some(Owner { client, has_hung_up: true, .. }) = owner
             && let Some(Closing { count: count @ 2.., last }) = self.closing.remove(&client)
         {
             self.closing.insert(client, Closing { count: count - 1, last });
         }
-        self.rare.release(rare.as_deref().map_or(0, size_of_val));
+        if rare.is_some() {
+            self.rare.release(RARE_MEMORY);
+        }
         let counts = |flow: Flow| {
-            let Sender { bytes, advanced, syns, is_unacknowledged, .. } = senders[flow];
+            let Sender { bytes, syns, .. } = senders[flow];
+            let SendState { advanced, acknowledged, segments, is_unacknowledged, .. } = tcp.senders[flow];
             FlowCounts {
                 bytes,
-                segments: senders[flow].segments,
+                segments,
                 syns: syns.into(),
                 established: (established != 0).then_some(Time(established)),
                 last_data: (bytes > 0 && advanced != 0).then_some(Time(advanced)),
                 is_acknowledged: !is_unacknowledged,
                 wakeup: wakeups.unanswered(flow),
                 has_network_reset: senders[flow].has_network_reset,
-                has_acknowledgments: senders[flow].has_acknowledgments,
-                lost: rare.as_ref().map(|rare| rare.repeats[flow].lost()).unwrap_or_default(),
+                has_acknowledgments: acknowledged.is_some(),
+                lost: rare.as_ref().map(|rare| rare.episodes[flow].lost()).unwrap_or_default(),
                 ..rare.as_ref().map_or_else(FlowCounts::default, |rare| rare.flows[flow])
             }
         };
         (
             [first, !first].map(counts),
-            Some(round_trip).filter(|time| *time > Duration::ZERO).or(by_acknowledgments),
+            Some(tcp.round_trip).filter(|time| *time > Duration::ZERO).or(by_acknowledgments),
         )
     }
 }
@@ -461,6 +469,7 @@ impl Flows {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::capture::tcp::SeqNumber;
 
     /// What happens to the second of five segments.
     #[derive(Clone, Copy, PartialEq)]
@@ -486,7 +495,7 @@ mod tests {
                 length,
                 ..Segment::between(ends[flow], ends[!flow], &[])
             };
-            (0..copies).for_each(|_| flows.add(&segment, |_| {}));
+            (0..copies).for_each(|_| _ = flows.add(&segment, |_| {}));
         };
         send(1, Flow::Forward, u32::MAX, None, 0);
         send(500, Flow::Forward, 0, Some(0), 0);

@@ -2,7 +2,7 @@
 
 use super::flows::{EarlierSegments, key};
 use super::wakeup::IDLE;
-use crate::capture::tcp::SeqNumber;
+use crate::capture::tcp::{Classified, SegmentKind};
 use crate::capture::{
     ConnectionGap, Duration, Endpoint, EndpointPair, Period, SECOND, Segment, Time, elapsed,
 };
@@ -55,9 +55,6 @@ struct Watch {
     broker: Endpoint,
     /// The time from which prompt answers count.
     greeted: Time,
-    /// The sequence numbers after the last data of each side.
-    client_next: Option<SeqNumber>,
-    broker_next: Option<SeqNumber>,
     /// The time of the last new data of the client, or of the last segment of the broker.
     last_progress: Time,
     last_answer: Option<Time>,
@@ -105,8 +102,6 @@ impl UndecryptedConnections {
             client,
             broker,
             greeted: if earlier.has_syn { start + GREETING } else { start },
-            client_next: None,
-            broker_next: None,
             last_progress: start,
             last_answer: None,
             prompt: 0,
@@ -131,12 +126,12 @@ impl UndecryptedConnections {
     }
 
     #[inline]
-    pub fn add(&mut self, segment: &Segment<'_>, emit: &mut impl FnMut(Undecrypted)) {
+    pub fn add(&mut self, segment: &Segment<'_>, classified: Classified, emit: &mut impl FnMut(Undecrypted)) {
         if !self.0.is_empty()
             && let Some(now) = segment.time
             && let Some(watch) = self.0.get_mut(&key(segment.source, segment.destination).0)
         {
-            watch.add(segment, now, emit);
+            watch.add(segment, classified, now, emit);
         }
     }
 
@@ -154,43 +149,41 @@ impl UndecryptedConnections {
 }
 
 impl Watch {
-    fn add(&mut self, segment: &Segment<'_>, now: Time, emit: &mut impl FnMut(Undecrypted)) {
+    fn add(
+        &mut self,
+        segment: &Segment<'_>,
+        classified: Classified,
+        now: Time,
+        emit: &mut impl FnMut(Undecrypted),
+    ) {
+        // The first segment in the capture can be a keepalive with one byte.
+        let is_new = matches!(classified.kind, SegmentKind::New(2..));
         if segment.source == self.broker {
-            self.add_of_broker(segment, now, emit);
+            self.last_progress = now;
+            // The capture has missed an answer.
+            if classified.follows_unseen {
+                self.wait = None;
+            }
+            if is_new {
+                self.answer(now, emit);
+            }
         } else if !segment.rst {
-            self.add_of_client(segment, now, emit);
+            // The client has got an answer that the capture lacks.
+            if classified.acknowledges_unseen {
+                self.wait = None;
+                self.answer(now, emit);
+            }
+            if is_new {
+                self.ask(now);
+            } else if classified.kind == SegmentKind::Retransmitted
+                && let Some(wait) = &mut self.wait
+            {
+                wait.is_unacknowledged |= now - self.last_progress >= SECOND;
+            }
         }
         if segment.fin || segment.rst {
             self.end_wait(now, emit);
             self.has_ended = true;
-        }
-    }
-
-    fn add_of_broker(&mut self, segment: &Segment<'_>, now: Time, emit: &mut impl FnMut(Undecrypted)) {
-        self.last_progress = now;
-        // The capture has missed an answer.
-        if self.broker_next.is_some_and(|next| segment.sequence > next) {
-            self.wait = None;
-        }
-        if advances(&mut self.broker_next, segment) {
-            self.answer(now, emit);
-        }
-    }
-
-    fn add_of_client(&mut self, segment: &Segment<'_>, now: Time, emit: &mut impl FnMut(Undecrypted)) {
-        if let Some(received) = segment.acknowledgment {
-            let next = self.broker_next.get_or_insert(received);
-            // The client has got an answer that the capture lacks. A FIN takes one number.
-            if received > *next + 1 {
-                *next = received;
-                self.wait = None;
-                self.answer(now, emit);
-            }
-        }
-        if advances(&mut self.client_next, segment) {
-            self.ask(now);
-        } else if let Some(wait) = &mut self.wait {
-            wait.is_unacknowledged |= has_data(segment) && now - self.last_progress >= SECOND;
         }
     }
 
@@ -249,19 +242,4 @@ impl Watch {
         }));
         self.slow = self.slow.saturating_add(1);
     }
-}
-
-/// Moves a sequence number to the end of a segment, if that has new data.
-fn advances(next: &mut Option<SeqNumber>, segment: &Segment<'_>) -> bool {
-    let end = segment.sequence + segment.length;
-    let is_new = has_data(segment) && next.is_none_or(|next| end > next);
-    if is_new {
-        *next = Some(end);
-    }
-    is_new
-}
-
-/// A keepalive probe can have one byte.
-fn has_data(segment: &Segment<'_>) -> bool {
-    segment.length > 1
 }

@@ -212,8 +212,9 @@ impl<'c> Events<'c> {
     /// Adds a TCP segment. Without segments, the [`FlowCounts`](super::events::FlowCounts) of connections are empty.
     fn segment(&mut self, segment: &Segment<'_>, emit: Observer<'_>) {
         Period::extend(&mut self.backlog.times, segment.time);
-        self.flows.add(segment, |slow| self.backlog.push(Step::SlowAck(slow), emit));
-        self.undecrypted.add(segment, &mut |activity| self.backlog.push(Step::Undecrypted(activity), emit));
+        let classified = self.flows.add(segment, |slow| self.backlog.push(Step::SlowAck(slow), emit));
+        self.undecrypted
+            .add(segment, classified, &mut |activity| self.backlog.push(Step::Undecrypted(activity), emit));
         if segment.window == 0 && !segment.rst && !segment.syn {
             self.backlog.push(Step::FullWindow(segment.with_payload(&[])), emit);
         }

@@ -2,12 +2,9 @@
 
 use super::in_flight::InFlight;
 use super::synthetic::{EVERYTHING, Flag};
+use crate::capture::Segment;
 use crate::capture::connection::FinOrRst;
-use crate::capture::tcp::{EndFlag, Flow, PacketRef, SeqNumber};
-use crate::capture::{Duration, Segment, elapsed};
-
-/// Old data within this time after new data was reordered or captured twice, not sent again.
-const REORDERED: Duration = Duration::from_millis(3);
+use crate::capture::tcp::{Classified, Classifier, EndFlag, Flow, PacketRef, SegmentKind, SeqNumber};
 
 /// The TCP state of a connection in the capture.
 #[derive(Default)]
@@ -16,21 +13,18 @@ pub(super) struct OriginalTcp {
     /// The first FIN and the first RST of each direction, in their order.
     pub ends: Vec<FinOrRst>,
     begins_with_data: bool,
+    classifier: Classifier,
     senders: [Sender; 2],
 }
 
 #[derive(Default)]
 struct Sender {
-    /// The sequence number after its last data.
-    next: Option<SeqNumber>,
     /// Its first and last packet with data.
     data: Option<[PacketRef; 2]>,
     in_flight: InFlight,
     /// Whether its unacknowledged data has a hole. Packet numbers then do not follow the order of the stream, so all of
     /// its packets count as received.
     has_hole: bool,
-    /// The highest acknowledgment number that it has sent.
-    acknowledgment: Option<SeqNumber>,
     /// Whether it has yet to answer a keepalive.
     is_probed: bool,
 }
@@ -54,59 +48,51 @@ impl OriginalTcp {
 
     pub fn see(&mut self, flow: Flow, segment: &Segment<'_>) -> Signal {
         let packet = segment.packet_ref();
-        let acknowledgment = segment.acknowledgment.filter(|_| !segment.rst);
-        let received_before = acknowledgment.and_then(|number| self.acknowledge(flow, number, packet));
-        let flag = self.flag(flow, segment, packet);
+        let classified = self.classifier.classify(flow, segment);
+        let acknowledgment = classified.newly_acknowledged.and(segment.acknowledgment);
+        let received_before = acknowledgment.map(|number| self.acknowledge(flow, number, packet));
+        let flag = self.flag(flow, segment, classified);
         self.senders[!flow].is_probed |= flag == Some(Flag::Keepalive);
         Signal { flow, packet, flag, received_before }
     }
 
-    fn acknowledge(&mut self, flow: Flow, number: SeqNumber, packet: PacketRef) -> Option<u64> {
-        let highest = &mut self.senders[flow].acknowledgment;
-        if highest.is_some_and(|highest| number <= highest) {
-            return None;
-        }
-        *highest = Some(number);
+    fn acknowledge(&mut self, flow: Flow, number: SeqNumber, packet: PacketRef) -> u64 {
+        let sent = &self.classifier.senders[!flow];
         let other = &mut self.senders[!flow];
-        other.has_hole &= other.next.is_some_and(|next| next > number);
-        // Data that is acknowledged before it was seen can still follow in a later packet.
-        let all = if other.next.is_some_and(|next| number > next) { EVERYTHING } else { packet.number };
-        Some(other.in_flight.packet_after(number).filter(|_| !other.has_hole).unwrap_or(all))
+        other.has_hole &= sent.is_unacknowledged;
+        match other.in_flight.packet_after(number) {
+            Some(unacknowledged) if !other.has_hole => unacknowledged,
+            // Data that is acknowledged before it was seen can still follow in a later packet.
+            _ if sent.next.is_some_and(|next| number > next) => EVERYTHING,
+            _ => packet.number,
+        }
     }
 
-    fn flag(&mut self, flow: Flow, segment: &Segment<'_>, packet: PacketRef) -> Option<Flag> {
+    fn flag(&mut self, flow: Flow, segment: &Segment<'_>, classified: Classified) -> Option<Flag> {
+        let packet = segment.packet_ref();
         let is_first = self.last.replace(packet).is_none();
         self.begins_with_data |= is_first && !segment.syn && segment.length > 0;
         let own = &mut self.senders[flow];
-        let end = segment.sequence + segment.length + u32::from(segment.syn);
-        let is_new = own.next.is_none_or(|next| end > next);
-        // RFC 9293, section 3.8.4.
-        let is_keepalive = segment.length <= 1 && own.next == Some(segment.sequence + 1);
         let answers_keepalive = std::mem::take(&mut own.is_probed);
-        own.has_hole |= segment.length > 0 && own.next.is_some_and(|next| segment.sequence > next);
-        if segment.syn || is_new && segment.length > 0 {
-            own.next = Some(end);
-        }
-        if is_new && segment.length > 0 {
+        if let SegmentKind::New(bytes) = classified.kind {
+            own.has_hole |= bytes > segment.length;
             own.data.get_or_insert([packet; 2])[1] = packet;
-            own.in_flight.add(packet.number, segment.sequence..end);
+            own.in_flight.add(packet.number, segment.sequence..segment.sequence + segment.length);
         }
         if segment.fin || segment.rst {
             let flag = if segment.rst { EndFlag::Reset } else { EndFlag::Fin };
             FinOrRst { flow, flag, packet }.add_to(&mut self.ends);
         }
-        let before = own.data.and_then(|[_, last]| last.time);
-        let is_late = elapsed(before, packet.time).is_some_and(|pause| pause.abs() > REORDERED);
         Some(match segment {
             // The handshake was captured after the first data, and would begin another connection in the copy.
             Segment { syn: true, .. } if self.begins_with_data => return None,
             Segment { syn: true, .. } => Flag::Syn,
             _ if is_first => Flag::None,
             Segment { rst: true, .. } | Segment { fin: true, length: 0, .. } => return None,
-            Segment { length: 2.., .. } if !is_new && is_late => Flag::Repeated,
+            _ if classified.kind == SegmentKind::Retransmitted => Flag::Repeated,
             Segment { window: 0, .. } => Flag::FullWindow,
-            Segment { dsack: true, .. } => Flag::Dsack,
-            _ if is_keepalive && is_late => Flag::Keepalive,
+            _ if classified.is_dsack => Flag::Dsack,
+            _ if classified.kind == SegmentKind::Keepalive => Flag::Keepalive,
             Segment { length: 0, .. } if answers_keepalive => Flag::None,
             Segment { length: 0, .. } => Flag::Acknowledgment,
             _ => return None,

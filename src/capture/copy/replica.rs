@@ -140,9 +140,10 @@ impl<W: Write> Replica<W> {
         self.write_before(message.first.number + 1);
         let flow = self.packets.connect(message);
         self.skip_gaps(id, flow, message.first.time);
-        let written = self.packets.begin_message(message, flow, bytes);
+        let mut written = self.packets.begin_message(message, flow, bytes);
         self.set_progress(id, flow, Progress::WithinMessage);
         self.write_before(message.last.number + 1);
+        written += self.packets.continue_message(message, flow, &bytes[written..]);
         self.packets.end_message(message, bytes, (flow, written), "");
         self.set_progress(id, flow, Progress::AfterMessage);
     }

@@ -12,7 +12,7 @@ use crate::capture::file::{Comments, PacketWriter};
 use crate::capture::tcp::{ConnectionId, EndFlag, Flow, Opening, PacketRef, SeqNumber};
 use crate::capture::tls::PlainReceiver;
 use crate::capture::{Message, Packet};
-use crate::input::made_up::{self, Content, Flags, LINKTYPE_RAW, TlsMark};
+use crate::input::made_up::{self, Content, Flags, LINKTYPE_RAW, RETRANSMISSION, TlsMark};
 
 /// The maximum length of the data of a packet. A TLS record has at most 16 KiB.
 const MAX_DATA: usize = 32 << 10;
@@ -24,6 +24,8 @@ const UNKNOWN_GAP: u32 = 1 << 24;
 /// The step between initial sequence numbers: 2³² divided by the golden ratio, which spreads them most evenly. If a
 /// port is reused, the second connection would otherwise look like a retransmission of the first.
 const SEQUENCE_STEP: u32 = 0x9e37_79b9;
+/// The number of bytes that a retransmission repeats. A single one would be a keepalive.
+const TAIL: usize = 2;
 /// A packet number after all others.
 pub(super) const EVERYTHING: u64 = u64::MAX;
 
@@ -50,10 +52,17 @@ struct Connection {
     has_handshake: bool,
     /// For each direction: the last acknowledgment that it has sent, and its last bytes.
     acknowledged: [SeqNumber; 2],
-    tails: [Option<[u8; 2]>; 2],
+    tails: [Option<Tail>; 2],
     /// For each direction: its unacknowledged data, and the first original packet that its sender has not received.
     in_flight: [InFlight; 2],
     received_before: [u64; 2],
+}
+
+/// The last bytes of a direction.
+#[derive(Clone, Copy)]
+enum Tail {
+    Captured([u8; TAIL]),
+    Truncated,
 }
 
 impl Connection {
@@ -155,9 +164,22 @@ impl<W: Write> SyntheticPackets<W> {
     /// Writes the first packet of a message that had several. Returns the number of its bytes.
     pub(super) fn begin_message(&mut self, message: &Message<'_>, flow: Flow, bytes: &[u8]) -> usize {
         let is_divided = message.first.number != message.last.number;
-        let first = if is_divided { bytes.len().saturating_sub(1).min(MAX_FIRST) } else { 0 };
+        // Each further packet needs a byte.
+        let others = middle_packets(message).min(bytes.len() / 2) + 1;
+        let first = if is_divided { bytes.len().saturating_sub(others).min(MAX_FIRST) } else { 0 };
         self.data(ConnectionId(message.connection), flow, &bytes[..first], message.first, true);
         first
+    }
+
+    /// Writes the start of the `rest` of a message in as many packets as the original had between its first and its last.
+    /// With fewer, the share of retransmissions would rise. Returns the number of their bytes.
+    pub(super) fn continue_message(&mut self, message: &Message<'_>, flow: Flow, rest: &[u8]) -> usize {
+        let count = middle_packets(message);
+        let length = rest.len() / (count + 1);
+        for piece in rest[..count * length].chunks(length.max(1)) {
+            self.data(ConnectionId(message.connection), flow, piece, message.last, true);
+        }
+        count * length
     }
 
     /// Writes the other packets.
@@ -258,8 +280,12 @@ impl<W: Write> SyntheticPackets<W> {
             }
             (Flag::Repeated, None) => {}
             (Flag::Repeated, Some(tail)) => {
-                connection.continue_at(flow, connection.next(flow) - tail.len() as u32);
-                self.segment(id, flow, flag, &tail, packet);
+                connection.continue_at(flow, connection.next(flow) - TAIL as u32);
+                let data: &[u8] = match &tail {
+                    Tail::Captured(bytes) => bytes,
+                    Tail::Truncated => &[],
+                };
+                self.segment(id, flow, flag, data, packet);
             }
             (Flag::Syn, _) if connection.has_data[flow] => {}
             (Flag::Syn, _) => {
@@ -272,13 +298,17 @@ impl<W: Write> SyntheticPackets<W> {
 
     fn segment(&mut self, id: ConnectionId, flow: Flow, flag: Flag, data: &[u8], packet: PacketRef) {
         let Some(connection) = self.connections.get_mut(&id) else { return };
-        let missing = if let Flag::Truncated(missing) = flag { missing } else { 0 };
+        let missing = match flag {
+            Flag::Truncated(missing) => missing,
+            Flag::Repeated => (TAIL - data.len()) as u16,
+            _ => 0,
+        };
         if !data.is_empty() || missing > 0 || matches!(flag, Flag::Syn | Flag::Fin) {
             let tail = &mut connection.tails[flow];
-            *tail = if let [only] = data {
-                tail.map(|[_, last]| [last, *only])
-            } else {
-                data.last_chunk().copied()
+            *tail = match (*tail, data) {
+                _ if missing > 0 => Some(Tail::Truncated),
+                (Some(Tail::Captured([_, last])), [only]) => Some(Tail::Captured([last, *only])),
+                _ => data.last_chunk().copied().map(Tail::Captured),
             };
         }
         let flags = match (flag, flow) {
@@ -290,7 +320,11 @@ impl<W: Write> SyntheticPackets<W> {
         };
         let end = if flags == Flags::Syn { SeqNumber(0) } else { connection.acknowledgment(flow) };
         connection.acknowledged[flow] = end;
-        let options = if flag == Flag::Dsack { sack_option(end - 2, end) } else { Vec::new() };
+        let options = match flag {
+            Flag::Dsack => sack_option(end - TAIL as u32, end),
+            Flag::Repeated => RETRANSMISSION.to_vec(),
+            _ => Vec::new(),
+        };
         let content = Content {
             flags,
             data,
@@ -322,6 +356,11 @@ impl<W: Write> SyntheticPackets<W> {
             self.error = Some(error);
         }
     }
+}
+
+/// The number of packets of a message besides its first and its last.
+fn middle_packets(message: &Message<'_>) -> usize {
+    message.other_packets.iter().map(|run| (run.end - run.start) as usize).sum()
 }
 
 /// A selective acknowledgment of one block (RFC 2018).

@@ -11,7 +11,7 @@ use super::packet_slice::PacketSlice;
 use crate::capture::file::Packet;
 use crate::capture::tcp::SeqNumber;
 use crate::capture::{Endpoint, InFile, Segment};
-use crate::input::made_up::{TlsMark, has_invented_acks};
+use crate::input::made_up::{RETRANSMISSION, TlsMark, has_invented_acks};
 
 /// The length of the header without options.
 const FIXED: usize = 20;
@@ -152,6 +152,7 @@ impl<'d> TcpSegment<'d> {
             dsack: self.has_dsack(),
             tls_mark: TlsMark::find(self.options),
             has_invented_acks: has_invented_acks(self.options, head.window, packet.link_type, packet.data),
+            is_marked_retransmission: self.options.ends_with(RETRANSMISSION),
             hop: u16::from(self.hop_limit) | u16::from(link::interface(packet)) << 8,
             payload: self.payload,
             length: self.length,

@@ -10,6 +10,7 @@
 //! - A connection does not need a handshake. Another SYN, or sequence numbers that do not fit, begin a new
 //!   one.
 
+mod classify;
 mod connection;
 mod early_fins;
 mod key;
@@ -27,6 +28,7 @@ use std::collections::{HashMap, VecDeque};
 use foldhash::fast::RandomState;
 
 use super::Segment;
+pub(crate) use classify::{Classified, Classifier, SegmentKind, SendState};
 use connection::{Belongs, Shared, TcpConnection, has_data};
 use early_fins::EarlyFins;
 pub(super) use key::Key;

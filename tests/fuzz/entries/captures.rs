@@ -80,6 +80,7 @@ fn turns(mut input: &[u8], mut session: Session<'_>, checked: &mut Checked) {
             dsack: false,
             tls_mark: None,
             has_invented_acks: false,
+            is_marked_retransmission: false,
             hop: 0,
             snap_length: 0,
             payload,
