@@ -30,6 +30,8 @@ pub(super) enum Event {
     NotCaptured(Flow, Option<Time>),
     /// A segment with FIN or RST.
     FinOrRst(Flow, EndFlag, PacketRef),
+    /// The connection goes on after RST.
+    ResetIgnored,
     /// The end of a stream.
     End(StreamPosition),
     /// The end of the connection.

@@ -7,7 +7,7 @@ use crate::capture::dropped::Loss;
 use crate::capture::missing::Lack;
 use crate::capture::note::CaptureNote;
 use crate::capture::recognition::{ReleasedSegment, Urgency};
-use crate::capture::tcp::{ConnectionId, PacketRef, StreamPosition, TcpNote};
+use crate::capture::tcp::{ConnectionId, EndFlag, PacketRef, StreamPosition, TcpNote};
 use crate::capture::{GapKind, Period};
 
 impl SessionState<'_> {
@@ -118,6 +118,7 @@ impl StreamHandler<'_, '_> {
             },
             Event::Data(position, bytes, packet) => self.process_data(&mut conn, position, &bytes, packet),
             Event::Gap(position, length, period) => self.process_gap(&mut conn, position, length, period),
+            Event::ResetIgnored => conn.end = conn.end.filter(|end| end.flag == EndFlag::Fin),
             Event::RecordsMissed(flow) => conn.flows[flow].lacks_records = true,
             Event::Unacknowledged(flow, sent) => self.process_unacknowledged(&mut conn, flow, sent),
             Event::NotCaptured(flow, until) => {

@@ -103,6 +103,10 @@ impl Receiver for StreamHandler<'_, '_> {
         self.enqueue_event(connection, Event::FinOrRst(flow, flag, packet));
     }
 
+    fn reset_ignored(&mut self, connection: ConnectionId) {
+        self.enqueue_event(connection, Event::ResetIgnored);
+    }
+
     fn end(&mut self, position: StreamPosition) {
         self.end_tls(position);
         self.enqueue_event(position.connection, Event::End(position));

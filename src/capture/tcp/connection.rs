@@ -3,6 +3,7 @@
 use super::limits::Limits;
 use super::receiver::{CloseReason, ConnectionId, EndFlag, Flow, PacketRef, Receiver, TcpNote};
 use super::recent::RecentBytes;
+use super::reset::Reset;
 use super::stream::{Stream, StreamContext};
 use crate::capture::tcp::SeqNumber;
 use crate::capture::{Endpoint, Segment};
@@ -16,6 +17,8 @@ pub(super) enum Belongs {
     No,
     /// Its sequence number is out of the window.
     OutOfWindow,
+    /// It clears away a half-open connection between the same endpoints.
+    ToEarlier,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -24,6 +27,8 @@ enum State {
     /// Closed by RST or FIN. Segments that were in flight can still follow.
     Finishing(CloseReason),
     Closed,
+    /// Closed by a reset that then turned out to be ignored. The next data is read as a new connection.
+    ClosedInError,
 }
 
 /// How far the handshake has come.
@@ -57,6 +62,8 @@ pub(super) struct TcpConnection {
     pub is_due: bool,
     /// For each direction, the sequence number after the last segment that was out of the window.
     out_of_window: [Option<SeqNumber>; 2],
+    /// The reset that has ended it.
+    reset: Option<Box<Reset>>,
 }
 
 /// The state that the streams of all connections share.
@@ -106,6 +113,7 @@ impl TcpConnection {
             has_unseen: false,
             is_due: false,
             out_of_window: [None; 2],
+            reset: None,
         }
     }
 
@@ -114,7 +122,7 @@ impl TcpConnection {
     }
 
     pub fn is_closed(&self) -> bool {
-        self.state == State::Closed
+        matches!(self.state, State::Closed | State::ClosedInError)
     }
 
     /// Determines whether a segment belongs to this connection.
@@ -133,8 +141,14 @@ impl TcpConnection {
             return if fits { Belongs::Yes } else { Belongs::No };
         }
         if !has_data(segment) {
+            if self.ends_half_open(segment) {
+                return Belongs::ToEarlier;
+            }
             let far = (segment.fin || segment.rst) && stream.is_out_of_window(segment);
             return if far { Belongs::OutOfWindow } else { Belongs::Yes };
+        }
+        if self.state == State::ClosedInError {
+            return Belongs::No;
         }
         if self.state != State::Open || stream.is_finished() {
             return if stream.was_in_flight(segment) { Belongs::Yes } else { Belongs::No };
@@ -146,6 +160,40 @@ impl TcpConnection {
         // begin a new one, also with a response between them.
         let expected = self.out_of_window[flow].replace(segment.sequence + segment.length);
         if expected == Some(segment.sequence) { Belongs::No } else { Belongs::OutOfWindow }
+    }
+
+    /// A server that still has an old connection answers a SYN with an ACK of that. The client resets it, and repeats
+    /// its SYN (RFC 9293, section 3.5.1).
+    fn ends_half_open(&self, segment: &Segment<'_>) -> bool {
+        let is_foreign = |number| !self.streams[Flow::Forward].has_sent(number);
+        self.setup == Setup::Connecting
+            && match self.flow(segment) {
+                Flow::Forward => {
+                    segment.rst && segment.acknowledgment.is_none() && is_foreign(segment.sequence)
+                }
+                Flow::Backward => {
+                    !segment.rst && !segment.fin && segment.acknowledgment.is_some_and(is_foreign)
+                }
+            }
+    }
+
+    /// Takes back a reset if a segment shows that the peers have ignored it.
+    #[inline]
+    pub fn review_reset(&mut self, segment: &Segment<'_>, receiver: &mut dyn Receiver) {
+        let flow = self.flow(segment);
+        let Some(reset) = &mut self.reset else { return };
+        let stream = &self.streams[flow];
+        let is_new = stream.undelivered(segment) > 0 && !stream.has_acknowledged(segment.sequence);
+        if stream.is_out_of_window(segment) || !reset.is_refuted_by(flow, segment, is_new) {
+            return;
+        }
+        self.reset = None;
+        if self.is_closed() {
+            self.state = State::ClosedInError;
+        } else {
+            self.state = State::Open;
+            receiver.reset_ignored(self.id);
+        }
     }
 
     /// Processes a segment that only continues its stream, if nothing is buffered or missing in either direction.
@@ -178,7 +226,7 @@ impl TcpConnection {
         let packet = segment.packet_ref();
         let id = self.id;
         let mut cx = shared.context(id, !flow, self.segments, packet);
-        if self.state == State::Closed {
+        if self.is_closed() {
             let length = self.streams[flow].undelivered(segment);
             if length > 0 && has_data(segment) {
                 cx.receiver.after_close(id, flow, segment, length);
@@ -250,6 +298,7 @@ impl TcpConnection {
         own.tick(&mut cx);
         if segment.rst && self.state == State::Open {
             self.state = State::Finishing(CloseReason::Reset(flow));
+            self.reset = Some(Box::new(Reset::new(flow, segment)));
             return true;
         }
         self.may_have_ended()
@@ -313,7 +362,7 @@ impl TcpConnection {
         let reason = match self.state {
             State::Open => reason,
             State::Finishing(reason) => reason,
-            State::Closed => return,
+            State::Closed | State::ClosedInError => return,
         };
         self.state = State::Closed;
         self.each_stream(&mut shared, Stream::flush);

@@ -9,6 +9,7 @@
 //! - The missing bytes of a truncated packet are a gap that is reported without waiting.
 //! - A connection does not need a handshake. Another SYN, or sequence numbers that do not fit, begin a new
 //!   one.
+//! - A reset that the peers ignore ends nothing.
 
 mod classify;
 mod connection;
@@ -18,6 +19,7 @@ mod limits;
 mod receiver;
 mod recent;
 mod reorder_buffer;
+mod reset;
 mod seq_number;
 mod stream;
 #[cfg(test)]
@@ -143,6 +145,7 @@ impl Tcp {
                 connection.last = self.count;
                 return;
             }
+            connection.review_reset(segment, receiver);
             match connection.belongs(segment) {
                 Belongs::Yes => {
                     connection.last = self.count;
@@ -159,6 +162,7 @@ impl Tcp {
                     return;
                 }
                 Belongs::OutOfWindow => return connection.note_out_of_window(segment, receiver),
+                Belongs::ToEarlier => return,
                 Belongs::No => self.close(key, CloseReason::Reused, receiver),
             }
         }

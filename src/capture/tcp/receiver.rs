@@ -260,6 +260,11 @@ pub trait Receiver {
         _ = (connection, flow, flag, packet);
     }
 
+    /// The peers have ignored the RST of a connection, which goes on.
+    fn reset_ignored(&mut self, connection: ConnectionId) {
+        _ = connection;
+    }
+
     /// The connection is about to be closed, and had nothing but SYN and possibly the RST that refused it.
     fn never_established(&mut self, connection: ConnectionId, is_refused: bool) {
         _ = (connection, is_refused);

@@ -294,6 +294,12 @@ impl<O: PlainReceiver> Receiver for Handler<'_, O> {
         }
     }
 
+    fn reset_ignored(&mut self, connection: ConnectionId) {
+        if let Some(connection) = self.state.connections.get_mut(&connection) {
+            connection.ends.retain(|end| end.flag == EndFlag::Fin);
+        }
+    }
+
     fn end(&mut self, position: StreamPosition) {
         self.with(position.connection, |tls, shared, out| tls.end(position.flow, shared, out));
     }

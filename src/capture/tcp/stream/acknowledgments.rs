@@ -43,6 +43,14 @@ impl Stream {
         true
     }
 
+    /// Whether the other side has acknowledged a sequence number.
+    pub fn has_acknowledged(&self, sequence: SeqNumber) -> bool {
+        if self.is_unknown() {
+            return self.hints.acknowledgment > Some(sequence);
+        }
+        self.acknowledged > Some(self.position(sequence))
+    }
+
     /// Whether the other side may have data that has not been delivered yet.
     #[inline]
     pub fn is_behind(&self) -> bool {

@@ -438,3 +438,34 @@ fn an_empty_segment_shows_where_the_first_data_must_begin() {
     // Here it was a keepalive.
     assert_eq!(reply(&[received(501), received(504), response(501, b"xyz")]), "xyz");
 }
+
+/// Enough segments of another connection for a reset one to be closed.
+fn other_traffic() -> [Segment<'static>; 70] {
+    [Segment { source: endpoint(7), ..syn(request(5, b"")) }; 70]
+}
+
+#[test]
+fn the_reset_of_a_half_open_connection_does_not_end_the_next() {
+    for stale in [50, 5000, 3_000_000_000] {
+        let first = [syn(request(99, b"")), acknowledge(stale), rst(request(stale, b""))];
+        let second = [syn(request(99, b"")), syn(acknowledge(100)), request(100, b"ab")];
+        let out = reassemble(&[&first[..], &other_traffic(), &second].concat());
+        assert_eq!(out.text(1, Forward), "ab");
+        assert_eq!(out.closings[0], (ConnectionId(1), CloseReason::EndOfCapture));
+        assert_eq!(out.notes, []);
+    }
+}
+
+#[test]
+fn a_connection_goes_on_if_data_after_its_reset_is_acknowledged() {
+    let reset = [syn(request(99, b"")), request(100, b"ab"), rst(response(9000, b""))];
+    for (acknowledged, text) in [(104, "abcdef"), (102, "abcd")] {
+        let later = [request(102, b"cd"), acknowledge(acknowledged)];
+        let out = reassemble(&[&reset[..], &later, &other_traffic(), &[request(104, b"ef")]].concat());
+        assert_eq!(out.text(1, Forward), text);
+    }
+    let later = [request(102, b"cd"), acknowledge(104), request(104, b"ef")];
+    let out = reassemble(&[&reset[..], &other_traffic(), &later].concat());
+    assert_eq!(out.notes, [(Forward, TcpNote::AfterEnd { length: 2 })]);
+    assert_eq!(out.text(3, Forward), "ef");
+}
