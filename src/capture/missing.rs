@@ -15,10 +15,13 @@ pub enum Lack {
     Ignored,
     /// TLS was not decrypted, or only in part.
     Encrypted,
+    /// The file has the directions out of time order, as if each was captured on an interface of its own.
+    OutOfOrder,
 }
 
 impl Lack {
-    const ALL: [Lack; 5] = [Lack::Missed, Lack::OneWay, Lack::Truncated, Lack::Ignored, Lack::Encrypted];
+    const ALL: [Lack; 6] =
+        [Lack::Missed, Lack::OneWay, Lack::Truncated, Lack::Ignored, Lack::Encrypted, Lack::OutOfOrder];
 
     fn sentence(self, connections: &str) -> String {
         match self {
@@ -36,6 +39,10 @@ impl Lack {
             Lack::Ignored => format!(
                 "TCP segments of {connections} were ignored (late, or after a port was reused), so messages can be \
                  missing"
+            ),
+            Lack::OutOfOrder => format!(
+                "the two directions of {connections} are out of time order, so messages can be missing or unpaired; \
+                 sort the file first: reordercap FILE sorted.pcapng"
             ),
             Lack::Encrypted => {
                 format!("TLS data of {connections} was not decrypted, so messages can be missing")
@@ -69,8 +76,11 @@ impl Missing {
     /// One sentence for each reason why messages can be missing. There is none for a complete capture.
     pub fn sentences(&self) -> Vec<String> {
         let mut sentences = Vec::new();
+        let is_unsorted = !self.connections[Lack::OutOfOrder as usize].lowest.is_empty();
         for (lack, affected) in Lack::ALL.into_iter().zip(&self.connections) {
-            if !affected.lowest.is_empty() {
+            // Only the sorted file can show which packets are missing, rather than late.
+            let may_be_late = is_unsorted && matches!(lack, Lack::Missed | Lack::OneWay);
+            if !affected.lowest.is_empty() && !may_be_late {
                 sentences.push(lack.sentence(&affected.phrase()));
             }
         }

@@ -19,6 +19,8 @@ pub struct PairingDoubts {
     pub has_given_up: bool,
     /// A gap was skipped at a limit while the other direction had not been captured.
     pub has_skipped_early: bool,
+    /// The file has its directions out of time order.
+    pub is_out_of_order: bool,
 }
 
 impl SessionConnection {
@@ -47,18 +49,23 @@ impl SessionConnection {
             && !requests.has_gap
             && !self.doubts.has_late_requests
             && !self.doubts.has_given_up
+            && !self.doubts.is_out_of_order
+            && !requests.has_unseen
     }
 
     /// Whether messages can be missing, so that a response can seem to answer another request than it does.
     pub fn may_be_mispaired(&self) -> bool {
-        self.flows.any_has_gap() || self.doubts.is_garbled || self.doubts.has_late_requests
+        self.flows.any_has_gap()
+            || self.doubts.is_garbled
+            || self.doubts.has_late_requests
+            || self.doubts.is_out_of_order
     }
 
     /// Whether the broker can have sent a response that is not in the capture.
     pub fn may_lack_response(&self) -> bool {
         let broker = self.broker_flow();
         let is_captured = self.flows[broker].has_begun || self.end.is_some_and(|end| end.flow == broker);
-        self.doubts.lacks_response || !is_captured
+        self.doubts.lacks_response || self.doubts.is_out_of_order || !is_captured
     }
 
     /// Whether requests that precede the broker's current data can still arrive, or be found by a search.

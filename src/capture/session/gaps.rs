@@ -58,6 +58,18 @@ impl SessionState<'_> {
         }));
     }
 
+    /// Records that the directions of a connection are out of time order. That also holds for its queued events.
+    pub(super) fn set_out_of_order(&mut self, connection: ConnectionId, segment: &Segment<'_>) {
+        if let Some(conn) = self.connections.get_mut(connection) {
+            conn.doubts.is_out_of_order = true;
+            conn.lacks.add(Lack::OutOfOrder);
+        } else if self.brokers.contains(&segment.source) || self.brokers.contains(&segment.destination) {
+            let mut lacks = Lacks::default();
+            lacks.add(Lack::OutOfOrder);
+            self.flaws.missing.add_connection(connection.0, lacks);
+        }
+    }
+
     /// What the capture lacks so far. Connections are still open if reading has stopped early.
     pub(super) fn missing(&self) -> Missing {
         let mut missing = self.flaws.missing.clone();

@@ -103,6 +103,10 @@ impl Receiver for StreamHandler<'_, '_> {
         self.enqueue_event(connection, Event::FinOrRst(flow, flag, packet));
     }
 
+    fn out_of_time_order(&mut self, connection: ConnectionId, segment: &Segment<'_>) {
+        self.state.set_out_of_order(connection, segment);
+    }
+
     fn reset_ignored(&mut self, connection: ConnectionId) {
         self.enqueue_event(connection, Event::ResetIgnored);
     }
@@ -258,7 +262,10 @@ impl StreamHandler<'_, '_> {
         if conn.flows[flow].lacks_records {
             // A request must precede its response, so it cannot wait for the length of the gap.
             self.with_framer(conn, flow, |framer, frames| framer.gap(UNKNOWN_LENGTH, frames));
-        } else if conn.flows[flow].waits_since.is_none() && !conn.doubts.has_late_requests {
+        } else if conn.flows[flow].waits_since.is_none()
+            && !conn.doubts.has_late_requests
+            && !conn.doubts.is_out_of_order
+        {
             self.with_framer(conn, flow, |framer, frames| framer.end_turn(frames));
         }
     }

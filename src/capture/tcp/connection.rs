@@ -6,7 +6,10 @@ use super::recent::RecentBytes;
 use super::reset::Reset;
 use super::stream::{Stream, StreamContext};
 use crate::capture::tcp::SeqNumber;
-use crate::capture::{Endpoint, Segment};
+use crate::capture::{Duration, Endpoint, Segment, Time, elapsed};
+
+/// Ordinary captures are out of time order by less than this, since several processors handle their packets.
+const MAX_JITTER: Duration = Duration::from_millis(1);
 
 /// The relation of a segment to the connection with the same endpoints.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -62,6 +65,8 @@ pub(super) struct TcpConnection {
     pub is_due: bool,
     /// For each direction, the sequence number after the last segment that was out of the window.
     out_of_window: [Option<SeqNumber>; 2],
+    /// The time of the last segment of each direction, apart from those that only continued their streams.
+    last_times: [Option<Time>; 2],
     /// The reset that has ended it.
     reset: Option<Box<Reset>>,
 }
@@ -113,6 +118,7 @@ impl TcpConnection {
             has_unseen: false,
             is_due: false,
             out_of_window: [None; 2],
+            last_times: [None; 2],
             reset: None,
         }
     }
@@ -226,6 +232,10 @@ impl TcpConnection {
         let packet = segment.packet_ref();
         let id = self.id;
         let mut cx = shared.context(id, !flow, self.segments, packet);
+        self.last_times[flow] = segment.time;
+        if self.is_written_late(flow, segment) {
+            cx.receiver.out_of_time_order(id, segment);
+        }
         if self.is_closed() {
             let length = self.streams[flow].undelivered(segment);
             if length > 0 && has_data(segment) {
@@ -302,6 +312,16 @@ impl TcpConnection {
             return true;
         }
         self.may_have_ended()
+    }
+
+    /// Whether the file has a segment after later ones of the other direction. Times alone do not show that, since a
+    /// clock can step back. But nothing is acknowledged before it is sent.
+    #[inline]
+    fn is_written_late(&self, flow: Flow, segment: &Segment<'_>) -> bool {
+        let stream = &self.streams[flow];
+        elapsed(segment.time, self.last_times[!flow]) > Some(MAX_JITTER)
+            && stream.has_acknowledged(segment.sequence)
+            && if segment.syn { !self.is_captured[flow] } else { stream.undelivered(segment) > 0 }
     }
 
     /// Whether a gap is to be skipped even if the connection has no more segments.

@@ -260,6 +260,11 @@ pub trait Receiver {
         _ = (connection, flow, flag, packet);
     }
 
+    /// The file has a segment after later ones of the other direction. Its connection can be closed already.
+    fn out_of_time_order(&mut self, connection: ConnectionId, segment: &Segment<'_>) {
+        _ = (connection, segment);
+    }
+
     /// The peers have ignored the RST of a connection, which goes on.
     fn reset_ignored(&mut self, connection: ConnectionId) {
         _ = connection;

@@ -12,6 +12,7 @@
 mod agreement;
 mod bystanders;
 mod exceptions;
+mod file_order;
 mod less_evidence;
 mod missed_packets;
 mod one_reading;

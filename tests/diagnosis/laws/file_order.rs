@@ -1,0 +1,67 @@
+//! The order of a file is not that of events. If each direction is written in blocks, as `dumpcap` does with two
+//! interfaces, no sender is accused. If some connections are written late, no log loses records.
+
+use super::recording::{Packet, Recording, SECOND, file};
+use super::{Verdicts, added};
+use crate::common::program::{Run, kdissect};
+
+const BLOCK: i64 = SECOND / 4;
+
+#[test]
+fn holds_for_a_sample() {
+    super::hold(law, "java_transactions,kafkajs_tls");
+}
+
+#[test]
+#[ignore = "slow"]
+fn holds_for_all_recordings() {
+    super::hold_for_all("file order", law, 16);
+}
+
+fn law(recording: &Recording, verdicts: Verdicts<'_>) {
+    let truth = recording.accusations(file(&recording.packets));
+    for (name, is_second) in
+        [("requests-first", is_of_broker as fn(&Packet) -> bool), ("responses-first", is_of_client)]
+    {
+        let packets = in_blocks(recording, BLOCK, is_second);
+        verdicts(name, &packets, added(&truth, recording.accusations(file(&packets))));
+    }
+    let packets =
+        in_blocks(recording, 8 * SECOND, |packet| packet.from.port().max(packet.to.port()) % 3 == 0);
+    let mut found = recording.alarms(&packets);
+    found.retain(|finding| finding.kind.id == "log-truncated");
+    if !found.is_empty() {
+        verdicts("late-connections", &packets, added(&recording.alarms(&recording.packets), found));
+    }
+}
+
+fn is_of_broker(packet: &Packet) -> bool {
+    packet.from.port() < packet.to.port()
+}
+
+fn is_of_client(packet: &Packet) -> bool {
+    !is_of_broker(packet)
+}
+
+/// The packets as two interfaces write them, each once in a `block` of time.
+fn in_blocks(recording: &Recording, block: i64, is_second: fn(&Packet) -> bool) -> Vec<Packet> {
+    let mut packets = recording.packets.clone();
+    packets.sort_by_key(|packet| (packet.captured.time / block, is_second(packet)));
+    packets
+}
+
+#[test]
+fn only_directions_in_blocks_get_the_note() {
+    let recording = Recording::selected("java_transactions").next().unwrap();
+    let notes = |packets: &[Packet]| kdissect(["list", "-"]).run_with(&file(packets)).errors;
+    for is_second in [is_of_broker, is_of_client] {
+        let said = notes(&in_blocks(&recording, BLOCK, is_second));
+        assert!(said.contains("reordercap") && !said.contains("missed packets"), "{said}");
+        assert!(!notes(&in_blocks(&recording, SECOND / 5000, is_second)).contains("reordercap"));
+    }
+    for start in [1, 2, 20, 21, 22] {
+        let mut packets = recording.packets.clone();
+        packets[start..].iter_mut().for_each(|packet| packet.captured.time -= BLOCK);
+        assert!(!notes(&packets).contains("reordercap"), "the clock steps back at {start}");
+    }
+}
