@@ -61,6 +61,17 @@ pub struct Stamp {
     pub exposes_secret: bool,
 }
 
+impl Stamp {
+    /// Whether it is known to have happened before another message. The default stamp is before all others.
+    ///
+    /// A number is not enough, since a connection can be written or decoded late. Nor is a time, since a clock can step
+    /// back. If the two disagree, neither message is before the other.
+    #[inline]
+    pub fn is_before(self, other: Stamp) -> bool {
+        self.number < other.number && (other.time.is_none() || self.time <= other.time)
+    }
+}
+
 /// A message, regardless of its content.
 #[derive(Clone, Copy, Debug)]
 pub struct Sent {

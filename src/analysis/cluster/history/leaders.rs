@@ -83,7 +83,7 @@ impl Leaders {
 
     /// Adds a write that was acknowledged with acks=all.
     pub fn commit(&mut self, request: Stamp, response: Stamp) {
-        if self.last_listing().is_some_and(|listing| listing.first.number < request.number) {
+        if self.last_listing().is_some_and(|listing| listing.first.is_before(request)) {
             self.eligibility.commit = response.time;
         }
     }

@@ -45,8 +45,8 @@ pub(super) struct Log {
     forgotten_end: Option<i64>,
     sequences: Sequences,
     high_watermark: Option<Watermark>,
-    /// The number of the last response with an error for the partition.
-    last_refusal: u64,
+    /// The last response with an error for the partition.
+    last_refusal: Stamp,
     /// The broker whose error has suggested that offsets are gone, until something shows them.
     doubted_by: Option<Endpoint>,
     /// The memory that is charged for the lists above.
@@ -68,7 +68,7 @@ struct Stint {
     replicated_end: i64,
     /// The clients that wrote last, in that order.
     writers: Vec<Writer>,
-    first_number: u64,
+    first: Stamp,
     last: LastWrite,
     /// The offset from which on its records are gone.
     cut: Option<i64>,
@@ -144,7 +144,7 @@ impl Witness<'_> {
     }
 
     fn follows(&self, earlier: Stamp) -> bool {
-        earlier.number < self.exchange.request.number
+        earlier.is_before(self.exchange.request)
     }
 }
 
@@ -159,7 +159,7 @@ impl Stint {
 
 impl Log {
     pub fn refuse(&mut self, exchange: &Exchange, suggests_loss: bool) {
-        self.last_refusal = exchange.last().number;
+        self.last_refusal = exchange.last();
         if suggests_loss {
             self.doubted_by = Some(exchange.broker);
         }
@@ -198,8 +198,7 @@ impl Log {
 
     /// Whether the service of the partition was interrupted after a message. No log changes without that.
     fn is_interrupted(&self, since: Stamp, leaders: &Leaders) -> bool {
-        self.last_refusal > since.number
-            || leaders.last_election().is_some_and(|one| one.number > since.number)
+        since.is_before(self.last_refusal) || leaders.last_election().is_some_and(|one| since.is_before(one))
     }
 
     /// Whether what a broker said in a message is about the log that a witness speaks of. Without Metadata, topics of
@@ -269,7 +268,10 @@ impl Log {
             self.was_missing = false;
         }
         stint.acknowledged.insert(offsets.clone());
-        stint.last = write;
+        // A write that is decoded late must not hide that higher offsets were acknowledged after it.
+        if write.end > stint.last.end || stint.last.stamp.is_before(write.stamp) {
+            stint.last = write;
+        }
         if is_appended {
             stint.start = Some(stint.start.map_or(base, |start| start.min(base)));
         }
@@ -344,7 +346,7 @@ impl Log {
     fn continues(&self, own: usize, write: &LastWrite, leaders: &Leaders) -> bool {
         let stint = &self.stints[own];
         let is_elected_again = leaders.leader() == stint.server.node
-            && leaders.last_election().is_some_and(|election| election.number > stint.first_number);
+            && leaders.last_election().is_some_and(|election| stint.first.is_before(election));
         let is_next = own + 1 == self.stints.len() || write.base == stint.last.end;
         stint.cut.is_none() && is_next && !is_elected_again
     }
@@ -357,7 +359,7 @@ impl Log {
             start: None,
             replicated_end: 0,
             writers: Vec::new(),
-            first_number: write.stamp.number,
+            first: write.stamp,
             last: write,
             cut: None,
         };
@@ -499,7 +501,7 @@ impl Log {
             let is_source = |span: &EpochSpan| {
                 stint.epoch.is_none_or(|own| own <= span.epoch)
                     && stint.acknowledged.count_within(offset.max(span.offsets.start)..span.offsets.end) > 0
-                    && (stint.first_number < span.grown.number || stint.server == span.server)
+                    && (stint.first.is_before(span.grown) || stint.server == span.server)
             };
             let is_earlier = stint.server != witness.server() || witness.follows(stint.last.stamp);
             is_earlier && mask(&self.epochs, is_source) & epochs != 0
@@ -527,6 +529,7 @@ impl Log {
             stint.acknowledged.end() > Some(end.offset)
                 && stint.server.endpoint != witness.exchange.broker
                 && witness.node.is_some_and(|node| node != own)
+                && stint.first.is_before(witness.exchange.last())
                 && current > end.epoch
                 && (end.epoch + 1..current).all(is_of_other)
         };
@@ -572,9 +575,11 @@ impl Log {
             && witness.follows(known.stamp)
             && self.is_interrupted(known.stamp, leaders)
         {
-            let is_old = |end: Option<i64>, first: u64| end > Some(offset) && first <= known.stamp.number;
+            let is_old = |end: Option<i64>, first: Stamp| {
+                end > Some(offset) && (first == known.stamp || first.is_before(known.stamp))
+            };
             let contradicted = Contradicted {
-                stints: mask(&self.stints, |stint| is_old(stint.acknowledged.end(), stint.first_number)),
+                stints: mask(&self.stints, |stint| is_old(stint.acknowledged.end(), stint.first)),
                 epochs: mask(&self.epochs, |span| {
                     span.offsets.end > offset && span.offsets.start < known.offset
                 }),
@@ -626,12 +631,14 @@ impl Log {
         };
         self.forgotten_end = self.forgotten_end.min(Some(offset));
         // Further signs of a known truncation are about records from before it, or from the deposed leader.
-        let known_since = self.truncations.last().map_or(0, |known| known.shown.number);
+        let known_since = self.truncations.last().map(|known| known.shown);
+        let may_predate_known =
+            |message: Stamp| known_since.is_some_and(|shown| shown != message && !shown.is_before(message));
         let mut is_known = true;
         for (_, stint) in
             self.stints.iter_mut().enumerate().filter(|(at, _)| contradicted.stints >> at & 1 == 1)
         {
-            is_known &= stint.cut.is_some() || stint.last.stamp.number < known_since;
+            is_known &= stint.cut.is_some() || may_predate_known(stint.last.stamp);
             lost.had_acks_all |= stint.replicated_end > offset;
             lost.include(stint.acknowledged.end().unwrap_or(offset), stint.last.stamp, stint.server);
             lost.has_uncounted |= stint.acknowledged.may_have_unlisted_from(offset);
@@ -644,7 +651,7 @@ impl Log {
         for (_, span) in
             self.epochs.iter_mut().enumerate().filter(|(at, _)| contradicted.epochs >> at & 1 == 1)
         {
-            is_known &= span.grown.number < known_since;
+            is_known &= may_predate_known(span.grown);
             lost.include(span.offsets.end, span.grown, span.server);
             lost.has_uncounted |= span.delivered.may_have_unlisted_from(offset);
             lost.delivered.take_from(&mut span.delivered, offset);
@@ -660,10 +667,11 @@ impl Log {
         let is_old = |known: &Watermark| {
             contradicted.has_watermark
                 || known.server == lost.old && lost.old != lost.new
-                || known.stamp.number <= lost.before.number && (!is_deposed || known.server == lost.old)
+                || (known.stamp == lost.before || known.stamp.is_before(lost.before))
+                    && (!is_deposed || known.server == lost.old)
         };
         if let Some(known) = self.high_watermark.filter(|known| known.offset > offset && is_old(known)) {
-            is_known &= known.stamp.number < known_since;
+            is_known &= may_predate_known(known.stamp);
             lost.was_committed = true;
             lost.include(known.offset, known.stamp, known.server);
             self.high_watermark = Some(Watermark { offset, ..known });
@@ -675,20 +683,19 @@ impl Log {
         let cut = self.cut(offsets, |server, message| {
             server.endpoint != old
                 && (is_deposed || server.endpoint == witness.exchange.broker)
-                && first_lost.is_some_and(|stint| stint.first_number < message)
+                && first_lost.is_some_and(|stint| stint.first.is_before(message))
         });
         self.cuts.push(cut);
     }
 
-    /// A loss can show long after the successor has begun. `is_successor` gets a broker and the number of its
-    /// message.
-    fn cut(&self, offsets: Range<i64>, is_successor: impl Fn(Server, u64) -> bool) -> Cut {
+    /// A loss can show long after the successor has begun. `is_successor` gets a broker and its message.
+    fn cut(&self, offsets: Range<i64>, is_successor: impl Fn(Server, Stamp) -> bool) -> Cut {
         let mut rewritten = OffsetRanges::EMPTY;
-        for stint in self.stints.iter().filter(|stint| is_successor(stint.server, stint.first_number)) {
+        for stint in self.stints.iter().filter(|stint| is_successor(stint.server, stint.first)) {
             stint.acknowledged.within(offsets.clone()).for_each(|range| rewritten.insert(range));
         }
         let mut redelivered = OffsetRanges::EMPTY;
-        for span in self.epochs.iter().filter(|span| is_successor(span.server, span.grown.number)) {
+        for span in self.epochs.iter().filter(|span| is_successor(span.server, span.grown)) {
             span.delivered.within(offsets.clone()).for_each(|range| redelivered.insert(range));
         }
         Cut { offsets, rewritten, redelivered }
@@ -703,7 +710,7 @@ impl Log {
         let writes_on = |stint: &Stint| {
             stint.server.endpoint == lost.new.endpoint
                 && stint.cut.is_none()
-                && stint.first_number <= known.shown.number
+                && !known.shown.is_before(stint.first)
                 && stint.last.end == lost.offset
         };
         lost.sign == Sign::Acknowledgment

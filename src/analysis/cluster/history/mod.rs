@@ -120,7 +120,7 @@ impl PartitionHistory {
     /// Whether another replica can have been the leader after a message, in an epoch that the capture does
     /// not show.
     pub fn may_lack_leader_since(&self, message: Stamp) -> bool {
-        let mut steps = self.periods().windows(2).filter(|pair| pair[1].first.number > message.number);
+        let mut steps = self.periods().windows(2).filter(|pair| message.is_before(pair[1].first));
         steps.any(|pair| {
             pair[0].replicas.all.len() != 1
                 && elections::may_lack_epoch(&pair[0], &pair[1].replicas, pair[1].first)

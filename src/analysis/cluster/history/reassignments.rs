@@ -162,10 +162,7 @@ impl Cluster {
         for partition in asked.into_iter().filter(|partition| !listed.contains(partition)) {
             let Some(state) = self.topics.partitions.get_mut(&partition) else { continue };
             let leaders = &mut state.history.leaders;
-            if leaders
-                .ongoing_reassignment()
-                .is_some_and(|known| known.shown.number < exchange.request.number)
-            {
+            if leaders.ongoing_reassignment().is_some_and(|known| known.shown.is_before(exchange.request)) {
                 leaders.end_reassignment(exchange.last());
                 self.changes.push((partition, Change::Reassignment));
             }

@@ -98,7 +98,7 @@ impl Truncation {
     /// Adds a message that had the old records up to `end`.
     pub(super) fn include(&mut self, end: i64, message: Stamp, server: Server) {
         self.end = self.end.max(end);
-        if message.number > self.before.number {
+        if self.before.is_before(message) {
             self.before = message;
             self.old = server;
         }
