@@ -53,7 +53,9 @@ impl PackedFile {
             [b'L', b'Z', b'I', b'P', 1, ..] => packed("lzip data", "lzip -dk FILE"),
             [0x1f, 0x9d, 0x89..=0x90, ..] => packed("data of compress (.Z)", "gzip -dk FILE"),
             [0x1f, 0x8b, 8, ..] => packed("gzip data, and not a packet capture", "gzip -dk FILE"),
-            [0x28, 0xb5, 0x2f, 0xfd, ..] => packed("zstd data, and not a packet capture", "zstd -d FILE"),
+            [0x28, 0xb5, 0x2f, 0xfd, ..] | [0x50..=0x5f, 0x2a, 0x4d, 0x18, ..] => {
+                packed("zstd data, and not a packet capture", "zstd -d FILE")
+            }
             [0x04, 0x22, 0x4d, 0x18, ..] => packed("lz4 data, and not a packet capture", "lz4 -dm FILE"),
             [b'G', b'M', b'B', b'U', _, 2, ..] | [b'R', b'T', b'S', b'S', _, 1, ..] => {
                 capture("a capture of Microsoft Network Monitor")

@@ -49,7 +49,9 @@ impl<R: Read> Decompressed<R> {
         let mut magic = Vec::with_capacity(4);
         read.by_ref().take(4).read_to_end(&mut magic)?;
         let is_gzip = magic.starts_with(&GZIP);
-        let (is_zstd, is_lz4) = (magic == ZSTD, magic == LZ4);
+        // pzstd begins with a skippable frame (RFC 8878, 3.1.2).
+        let is_zstd = magic == ZSTD || matches!(magic[..], [0x50..=0x5f, 0x2a, 0x4d, 0x18]);
+        let is_lz4 = magic == LZ4;
         let prefixed = Cursor::new(magic).chain(read);
         Ok(if is_gzip {
             Decompressed::Gzip(Box::new(Gzip(Some(GzDecoder::new(buffered(prefixed))))))
@@ -157,14 +159,15 @@ fn lz4<R: BufRead>(frames: &mut FrameDecoder<Tail<R>>, buffer: &mut [u8]) -> io:
 #[error("trailing bytes")]
 struct Trailing;
 
-/// A zstd frame whose window exceeds the [`MaxWindow`].
+const DECOMPRESS_FIRST: &str = "decompress the file first: zstd -dc --long=31 FILE | kdissect list -";
+
+/// A valid zstd frame whose window is too large.
 #[derive(Debug, thiserror::Error)]
-#[error(
-    "the zstd window exceeds the maximum of {mebibytes} MiB; decompress the file first: \
-     zstd -dc --long=31 FILE | kdissect list -"
-)]
-struct LongWindow {
-    mebibytes: u32,
+enum LongWindow {
+    #[error("the zstd window exceeds the maximum of {mebibytes} MiB; {DECOMPRESS_FIRST}")]
+    AboveMaximum { mebibytes: u32 },
+    #[error("the zstd window does not fit into the available memory; {DECOMPRESS_FIRST}")]
+    NoMemory,
 }
 
 /// Whether the stream is valid zstd that exceeds the window limit, so that it can still be a capture.
@@ -175,8 +178,9 @@ pub(super) fn is_long_window(error: &io::Error) -> bool {
 fn zstd_error(error: io::Error, window: MaxWindow) -> io::Error {
     match error.to_string().as_str() {
         "Frame requires too much memory for decoding" => {
-            io::Error::other(LongWindow { mebibytes: 1 << (window.0 - 20) })
+            io::Error::other(LongWindow::AboveMaximum { mebibytes: 1 << (window.0 - 20) })
         }
+        "Allocation error : not enough memory" => io::Error::other(LongWindow::NoMemory),
         // The first frame had a valid magic number.
         "Unknown frame descriptor" => describe("zstd", io::Error::other(Trailing)),
         _ => describe("zstd", error),
@@ -196,4 +200,36 @@ fn describe(format: &str, error: io::Error) -> io::Error {
         _ => return error,
     };
     io::Error::new(error.kind(), text)
+}
+
+#[cfg(test)]
+mod tests {
+    use zstd::zstd_safe::get_error_name;
+    use zstd::zstd_safe::zstd_sys::ZSTD_ErrorCode::{
+        ZSTD_error_corruption_detected, ZSTD_error_memory_allocation,
+    };
+
+    use super::*;
+
+    #[test]
+    fn zstd_can_begin_with_a_skippable_frame() {
+        let frame = zstd::encode_all(&b"content"[..], 1).unwrap();
+        for (first, is_zstd) in [(0x50, true), (0x5f, true), (0x60, false)] {
+            let file = [&[first, 0x2a, 0x4d, 0x18, 2, 0, 0, 0, 7, 7], &frame[..]].concat();
+            let mut read = Vec::new();
+            Decompressed::new(&file[..], MaxWindow::SMALLEST).read_to_end(&mut read).unwrap();
+            assert_eq!(read, if is_zstd { b"content" } else { &file[..] });
+        }
+    }
+
+    #[test]
+    fn a_lack_of_memory_is_no_corruption() {
+        for (code, is_corrupt) in
+            [(ZSTD_error_memory_allocation, false), (ZSTD_error_corruption_detected, true)]
+        {
+            let error = io::Error::other(get_error_name((code as usize).wrapping_neg()));
+            let text = zstd_error(error, MaxWindow::LARGEST).to_string();
+            assert_eq!(text.contains("is corrupt"), is_corrupt, "{text}");
+        }
+    }
 }
