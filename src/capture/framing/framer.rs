@@ -1,10 +1,12 @@
 //! Splitting one direction of a connection into frames.
 
 mod doubt;
+mod track_record;
 
 pub(super) use self::doubt::Examinations;
 pub(crate) use self::doubt::MAX_MISCOUNT;
 use self::doubt::{Trust, placement_before};
+use self::track_record::TrackRecord;
 use super::frame_buffer::FrameBuffer;
 use super::receiver::{
     CapturedFrame, Completeness, Expected, Foreign, FrameReceiver, Plausibility, SkipReason, Skipped,
@@ -91,6 +93,7 @@ pub struct Framer {
     buffer: FrameBuffer,
     /// The position at which the other side last began to send.
     turn_at: u64,
+    track_record: TrackRecord,
 }
 
 impl Framer {
@@ -108,6 +111,7 @@ impl Framer {
             whole: None,
             trust: Trust::Believed,
             turn_at: 0,
+            track_record: TrackRecord::default(),
             unverified: 0,
             is_midway: beginning == Beginning::Midway,
             has_frames: false,

@@ -183,6 +183,12 @@ pub trait FrameReceiver {
         true
     }
 
+    /// The API key and version of the frame that begins with these bytes, if known.
+    fn api_of(&self, beginning: &[u8]) -> Option<(i16, i16)> {
+        _ = beginning;
+        None
+    }
+
     /// Whether a frame is a valid message of the stated size or, if it is incomplete, the start of one.
     fn agrees_with_size(&self, frame: &[u8]) -> bool {
         _ = frame;

@@ -73,6 +73,15 @@ impl FrameReceiver for FrameHandler<'_, '_> {
         self.conn.side(self.flow) == Side::Client || self.conn.exchange.waiting() > 1
     }
 
+    fn api_of(&self, beginning: &[u8]) -> Option<(i16, i16)> {
+        let frame = Frame { bytes: beginning, sized: true };
+        if self.conn.side(self.flow) == Side::Broker {
+            return Some(self.request_of(frame)?.api());
+        }
+        let (_, header) = request_header(frame.content()).ok()?;
+        Some((header.api_key, header.api_version))
+    }
+
     fn agrees_with_size(&self, frame: &[u8]) -> bool {
         self.fit(Frame { bytes: frame, sized: true })
             .is_some_and(|fit| matches!(fit.grade, Grade::Cut | Grade::Sound))

@@ -150,7 +150,7 @@ impl FrameHandler<'_, '_> {
     }
 
     /// The request that a frame answers, if it is one of the broker.
-    fn request_of(&self, frame: Frame<'_>) -> Option<&PendingRequest<RequestInfo>> {
+    pub(super) fn request_of(&self, frame: Frame<'_>) -> Option<&PendingRequest<RequestInfo>> {
         match self.conn.side(self.flow) {
             Side::Client => None,
             Side::Broker => self.conn.exchange.pending_request(response_id(frame)?),

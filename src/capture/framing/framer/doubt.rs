@@ -8,6 +8,7 @@
 //! The last two steps read the frame from its start. So a sign that can recur is only followed if the frame has grown
 //! enough, which keeps the time linear (the benchmark `growth`, "large responses").
 
+use super::track_record::{Pieces, TrackRecord};
 use super::{Begin, Framer, State, VERIFIED_FRAMES};
 use crate::capture::framing::receiver::{Completeness, Expected, FrameReceiver, Plausibility};
 use crate::capture::framing::search::size_field;
@@ -141,8 +142,16 @@ impl Framer {
         let total = (held.len() + next.len()) as u64;
         let is_doubtful = match total.checked_sub(4 + u64::from(size)) {
             _ if held.len() < HEAD && !self.is_size(size) => true,
-            // A sender that writes piece by piece may not have counted its last piece.
-            Some(0) => !held.is_empty() && (total < MIN_FULL_PACKET || self.begins_another(next, receiver)),
+            Some(0) if held.is_empty() => false,
+            Some(0) => {
+                // A sender that writes piece by piece may not have counted its last piece.
+                let is_familiar = || {
+                    receiver
+                        .api_of(head)
+                        .is_some_and(|api| self.track_record.vouches_for(Pieces { api, last: next.len() }))
+                };
+                (total < MIN_FULL_PACKET && !is_familiar()) || self.begins_another(next, receiver)
+            }
             Some(surplus) => {
                 let rest = &next[next.len().saturating_sub(surplus as usize)..];
                 self.judge_start(rest, receiver) < Plausibility::Possible
@@ -245,6 +254,13 @@ impl Framer {
         self.buffer.bytes.extend_from_slice(next);
         let outcome =
             self.split(Window { breaks: &breaks, ..Window::new(&self.buffer.bytes, end) }, receiver);
+        let ends_here = size_field(&self.buffer.bytes).is_some_and(|size| 4 + u64::from(size) == total);
+        if matches!(outcome, Outcome::AsStated)
+            && ends_here
+            && let Some(api) = receiver.api_of(&self.buffer.bytes)
+        {
+            self.track_record.add(Pieces { api, last: next.len() });
+        }
         self.buffer.bytes.truncate(held);
         outcome
     }
@@ -271,6 +287,7 @@ impl Framer {
         let is_suspended = self.trust == Trust::Suspended;
         match outcome {
             Outcome::Message(split) => {
+                self.track_record = TrackRecord::default();
                 let (own, rest) = next.split_at(split.len.saturating_sub(held));
                 self.hold(own, packet);
                 self.emit_first(split.len, split.placement, receiver);
