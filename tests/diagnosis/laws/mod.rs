@@ -13,6 +13,7 @@ mod agreement;
 mod bystanders;
 mod exceptions;
 mod file_order;
+mod late_start;
 mod less_evidence;
 mod missed_packets;
 mod one_reading;
