@@ -258,6 +258,18 @@ impl Exchange {
         self.times().map(Period::duration)
     }
 
+    /// Whether the capture has no response to it, although the client waited for at least this long.
+    pub fn is_overdue(&self, patience: Duration, capture: Option<Period>) -> bool {
+        let waited = match self.outcome {
+            Outcome::Unanswered(end) => end.and_then(|end| end.after).map(Duration::from_nanos),
+            Outcome::Pending | Outcome::Unknown if !self.is_waiting(capture) => {
+                elapsed(self.request.time, self.watched_until.or(capture.map(|capture| capture.end)))
+            }
+            _ => None,
+        };
+        waited >= Some(patience)
+    }
+
     /// Whether it is a request that brokers hold on purpose, and the capture ended before it was overdue.
     pub fn is_waiting(&self, capture: Option<Period>) -> bool {
         /// The time for the response itself, and the default of `max.poll.interval.ms`.

@@ -40,6 +40,7 @@ pub(super) fn roots(findings: &[Finding]) -> Vec<Root> {
         let candidates = wanted.filter_map(|(id, link, key)| {
             let cause = by_key.get(&(id, key))?.iter().copied().find(|cause| {
                 can_explain(&findings[*cause], finding)
+                    && findings[*cause].span.unused_link != Some(link)
                     && own.is_linked(&involved[*cause], link, key)
                     && root(&parents, *cause).index != index
             })?;

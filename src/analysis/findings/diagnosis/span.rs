@@ -3,7 +3,7 @@
 use std::hash::{BuildHasher, Hash};
 
 use super::incidents::IncidentPart;
-use super::{Key, is_harmless, shows_harm};
+use super::{Key, Link, is_harmless, shows_harm};
 use crate::analysis::cluster::Cluster;
 use crate::analysis::coverage::View;
 use crate::analysis::findings::{Finding, Id, Severity};
@@ -43,6 +43,8 @@ pub struct Span {
     refuted_causes: Vec<Id>,
     /// The kinds of consequences that it cannot have, although others of its kind can.
     excluded_effects: &'static [Id],
+    /// A link of its kind by which it explains nothing.
+    pub(super) unused_link: Option<Link>,
     /// The kinds of consequences that it can only have if they have begun by a time.
     early_effects: Option<(&'static [Id], Time)>,
     /// The API key and the error code, if it is about error responses.
@@ -149,6 +151,12 @@ impl Finding {
     /// States that it is the cause of no other finding.
     pub(crate) fn explains_nothing(&mut self) -> &mut Finding {
         self.span.is_symptom = true;
+        self
+    }
+
+    /// States that one of the links of its kind does not apply to it.
+    pub(crate) fn explains_nothing_by(&mut self, link: Link) -> &mut Finding {
+        self.span.unused_link = Some(link);
         self
     }
 

@@ -369,7 +369,7 @@ rules! {
     Throttled: throttled(State),
     BrokerFrozen: broker_frozen(State),
     PacketLoss: packet_loss(State),
-    ReplicaBehind: replica_behind,
+    ReplicaBehind: replica_behind(State),
     SlowFollower: slow_follower(State),
     SlowConnect: slow_connect(State),
     // Lost or doubled.

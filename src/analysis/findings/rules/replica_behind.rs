@@ -1,10 +1,12 @@
 //! A replica is not in sync.
 
 mod listings;
+mod unlisted;
 
 use std::collections::BTreeMap;
 
 use listings::by_listings;
+pub(super) use unlisted::State;
 
 use super::prelude::*;
 use super::slow_follower::explain_by_network;
@@ -27,17 +29,27 @@ pub(super) static KIND: Kind = Kind {
             "A running broker is out of the ISR. During a reassignment or leader change, this must last 10 s.",
         ],
         severity: "Warning. Info if the follower is only briefly out of sync, or will catch up within an \
-                   hour. Also info if its broker is down but blocks no reassignment.",
+                   hour. Also info if its broker is down, unless that blocks a reassignment or clients fail at an \
+                   address that Metadata does not list.",
     },
     why: "An under-replicated partition tolerates fewer failures. Writes with acks=all can be rejected, and \
           reassignments can stall.",
     action: "Check the follower's broker log, disk and network, or capture on the leader to see the \
              follower's fetches.",
     reference: "KIP-73",
-    explains: &[(
-        Link::Partition,
-        &[Id::NotEnoughReplicas, Id::SlowFollower, Id::SlowResponses, Id::RetryDuplicates],
-    )],
+    explains: &[
+        (Link::Partition, &[Id::NotEnoughReplicas, Id::SlowFollower, Id::SlowResponses, Id::RetryDuplicates]),
+        (
+            Link::Broker,
+            &[
+                Id::BrokerUnreachable,
+                Id::ReconnectLoop,
+                Id::NoResponse,
+                Id::RequestTimeout,
+                Id::SlowResponses,
+            ],
+        ),
+    ],
     harm: Harm::Own,
     role: Role::Symptom,
     codes: Codes::NONE,
@@ -88,7 +100,7 @@ struct Lagging {
     is_being_added: bool,
 }
 
-pub(super) fn report(report: &mut Report<'_>) {
+pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
     let mut found: BTreeMap<(TopicKey, i32, Cause), Vec<Lagging>> = BTreeMap::new();
     for (partition, history) in cluster.histories().filter(|(partition, _)| report.is_selected(*partition)) {
@@ -114,8 +126,14 @@ pub(super) fn report(report: &mut Report<'_>) {
             }
         }
     }
+    let mut failing = BTreeMap::new();
     for ((topic, node, cause), all) in found {
-        judge(report, topic, node, cause, &all);
+        let scope = cluster.node_of(all[0].partition, node).cluster;
+        let unlisted: &[Endpoint] = match cause {
+            Cause::BrokerAbsent => failing.entry(scope).or_insert_with(|| state.failing(scope, report)),
+            _ => &[],
+        };
+        judge(report, topic, node, cause, &all, unlisted);
     }
 }
 
@@ -166,7 +184,15 @@ fn time_left(behind: &Behind) -> Option<Duration> {
     Some(behind.duration().scaled(lag as f64 / gain as f64))
 }
 
-fn judge(report: &mut Report<'_>, topic: TopicKey, id: i32, cause: Cause, all: &[Lagging]) {
+/// `unlisted` has the addresses at which an absent broker can be.
+fn judge(
+    report: &mut Report<'_>,
+    topic: TopicKey,
+    id: i32,
+    cause: Cause,
+    all: &[Lagging],
+    unlisted: &[Endpoint],
+) {
     let cluster = report.cluster;
     // The figures are those of one partition, so the sentence names only that.
     let worst =
@@ -218,7 +244,7 @@ fn judge(report: &mut Report<'_>, topic: TopicKey, id: i32, cause: Cause, all: &
         finding.disrupts().not_before(pause.start);
     }
     // A follower holds up writes before it is taken out of the ISR, and no longer afterwards.
-    if cause != Cause::Flapping {
+    if cause != Cause::Flapping && unlisted.is_empty() {
         finding.explains_only_earlier(&[Id::SlowFollower, Id::SlowResponses]);
     }
     // Followers fall out of the ISR if they cannot reach the leader.
@@ -253,6 +279,9 @@ fn judge(report: &mut Report<'_>, topic: TopicKey, id: i32, cause: Cause, all: &
                     "Start the broker, or check its log for a lost session. If it is gone for good, move its \
                  replicas with kafka-reassign-partitions.sh.",
                 );
+            }
+            if !unlisted.is_empty() {
+                unlisted::describe(finding, node, unlisted);
             }
         }
         None if is_held_up_by_network(node, &evidence, cluster) => explain_by_network(finding),
@@ -323,7 +352,8 @@ fn explain_cut_off(finding: &mut Finding, node: NodeKey, endpoint: Endpoint, clu
     finding
         .and(format!("The broker at {endpoint} kept responding, although Metadata did not list it."))
         .in_brief(format!("Broker {} dropped out of the cluster", node.id))
-        .involves([Key::Broker(endpoint)]);
+        .involves([Key::Broker(endpoint)])
+        .explains_nothing_by(Link::Broker);
     explain_lost_session(finding, node, cluster);
 }
 
@@ -711,5 +741,27 @@ mod tests {
             talk.causes().contains(&("replica-behind", Warning))
         };
         assert_eq!([0, NOT_LEADER_OR_FOLLOWER].map(is_warned), [true, false]);
+    }
+
+    #[test]
+    fn a_missing_broker_matters_if_clients_fail_at_an_unlisted_address() {
+        let talk = |host: u8, fail: fn(&mut Talk, u16)| {
+            checked().repeat(8, 1000, |talk, round| {
+                talk.broker = (2, 9092);
+                talk.replicas((1, 1), &[7, 1], &[1], &[]);
+                talk.broker = (host, 9092);
+                fail(talk, 50001 + round);
+            })
+        };
+        for fail in [Talk::refused, |talk: &mut Talk, _| _ = talk.request(50001, "ApiVersions", 3, &[])] {
+            assert!(talk(8, fail).causes().contains(&("replica-behind", Warning)));
+            assert!(!talk(3, fail).causes().contains(&("replica-behind", Warning)));
+        }
+        talk(8, Talk::refused).assert_cause(
+            "replica-behind",
+            Warning,
+            "Broker 7 is probably at 10.0.0.8:9092",
+        );
+        assert_eq!(talk(8, |_, _| {}).causes(), [("replica-behind", Info)]);
     }
 }
