@@ -321,14 +321,14 @@ impl Judge {
         }
         match *event {
             Event::Sent(sent) => {
-                self.turns.sent(sent, &mut self.availability);
+                self.turns.sent(sent, &mut self.availability, cluster);
                 if sent.stamp.is_selected {
                     self.messages += 1;
                     self.rules.sent(sent);
                 }
             }
             // The brokers behind a relay are up as long as they answer it.
-            Event::Repeated(Event::Sent(sent)) => self.turns.sent(sent, &mut self.availability),
+            Event::Repeated(Event::Sent(sent)) => self.turns.sent(sent, &mut self.availability, cluster),
             Event::Requested(exchange, frame) if is_judged(exchange) => {
                 self.rules.requested(exchange, frame, cluster)
             }

@@ -23,7 +23,7 @@ const ENDLESS: Duration = Duration::from_secs(10);
 pub struct Leadership {
     /// The time for which it was still named as a leader.
     pub kept: Duration,
-    was_fenced: bool,
+    pub was_fenced: bool,
     mode: Option<ClusterMode>,
 }
 

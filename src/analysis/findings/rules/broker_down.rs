@@ -281,8 +281,14 @@ fn explain_impact(finding: &mut Finding, down: &Down<'_>, impact: &Impact) {
         finding.infer(
             "The broker process crashed or was killed, unless TLS ends at a proxy that never sends this alert.",
         );
-    } else if leadership.kept >= OUTAGE {
+    } else if leadership.kept >= OUTAGE && leadership.was_fenced {
         finding.infer("The broker crashed, was killed or lost its network.");
+    } else if leadership.kept >= OUTAGE {
+        finding.because(
+            "Either the broker or its host is down, or a firewall or a route keeps clients from reaching it.",
+            "If the broker is running, check firewalls and routes to this address. Otherwise, check the broker \
+             log and host.",
+        );
     } else if outage.has_lost_packets() {
         finding.because(
             "The broker's host was down or unreachable.",
@@ -615,5 +621,35 @@ mod tests {
             talk.findings().iter().find(|found| found.kind.id == "wrong-broker").unwrap().cause.is_some()
         };
         assert_eq!([-1, 3].map(is_cause), [true, false]);
+    }
+
+    /// Attempts go unanswered for 8 s, while another broker names this one as the leader.
+    fn blocked() -> Talk {
+        let mut talk = checked();
+        talk.produce(50000, 1, 0);
+        talk.repeat(8, 1000, |talk, number| {
+            talk.syn(50001 + number);
+            talk.broker = (3, 9092);
+            talk.metadata(50100, "10.0.0.2", &[]);
+            talk.broker = (2, 9092);
+        })
+    }
+
+    #[test]
+    fn unanswered_attempts_do_not_show_a_crash() {
+        let detail = blocked().findings().remove(0).detail;
+        assert!(detail.contains("firewall") && !detail.contains("crashed"), "{detail}");
+    }
+
+    #[test]
+    fn a_response_to_a_request_from_before_the_capture_is_no_recovery() {
+        for has_request in [false, true] {
+            let mut talk = blocked();
+            talk.join_midway(50200);
+            let id = if has_request { talk.send_records(50200, &[]) } else { 77 };
+            talk.confirm(50200, id, &[]);
+            let detail = talk.findings().remove(0).detail;
+            assert_eq!(detail.contains("responded again"), has_request, "{detail}");
+        }
     }
 }

@@ -48,14 +48,27 @@ impl Turns {
         Turns { connections: Rows::new(budget) }
     }
 
-    pub fn sent(&mut self, sent: &Sent, availability: &mut Availability) {
+    pub fn sent(&mut self, sent: &Sent, availability: &mut Availability, cluster: &Cluster) {
         if sent.direction == Direction::Response {
             let mut is_first = true;
             self.connections.update(sent.connection, |state| {
                 is_first = !std::mem::replace(&mut state.is_answered, true);
                 (state.before, state.last, state.began) = (state.last, sent.stamp.time, sent.began);
             });
-            availability.answered(sent);
+            // A broker retransmits its last response for minutes if a firewall drops the acknowledgment. That shows
+            // only that it worked before the capture.
+            let mut sent = *sent;
+            let coverage = cluster.coverage();
+            if is_first
+                && sent.latency.is_none()
+                && !coverage.has_beginning(sent.connection)
+                && let Some(capture) = cluster.times()
+                && sent.began > Some(capture.start + SECOND)
+            {
+                sent.began = Some(capture.start);
+                sent.stamp.time = sent.began;
+            }
+            availability.answered(&sent);
             if is_first {
                 availability.connected((sent.ends[0].address, sent.ends[1]), sent.began);
             }
