@@ -157,6 +157,8 @@ pub(in crate::analysis) struct Life {
     /// Whether it has sent requests that tools send, or has looked up offsets.
     pub has_other_requests: bool,
     pub was_refused: bool,
+    /// The end of the last wait that a quota has imposed.
+    pub throttled_until: Option<Time>,
     pub assignment: Option<Assignment>,
     pub produced: Work,
     pub fetched: Work,
@@ -330,6 +332,10 @@ impl Life {
             _ if matches!(exchange.api, SASL_AUTHENTICATE | GET_TELEMETRY_SUBSCRIPTIONS | PUSH_TELEMETRY) => {
             }
             _ => self.has_other_requests = true,
+        }
+        if exchange.throttle_ms > 0 {
+            let wait = Duration::from_millis(exchange.throttle_ms.into());
+            self.throttled_until = self.throttled_until.max(exchange.last().time.map(|time| time + wait));
         }
         self.was_refused =
             self.was_refused || exchange.errors.iter().any(|error| !ROUTINE.contains(&error.code));

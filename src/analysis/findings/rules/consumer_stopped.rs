@@ -23,8 +23,8 @@ pub(super) static KIND: Kind = Kind {
              10 records arrive in its partitions, and no other member takes over.",
         ],
         severity: "Warning if the consumer stops at a new kind of record and had committed offsets earlier. \
-                   Also a warning if a member stays in its group for 30 s without fetching. Otherwise \
-                   info.",
+                   Also a warning if a member stays in its group for 30 s without fetching. With 10 or more \
+                   uncommitted records, it must exceed its poll interval (300 s if unknown). Otherwise info.",
     },
     why: "The remaining records are not processed. A poison pill would stop the consumer again after a \
           restart.",
@@ -47,9 +47,10 @@ pub(super) fn report(report: &mut Report<'_>) {
     for (client, _, read) in profiles.read() {
         let Some(life) = profiles.of(client).map(|profile| &profile.life) else { continue };
         let delivered = read.last.response.time;
-        let has_stopped = elapsed(life.fetched_until.max(life.advanced), report.end())
-            .is_some_and(|silence| silence >= SILENCE)
-            && elapsed(delivered, life.fetched.last).is_none_or(|time| time <= REACTION);
+        let has_stopped =
+            elapsed(life.fetched_until.max(life.advanced).max(life.throttled_until), report.end())
+                .is_some_and(|silence| silence >= SILENCE)
+                && elapsed(delivered, life.fetched.last).is_none_or(|time| time <= REACTION);
         if !has_stopped
             || is_restore_consumer(cluster.client(client))
             || life.is_partial
@@ -309,5 +310,29 @@ mod tests {
         };
         assert!(found(35, true, false));
         assert!(!found(25, true, false) && !found(35, false, false) && !found(35, true, true));
+    }
+
+    #[test]
+    fn a_busy_or_throttled_member_gets_time() {
+        let severity = |count: i64, throttle_ms: i64, seconds: u16| {
+            let mut talk = checked();
+            talk.client_id = "billing-1";
+            talk.heartbeat(0);
+            talk.fetch(0, count as usize, count, &[int("ThrottleTimeMs", throttle_ms)]);
+            let talk = talk.repeat(seconds / 2, 2000, |talk, round| {
+                talk.client_id = "billing-1";
+                talk.heartbeat(0);
+                talk.client_id = "shop";
+                let id = talk.send_records(50300, &[]);
+                talk.confirm(
+                    50300,
+                    id,
+                    &[int("Responses.PartitionResponses.BaseOffset", count + i64::from(round))],
+                );
+            });
+            talk.causes().into_iter().find(|(id, _)| *id == "consumer-stopped").map(|(_, severity)| severity)
+        };
+        assert_eq!([severity(1, 0, 40), severity(500, 0, 310)], [Some(Warning); 2]);
+        assert_eq!([severity(500, 0, 40), severity(1, 45_000, 40)], [Some(Info), None]);
     }
 }

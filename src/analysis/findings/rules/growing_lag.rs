@@ -2,6 +2,7 @@
 
 mod cause;
 mod progress;
+mod rare_fetches;
 #[cfg(test)]
 mod tests;
 mod transfers;
@@ -10,6 +11,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use progress::{IDLE, Progress, TREND, Trend};
+use rare_fetches::RareFetches;
 use transfers::Transfers;
 
 use super::prelude::*;
@@ -27,6 +29,8 @@ pub(super) static KIND: Kind = Kind {
             "For at least 8 s, records arrive in a partition 20 % faster than they are committed or \
              fetched. The backlog reaches 20 records and is at least 3 s old. Smaller backlogs add up \
              only if most partitions of a topic or a member have them.",
+            "A consumer fetches rarely, and its fetches return a larger and older backlog. At the rate of its \
+             commits, the last backlog takes at least 15 s.",
         ],
         severity: "Warning. Info if the backlog then shrinks, or the consumer is catching up in other \
                    partitions.",
@@ -56,6 +60,7 @@ pub(super) struct State {
     logs: Rows<PartitionKey, Log, 256>,
     positions: Rows<(AccountKey, Measure), Position, 640>,
     transfers: Transfers,
+    rare_fetches: RareFetches,
 }
 
 #[derive(Default)]
@@ -101,7 +106,12 @@ struct Position {
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State { logs: Rows::new(budget), positions: Rows::new(budget), transfers: Transfers::new(budget) }
+        State {
+            logs: Rows::new(budget),
+            positions: Rows::new(budget),
+            transfers: Transfers::new(budget),
+            rare_fetches: RareFetches::new(budget),
+        }
     }
 
     fn produced(&mut self, exchange: &Exchange, produce: &Produce, cluster: &Cluster) {
@@ -143,8 +153,19 @@ impl Observer for State {
     }
 
     fn booked(&mut self, entry: &LedgerEntry, exchange: &Exchange, ledger: &Ledger) {
-        if let LedgerEntry::Committed(key, commit) = entry {
-            self.advance(ledger.account(*key), Measure::Committed, commit.offset, exchange);
+        match entry {
+            LedgerEntry::Committed(key, commit) => {
+                let before = self
+                    .positions
+                    .get((*key, Measure::Committed))
+                    .and_then(|position| position.progress.offset());
+                self.rare_fetches.add_commit(exchange, before.map(|before| commit.offset.abs_diff(before)));
+                self.advance(ledger.account(*key), Measure::Committed, commit.offset, exchange);
+            }
+            LedgerEntry::Delivered(key, delivery) if delivery.records > 0 => {
+                self.rare_fetches.add_delivery(ledger.account(*key).partition, delivery, exchange);
+            }
+            _ => {}
         }
     }
 
@@ -343,6 +364,10 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             Load::OnePartition
         };
         lagging.report(laggard, &all, load, skews.get(&topic), &state.transfers, report);
+    }
+    let is_known = |client| reported.iter().any(|(known, _)| *known == client);
+    for group in state.rare_fetches.report(is_known, report) {
+        unknown.remove(cluster.group_name(group));
     }
     if !unknown.is_empty() {
         report.not_judged(format!(

@@ -18,6 +18,7 @@ pub(super) static KIND: Kind = Kind {
             "A read_committed consumer waits at least 0.8 s for transactions to commit. This affects half \
              of the non-empty responses.",
             "Records regularly wait at least 0.8 s because the consumer pauses between fetches.",
+            "Records wait 20 s between their Produce response and the Fetch response of a running consumer.",
             "A librdkafka consumer regularly pauses for a second although records are available.",
         ],
         severity: "Always info.",
@@ -43,6 +44,10 @@ const OFTEN: Threshold = Threshold::times(3).lasting(Duration::from_secs(2)).per
 const JITTER: Duration = Duration::from_millis(30);
 /// The request itself shows the cause, and a capture has few of them.
 const HELD: Threshold = Threshold::times(2).percent(30);
+
+/// A consumer that is this far behind fetches so rarely that a capture can have only one such wait.
+const VERY_LATE: Duration = Duration::from_secs(20);
+const ONCE: Threshold = Threshold::times(1);
 
 pub(super) struct State {
     sent: Rows<(ClientKey, PartitionKey), Episodes<Sending>>,
@@ -90,6 +95,8 @@ enum Stage {
     Consumer,
     /// The consumer pauses since its queue is full.
     Prefetch,
+    /// The consumer is far behind. This is reported only if no other stage is.
+    Backlog,
 }
 
 #[derive(Default)]
@@ -125,6 +132,14 @@ impl Observer for State {
                 let since = self.unstable_since.get(*key).copied().flatten();
                 let unstable_for = elapsed(since, exchange.last().time);
                 let found = stage(delivery, fetch, exchange.latency().unwrap_or_default(), unstable_for);
+                if let Some(waited) = delivery.waited.filter(|waited| *waited >= VERY_LATE)
+                    && unstable_for.is_none()
+                {
+                    self.delivered.update((*key, Stage::Backlog), |episodes| {
+                        let facts = episodes.add(exchange.last(), &ONCE);
+                        facts.longest = facts.longest.max(waited);
+                    });
+                }
                 for stage in [Stage::Held, Stage::Transaction, Stage::Consumer, Stage::Prefetch] {
                     if let Some((_, waited)) = found.filter(|(found, _)| *found == stage) {
                         self.delivered.update((*key, stage), |episodes| {
@@ -282,11 +297,21 @@ fn report_late_sending(state: &State, report: &mut Report<'_>) {
     }
 }
 
+/// Whether the capture has the start of a client, later than a time. Records from before have not waited for it.
+fn has_started_after(client: ClientKey, time: Option<Time>, report: &Report<'_>) -> bool {
+    report.cluster.coverage().has_beginning(client)
+        && report.profiles.of(client).is_some_and(|profile| profile.life.first.time > time)
+}
+
 /// Records that wait at the broker, at one [`Stage`].
 fn report_late_delivery(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
     let episodes =
         state.delivered.iter().filter_map(|((key, stage), episodes)| Some((key, stage, episodes.worst()?)));
+    let explained = foldhash::HashSet::from_iter(
+        episodes.clone().filter(|(_, stage, _)| *stage != Stage::Backlog).map(|(key, ..)| key),
+    );
+    let episodes = episodes.filter(|(key, stage, _)| *stage != Stage::Backlog || !explained.contains(key));
     for (stage, found) in report.imbalances(episodes) {
         let Some((account, Episode { evidence, facts, .. })) =
             found.parts.iter().max_by_key(|(_, episode)| episode.facts.longest)
@@ -296,7 +321,9 @@ fn report_late_delivery(state: &State, report: &mut Report<'_>) {
         let Waiting { longest, is_age, min_bytes, max_wait_ms } = *facts;
         let place = found.place(cluster);
         let client = cluster.client_name(account.client);
+        let written = evidence.last().map(|fetched| fetched - longest);
         let detail = match stage {
+            Stage::Backlog if has_started_after(account.client, written, report) => continue,
             Stage::Prefetch if report.library(account.client) != Library::Librdkafka => {
                 continue;
             }
@@ -350,6 +377,10 @@ fn report_late_delivery(state: &State, report: &mut Report<'_>) {
                 "The prefetch queue is full, so librdkafka backs off before fetching again.",
                 "If the application runs out of records during these pauses, reduce fetch.queue.backoff.ms \
                  or increase queued.min.messages and queued.max.messages.kbytes.",
+            ),
+            Stage::Backlog => finding.may_begin_at(written).advise(
+                "Check whether the lag grows with `kafka-consumer-groups.sh --describe`, and measure the \
+                 consumer's processing time.",
             ),
             Stage::Consumer => finding
                 .and("The consumer paused between fetches, then received all available records.")
@@ -495,5 +526,22 @@ mod tests {
         };
         talk(true).assert_cause("records-late", Info, "waited on the broker");
         talk(false).assert_cause("records-late", Info, "according to their timestamps");
+    }
+
+    #[test]
+    fn one_long_wait_counts_if_the_consumer_was_running() {
+        let is_late = |seconds: i64, was_running: bool| {
+            let mut talk = checked();
+            if was_running {
+                talk.join_midway(50100);
+            }
+            talk.client_id = "shop";
+            talk.produce_to(50001, 0, records(1, 1, |_| {}));
+            talk.wait(seconds * 1000);
+            talk.client_id = "billing";
+            talk.fetch(0, 1, 1, &[]);
+            talk.causes().contains(&("records-late", Info))
+        };
+        assert!(is_late(21, true) && !is_late(19, true) && !is_late(21, false));
     }
 }

@@ -9,6 +9,8 @@ use crate::analysis::profiles::{ClientEnd, Life};
 /// A consumer that works through what it has fetched commits within this time.
 const SILENCE: Duration = Duration::from_secs(30);
 const RECORDS: u64 = 10;
+/// The default of `max.poll.interval.ms`.
+const POLL_INTERVAL_MS: i32 = 300_000;
 
 pub(super) struct Stall<'r> {
     life: &'r Life,
@@ -41,7 +43,8 @@ pub(super) fn find<'r>(report: &Report<'r>) -> BTreeMap<ClientKey, Stall<'r>> {
 
 fn silence(client: ClientKey, life: &Life, cluster: &Cluster) -> Option<Period> {
     let (start, end) = life.fetched_until.zip(cluster.last_packet())?;
-    let is_silent = elapsed(life.fetched_until.max(life.advanced), end) >= Some(SILENCE)
+    let is_silent = elapsed(life.fetched_until.max(life.advanced).max(life.throttled_until), end)
+        >= Some(SILENCE)
         && !life.is_partial
         && life.end() == ClientEnd::Connected
         && cluster.coverage().has_all_messages(client, start, end);
@@ -69,6 +72,20 @@ fn may_be_assigned(account: &ReaderAccount, life: &Life, cluster: &Cluster) -> b
 }
 
 impl Stall<'_> {
+    /// Whether it has many records to work through, and its group still gives it the time.
+    fn may_be_busy(&self, client: ClientKey, cluster: &Cluster) -> bool {
+        let uncommitted = self
+            .accounts
+            .iter()
+            .map(|account| account.passed.count_within(account.committed.unwrap_or(0)..i64::MAX));
+        let members = self.life.group.into_iter().flat_map(|group| cluster.remaining_members(group));
+        let interval = members
+            .filter(|(_, member)| member.client == Some(client))
+            .find_map(|(_, member)| member.rebalance_timeout_ms);
+        uncommitted.fold(0, u64::saturating_add) >= RECORDS
+            && self.period.duration() <= Duration::from_millis(interval.unwrap_or(POLL_INTERVAL_MS).into())
+    }
+
     pub fn describe(&self, client: ClientKey, report: &mut Report<'_>) {
         let Report { cluster, ledger, .. } = *report;
         let Stall { life, period, left, ref accounts } = *self;
@@ -85,7 +102,7 @@ impl Stall<'_> {
             .and(format!("The consumer {}.", life.end().name()))
             .in_brief(format!("Consumer stopped fetching for {length}"))
             .with_figure(length.as_nanos())
-            .rate(Info, !is_member)
+            .rate(Info, !is_member || self.may_be_busy(client, cluster))
             .involves(accounts.iter().map(|account| Key::Partition(account.partition)))
             .involves(life.group.map(Key::Group))
             .fact("topic", cluster.topic_name(worst.partition.topic))

@@ -6,9 +6,9 @@ use super::super::prelude::*;
 const POSITIONS: u64 = 3;
 pub(super) const TREND: Duration = Duration::from_secs(8);
 /// The factor by which records must arrive faster than they are consumed.
-const FASTER: f64 = 1.2;
+pub(super) const FASTER: f64 = 1.2;
 /// A healthy consumer is behind by the records of this time.
-const HEALTHY_DELAY: Duration = Duration::from_secs(3);
+pub(super) const HEALTHY_DELAY: Duration = Duration::from_secs(3);
 /// That time for an end that is only interpolated, which moves a part of each burst into the past.
 const INTERPOLATED_DELAY: Duration = Duration::from_secs(5);
 /// A reader without a position for this time is idle or gone.
