@@ -4,7 +4,7 @@ use crate::analysis::Api;
 use crate::analysis::cluster::{Cluster, GroupKey, NodeKey, PartitionKey, TopicKey};
 use crate::analysis::events::{Closed, Details, Exchange, MemberAction, Membership, Outcome, Sent, Stamp};
 use crate::analysis::names::counted;
-use crate::capture::{Duration, Side, Time};
+use crate::capture::{Duration, Period, Side, Time};
 use crate::protocol::api_keys::{
     API_VERSIONS, END_TXN, GET_TELEMETRY_SUBSCRIPTIONS, INIT_PRODUCER_ID, METADATA, PUSH_TELEMETRY,
     SASL_AUTHENTICATE,
@@ -13,6 +13,8 @@ use crate::protocol::error_codes::{
     CONCURRENT_TRANSACTIONS, COORDINATOR_LOAD_IN_PROGRESS, MEMBER_ID_REQUIRED, REBALANCE_IN_PROGRESS,
 };
 
+/// A request that takes this long holds its client up, even if it succeeds.
+const OVERDUE: Duration = Duration::from_secs(5);
 /// The errors that are part of an ordinary start.
 const ROUTINE: [i16; 4] =
     [MEMBER_ID_REQUIRED, REBALANCE_IN_PROGRESS, COORDINATOR_LOAD_IN_PROGRESS, CONCURRENT_TRANSACTIONS];
@@ -157,6 +159,9 @@ pub(in crate::analysis) struct Life {
     /// Whether it has sent requests that tools send, or has looked up offsets.
     pub has_other_requests: bool,
     pub was_refused: bool,
+    /// The last time at which a request had failed or was still overdue, and the oldest request that is still pending.
+    last_failure: Option<Time>,
+    pending_since: Option<Time>,
     /// The end of the last wait that a quota has imposed.
     pub throttled_until: Option<Time>,
     pub assignment: Option<Assignment>,
@@ -337,8 +342,33 @@ impl Life {
             let wait = Duration::from_millis(exchange.throttle_ms.into());
             self.throttled_until = self.throttled_until.max(exchange.last().time.map(|time| time + wait));
         }
+        self.add_outcome(exchange);
         self.was_refused =
             self.was_refused || exchange.errors.iter().any(|error| !ROUTINE.contains(&error.code));
+    }
+
+    fn add_outcome(&mut self, exchange: &Exchange) {
+        let sent = exchange.request.time;
+        let failed_at = match exchange.outcome {
+            Outcome::NotExpected => return,
+            Outcome::Answered if exchange.errors.is_empty() && exchange.latency() < Some(OVERDUE) => return,
+            Outcome::Pending => {
+                self.pending_since = self.pending_since.into_iter().chain(sent).min();
+                return;
+            }
+            Outcome::Unanswered(Some(end)) => {
+                sent.map(|sent| sent + Duration::from_nanos(end.after.unwrap_or(0)))
+            }
+            _ => exchange.last().time,
+        };
+        self.last_failure = self.last_failure.max(failed_at);
+    }
+
+    /// The time up to `end` in which all of its requests succeeded, if there were any.
+    pub fn success_until(&self, end: Option<Time>) -> Option<Period> {
+        let period = Period::new(self.last_failure.or(self.first.time)?, end?);
+        let is_waiting = self.pending_since.is_some_and(|since| period.end - since >= OVERDUE);
+        (!is_waiting && !self.is_partial && self.last.time > Some(period.start)).then_some(period)
     }
 
     fn sent_records(&mut self, exchange: &Exchange, records: u64) {

@@ -10,12 +10,14 @@ use super::span::{is_refuted, lies_mostly_within};
 use super::{is_harmless, shows_harm};
 use crate::analysis::findings::Finding;
 use crate::analysis::findings::kind::Role;
-use crate::capture::{Duration, Period, SECOND};
+use crate::capture::{Duration, Period, SECOND, Time};
 
 /// The time after an outage in which leaders move back and clients catch up.
 const AFTERMATH: Duration = Duration::from_secs(10);
 /// The time after which a cluster works without a failed broker. By default, a follower leaves the ISR within 45 s.
 const SETTLED: Duration = Duration::from_secs(60);
+/// The time after a failover from which on a lag should shrink, and a transaction should have ended.
+const RECOVERY: Duration = Duration::from_secs(20);
 
 /// What a rule knows about the part of a finding in an outage.
 #[derive(Default, Debug)]
@@ -26,6 +28,10 @@ pub struct IncidentPart {
     role: Option<Role>,
     /// Whether only the outage of a broker that it names can explain it.
     is_local: bool,
+    /// For an outage: the time from which on the cluster had leaders again.
+    failover: Option<Time>,
+    /// For a symptom: the time up to its last evidence in which all requests of its client succeeded.
+    success: Option<Period>,
 }
 
 #[derive(Debug)]
@@ -92,6 +98,36 @@ impl Finding {
         self
     }
 
+    /// States that other brokers had taken over by a time, or the failed one was back.
+    pub(crate) fn fails_over_at(&mut self, time: Option<Time>) -> &mut Finding {
+        self.span.incident.failover = time;
+        self
+    }
+
+    /// States that it went on although all requests of its client succeeded in this period.
+    pub(crate) fn persists_despite(&mut self, success: Option<Period>) -> &mut Finding {
+        self.span.incident.success = success;
+        self
+    }
+
+    /// Whether it went on for so long after the failover of an outage that it is a fault of its own.
+    fn outlasts(&self, outage: &Finding) -> bool {
+        let Some((failover, success)) = outage.span.incident.failover.zip(self.span.incident.success) else {
+            return false;
+        };
+        success.end - failover >= RECOVERY && success.duration() >= AFTERMATH
+    }
+
+    /// Whether two outages are of one broker at one time, such as its crash and the stop of its replication.
+    fn is_same_outage(&self, other: &Finding) -> bool {
+        let brokers = self.span.incident.failed.as_ref().zip(other.span.incident.failed.as_ref());
+        brokers.is_some_and(|(own, other)| own.keys.iter().any(|key| other.keys.contains(key)))
+            && self
+                .time_in_effect()
+                .zip(other.time_in_effect())
+                .is_some_and(|(own, other)| own.overlaps(other))
+    }
+
     pub(crate) fn is_outage(&self) -> bool {
         self.span.incident.failed.is_some()
     }
@@ -117,11 +153,15 @@ pub(super) fn best_outage(
     findings: &[Finding],
     involved: &[Involved],
     symptom: usize,
-    outages: impl Iterator<Item = usize>,
+    outages: impl Iterator<Item = usize> + Clone,
 ) -> Option<OutageLink> {
     if !findings[symptom].role().follows_outages() {
         return None;
     }
+    let outlasted =
+        Vec::from_iter(outages.clone().filter(|outage| findings[symptom].outlasts(&findings[*outage])));
+    let outages = outages
+        .filter(|outage| !outlasted.iter().any(|over| findings[*over].is_same_outage(&findings[*outage])));
     outages.filter_map(|outage| link(findings, involved, outage, symptom)).max_by_key(|link| {
         let came_first = !findings[link.outage].is_outage_after(&findings[symptom]);
         (link.mention == Mention::Node, link.is_during, came_first, link.mention, Reverse(link.outage))

@@ -30,7 +30,7 @@ use crate::analysis::intervals::Periods;
 use crate::analysis::ledger::{Ledger, Log};
 use crate::analysis::names::{listed_with_and, short};
 use crate::analysis::profiles::Profiles;
-use crate::capture::{Endpoint, Time};
+use crate::capture::{Endpoint, Period, Time};
 use crate::protocol::layout::Catalogue;
 use crate::support::budget::Account;
 use not_judged::NotJudged;
@@ -101,6 +101,11 @@ impl Report<'_> {
             log.is_selected || log.accounts.iter().any(|key| self.ledger.account(*key).is_selected)
         };
         !self.is_filtered || self.ledger.log(partition).is_some_and(is_used)
+    }
+
+    /// The time up to the last evidence in which all requests of a client succeeded.
+    pub fn success_of(&self, client: ClientKey, evidence: &Evidence) -> Option<Period> {
+        self.profiles.of(client)?.life.success_until(evidence.last())
     }
 
     /// The time of the last packet.

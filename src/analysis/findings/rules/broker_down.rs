@@ -48,6 +48,8 @@ pub(super) static KIND: Kind = Kind {
 
 /// The time without a leader that is more than a short disturbance.
 const OUTAGE: Duration = Duration::from_secs(3);
+/// The default of `broker.session.timeout.ms`. Metadata can be too rare to show when a broker was fenced.
+const SESSION: Duration = Duration::from_secs(9);
 
 pub(super) fn report(report: &mut Report<'_>) {
     for outage in report.outages {
@@ -269,6 +271,11 @@ fn explain_impact(finding: &mut Finding, down: &Down<'_>, impact: &Impact) {
     }
     let has_stalled = impact.silent.is_some() && !outage.has_lost_packets();
     let is_host_up = down.failed.is_refused() && !outage.has_lost_packets();
+    // Clients can stay attached to a frozen broker long after its failover.
+    if !has_stalled && !is_total {
+        let fenced = leadership.was_fenced.then(|| down.period.start + leadership.kept.max(SESSION));
+        finding.fails_over_at(fenced.into_iter().chain(down.failed.back).min());
+    }
     if leadership.outlasts_session() && !is_total {
         leadership.explain(finding);
     } else if has_stalled {
@@ -651,5 +658,34 @@ mod tests {
             let detail = talk.findings().remove(0).detail;
             assert_eq!(detail.contains("responded again"), has_request, "{detail}");
         }
+    }
+
+    #[test]
+    fn a_lag_that_outlasts_the_failover_is_a_fault_of_its_own() {
+        let stands_alone = |seconds: u16, error: i64| {
+            let mut talk = checked();
+            talk.produce(50500, 1, 0);
+            talk.metadata(50500, "10.0.0.2", &[]);
+            let talk = talk.repeat(seconds, 1000, |talk, second| {
+                let leader = if second < 8 { 1 } else { 2 };
+                if leader == 1 {
+                    talk.broker = (2, 9092);
+                    talk.refused(50001 + second);
+                }
+                talk.broker = (3, 9092);
+                if second < 10 {
+                    let node = [int("Brokers.NodeId", leader), int("Topics.Partitions.LeaderId", leader)];
+                    talk.metadata(50600, &format!("10.0.0.{}", leader + 1), &node);
+                }
+                let second = i64::from(second);
+                talk.fetch(second, 1, 1 + 20 * second, &[]);
+                talk.heartbeat(error);
+            });
+            let findings = talk.findings();
+            findings.iter().find(|finding| finding.kind.id == "growing-lag").unwrap().cause.is_none()
+        };
+        assert!(stands_alone(35, 0));
+        assert!(!stands_alone(25, 0));
+        assert!(!stands_alone(35, 16));
     }
 }

@@ -535,6 +535,9 @@ impl<'s> Lagging<'s> {
             .and_then(|offset| report.profiles.novelty_at(consumer, read.partition, offset));
         let rise = longest.late_rise();
         let series = self.series();
+        let final_lag = |ago: Duration| evidence.last().map(|end| self.sum(|trend| trend.lag_at(end - ago)));
+        let still_grows = !longest.has_recovered && final_lag(Duration::ZERO) > final_lag(TREND);
+        let success = if still_grows { report.success_of(consumer, &evidence) } else { None };
         let most = series.iter().map(|(_, lag)| *lag).max().unwrap_or(0);
         let (finding, measure) = match laggard {
             Laggard::Group(group) => (report.add(&KIND, group, &evidence, symptom("committed")), "lag"),
@@ -550,6 +553,7 @@ impl<'s> Lagging<'s> {
             .and(format!("The {measure} reached about {most} records during this period."))
             .in_brief(capitalized(format!("{measure} grew to about {most} records")))
             .with_figure(most)
+            .persists_despite(success)
             // Without a later rise, the first position is the last healthy one.
             // What happens once the lag shows has not caused it.
             .may_begin_at(

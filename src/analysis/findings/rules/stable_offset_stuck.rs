@@ -209,7 +209,8 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let open = Vec::from_iter(holders.iter().filter(|holder| holder.is_open));
         let holder = open.iter().find(|open| open.first_offset == wait.offset);
         let candidates = holder.map_or(&open[..], std::slice::from_ref);
-        let finding = add(partition, wait, &evidence, report);
+        let success = holder.and_then(|holder| report.success_of(holder.state.last_write?.client, &evidence));
+        let finding = add(partition, wait, &evidence, report).persists_despite(success);
         let hangs = name_producer(finding, partition, wait, holders, cluster);
         if cluster.last_stable_offset(partition).is_some_and(|stable| stable.value > wait.offset) {
             state_end(finding, hangs);
