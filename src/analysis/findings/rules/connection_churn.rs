@@ -1,5 +1,7 @@
 //! Connection churn.
 
+use std::net::IpAddr;
+
 use super::prelude::*;
 use crate::analysis::findings::tools::episode_log::{EpisodeLog, note};
 
@@ -10,6 +12,8 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "A client opens 30 connections within a minute, each lasting at most 5 s.",
+            "Over 10 s or more, a host starts 30 producers a minute with default ids such as `producer-1`. Each \
+             writes and disconnects within 5 s.",
         ],
         severity: "Always a warning.",
     },
@@ -30,8 +34,27 @@ const CHURN: Threshold = Threshold::times(30).within(Duration::from_secs(60));
 const SHORT: Duration = Duration::from_secs(5);
 /// The short connections that any client can have at its start.
 const USUAL: u64 = 5;
+/// The short-lived producers of a host that are too many. Those that all start at once are a fleet.
+const NEW_PRODUCERS: Threshold = CHURN.lasting(Duration::from_secs(10));
 
-pub(super) struct State(EpisodeLog<ClientKey, Short>);
+pub(super) struct State {
+    clients: EpisodeLog<ClientKey, Short>,
+    /// The open connections on which a producer with a default id has written. Its others are short anyway.
+    writing: Rows<u64, (), 0>,
+    hosts: EpisodeLog<IpAddr, Producers>,
+}
+
+/// The first and the last short-lived producer of a host.
+#[derive(Default)]
+struct Producers {
+    first: Option<ClientKey>,
+    last: Option<ClientKey>,
+}
+
+/// Whether a client id is one that Java and Python clients count up for each new producer.
+fn is_default_producer_id(id: &str) -> bool {
+    id.trim_end_matches(|c: char| c.is_ascii_digit()).ends_with("producer-")
+}
 
 #[derive(Default)]
 struct Short {
@@ -44,7 +67,13 @@ struct Short {
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State(EpisodeLog::new(budget))
+        State { clients: EpisodeLog::new(budget), writing: Rows::new(budget), hosts: EpisodeLog::new(budget) }
+    }
+
+    fn produced(&mut self, exchange: &Exchange, _: &Produce, cluster: &Cluster) {
+        if cluster.client(exchange.client).id.as_deref().is_some_and(is_default_producer_id) {
+            self.writing.set(exchange.connection, ());
+        }
     }
 
     fn closed(&mut self, closed: &Closed<'_>, cluster: &Cluster) {
@@ -55,8 +84,20 @@ impl Observer for State {
         let end = connection.end.filter(|end| {
             connection.has_handshake && end.after.is_some_and(|time| Duration::from_nanos(time) <= SHORT)
         });
+        let has_written = self.writing.remove(connection.number).is_some();
         if let Some((client, end)) = client.zip(end) {
-            self.0.update(client, |episodes| {
+            let host = cluster.client(client).address;
+            // A producer closes its connections to all brokers together.
+            let is_counted =
+                || self.hosts.current(host).is_some_and(|episode| episode.facts.last == Some(client));
+            if has_written && end.by == Side::Client && !is_counted() {
+                self.hosts.update(host, |episodes| {
+                    let producers = &mut episodes.add_time(connection.first.time, &NEW_PRODUCERS).facts;
+                    producers.first.get_or_insert(client);
+                    producers.last = Some(client);
+                });
+            }
+            self.clients.update(client, |episodes| {
                 let Episode { evidence, facts: short, .. } = episodes.add_time(connection.first.time, &CHURN);
                 note(&mut short.brokers, connection.broker);
                 short.by_broker += u64::from(end.by == Side::Broker);
@@ -69,7 +110,25 @@ impl Observer for State {
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    for (client, Episode { evidence, facts: short, .. }) in state.0.iter() {
+    let cluster = report.cluster;
+    for (address, Episode { evidence, facts, .. }) in state.hosts.iter() {
+        let Some((first, last)) = facts.first.zip(facts.last) else { continue };
+        // A few producers that keep reconnecting have findings of their own.
+        if state.clients.iter().any(|(client, _)| client == last) {
+            continue;
+        }
+        let count = evidence.count;
+        let [first, last] = [first, last].map(|client| cluster.client_name(client));
+        let detail = format!("Started {count} producers that each wrote and disconnected within 5 s.");
+        report
+            .add(&KIND, Subject::Client { id: None, address }, evidence, detail)
+            .and(format!("Their client ids range from {first} to {last}."))
+            .infer("The application creates a new producer for each record or request.")
+            .in_brief(format!("Connection churn, {count} short-lived producers"))
+            .involves([Key::Host(address)])
+            .episode((), evidence.duration().as_nanos());
+    }
+    for (client, Episode { evidence, facts: short, .. }) in state.clients.iter() {
         let is_by_broker = short.by_broker > evidence.count / 2;
         let detail = format!("Opened {} connections that each lasted 5 s or less.", evidence.count);
         let finding = report
@@ -122,5 +181,22 @@ mod tests {
         // The headers of IP and TCP have 40 bytes, the request has 12 before the client id.
         assert_eq!(found(52), []);
         assert_eq!(found(usize::MAX), [("connection-churn", 40)]);
+    }
+
+    #[test]
+    fn a_producer_for_each_record_differs_from_a_fleet() {
+        let is_churn = |interval: i64, closes: bool| {
+            let talk = checked().repeat(40, interval, |talk, number| {
+                talk.client_id = format!("producer-{number}").leak();
+                talk.ping(50000 + number);
+                talk.close(50000 + number, true);
+                talk.produce(51000 + number, 1, 0);
+                if closes {
+                    talk.close(51000 + number, true);
+                }
+            });
+            talk.found().contains(&("connection-churn", 40))
+        };
+        assert!(is_churn(500, true) && !is_churn(500, false) && !is_churn(10, true));
     }
 }
