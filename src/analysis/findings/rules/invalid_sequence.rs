@@ -2,6 +2,7 @@
 
 use super::prelude::*;
 use crate::analysis::findings::views::failures::{Ending, Failure};
+use crate::protocol::batches::Batch;
 
 pub(super) static KIND: Kind = Kind {
     id: "invalid-sequence",
@@ -29,7 +30,52 @@ pub(super) static KIND: Kind = Kind {
 /// A broker remembers this many batches of a producer in each partition.
 const REMEMBERED: u32 = 5;
 
-pub(super) fn report(report: &mut Report<'_>) {
+/// The last rejection of each producer and partition for a gap in the sequence numbers.
+pub(super) struct State(Rows<(ClientKey, PartitionKey), Rejection, 0>);
+
+struct Rejection {
+    broker: Endpoint,
+    request: Stamp,
+    batch: Batch,
+    /// Another broker at which an earlier batch was still waiting.
+    held_at: Option<Endpoint>,
+}
+
+impl Observer for State {
+    fn new(budget: &Budget) -> State {
+        State(Rows::new(budget))
+    }
+
+    fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Cluster) {
+        let Details::Produce(produce) = &exchange.details else { return };
+        let Exchange { client, broker, request, .. } = *exchange;
+        for row in produce.partitions.iter().filter(|row| row.status != Status::Succeeded) {
+            let Some(batch) = row.batch else { continue };
+            if row.status == Status::Refused(OUT_OF_ORDER_SEQUENCE_NUMBER) {
+                self.0.set((client, row.partition), Rejection { broker, request, batch, held_at: None });
+            } else if let Some(rejection) = self.0.get_mut((client, row.partition))
+                && exchange.outcome != Outcome::Unknown
+                && broker != rejection.broker
+                && request.is_before(rejection.request)
+                && batch.producer == rejection.batch.producer
+                && batch.base_sequence < rejection.batch.base_sequence
+            {
+                rejection.held_at = Some(broker);
+            }
+        }
+    }
+}
+
+impl State {
+    /// The broker at which an earlier batch waited, if that explains the rejections in all partitions.
+    fn held_at(&self, failure: &Failure) -> Option<Endpoint> {
+        let brokers =
+            failure.partitions.iter().map(|partition| self.0.get((failure.client, *partition))?.held_at);
+        brokers.min().flatten()
+    }
+}
+
+pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let coverage = report.cluster.coverage();
     let start = report.cluster.start();
     let mut others: foldhash::HashMap<_, Vec<&Failure>> = Default::default();
@@ -46,6 +92,22 @@ pub(super) fn report(report: &mut Report<'_>) {
             .find(|other| precedes(other, failure));
         let in_flight = report.profiles.of(failure.client).map_or(0, |profile| profile.life.most_in_flight);
         let finding = report.add_failure(&KIND, failure);
+        if failure.code == OUT_OF_ORDER_SEQUENCE_NUMBER
+            && earlier.is_none()
+            && let Some(broker) = state.held_at(failure)
+        {
+            finding
+                .and(format!("An earlier batch was still waiting for a response from {broker}."))
+                .involves([Key::Broker(broker)])
+                .because(
+                    "The batch overtook one that was stuck at the old leader. Producers resend both.",
+                    "Find out why the old leader did not respond.",
+                );
+            if !failure.persists() {
+                finding.with_role(Role::Symptom);
+            }
+            continue;
+        }
         match (failure.code, earlier) {
             (DUPLICATE_SEQUENCE_NUMBER, _) => finding.rate(Info, !failure.persists()).advise(
                 "Treat this error as a success. The records are already in the log, and sending \
@@ -122,5 +184,28 @@ mod tests {
             talk.action("invalid-sequence").contains("max.in.flight")
         };
         assert_eq!([5, 6].map(is_blamed), [false, true]);
+    }
+
+    #[test]
+    fn a_batch_that_waits_at_the_old_leader_is_not_lost() {
+        for is_acknowledged in [false, true] {
+            let mut talk = checked();
+            let send = |talk: &mut Talk, port, sequence| {
+                let batch = records(1, 1, |batch| {
+                    batch.producer_id = 7;
+                    batch.producer_epoch = 0;
+                    batch.base_sequence = sequence;
+                });
+                talk.send_records(port, &[("TopicData.PartitionData.Records", batch)])
+            };
+            let id = send(&mut talk, 50000, 4);
+            if is_acknowledged {
+                talk.confirm(50000, id, &[]);
+            }
+            talk.broker = (3, 9092);
+            let id = send(&mut talk, 50001, 5);
+            talk.confirm(50001, id, &[int(PRODUCE_ERROR, 45)]);
+            assert_eq!(talk.action("invalid-sequence").contains("unclean"), is_acknowledged);
+        }
     }
 }

@@ -352,7 +352,7 @@ rules! {
     UnsupportedVersion: unsupported_version(State),
     RecordsTooLarge: records_too_large(State),
     NotEnoughReplicas: not_enough_replicas,
-    InvalidSequence: invalid_sequence,
+    InvalidSequence: invalid_sequence(State),
     ProducerFenced: producer_fenced(State),
     InstanceFenced: instance_fenced(State),
     InvalidTimestamp: invalid_timestamp,

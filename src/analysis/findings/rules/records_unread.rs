@@ -20,8 +20,8 @@ pub(super) static KIND: Kind = Kind {
     },
     why: "Unless another consumer fetches these records, they are not processed. Lag metrics miss partitions \
           without a committed offset.",
-    action: "Set auto.offset.reset=earliest first, or existing records are skipped. Then subscribe to the \
-             topic instead of assigning partitions manually.",
+    action: "Check who owns these partitions with `kafka-consumer-groups.sh --describe`. Other hosts or \
+             applications with the same group.id take a share of them.",
     reference: "Kafka documentation, metadata.max.age.ms",
     explains: &[],
     harm: Harm::Own,
@@ -112,16 +112,15 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         } else {
             finding.and("Other consumers may be running outside the capture.").rate(Info, true);
         }
-        if group.is_some_and(|group| group.protocol.is_some()) {
-            finding.advise(if are_new {
+        if found.reader.group().is_some() {
+            finding.advise(if is_certain && are_new {
                 "Set auto.offset.reset=earliest first, or the records already in those partitions are \
                  skipped. Then restart a member or reduce metadata.max.age.ms, so that the group discovers \
                  new partitions sooner."
             } else {
-                "Check who owns these partitions with `kafka-consumer-groups.sh --describe`. Another \
-                 application with the same group.id would take a share of the partitions."
+                KIND.action
             });
-        } else if found.reader.group().is_none() {
+        } else {
             // It can be a member of a group whose coordinator was not captured.
             finding.advise(
                 "Check whether another consumer reads these partitions. If none does and the application \
@@ -152,8 +151,8 @@ mod tests {
     }
 
     #[test]
-    fn a_consumer_without_a_known_group_may_have_subscribed() {
-        let presumes_assignment = |commits: bool| {
+    fn without_the_assignment_the_advice_changes_nothing() {
+        let names_the_tool = |commits: bool| {
             let talk = checked().repeat(7, 1000, |talk, _| {
                 talk.produce_to(50001, 1, records(10, 1, |_| {}));
                 talk.fetch(10, 0, 10, &[]);
@@ -161,8 +160,10 @@ mod tests {
                     talk.commit(10);
                 }
             });
-            talk.action("records-unread").contains("instead of assigning")
+            let action = talk.action("records-unread");
+            assert!(!action.contains("auto.offset.reset"), "{action}");
+            action.contains("--describe")
         };
-        assert_eq!([true, false].map(presumes_assignment), [true, false]);
+        assert_eq!([true, false].map(names_the_tool), [true, false]);
     }
 }

@@ -54,6 +54,8 @@ const NOTABLE: Duration = Duration::from_secs(3);
 const SERIOUS: Duration = Duration::from_secs(5);
 /// The total delay that healthy brokers have now and then.
 const HICCUP: Duration = Duration::from_secs(1);
+/// The number of prompt writes with acks=1 that show that a leader itself is not slow.
+const PROMPT_WRITES: u64 = 3;
 const LATE: Threshold = Threshold::times(1).percent(5).pause(Duration::from_secs(300));
 
 pub(super) struct State {
@@ -79,6 +81,13 @@ struct Delays {
     internal: Option<ClusterKey>,
     total: Duration,
     longest: Duration,
+    /// The longest time from a request to its response, with its wait behind earlier requests.
+    longest_latency: Duration,
+    /// The prompt writes with acks=1 so far, and up to the last late response.
+    prompt_so_far: u64,
+    prompt_meanwhile: u64,
+    /// Whether a request other than a write with acks=all was late.
+    has_unreplicated: bool,
     /// The part of the total in which TCP had not acknowledged the requests.
     unacknowledged: Duration,
     transfers: Transfers,
@@ -189,6 +198,13 @@ impl Observer for State {
             _ => (&[][..], false),
         };
         if delay < SLOW {
+            if !written.is_empty() && !is_replicated && self.late.current(key).is_some() {
+                self.late.update(key, |episodes| {
+                    if let Some(delays) = episodes.current_facts() {
+                        delays.prompt_so_far += 1;
+                    }
+                });
+            }
             // Prompt responses to other clients or for other partitions say nothing about the slow ones.
             if let Some(Episode { facts: delays, .. }) = self.late.current(key)
                 && delays.clients.contains(&exchange.client)
@@ -208,6 +224,11 @@ impl Observer for State {
                 delays.internal = Some(exchange.cluster);
             }
             delays.total += delay;
+            if exchange.response.is_some() {
+                delays.longest_latency = delays.longest_latency.max(exchange.latency().unwrap_or_default());
+            }
+            delays.prompt_meanwhile = delays.prompt_so_far;
+            delays.has_unreplicated |= !is_replicated;
             delays.is_transactional |= exchange.transactional_id.is_some();
             delays.unacknowledged += timing.unacknowledged.min(waiting);
             if transfer > Duration::ZERO {
@@ -243,9 +264,13 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let name = report.catalogue.api_name(api).into_owned();
         let late = evidence.count;
         let longest = delays.longest;
+        let is_only_replicated = !delays.has_unreplicated && delays.prompt_meanwhile >= PROMPT_WRITES;
+        let kind = if is_only_replicated { " with acks=all" } else { "" };
         let detail = match late {
             1 => format!("1 {name} response was delayed by {longest}."),
-            _ => format!("{late} of {} {name} responses were delayed by up to {longest}.", late + others),
+            _ => {
+                format!("{late} of {} {name} responses{kind} were delayed by up to {longest}.", late + others)
+            }
         };
         let clients = delays.clients.iter().copied();
         let is_handover = report.is_brief_handover(evidence, longest);
@@ -266,6 +291,18 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .fact("longestMs", delays.longest.as_millis())
             .fact("lateResponses", late as i64)
             .fact("responses", (late + others) as i64);
+        if api == PRODUCE && delays.longest_latency >= longest + SLOW {
+            let latency = delays.longest_latency;
+            finding
+                .and(format!("Including the wait behind earlier requests, clients waited up to {latency}."))
+                .fact("longestLatencyMs", latency.as_millis());
+        }
+        if is_only_replicated {
+            let prompt = delays.prompt_meanwhile;
+            finding
+                .and(format!("Meanwhile, {prompt} writes with acks=1 were answered promptly."))
+                .fact("promptWrites", prompt as i64);
+        }
         if delays.is_pending {
             finding.and("The slowest request was still unanswered when the capture ended.");
         }
@@ -321,6 +358,11 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             "Check the leader's RemoteTimeMs metric, or capture its replication traffic, to \
              tell a slow follower from a slow leader or network."
         });
+        if is_only_replicated {
+            finding
+                .action
+                .insert_str(0, "Start with replication, since only writes with acks=all were slow. ");
+        }
     }
 }
 
@@ -583,5 +625,25 @@ mod tests {
         };
         assert_eq!(action(400), "Fix the cause first: see throttled.");
         assert!(action(0).starts_with("The capture does not show the cause"));
+    }
+
+    #[test]
+    fn queued_writes_have_their_whole_latency_and_the_contrast_with_acks_1() {
+        let detail = |queued: u16, latency: i64| {
+            let mut talk = checked();
+            let ids = Vec::from_iter((0..queued).map(|_| talk.send_records(50000, &[int("Acks", -1)])));
+            for id in ids {
+                talk = talk.repeat(4, 500 - latency, |talk, _| {
+                    let id = talk.send_records(50001, &[int("Acks", 1)]);
+                    talk.wait(latency);
+                    talk.confirm(50001, id, &[]);
+                });
+                talk.confirm(50000, id, &[]);
+            }
+            talk.details().into_iter().find(|(id, _)| *id == "slow-responses").unwrap().1
+        };
+        let both = detail(3, 1);
+        assert!(both.contains("clients waited up to 6.0") && both.contains("8 writes with acks=1"), "{both}");
+        assert!(!detail(1, 1).contains("clients waited") && !detail(3, 400).contains("acks=1"));
     }
 }

@@ -233,7 +233,8 @@ never("connection-timer", r"The broker side (?:closed|reset) connections .*", "n
 
 @says("slow-responses", r"{n:lateResponses} {name:api} response was delayed by {time:longestMs}")
 @says(
-    "slow-responses", r"{n:lateResponses} of {n:responses} {name:api} responses were delayed by up to {time:longestMs}"
+    "slow-responses",
+    r"{n:lateResponses} of {n:responses} {name:api} responses (?:with acks=all )?were delayed by up to {time:longestMs}",
 )
 def are_late(claim: Claim) -> None:
     api = claim.facts["api"]
@@ -243,6 +244,20 @@ def are_late(claim: Claim) -> None:
     late = sum(call.duration >= LATE for call in calls)
     require(claim.facts["lateResponses"] <= late, f"only {late} were late")
     require(claim.facts["responses"] <= len(claim.truth.calls(api, broker=claim.broker)), "there were fewer responses")
+
+
+@says("slow-responses", r"Including the wait behind earlier requests, clients waited up to {time:longestLatencyMs}")
+def whole_latency(claim: Claim) -> None:
+    calls = claim.truth.calls("Produce", broker=claim.broker, during=claim.around)
+    longest = max((call.duration for call in calls), default=0)
+    require(longest >= claim.seconds("longestLatencyMs") - PRECISION, f"the slowest took {longest:.2f} s")
+
+
+@says("slow-responses", r"Meanwhile, {n:promptWrites} writes with acks=1 were answered promptly")
+def prompt_writes(claim: Claim) -> None:
+    calls = claim.truth.calls("Produce", broker=claim.broker, during=claim.around)
+    prompt = sum(call.duration < LATE + PRECISION for call in calls)
+    require(claim.facts["promptWrites"] <= prompt, f"only {prompt} were prompt")
 
 
 @says("slow-responses", r"The slowest request was still unanswered when the capture ended")
