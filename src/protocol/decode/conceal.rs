@@ -63,7 +63,8 @@ fn has_only_keys(api_key: i16) -> bool {
 pub(crate) fn is_no_secret(api_key: i16, value: &[u8]) -> bool {
     // The value of a config can be a password of any length.
     let is_token_or_key = api_key == SASL_AUTHENTICATE || has_only_keys(api_key);
-    if (is_token_or_key && value.len() < MIN_SECRET) || is_small_integers(value) {
+    let is_numbers = value.len() >= 3 && is_small_integers(value);
+    if (is_token_or_key && value.len() < MIN_SECRET) || is_numbers {
         return true;
     }
     // SaslAuthenticate is hardly more than a bytes field, so many other messages match it by chance. Their bytes begin with
@@ -391,5 +392,20 @@ pub(crate) fn forget_hidden(frame: Frame<'_>, heading: &mut Heading, tree: &Tree
     }
     if is_request && (is_hidden(header + 2) || is_hidden(header + 4)) {
         (heading.api_key, heading.api_version) = (None, None);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const ALTER_CONFIGS: i16 = 33;
+
+    #[test]
+    fn a_short_password_is_no_row_of_integers() {
+        for password in ["x", "xy", "xyz"] {
+            assert!(!is_no_secret(ALTER_CONFIGS, password.as_bytes()), "{password}");
+        }
+        assert!(is_no_secret(ALTER_CONFIGS, &[0, 0, 0, 1]));
     }
 }
