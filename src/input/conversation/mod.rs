@@ -146,8 +146,8 @@ impl Progress {
     /// one before it. Zeros are everywhere, so they do not count.
     fn continues_responses(&mut self, frame: Frame<'_>, len: usize, heading: &Heading) -> bool {
         let fills_frame = frame.sized && frame.is_whole() && len == frame.bytes.len();
-        let id = frame.content().first_chunk().map(|bytes| i32::from_be_bytes(*bytes));
-        let id = id.filter(|id| *id > 0 && fills_frame && heading.direction == Direction::Response);
+        let id = response_id(frame)
+            .filter(|id| *id > 0 && fills_frame && heading.direction == Direction::Response);
         let previous = std::mem::replace(&mut self.response_id, id);
         id.zip(previous).is_some_and(|(id, previous)| matches!(id - previous, 0 | 1))
     }
