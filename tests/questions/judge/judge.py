@@ -161,7 +161,8 @@ class Judge:
         selection = self.filter(Level.MESSAGE)
         joins = ""
         for place, key in enumerate(keys):
-            halves = f"{key.values(Level.MESSAGE)} UNION {key.values(Level.MESSAGE, OTHER_HALF)}"
+            own = key.values(Level.MESSAGE)
+            halves = f"{own} UNION {key.values(Level.MESSAGE, OTHER_HALF)} AND NOT EXISTS ({own})"
             joins += f" LEFT JOIN json_each({as_array(halves)}) k{place}"
         errors = "SELECT 1 FROM parts WHERE message = m.number AND error IS NOT NULL"
         if "--topic" in selection.arguments:

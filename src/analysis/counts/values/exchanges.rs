@@ -1,4 +1,4 @@
-//! A table by names of whole messages. An exchange counts under the values of both of its halves.
+//! A table by names of whole messages. A message counts under its own values, or else those of its other half.
 
 use super::sums::{Addition, Sums};
 use crate::analysis::rows::account;
@@ -56,32 +56,31 @@ impl ExchangeCounter {
             *waiting = own;
             return;
         }
-        self.add(&[request, own], row.context);
+        self.add(&request, &own, row.context);
+        self.add(&own, &request, row.context);
     }
 
-    fn add(&mut self, halves: &[Half], context: Context<'_>) {
-        if halves.iter().all(|half| half.counted.is_none()) {
-            return;
-        }
+    fn add(&mut self, own: &Half, other: &Half, context: Context<'_>) {
+        let Some(message) = own.counted else { return };
         let sums = &mut self.sums;
-        for (place, values) in halves.iter().flat_map(|half| half.values.iter().enumerate()) {
-            sums.values.add(place, &sums.grouping.keys[place], context, |accept| values.iter().any(accept));
+        for (place, key) in sums.grouping.keys.iter().enumerate() {
+            for values in [own, other].into_iter().filter_map(|half| half.values.get(place)) {
+                if sums.values.add(place, key, context, |accept| values.iter().any(accept)) {
+                    break;
+                }
+            }
         }
         sums.find_keys(context);
         let mut keys = sums.keys.clone();
-        for half in halves {
-            if let Some(message) = half.counted {
-                sums.add(&mut keys, message);
-            }
-            if half.has_error {
-                sums.add(&mut keys, Addition::Error);
-            }
+        sums.add(&mut keys, message);
+        if own.has_error {
+            sums.add(&mut keys, Addition::Error);
         }
     }
 
     pub fn finish(mut self, context: Context<'_>) -> Sums {
         for (_, request) in self.requests.take() {
-            self.add(&[request], context);
+            self.add(&request, &Half::default(), context);
         }
         self.sums
     }
