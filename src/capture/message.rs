@@ -196,6 +196,11 @@ impl Message<'_> {
         Some(asked.get_or_init(|| Box::new(asked_values(request.correlation_id, partitions))))
     }
 
+    /// Whether all of it was captured, kept and decoded, so that what its tree lacks was not sent.
+    pub(crate) fn is_intact(&self) -> bool {
+        self.missing + self.not_kept == 0 && self.tree.is_sound()
+    }
+
     /// Whether the message is malformed. If parts of it were not sent, or had not arrived when the capture ended, only
     /// a fault before them counts. Always `false` if parts were not kept.
     pub fn is_malformed(&self) -> bool {

@@ -106,6 +106,8 @@ pub enum Role {
     RelativeOffset,
     /// The checksum of the following bytes.
     Checksum,
+    /// A tagged struct at the top level that a sender omits to state its defaults. Most are omitted to state nothing.
+    DefaultIfOmitted,
 }
 
 /// A field that determines how a later payload is decoded.

@@ -47,8 +47,8 @@ impl Outcomes {
     /// What a Produce response says about the records of its request.
     pub fn in_response(response: &Row<'_>) -> Outcomes {
         let Some(message) = response.message else { return Outcomes::all(Outcome::Unknown) };
-        let is_whole = message.missing + message.not_kept == 0 && message.tree.is_sound();
-        let mut outcomes = Outcomes::all(if is_whole { Outcome::Stored } else { Outcome::Unknown });
+        let mut outcomes =
+            Outcomes::all(if message.is_intact() { Outcome::Stored } else { Outcome::Unknown });
         // The error codes of a malformed response can be any bytes.
         if message.summary.error.is_some() && !message.is_malformed() {
             response.any_section(false, &mut |tree, data| {

@@ -28,6 +28,7 @@ APIS_WITH_FIELD = {
     "acks": ["Produce"],
     "fetchoffset": ["Fetch"],
     "member_id": ["OffsetCommit", "OffsetFetch", "LeaveGroup"],
+    "replica_id": ["Fetch"],
     "topics": ["Fetch"],
 }
 

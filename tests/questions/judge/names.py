@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from enum import IntEnum
 
-from traffic import CLIENTS, ERRORS, GROUPS, KEYS, MEMBERS, TOPICS, TRANSACTIONS
+from traffic import CLIENTS, ERRORS, GROUPS, KEYS, MEMBERS, REPLICAS, TOPICS, TRANSACTIONS
 
 
 class Level(IntEnum):
@@ -68,6 +68,9 @@ NAMES = [
     Name("request.fetchOffset", Level.PARTITION, "fetch_offset", range(5), half="m.request"),
     # It is at the top level of OffsetCommit, and in an array of LeaveGroup.
     Name("member_id", Level.MESSAGE, "member_id", MEMBERS),
+    # From Fetch v15 on, it is in a tagged struct, which consumers omit.
+    Name("replica_id", Level.MESSAGE, "replica_id", REPLICAS),
+    Name("request.replica_id", Level.MESSAGE, "replica_id", REPLICAS, half="m.request"),
 ]
 BY_TEXT = {name.text: name for name in NAMES}
 

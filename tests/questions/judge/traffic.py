@@ -17,6 +17,7 @@ GROUPS = ["billing", "audit", "search"]
 TRANSACTIONS = ["tx-red", "tx-blue"]
 CLIENTS = ["kiln", "wheel", "glazer"]
 MEMBERS = ["first-one", "second-one"]
+REPLICAS = [-1, 2]
 KEYS = ["cup", "bowl", "plate"]
 ERRORS = {"REQUEST_TIMED_OUT": 7, "MESSAGE_TOO_LARGE": 10, "NOT_COORDINATOR": 16}
 NO_TAGS = b"\0"
@@ -24,7 +25,7 @@ NULL = b"\0"
 
 SCHEMA = """
 CREATE TABLE messages (number INTEGER PRIMARY KEY, request, response, direction, api, client_id, acks, member_id, size,
-                       latency);
+                       latency, replica_id);
 CREATE TABLE parts (id INTEGER PRIMARY KEY, message, topic, partition, grp, txn, error, offset, fetch_offset, records,
                     text);
 CREATE TABLE records (id INTEGER PRIMARY KEY, message, part, key, amount, trace, offset, compression, text);
@@ -73,6 +74,8 @@ class Half:
     member_id: str | None = None
     # A response can belong to a group that only its request names.
     names_groups: bool = True
+    replica_id: int | None = None
+    tags: bytes = NO_TAGS
 
 
 @dataclass(frozen=True)
@@ -207,7 +210,8 @@ class Model:
         return Exchange("Produce", 0, version, request, response if acks else None)
 
     def fetch(self) -> Exchange:
-        version = self.rng.choice([12, 13])
+        version = self.rng.choice([12, 13, 15, 15])
+        replica = self.rng.choice(REPLICAS)
         asked = self.with_offsets(self.partitions())
         results = [
             replace(part, batches=[]) if part.error or self.rng.random() < 0.3
@@ -222,9 +226,16 @@ class Model:
             figures = struct.pack(">ihqqq", part.partition, part.code, 9, 9, 0) + NULL + struct.pack(">i", -1)
             return figures + records_field(part) + NO_TAGS
 
-        limits = struct.pack(">iiiibii", -1, 500, 1, 1 << 20, 0, 0, -1)
-        request = Half(limits + topics(asked, position, version == 13) + array([]) + string(""), asked)
-        return Exchange("Fetch", 1, version, request, Half(bytes(10) + topics(results, result, version == 13), results))
+        body = struct.pack(">iiibii", 500, 1, 1 << 20, 0, 0, -1)
+        body += topics(asked, position, version >= 13) + array([]) + string("")
+        tags = NO_TAGS
+        if version < 15:
+            body = struct.pack(">i", replica) + body
+        elif replica >= 0:
+            state = struct.pack(">iq", replica, 7) + NO_TAGS
+            tags = uvarint(1) + uvarint(1) + uvarint(len(state)) + state
+        request = Half(body, asked, replica_id=replica, tags=tags)
+        return Exchange("Fetch", 1, version, request, Half(bytes(10) + topics(results, result, version >= 13), results))
 
     def offset_fetch(self) -> Exchange:
         asked = [part for group in self.some(GROUPS) for part in self.partitions(group)]
@@ -334,12 +345,12 @@ class Traffic:
             header = struct.pack(">i", answers)
         else:
             header = struct.pack(">hhih", exchange.key, exchange.version, number, len(client)) + client.encode()
-        content = header + NO_TAGS + half.body + NO_TAGS
+        content = header + NO_TAGS + half.body + half.tags
         self.packet(client, not answers, struct.pack(">i", len(content)) + content)
 
         direction = "response" if answers else "request"
         latency = 1_000_000 * (number - answers) if answers else None
-        facts = [direction, exchange.api, client, half.acks, half.member_id, len(content) + 4, latency]
+        facts = [direction, exchange.api, client, half.acks, half.member_id, len(content) + 4, latency, half.replica_id]
         self.insert("messages", number, answers or number, None, *facts)
         self.database.execute("UPDATE messages SET response = ? WHERE request = ?", (number, answers))
         for part in half.parts:

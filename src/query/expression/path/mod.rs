@@ -6,6 +6,7 @@
 mod check;
 mod in_records;
 mod nested;
+mod omitted;
 
 pub(super) use check::{Found, check, paths_to};
 pub(super) use in_records::InRecords;
@@ -80,6 +81,9 @@ impl FieldPath {
         if let Some(all) = self.nested_in(row) {
             return nested::read(&all, row, shows_secrets, accept);
         }
+        if let Some(default) = self.default_in(row) {
+            return accept(default);
+        }
         match row.place {
             Some(place) if self.leads_towards(row) => {
                 let search = Search { tree: place.tree, levels: place.levels, is_whole: self.is_whole };
@@ -113,6 +117,9 @@ impl FieldPath {
         if let Some(all) = self.nested_in(message) {
             return nested::shallowest(&all, message)
                 .for_each(|field| field.path.read_with_places(message, shows_secrets, add));
+        }
+        if let Some(default) = self.default_in(message) {
+            return add(&Place::default(), default);
         }
         message.any_section(false, &mut |tree, data| {
             let mut places = Places::new(tree, data, message.context.names);

@@ -69,9 +69,8 @@ pub(super) fn own_group<'r>(row: &Row<'r>) -> Option<Datum<'r>> {
 }
 
 pub(super) fn record_count<'r>(message: &'r Message<'r>) -> Option<Datum<'r>> {
-    let is_whole = message.missing + message.not_kept == 0 && message.tree.is_sound();
     let can_have_records = || message.tree.root_layout().is_none_or(|layout| layout.has_records);
-    if message.summary.records == 0 && !is_whole && can_have_records() {
+    if message.summary.records == 0 && !message.is_intact() && can_have_records() {
         return None;
     }
     Datum::integer(message.summary.records)
