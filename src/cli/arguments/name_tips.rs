@@ -4,8 +4,6 @@ use super::similar_names::did_you_mean;
 use crate::cli::commands::stats::tables_with_heading;
 use crate::cli::inputs::capture_reader::say_notes;
 use kdissect::protocol::layout::Catalogue;
-use kdissect::protocol::schema::Direction;
-use kdissect::protocol::schema::spelling::bare;
 use kdissect::query::Filter;
 use kdissect::query::expression::{Column, Names, QueryError};
 
@@ -18,46 +16,37 @@ pub fn suggestion(error: &QueryError) -> String {
 
 /// Says what these columns lack after a reading, and what to use instead of those without any value.
 pub fn explain(columns: &[Column], catalogue: &Catalogue, filter: &Filter) {
+    let apis = filter.selected_apis();
+    let names = Names::new(catalogue).in_apis(&apis);
     let mut notes = Vec::new();
     for column in columns {
-        let note = column.note().map(|note| note + &for_empty(column, catalogue, filter));
+        let note = if is_empty_field(column, names) {
+            Some(format!("no value was found for {}{}", column.name(), tips(column, names)))
+        } else {
+            column.note()
+        };
         notes.extend(note.filter(|note| !notes.contains(note)));
     }
-    for column in filter.columns().iter().filter(|column| is_empty_field(column)) {
-        let tip = in_statistics(column.name());
-        if !tip.is_empty() && !notes.iter().any(|note| note.contains(&tip)) {
-            notes.push(format!("no selected message has a field {}{tip}", column.name()));
+    for column in filter.columns().iter().filter(|column| is_empty_field(column, names)) {
+        let tips = tips(column, names);
+        if !tips.is_empty() && !notes.iter().any(|note| note.contains(&tips)) {
+            notes.push(format!("no selected message has a field {}{tips}", column.name()));
         }
     }
     say_notes(notes);
 }
 
-fn is_empty_field(column: &Column) -> bool {
-    column.lacks_values() && !column.is_property()
+fn is_empty_field(column: &Column, names: Names<'_>) -> bool {
+    column.lacks_values() && !column.is_property() || names.is_foreign(column)
 }
 
-fn for_empty(column: &Column, catalogue: &Catalogue, filter: &Filter) -> String {
+fn tips(column: &Column, names: Names<'_>) -> String {
     let name = column.name();
-    if !is_empty_field(column) {
-        return String::new();
+    let mut tips = in_statistics(name) + &names.tip_for_empty(column);
+    if names.is_foreign(column) {
+        tips += &did_you_mean(name, names.of_selected_values());
     }
-    let apis = filter.selected_apis();
-    if apis.is_empty() {
-        return in_statistics(name);
-    }
-    let fields = |direction| Names::new(catalogue).in_apis(&apis).of_selected_fields(direction);
-    let both = [Direction::Request, Direction::Response];
-    let of_fields = match both.map(|direction| fields(direction).any(|field| bare(field) == bare(name))) {
-        [false, false] => did_you_mean(name, both.into_iter().flat_map(fields)),
-        [true, false] => {
-            format!("; only requests can have it, and request.{name} also prints it for their responses")
-        }
-        [false, true] => {
-            format!("; only responses can have it, and response.{name} also prints it for their requests")
-        }
-        [true, true] => String::new(),
-    };
-    in_statistics(name) + &of_fields
+    tips
 }
 
 fn in_statistics(name: &str) -> String {

@@ -1,14 +1,38 @@
-//! What the user can write instead of an unknown name.
+//! What the user can write instead of a name that is unknown, or has no value.
 
+use std::cell::RefCell;
+
+use super::column::Column;
 use super::names::{Names, Scope, layouts};
 use super::path::NestedName;
 use super::{QueryError, path, vocabulary};
 use crate::inspect::paths::{Part, Path};
 use crate::protocol::layout::Layout;
-use crate::protocol::layout::compiled::Op;
+use crate::protocol::layout::compiled::{Op, lower_first};
 use crate::protocol::schema::Direction;
 
+/// The maximum number of paths or APIs in a tip.
+const MAX_EXAMPLES: usize = 3;
+
 impl Scope<'_> {
+    /// The end of a sentence with the paths that a name has below the top level of the selected APIs, if it has any.
+    pub fn tip_for_nested(self, name: &Part) -> String {
+        let prefix = self.half.map_or_else(String::new, |half| format!("{}.", half.word()));
+        let nested = NestedName::new(name, false);
+        let mut paths = Vec::new();
+        for field in self.selected_layouts().flat_map(|layout| nested.in_layout(layout)) {
+            let names = Vec::from_iter(field.path.parts.iter().map(|part| lower_first(&part.name)));
+            let path = format!("{prefix}{}", names.join("."));
+            if field.depth() > 1 && paths.len() < MAX_EXAMPLES && !paths.contains(&path) {
+                paths.push(path);
+            }
+        }
+        if paths.is_empty() {
+            return String::new();
+        }
+        format!("; for the nested field, use {}", paths.join(" or "))
+    }
+
     /// Adds to the error for an unknown field what the user can write instead.
     pub fn with_advice(self, mut error: QueryError, parts: &[Part]) -> QueryError {
         let Some((name, known)) = &mut error.unknown else { return error };
@@ -32,7 +56,7 @@ impl Scope<'_> {
         }
         // Paths that work in every API are the best.
         paths.sort_by_key(|path| !path.starts_with("topics."));
-        paths.truncate(3);
+        paths.truncate(MAX_EXAMPLES);
         let rest = String::from_iter(parts[1..].iter().map(|part| format!(".{}", part.name)));
         let mut paths = Vec::from_iter(paths.iter().map(|path| format!("{prefix}{path}{rest}")));
         if let Some(other) = self.direction.map(Direction::other) {
@@ -53,6 +77,10 @@ impl Scope<'_> {
             );
         }
         if *name == parts[0].name && parts.len() == 1 {
+            let nested = NestedName::new(&parts[0], false);
+            if !api.is_empty() {
+                error.message += &self.names.tip_for_apis(|layout| !nested.in_layout(layout).is_empty());
+            }
             error.is_lone_field = !self.names.has_only_batches;
             known.extend(vocabulary::names().map(str::to_owned));
             known.extend(
@@ -75,9 +103,59 @@ fn instead(name: &str) -> Option<&'static str> {
 }
 
 impl<'c> Names<'c> {
-    /// The names of the values in the requests or the responses of the selected APIs, at any depth and with duplicates.
-    pub fn of_selected_fields(self, direction: Direction) -> impl Iterator<Item = &'c str> {
-        layouts(self.catalogue, None, self.apis, Some(direction)).flat_map(|layout| names_of_values(layout))
+    /// The names of the properties, and of the values in the selected APIs at any depth, with duplicates.
+    pub fn of_selected_values(self) -> Vec<&'c str> {
+        let fields =
+            layouts(self.catalogue, None, self.apis, None).flat_map(|layout| names_of_values(layout));
+        let mut names: Vec<&str> = vocabulary::names().collect();
+        names.extend(fields);
+        names
+    }
+
+    /// The end of a sentence that says where a column without values can be found. It can be empty.
+    pub fn tip_for_empty(self, column: &Column) -> String {
+        let catalogue = self.catalogue;
+        let name = column.name();
+        if let Some(name) = column.only_at_top_level() {
+            let notes = RefCell::default();
+            let tip = Scope { half: column.half(), ..self.scope(&notes) }.tip_for_nested(name);
+            if !tip.is_empty() {
+                return tip;
+            }
+        }
+        if self.apis.is_empty() {
+            return String::new();
+        }
+        let is_in = |direction| self.apis.iter().any(|api| column.occurs_in(catalogue, *api, direction));
+        let only = match [Direction::Request, Direction::Response].map(is_in) {
+            [false, false] => return self.tip_for_apis(|layout| column.is_in_layout(catalogue, layout)),
+            [true, false] if !column.names_its_half() => Direction::Request,
+            [false, true] if !column.names_its_half() => Direction::Response,
+            _ => return String::new(),
+        };
+        let (only, other) = (only.word(), only.other().word());
+        format!("; only {only}s can have it, and {only}.{name} also applies it to their {other}s")
+    }
+
+    /// Whether a column is a field that none of the selected APIs has.
+    pub fn is_foreign(self, column: &Column) -> bool {
+        let mut selected = layouts(self.catalogue, None, self.apis, None);
+        !self.apis.is_empty()
+            && !column.is_property()
+            && !selected.any(|layout| column.is_in_layout(self.catalogue, layout))
+    }
+
+    /// The end of a sentence with the APIs that have a field.
+    fn tip_for_apis(self, has_it: impl Fn(&Layout) -> bool) -> String {
+        let apis = self.catalogue.apis();
+        let apis =
+            apis.filter(|api| layouts(self.catalogue, Some(api), &[], None).any(|layout| has_it(layout)));
+        let names = Vec::from_iter(apis.map(|api| api.name.as_str()));
+        match names.len() {
+            0 => String::new(),
+            1..=MAX_EXAMPLES => format!("; it is a field of {}", names.join(", ")),
+            _ => format!("; it is a field of {} and others", names[..MAX_EXAMPLES].join(", ")),
+        }
     }
 }
 

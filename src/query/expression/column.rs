@@ -138,6 +138,15 @@ impl Column {
         self.is("text")
     }
 
+    pub(super) fn source(&self) -> &Source {
+        &self.0.source
+    }
+
+    /// Whether it was written with `request.` or `response.`, even if it is now [in its own half](Column::in_own_half).
+    pub(crate) fn names_its_half(&self) -> bool {
+        self.0.half.or(self.0.only).is_some()
+    }
+
     pub(super) fn half(&self) -> Option<Direction> {
         self.0.half
     }

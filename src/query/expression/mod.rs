@@ -20,6 +20,7 @@ mod matcher;
 mod moment;
 mod names;
 mod observed;
+mod occurrence;
 mod of_field;
 mod order;
 mod other_half;

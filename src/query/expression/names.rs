@@ -82,7 +82,7 @@ impl<'c> Names<'c> {
         Names { has_only_batches, ..self }
     }
 
-    /// For messages of these APIs, or of all if there are none. Tips and nested names are then limited to their fields.
+    /// For messages of these APIs, or of all if there are none. Aliases, nested names and tips then follow their fields.
     #[must_use]
     pub fn in_apis(self, apis: &'c [i16]) -> Names<'c> {
         Names { apis, ..self }
@@ -140,7 +140,7 @@ impl<'c> Names<'c> {
         layouts(self.catalogue, None, &[], None).flat_map(|layout| &layout.fields).map(|field| &*field.name)
     }
 
-    fn scope(self, notes: &'c RefCell<Vec<String>>) -> Scope<'c> {
+    pub(super) fn scope(self, notes: &'c RefCell<Vec<String>>) -> Scope<'c> {
         Scope { names: self, api: None, direction: None, half: None, notes }
     }
 }
@@ -236,7 +236,7 @@ impl<'c> Scope<'c> {
         }
     }
 
-    /// Resolves a name that stands for a property unless it is that of a top-level field.
+    /// Resolves a name that stands for a property unless a selected API has it as a top-level field.
     fn field_or_property(
         self,
         property: &'static Property,
@@ -251,19 +251,20 @@ impl<'c> Scope<'c> {
         let other = property.name();
         let has_field = |scope: Scope<'_>| {
             scope
-                .layouts()
+                .selected_layouts()
                 .any(|layout| path::check(self.names.catalogue, layout, &parts[..1], false).is_ok())
         };
         if !has_field(self) {
-            if meant.is_ok() && has_field(Scope { api: None, direction: None, ..self }) {
-                self.note(format!("{name} is read as {other}"));
+            let everywhere = Scope { names: self.names.in_apis(&[]), api: None, direction: None, ..self };
+            if meant.is_ok() && has_field(everywhere) {
+                self.note(format!("{name} is read as {other}{}", self.tip_for_nested(&parts[0])));
             }
             return meant;
         }
         match (Scope { names: self.names.without_nested(), ..self }.field(parts, wanted), meant) {
             (Ok(written), Ok(_)) => {
                 // Who names the API knows its fields, but error codes are at several levels.
-                if self.api.is_none() || other == "error" {
+                if self.api.is_none() && self.names.apis.is_empty() || other == "error" {
                     let about = property.wider_meaning();
                     self.note(format!(
                         "{name} is only the top-level field of that name; use {other} for {about}"

@@ -10,7 +10,7 @@ import subprocess
 import sys
 import tempfile
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
@@ -24,6 +24,10 @@ SOURCES = ["messages m", f"{PARTS} AND p.partition IS NOT NULL", f"{PARTS} JOIN 
 INPUT_ORDER = ["m.number", "p.id", "r.id"]
 FLAGS = [[], ["--partitions"], ["--records"]]
 BUILT_IN_TABLES = ["api", "topic", "partition", "group"]
+ALIASES = [
+    ("key", "record.key", ["Produce", "Fetch"]),
+    ("error_code", "error", ["Produce", "OffsetCommit"]),
+]
 APIS_WITH_FIELD = {
     "acks": ["Produce"],
     "fetchoffset": ["Fetch"],
@@ -112,6 +116,28 @@ class Judge:
         return Answers(
             [[row["number"], *(distinct(row[name.text]) for name in names)] for row in rows],
             [[number, *(distinct(json.loads(cell)) for cell in own)] for number, *own in self.database.execute(query)],
+        )
+
+    def aliased(self) -> Answers:
+        """Some APIs have a top-level field named like these aliases, but the selected one has none."""
+        alias, full, apis = self.rng.choice(ALIASES)
+        name = BY_TEXT[full]
+        api = self.rng.choice(apis)
+        value = self.rng.choice(name.examples)
+        where = tested(name, f"{alias} == {json.dumps(value)}", f"v = {value!r}")
+        as_option = ["--api", api, "--where", where.text]
+        arguments = self.rng.choice([as_option, ["--where", f"api == {api} && {where.text}"]])
+        selection = Filter(arguments, both(tested(BY_TEXT["api"], "", f"v = {api!r}"), where))
+        if name.level == Level.RECORD and self.rng.random() < 0.5:
+            self.prepare_rows(name.level, SOURCES[name.level], [f"({name.values(name.level)})"], selection)
+            return self.table([replace(name, text=alias)], arguments)
+        values = name.values(Level.MESSAGE)
+        query = f"SELECT m.number, {as_array(values)} FROM messages m WHERE {selection.sql(Level.MESSAGE)}"
+        expected = self.database.execute(f"{query} ORDER BY (SELECT min(v) FROM ({values})), m.number")
+        rows = self.run("list", "--format", "json", "--fields", f"number,{alias}", "--sort", alias, *arguments)
+        return Answers(
+            [[row["number"], distinct(row[alias])] for row in rows],
+            [[number, distinct(json.loads(cell))] for number, cell in expected],
         )
 
     def exported(self) -> Answers:
@@ -226,7 +252,7 @@ class Judge:
 
 
 KINDS = 3 * [Judge.listed] + 2 * [Judge.counted_rows, Judge.counted_by_finest_level]
-KINDS += [Judge.exported, Judge.counted_exchanges]
+KINDS += [Judge.exported, Judge.counted_exchanges, Judge.aliased]
 
 
 def difference(answers: Answers) -> str:

@@ -13,7 +13,7 @@ use kdissect::analysis::{TableChoice, TableKind};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::schema::spelling::bare;
 use kdissect::query::Filter;
-use kdissect::query::expression::{Column, Names, Query};
+use kdissect::query::expression::{Column, Names, Query, vocabulary};
 use kdissect::query::rows::{Grouping, Table};
 use kdissect::support::escape;
 
@@ -107,7 +107,12 @@ fn key(name: &str, names: Names<'_>) -> Result<Column, Error> {
     let mut notes = Vec::new();
     let column = names.column(name, &mut notes).map_err(|error| {
         let tables = table_names();
-        let reason = match nearest(name, tables.iter().map(PossibleValue::get_name)) {
+        let mut known: Vec<&str> = vocabulary::names().filter(|known| bare(known) != bare(name)).collect();
+        known.extend(tables.iter().map(PossibleValue::get_name));
+        // The error for the name itself suggests properties.
+        let table =
+            nearest(name, known).filter(|nearest| tables.iter().any(|table| table.get_name() == *nearest));
+        let reason = match table {
             _ if TableArg::named(name).is_some() => {
                 "this built-in table cannot be used with +, --partitions, --records or log segments"
                     .to_owned()

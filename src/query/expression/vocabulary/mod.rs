@@ -14,7 +14,7 @@ use crate::capture::Message;
 use crate::inspect::paths::Part;
 use crate::inspect::values::{Datum, Type};
 use crate::protocol::layout::Marks;
-use crate::protocol::schema::Direction;
+use crate::protocol::schema::{Direction, Role};
 
 static PROPERTIES: LazyLock<Vec<Property>> = LazyLock::new(table::all);
 
@@ -22,7 +22,7 @@ static PROPERTIES: LazyLock<Vec<Property>> = LazyLock::new(table::all);
 pub(crate) struct Property {
     /// Its name, and then its aliases.
     pub(super) names: &'static [&'static str],
-    /// Further aliases. A top-level field with such a name takes precedence.
+    /// Further aliases. A top-level field of a selected API with such a name takes precedence.
     pub(super) unless_field: &'static [&'static str],
     pub value_type: Type,
     pub(super) getter: Getter,
@@ -31,6 +31,7 @@ pub(crate) struct Property {
     pub(super) is_quantity: bool,
     /// The only messages that have it.
     pub(super) only: Option<Direction>,
+    pub(super) origin: Origin,
     /// Whether 0 means that there is none, as for an error code. It can still be compared.
     pub zero_is_none: bool,
     /// Whether one of its values nearly always differs from a given one, so that `!=` is about all of them.
@@ -77,6 +78,15 @@ pub(crate) enum Level {
     Record,
 }
 
+/// What the definition of a message must have for a property to say something about it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Origin {
+    AnyMessage,
+    Records,
+    ErrorCodes,
+    Field(Role),
+}
+
 /// What a property needs besides the heading and the summary of its message.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Need {
@@ -101,6 +111,13 @@ impl Property {
             Getter::Message(_) | Getter::InInput(_) | Getter::Several(Level::Message, _) => Need::Nothing,
             _ => Need::Fields,
         };
+        let origin = match getter {
+            Getter::Batch(_) | Getter::Record(_) | Getter::Content(_) | Getter::Json(_) | Getter::Headers => {
+                Origin::Records
+            }
+            Getter::Error(_) => Origin::ErrorCodes,
+            _ => Origin::AnyMessage,
+        };
         Property {
             names,
             unless_field: &[],
@@ -109,6 +126,7 @@ impl Property {
             about,
             is_quantity: false,
             only: None,
+            origin,
             zero_is_none: false,
             has_differing_values: false,
             needs,

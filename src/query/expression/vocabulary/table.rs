@@ -6,11 +6,12 @@ use super::getters::{
     flag, groups, is_unanswered, key, latency, own_error, own_group, own_partition, own_topic, packets,
     partition_error, partition_numbers, port, produce_error, record_count, sent, source, topics, version,
 };
-use super::{Level, Need, Property};
+use super::{Level, Need, Origin, Property};
 use crate::capture::Message;
 use crate::inspect::values::{Datum, Symbols, Type, Unit};
 use crate::protocol::layout::{Marks, builtin};
 use crate::protocol::schema::Direction::{self, Request, Response};
+use crate::protocol::schema::Role;
 use crate::query::expression::types::MILLISECOND;
 
 const NUMBER: Type = Type::Integer(Unit::Plain, None);
@@ -129,10 +130,13 @@ fn subjects() -> Vec<Property> {
             "error codes at any depth; alone, whether any is not 0",
             Several(Level::Partition, error_codes),
         )
+        .of(Origin::ErrorCodes)
         .or(&["error_code"])
         .none_if_zero(),
-        message(&["first_error"], symbol("error"), "the first that is not 0", first_error).none_if_zero(),
-        message(&["first_error_code"], coded("error"), "its number", first_error),
+        message(&["first_error"], symbol("error"), "the first that is not 0", first_error)
+            .of(Origin::ErrorCodes)
+            .none_if_zero(),
+        message(&["first_error_code"], coded("error"), "its number", first_error).of(Origin::ErrorCodes),
         Property::new(&["text"], Type::String, "every value, as for `--grep`", Getter::Text),
     ]
 }
@@ -198,10 +202,13 @@ fn sizes_and_times() -> Vec<Property> {
             Datum::integer(one.missing)
         })
         .quantity(),
-        message(&["records"], NUMBER, "number of records; none if all were cut off", record_count).quantity(),
+        message(&["records"], NUMBER, "number of records; none if all were cut off", record_count)
+            .of(Origin::Records)
+            .quantity(),
         message(&["record_bytes"], NUMBER, "size of the record batches", |one| {
             Datum::integer(one.summary.record_bytes)
         })
+        .of(Origin::Records)
         .quantity(),
         message(
             &["time", "frame.time", "frame.time_epoch"],
@@ -246,11 +253,11 @@ fn ends() -> Vec<Property> {
         })
         .or(&["port"])
         .differing(),
-        message(&["client_address"], Type::Address, "address of the client", |one| {
+        message(&["client_address", "client_ip"], Type::Address, "address of the client", |one| {
             client(one).map(Datum::Endpoint)
         }),
         message(&["client_port"], NUMBER, "its port", |one| port(client(one))),
-        message(&["broker_address"], Type::Address, "address of the broker", |one| {
+        message(&["broker_address", "broker_ip"], Type::Address, "address of the broker", |one| {
             broker(one).map(Datum::Endpoint)
         }),
         message(&["broker_port"], NUMBER, "its port", |one| port(broker(one))),
@@ -277,34 +284,41 @@ fn partitions() -> Vec<Property> {
         Property::new(&["partition.topic"], Type::Topic, "topic of a partition", Partition(own_topic)),
         number(&["partition.index"], "its number", own_partition),
         Property::new(&["partition.error"], symbol("error"), "its error", Partition(partition_error))
+            .of(Origin::ErrorCodes)
             .none_if_zero(),
         Property::new(
             &["partition.error_code"],
             coded("error"),
             "the same as a number",
             Partition(partition_error),
-        ),
+        )
+        .of(Origin::ErrorCodes),
         Property::new(
             &["partition.effective_error"],
             symbol("error"),
             "its error, or else that of its topic or of the whole message",
             Partition(effective_error),
         )
+        .of(Origin::ErrorCodes)
         .none_if_zero(),
         number(&["partition.offset"], "offset to fetch, committed offset, or first appended offset", |at| {
             Datum::integer(at.partition().offset?)
-        }),
+        })
+        .of(Origin::Field(Role::Offset)),
         number(&["partition.high_watermark"], "offset up to which it is replicated", |at| {
             Datum::integer(at.partition().high_watermark?)
         })
+        .of(Origin::Field(Role::HighWatermark))
         .or(&["high_watermark"]),
         number(&["partition.last_stable_offset"], "offset up to which all transactions are complete", |at| {
             Datum::integer(at.partition().last_stable_offset?)
         })
+        .of(Origin::Field(Role::LastStableOffset))
         .or(&["last_stable_offset"]),
         number(&["partition.log_start_offset"], "its first offset", |at| {
             Datum::integer(at.partition().log_start_offset?)
         })
+        .of(Origin::Field(Role::LogStartOffset))
         .or(&["log_start_offset"]),
         number(&["partition.first_record_offset"], "offset of its first batch in a response", |at| {
             Datum::integer(at.partition().first_offset?)
@@ -318,15 +332,18 @@ fn partitions() -> Vec<Property> {
         number(&["partition.batches"], "number of its batches", |at| {
             Datum::integer(at.partition().counted()?.count)
         })
+        .of(Origin::Records)
         .or(&["batches"])
         .quantity(),
         number(&["partition.records"], "number of its records", |at| {
             Datum::integer(at.partition().counted().filter(|batches| batches.uncounted == 0)?.records)
         })
+        .of(Origin::Records)
         .quantity(),
         number(&["partition.record_bytes"], "size of its batches", |at| {
             Datum::integer(at.partition().batches?.bytes)
         })
+        .of(Origin::Records)
         .quantity(),
     ]
 }
@@ -487,6 +504,10 @@ impl Property {
 
     fn only(self, direction: Direction) -> Property {
         Property { only: Some(direction), ..self }
+    }
+
+    fn of(self, origin: Origin) -> Property {
+        Property { origin, ..self }
     }
 
     fn none_if_zero(self) -> Property {

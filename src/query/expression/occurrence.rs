@@ -1,0 +1,45 @@
+//! Which messages can have a column, according to the definitions.
+
+use super::column::{Column, Source};
+use super::names::layouts;
+use super::path;
+use super::vocabulary::Origin;
+use crate::inspect::paths::Part;
+use crate::protocol::layout::{Catalogue, Layout};
+use crate::protocol::schema::Direction;
+
+impl Column {
+    /// Whether the requests or the responses of an API have it in some version. A prefix such as `request.` is ignored.
+    pub(crate) fn occurs_in(&self, catalogue: &Catalogue, api: i16, direction: Direction) -> bool {
+        match self.property() {
+            Some(property) if property.origin == Origin::AnyMessage => {
+                property.only.is_none_or(|only| only == direction)
+            }
+            _ => layouts(catalogue, None, &[api], Some(direction))
+                .any(|layout| self.is_in_layout(catalogue, layout)),
+        }
+    }
+
+    pub(super) fn is_in_layout(&self, catalogue: &Catalogue, layout: &Layout) -> bool {
+        match self.source() {
+            Source::Property(property, _) => match property.origin {
+                Origin::AnyMessage => true,
+                Origin::Records => layout.has_records,
+                Origin::ErrorCodes => layout.fields.iter().any(|field| field.is_error_code()),
+                Origin::Field(role) => layout.fields.iter().any(|field| field.role == Some(role)),
+            },
+            Source::Field(field) if field.in_records.is_some() => layout.has_records,
+            Source::Field(field) => {
+                path::check(catalogue, layout, &field.parts, field.is_whole).is_ok()
+                    || field.nested.as_ref().is_some_and(|nested| !nested.in_layout(layout).is_empty())
+            }
+        }
+    }
+
+    /// Its name, if that stands for a top-level field and is not looked up below.
+    pub(super) fn only_at_top_level(&self) -> Option<&Part> {
+        let Source::Field(field) = self.source() else { return None };
+        let [name] = &field.parts[..] else { return None };
+        (field.nested.is_none() && field.in_records.is_none()).then_some(name)
+    }
+}
