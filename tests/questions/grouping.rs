@@ -199,11 +199,15 @@ fn tables_sort_by_value() {
         );
     }
     let capture = traffic.talk.file();
-    let rows = csv("stats --by timeoutMs --sort value", &capture);
-    assert_eq!(
-        Vec::from_iter(rows.split(' ').map(|row| row.split(',').next().unwrap())),
-        ["-20", "-1", "3", "21", ""]
-    );
+    let keys = |options: &str| {
+        let rows = csv(&format!("stats {options}"), &capture);
+        Vec::from_iter(rows.split(' ').map(|row| row.split(',').next().unwrap().to_owned()))
+    };
+    for options in ["timeoutMs --sort value", "timeoutMs --sort timeout_ms", "timeoutMs+api --sort timeoutMs"]
+    {
+        assert_eq!(keys(&format!("--by {options}")), ["21", "3", "-1", "-20", ""]);
+    }
+    assert_eq!(keys("--api Fetch --by fetchOffset --sort fetchOffset"), ["1", "20", "24", "42"]);
     assert_eq!(
         table("--by ledger --sort start", &capture, "/ledger", &["startOffset"]),
         json!([[42], [24], [20], [1]])

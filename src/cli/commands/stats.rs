@@ -63,7 +63,7 @@ pub struct StatsArgs {
     /// Tables to show, separated by commas [default: api,client,topic,group; none with --interval]
     ///
     /// Any other name or path as in --where, such as acks, compression or error, gives a table with a row for each of
-    /// its values, and client_id+compression one with a row for each combination. Names of messages count exchanges.
+    /// its values, and client_id+compression one with a row for each combination. Names of messages count messages.
     /// Names of partitions, batches or records count those, and filters then apply to each of them.
     #[arg(long, value_parser = AnyWord(table_names), value_delimiter = ',', value_name = "TABLES")]
     pub by: Vec<String>,
@@ -76,7 +76,7 @@ pub struct StatsArgs {
     #[arg(long)]
     pub records: bool,
 
-    /// Sort the tables by this heading, such as p99 or bytes; numbers sort largest first
+    /// Sort the tables by this heading or key, such as p99; sizes, durations and counts sort largest first
     #[arg(long, value_name = "HEADING", overrides_with = "sort")]
     pub sort: Option<String>,
 

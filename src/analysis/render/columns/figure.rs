@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::datum::Datum;
 use crate::inspect::values::Number;
-use crate::query::expression::SortKey;
+use crate::query::expression::{Column, SortKey, Type};
 
 /// What a cell is sorted by.
 pub(in crate::analysis) enum Figure {
@@ -51,22 +51,40 @@ impl Figure {
         address.map_or(Figure::Missing, |address| Figure::Name(vec![SortKey::Address(address)]))
     }
 
-    /// The key of a table by names.
-    pub(super) fn of_values(values: &[Value]) -> Figure {
+    /// The values of some keys of a table by names. They sort as in a list.
+    pub(super) fn of_values(values: &[Value], keys: &[Column]) -> Figure {
         if values.iter().all(Value::is_null) {
             return Figure::Missing;
         }
         let mut parts = Vec::new();
-        for value in values {
+        for (value, key) in values.iter().zip(keys) {
             parts.push(SortKey::Number(Number::Integer(value.is_null().into())));
-            match (value, value.as_i64().map(Number::Integer).or(value.as_f64().map(Number::Float))) {
-                (_, Some(number)) => parts.push(SortKey::Number(number)),
+            match (value, number_in(value, key).or_else(|| address_in(value, key))) {
+                (_, Some(part)) => parts.push(part),
                 (Value::String(name), _) => parts.extend(parts_of(name)),
                 (other, _) => parts.extend(parts_of(&other.to_string())),
             }
         }
         Figure::Name(parts)
     }
+}
+
+/// The parts of a name ascend, so a quantity is negated.
+fn number_in(value: &Value, key: &Column) -> Option<SortKey> {
+    let sign: i8 = if key.is_quantity() { -1 } else { 1 };
+    Some(SortKey::Number(match value.as_i64() {
+        Some(number) => Number::Integer(number.saturating_mul(sign.into())),
+        None => Number::Float(value.as_f64()? * f64::from(sign)),
+    }))
+}
+
+fn address_in(value: &Value, key: &Column) -> Option<SortKey> {
+    let text = value.as_str()?;
+    Some(SortKey::Address(match key.value_type() {
+        Type::Address => SocketAddr::new(text.parse().ok()?, 0),
+        Type::Endpoint => text.parse().ok()?,
+        _ => return None,
+    }))
 }
 
 /// A name and the number that it ends with, so that `worker-2` comes before `worker-10`.

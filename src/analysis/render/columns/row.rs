@@ -120,7 +120,7 @@ impl Columns {
     }
 
     /// Adds a heading that only `--sort` knows.
-    pub(super) fn sort_key(&mut self, title: &'static str, figure: Figure) {
+    pub(super) fn sort_key(&mut self, title: impl Into<Cow<'static, str>>, figure: Figure) {
         self.push(title.into(), figure, Cell::right(String::new()));
     }
 

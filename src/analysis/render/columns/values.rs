@@ -10,16 +10,33 @@ use crate::analysis::counts::KEY_SEPARATOR;
 use crate::analysis::{ValueCounts, ValueTable};
 use crate::protocol::schema::spelling::bare;
 use crate::query::expression::Column;
+use crate::query::rows::Grouping;
 use crate::render::quoted::quoted;
 use crate::render::table::Cell;
 use crate::render::text::string;
 use crate::support::escape;
 
 pub(super) fn value(row: &mut Columns, key: Option<&String>, counts: &ValueCounts, table: &ValueTable) {
-    key_columns(row, key, table);
-    let grouping = &table.grouping;
+    let keys = &table.grouping.keys;
+    let values = key.map(|key| values_in(key)).unwrap_or_default();
+    let figure =
+        |place: usize| Figure::of_values(values.get(place..=place).unwrap_or_default(), &keys[place..]);
+    for (place, column) in keys.iter().enumerate() {
+        let title = if keys.len() == 1 { "value".to_owned() } else { key_title(column) };
+        row.name(title, values.get(place).map(shown));
+        row.sort_by(figure(place));
+    }
+    row.single_json("value", if let [only] = &values[..] { only.clone() } else { values.clone().into() });
+    figures(row, counts, &table.grouping, key.is_none() && table.is_sum_upper_bound);
+    // These come last, since a heading of the same name has precedence.
+    row.sort_key("value", Figure::of_values(&values, keys));
+    for (place, column) in keys.iter().enumerate() {
+        row.sort_key(escape::line(column.name()).into_owned(), figure(place));
+    }
+}
+
+fn figures(row: &mut Columns, counts: &ValueCounts, grouping: &Grouping, is_upper_bound: bool) {
     let messages = &counts.messages;
-    let is_upper_bound = key.is_none() && table.is_sum_upper_bound;
     // Log segments have no messages.
     let of_messages = |number: u64, datum: fn(u64) -> Datum| {
         if is_upper_bound {
@@ -65,22 +82,6 @@ pub(in crate::analysis::render) fn values_in(key: &str) -> Vec<Value> {
 /// The bytes that a value stands for, if they are not UTF-8.
 pub(in crate::analysis::render) fn bytes_in(value: &Value) -> Option<Vec<u8>> {
     STANDARD.decode(value["base64"].as_str()?).ok()
-}
-
-fn key_columns(row: &mut Columns, key: Option<&String>, table: &ValueTable) {
-    let mut values = key.map(|key| values_in(key)).unwrap_or_default();
-    if table.grouping.keys.len() == 1 {
-        row.name("value", values.first().map(shown));
-        row.sort_by(Figure::of_values(&values));
-        row.single_json("value", values.pop());
-        return;
-    }
-    for (place, column) in table.grouping.keys.iter().enumerate() {
-        row.name(key_title(column), values.get(place).map(shown));
-        row.sort_by(Figure::of_values(values.get(place..=place).unwrap_or_default()));
-    }
-    row.sort_key("value", Figure::of_values(&values));
-    row.single_json("value", values);
 }
 
 fn shown(value: &Value) -> String {
