@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 use std::cmp::Ordering;
+use std::ops::Range;
 
 use super::counts::{ValueTable, merge_error_codes};
 use super::render::columns::{Described, Figure};
@@ -33,6 +34,10 @@ pub struct ArrangedTable {
     pub table: Table,
     /// The number of rows that its last row stands for, if that is the sum of the others and the number is known.
     pub summed: Option<usize>,
+    /// The places of the rows that are only kept for their errors.
+    pub for_errors: Range<usize>,
+    /// The heading that was given for its order.
+    pub sort: Option<String>,
 }
 
 impl TableChoice {
@@ -80,7 +85,7 @@ impl TableChoice {
         catalogue: &Catalogue,
     ) -> ArrangedTable {
         if self.sort.is_none() && !self.is_reversed {
-            return ArrangedTable { table, summed: limit.summed };
+            return ArrangedTable { table, summed: limit.summed, for_errors: limit.for_errors, sort: None };
         }
         let places = self.places(&table, catalogue);
         limit.kept = self.top;
@@ -106,7 +111,7 @@ impl TableChoice {
             Table::Followers(rows) => keep(rows, &places, top),
             Table::Values(table) => keep(&mut table.rows, &places, top),
         }
-        ArrangedTable { table, summed: limit.summed }
+        ArrangedTable { table, summed: limit.summed, for_errors: 0..0, sort: self.sort.clone() }
     }
 
     /// The indexes of the rows of a table in the wanted order. Rows without a figure are always last.

@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 use std::hash::Hash;
+use std::ops::Range;
 
 use super::table::Row;
 use crate::support::budget::{Account, Budget, HeapSize, Share, Table};
@@ -47,11 +48,13 @@ pub(super) struct RowLimit {
     pub kept: usize,
     /// `None` if it also has keys that never had a row, for lack of memory.
     pub summed: Option<usize>,
+    /// The places of the rows that are only kept for their errors.
+    pub for_errors: Range<usize>,
 }
 
 impl RowLimit {
     pub fn new(kept: usize) -> RowLimit {
-        RowLimit { kept, summed: Some(0) }
+        RowLimit { kept, summed: Some(0), for_errors: 0..0 }
     }
 
     pub fn add_summed(&mut self, rows: Option<usize>) {
@@ -127,6 +130,7 @@ impl<K: Clone + Hash + Eq + HeapSize, C: Counts> Rows<K, C> {
                 others.get_or_insert_default().merge(counts);
             }
         }
+        limit.for_errors = shown.len() - failing.iter().filter(|place| **place >= top).count()..shown.len();
         limit.add_summed(self.summed.replace(0).map(|earlier| earlier + all - shown.len()));
         shown.extend(others.map(|counts| Row { key: None, counts }));
         shown

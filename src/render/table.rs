@@ -162,6 +162,32 @@ impl Table {
             .collect()
     }
 
+    /// Its width, if it is written in one part.
+    pub(crate) fn width(&self) -> usize {
+        self.columns().into_iter().map(|column| self.width_of(column) + 2).sum::<usize>().saturating_sub(2)
+    }
+
+    fn width_of(&self, column: usize) -> usize {
+        let widest = self.rows.iter().map(|row| row[column].text.width()).max().unwrap_or(0);
+        if widest == 0 { 0 } else { widest.max(self.titles[column].len()) }
+    }
+
+    fn place_of_figures(&self, title: &str) -> Option<usize> {
+        self.columns().into_iter().find(|column| *column >= self.keys && self.titles[*column] == title)
+    }
+
+    /// Whether it shows a column with this title after the keys.
+    pub(crate) fn has_figures(&self, title: &str) -> bool {
+        self.place_of_figures(title).is_some()
+    }
+
+    /// Leaves out such a column.
+    pub(crate) fn drop_figures(&mut self, title: &str) {
+        if let Some(column) = self.place_of_figures(title) {
+            self.rows.iter_mut().for_each(|row| row[column].text.clear());
+        }
+    }
+
     /// Writes the table without empty columns.
     pub fn text(&self, theme: &Theme) -> Vec<u8> {
         self.fitted(theme, usize::MAX)
@@ -170,17 +196,13 @@ impl Table {
     /// Writes the table without empty columns. Those that do not fit `width` follow below, where the first column is
     /// repeated. It is shortened there if it is long.
     pub fn fitted(&self, theme: &Theme, width: usize) -> Vec<u8> {
-        let width_of = |column: usize| {
-            let widest = self.rows.iter().map(|row| row[column].text.width()).max().unwrap_or(0);
-            if widest == 0 { 0 } else { widest.max(self.titles[column].len()) }
-        };
         let mut count = self.titles.len();
-        let whole: usize = self.columns().into_iter().map(|column| width_of(column) + 2).sum();
-        let has_remarks_below = self.has_remarks && whole.saturating_sub(2) > width;
+        let has_remarks_below = self.has_remarks && self.width() > width;
         if has_remarks_below {
             count -= 1;
         }
-        let columns = (0..count).map(|column| (column, width_of(column))).filter(|(_, width)| *width > 0);
+        let columns =
+            (0..count).map(|column| (column, self.width_of(column))).filter(|(_, width)| *width > 0);
         let parts = self.parts(columns.collect(), width);
         let with_errors =
             parts.iter().position(|part| part.iter().any(|(column, _)| self.titles[*column] == ERRORS));

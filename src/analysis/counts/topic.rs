@@ -95,7 +95,7 @@ impl TrafficRow for TopicRow {
             (*key != TopicKey::OTHERS).then(|| cluster.topic_name(*key).to_owned())
         });
         // The rank also keeps topics that are only fetched from, but no column shows it.
-        rows.index_sort_by_key(|row| (row.key.is_none(), Reverse(row.counts.traffic.produced.bytes)));
+        rows[..top.for_errors.start].index_sort_by_key(|row| Reverse(row.counts.traffic.produced.bytes));
         Table::Topics(
             rows.into_iter().map(|row| Row { key: row.key, counts: row.counts.into_counts() }).collect(),
         )

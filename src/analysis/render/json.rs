@@ -21,7 +21,7 @@ use std::io::{self, Write};
 
 use super::columns::{Described, Member, VALUES};
 use super::timeline;
-use crate::analysis::{StatisticsReport, Table, ValueTable};
+use crate::analysis::{ArrangedTable, StatisticsReport, Table, ValueTable};
 use crate::protocol::layout::Catalogue;
 use crate::render::json_writer::JsonText;
 use crate::support::budget::Incomplete;
@@ -37,25 +37,24 @@ pub(crate) fn write_statistics(
     incomplete: &[Incomplete],
     catalogue: &Catalogue,
 ) -> io::Result<()> {
-    let tables = Vec::from_iter(report.tables.iter().map(|arranged| &arranged.table));
     let mut json = JsonText::new(out);
     json.open(b'{')?;
     if let Some(over_time) = &report.over_time {
         json.key("timeline")?;
         timeline::write_json(&mut json, over_time, catalogue)?;
     }
-    for table in tables.iter().filter(|table| !matches!(table, Table::Values(_))) {
-        let table = Described::of(table, catalogue);
-        json.key(table.key)?;
-        write_rows(&mut json, table)?;
+    let is_by_names = |arranged: &ArrangedTable| matches!(arranged.table, Table::Values(_));
+    for arranged in report.tables.iter().filter(|arranged| !is_by_names(arranged)) {
+        json.key(Described::of(&arranged.table, catalogue).key)?;
+        write_rows(&mut json, arranged, catalogue)?;
     }
-    if tables.iter().any(|table| matches!(table, Table::Values(_))) {
+    if report.tables.iter().any(is_by_names) {
         json.key(VALUES)?;
         json.open(b'{')?;
-        for table in tables {
-            let Table::Values(ValueTable { grouping, .. }) = table else { continue };
+        for arranged in &report.tables {
+            let Table::Values(ValueTable { grouping, .. }) = &arranged.table else { continue };
             json.key(&grouping.name)?;
-            write_rows(&mut json, Described::of(table, catalogue))?;
+            write_rows(&mut json, arranged, catalogue)?;
         }
         json.close(b'}')?;
     }
@@ -71,13 +70,21 @@ pub(crate) fn write_statistics(
     json.end_line()
 }
 
-fn write_rows(json: &mut JsonText<&mut dyn Write>, table: Described<'_>) -> io::Result<()> {
+fn write_rows(
+    json: &mut JsonText<&mut dyn Write>,
+    arranged: &ArrangedTable,
+    catalogue: &Catalogue,
+) -> io::Result<()> {
     json.open(b'[')?;
-    for row in table.rows {
+    for (place, row) in Described::of(&arranged.table, catalogue).rows.enumerate() {
         json.open(b'{')?;
         for Member { key, value } in row.members() {
             json.key(key)?;
             escape::write_json(json.value()?, value)?;
+        }
+        if arranged.for_errors.contains(&place) {
+            json.key("isKeptForErrors")?;
+            json.bool(true)?;
         }
         json.close(b'}')?;
     }

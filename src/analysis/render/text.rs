@@ -6,7 +6,9 @@ use super::columns::Described;
 use crate::analysis::{ArrangedTable, Table as Statistics, Totals};
 use crate::capture::{Duration, Period};
 use crate::protocol::layout::Catalogue;
+use crate::protocol::schema::spelling::bare;
 use crate::render::sizes::{Sizes, with_unit};
+use crate::render::table::Table;
 use crate::render::theme::{Role, Theme};
 
 pub(crate) const EMPTY: &str = "the table is empty";
@@ -46,25 +48,58 @@ pub(crate) fn write_tables(
     theme: &Theme,
 ) -> io::Result<()> {
     let mut is_first = true;
-    for ArrangedTable { table, summed } in tables {
-        let is_empty = table.is_empty();
-        // The names of errors are as wide as half of the other columns, and most APIs have none. The value of a
-        // profile means nothing without its aspect.
-        let has_remarks = matches!(table, Statistics::Apis(_) | Statistics::Profiles(_));
-        let table = Described::of(table, catalogue);
+    for arranged in tables {
+        let described = Described::of(&arranged.table, catalogue);
         let mut title = if is_first { Vec::new() } else { vec![b'\n'] };
-        theme.paint(&mut title, Role::Note, &table.heading);
-        if is_empty {
-            title.extend_from_slice(format!(": {EMPTY}").as_bytes());
-        }
-        title.push(b'\n');
-        out.write_all(&title)?;
-        let table = table.into_table(*summed).with_sizes(sizes);
-        let table = if has_remarks { table.with_remarks() } else { table };
-        if !is_empty {
-            out.write_all(&table.fitted(theme, width))?;
-        }
         is_first = false;
+        theme.paint(&mut title, Role::Note, &described.heading);
+        out.write_all(&title)?;
+        if arranged.table.is_empty() {
+            writeln!(out, ": {EMPTY}")?;
+            continue;
+        }
+        let mut table = described.into_table(arranged.summed).with_sizes(sizes);
+        let mut remarks = Vec::from_iter(arranged.remark(catalogue));
+        match arranged.table {
+            // The names of errors are as wide as half of the other columns, and most APIs have none. The value of a
+            // profile means nothing without its aspect.
+            Statistics::Apis(_) | Statistics::Profiles(_) => table = table.with_remarks(),
+            Statistics::Values(_) if width < usize::MAX => {
+                remarks.extend(fit_latencies(&mut table, width, arranged.sort.as_deref()));
+            }
+            _ => {}
+        }
+        writeln!(out)?;
+        out.write_all(&table.fitted(theme, width))?;
+        if !remarks.is_empty() {
+            writeln!(out, "{}", textwrap::fill(&format!("({})", remarks.join("; ")), width))?;
+        }
     }
     Ok(())
+}
+
+/// Drops latencies from a table by names until it fits, but not those that it is sorted by. Returns what to say about
+/// them: next to records and sizes, `max` could be anything.
+fn fit_latencies(table: &mut Table, width: usize, sort: Option<&str>) -> Vec<String> {
+    let all =
+        Vec::from_iter(["p50", "p95", "p99", "max"].into_iter().filter(|title| table.has_figures(title)));
+    for pair in [["p95", "p99"], ["p50", "max"]] {
+        if table.width() > width {
+            for title in pair.into_iter().filter(|title| sort.is_none_or(|sort| bare(sort) != *title)) {
+                table.drop_figures(title);
+            }
+        }
+    }
+    let (shown, dropped): (Vec<_>, Vec<_>) = all.into_iter().partition(|title| table.has_figures(title));
+    let mut remarks = Vec::new();
+    match &shown[..] {
+        [] => {}
+        [only] => remarks.push(format!("{only} is a latency")),
+        [others @ .., last] => remarks.push(format!("{} and {last} are latencies", others.join(", "))),
+    }
+    if !dropped.is_empty() {
+        let what = if shown.is_empty() { "latencies".to_owned() } else { dropped.join(", ") };
+        remarks.push(format!("a wider terminal or a pipe also shows {what}"));
+    }
+    remarks
 }

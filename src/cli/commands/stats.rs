@@ -290,6 +290,9 @@ fn write(args: &StatsArgs, catalogue: &Catalogue, counted: Counted) -> Result<Ou
             _ => printer.statistics(out, &report),
         }
     })?;
+    if args.format.separated().is_some() {
+        say_notes(report.tables.iter().filter_map(|table| table.remark(catalogue)));
+    }
     Ok(explain_tables(&report.tables, outcome))
 }
 

@@ -19,7 +19,7 @@ pub(in crate::analysis) use figure::Figure;
 pub(super) use row::{Columns, Member};
 pub(super) use values::{bytes_in, key_title, values_in};
 
-use crate::analysis::{Row, Table as Statistics};
+use crate::analysis::{ArrangedTable, Row, Table as Statistics};
 use crate::protocol::layout::Catalogue;
 use crate::render::table::Table;
 use crate::support::escape;
@@ -35,6 +35,20 @@ pub struct Described<'t> {
     pub key: &'static str,
     /// The rows. They are made one at a time, since JSON can have hundreds of thousands.
     pub rows: Box<dyn Iterator<Item = Columns> + 't>,
+}
+
+impl ArrangedTable {
+    /// The line that names the rows which are only kept for their errors, if there are any.
+    pub fn remark(&self, catalogue: &Catalogue) -> Option<String> {
+        if self.for_errors.is_empty() {
+            return None;
+        }
+        let rows =
+            Described::of(&self.table, catalogue).rows.take(self.for_errors.end).skip(self.for_errors.start);
+        let labels = Vec::from_iter(rows.map(|row| row.label()));
+        let its = if labels.len() == 1 { "its" } else { "their" };
+        Some(format!("shown only for {its} errors: {}", labels.join(", ")))
+    }
 }
 
 impl<'t> Described<'t> {

@@ -79,6 +79,11 @@ impl Columns {
         titles
     }
 
+    /// What the row is about.
+    pub(super) fn label(&self) -> String {
+        Vec::from_iter(self.cells[..self.keys].iter().map(Cell::text)).join("+")
+    }
+
     /// Says how many rows it stands for, if it is the sum.
     pub(super) fn count_others(&mut self, rows: usize) {
         if self.is_sum {

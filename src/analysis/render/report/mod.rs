@@ -123,12 +123,14 @@ pub(crate) fn write_report(
     };
     let statistics = html! {
         @if findings.is_lower_bound { p.prose { (super::text::LOWER_BOUNDS) } }
-        @for ArrangedTable { table, summed } in *tables {
+        @for arranged in *tables {
+            @let ArrangedTable { table, summed, .. } = arranged;
             @let described = Described::of(table, catalogue);
             @if table.is_empty() {
                 p.prose { (described.heading) ": " (super::text::EMPTY) }
             } @else {
                 (table::with_heading(&described.heading.clone(), &described.into_table(*summed)))
+                @if let Some(remark) = arranged.remark(catalogue) { p.prose { "(" (remark) ")" } }
             }
         }
     };
