@@ -96,7 +96,8 @@ fn a_response_that_is_cut_or_late_confirms_nothing() {
     talk.send(2, &produce(1, -1, &["cut"]));
     talk.answer(1, &produced(1, &[0]));
     talk.answer(2, &produced(1, &[TOO_LARGE])[..20]);
-    let ran = run(&talk, &["list", "--records"]);
+    // Only a pipe limits the time.
+    let ran = kdissect(["list", "--records"]).run_with(&talk.file());
     assert!(ran.errors.contains("Produce requests (1) is unknown"), "{}", ran.errors);
     assert_eq!(values(ran), ["late (outcome unknown)", "cut (outcome unknown)"]);
     // A frame on its own has no response to miss.

@@ -66,8 +66,8 @@ impl<'c> Rows<'c> {
 
     /// Lets the records of Produce requests wait for the responses, which say whether they were refused. The caller
     /// must then also call [`Rows::see`], [`Rows::close`] and [`Rows::finish`].
-    pub fn with_responses(self) -> Rows<'c> {
-        Rows { waiting: Some(Waiting::default()), ..self }
+    pub fn with_responses(self, is_live: bool) -> Rows<'c> {
+        Rows { waiting: Some(Waiting::new(is_live)), ..self }
     }
 
     /// Whether records wait for a response.

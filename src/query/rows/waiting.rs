@@ -7,7 +7,7 @@ use super::outcome::Outcomes;
 use crate::capture::{Duration, HeldMessage, Message, Time, TopicNames, elapsed};
 use crate::query::expression::row::Outcome;
 
-/// The maximum wait for a response, in the time of the capture. Clients give up after 30 seconds by default.
+/// The maximum wait for a response in a stream, in the time of the capture. Clients give up after 30 seconds by default.
 const MAX_WAIT: Duration = Duration::from_secs(60);
 /// An estimate of the memory for the small allocations of a message, in bytes.
 const OVERHEAD: usize = 256;
@@ -16,6 +16,8 @@ const OVERHEAD: usize = 256;
 #[derive(Default)]
 pub(super) struct Waiting {
     messages: VecDeque<WaitingMessage>,
+    /// Whether the input is a stream, whose output must not stall.
+    is_live: bool,
     /// The requests among them whose responses can still come.
     unanswered: BTreeSet<Request>,
     /// The memory that they take, in bytes.
@@ -41,6 +43,10 @@ pub(super) struct WaitingMessage {
 }
 
 impl Waiting {
+    pub fn new(is_live: bool) -> Waiting {
+        Waiting { is_live, ..Waiting::default() }
+    }
+
     pub fn is_empty(&self) -> bool {
         self.messages.is_empty()
     }
@@ -114,7 +120,8 @@ impl Waiting {
     /// Removes the first message if its outcomes are known, or it has waited too long.
     pub fn pop_ready(&mut self, now: Option<Time>) -> Option<WaitingMessage> {
         let first = self.messages.front()?;
-        let is_ready = first.outcomes.is_some() || elapsed(first.held.facts.last.time, now) > Some(MAX_WAIT);
+        let is_ready = first.outcomes.is_some()
+            || self.is_live && elapsed(first.held.facts.last.time, now) > Some(MAX_WAIT);
         if is_ready { self.pop() } else { None }
     }
 

@@ -40,8 +40,9 @@ impl Inputs {
         out: &mut (dyn RowReceiver + Send),
         account: &RunAccount,
     ) -> Result<(Outcome, io::Result<RowCounts>), Error> {
-        let rows =
-            Rows::new(Basis::new(catalogue, budget::get()), tables, selection.clone()).with_responses();
+        let is_live = !self.is_files();
+        let rows = Rows::new(Basis::new(catalogue, budget::get()), tables, selection.clone())
+            .with_responses(is_live);
         let mut exported = Exported { rows, out, account, needed_names: None, error: None };
         let query = selection.filter.query.as_ref();
         let is_log = self.has_logs();
@@ -64,9 +65,10 @@ impl Inputs {
         let result = result.map(|()| counts);
         if result.is_ok() {
             if let given_up @ 1.. = counts.given_up {
+                let in_stream = if is_live { "for at most 60 s in a pipe, and " } else { "" };
                 say(format!(
                     "note: the outcome of some Produce requests ({given_up}) is unknown, since records wait for a response \
-                     for at most 60 s, and only as long as --max-memory allows"
+                     {in_stream}only as long as --max-memory allows"
                 ));
             }
             if is_log {
