@@ -5,6 +5,7 @@ mod columns;
 mod every_value;
 mod exchanges;
 mod grouping;
+mod halves;
 mod names;
 mod notes;
 mod order;

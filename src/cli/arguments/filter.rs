@@ -351,7 +351,7 @@ impl FilterArgs {
 }
 
 /// Combines expressions with an operator. `None` if there are none.
-fn joined(expressions: &[String], operator: &str) -> Option<String> {
+pub fn joined(expressions: &[String], operator: &str) -> Option<String> {
     match expressions {
         [] => None,
         [only] => Some(only.clone()),

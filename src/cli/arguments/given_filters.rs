@@ -3,11 +3,12 @@
 use std::env;
 
 use clap::parser::ValueSource;
-use clap::{ArgMatches, Args as _, CommandFactory};
+use clap::{ArgMatches, CommandFactory};
 
 use super::api_versions;
-use super::filter::{CaptureArgs, FilterArgs, MessageArgs};
+use super::filter::{FilterArgs, MessageArgs};
 use super::options::Args;
+use kdissect::support::escape;
 
 /// An option with one of its values.
 pub struct GivenOption {
@@ -26,16 +27,16 @@ pub fn arguments_of(command: &str) -> Option<ArgMatches> {
 
 /// The filter options among some arguments, without those that say how to read a capture.
 pub fn filter_options(given: &ArgMatches) -> Vec<GivenOption> {
-    let filters = FilterArgs::augment_args(MessageArgs::augment_args(clap::Command::new("filters")));
-    let mut options = options_of(&filters, given);
+    let mut options = options_of::<MessageArgs>(given);
+    options.extend(options_of::<FilterArgs>(given));
     options.retain(|option| !matches!(&*option.long, "port" | "keylog"));
     options
 }
 
-/// The words with which another command reads the same messages: the options and the files.
-pub fn capture_words(given: &ArgMatches) -> Vec<String> {
-    let options = options_of(&CaptureArgs::augment_args(clap::Command::new("captures")), given);
-    let mut words = Vec::new();
+/// A command for a shell, with these first words and options, and the files among some arguments. `None` if a word cannot
+/// be quoted.
+pub fn command_line(start: &[&str], options: Vec<GivenOption>, given: &ArgMatches) -> Option<String> {
+    let mut words = Vec::from_iter(["kdissect"].iter().chain(start).map(|word| word.to_string()));
     for GivenOption { long, value } in options {
         match value {
             Some(value) if value.starts_with('-') => words.push(format!("--{long}={value}")),
@@ -48,11 +49,13 @@ pub fn capture_words(given: &ArgMatches) -> Vec<String> {
     if files.iter().any(|file| file.starts_with('-') && file != "-") {
         words.push("--".to_owned());
     }
-    [words, files].concat()
+    let quoted: Option<Vec<_>> = words.iter().chain(&files).map(|word| escape::posix_word(word)).collect();
+    Some(quoted?.join(" "))
 }
 
-/// The options among some arguments that a command has.
-fn options_of(command: &clap::Command, given: &ArgMatches) -> Vec<GivenOption> {
+/// The options among some arguments that belong to the group `A`.
+pub fn options_of<A: clap::Args>(given: &ArgMatches) -> Vec<GivenOption> {
+    let command = A::augment_args(clap::Command::new("group"));
     let mut options = Vec::new();
     for option in command.get_arguments() {
         let id = option.get_id().as_str();

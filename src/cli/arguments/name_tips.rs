@@ -1,11 +1,14 @@
-//! Tips for a name that is unknown, or that has no value in the input.
+//! Tips for a name that is unknown, that has no value in the input, or that the rows cannot have.
 
 use super::similar_names::did_you_mean;
 use crate::cli::commands::stats::tables_with_heading;
 use crate::cli::inputs::capture_reader::say_notes;
+use crate::cli::terminal::streams::say;
 use kdissect::protocol::layout::Catalogue;
 use kdissect::query::Filter;
+use kdissect::query::corrections::{Correction, Question, Term};
 use kdissect::query::expression::{Column, Names, QueryError};
+use kdissect::support::escape;
 
 /// What an unknown name may stand for, as the end of a sentence.
 pub fn suggestion(error: &QueryError) -> String {
@@ -34,6 +37,42 @@ pub fn explain(columns: &[Column], catalogue: &Catalogue, filter: &Filter) {
         }
     }
     say_notes(notes);
+}
+
+/// Says in one note which names mislead. `command` makes the command with the better names, if it can.
+pub fn correct(questions: &[Question<'_>], command: impl FnOnce(&[Correction]) -> Option<String>) {
+    if questions.iter().any(|question| question.misses_fetched_records()) {
+        say_notes(["Fetch names no group, so fetched records have none; for what a group has read, use \
+                    kdissect stats --by ledger, or select its members with --client-id"]);
+    }
+    let mut corrections: Vec<Correction> = Vec::new();
+    for correction in questions.iter().flat_map(|question| question.corrections()) {
+        if let Term::Condition(column) | Term::Key(column) = &correction.term {
+            column.set_explained();
+        }
+        if corrections.iter().all(|known| known.term != correction.term) {
+            corrections.push(correction);
+        }
+    }
+    let mut reasons = Vec::new();
+    let mut names = Vec::new();
+    for Correction { reason, better, .. } in &corrections {
+        if !names.contains(&better.as_str()) {
+            reasons.push(reason.as_str());
+            names.push(better.as_str());
+        }
+    }
+    if names.is_empty() {
+        return;
+    }
+    let has_option = corrections.iter().any(|one| matches!(one.term, Term::Errors | Term::SlowerThan));
+    let advice = match command(&corrections) {
+        Some(command) => format!("you may want: {command}"),
+        None if has_option => format!("use --where with {}", escape::line(&names.join(" and "))),
+        None => format!("use {}", escape::line(&names.join(" and "))),
+    };
+    // A wrapped command could not be copied.
+    say(format!("note: {}; {advice}", escape::line(&reasons.join("; "))));
 }
 
 fn is_empty_field(column: &Column, names: Names<'_>) -> bool {

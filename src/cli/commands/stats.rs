@@ -1,5 +1,6 @@
 //! `kdissect stats`: requests, errors and latencies of captures, in tables.
 
+mod better_commands;
 mod tables;
 
 use clap::ValueEnum;
@@ -20,7 +21,7 @@ use crate::cli::exit::{Error, Outcome};
 use crate::cli::inputs::Inputs;
 use crate::cli::inputs::capture_reader::say_notes;
 use crate::cli::inputs::message_reader::Product;
-use crate::cli::inputs::rows::{are_segments, note_filter_on_responses, with_damage};
+use crate::cli::inputs::rows::{are_segments, with_damage};
 use crate::cli::output::html_report::{self, Contents, ReportArgs};
 use crate::cli::terminal::streams::{say_wrapped, terminal, written};
 use kdissect::analysis::render::separated::write_separated;
@@ -30,7 +31,7 @@ use kdissect::analysis::{ArrangedTable, SegmentTables, Statistics, StatisticsRep
 use kdissect::protocol::layout::Catalogue;
 use kdissect::query::Filter;
 use kdissect::query::expression::{Basis, Names, Query};
-use kdissect::query::rows::{self, Grouping, RowSelection};
+use kdissect::query::rows::{self, RowSelection};
 use kdissect::render::Options;
 use kdissect::render::lists::{ListFormat, record_as_json};
 use kdissect::render::printer::{Form, Printer};
@@ -186,9 +187,8 @@ pub fn run(args: &StatsArgs, account: &RunAccount) -> Result<Outcome, Error> {
         write(args, catalogue, count_records(args, inputs, (catalogue, filter.clone()), &choice, account)?)
     });
 
-    let includes_produce = apis.is_empty() || apis.iter().any(|key| catalogue.api_name(*key) == "Produce");
-    if result.is_ok() && includes_produce && choice.groupings.iter().any(Grouping::is_of_records) {
-        note_filter_on_responses(&filter);
+    if result.is_ok() && !are_segments {
+        args.correct_names(names.in_apis(&filter.apis), &filter, &choice);
     }
     name_tips::explain(&keys, catalogue, &filter);
     result

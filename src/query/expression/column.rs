@@ -215,7 +215,7 @@ impl Column {
     }
 
     /// Whether its values are the groups of rows.
-    pub(super) fn names_groups(&self) -> bool {
+    pub(crate) fn names_groups(&self) -> bool {
         self.property().is_some_and(|property| property.marks == Marks::GROUP)
     }
 

@@ -58,10 +58,11 @@ pub use text::{Search, TextMatch};
 pub(crate) use text::{any_in_node, has_offsets, position};
 
 use self::condition::{Check, Condition};
-use self::syntax::Literal;
+use self::syntax::{Literal, Operator};
 use self::vocabulary::Level;
 use crate::capture::TopicNames;
 use crate::protocol::layout::Catalogue;
+use crate::protocol::schema::Direction;
 
 /// An expression that selects messages.
 ///
@@ -150,6 +151,34 @@ impl Query {
             _ => None,
         };
         self.parts().iter().find_map(is_on_api).unwrap_or_default()
+    }
+
+    /// The direction that it requires of a message, if it says so plainly.
+    pub(crate) fn direction(&self) -> Option<Direction> {
+        let requires = |part: &Query, word: &str| {
+            let Condition::Check(check) = &part.condition else { return false };
+            let [value] = &check.comparison.values[..] else { return false };
+            let (Literal::Word(text) | Literal::Text(text)) = &value.literal else { return false };
+            check.comparison.operator == Operator::Equal
+                && (check.column.is(word) && text == "true" || check.column.is("direction") && text == word)
+        };
+        let parts = self.parts();
+        let is_required = |direction: &Direction| parts.iter().any(|part| requires(part, direction.word()));
+        [Direction::Request, Direction::Response].into_iter().find(is_required)
+    }
+
+    /// Its text, with other names for some of its columns.
+    pub fn renamed<'n>(&self, new_name: impl Fn(&Column) -> Option<&'n str>) -> String {
+        let mut checks = self.condition.checks();
+        checks.sort_by_key(|check| check.place.start);
+        checks.dedup_by_key(|check| check.place.start);
+        let mut text = self.text.to_string();
+        for check in checks.into_iter().rev() {
+            if let Some(name) = new_name(&check.column) {
+                text.replace_range(check.place.clone(), name);
+            }
+        }
+        text
     }
 
     /// Whether all conditions are about records or their batches.

@@ -324,16 +324,6 @@ impl<'c> Scope<'c> {
             let only = only.word();
             self.note(format!("only {only}s have {name}; for that of the {only}, use {only}.{name}"));
         }
-        if property.name() == "error"
-            && is_printed
-            && self.half.is_none()
-            && self.names.columns().any(|(name, _)| *name == "produce_error")
-        {
-            self.note(
-                "a produced record has no error of its own; for that of its response, use produce_error"
-                    .to_owned(),
-            );
-        }
         if property.name() == "size"
             && self.half.is_none()
             && let Some((own, _)) = self

@@ -27,6 +27,8 @@ pub(super) enum Fact {
     WasMisaligned,
     /// A record lacked the header or the field.
     WasNotInRecord,
+    /// A note has said why it has no values.
+    IsExplained,
     /// A cell for one value was left empty, since it had several.
     HadTooMany,
 }
@@ -83,6 +85,11 @@ impl Column {
         self
     }
 
+    /// Marks a column that needs no further note if it has no values.
+    pub fn set_explained(&self) {
+        self.observed().add(Fact::IsExplained);
+    }
+
     /// Notes it if the columns of a message's line have lists of different lengths, so that nobody can tell which values
     /// belong together. `counts` has the number of values of each.
     pub(crate) fn compare_lists(columns: &[Column], counts: &[usize]) {
@@ -126,7 +133,7 @@ impl Column {
 
     /// Whether the user has asked for it, and no row has had a value.
     pub fn lacks_values(&self) -> bool {
-        self.observed().is_absent() && !self.observed().has(Fact::IsUsual)
+        self.observed().is_absent() && !self.observed().has_any(&[Fact::IsUsual, Fact::IsExplained])
     }
 
     /// Whether a cell cannot have this number of values. Programs rely on a single one for a top-level field, also where

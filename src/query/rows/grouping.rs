@@ -48,6 +48,11 @@ impl Grouping {
         Grouping { name: name.to_owned(), keys, grain, is_listed: list.is_some() }
     }
 
+    /// The rows of a list with these columns.
+    pub fn of_list(table: Table, columns: &[Column]) -> Grouping {
+        Grouping { name: String::new(), keys: columns.to_vec(), grain: Grain::of(table), is_listed: true }
+    }
+
     /// Whether it counts parts of messages, and not whole exchanges.
     pub fn is_of_parts(&self) -> bool {
         self.grain != Grain::Messages

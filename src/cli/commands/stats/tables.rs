@@ -5,7 +5,6 @@ use clap::builder::PossibleValue;
 
 use super::StatsArgs;
 use crate::cli::arguments::filter::invalid_name;
-use crate::cli::arguments::given_filters::{arguments_of, capture_words};
 use crate::cli::arguments::similar_names::nearest;
 use crate::cli::exit::Error;
 use crate::cli::inputs::capture_reader::say_notes;
@@ -13,13 +12,13 @@ use kdissect::analysis::{TableChoice, TableKind};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::schema::spelling::bare;
 use kdissect::query::Filter;
-use kdissect::query::expression::{Column, Names, Query, vocabulary};
+use kdissect::query::expression::{Column, Names, vocabulary};
 use kdissect::query::rows::{Grouping, Table};
 use kdissect::support::escape;
 
 /// A table.
 #[derive(ValueEnum, Clone, Copy, PartialEq, Eq, Debug)]
-enum TableArg {
+pub(super) enum TableArg {
     /// API and version
     Api,
     /// Client id and address
@@ -86,12 +85,12 @@ pub fn has_table(name: &str, catalogue: &Catalogue) -> bool {
     TableArg::named(name).is_some() || are_names(name, Names::new(catalogue))
 }
 
-fn are_names(table: &str, names: Names<'_>) -> bool {
+pub(super) fn are_names(table: &str, names: Names<'_>) -> bool {
     keys_in(table).all(|key| names.column(key, &mut Vec::new()).is_ok())
 }
 
 /// The names that `+` joins. The quoted name of a header can have one too.
-fn keys_in(table: &str) -> impl Iterator<Item = &str> {
+pub(super) fn keys_in(table: &str) -> impl Iterator<Item = &str> {
     let mut quote = None;
     table.split(move |letter| {
         if quote == Some(letter) {
@@ -129,29 +128,6 @@ fn key(name: &str, names: Names<'_>) -> Result<Column, Error> {
 }
 
 impl StatsArgs {
-    /// The command that counts the rows that match the filter, where this one counts their whole messages.
-    pub(super) fn command_for_rows(&self, catalogue: &Catalogue, filter: &Filter) -> String {
-        let list = if filter.query.as_ref().is_some_and(Query::compares_records) {
-            "--records"
-        } else {
-            "--partitions"
-        };
-        let mut tables = Vec::new();
-        for table in &self.by {
-            if TableArg::named(table) == Some(TableArg::Partition) {
-                tables.push("topic+partition");
-            } else if are_names(table, Names::new(catalogue)) {
-                tables.push(table);
-            }
-        }
-        let tables = if tables.is_empty() { "topic".to_owned() } else { tables.join(",") };
-        let mut words = Vec::from(["kdissect", "stats", list, "--by", &tables].map(str::to_owned));
-        words.extend(arguments_of("stats").iter().flat_map(capture_words));
-        let quoted: Option<Vec<_>> = words.iter().map(|word| escape::posix_word(word)).collect();
-        quoted
-            .map_or_else(|| format!("kdissect stats {list}, with the same filters"), |words| words.join(" "))
-    }
-
     /// Looks up the tables and the heading. `list` has the rows to count, if the user or the input says so.
     pub(super) fn choice(
         &self,
@@ -208,7 +184,7 @@ impl StatsArgs {
 
 impl TableArg {
     /// The table with this name, in any spelling.
-    fn named(name: &str) -> Option<TableArg> {
+    pub(super) fn named(name: &str) -> Option<TableArg> {
         TableArg::value_variants()
             .iter()
             .copied()

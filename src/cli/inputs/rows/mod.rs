@@ -15,14 +15,15 @@ use super::capture_reader::say_notes;
 use super::message_reader::Product;
 use crate::cli::account::RunAccount;
 use crate::cli::arguments::filter::CaptureArgs;
+use crate::cli::arguments::name_tips;
 use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::terminal::streams::say;
 use kdissect::capture::{ClosedConnection, LegUse, Message, NeededNames, SessionSink, TopicNames};
 use kdissect::protocol::layout::Catalogue;
-use kdissect::query::Filter;
+use kdissect::query::corrections::Question;
 use kdissect::query::expression::{Basis, Query};
-use kdissect::query::rows::{RowCounts, RowReceiver, RowSelection, Rows, Table};
+use kdissect::query::rows::{Grouping, RowCounts, RowReceiver, RowSelection, Rows, Table};
 use kdissect::{Note, Sink};
 
 impl Inputs {
@@ -46,6 +47,7 @@ impl Inputs {
         let mut exported = Exported { rows, out, account, needed_names: None, error: None };
         let query = selection.filter.query.as_ref();
         let is_log = self.has_logs();
+        let records = Grouping::of_list(Table::Records, &self.message_options.columns);
         let (outcome, result) = if is_log {
             read_segments(self.others, &mut exported.rows, exported.out)?
         } else {
@@ -75,6 +77,17 @@ impl Inputs {
                 explain_segments(counts, query);
             } else if counts.damaged == 0 || counts.written + counts.unmatched + counts.rejected > 0 {
                 explain_captures(counts, selection, tables, args.filter.first);
+            }
+            if !is_log && tables == [Table::Records] {
+                let filter = &selection.filter;
+                let question = Question {
+                    catalogue,
+                    filter,
+                    grouping: &records,
+                    needs_records: true,
+                    needs_both_halves: false,
+                };
+                name_tips::correct(&[question], |_| None);
             }
         }
         Ok((with_damage(outcome, counts.damaged), result))
@@ -116,9 +129,6 @@ fn explain_captures(counts: RowCounts, selection: &RowSelection, tables: &[Table
     let left_out = unmatched + rejected;
     if left_out == 0 {
         say(format!("note: the selected messages ({messages}) have no {names}"));
-        if tables == [Table::Records] {
-            note_filter_on_responses(&selection.filter);
-        }
     } else {
         say(if tables == [Table::Records] { "no record matches" } else { "no row matches" });
         say(format!(
@@ -128,15 +138,6 @@ fn explain_captures(counts: RowCounts, selection: &RowSelection, tables: &[Table
     }
     if first == Some(messages) {
         say(format!("note: --first counts messages, not {names}"));
-    }
-}
-
-/// Says so if a filter leaves out all produced records, because it asks about responses.
-pub fn note_filter_on_responses(filter: &Filter) {
-    let is_of_responses = filter.columns().iter().any(|column| column.is("error") || column.is("latency"));
-    if filter.errors || filter.slower_than.is_some() || is_of_responses {
-        say("note: errors and latencies belong to responses, but produced records belong to requests; use \
-             --where response.error or response.latency");
     }
 }
 

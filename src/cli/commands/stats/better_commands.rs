@@ -1,0 +1,104 @@
+//! The commands that notes suggest where a table does not answer the question that was probably meant.
+
+use super::StatsArgs;
+use super::tables::{TableArg, are_names, keys_in};
+use crate::cli::arguments::filter::{CaptureArgs, joined};
+use crate::cli::arguments::given_filters::{GivenOption, arguments_of, command_line, options_of};
+use crate::cli::arguments::name_tips;
+use kdissect::analysis::{TableChoice, TableKind};
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::schema::spelling::bare;
+use kdissect::query::Filter;
+use kdissect::query::corrections::{Correction, Question, Term};
+use kdissect::query::expression::{Column, Names, Query};
+use kdissect::query::rows::{Grouping, Table};
+
+impl StatsArgs {
+    /// The command that counts the rows that match the filter, where this one counts their whole messages.
+    pub(super) fn command_for_rows(&self, catalogue: &Catalogue, filter: &Filter) -> String {
+        let list = if filter.query.as_ref().is_some_and(Query::compares_records) {
+            "--records"
+        } else {
+            "--partitions"
+        };
+        let mut tables = Vec::new();
+        for table in &self.by {
+            if TableArg::named(table) == Some(TableArg::Partition) {
+                tables.push("topic+partition");
+            } else if are_names(table, Names::new(catalogue)) {
+                tables.push(table);
+            }
+        }
+        let tables = if tables.is_empty() { "topic".to_owned() } else { tables.join(",") };
+        let command = arguments_of("stats").and_then(|given| {
+            let options = options_of::<CaptureArgs>(&given);
+            command_line(&["stats", list, "--by", &tables], options, &given)
+        });
+        command.unwrap_or_else(|| format!("kdissect stats {list}, with the same filters"))
+    }
+
+    /// Says which names the rows of the tables cannot have.
+    pub(super) fn correct_names(&self, names: Names<'_>, filter: &Filter, choice: &TableChoice) {
+        let messages = Grouping::of_list(Table::Messages, &[]);
+        let catalogue = names.catalogue();
+        let question = |grouping, needs_records| Question {
+            catalogue,
+            filter,
+            grouping,
+            needs_records,
+            needs_both_halves: true,
+        };
+        let mut questions = Vec::from_iter(
+            choice.groupings.iter().map(|grouping| question(grouping, grouping.is_of_parts())),
+        );
+        if !choice.kinds.is_empty() || self.interval.is_some() {
+            let has_records = |kind: &TableKind| {
+                matches!(kind, TableKind::Topic | TableKind::Partition | TableKind::ProducerId)
+            };
+            // In the default tables, records are only one figure among many.
+            questions.push(question(&messages, !self.by.is_empty() && choice.kinds.iter().any(has_records)));
+        }
+        name_tips::correct(&questions, |corrections| corrected_command(names, corrections));
+    }
+}
+
+/// This run's command with the better names. `None` if that would not be valid.
+fn corrected_command(names: Names<'_>, corrections: &[Correction]) -> Option<String> {
+    let better = |is_it: &dyn Fn(&Term) -> bool| {
+        corrections.iter().find(|one| is_it(&one.term)).map(|one| &*one.better)
+    };
+    let condition =
+        |column: &Column| better(&|term| matches!(term, Term::Condition(own) if own.name() == column.name()));
+    let key = |name: &str| {
+        better(&|term| matches!(term, Term::Key(own) if bare(own.name()) == bare(name.trim())))
+            .unwrap_or(name)
+            .to_owned()
+    };
+    let error = better(&|term| *term == Term::Errors);
+    let latency = better(&|term| *term == Term::SlowerThan);
+
+    let given = arguments_of("stats")?;
+    let mut options = Vec::new();
+    let mut alternatives = Vec::new();
+    let mut limit = None;
+    for GivenOption { long, value } in options_of::<StatsArgs>(&given) {
+        match (&*long, value) {
+            ("errors", _) if error.is_some() => {}
+            ("slower-than", time) if latency.is_some() => limit = time,
+            ("where", Some(text)) => alternatives.push(names.query(&text).ok()?.renamed(condition)),
+            ("by" | "sort", Some(keys)) => {
+                let keys = Vec::from_iter(keys_in(&keys).map(key)).join("+");
+                options.push(GivenOption { long, value: Some(keys) });
+            }
+            (_, value) => options.push(GivenOption { long, value }),
+        }
+    }
+    let mut conditions = Vec::from_iter(joined(&alternatives, "||"));
+    conditions.extend(error.map(str::to_owned));
+    conditions.extend(latency.zip(limit).map(|(latency, limit)| format!("{latency} > {limit}")));
+    if let Some(expression) = joined(&conditions, "&&") {
+        names.query(&expression).ok()?;
+        options.push(GivenOption { long: "where".to_owned(), value: Some(expression) });
+    }
+    command_line(&["stats"], options, &given)
+}
