@@ -37,8 +37,26 @@ struct Rejection {
     broker: Endpoint,
     request: Stamp,
     batch: Batch,
-    /// Another broker at which an earlier batch was still waiting.
-    held_at: Option<Endpoint>,
+    held: Option<HeldBatch>,
+}
+
+/// An earlier batch that another broker has not acknowledged in the capture.
+struct HeldBatch {
+    broker: Endpoint,
+    sent: Option<Time>,
+    may_lack_response: bool,
+}
+
+impl Rejection {
+    /// The broker at which an earlier batch was still waiting.
+    fn held_at(&self, report: &Report<'_>) -> Option<Endpoint> {
+        let held = self.held.as_ref()?;
+        // A capture that begins after a host has failed has no packet of it, as if they had all been missed.
+        let meanwhile = Period::covering(held.sent, self.request.time);
+        let was_up =
+            report.availability.at(held.broker).is_some_and(|uptime| uptime.answers.overlaps(meanwhile));
+        (!(held.may_lack_response && was_up)).then_some(held.broker)
+    }
 }
 
 impl Observer for State {
@@ -52,15 +70,14 @@ impl Observer for State {
         for row in produce.partitions.iter().filter(|row| row.status != Status::Succeeded) {
             let Some(batch) = row.batch else { continue };
             if row.status == Status::Refused(OUT_OF_ORDER_SEQUENCE_NUMBER) {
-                self.0.set((client, row.partition), Rejection { broker, request, batch, held_at: None });
+                self.0.set((client, row.partition), Rejection { broker, request, batch, held: None });
             } else if let Some(rejection) = self.0.get_mut((client, row.partition))
-                && exchange.outcome != Outcome::Unknown
                 && broker != rejection.broker
-                && request.is_before(rejection.request)
                 && batch.producer == rejection.batch.producer
                 && batch.base_sequence < rejection.batch.base_sequence
             {
-                rejection.held_at = Some(broker);
+                let may_lack_response = exchange.outcome == Outcome::Unknown;
+                rejection.held = Some(HeldBatch { broker, sent: request.time, may_lack_response });
             }
         }
     }
@@ -68,9 +85,11 @@ impl Observer for State {
 
 impl State {
     /// The broker at which an earlier batch waited, if that explains the rejections in all partitions.
-    fn held_at(&self, failure: &Failure) -> Option<Endpoint> {
-        let brokers =
-            failure.partitions.iter().map(|partition| self.0.get((failure.client, *partition))?.held_at);
+    fn held_at(&self, failure: &Failure, report: &Report<'_>) -> Option<Endpoint> {
+        let brokers = failure
+            .partitions
+            .iter()
+            .map(|partition| self.0.get((failure.client, *partition))?.held_at(report));
         brokers.min().flatten()
     }
 }
@@ -91,10 +110,11 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .flatten()
             .find(|other| precedes(other, failure));
         let in_flight = report.profiles.of(failure.client).map_or(0, |profile| profile.life.most_in_flight);
+        let held_at = state.held_at(failure, report);
         let finding = report.add_failure(&KIND, failure);
         if failure.code == OUT_OF_ORDER_SEQUENCE_NUMBER
             && earlier.is_none()
-            && let Some(broker) = state.held_at(failure)
+            && let Some(broker) = held_at
         {
             finding
                 .and(format!("An earlier batch was still waiting for a response from {broker}."))

@@ -43,6 +43,7 @@ pub(super) static KIND: Kind = Kind {
             Link::Broker,
             &[
                 Id::BrokerUnreachable,
+                Id::InvalidSequence,
                 Id::ReconnectLoop,
                 Id::NoResponse,
                 Id::RequestTimeout,
