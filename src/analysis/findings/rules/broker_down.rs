@@ -348,7 +348,14 @@ fn rate_by_outcome(
     let is_settled = failed.back.is_some() || has_left || is_open || is_given_up || is_planned;
     // Without the metadata, other brokers can have taken over.
     let is_lasting = has_lacked_leader || has_kept_waiting;
-    finding.rate(Warning, is_settled || !is_lasting).rate(Info, is_settled && is_short);
+    // The capture has only the end of this failover, which makes it look short.
+    let was_under_way = impact.leadership.kept > Duration::ZERO
+        && !is_planned
+        && has_left
+        && failed.last_answer.is_none()
+        && failed.back.is_none()
+        && cluster.times().is_some_and(|capture| period.start - capture.start < SECOND);
+    finding.rate(Warning, is_settled || !is_lasting).rate(Info, is_settled && is_short && !was_under_way);
     if !is_planned {
         finding.disrupts();
     }
