@@ -277,8 +277,8 @@ fn judge(
             if !is_replaced {
                 finding.because(
                     "The broker is down, stalled or cut off from the cluster.",
-                    "Start the broker, or check its log for a lost session. If it is gone for good, move its \
-                 replicas with kafka-reassign-partitions.sh.",
+                    "Start the broker. If it is already running, check its log for a stall or a lost session. If it \
+                     is gone for good, move its replicas with kafka-reassign-partitions.sh.",
                 );
             }
             if !unlisted.is_empty() {

@@ -331,6 +331,11 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             finding.excuse_by_handover();
             continue;
         }
+        if delays.internal.is_some() && api != PRODUCE {
+            finding
+                .action
+                .push_str(" These requests also wait for the followers of an internal topic, if it has any.");
+        }
         let Some(partition) = delays.slowest else { continue };
         let name = cluster.partition_name(partition);
         finding

@@ -64,7 +64,7 @@ pub(super) fn describe(finding: &mut Finding, node: NodeKey, endpoints: &[Endpoi
     finding
         .and(format!("Clients got no response from {addresses}, which Metadata does not list."))
         .infer(format!("Broker {} is probably at {place}.", node.id))
-        .in_brief(format!("Broker {} is missing from the cluster", node.id))
+        .in_brief_with_subject(format!("Broker {} is missing from the cluster", node.id))
         .fact("failingAddresses", Vec::from_iter(endpoints.iter().map(Endpoint::to_string)))
         .involves(endpoints.iter().copied().map(Key::Broker))
         .disrupts();
