@@ -32,6 +32,8 @@ pub struct ClosedConnection {
     pub missing: u64,
     /// Whether the broker can have sent a last response that is not in the capture.
     pub may_lack_response: bool,
+    /// Whether the file has its directions out of time order.
+    pub is_out_of_order: bool,
     /// Why it was never established.
     pub failure: Option<ConnectFailure>,
     /// Whether a broker is expected at the endpoint: its port is a usual one or was specified, or the capture has shown or

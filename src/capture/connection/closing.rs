@@ -68,6 +68,7 @@ impl SessionConnection {
             end: self.ended(self.opening.packet.time),
             missing: self.missing,
             may_lack_response: self.may_lack_response(),
+            is_out_of_order: self.doubts.is_out_of_order,
             failure: self.failure,
             is_kafka_port: is_broker_expected || self.is_forced || self.has_frames,
             has_proxy_header: self.proxy.is_header(),

@@ -1,7 +1,7 @@
 //! The order of a file is not that of events. If each direction is written in blocks, as `dumpcap` does with two
 //! interfaces, no sender is accused. If some connections are written late, no log loses records.
 
-use super::recording::{Packet, Recording, SECOND, file};
+use super::recording::{Packet, Recording, SECOND, file, input};
 use super::{Verdicts, added};
 use crate::common::program::{Run, kdissect};
 
@@ -57,6 +57,8 @@ fn only_directions_in_blocks_get_the_note() {
     for is_second in [is_of_broker, is_of_client] {
         let said = notes(&in_blocks(&recording, BLOCK, is_second));
         assert!(said.contains("reordercap") && !said.contains("missed packets"), "{said}");
+        let blocks = input(&in_blocks(&recording, BLOCK, is_second));
+        assert!(recording.reader().check(blocks, |_| {}).not_judged[0].contains("reordercap"));
         assert!(!notes(&in_blocks(&recording, SECOND / 5000, is_second)).contains("reordercap"));
     }
     for start in [1, 2, 20, 21, 22] {

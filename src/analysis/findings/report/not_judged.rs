@@ -21,6 +21,7 @@ pub struct NotJudged {
     lacks_secrets: bool,
     one_direction: u64,
     with_gaps: u64,
+    out_of_order: u64,
     /// What the capture is too short for.
     trends: BTreeSet<&'static str>,
     /// The phrases of rules.
@@ -54,7 +55,9 @@ impl NotJudged {
         self.encrypted += u64::from(
             connection.is_encrypted && closed.failed_handshake().is_none() && !connection.only_closes_tls(),
         );
-        if connection.is_kafka {
+        if connection.is_out_of_order && connection.is_kafka_port {
+            self.out_of_order += 1;
+        } else if connection.is_kafka {
             let is_one_way =
                 !connection.has_data[0] || !connection.has_data[1] && connection.may_lack_response;
             self.one_direction += u64::from(is_one_way);
@@ -72,6 +75,7 @@ impl NotJudged {
             "with TLS (decrypt with --keylog)"
         };
         let counts = [
+            (self.out_of_order, "out of time order (findings can be missing or wrong; run reordercap first)"),
             (self.encrypted, encrypted),
             (self.one_direction, "captured in only one direction"),
             (self.with_gaps, "where packets are missing or truncated (partly checked)"),
