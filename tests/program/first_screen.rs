@@ -133,3 +133,23 @@ fn encrypted_connections_are_counted_once_and_are_not_malformed() {
     let note = errors.lines().find(|line| line.contains("not decrypted")).unwrap();
     assert!(note.contains("the first of 10 ") && !errors.contains("malformed"), "{errors}");
 }
+
+#[test]
+fn a_table_by_names_drops_latencies_before_it_wraps() {
+    let shown = |options: &str, width| {
+        let command =
+            "\"$KDISSECT\" stats --records --api Produce --by client_id+topic --no-pager --color never";
+        Terminal::run(&format!("{command} {options} samples/captures/java_errors.pcap"), width).end().sent
+    };
+    for (options, width, last_titles, remark) in [
+        ("", 130, "responses p50 p95 p99 max", "(p50, p95, p99 and max are latencies)"),
+        ("", 100, "responses p50 max", "(p50 and max are latencies; a wider"),
+        ("", 90, "responses", "also shows latencies)"),
+        ("--sort p99", 100, "responses p99", "(p99 is a latency;"),
+    ] {
+        let text = shown(options, width);
+        let titles = Vec::from_iter(text.lines().filter(|line| line.starts_with("client_id")));
+        assert!(titles.len() == 1 && crate::common::folded(titles[0]).ends_with(last_titles), "{text}");
+        assert!(text.contains(remark), "{text}");
+    }
+}
