@@ -4,6 +4,7 @@ use serde_json::json;
 
 use super::production::{Traffic, in_file, three_writes};
 use super::{ERRORS, ask, csv};
+use crate::common::conversation::{Conversation, produce, produced};
 use crate::common::folded;
 use crate::common::program::{Ran, Run, kdissect};
 
@@ -101,4 +102,18 @@ fn a_row_that_is_kept_for_its_errors_says_so() {
     let rows = stats("--top 3 --format json").json()["values"]["generation_id"].clone();
     assert_eq!([0, 1, 2, 3].map(|place| rows[place]["isKeptForErrors"] == true), [false, false, true, false]);
     assert!(!stats("--top 4").text().contains("shown only"));
+}
+
+#[test]
+fn the_records_of_a_file_wait_longer_than_those_of_a_pipe() {
+    let mut talk = Conversation::default();
+    talk.connect(50000);
+    talk.send(50000, &produce(1, 1, &["a"]));
+    talk.now += 70_000;
+    talk.send(50000, &produce(2, 0, &["b"]));
+    talk.answer(50000, &produced(1, &[19]));
+    let line = "list --records --where is_refused";
+    let file = in_file(&talk.file());
+    assert!(kdissect(line.split(' ')).arg(file.path()).run().ok().contains("NOT_ENOUGH_REPLICAS"));
+    assert!(ask(line, &talk.file()).errors.contains("at most 60 s"));
 }
