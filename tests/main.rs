@@ -13,6 +13,6 @@ mod library;
 mod network;
 mod program;
 mod project;
-mod questions;
+mod query;
 mod views;
 mod writing;

@@ -11,7 +11,7 @@ use crate::common::sweep::thinning;
 fn answers_are_those_of_sqlite() {
     let questions = 5000 / thinning(10);
     let ran = Command::new("python3")
-        .args(["-B", "tests/questions/judge/judge.py", PATH])
+        .args(["-B", "tests/query/judge/judge.py", PATH])
         .args([format!("--questions={questions}"), format!("--seed={}", seed())])
         .run();
     assert_eq!(ran.status, 0, "{}{}", ran.text(), ran.errors);
