@@ -106,21 +106,26 @@ fn commands() -> Vec<String> {
 }
 
 #[test]
-fn the_short_help_fits_into_50_lines() {
+fn the_short_help_fits_on_a_screen_and_opens_with_the_main_uses() {
     for command in commands().iter().map(|name| Some(name.as_str())).chain([None]) {
         for columns in [80, 100] {
             let arguments = command.into_iter().chain(["-h"]);
             let help = kdissect(arguments).env("COLUMNS", columns.to_string()).run().ok();
-            assert!(help.lines().count() <= 50, "{command:?} at {columns}:\n{help}");
+            let limit = if command.is_some() { 50 } else { 40 };
+            assert!(help.lines().count() <= limit, "{command:?} at {columns}:\n{help}");
             let is_wrapped = |line: &&str| line.chars().count() > columns;
             assert_eq!(help.lines().find(is_wrapped), None, "{command:?} at {columns}");
         }
     }
     let help = printed(&["-h"]);
+    let (described, rest) = help.split_once("More commands").unwrap();
+    let named = Vec::from_iter(rest.split_once("Options:").unwrap().0.split([' ', ',', '\n']));
     for command in commands() {
-        assert_eq!(help.matches(&format!("\n  {command} ")).count(), 1, "{command}");
+        let lines = described.matches(&format!("\n  {command} ")).count();
+        assert_eq!(lines + named.iter().filter(|name| **name == command).count(), 1, "{command}");
     }
-    assert_eq!(help.split_once("Examples:\n").unwrap().1.lines().count(), 3);
+    let uses = help.lines().skip(2).take(3).map(|line| line.split_whitespace().nth(1).unwrap());
+    assert_eq!(Vec::from_iter(uses), ["frame.bin", "capture.pcap", "tour"]);
 }
 
 #[test]

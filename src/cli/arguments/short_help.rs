@@ -1,4 +1,4 @@
-//! The help of `-h`: the common options and three examples, in at most 50 lines of 80 columns.
+//! The help of `-h`: the common options and three examples, in 40 lines of 80 columns, or 50 for a command.
 //!
 //! It is derived from the full definition when it is printed, so parsing, `--help`, the manual pages and the
 //! completions keep every option.
@@ -10,7 +10,8 @@ use clap::error::ErrorKind;
 use clap::{Arg, ArgAction, Command, CommandFactory};
 
 use super::options::Args;
-use crate::cli::commands::grouped;
+use super::settings;
+use crate::cli::commands::{GROUPS, group, with_commands};
 
 const ABOUT: &str = "Explain every byte of Kafka frames, packet captures and log files";
 
@@ -29,11 +30,17 @@ const PROGRAM_OPTIONS: [(&str, &str); 10] = [
 ];
 
 /// The first three commands to try.
-pub const PROGRAM_EXAMPLES: &str = "\
-Examples:
-  kdissect frame.bin             every field of a frame, with its bytes
-  kdissect check capture.pcap    the cause of an incident
-  kdissect tour                  learn the protocol from real conversations";
+pub const MAIN_USES: &str = concat!(
+    "  kdissect frame.bin        each byte of a message, and which field is wrong\n",
+    "  kdissect capture.pcap     the messages of a capture\n",
+    "  kdissect tour encoding    a lesson on the wire format"
+);
+
+/// The commands that get a line of their own. The others are only named.
+const MAIN_COMMANDS: [(&str, &[&str]); 2] = [
+    ("Read messages", &["list", "explore", "diff", "stats", "check"]),
+    ("Learn the protocol", &["tour", "page", "apis", "types", "errors", "site"]),
+];
 
 /// The common options of the commands that have too many. The other commands show all of theirs.
 const COMMAND_OPTIONS: [(&str, &[&str]); 11] = [
@@ -78,7 +85,10 @@ pub fn of(arguments: &[OsString]) -> Option<StyledStr> {
 }
 
 fn program() -> Command {
-    let program = grouped(Args::command(), "").disable_help_flag(true).disable_help_subcommand(true);
+    let program = Args::command();
+    let commands = commands(&program);
+    let program = with_commands(program, &format!("{MAIN_USES}\n\n"), &commands);
+    let program = program.disable_help_flag(true).disable_help_subcommand(true);
     let program = program.mut_args(|option| {
         match PROGRAM_OPTIONS.iter().position(|(name, _)| option.get_long() == Some(name)) {
             Some(index) => {
@@ -90,7 +100,19 @@ fn program() -> Command {
         }
     });
     let program = program.disable_version_flag(true).arg(help_flag());
-    program.about(ABOUT).after_help(PROGRAM_EXAMPLES).mut_subcommands(shortened)
+    program.about(ABOUT).after_help(None).mut_subcommands(shortened)
+}
+
+fn commands(program: &Command) -> String {
+    let main = MAIN_COMMANDS.map(|(title, names)| group(program, title, names)).concat();
+    let is_other = |name: &&str| {
+        program.find_subcommand(name).is_some()
+            && MAIN_COMMANDS.iter().all(|(_, names)| !names.contains(name))
+    };
+    let others =
+        Vec::from_iter(GROUPS.iter().flat_map(|(_, names)| *names).copied().filter(is_other)).join(", ");
+    let others = textwrap::indent(&textwrap::fill(&others, settings::width().clamp(40, 80) - 2), "  ");
+    format!("{main}{}{others}\n", group(program, "More commands (see --help)", &[]))
 }
 
 fn shortened(command: Command) -> Command {

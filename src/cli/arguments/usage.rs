@@ -56,7 +56,7 @@ pub fn advise(message: &str) {
 /// Shows how to begin, if the program was started without arguments.
 pub fn show_examples() {
     if env::args_os().len() <= 1 {
-        write_error(&format!("\n{}\n\nkdissect -h lists the commands.\n", short_help::PROGRAM_EXAMPLES));
+        write_error(&format!("\nExamples:\n{}\n\nkdissect -h lists the commands.\n", short_help::MAIN_USES));
     }
 }
 
@@ -89,7 +89,7 @@ fn is_text(matches: &ArgMatches) -> bool {
 fn end(error: &Error, arguments: &[OsString]) -> ExitCode {
     if !error.use_stderr() {
         let text = short_help::of(arguments).unwrap_or_else(|| {
-            let grouped = commands::grouped(Args::command(), "\n").try_get_matches_from(arguments).err();
+            let grouped = commands::grouped(Args::command()).try_get_matches_from(arguments).err();
             grouped.as_ref().unwrap_or(error).render()
         });
         let text = if has_colors(Stream::Stdout) { text.ansi().to_string() } else { text.to_string() };

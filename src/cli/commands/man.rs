@@ -26,7 +26,7 @@ pub struct ManArgs {
 /// Runs `kdissect man`.
 pub fn run(args: &ManArgs) -> Result<Outcome, Error> {
     let is_terminal = terminal().is_some();
-    let mut root = if is_terminal { super::grouped(Args::command(), "\n") } else { Args::command() };
+    let mut root = if is_terminal { super::grouped(Args::command()) } else { Args::command() };
     // The manual would refer to a page for `help`, which does not exist.
     root = root.disable_help_subcommand(args.command.is_none() && !is_terminal);
     // Subcommands get their whole names, such as `kdissect list`.

@@ -83,7 +83,7 @@ pub enum Command {
 }
 
 /// The commands by task, for the help.
-const GROUPS: [(&str, &[&str]); 5] = [
+pub const GROUPS: [(&str, &[&str]); 5] = [
     ("Find the cause", &["check", "list", "stats", "follow", "explore", "proxy"]),
     ("Share or export a capture", &["cut", "scrub", "decrypt", "export"]),
     ("Test a client or a broker", &["diff", "sample", "encode", "send"]),
@@ -91,28 +91,35 @@ const GROUPS: [(&str, &[&str]); 5] = [
     ("Set up", &["completions", "man"]),
 ];
 
-/// Puts the commands into groups in the help, for which clap has a single list. Only for showing help: the commands
-/// are hidden from completions and manual pages afterwards. `gap` goes between the groups.
-pub fn grouped(program: clap::Command, gap: &str) -> clap::Command {
-    const INDENT: &str = "               ";
+/// The start of a line that continues the entry of a command.
+const INDENT: &str = "               ";
+
+/// Puts the commands into groups in the help, for which clap has a single list.
+pub fn grouped(program: clap::Command) -> clap::Command {
+    let groups = GROUPS.map(|(title, names)| group(&program, title, names)).join("\n");
+    with_commands(program, "", &groups)
+}
+
+/// A heading, and a line for each of these commands.
+pub fn group(program: &clap::Command, title: &str, names: &[&str]) -> String {
     let (header, literal) = (*program.get_styles().get_header(), *program.get_styles().get_literal());
     let width = settings::width().clamp(40, 100) - INDENT.len();
-    let mut text = String::new();
-    for (title, names) in GROUPS {
-        if !text.is_empty() {
-            text += gap;
-        }
-        text += &format!("{header}{title}:{header:#}\n");
-        for command in names.iter().filter_map(|name| program.find_subcommand(name)) {
-            let about = command.get_about().map(ToString::to_string).unwrap_or_default();
-            let about = textwrap::wrap(&about, width).join(&format!("\n{INDENT}"));
-            text += &format!("  {literal}{:<13}{literal:#}{about}\n", command.get_name());
-        }
+    let mut text = format!("{header}{title}:{header:#}\n");
+    for command in names.iter().filter_map(|name| program.find_subcommand(name)) {
+        let about = command.get_about().map(ToString::to_string).unwrap_or_default();
+        let about = textwrap::wrap(&about, width).join(&format!("\n{INDENT}"));
+        text += &format!("  {literal}{:<13}{literal:#}{about}\n", command.get_name());
     }
+    text
+}
+
+/// Replaces clap's list of commands, and adds an `opening` before the usage. Only for showing help: the commands are
+/// hidden from completions and manual pages afterwards.
+pub fn with_commands(program: clap::Command, opening: &str, commands: &str) -> clap::Command {
     program
         .override_usage("kdissect [OPTIONS] [FILE]...\n       kdissect <COMMAND>")
         .help_template(format!(
-            "{{about-with-newline}}\n{{usage-heading}} {{usage}}\n\n{text}\n{{all-args}}{{after-help}}"
+            "{{about-with-newline}}\n{opening}{{usage-heading}} {{usage}}\n\n{commands}\n{{all-args}}{{after-help}}"
         ))
         .mut_subcommands(|command| command.hide(true))
 }
