@@ -20,6 +20,11 @@ fn text(site: &Site<'_>, page: Page) -> String {
 fn the_pages_of_the_module_say_how_to_get_it_if_it_is_missing() {
     let without = Site::new(common::catalogue());
     assert!(!without.pages().contains(&Page::Module));
+    assert!([Page::Playground, Page::Dissector].iter().all(|page| without.pages().contains(page)));
+    for page in [Page::Index, Page::Types, Page::Tours, Page::Tour(0), Page::Api(12), Page::Playground] {
+        let html = text(&without, page);
+        assert!(!html.contains("playground.html") && !html.contains("dissector.html"), "{page:?}");
+    }
     let page = text(&without, Page::Dissector);
     assert!(page.contains("--wasm kdissect.wasm") && !page.contains("dissector.js"));
     let with = Site::new(common::catalogue()).with_module(b"\0asm".to_vec());

@@ -273,7 +273,7 @@ fn the_page_of_an_api_is_that_of_its_newest_stable_version() {
 
 #[test]
 fn the_front_page_has_a_recorded_frame() {
-    let page = file(&Site::new(common::catalogue()), "index.html");
+    let page = file(&Site::new(common::catalogue()).with_module(b"\0asm".to_vec()), "index.html");
     let tour = BuiltinTour::find("first-messages").unwrap().tour(common::catalogue()).unwrap();
     let frames = embedded_bytes(&page);
     assert_eq!(frames.len(), 1);

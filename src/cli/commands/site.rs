@@ -35,7 +35,7 @@ pub struct SiteArgs {
     pub output: PathBuf,
 
     /// The WebAssembly module for the playground and for dissecting files in the browser.
-    /// The release packages already include it
+    /// In a checkout, web/build.sh builds it; a packaged kdissect already includes it
     #[arg(long, value_name = "FILE")]
     pub wasm: Option<PathBuf>,
 

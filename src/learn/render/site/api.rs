@@ -21,7 +21,7 @@ pub fn page(site: &Site<'_>, index: usize) -> io::Result<String> {
     let api = site.apis[index].api;
     let content = content(site, index, default_version(site.catalogue, api))?;
     let about = format!("The {} API of the Kafka protocol: its bytes, fields, versions and errors", api.name);
-    Ok(Frame { title: &api.name, about: &about, root: ROOT }.around(&content))
+    Ok(Frame { title: &api.name, about: &about, root: ROOT }.around(site, &content))
 }
 
 /// The page of one version.
@@ -30,7 +30,7 @@ pub fn version_page(site: &Site<'_>, index: usize, version: i16) -> io::Result<S
     let content = content(site, index, Some(version))?;
     let title = format!("{name} v{version}");
     let about = format!("Every byte of Kafka's {name} request and response, version {version}");
-    Ok(Frame { title: &title, about: &about, root: ROOT }.around(&content))
+    Ok(Frame { title: &title, about: &about, root: ROOT }.around(site, &content))
 }
 
 /// `version` is `None` if a user's definitions have no version with both a request and a response.

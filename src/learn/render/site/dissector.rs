@@ -24,15 +24,15 @@ pub fn page(site: &Site<'_>) -> String {
             (missing_module())
         }
     };
-    Frame { title: "Dissect", about, root: "" }.around(&html)
+    Frame { title: "Dissect", about, root: "" }.around(site, &html)
 }
 
 /// Says how to write the site with the module.
 pub fn missing_module() -> Markup {
     html! {
         p.prose {
-            "It needs kdissect as a WebAssembly module, and this site was written without one. The archive of a release has it as "
-            code { "kdissect.wasm" } ", and " code { "web/build.sh" } " in the repository builds it. Then run:"
+            "It needs kdissect as a WebAssembly module, and this site was written without one. In a checkout of kdissect, "
+            code { "web/build.sh" } " builds the module and prints its path. Then pass that file:"
         }
         pre { "kdissect site -o kafka-protocol --wasm kdissect.wasm" }
     }

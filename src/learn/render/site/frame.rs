@@ -2,6 +2,7 @@
 
 use maud::{DOCTYPE, Markup, html};
 
+use super::Site;
 use crate::render::message::html::escape::Escaped;
 use crate::render::message::html::shared_meta;
 
@@ -29,10 +30,14 @@ const PAGES: [(&str, &str); 10] = [
     ("glossary.html", "Glossary"),
 ];
 
+/// Those that need the WebAssembly module. A site without it keeps them only for stored links.
+const WITH_MODULE: [&str; 2] = ["playground.html", "dissector.html"];
+
 impl Frame<'_> {
     /// Returns the whole page with its content.
-    pub fn around(&self, content: &Markup) -> String {
+    pub fn around(&self, site: &Site<'_>, content: &Markup) -> String {
         let Frame { title, about, root } = *self;
+        let pages = PAGES.iter().filter(|(file, _)| site.module.is_some() || !WITH_MODULE.contains(file));
         let page = html! {
             (DOCTYPE) "\n"
             html lang="en" {
@@ -46,7 +51,7 @@ impl Frame<'_> {
                 body {
                     a.skip href="#content" { "Skip to content" }
                     header.top {
-                        nav aria-label="site" { @for (file, name) in PAGES { a href={ (root) (file) } { (name) } " " } }
+                        nav aria-label="site" { @for (file, name) in pages { a href={ (root) (file) } { (name) } " " } }
                         div.search role="search" data-root=(root) {
                             input type="search" placeholder="Search ( / )" autocomplete="off" aria-label="Search the site";
                             ul hidden {}

@@ -36,7 +36,7 @@ pub fn types(site: &Site<'_>) -> String {
         }
     };
     let about = "The types of the Kafka protocol, with the bytes of examples";
-    Frame { title: "Types", about, root: "" }.around(&html)
+    Frame { title: "Types", about, root: "" }.around(site, &html)
 }
 
 pub fn errors(site: &Site<'_>) -> String {
@@ -61,7 +61,7 @@ pub fn errors(site: &Site<'_>) -> String {
         (table("stacked", &["code", "meaning and action", "retriable", "APIs"], &rows))
     };
     let about = "The error codes of the Kafka protocol: their meaning, and what a client should do";
-    Frame { title: "Error codes", about, root: "" }.around(&html)
+    Frame { title: "Error codes", about, root: "" }.around(site, &html)
 }
 
 /// The links to the APIs with an error. A long list is shown when asked for.

@@ -31,10 +31,12 @@ pub fn page(site: &Site<'_>) -> io::Result<String> {
             }
             nav.ways aria-label="where to start" {
                 a href=(site.path(Page::Tour(0))) { b { "Take the first tour" } " " span { "Learn the protocol step by step." } }
-                a href="playground.html" { b { "Open the playground" } " " span { "Change a byte and see what happens." } }
-                a href="dissector.html" {
-                    b { "Dissect your own bytes" } " "
-                    span { @if site.module.is_some() { "Paste hex, or drop a capture here." } @else { "Hex, captures and log segments." } }
+                @if site.module.is_some() {
+                    a href="playground.html" { b { "Open the playground" } " " span { "Change a byte and see what happens." } }
+                    a href="dissector.html" { b { "Dissect your own bytes" } " " span { "Paste hex, or drop a capture here." } }
+                } @else {
+                    a href="#apis" { b { "Look up an API" } " " span { "Each version, byte by byte." } }
+                    a href="types.html" { b { "See the types" } " " span { "How numbers and strings are encoded." } }
                 }
             }
         }
@@ -57,7 +59,7 @@ pub fn page(site: &Site<'_>) -> io::Result<String> {
         }
     };
     let about = "Every request and response of the Kafka protocol in every version, byte by byte";
-    Ok(Frame { title: "kdissect", about, root: "" }.around(&html))
+    Ok(Frame { title: "kdissect", about, root: "" }.around(site, &html))
 }
 
 fn recorded_frame(site: &Site<'_>) -> io::Result<Markup> {

@@ -29,5 +29,5 @@ pub fn page(site: &Site<'_>) -> String {
         }
     };
     let about = "The KIPs that changed the Kafka protocol, with the APIs and versions that they brought";
-    Frame { title: "KIPs", about, root: "" }.around(&html)
+    Frame { title: "KIPs", about, root: "" }.around(site, &html)
 }

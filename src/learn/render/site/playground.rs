@@ -34,5 +34,5 @@ pub(super) fn page(site: &Site<'_>) -> String {
         p.prose { (about) }
         (missing_module())
     };
-    Frame { title: "Playground", about, root: "" }.around(&html)
+    Frame { title: "Playground", about, root: "" }.around(site, &html)
 }

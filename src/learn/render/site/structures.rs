@@ -27,7 +27,7 @@ pub fn list(site: &Site<'_>) -> String {
             }))
         }
     };
-    Frame { title: "Structures", about, root: "" }.around(&html)
+    Frame { title: "Structures", about, root: "" }.around(site, &html)
 }
 
 pub fn page(site: &Site<'_>, index: usize) -> io::Result<String> {
@@ -41,5 +41,5 @@ pub fn page(site: &Site<'_>, index: usize) -> io::Result<String> {
     let html = html! {
         article { (introduction(&content)) (record_types(&content, address)) (legend()) (documentation::parts(site, "../", &content.parts)?) }
     };
-    Ok(Frame { title: structure.name, about: structure.about, root: "../" }.around(&html))
+    Ok(Frame { title: structure.name, about: structure.about, root: "../" }.around(site, &html))
 }

@@ -25,7 +25,7 @@ pub fn page(site: &Site<'_>) -> String {
             }
         } }
     };
-    Frame { title: "Glossary", about, root: "" }.around(&html)
+    Frame { title: "Glossary", about, root: "" }.around(site, &html)
 }
 
 /// The label and the address of a tour, an API, a structure or a type.

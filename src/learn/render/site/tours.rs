@@ -25,7 +25,7 @@ pub fn list(site: &Site<'_>) -> io::Result<String> {
             p.prose { (about) }
         }
     };
-    Ok(Frame { title: "Tours", about, root: "" }.around(&html))
+    Ok(Frame { title: "Tours", about, root: "" }.around(site, &html))
 }
 
 pub fn page(site: &Site<'_>, index: usize) -> io::Result<String> {
@@ -42,7 +42,7 @@ pub fn page(site: &Site<'_>, index: usize) -> io::Result<String> {
         (article(TourView { tour, catalogue, show_secrets: false }, site)?)
         (neighbors)
     };
-    Ok(Frame { title: &tour.title, about: &tour.about, root: "../" }.around(&html))
+    Ok(Frame { title: &tour.title, about: &tour.about, root: "../" }.around(site, &html))
 }
 
 impl Surroundings for Site<'_> {

@@ -144,8 +144,8 @@ fn exercises(view: TourView<'_>, around: &dyn Surroundings) -> Markup {
             @if exercises.iter().any(|(_, address)| address.is_none()) {
                 p.prose {
                     "The playground is part of the site that "
-                    code { "kdissect site -o kafka-protocol --wasm kdissect.wasm" } " writes. The archive of "
-                    "a release has " code { "kdissect.wasm" } "."
+                    code { "kdissect site -o kafka-protocol --wasm kdissect.wasm" } " writes. In a checkout of kdissect, "
+                    code { "web/build.sh" } " builds that module."
                 }
             }
         }
