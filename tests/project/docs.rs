@@ -30,8 +30,9 @@ fn anchors(text: &str) -> Vec<String> {
 #[test]
 fn paths_and_links_lead_to_files_and_headings() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let mut pages =
-        ["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md"].map(|name| root.join(name)).to_vec();
+    let mut pages = ["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", "tests/README.md"]
+        .map(|name| root.join(name))
+        .to_vec();
     pages.extend(crate::common::files_below(&root.join("docs")));
     let (mut paths, mut missing) = (0, Vec::new());
     for page in pages.iter().filter(|page| page.extension().is_some_and(|extension| extension == "md")) {
@@ -62,4 +63,13 @@ fn paths_and_links_lead_to_files_and_headings() {
     }
     assert!(missing.is_empty(), "{missing:#?}");
     assert!(paths > 30, "{paths}");
+}
+
+#[test]
+fn each_folder_of_the_tests_is_described() {
+    let readme = fs::read_to_string("tests/README.md").unwrap();
+    for folder in fs::read_dir("tests").unwrap().map(Result::unwrap).filter(|entry| entry.path().is_dir()) {
+        let name = folder.file_name().into_string().unwrap();
+        assert!(name.starts_with(['.', '_']) || readme.contains(&format!("`tests/{name}/`")), "{name}");
+    }
 }

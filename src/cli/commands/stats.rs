@@ -115,9 +115,9 @@ pub enum FormatArg {
     Json,
     /// A self-contained report with charts
     Html,
-    /// One table by names as comma-separated values
+    /// One table, grouped by fields, as comma-separated values
     Csv,
-    /// One table by names as tab-separated values
+    /// One table, grouped by fields, as tab-separated values
     Tsv,
 }
 

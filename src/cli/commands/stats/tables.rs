@@ -162,7 +162,7 @@ impl StatsArgs {
             && (choice.groupings.len() != 1 || !choice.kinds.is_empty() || self.interval.is_some())
         {
             return Err(Error(
-                "CSV and TSV take one table by names, such as --by client_id+api or --records --by topic; \
+                "CSV and TSV take one table grouped by fields, such as --by client_id+api or --records --by topic; \
                  for other tables, use --format json"
                     .to_owned(),
             ));

@@ -11,15 +11,15 @@ pub fn form(site: &Site<'_>) -> Markup {
         h2 #encode { "Encode a value" }
         @if site.module.is_some() {
             p.prose {
-                label { "Type a number or a text: "
+                label { "Type a number or a string: "
                     input #typed placeholder="300" autocomplete="off" autocapitalize="off" spellcheck="false";
                 }
-                " " small { "Try 300, -1, 0x12c, 1.5, null or orders. In double quotes, anything is a text." }
+                " " small { "Try 300, -1, 0x12c, 1.5, null or orders. In double quotes, anything is a string." }
             }
             p #encoder-status role="status" {}
             div #encodings hidden { (table("worked", &["type", "bytes", "meaning"], &html! {})) }
         } @else {
-            p.prose { code { "kdissect types 300" } " shows the encodings of a number or a text." }
+            p.prose { code { "kdissect types 300" } " shows the encodings of a number or a string." }
         }
     }
 }

@@ -35,7 +35,7 @@ pub(crate) trait Surroundings {
         None
     }
 
-    /// The form that encodes a number or a text.
+    /// The form that encodes a number or a string.
     fn encoder(&self) -> Option<String> {
         None
     }
@@ -132,7 +132,7 @@ fn exercises(view: TourView<'_>, around: &dyn Surroundings) -> Markup {
             h2 #heading-exercises { "Exercises" }
             p.prose { "Each exercise gives you a message to change in the playground, which checks your solution." }
             @if let Some(address) = around.encoder() {
-                p.prose { "To check a calculation, " a href=(address) { "type a number or a text and see its bytes" } "." }
+                p.prose { "To check a calculation, " a href=(address) { "type a number or a string and see its bytes" } "." }
             }
             @for (exercise, address) in &exercises {
                 div.exercise.prose {
