@@ -1,14 +1,21 @@
+#!/usr/bin/env python3
 """Uses a build of kdissect as the README says. The program is a command, so it can begin with an emulator."""
 
+import argparse
 import re
 import shlex
 import subprocess
 import sys
+import tempfile
 from dataclasses import dataclass, field
 from pathlib import Path
 
+sys.dont_write_bytecode = True
 import live
 from workload import REPOSITORY, SAMPLES, Command
+
+# The files that the README expects its reader to have.
+OWN_FILES = {"frame.bin": "end_txn_request_v4.bin", "capture.pcap": "captures/java_errors.pcap"}
 
 
 def require(condition: object, problem: str) -> None:
@@ -42,8 +49,10 @@ def readme_examples() -> list[Example]:
 def run_examples(program: Command, folder: Path, environment: dict[str, str]) -> None:
     """One of them writes the site to `folder`."""
     (folder / "samples").symlink_to(SAMPLES)
+    for name, sample in OWN_FILES.items():
+        (folder / name).symlink_to(SAMPLES / sample)
     for example in readme_examples():
-        command = [*program, *shlex.split(example.command)[1:]]
+        command = [*program, *shlex.split(example.command, comments=True)[1:]]
         ran = subprocess.run(command, cwd=folder, env=environment, capture_output=True, text=True)
         printed = (ran.stdout + ran.stderr).splitlines()
         require(ran.returncode == example.status, f"{example.command}: status {ran.returncode}\n{ran.stderr}")
@@ -54,3 +63,15 @@ def run_examples(program: Command, folder: Path, environment: dict[str, str]) ->
 def use_proxy(program: Command) -> None:
     view = live.through_proxy(program, 3, [])
     require(view.count("Fetch v12") == 6, f"the proxy does not show three fetches with their responses:\n{view}")
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description="Runs the examples of the README.")
+    parser.add_argument("program", type=Path, help="the path of kdissect")
+    program: Path = parser.parse_args().program.resolve()
+    with tempfile.TemporaryDirectory() as folder:
+        run_examples([program], Path(folder), {})
+
+
+if __name__ == "__main__":
+    main()
