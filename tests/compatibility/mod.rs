@@ -16,4 +16,5 @@ mod library_694cc3b7;
 mod library_7af69edb;
 mod library_8c431933;
 mod library_b49c3fcb;
+mod library_dfacc9f5;
 mod stored_files;
