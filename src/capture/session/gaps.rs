@@ -59,10 +59,27 @@ impl SessionState<'_> {
     }
 
     /// Records that the directions of a connection are out of time order. That also holds for its queued events.
-    pub(super) fn set_out_of_order(&mut self, connection: ConnectionId, segment: &Segment<'_>) {
-        if let Some(conn) = self.connections.get_mut(connection) {
+    pub(super) fn set_out_of_order(
+        &mut self,
+        connection: ConnectionId,
+        segment: &Segment<'_>,
+        later: Option<Time>,
+        output: &mut dyn SessionSink,
+    ) {
+        if let Some(mut conn) = self.connections.take(connection) {
             conn.doubts.is_out_of_order = true;
             conn.lacks.add(Lack::OutOfOrder);
+            // To the analysis, a message that comes too late is as good as missing.
+            for flow in Flow::BOTH {
+                self.report_gap(
+                    &conn,
+                    flow,
+                    GapKind::Messages,
+                    Period::covering(segment.time, later),
+                    output,
+                );
+            }
+            self.put(connection, conn);
         } else if self.brokers.contains(&segment.source) || self.brokers.contains(&segment.destination) {
             let mut lacks = Lacks::default();
             lacks.add(Lack::OutOfOrder);

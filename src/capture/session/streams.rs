@@ -103,8 +103,8 @@ impl Receiver for StreamHandler<'_, '_> {
         self.enqueue_event(connection, Event::FinOrRst(flow, flag, packet));
     }
 
-    fn out_of_time_order(&mut self, connection: ConnectionId, segment: &Segment<'_>) {
-        self.state.set_out_of_order(connection, segment);
+    fn out_of_time_order(&mut self, connection: ConnectionId, segment: &Segment<'_>, later: Option<Time>) {
+        self.state.set_out_of_order(connection, segment, later, self.output);
     }
 
     fn reset_ignored(&mut self, connection: ConnectionId) {

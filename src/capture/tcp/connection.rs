@@ -234,7 +234,7 @@ impl TcpConnection {
         let mut cx = shared.context(id, !flow, self.segments, packet);
         self.last_times[flow] = segment.time;
         if self.is_written_late(flow, segment) {
-            cx.receiver.out_of_time_order(id, segment);
+            cx.receiver.out_of_time_order(id, segment, self.last_times[!flow]);
         }
         if self.is_closed() {
             let length = self.streams[flow].undelivered(segment);

@@ -260,9 +260,9 @@ pub trait Receiver {
         _ = (connection, flow, flag, packet);
     }
 
-    /// The file has a segment after later ones of the other direction. Its connection can be closed already.
-    fn out_of_time_order(&mut self, connection: ConnectionId, segment: &Segment<'_>) {
-        _ = (connection, segment);
+    /// The file has a segment after one of the other direction with a `later` time. Its connection can be closed already.
+    fn out_of_time_order(&mut self, connection: ConnectionId, segment: &Segment<'_>, later: Option<Time>) {
+        _ = (connection, segment, later);
     }
 
     /// The peers have ignored the RST of a connection, which goes on.
