@@ -20,6 +20,8 @@ pub struct FlowState {
     framer: Option<Box<Framer>>,
     /// Whether segments were captured, with or without data.
     pub has_begun: bool,
+    /// It was captured, but never began, since it had neither a SYN nor data.
+    pub is_silent: bool,
     pub has_data: bool,
     pub has_gap: bool,
     /// Whether TLS records are missing after the data so far. Only the next record tells how much data they had.

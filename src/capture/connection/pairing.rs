@@ -64,7 +64,9 @@ impl SessionConnection {
     /// Whether the broker can have sent a response that is not in the capture.
     pub fn may_lack_response(&self) -> bool {
         let broker = self.broker_flow();
-        let is_captured = self.flows[broker].has_begun || self.end.is_some_and(|end| end.flow == broker);
+        let is_captured = self.flows[broker].has_begun
+            || self.flows[broker].is_silent
+            || self.end.is_some_and(|end| end.flow == broker);
         self.doubts.lacks_response || self.doubts.is_out_of_order || !is_captured
     }
 

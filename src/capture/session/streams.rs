@@ -95,6 +95,12 @@ impl Receiver for StreamHandler<'_, '_> {
         self.enqueue_event(connection, Event::NotCaptured(flow, self.state.progress.time));
     }
 
+    fn silent(&mut self, connection: ConnectionId, flow: Flow) {
+        if let Some(conn) = self.state.connections.get_mut(connection) {
+            conn.flows[flow].is_silent = true;
+        }
+    }
+
     fn is_beginning(&self, data: &[u8]) -> bool {
         are_frames(data)
     }

@@ -388,6 +388,9 @@ impl TcpConnection {
         self.each_stream(&mut shared, Stream::flush);
         let receiver = shared.receiver;
         for flow in Flow::BOTH {
+            if self.streams[flow].is_silent() {
+                receiver.silent(self.id, flow);
+            }
             if self.has_unseen && !self.is_captured[flow] {
                 receiver.not_captured(self.id, flow);
             }

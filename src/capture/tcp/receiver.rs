@@ -239,6 +239,11 @@ pub trait Receiver {
         _ = (connection, flow);
     }
 
+    /// The connection is about to be closed, and a direction that was joined midway has only acknowledged data.
+    fn silent(&mut self, connection: ConnectionId, flow: Flow) {
+        _ = (connection, flow);
+    }
+
     /// The connection is about to be closed, and the last data of a direction was neither acknowledged nor repeated.
     fn unacknowledged(&mut self, connection: ConnectionId, flow: Flow, sent: Time) {
         _ = (connection, flow, sent);

@@ -400,4 +400,23 @@ mod tests {
         assert_eq!(causes(3), [("broker-frozen", Info)]);
         assert_eq!(causes(2), []);
     }
+
+    #[test]
+    fn a_broker_that_froze_before_the_capture_only_acknowledges() {
+        let is_frozen = |is_acknowledged: bool, missed_bytes: u32| {
+            let mut talk = checked();
+            (50000..50003).for_each(|port| talk.join_midway(port));
+            let talk = talk.repeat(12, 1000, |talk, _| {
+                for port in 50000..50003 {
+                    talk.request(port, "Metadata", 4, &[]);
+                    talk.skip(port, false, missed_bytes);
+                    if is_acknowledged {
+                        talk.acknowledge(port, false, 512);
+                    }
+                }
+            });
+            talk.found().iter().any(|(id, _)| *id == "broker-frozen")
+        };
+        assert_eq!([is_frozen(true, 0), is_frozen(true, 40), is_frozen(false, 0)], [true, false, false]);
+    }
 }

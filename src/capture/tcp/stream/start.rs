@@ -32,6 +32,8 @@ pub(super) struct StartHints {
     /// The sequence number of a SYN-ACK that is not in the capture, but was acknowledged.
     implied_syn: Option<SeqNumber>,
     expected: Option<ExpectedStart>,
+    /// Whether an empty segment had a later number than was expected, so that data can have passed unseen.
+    has_moved: bool,
 }
 
 /// The next sequence number of a stream at some time before its first captured data.
@@ -106,10 +108,18 @@ impl Stream {
 
     /// Keeps the sequence number of an empty segment that precedes all data.
     pub(super) fn expect_data_at(&mut self, sequence: SeqNumber, time: Option<Time>) {
+        self.hints.has_moved |= self.hints.expected.is_some_and(|known| known.is_before(sequence));
         if self.hints.expected.is_none_or(|known| !known.is_certain || known.sequence == sequence) {
             self.hints.expected = Some(ExpectedStart { sequence, is_certain: true });
             self.complete_at = time;
         }
+    }
+
+    /// Whether the sender's empty segments show that it has sent no data since the capture began.
+    pub fn is_silent(&self) -> bool {
+        self.is_unknown()
+            && !self.hints.has_moved
+            && self.hints.expected.is_some_and(|known| known.is_certain)
     }
 
     /// Processes an acknowledgment that precedes all data. The stream starts if that shows missed data.
