@@ -1,6 +1,6 @@
 //! Finds the names in a question that its rows cannot have, mostly because they belong to the other half of an exchange.
 //!
-//! The answer to such a question is exact, but misleads. Only the definitions are consulted, and not the input.
+//! The answer to such a question is exact, but misleads. The definitions of the input's APIs show that, whatever its values.
 
 use super::Filter;
 use super::expression::{Column, Names, Query};
@@ -16,12 +16,14 @@ pub struct Question<'q> {
     pub catalogue: &'q Catalogue,
     /// The conditions.
     pub filter: &'q Filter,
+    /// The APIs of the input that the filter selects.
+    pub apis: &'q [i16],
     /// What the rows are, and the names that are read from them.
     pub grouping: &'q Grouping,
     /// Whether the table has records, or their numbers.
     pub needs_records: bool,
-    /// Whether it has figures of both requests and responses.
-    pub needs_both_halves: bool,
+    /// The halves that its other figures are taken from.
+    pub needed_halves: &'q [Direction],
 }
 
 /// A part of a question.
@@ -43,8 +45,16 @@ pub struct Correction {
     pub term: Term,
     /// Why it misleads, as a clause.
     pub reason: String,
-    /// The name to use instead.
-    pub better: String,
+    /// The name to use instead. `None` if that depends on the API.
+    pub better: Option<String>,
+}
+
+/// A name that only one half of an API's exchanges has.
+struct OneSided {
+    api: i16,
+    half: Direction,
+    /// What that does to the table, as a clause.
+    consequence: String,
 }
 
 impl Question<'_> {
@@ -64,7 +74,7 @@ impl Question<'_> {
         let names_groups = !self.filter.groups.is_empty()
             || self.filter.columns().iter().any(Column::names_groups)
             || is_by_topic && keys.iter().any(Column::names_groups);
-        self.needs_records && names_groups && self.apis().contains(&FETCH)
+        names_groups && (self.apis == [FETCH] || self.needs_records && self.apis.contains(&FETCH))
     }
 
     fn correct(self, term: Term) -> Option<Correction> {
@@ -80,17 +90,24 @@ impl Question<'_> {
         let name = column.name();
         if let Some(better) = self.finer_name(&column) {
             let reason = format!("{name} is the total of the whole message");
-            return Some(Correction { term, reason, better: better.to_owned() });
+            return Some(Correction { term, reason, better: Some(better.to_owned()) });
         }
         let is_borrowed = matches!(term, Term::Key(_)) && !self.grouping.is_listed;
         if is_borrowed {
             return None;
         }
-        let (half, consequence) =
+        let OneSided { api, half, consequence } =
             self.apart_from_records(&column).or_else(|| self.one_sided(&term, &column))?;
-        let half = half.word();
-        let reason = format!("{name} belongs to {half}s, {consequence}");
-        Some(Correction { term, reason, better: format!("{half}.{name}") })
+        let word = half.word();
+        let mut reason = format!("{name} belongs to {word}s, {consequence}");
+        // A prefix would lose the messages that have the name in their other half.
+        let is_everywhere = !self.apis.iter().any(|api| column.occurs_in(self.catalogue, *api, half.other()));
+        if !is_everywhere {
+            let api = self.catalogue.api_name(api);
+            reason =
+                format!("in {api}, {reason}; use --api {api} with {word}.{name}, since other APIs differ");
+        }
+        Some(Correction { term, reason, better: is_everywhere.then(|| format!("{word}.{name}")) })
     }
 
     /// The name for a row's own share of a figure of its message.
@@ -105,44 +122,54 @@ impl Question<'_> {
     }
 
     /// The half that has a name, if the other one has the records.
-    fn apart_from_records(self, column: &Column) -> Option<(Direction, String)> {
+    fn apart_from_records(self, column: &Column) -> Option<OneSided> {
+        // With a prefix, a table of whole messages would lose the other partitions too.
+        if !self.grouping.is_of_parts() && column.differs_by_partition() {
+            return None;
+        }
         let records = self.property("records").filter(|_| self.needs_records)?;
-        self.apis().into_iter().find_map(|api| {
+        self.apis.iter().find_map(|&api| {
             let half = self.only_half(column, api)?;
             let is_deliberate = self.direction() == Some(half) && !self.grouping.is_of_records();
             if is_deliberate || self.only_half(&records, api)? == half {
                 return None;
             }
-            let api = self.catalogue.api_name(api);
-            Some((half, format!("but the records of {api} belong to {}s", half.other().word())))
+            let name = self.catalogue.api_name(api);
+            Some(OneSided {
+                api,
+                half,
+                consequence: format!("but the records of {name} belong to {}s", half.other().word()),
+            })
         })
     }
 
     /// The half that has a name, if the figures of the other one are wrong without it.
-    fn one_sided(self, term: &Term, column: &Column) -> Option<(Direction, String)> {
+    fn one_sided(self, term: &Term, column: &Column) -> Option<OneSided> {
         // Records bring the other half along, unless a condition on whole messages rejects it.
         let is_of_records = self.grouping.is_of_records();
         let effect = match term {
-            _ if !self.needs_both_halves => return None,
             Term::Condition(_) if !(is_of_records && column.differs_by_partition()) => {
-                "the condition cannot choose"
+                "the condition says nothing about"
             }
             Term::Key(_) if !is_of_records && !column.is_in_batches() => "the key is missing for",
             // The options say themselves that they select responses.
             _ => return None,
         };
-        let halves = Vec::from_iter(self.apis().into_iter().filter_map(|api| self.only_half(column, api)));
-        // No prefix is right for both the records that are produced and those that are fetched.
-        let is_mixed = halves.contains(&Request) && halves.contains(&Response);
-        let half = *halves.first().filter(|_| !(is_mixed && column.is_in_batches()))?;
-        if self.direction().is_some_and(|chosen| halves.contains(&chosen)) {
+        // Records are in requests or in responses. The note on whole messages leads to a table of them.
+        if column.is_in_batches() && self.apis.len() > 1 {
             return None;
         }
+        let is_chosen = |half| self.apis.iter().any(|api| column.occurs_in(self.catalogue, *api, half));
+        if self.direction().is_some_and(is_chosen) {
+            return None;
+        }
+        let mut halves = self.apis.iter().filter_map(|&api| Some((api, self.only_half(column, api)?)));
+        let (api, half) = halves.find(|(_, half)| self.needed_halves.contains(&half.other()))?;
         let figures = match half {
             Request => "responses, which have the errors and latencies",
             Response => "requests",
         };
-        Some((half, format!("so {effect} their {figures}")))
+        Some(OneSided { api, half, consequence: format!("so {effect} their {figures}") })
     }
 
     /// The direction that has a name in an API, unless both or none have.
@@ -156,11 +183,6 @@ impl Question<'_> {
 
     fn property(self, name: &str) -> Option<Column> {
         Names::new(self.catalogue).column(name, &mut Vec::new()).ok()
-    }
-
-    fn apis(self) -> Vec<i16> {
-        let selected = self.filter.selected_apis();
-        if selected.is_empty() { self.catalogue.apis().map(|api| api.key).collect() } else { selected }
     }
 
     /// The direction that the user has chosen.

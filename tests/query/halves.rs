@@ -53,11 +53,24 @@ fn a_question_that_its_rows_can_answer_gets_no_note() {
         "--by client_id --where 'response && latency > 1ms'",
         "--by client_id --where 'request.acks == -1'",
         "--by ledger --group billing",
+        "--by topic --where '!error'",
         "--records --api Produce --where 'key == A-1100' --by topic+partition",
         "--records --api Fetch --where '!error'",
     ] {
         assert_eq!(run(&format!("stats {options} {PARTITIONS}")).errors, "", "{options}");
     }
+    // ShareFetch names its group.
+    assert!(
+        !run("stats --records --group packing samples/captures/java_share_group.pcap")
+            .errors
+            .contains("no group")
+    );
+}
+
+#[test]
+fn a_response_counts_under_the_records_of_its_request() {
+    let rows = csv("stats --by records", &three_writes().talk.file());
+    assert!(rows.starts_with("5,1,1,") && !rows.contains(' '), "{rows}");
 }
 
 #[test]
@@ -70,6 +83,8 @@ fn a_note_names_the_better_source() {
         ("stats --api Metadata --by Host", ERRORS, "brokers.host"),
         ("list --message 3-4 --fields Host", ERRORS, "brokers.host"),
         ("list --records --api Produce --fields error", ERRORS, "use response.error"),
+        ("stats --api ListOffsets --by timestamp", ERRORS, "use topics.partitions.timestamp"),
+        ("stats --where generation_id>2", "samples/walkthroughs/stuck.pcap.zst", "since other APIs differ"),
         ("stats --by client_ips", ERRORS, "did you mean client_ip?"),
     ] {
         let errors = folded(&run(&format!("{line} {file}")).errors);

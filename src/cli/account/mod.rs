@@ -6,7 +6,7 @@
 
 mod held_notes;
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::process::ExitCode;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -20,6 +20,7 @@ use kdissect::Note;
 use kdissect::capture::Missing;
 use kdissect::inspect::error_text::ErrorText;
 use kdissect::protocol::layout::record_schemas::RecordSchemas;
+use kdissect::query::Filter;
 use kdissect::render::Theme;
 use kdissect::render::catalogue::errors::explained;
 
@@ -37,6 +38,8 @@ struct Entries {
     said: HashSet<String>,
     /// The numbers of malformed and truncated messages, as a phrase.
     flawed_messages: Option<String>,
+    /// The APIs of the messages that were read.
+    apis: BTreeSet<i16>,
     /// Whether a reader has found a flaw of any kind.
     has_flaws: bool,
     /// Whether the output or a note has said which messages are flawed.
@@ -105,6 +108,7 @@ impl RunAccount {
     /// Adds the result of reading messages.
     pub fn add_outcome(&self, outcome: &kdissect::Outcome) {
         self.entries().has_flaws |= outcome.is_malformed;
+        self.entries().apis.extend(&outcome.apis);
         let mut parts = Vec::new();
         for (count, flaw) in [(outcome.malformed, "malformed"), (outcome.truncated, "truncated")] {
             match count {
@@ -117,6 +121,17 @@ impl RunAccount {
             // An HTML report reads a part of its input again.
             self.entries().flawed_messages.get_or_insert(parts.join(" and "));
         }
+    }
+
+    /// The APIs that the inputs have, as far as a filter selects them.
+    pub fn apis(&self, filter: &Filter) -> Vec<i16> {
+        let selected = filter.selected_apis();
+        self.entries()
+            .apis
+            .iter()
+            .copied()
+            .filter(|api| selected.is_empty() || selected.contains(api))
+            .collect()
     }
 
     /// Adds what captures lack. Of several passes over them, the longest counts.

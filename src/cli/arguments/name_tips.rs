@@ -42,8 +42,10 @@ pub fn explain(columns: &[Column], catalogue: &Catalogue, filter: &Filter) {
 /// Says in one note which names mislead. `command` makes the command with the better names, if it can.
 pub fn correct(questions: &[Question<'_>], command: impl FnOnce(&[Correction]) -> Option<String>) {
     if questions.iter().any(|question| question.misses_fetched_records()) {
-        say_notes(["Fetch names no group, so fetched records have none; for what a group has read, use \
-                    kdissect stats --by ledger, or select its members with --client-id"]);
+        say_notes([
+            "Fetch names no group, so its messages and records have none; for what a group has read, use \
+                    kdissect stats --by ledger, or select its members with --client-id",
+        ]);
     }
     let mut corrections: Vec<Correction> = Vec::new();
     for correction in questions.iter().flat_map(|question| question.corrections()) {
@@ -57,13 +59,13 @@ pub fn correct(questions: &[Question<'_>], command: impl FnOnce(&[Correction]) -
     let mut reasons = Vec::new();
     let mut names = Vec::new();
     for Correction { reason, better, .. } in &corrections {
-        if !names.contains(&better.as_str()) {
+        if !reasons.contains(&reason.as_str()) {
             reasons.push(reason.as_str());
-            names.push(better.as_str());
         }
+        names.extend(better.as_deref().filter(|name| !names.contains(name)));
     }
     if names.is_empty() {
-        return;
+        return say_notes(reasons.into_iter().map(escape::line));
     }
     let has_option = corrections.iter().any(|one| matches!(one.term, Term::Errors | Term::SlowerThan));
     let advice = match command(&corrections) {
@@ -81,7 +83,7 @@ fn is_empty_field(column: &Column, names: Names<'_>) -> bool {
 
 fn tips(column: &Column, names: Names<'_>) -> String {
     let name = column.name();
-    let mut tips = in_statistics(name) + &names.tip_for_empty(column);
+    let mut tips = names.tip_for_empty(column) + &in_statistics(name);
     if names.is_foreign(column) {
         tips += &did_you_mean(name, names.of_selected_values());
     }

@@ -188,7 +188,7 @@ pub fn run(args: &StatsArgs, account: &RunAccount) -> Result<Outcome, Error> {
     });
 
     if result.is_ok() && !are_segments {
-        args.correct_names(names.in_apis(&filter.apis), &filter, &choice);
+        args.correct_names(names.in_apis(&filter.apis), &filter, &account.apis(&filter), &choice);
     }
     name_tips::explain(&keys, catalogue, &filter);
     result

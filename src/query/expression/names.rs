@@ -255,16 +255,12 @@ impl<'c> Scope<'c> {
                 .any(|layout| path::check(self.names.catalogue, layout, &parts[..1], false).is_ok())
         };
         if !has_field(self) {
-            let everywhere = Scope { names: self.names.in_apis(&[]), api: None, direction: None, ..self };
-            if meant.is_ok() && has_field(everywhere) {
-                self.note(format!("{name} is read as {other}{}", self.tip_for_nested(&parts[0])));
-            }
-            return meant;
+            return self.explained_alias(&parts[0], meant, || has_field(self.in_all_apis()));
         }
         match (Scope { names: self.names.without_nested(), ..self }.field(parts, wanted), meant) {
             (Ok(written), Ok(_)) => {
                 // Who names the API knows its fields, but error codes are at several levels.
-                if self.api.is_none() && self.names.apis.is_empty() || other == "error" {
+                if !self.selects_apis() || other == "error" {
                     let about = property.wider_meaning();
                     self.note(format!(
                         "{name} is only the top-level field of that name; use {other} for {about}"
@@ -279,6 +275,37 @@ impl<'c> Scope<'c> {
             (Err(QueryError { unknown: Some(_), .. }), meant) => meant,
             (written, Err(_)) => written,
         }
+    }
+
+    /// Says what an alias stands for, if a field may have been meant.
+    fn explained_alias(
+        self,
+        alias: &Part,
+        meant: Result<Column, QueryError>,
+        is_field_elsewhere: impl FnOnce() -> bool,
+    ) -> Result<Column, QueryError> {
+        let column = meant.map_err(|mut error| {
+            if self.selects_apis() {
+                error.message += &self.tip_for_nested(alias);
+            }
+            error
+        })?;
+        let is_possible =
+            self.selected_layouts().any(|layout| column.is_in_layout(self.names.catalogue, layout));
+        if let Some(property) = column.property()
+            && (!is_possible || is_field_elsewhere())
+        {
+            self.note(format!("{} is read as {}{}", alias.name, property.name(), self.tip_for_nested(alias)));
+        }
+        Ok(column)
+    }
+
+    fn selects_apis(self) -> bool {
+        self.api.is_some() || !self.names.apis.is_empty()
+    }
+
+    fn in_all_apis(self) -> Scope<'c> {
+        Scope { names: self.names.in_apis(&[]), api: None, direction: None, ..self }
     }
 
     /// The column of a property that the first `count` parts name.

@@ -119,6 +119,9 @@ pub struct Outcome {
     /// The result of [`Sieve::surplus`].
     #[doc(hidden)]
     pub surplus: Surplus,
+    /// The keys of the APIs in the input.
+    #[doc(hidden)]
+    pub apis: Vec<i16>,
 }
 
 impl<'d> Reader<'d> {

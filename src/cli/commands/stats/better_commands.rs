@@ -7,6 +7,7 @@ use crate::cli::arguments::given_filters::{GivenOption, arguments_of, command_li
 use crate::cli::arguments::name_tips;
 use kdissect::analysis::{TableChoice, TableKind};
 use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::schema::Direction::{Request, Response};
 use kdissect::protocol::schema::spelling::bare;
 use kdissect::query::Filter;
 use kdissect::query::corrections::{Correction, Question, Term};
@@ -38,26 +39,39 @@ impl StatsArgs {
     }
 
     /// Says which names the rows of the tables cannot have.
-    pub(super) fn correct_names(&self, names: Names<'_>, filter: &Filter, choice: &TableChoice) {
-        let messages = Grouping::of_list(Table::Messages, &[]);
-        let catalogue = names.catalogue();
-        let question = |grouping, needs_records| Question {
-            catalogue,
+    pub(super) fn correct_names(
+        &self,
+        names: Names<'_>,
+        filter: &Filter,
+        apis: &[i16],
+        choice: &TableChoice,
+    ) {
+        let of_messages = Question {
+            catalogue: names.catalogue(),
             filter,
-            grouping,
-            needs_records,
-            needs_both_halves: true,
+            apis,
+            grouping: &Grouping::of_list(Table::Messages, &[]),
+            needs_records: false,
+            needed_halves: &[Request, Response],
         };
-        let mut questions = Vec::from_iter(
-            choice.groupings.iter().map(|grouping| question(grouping, grouping.is_of_parts())),
-        );
-        if !choice.kinds.is_empty() || self.interval.is_some() {
-            let has_records = |kind: &TableKind| {
-                matches!(kind, TableKind::Topic | TableKind::Partition | TableKind::ProducerId)
-            };
-            // In the default tables, records are only one figure among many.
-            questions.push(question(&messages, !self.by.is_empty() && choice.kinds.iter().any(has_records)));
+        let mut questions = Vec::new();
+        for grouping in &choice.groupings {
+            questions.push(Question { grouping, needs_records: grouping.is_of_parts(), ..of_messages });
         }
+        for kind in &choice.kinds {
+            let of_errors = Question { needed_halves: &[Response], ..of_messages };
+            questions.push(match kind {
+                TableKind::Api | TableKind::Client | TableKind::Broker | TableKind::Connection => of_messages,
+                // In the default tables, records are only one figure among many.
+                TableKind::Topic | TableKind::Partition => {
+                    Question { needs_records: !self.by.is_empty(), ..of_errors }
+                }
+                TableKind::Group => of_errors,
+                // The others describe exchanges, of which either half can match.
+                _ => continue,
+            });
+        }
+        questions.extend(self.interval.map(|_| of_messages));
         name_tips::correct(&questions, |corrections| corrected_command(names, corrections));
     }
 }
@@ -65,7 +79,7 @@ impl StatsArgs {
 /// This run's command with the better names. `None` if that would not be valid.
 fn corrected_command(names: Names<'_>, corrections: &[Correction]) -> Option<String> {
     let better = |is_it: &dyn Fn(&Term) -> bool| {
-        corrections.iter().find(|one| is_it(&one.term)).map(|one| &*one.better)
+        corrections.iter().find(|one| is_it(&one.term)).and_then(|one| one.better.as_deref())
     };
     let condition =
         |column: &Column| better(&|term| matches!(term, Term::Condition(own) if own.name() == column.name()));

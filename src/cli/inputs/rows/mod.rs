@@ -83,9 +83,10 @@ impl Inputs {
                 let question = Question {
                     catalogue,
                     filter,
+                    apis: &account.apis(filter),
                     grouping: &records,
                     needs_records: true,
-                    needs_both_halves: false,
+                    needed_halves: &[],
                 };
                 name_tips::correct(&[question], |_| None);
             }

@@ -61,6 +61,8 @@ pub(in crate::query) struct Selection<'c> {
     pub is_undivided: bool,
     /// The files, if there are several.
     pub files: Arc<[CaptureFile]>,
+    /// The APIs of all messages, whether they match or not.
+    apis: BTreeSet<i16>,
     pub matched: u64,
     pub is_malformed: bool,
     malformed: u64,
@@ -108,6 +110,7 @@ impl<'c> Selection<'c> {
             filter,
             context,
             first,
+            apis: BTreeSet::new(),
             last_wanted: None,
             has_last_wanted: false,
             is_undivided: false,
@@ -188,6 +191,7 @@ impl<'c> Selection<'c> {
             filter_notes,
             looseness: sieve.and_then(Sieve::looseness),
             surplus: sieve.map(Sieve::surplus).unwrap_or_default(),
+            apis: self.apis.iter().copied().collect(),
         }
     }
 
@@ -199,6 +203,7 @@ impl<'c> Selection<'c> {
     /// Whether a message is to be passed on.
     #[inline]
     fn wants(&mut self, message: &Message<'_>, names: &TopicNames) -> bool {
+        self.apis.extend(message.heading.api_key);
         let has_room = !self.has_enough() && self.error.is_none();
         let Some(sieve) = &mut self.sieve else { return has_room };
         let row = self.filter.row(message, self.context.with(names));
