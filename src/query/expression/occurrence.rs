@@ -36,6 +36,11 @@ impl Column {
         }
     }
 
+    /// Whether it is a property of records, or a figure about them.
+    pub(crate) fn is_about_records(&self) -> bool {
+        self.property().is_some_and(|property| property.origin == Origin::Records)
+    }
+
     /// Its name, if that stands for a top-level field and is not looked up below.
     pub(super) fn only_at_top_level(&self) -> Option<&Part> {
         let Source::Field(field) = self.source() else { return None };

@@ -16,6 +16,8 @@ struct Half {
     /// `None` if the filter leaves it out.
     counted: Option<Addition>,
     has_error: bool,
+    /// Whether its definition has a field for records. Otherwise its count of 0 is no value of its own.
+    carries_records: bool,
 }
 
 impl Half {
@@ -48,6 +50,7 @@ impl ExchangeCounter {
         } else if request.counted.is_none() && !message.expects_response() {
             return;
         }
+        own.carries_records = message.tree.root_layout().is_some_and(|layout| layout.has_records);
         own.values = Vec::from_iter(self.sums.grouping.keys.iter().map(|key| row.keep(key, false).all));
         if message.expects_response()
             && self.requests.account().take(own.memory())
@@ -64,7 +67,9 @@ impl ExchangeCounter {
         let Some(message) = own.counted else { return };
         let sums = &mut self.sums;
         for (place, key) in sums.grouping.keys.iter().enumerate() {
-            for values in [own, other].into_iter().filter_map(|half| half.values.get(place)) {
+            let halves =
+                if other.carries_records && key.is_about_records() { [other, own] } else { [own, other] };
+            for values in halves.into_iter().filter_map(|half| half.values.get(place)) {
                 if sums.values.add(place, key, context, |accept| values.iter().any(accept)) {
                     break;
                 }
