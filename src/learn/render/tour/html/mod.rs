@@ -131,6 +131,13 @@ fn exercises(view: TourView<'_>, around: &dyn Surroundings) -> Markup {
         section #exercises aria-labelledby="heading-exercises" {
             h2 #heading-exercises { "Exercises" }
             p.prose { "Each exercise gives you a message to change in the playground, which checks your solution." }
+            @if exercises.iter().any(|(_, address)| address.is_none()) {
+                p.prose {
+                    "These pages were written without the playground. It is part of the site that "
+                    code { "kdissect site -o kafka-protocol --wasm kdissect.wasm" } " writes. In a checkout of kdissect, "
+                    code { "web/build.sh" } " builds that module."
+                }
+            }
             @if let Some(address) = around.encoder() {
                 p.prose { "To check a calculation, " a href=(address) { "type a number or a string and see its bytes" } "." }
             }
@@ -139,13 +146,6 @@ fn exercises(view: TourView<'_>, around: &dyn Surroundings) -> Markup {
                     h3 { (exercise.title) }
                     p { (exercise.task) }
                     @if let Some(address) = address { p { a href=(address) { "Solve it in the playground" } } }
-                }
-            }
-            @if exercises.iter().any(|(_, address)| address.is_none()) {
-                p.prose {
-                    "The playground is part of the site that "
-                    code { "kdissect site -o kafka-protocol --wasm kdissect.wasm" } " writes. In a checkout of kdissect, "
-                    code { "web/build.sh" } " builds that module."
                 }
             }
         }
