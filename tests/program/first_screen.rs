@@ -143,7 +143,8 @@ fn a_table_by_names_drops_latencies_before_it_wraps() {
     };
     for (options, width, last_titles, remark) in [
         ("", 130, "responses p50 p95 p99 max", "(p50, p95, p99 and max are latencies)"),
-        ("", 100, "responses p50 max", "(p50 and max are latencies; a wider"),
+        ("", 105, "responses p50 max", "(p50 and max are latencies; a wider"),
+        ("", 100, "responses p50", "(p50 is a latency; a wider"),
         ("", 90, "responses", "also shows latencies)"),
         ("--sort p99", 100, "responses p99", "(p99 is a latency;"),
     ] {

@@ -83,11 +83,9 @@ pub(crate) fn write_tables(
 fn fit_latencies(table: &mut Table, width: usize, sort: Option<&str>) -> Vec<String> {
     let all =
         Vec::from_iter(["p50", "p95", "p99", "max"].into_iter().filter(|title| table.has_figures(title)));
-    for pair in [["p95", "p99"], ["p50", "max"]] {
-        if table.width() > width {
-            for title in pair.into_iter().filter(|title| sort.is_none_or(|sort| bare(sort) != *title)) {
-                table.drop_figures(title);
-            }
+    for title in ["p95", "p99", "max", "p50"] {
+        if table.width() > width && sort.is_none_or(|sort| bare(sort) != title) {
+            table.drop_figures(title);
         }
     }
     let (shown, dropped): (Vec<_>, Vec<_>) = all.into_iter().partition(|title| table.has_figures(title));
