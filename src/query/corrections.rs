@@ -84,7 +84,7 @@ impl Question<'_> {
             Term::SlowerThan => self.property("latency")?,
         };
         // A name such as `unanswered` is about the whole exchange too.
-        if column.names_its_half() || column.waits_for_response() {
+        if column.names_its_half() || column.waits_for_response() || column.is_explained() {
             return None;
         }
         let name = column.name();
@@ -155,10 +155,6 @@ impl Question<'_> {
             // The options say themselves that they select responses.
             _ => return None,
         };
-        // Records are in requests or in responses. The note on whole messages leads to a table of them.
-        if column.is_in_batches() && self.apis.len() > 1 {
-            return None;
-        }
         let is_chosen = |half| self.apis.iter().any(|api| column.occurs_in(self.catalogue, *api, half));
         if self.direction().is_some_and(is_chosen) {
             return None;

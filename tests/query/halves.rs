@@ -18,8 +18,8 @@ fn run(line: &str) -> Ran {
 fn the_suggested_command_gives_the_intended_answer() {
     let file = in_file(&three_writes().talk.file());
     for (options, column, misleading, intended) in [
-        ("--by client_id --where 'acks == -1'", "errors", "0", "1"),
-        ("--by client_id --where acks==1 --where acks==-1", "errors", "0", "1"),
+        ("--by version --where 'acks == -1'", "errors", "0", "1"),
+        ("--by version --where acks>0 --where acks==-1", "errors", "0", "1"),
         ("--by api+topic --where '!error'", "records", "4 1", "3"),
         ("--records --errors --where 'key == a'", "topic", "", "stock"),
         ("--records --slower-than 1us", "records", "", "4 1"),

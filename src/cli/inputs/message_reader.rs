@@ -148,10 +148,17 @@ impl Inputs {
             read.surplus.has_several_records && filter.query.as_ref().is_some_and(Query::compares_records);
         match options.command_for_rows {
             _ if result.is_err() => {}
-            Some(command) if can_mislead || has_other_records => say(format!(
-                "note: matching messages are counted as a whole, with any other topics or partitions and all records; \
+            Some(command) if can_mislead || has_other_records => {
+                filter
+                    .columns()
+                    .iter()
+                    .filter(|column| column.is_in_batches())
+                    .for_each(Column::set_explained);
+                say(format!(
+                    "note: matching messages are counted as a whole, with any other topics or partitions and all records; \
                  to count only what matches, run: {command}"
-            )),
+                ));
+            }
             _ if can_mislead => say_notes([WHOLE_MESSAGES]),
             _ => {}
         }

@@ -27,7 +27,7 @@ pub(super) enum Fact {
     WasMisaligned,
     /// A record lacked the header or the field.
     WasNotInRecord,
-    /// A note has said why it has no values.
+    /// A note has said what to ask instead.
     IsExplained,
     /// A cell for one value was left empty, since it had several.
     HadTooMany,
@@ -85,9 +85,13 @@ impl Column {
         self
     }
 
-    /// Marks a column that needs no further note if it has no values.
+    /// Marks a column that needs no further note.
     pub fn set_explained(&self) {
         self.observed().add(Fact::IsExplained);
+    }
+
+    pub(crate) fn is_explained(&self) -> bool {
+        self.observed().has(Fact::IsExplained)
     }
 
     /// Notes it if the columns of a message's line have lists of different lengths, so that nobody can tell which values
