@@ -88,16 +88,24 @@ impl Question<'_> {
             return None;
         }
         let name = column.name();
-        if let Some(better) = self.finer_name(&column) {
+        if let Some(finer) = self.finer_name(&column) {
             let reason = format!("{name} is the total of the whole message");
-            return Some(Correction { term, reason, better: Some(better.to_owned()) });
+            let with_half =
+                self.add_half(term.clone(), &self.property(finer)?).and_then(|further| further.better);
+            return Some(Correction { term, reason, better: with_half.or(Some(finer.to_owned())) });
         }
+        self.add_half(term, &column)
+    }
+
+    /// The correction for a name that needs `request.` or `response.`.
+    fn add_half(self, term: Term, column: &Column) -> Option<Correction> {
+        let name = column.name();
         let is_borrowed = matches!(term, Term::Key(_)) && !self.grouping.is_listed;
         if is_borrowed {
             return None;
         }
         let OneSided { api, half, consequence } =
-            self.apart_from_records(&column).or_else(|| self.one_sided(&term, &column))?;
+            self.apart_from_records(column).or_else(|| self.one_sided(&term, column))?;
         let word = half.word();
         let mut reason = format!("{name} belongs to {word}s, {consequence}");
         // A prefix would lose the messages that have the name in their other half.
