@@ -180,11 +180,14 @@ impl Column {
         if let Source::Field(path) = &self.0.source { path.nested.as_deref() } else { None }
     }
 
-    /// Whether it is such a name, and is found below the top level of a row's message. In the other half, it may be.
+    /// Whether it is such a name, and is found within an array of a row's message. In the other half, it may be.
     pub(super) fn can_be_nested_in(&self, row: &Row<'_>) -> bool {
         let is_in_other_half =
             self.0.half.is_some() && self.0.half != row.message.map(|message| message.direction);
-        self.nested().is_some_and(|nested| is_in_other_half || nested.in_message(row).is_some())
+        let is_in_array = |nested: &NestedName| {
+            nested.in_message(row).is_some_and(|all| all.iter().any(|field| field.is_in_array()))
+        };
+        self.nested().is_some_and(|nested| is_in_other_half || is_in_array(nested))
     }
 
     /// Whether a row can have it at a greater depth than its whole message, and so with other values.
