@@ -1,7 +1,8 @@
 //! The events, and what the exchanges of all APIs have in common.
 
 use super::{
-    Details, FlowCounts, Greeting, MemberAction, Node, RoundTrip, SlowAck, Statement, Transfer, Undecrypted,
+    Details, Greeting, MemberAction, Node, RoundTrip, SegmentCounts, SlowAck, Statement, Transfer,
+    Undecrypted,
 };
 use crate::analysis::Api;
 use crate::analysis::keys::{ClientKey, ClusterKey, GroupKey, TopicKey, TransactionKey};
@@ -208,7 +209,7 @@ pub struct Closed<'e> {
     /// Whether any of its messages matched the filter.
     pub is_selected: bool,
     /// The segments of the client and of the broker. Empty unless segments were added.
-    pub flows: [FlowCounts; 2],
+    pub flows: [SegmentCounts; 2],
     /// The time from the last SYN to the ACK of the client. Without a handshake, an upper bound.
     pub round_trip: Option<Duration>,
     /// The version of TLS and the cipher suite, if a handshake was captured.

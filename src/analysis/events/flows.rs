@@ -45,7 +45,7 @@ impl SlowAck {
 
 /// The segments of one side of a connection.
 #[derive(Clone, Copy, Default, Debug)]
-pub struct FlowCounts {
+pub struct SegmentCounts {
     /// The size of its stream, including what was not captured.
     pub bytes: u64,
     pub syns: u32,
@@ -192,7 +192,7 @@ struct Owner {
 /// What few connections have.
 #[derive(Default)]
 struct Rare {
-    flows: [FlowCounts; 2],
+    flows: [SegmentCounts; 2],
     episodes: [LossEpisodes; 2],
 }
 
@@ -429,7 +429,7 @@ impl Flows {
     }
 
     /// Removes a connection. Returns the flows of the client and of the broker, and the round trip.
-    pub fn take(&mut self, client: Endpoint, broker: Endpoint) -> ([FlowCounts; 2], Option<Duration>) {
+    pub fn take(&mut self, client: Endpoint, broker: Endpoint) -> ([SegmentCounts; 2], Option<Duration>) {
         let (key, first) = key(client, broker);
         let by_acknowledgments = self.round_trip(client, broker).total();
         let Pair { senders, tcp, established, owner, wakeups, rare, .. } =
@@ -445,7 +445,7 @@ impl Flows {
         let counts = |flow: Flow| {
             let Sender { bytes, syns, .. } = senders[flow];
             let SendState { advanced, acknowledged, segments, is_unacknowledged, .. } = tcp.senders[flow];
-            FlowCounts {
+            SegmentCounts {
                 bytes,
                 segments,
                 syns: syns.into(),
@@ -456,7 +456,7 @@ impl Flows {
                 has_network_reset: senders[flow].has_network_reset,
                 has_acknowledgments: acknowledged.is_some(),
                 lost: rare.as_ref().map(|rare| rare.episodes[flow].lost()).unwrap_or_default(),
-                ..rare.as_ref().map_or_else(FlowCounts::default, |rare| rare.flows[flow])
+                ..rare.as_ref().map_or_else(SegmentCounts::default, |rare| rare.flows[flow])
             }
         };
         (

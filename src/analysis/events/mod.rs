@@ -29,7 +29,7 @@ pub use crate::protocol::batches::{Batch, Batches, CutRecords, Marker, Producer,
 pub use details::*;
 pub use event::*;
 pub(crate) use flows::Occurrences;
-pub use flows::{FlowCounts, SlowAck};
+pub use flows::{SegmentCounts, SlowAck};
 
 pub use greeting::{ClientCertificate, ForeignAnswer, Greeting, WrongNonce};
 pub use handling::Handling;

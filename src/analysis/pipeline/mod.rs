@@ -209,7 +209,7 @@ impl<'c> Events<'c> {
         is_waiting
     }
 
-    /// Adds a TCP segment. Without segments, the [`FlowCounts`](super::events::FlowCounts) of connections are empty.
+    /// Adds a TCP segment. Without segments, the [`SegmentCounts`](super::events::SegmentCounts) of connections are empty.
     fn segment(&mut self, segment: &Segment<'_>, emit: Observer<'_>) {
         Period::extend(&mut self.backlog.times, segment.time);
         let classified = self.flows.add(segment, |slow| self.backlog.push(Step::SlowAck(slow), emit));

@@ -9,7 +9,7 @@ use crate::analysis::cluster::{ClientKey, Cluster, Placement};
 use crate::analysis::coverage::Coverage;
 use crate::analysis::events::labels::{Labels, Tie};
 use crate::analysis::events::{
-    Closed, Details, Event, Exchange, FlowCounts, Greeting, Legs, Sent, SlowAck, Undecrypted,
+    Closed, Details, Event, Exchange, Greeting, Legs, SegmentCounts, Sent, SlowAck, Undecrypted,
 };
 use crate::analysis::ledger::Ledger;
 use crate::capture::{CaptureNote, ClosedConnection, Duration, Gap, Segment};
@@ -75,7 +75,7 @@ pub(super) struct Ended {
     pub is_selected: bool,
     /// Whether the filter leaves out the connection itself.
     pub is_skipped: bool,
-    pub flows: [FlowCounts; 2],
+    pub flows: [SegmentCounts; 2],
     pub round_trip: Option<Duration>,
     pub tls: Option<TlsParameters>,
     pub greeting: Greeting,

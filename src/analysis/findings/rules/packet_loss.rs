@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 
 use super::prelude::*;
-use crate::analysis::events::{FlowCounts, Occurrences};
+use crate::analysis::events::{Occurrences, SegmentCounts};
 use crate::analysis::findings::Finding;
 use crate::capture::{Crossing, PointsNote, Side};
 
@@ -44,7 +44,7 @@ pub(super) type Segments = Rows<(Route, Side), Evidence>;
 pub(super) fn collect(
     found: &mut Segments,
     closed: &Closed<'_>,
-    select: impl Fn(&FlowCounts) -> Option<&Occurrences>,
+    select: impl Fn(&SegmentCounts) -> Option<&Occurrences>,
 ) {
     if !closed.connection.is_kafka {
         return;
@@ -79,7 +79,7 @@ struct Total {
 }
 
 impl Total {
-    fn add(&mut self, flow: &FlowCounts) {
+    fn add(&mut self, flow: &SegmentCounts) {
         self.segments += u64::from(flow.segments);
         let Occurrences { count, times } = flow.retransmissions;
         // Data that never gets through shows a dead peer or path, and not a lossy one.

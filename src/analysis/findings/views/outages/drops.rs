@@ -4,7 +4,7 @@ use std::net::IpAddr;
 
 use crate::analysis::cluster::Cluster;
 use crate::analysis::coverage::View;
-use crate::analysis::events::{Closed, Exchange, FlowCounts, SlowAck, Stamp};
+use crate::analysis::events::{Closed, Exchange, SegmentCounts, SlowAck, Stamp};
 use crate::analysis::findings::Evidence;
 use crate::analysis::findings::report::Route;
 use crate::analysis::findings::tools::episode_log::EpisodeLog;
@@ -219,6 +219,6 @@ impl Drops {
 
 /// Whether a side has done little else than retransmit. Then the other direction is empty because the capture began
 /// during the outage, and not because it was left out.
-fn is_stuck_from_start(flow: &FlowCounts) -> bool {
+fn is_stuck_from_start(flow: &SegmentCounts) -> bool {
     flow.trailing_retransmissions > flow.segments / 2
 }

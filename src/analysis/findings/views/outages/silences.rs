@@ -4,7 +4,7 @@ use std::net::IpAddr;
 
 use crate::analysis::cluster::{ClientKey, Cluster};
 use crate::analysis::events::wakeup::IDLE;
-use crate::analysis::events::{Closed, Details, Exchange, FlowCounts, UndecryptedWait};
+use crate::analysis::events::{Closed, Details, Exchange, SegmentCounts, UndecryptedWait};
 use crate::analysis::findings::Evidence;
 use crate::analysis::findings::tools::episode_log::note;
 use crate::analysis::findings::tools::rows::Rows;
@@ -106,7 +106,7 @@ impl Silences {
         if connection.is_kafka_port && connection.failure.is_none() {
             self.selected.at(connection.broker);
         }
-        let FlowCounts { retransmissions, .. } = closed.flows[Side::Client];
+        let SegmentCounts { retransmissions, .. } = closed.flows[Side::Client];
         if let Some(times) = retransmissions.times
             && retransmissions.count >= RETRANSMISSIONS
         {
