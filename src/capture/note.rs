@@ -154,6 +154,8 @@ pub enum CaptureNote {
         ended: Option<ConnectionEnd>,
         /// Whether the capture lacks data of the broker that can have the response.
         may_be_missing: bool,
+        /// Whether the directions are out of time order, so that the response can be earlier in the file.
+        is_out_of_order: bool,
         /// The end of the captures that have the connection, if others went on for longer.
         watched_until: Option<Time>,
     },
@@ -459,6 +461,11 @@ impl fmt::Display for CaptureNote {
                     "packet {packet}: connection {connection}, {from} -> {to}: not Kafka{protocol}; ignoring the connection"
                 )
             }
+            CaptureNote::Unanswered { connection, request, api, is_out_of_order: true, .. } => write!(
+                f,
+                "connection {connection}: no response is paired with {api} request #{}: the file is out of time order",
+                request.number
+            ),
             CaptureNote::Unanswered { connection, request, api, may_be_missing: true, .. } => write!(
                 f,
                 "connection {connection}: the response to {api} request #{} was not captured: some data from the \

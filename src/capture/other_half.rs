@@ -33,6 +33,8 @@ pub enum Unanswered {
     InputEnded,
     /// The capture lacks bytes that the broker sent after the request.
     PacketsMissing,
+    /// The directions are out of time order, so the response can be earlier in the file.
+    OutOfOrder,
     /// The broker answers in order, and has answered a later request.
     Skipped,
 }
@@ -40,9 +42,12 @@ pub enum Unanswered {
 impl Unanswered {
     /// Why the request in a note has no response. `None` if its connection was not followed to its end.
     pub fn in_note(note: &CaptureNote) -> Option<Unanswered> {
-        let CaptureNote::Unanswered { reason, ended, may_be_missing, .. } = note else { return None };
+        let CaptureNote::Unanswered { reason, ended, may_be_missing, is_out_of_order, .. } = note else {
+            return None;
+        };
         Some(match (reason, ended) {
             (CloseReason::Dropped, _) => return None,
+            _ if *is_out_of_order => Unanswered::OutOfOrder,
             _ if *may_be_missing => Unanswered::PacketsMissing,
             (CloseReason::EndOfCapture, None) => Unanswered::CaptureEnded,
             (CloseReason::Finished, None) => Unanswered::Skipped,
@@ -57,6 +62,7 @@ impl Unanswered {
             Unanswered::CaptureEnded => "the capture ended",
             Unanswered::InputEnded => "the input ended",
             Unanswered::PacketsMissing => "packets are missing",
+            Unanswered::OutOfOrder => "the file is out of time order",
             Unanswered::Skipped => "a later request was answered instead",
         }
     }

@@ -85,6 +85,7 @@ impl SessionState<'_> {
             reason,
             ended,
             may_be_missing: conn.may_lack_response(),
+            is_out_of_order: conn.doubts.is_out_of_order,
             watched_until: self.flaws.early_ends.get(&[from, to]).copied(),
         }
     }

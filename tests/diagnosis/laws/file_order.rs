@@ -57,6 +57,8 @@ fn only_directions_in_blocks_get_the_note() {
     for is_second in [is_of_broker, is_of_client] {
         let said = notes(&in_blocks(&recording, BLOCK, is_second));
         assert!(said.contains("reordercap") && !said.contains("missed packets"), "{said}");
+        let listed = kdissect(["list", "-"]).run_with(&file(&in_blocks(&recording, BLOCK, is_second)));
+        assert!(!listed.text().contains("is missing"), "{}", listed.text());
         let blocks = input(&in_blocks(&recording, BLOCK, is_second));
         assert!(recording.reader().check(blocks, |_| {}).not_judged[0].contains("reordercap"));
         assert!(!notes(&in_blocks(&recording, SECOND / 5000, is_second)).contains("reordercap"));
