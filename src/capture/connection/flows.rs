@@ -20,7 +20,7 @@ pub struct FlowState {
     framer: Option<Box<Framer>>,
     /// Whether segments were captured, with or without data.
     pub has_begun: bool,
-    /// It was captured, but never began, since it had neither a SYN nor data.
+    /// It never began, since it had neither a SYN nor data, and the capture has not missed any.
     pub is_silent: bool,
     pub has_data: bool,
     pub has_gap: bool,

@@ -10,6 +10,8 @@ use crate::capture::{Duration, Endpoint, Segment, Time, elapsed};
 
 /// Ordinary captures are out of time order by less than this, since several processors handle their packets.
 const MAX_JITTER: Duration = Duration::from_millis(1);
+/// The time without any reply that shows a peer to be unreachable. A packet that is captured twice has no such pause.
+const MIN_UNREACHABLE: Duration = Duration::from_secs(1);
 
 /// The relation of a segment to the connection with the same endpoints.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -388,7 +390,7 @@ impl TcpConnection {
         self.each_stream(&mut shared, Stream::flush);
         let receiver = shared.receiver;
         for flow in Flow::BOTH {
-            if self.streams[flow].is_silent() {
+            if self.streams[flow].is_silent() || self.is_unreachable(flow) {
                 receiver.silent(self.id, flow);
             }
             if self.has_unseen && !self.is_captured[flow] {
@@ -404,6 +406,15 @@ impl TcpConnection {
             receiver.never_established(self.id, self.setup == Setup::Refused);
         }
         receiver.close(self.id, reason);
+    }
+
+    /// Whether a direction has no segment because the other side got none either, as from a host that was gone before
+    /// the capture. That side then retransmits, and its acknowledgments stand still.
+    fn is_unreachable(&self, flow: Flow) -> bool {
+        !self.is_captured[flow]
+            && !self.has_unseen
+            && self.streams[!flow].has_retransmitted()
+            && elapsed(self.streams[flow].awaited_since(), self.last_times[!flow]) >= Some(MIN_UNREACHABLE)
     }
 
     /// Skips all gaps that it is waiting for.

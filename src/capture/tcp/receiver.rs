@@ -239,7 +239,7 @@ pub trait Receiver {
         _ = (connection, flow);
     }
 
-    /// The connection is about to be closed, and a direction that was joined midway has only acknowledged data.
+    /// The connection is about to be closed, and a direction that was joined midway is known to have delivered no data.
     fn silent(&mut self, connection: ConnectionId, flow: Flow) {
         _ = (connection, flow);
     }

@@ -246,6 +246,32 @@ mod tests {
     }
 
     #[test]
+    fn a_host_that_was_gone_before_the_capture_is_not_a_missing_direction() {
+        let is_outage = |pause: i64, missed_bytes: u32| {
+            let mut talk = checked();
+            for port in 50000..50003 {
+                talk.join_midway(port);
+                talk.request(port, "Metadata", 4, &[]);
+            }
+            let mut talk = talk.repeat(4, pause, |talk, _| {
+                for port in 50000..50003 {
+                    talk.skip(port, false, missed_bytes);
+                    talk.send_again(port, true, 10);
+                }
+            });
+            talk.wait(12_000);
+            talk.broker = (3, 9092);
+            talk.ping(50100);
+            talk.details()
+                .iter()
+                .any(|(id, detail)| *id == "black-hole" && detail.contains("did not respond"))
+        };
+        assert!(is_outage(800, 0));
+        // The client acknowledges responses that were not captured, or the capture only has its packets several times.
+        assert!(!is_outage(800, 40) && !is_outage(1, 0));
+    }
+
+    #[test]
     fn a_response_to_a_closed_socket_is_no_black_hole() {
         let is_found = |has_hung_up: bool| {
             let mut talk = checked();

@@ -94,6 +94,10 @@ impl Stream {
         self.fin.is_none() && self.acknowledged > Some(self.next + 1)
     }
 
+    pub fn has_retransmitted(&self) -> bool {
+        self.retransmitted_until.is_some()
+    }
+
     /// Whether the last data was neither acknowledged nor retransmitted.
     pub(super) fn has_unacknowledged_end(&self) -> bool {
         self.acknowledged.is_some_and(|end| end < self.next && self.retransmitted_until <= Some(end))

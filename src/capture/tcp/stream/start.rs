@@ -106,6 +106,11 @@ impl Stream {
         }
     }
 
+    /// For a stream without any segment: the time of the first data of the other side.
+    pub fn awaited_since(&self) -> Option<Time> {
+        self.complete_at
+    }
+
     /// Keeps the sequence number of an empty segment that precedes all data.
     pub(super) fn expect_data_at(&mut self, sequence: SeqNumber, time: Option<Time>) {
         self.hints.has_moved |= self.hints.expected.is_some_and(|known| known.is_before(sequence));
