@@ -86,7 +86,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let finding = report
             .add(&KIND, endpoint, attempts, detail)
             .involves(listeners.iter().copied().map(Key::Broker))
-            .in_brief(format!("Broker at {endpoint} unreachable"))
+            .in_brief_with_subject(format!("Broker at {endpoint} unreachable"))
             .involves(failed.callers.iter().copied().map(Key::Host))
             .known("from", cut_off.as_ref().or(failed.callers.first()).map(|host| host.to_string()));
         if !cut_off.as_ref().is_some_and(is_one_way) {

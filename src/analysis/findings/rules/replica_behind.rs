@@ -12,6 +12,7 @@ use super::prelude::*;
 use super::slow_follower::explain_by_network;
 use crate::analysis::cluster::{Behind, ClusterMode, Fetcher, Follower, PartitionHistory};
 use crate::analysis::findings::Finding;
+use crate::support::sort::IndexSort;
 
 pub(super) static KIND: Kind = Kind {
     id: "replica-behind",
@@ -128,7 +129,8 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         }
     }
     let mut failing = BTreeMap::new();
-    for ((topic, node, cause), all) in found {
+    for ((topic, node, cause), mut all) in found {
+        all.index_sort_by_key(|one| one.partition.index);
         let scope = cluster.node_of(all[0].partition, node).cluster;
         let unlisted: &[Endpoint] = match cause {
             Cause::BrokerAbsent => failing.entry(scope).or_insert_with(|| state.failing(scope, report)),
