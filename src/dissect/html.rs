@@ -8,7 +8,7 @@ use super::html_findings;
 use crate::capture::file::is_capture;
 use crate::capture::{self, NeededNames, Note, SessionSink, Sink, TopicNames};
 use crate::input::frame_stream::FrameStream;
-use crate::input::frames::{LINE_BREAK, LOST, Stated};
+use crate::input::frames::{LOST, Stated};
 use crate::input::log::content::is_segment;
 use crate::input::log::{LogFile, LogFileKind};
 use crate::input::text::{self, Content, join};
@@ -122,7 +122,7 @@ impl Page<'_> {
         match end {
             InputEnd::Done => Ok(()),
             InputEnd::Lost => self.printer.note(&mut self.out, LOST),
-            InputEnd::LineBreak => self.printer.note(&mut self.out, LINE_BREAK),
+            InputEnd::Stray(stray) => self.printer.note(&mut self.out, &stray.to_string()),
             InputEnd::Unreadable(error) => Err(error),
         }
     }

@@ -39,9 +39,6 @@ pub const NO_SIZE: &str = "missing size field; decoded without it, as with --no-
 /// The diagnostic for a frame that [is lost](Streamed::is_lost).
 pub const LOST: &str = "the start of the next frame is unknown; the rest of the input is skipped";
 
-/// The diagnostic for an input that ends with a line break after its last frame.
-pub const LINE_BREAK: &str = "a newline (LF or CR LF) follows the last frame; it is not part of the protocol";
-
 /// Identifies frames in order. A response can be in another input than its request.
 pub struct Frames {
     conversation: Conversation,
@@ -104,6 +101,8 @@ pub struct Identified<'f> {
     /// Whether it is no message, but the bytes of the one before it that a wrong size field leaves out. They have no number of
     /// their own.
     pub is_rest: bool,
+    /// Whether it is such a rest, although the message is complete without it.
+    pub is_stray: bool,
     /// Whether the user has named its API, so that only the version can be a guess.
     pub has_stated_api: bool,
 }
@@ -310,6 +309,7 @@ impl<'f> Identified<'f> {
             alternatives: Vec::new(),
             is_unsized: false,
             is_rest: false,
+            is_stray: false,
             has_stated_api: false,
         }
     }
@@ -340,6 +340,7 @@ impl<'f> Identified<'f> {
         // The smallest message of an API has no text, and is not other data either.
         let is_smallest = || self.frame.content().iter().all(|byte| matches!(byte, 0..=2 | 0xff));
         let doubt = match &self.reason {
+            _ if self.is_stray => Some("these bytes follow a complete message".to_owned()),
             _ if self.is_rest => {
                 Some("these bytes belong to the previous message, whose size field is too small".to_owned())
             }

@@ -293,6 +293,30 @@ fn a_final_newline_is_no_message() {
 }
 
 #[test]
+fn bytes_between_valid_frames_are_reported() {
+    let frame = request(18, 0, "shop", &[]);
+    for (between, expected) in [
+        (&b"\n"[..], "1 is followed by a newline"),
+        (b"\r\n", "1 is followed by a newline"),
+        (b"\x07", "1 is followed by 1 stray byte"),
+        (b"", "is followed by"),
+    ] {
+        for command in [&["-"][..], &["list", "-"], &["stats", "-"], &["check", "-"]] {
+            let ran = kdissect(command).run_with(&[&frame, between, &frame, between].concat());
+            let said = common::folded(&format!("{}{}", ran.text(), ran.errors));
+            assert_eq!(said.contains(expected), !between.is_empty(), "{command:?}: {said}");
+            assert_eq!(
+                said.contains("also follow 1 later message"),
+                !between.is_empty(),
+                "{command:?}: {said}"
+            );
+            assert!(!between.ends_with(b"\n") || !said.contains("UnknownMessage"), "{command:?}: {said}");
+            assert_eq!(ran.status, i32::from(!between.is_empty()), "{command:?}: {said}");
+        }
+    }
+}
+
+#[test]
 fn a_short_client_id_identifies_a_damaged_request() {
     for client_id in ["c", "c1", "shop"] {
         // The replica id and most of the partition are missing.

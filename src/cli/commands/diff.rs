@@ -20,7 +20,7 @@ use crate::cli::inputs::sources::{captures, make_segment};
 use crate::cli::terminal::streams::{Output, say, write_error, written};
 use kdissect::capture::{self, Identity, NeededNames, SessionSink, TopicNames};
 use kdissect::input::conversation::Reason;
-use kdissect::input::frames::{LINE_BREAK, LOST, NO_SIZE, Stated};
+use kdissect::input::frames::{LOST, NO_SIZE, Stated};
 use kdissect::input::same_api::of_same_api;
 use kdissect::inspect::diff::{Comparison, NotComparable, Side, compare_labeled};
 use kdissect::inspect::paths::Path;
@@ -371,7 +371,7 @@ fn message(
     match end {
         InputEnd::Done => {}
         InputEnd::Lost => say(format!("{name}: {LOST}")),
-        InputEnd::LineBreak => say(format!("{name}: {LINE_BREAK}")),
+        InputEnd::Stray(stray) => say(format!("{name}: {stray}")),
         InputEnd::Unreadable(error) => return Err(Error(format!("{name}: {error}"))),
     }
     let frames = reader.count() as usize;

@@ -7,7 +7,7 @@ use super::repair::Examined;
 use super::{Diagnostics, Presenter, RunError};
 use crate::cli::budget;
 use kdissect::input::frame_stream::FrameStream;
-use kdissect::input::frames::{Identified, LINE_BREAK, LOST, NO_SIZE};
+use kdissect::input::frames::{Identified, LOST, NO_SIZE};
 use kdissect::inspect::matching::names::alternatives;
 use kdissect::inspect::matching::repair::{Asked, Suspect};
 use kdissect::query::expression::Context;
@@ -51,7 +51,7 @@ impl FramePrinter<'_, '_> {
         match end {
             InputEnd::Done => Ok(()),
             InputEnd::Lost => Ok(self.presenter.complain(self.name, LOST)?),
-            InputEnd::LineBreak => Ok(self.presenter.complain(self.name, LINE_BREAK)?),
+            InputEnd::Stray(stray) => Ok(self.presenter.complain(self.name, &stray.to_string())?),
             InputEnd::Unreadable(error) => Err(unreadable(self.name, &error)),
         }
     }

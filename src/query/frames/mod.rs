@@ -13,7 +13,9 @@ mod messages;
 mod probe;
 mod reader;
 mod selection;
+mod stray;
 
 pub use input::{FrameInput, Preview};
 pub use probe::begins_with_messages;
 pub use reader::{FrameReader, InputEnd, Next, NumberedFrame};
+pub use stray::StrayBytes;

@@ -3,9 +3,9 @@
 use std::convert::Infallible;
 use std::io::{self, Read};
 
-use super::Preview;
 use super::messages::FrameMessages;
 use super::selection::FrameSelection;
+use super::{Preview, StrayBytes};
 use crate::capture::{Message, TopicNames};
 use crate::input::frame_stream::{FrameStream, Streamed};
 use crate::input::frames::{Frames, Identified, Stated};
@@ -67,8 +67,8 @@ pub enum InputEnd {
     Done,
     /// The start of the next frame is [unknown](crate::input::frames::LOST).
     Lost,
-    /// Only a [line break](crate::input::frames::LINE_BREAK) is left.
-    LineBreak,
+    /// As for `Done`, but some bytes have belonged to no message.
+    Stray(StrayBytes),
     /// The input cannot be read any further.
     Unreadable(io::Error),
 }
@@ -133,10 +133,12 @@ impl<'d> FrameReader<'d> {
         mut receive: impl FnMut(NumberedFrame<'_, 'd>) -> Result<Next, E>,
     ) -> Result<InputEnd, E> {
         let FrameReader { decoder, frames, messages, selection, tree, .. } = self;
+        let mut stray = None;
+        let mut is_stray = false;
         loop {
-            let (found, place) = match frames.read(&mut stream, decoder, tree) {
+            let (mut found, place) = match frames.read(&mut stream, decoder, tree) {
                 Ok(Some(frame)) => frame,
-                Ok(None) => return Ok(InputEnd::Done),
+                Ok(None) => break,
                 Err(error) => return Ok(InputEnd::Unreadable(error)),
             };
             let Identified { is_rest, len, .. } = found;
@@ -146,6 +148,14 @@ impl<'d> FrameReader<'d> {
                 messages.advance(tree, found.frame.bytes);
             }
             let number = messages.number;
+            found.is_stray = is_rest && is_stray;
+            let rest = found.following.get(found.frame.bytes.len()..len).unwrap_or_default();
+            // If the message lacks nothing, its own diagnostics do not mention the rest.
+            is_stray = has_rest && tree.is_sound() && !tree.has_next_section();
+            let is_newline = is_stray && StrayBytes::is_newline(rest);
+            if is_stray {
+                StrayBytes::add(&mut stray, number, rest, false);
+            }
             let mut frame =
                 NumberedFrame { number, is_selected: true, found, place, tree, decoder, messages };
             if let (Some(selection), false) = (selection.as_mut(), is_rest) {
@@ -154,18 +164,20 @@ impl<'d> FrameReader<'d> {
             match receive(frame)? {
                 Next::MessageAfter(len) => stream.end_frame_after(len),
                 _ if is_lost => return Ok(InputEnd::Lost),
-                Next::Stop => return Ok(InputEnd::Done),
-                Next::Rest if has_rest => continue,
-                Next::Message if has_rest => stream.end_frame_after(len),
+                Next::Stop => break,
+                Next::Rest if has_rest && !is_newline => continue,
+                Next::Rest | Next::Message if has_rest => stream.end_frame_after(len),
                 Next::Rest | Next::Message => {}
             }
             if selection.as_ref().is_some_and(FrameSelection::has_enough) {
-                return Ok(InputEnd::Done);
+                break;
             }
             if stream.ends_with_line_break() {
-                return Ok(InputEnd::LineBreak);
+                StrayBytes::add(&mut stray, number, b"\n", true);
+                break;
             }
         }
+        Ok(stray.map_or(InputEnd::Done, InputEnd::Stray))
     }
 
     /// Reads inputs that are in memory. [`Next::Stop`] goes on to the next one.

@@ -8,7 +8,7 @@ use super::{Outcome, Reader};
 use crate::capture::{Note, SessionSink, Sink};
 use crate::input::conversation::Reason;
 use crate::input::frame_stream::FrameStream;
-use crate::input::frames::{LINE_BREAK, LOST, NO_SIZE, Stated};
+use crate::input::frames::{LOST, NO_SIZE, Stated};
 use crate::query::expression::Basis;
 use crate::query::frames::{FrameInput, FrameReader, InputEnd, Next};
 
@@ -84,7 +84,7 @@ fn pass_on(
     match end {
         InputEnd::Done => Ok(()),
         InputEnd::Lost => Err(LOST.to_owned()),
-        InputEnd::LineBreak => Err(LINE_BREAK.to_owned()),
+        InputEnd::Stray(stray) => Err(stray.to_string()),
         InputEnd::Unreadable(error) => Err(error.to_string()),
     }
 }

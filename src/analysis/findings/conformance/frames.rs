@@ -8,12 +8,14 @@ use crate::analysis::api_versions::is_removed;
 use crate::analysis::cluster::ClientKey;
 use crate::analysis::findings::views::failures::Meaning;
 use crate::analysis::findings::{Id, Severity};
+use crate::analysis::names::capitalized;
 use crate::capture::{Summary, TopicNames};
 use crate::input::conversation::Reason;
 use crate::input::frames::Identified;
 use crate::protocol::decode::Heading;
 use crate::protocol::schema::Direction;
 use crate::protocol::tree::Tree;
+use crate::query::frames::StrayBytes;
 
 impl Conformance<'_> {
     /// Adds a frame of a file or of pasted text, decoded with the rules. Frames are numbered across inputs.
@@ -61,14 +63,11 @@ impl Conformance<'_> {
         }
     }
 
-    /// Reports the newline that an input has after its last frame.
-    pub fn line_break(&mut self, input: &str) {
-        let place = FaultPlace { message: Some(self.last_frame), ..self.file(input, None) };
+    /// Reports bytes of an input that belong to no message.
+    pub fn stray_bytes(&mut self, input: &str, stray: StrayBytes) {
+        let place = FaultPlace { message: Some(stray.frame), ..self.file(input, None) };
         self.is_malformed = true;
-        self.add(place, &MALFORMED, Severity::Error, FaultDetail::None, || {
-            "The last frame is followed by a newline (LF or CR LF), which is not part of the protocol."
-                .to_owned()
-        });
+        self.add(place, &MALFORMED, Severity::Error, FaultDetail::None, || capitalized(format!("{stray}.")));
     }
 
     /// Sees a frame that the filter has not selected. A selected response is still compared with it.

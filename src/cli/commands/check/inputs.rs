@@ -211,7 +211,7 @@ fn read_others(
         match end {
             Ok(InputEnd::Done) => {}
             Ok(InputEnd::Lost) => say(format!("{name}: {LOST}")),
-            Ok(InputEnd::LineBreak) => found.line_break(&name),
+            Ok(InputEnd::Stray(stray)) => found.stray_bytes(&name, stray),
             Ok(InputEnd::Unreadable(error)) => return Err(failed(&name, error)),
             Err(format) => {
                 others.has_foreign = true;

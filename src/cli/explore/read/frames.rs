@@ -5,7 +5,7 @@ use super::super::index::InputFile;
 use super::{Reader, add, failed};
 use crate::cli::exit::Error;
 use kdissect::input::conversation::Reason;
-use kdissect::input::frames::{LINE_BREAK, LOST};
+use kdissect::input::frames::LOST;
 use kdissect::inspect::matching::repair::Circumstances;
 use kdissect::protocol::decode::Heading;
 use kdissect::protocol::schema::Direction;
@@ -35,7 +35,7 @@ impl Reader<'_> {
         match read {
             Ok(InputEnd::Done) => {}
             Ok(InputEnd::Lost) => self.note(&name, LOST),
-            Ok(InputEnd::LineBreak) => self.note(&name, LINE_BREAK),
+            Ok(InputEnd::Stray(stray)) => self.note(&name, &stray.to_string()),
             Ok(InputEnd::Unreadable(error)) | Err(error) => return Err(failed(&name, &error)),
         }
         Ok(())

@@ -1,0 +1,54 @@
+//! Bytes that follow a complete message, and belong neither to it nor to the next one.
+
+use std::fmt;
+
+/// The first stray bytes of an input.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct StrayBytes {
+    /// The number of the message before them.
+    pub frame: u64,
+    len: usize,
+    is_newline: bool,
+    is_at_end: bool,
+    /// The number of later frames that are followed by stray bytes too.
+    others: u64,
+}
+
+impl StrayBytes {
+    /// Whether they are what `echo`, `println` or an editor leaves behind.
+    pub(super) fn is_newline(bytes: &[u8]) -> bool {
+        matches!(bytes, b"\n" | b"\r\n")
+    }
+
+    /// Adds the `bytes` after a frame to those that are `known`.
+    pub(super) fn add(known: &mut Option<StrayBytes>, frame: u64, bytes: &[u8], is_at_end: bool) {
+        match known {
+            Some(first) => first.others += 1,
+            None => {
+                let is_newline = StrayBytes::is_newline(bytes);
+                *known = Some(StrayBytes { frame, len: bytes.len(), is_newline, is_at_end, others: 0 });
+            }
+        }
+    }
+}
+
+impl fmt::Display for StrayBytes {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.is_at_end {
+            write!(f, "the last frame")?;
+        } else {
+            write!(f, "message {}", self.frame)?;
+        }
+        match self.len {
+            _ if self.is_newline => write!(f, " is followed by a newline (LF or CR LF), which is")?,
+            1 => write!(f, " is followed by 1 stray byte, which is")?,
+            len => write!(f, " is followed by {len} stray bytes, which are")?,
+        }
+        write!(f, " not part of the protocol")?;
+        match self.others {
+            0 => Ok(()),
+            1 => write!(f, "; stray bytes also follow 1 later message"),
+            others => write!(f, "; stray bytes also follow {others} later messages"),
+        }
+    }
+}
