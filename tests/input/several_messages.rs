@@ -38,6 +38,7 @@ fn messages_beside_an_assertion_have_notes() {
     check("sent SECOND\nexpected: FIRST\nactual: SHORT", &[17, 17], &[1]);
     check("expected: FIRST\nactual: SECOND\n\nthen sent SHORT", &[34], &[4]);
     check("sent SHORT\nexpected: FIRST\nactual: SHORT", &[17, 17], &[]);
+    check("expected: FIRST\nactual: SHORT\nSECOND\nRESPONSE", &[17, 48], &[]);
 }
 
 #[test]
@@ -58,6 +59,8 @@ fn other_bytes_and_constants_are_no_quotes() {
 fn a_short_element_does_not_borrow_from_a_whole_one() {
     check("['SHORT', 'NEWER']", &[17, 17], &[]);
     check("['SHORT', 'SHORT', 'FIRST']", &[17, 17, 17], &[]);
+    check("['000000', 'FIRST', 'SECOND']", &[34], &[1]);
+    check("['000000', '0d00120000000000010003776562']", &[17], &[]);
     check("[\n \"SHORT\",\n \"RESPONSE\"\n]", &[17, 14], &[]);
     check("['FIRST', 'SHORT', 'NEWER', 'SHORT', 'SECOND']", &[34, 34, 17], &[]);
     check("[[0,0,0,11,0,18,0,0,0,0,0,1,255,255], [0,0,0,10,0,18,9,9,0,0,0,2,255,255]]", &[14, 14], &[]);

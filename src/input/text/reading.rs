@@ -192,7 +192,11 @@ fn of_assertion(text: &str, assertion: Assertion, mut all: Vec<Found>, limits: T
     {
         all.extend(lexed.runs.into_iter().map(|run| run.found).filter(|found| is_whole(&found.bytes)));
     }
-    all.retain(|found| next.is_none_or(|next| found.at < next) && assertion.is_other_message(found));
+    // A value can go on in the lines below its label.
+    let is_read = |found: &Found| values.iter().any(|value| (value.at..value.end).contains(&found.at));
+    all.retain(|found| {
+        next.is_none_or(|next| found.at < next) && assertion.is_other_message(found) && !is_read(found)
+    });
     let [one, mut other] = assertion.values;
     for found in all {
         let message = "these bytes are left out; only the two values of the assertion are read";

@@ -5,6 +5,7 @@
 use crate::input::text::logs::is_sound;
 use crate::input::text::wholeness::{begins_request, frames, is_whole};
 
+const SIZE_FIELD: usize = 4;
 /// A size field, a correlation id and an error code.
 const SHORTEST: usize = 10;
 /// The length of a UUID, which is the longest field of a fixed size.
@@ -31,6 +32,12 @@ pub fn followers(bytes: &[u8], ends: &[usize]) -> Vec<usize> {
                 followers.push(index);
                 frame_start = start;
             }
+        } else if (1..SIZE_FIELD).contains(&(start - frame_start))
+            && is_whole(element)
+            && has_header_of_any_version(element)
+        {
+            // The short one ends within its size field.
+            followers.push(index);
         }
         // After any other wrong size, a header shows where the frames go on.
         if has_header_of_any_version(element) {
@@ -44,7 +51,7 @@ pub fn followers(bytes: &[u8], ends: &[usize]) -> Vec<usize> {
 fn is_next_message(element: &[u8], short: &[u8], missing: usize) -> bool {
     // An encoder that leaves out a field does so in the next message too.
     let is_short_too = frames(element).missing.is_some_and(|lacking| lacking <= MAX_MISSING);
-    if short.len() <= 4 || element.len() < SHORTEST || !(is_whole(element) || is_short_too) {
+    if short.len() <= SIZE_FIELD || element.len() < SHORTEST || !(is_whole(element) || is_short_too) {
         return false;
     }
     let correlation_id = &element[4..8];
