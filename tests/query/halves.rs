@@ -93,6 +93,16 @@ fn a_note_names_the_better_source() {
 }
 
 #[test]
+fn an_alias_follows_a_list_of_apis() {
+    let found = |apis: &str| {
+        let line =
+            format!("list --fields number --where 'api in ({apis}) && key == \"A-1100\"' {PARTITIONS}");
+        run(&line).text().lines().skip(1).count()
+    };
+    assert_eq!([found("Produce, Fetch"), found("Produce, FindCoordinator")], [2, 0]);
+}
+
+#[test]
 fn only_an_omitted_replica_state_has_defaults() {
     let mut traffic = Traffic::new();
     let response = json!({"responses": [{"partitions": [{"partitionIndex": 0}]}]});

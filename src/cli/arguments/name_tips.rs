@@ -85,7 +85,7 @@ fn tips(column: &Column, names: Names<'_>) -> String {
     let name = column.name();
     let mut tips = names.tip_for_empty(column) + &in_statistics(name);
     if names.is_foreign(column) {
-        tips += &did_you_mean(name, names.of_selected_values());
+        tips += &did_you_mean(name, names.of_selected_values().into_iter().filter(|known| *known != name));
     }
     tips
 }

@@ -50,16 +50,15 @@ struct Resolver<'c> {
 
 impl Resolver<'_> {
     fn expr(self, expr: Expr<Test>) -> Result<Condition, QueryError> {
-        let all = |resolver: Self, parts: Vec<Expr<Test>>| {
-            let mut parts =
-                parts.into_iter().map(|part| resolver.expr(part)).collect::<Result<Vec<_>, _>>()?;
-            parts.index_sort_by_key(Condition::cost);
-            Ok(parts)
-        };
         Ok(match expr {
-            Expr::Or(parts) => Condition::Or(all(self, parts)?),
+            Expr::Or(parts) => Condition::Or(self.all(parts)?),
             Expr::And(parts) => {
-                let parts = all(parts.iter().fold(self, Resolver::narrowed), parts)?;
+                let apis = parts.iter().map(|part| self.apis_of(part)).find(|apis| apis.len() > 1);
+                let mut resolver = parts.iter().fold(self, Resolver::narrowed);
+                if let Some(apis) = &apis {
+                    resolver.scope.names = resolver.scope.names.in_apis(apis);
+                }
+                let parts = resolver.all(parts)?;
                 self.note_contradictions(&parts);
                 Condition::all_of(parts)
             }
@@ -67,6 +66,12 @@ impl Resolver<'_> {
             Expr::Any(part) => Resolver { is_in_any: true, ..self }.any(*part)?,
             Expr::Test(test) => Condition::Check(Arc::new(self.check(test)?)),
         })
+    }
+
+    fn all(self, parts: Vec<Expr<Test>>) -> Result<Vec<Condition>, QueryError> {
+        let mut parts = parts.into_iter().map(|part| self.expr(part)).collect::<Result<Vec<_>, _>>()?;
+        parts.index_sort_by_key(Condition::cost);
+        Ok(parts)
     }
 
     /// The content of `any(…)`. Its names are those of the lists of partitions and records.
@@ -93,21 +98,34 @@ impl Resolver<'_> {
 
     /// The scope of the conditions beside one that must be true.
     fn narrowed(mut self, beside: &Expr<Test>) -> Self {
-        let Expr::Test(Test { path, comparison, .. }) = beside else { return self };
-        let [part] = &path.parts[..] else { return self };
-        let property = Property::find(&path.parts, |property| property.names).map(|(found, _)| found.name());
-        match (property, comparison) {
-            (_, None) => self.scope.direction = direction_named(part).or(self.scope.direction),
-            (Some("api" | "api_key"), Some(Comparison { operator: Operator::Equal, values, .. })) => {
-                if let [Value { literal, .. }] = &values[..]
-                    && let Literal::Word(name) | Literal::Text(name) | Literal::Number(name) = literal
-                {
-                    self.scope.api = self.scope.names.catalogue.find_api(name).or(self.scope.api);
-                }
-            }
-            _ => {}
+        if let Expr::Test(Test { path, comparison: None, .. }) = beside
+            && let [part] = &path.parts[..]
+        {
+            self.scope.direction = direction_named(part).or(self.scope.direction);
+        }
+        if let [key] = self.apis_of(beside)[..] {
+            self.scope.api = self.scope.names.catalogue.api(key);
         }
         self
+    }
+
+    /// The keys of the APIs that a condition selects by `==` or `in`. Empty for any other condition.
+    fn apis_of(self, condition: &Expr<Test>) -> Vec<i16> {
+        let Expr::Test(Test { path, comparison: Some(comparison), .. }) = condition else {
+            return Vec::new();
+        };
+        let property = Property::find(&path.parts, |property| property.names).map(|(found, _)| found.name());
+        let is_api = path.parts.len() == 1 && matches!(property, Some("api" | "api_key"));
+        if !is_api || comparison.operator != Operator::Equal {
+            return Vec::new();
+        }
+        let key = |value: &Value| match &value.literal {
+            Literal::Word(name) | Literal::Text(name) | Literal::Number(name) => {
+                Some(self.scope.names.catalogue.find_api(name)?.key)
+            }
+            _ => None,
+        };
+        comparison.values.iter().map(key).collect::<Option<_>>().unwrap_or_default()
     }
 
     fn check(self, Test { all, path, mut comparison }: Test) -> Result<Check, QueryError> {
