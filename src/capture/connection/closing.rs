@@ -54,7 +54,11 @@ impl SessionConnection {
         let has_broker_sent =
             self.has_sent_data(self.broker_flow()) || self.flows[self.broker_flow()].has_gap;
         let was_decrypted = self.encryption.tls.as_ref().is_some_and(|tls| tls.has_data());
-        let failed_handshake = self.encryption.failed_handshake(self.end.is_some());
+        // An encrypted alert is only known by its place among the records of both sides.
+        let failed_handshake = self
+            .encryption
+            .failed_handshake(self.end.is_some())
+            .filter(|failure| failure.alert.is_some() || !self.doubts.is_out_of_order);
         ClosedConnection {
             number: self.number,
             client,

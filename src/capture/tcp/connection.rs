@@ -185,6 +185,11 @@ impl TcpConnection {
             }
     }
 
+    /// Whether the reply to data that has followed a reset is still due. It will show if the peers ignore the reset.
+    pub fn awaits_verdict_on_reset(&self, now: Option<Time>) -> bool {
+        self.reset.as_ref().is_some_and(|reset| reset.awaits_reply(now))
+    }
+
     /// Takes back a reset if a segment shows that the peers have ignored it.
     #[inline]
     pub fn review_reset(&mut self, segment: &Segment<'_>, receiver: &mut dyn Receiver) {
@@ -267,9 +272,11 @@ impl TcpConnection {
         let [forward, backward] = &mut self.streams;
         let (own, other) = if flow == Flow::Forward { (forward, backward) } else { (backward, forward) };
         cx.is_ahead = own.is_behind();
+        // A reset that has nothing to acknowledge has the number 0.
+        let acknowledgment = segment.acknowledgment.filter(|next| !segment.rst || *next != SeqNumber(0));
         if !is_other_captured {
             self.has_unseen |=
-                segment.acknowledgment.is_some_and(|next| own.has_syn() || other.has_advanced_unseen(next));
+                acknowledgment.is_some_and(|next| own.has_syn() || other.has_advanced_unseen(next));
             if self.has_unseen {
                 cx.receiver.not_captured(id, !flow);
             }
@@ -281,11 +288,11 @@ impl TcpConnection {
             }
         }
         // The data that the sender has acknowledged precedes the data that it sends.
-        match segment.acknowledgment {
+        match acknowledgment {
             // A SYN-ACK has the initial sequence number of the other side, whose SYN can be missing.
             Some(next) if segment.syn => other.syn(next - 1, &mut cx),
-            Some(next) if !segment.rst || next != SeqNumber(0) => other.acknowledge(next, &mut cx),
-            _ => {}
+            Some(next) => other.acknowledge(next, &mut cx),
+            None => {}
         }
         if has_data(segment)
             && let Some(next) = segment.acknowledgment
@@ -321,7 +328,11 @@ impl TcpConnection {
     #[inline]
     fn is_written_late(&self, flow: Flow, segment: &Segment<'_>) -> bool {
         let stream = &self.streams[flow];
-        elapsed(segment.time, self.last_times[!flow]) > Some(MAX_JITTER)
+        // A connection that has been answered before its SYN can be short, but is too far ahead for jitter.
+        let is_answered =
+            segment.syn && segment.acknowledgment.is_none() && self.streams[!flow].has_delivered();
+        let jitter = if is_answered { Duration::ZERO } else { MAX_JITTER };
+        elapsed(segment.time, self.last_times[!flow]) > Some(jitter)
             && stream.has_acknowledged(segment.sequence)
             && if segment.syn { !self.is_captured[flow] } else { stream.undelivered(segment) > 0 }
     }

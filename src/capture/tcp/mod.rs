@@ -125,8 +125,13 @@ impl Tcp {
             && due <= self.count
         {
             self.finishing.pop_front();
-            let still = self.table.get_mut(&key).is_some_and(|found| found.id == id && found.is_finishing());
-            if still {
+            let Some(found) = self.table.get_mut(&key).filter(|found| found.id == id) else { continue };
+            if !found.is_finishing() {
+                continue;
+            }
+            if found.awaits_verdict_on_reset(segment.time) {
+                self.finishing.push_back((self.count + KEPT_OPEN, key, id));
+            } else {
                 self.close(key, CloseReason::Finished, receiver);
             }
         }

@@ -6,6 +6,8 @@ use super::{Verdicts, added};
 use crate::common::program::{Run, kdissect};
 
 const BLOCK: i64 = SECOND / 4;
+/// The findings that blame a peer for what it has not sent.
+const ABOUT_SILENCE: [&str; 3] = ["no-response", "request-timeout", "tls-handshake-failed"];
 
 #[test]
 fn holds_for_a_sample() {
@@ -19,20 +21,22 @@ fn holds_for_all_recordings() {
 }
 
 fn law(recording: &Recording, verdicts: Verdicts<'_>) {
-    let truth = recording.accusations(file(&recording.packets));
+    let mut truth = recording.accusations(file(&recording.packets));
+    truth.extend(recording.alarms(&recording.packets));
     for (name, is_second) in
         [("requests-first", is_of_broker as fn(&Packet) -> bool), ("responses-first", is_of_client)]
     {
         let packets = in_blocks(recording, BLOCK, is_second);
-        verdicts(name, &packets, added(&truth, recording.accusations(file(&packets))));
+        let mut found = recording.alarms(&packets);
+        found.retain(|finding| ABOUT_SILENCE.contains(&finding.kind.id));
+        found.extend(recording.accusations(file(&packets)));
+        verdicts(name, &packets, added(&truth, found));
     }
     let packets =
         in_blocks(recording, 8 * SECOND, |packet| packet.from.port().max(packet.to.port()) % 3 == 0);
     let mut found = recording.alarms(&packets);
     found.retain(|finding| finding.kind.id == "log-truncated");
-    if !found.is_empty() {
-        verdicts("late-connections", &packets, added(&recording.alarms(&recording.packets), found));
-    }
+    verdicts("late-connections", &packets, added(&truth, found));
 }
 
 fn is_of_broker(packet: &Packet) -> bool {
@@ -67,5 +71,29 @@ fn only_directions_in_blocks_get_the_note() {
         let mut packets = recording.packets.clone();
         packets[start..].iter_mut().for_each(|packet| packet.captured.time -= BLOCK);
         assert!(!notes(&packets).contains("reordercap"), "the clock steps back at {start}");
+    }
+}
+
+#[test]
+fn a_connection_that_is_shorter_than_jitter_is_noticed_too() {
+    let mut recording = Recording::selected("java_transactions").next().unwrap();
+    let client = recording.packets[0].from;
+    recording.packets.retain(|packet| packet.from == client || packet.to == client);
+    for (packet, number) in recording.packets.iter_mut().zip(0..) {
+        packet.captured.time = SECOND + 1000 * number;
+    }
+    let notes = |packets: &[Packet]| kdissect(["list", "-"]).run_with(&file(packets)).errors;
+    assert!(notes(&in_blocks(&recording, BLOCK, is_of_client)).contains("reordercap"));
+    recording.packets.swap(0, 1);
+    assert!(!notes(&recording.packets).contains("reordercap"));
+}
+
+#[test]
+fn the_order_of_encrypted_records_is_no_failed_handshake() {
+    let mut recording = Recording::selected("java_mutual_tls").next().unwrap();
+    recording.keys = None;
+    for is_second in [is_of_broker, is_of_client] {
+        let packets = in_blocks(&recording, BLOCK, is_second);
+        assert!(recording.alarms(&packets).is_empty());
     }
 }

@@ -94,6 +94,10 @@ impl Stream {
         self.fin.is_none() && self.acknowledged > Some(self.next + 1)
     }
 
+    pub fn has_delivered(&self) -> bool {
+        self.has_started() && self.next > self.origin
+    }
+
     pub fn has_retransmitted(&self) -> bool {
         self.retransmitted_until.is_some()
     }

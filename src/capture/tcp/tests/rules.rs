@@ -457,6 +457,20 @@ fn the_reset_of_a_half_open_connection_does_not_end_the_next() {
 }
 
 #[test]
+fn a_reset_waits_a_second_for_the_reply_to_later_data() {
+    use crate::capture::Time;
+    let at = |milliseconds: i64, segment| Segment { time: Some(Time(milliseconds * 1_000_000)), ..segment };
+    for (delay, text) in [(500, "abcdef"), (1500, "abcd")] {
+        let first =
+            [syn(request(99, b"")), request(100, b"ab"), rst(response(9000, b"")), request(102, b"cd")];
+        let later = [&other_traffic()[..], &[acknowledge(104), request(104, b"ef")]].concat();
+        let mut segments = Vec::from(first.map(|segment| at(1, segment)));
+        segments.extend(later.into_iter().map(|segment| at(delay, segment)));
+        assert_eq!(reassemble(&segments).text(1, Forward), text);
+    }
+}
+
+#[test]
 fn a_connection_goes_on_if_data_after_its_reset_is_acknowledged() {
     let reset = [syn(request(99, b"")), request(100, b"ab"), rst(response(9000, b""))];
     for (acknowledged, text) in [(104, "abcdef"), (102, "abcd")] {
