@@ -93,6 +93,8 @@ impl Run {
         for index in short_frames::followers(&run.found.bytes, &ends).into_iter().rev() {
             runs.push(run.split_off(ends[index - 1], places[index - 1].end..places[index].start));
         }
+        // The first element of a list of frames is meant as bytes, however short it is.
+        run.is_marked |= !runs.is_empty();
         runs.push(run);
         runs.reverse();
         runs
