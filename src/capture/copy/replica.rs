@@ -96,6 +96,11 @@ impl Original {
     }
 }
 
+/// The number of packets of a message besides its first and its last.
+fn middle_packets(message: &Message<'_>) -> usize {
+    message.other_packets.iter().map(|run| (run.end - run.start) as usize).sum()
+}
+
 impl<W: Write> Replica<W> {
     /// Begins a file.
     pub fn new(out: W) -> Replica<W> {
@@ -140,10 +145,12 @@ impl<W: Write> Replica<W> {
         self.write_before(message.first.number + 1);
         let flow = self.packets.connect(message);
         self.skip_gaps(id, flow, message.first.time);
-        let mut written = self.packets.begin_message(message, flow, bytes);
+        // With fewer packets, the share of retransmissions would rise. A copy of only the messages has none.
+        let middle = if self.originals.contains_key(&id) { middle_packets(message) } else { 0 };
+        let mut written = self.packets.begin_message(message, flow, bytes, middle);
         self.set_progress(id, flow, Progress::WithinMessage);
         self.write_before(message.last.number + 1);
-        written += self.packets.continue_message(message, flow, &bytes[written..]);
+        written += self.packets.continue_message(message, flow, &bytes[written..], middle);
         self.packets.end_message(message, bytes, (flow, written), "");
         self.set_progress(id, flow, Progress::AfterMessage);
     }

@@ -138,7 +138,7 @@ impl<W: Write> SyntheticPackets<W> {
     /// are in truncated packets. If the connection is not open, it begins with the message.
     pub fn message(&mut self, message: &Message<'_>, bytes: &[u8], comment: &str) {
         let flow = self.connect(message);
-        let written = self.begin_message(message, flow, bytes);
+        let written = self.begin_message(message, flow, bytes, 0);
         self.end_message(message, bytes, (flow, written), comment);
     }
 
@@ -161,20 +161,31 @@ impl<W: Write> SyntheticPackets<W> {
         if is_forward { Flow::Forward } else { Flow::Backward }
     }
 
-    /// Writes the first packet of a message that had several. Returns the number of its bytes.
-    pub(super) fn begin_message(&mut self, message: &Message<'_>, flow: Flow, bytes: &[u8]) -> usize {
+    /// Writes the first packet of a message that had several, and leaves room for a number of `middle` packets. Returns
+    /// the number of its bytes.
+    pub(super) fn begin_message(
+        &mut self,
+        message: &Message<'_>,
+        flow: Flow,
+        bytes: &[u8],
+        middle: usize,
+    ) -> usize {
         let is_divided = message.first.number != message.last.number;
         // Each further packet needs a byte.
-        let others = middle_packets(message).min(bytes.len() / 2) + 1;
+        let others = middle.min(bytes.len() / 2) + 1;
         let first = if is_divided { bytes.len().saturating_sub(others).min(MAX_FIRST) } else { 0 };
         self.data(ConnectionId(message.connection), flow, &bytes[..first], message.first, true);
         first
     }
 
-    /// Writes the start of the `rest` of a message in as many packets as the original had between its first and its last.
-    /// With fewer, the share of retransmissions would rise. Returns the number of their bytes.
-    pub(super) fn continue_message(&mut self, message: &Message<'_>, flow: Flow, rest: &[u8]) -> usize {
-        let count = middle_packets(message);
+    /// Writes the start of the `rest` of a message in `count` packets. Returns the number of their bytes.
+    pub(super) fn continue_message(
+        &mut self,
+        message: &Message<'_>,
+        flow: Flow,
+        rest: &[u8],
+        count: usize,
+    ) -> usize {
         let length = rest.len() / (count + 1);
         for piece in rest[..count * length].chunks(length.max(1)) {
             self.data(ConnectionId(message.connection), flow, piece, message.last, true);
@@ -356,11 +367,6 @@ impl<W: Write> SyntheticPackets<W> {
             self.error = Some(error);
         }
     }
-}
-
-/// The number of packets of a message besides its first and its last.
-fn middle_packets(message: &Message<'_>) -> usize {
-    message.other_packets.iter().map(|run| (run.end - run.start) as usize).sum()
 }
 
 /// A selective acknowledgment of one block (RFC 2018).
