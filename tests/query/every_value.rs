@@ -207,11 +207,30 @@ fn each_value_selects_the_messages_that_have_it_and_is_printed(sweep: &Sweep) {
             traffic.add_random(api.key, version, &mut random);
         }
         let capture = traffic.capture.file();
-        let values = shown_values(&capture);
+        let mut values = shown_values(&capture);
+        values.extend(omitted_defaults(api, &values));
         check_conditions(api, &values, &capture);
         check_columns(&values, &capture);
         check_names(api, &values, &capture);
     }
+}
+
+/// The values that a tree lacks, but queries have: those of a Fetch request since v15 without its `ReplicaState`.
+fn omitted_defaults(api: &Api, values: &[Shown]) -> Vec<Shown> {
+    let mut defaults = Vec::new();
+    let versions =
+        (0..).zip(api.versions.iter()).filter(|(_, version)| api.name == "Fetch" && *version >= 15);
+    // Each version has two exchanges.
+    for message in versions.flat_map(|(place, _)| [4 * place + 1, 4 * place + 3]) {
+        if values.iter().any(|shown| shown.message == message && shown.path.starts_with("ReplicaState.")) {
+            continue;
+        }
+        for (name, kind) in [("ReplicaId", "int32"), ("ReplicaEpoch", "int64")] {
+            let path = format!("ReplicaState.{name}");
+            defaults.push(Shown { message, path, kind: kind.to_owned(), value: (-1).into(), meaning: None });
+        }
+    }
+    defaults
 }
 
 fn check_conditions(api: &Api, values: &[Shown], capture: &[u8]) {
@@ -279,6 +298,10 @@ fn check_names(api: &Api, values: &[Shown], capture: &[u8]) {
         let name = path.rsplit('.').next().unwrap().split('[').next().unwrap();
         let least = least_depths.entry((layout_of(message), name.to_owned())).or_insert(usize::MAX);
         *least = depth(path).min(*least);
+    }
+    // An omitted default has no node.
+    for shown in values {
+        least_depths.entry((layout_of(shown.message), shown.name())).or_insert(depth(&shown.path));
     }
     let mut expected = BTreeMap::<String, Vec<&Shown>>::new();
     for shown in values.iter().filter(|shown| shown.literal().len() < 9000) {
