@@ -13,6 +13,11 @@ pub fn split(text: &str) -> (&str, Option<i16>) {
     parts.map_or((text.trim(), None), |(name, version)| (name, Some(version)))
 }
 
+/// Whether the name of an API is given as that of its response, such as `FetchResponse`.
+pub fn names_response(name: &str) -> bool {
+    name.to_ascii_lowercase().ends_with("response")
+}
+
 /// Parses `v4` or `4`.
 pub fn version(text: &str) -> Option<i16> {
     text.strip_prefix(['v', 'V']).unwrap_or(text).parse().ok()

@@ -1,7 +1,7 @@
 //! `kdissect sample`: generates sample messages.
 
 use crate::cli::arguments::options::SchemaArgs;
-use crate::cli::arguments::settings;
+use crate::cli::arguments::{api_versions, settings};
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::output::frame_bytes::FrameOutputArgs;
 use crate::cli::terminal::streams::say;
@@ -72,8 +72,7 @@ pub fn run(args: &SampleArgs) -> Result<Outcome, Error> {
         }
         None => catalogue.newest_stable(api),
     };
-    // The name of a message is accepted for its API.
-    let is_response = args.response || args.api.to_ascii_lowercase().ends_with("response");
+    let is_response = args.response || api_versions::names_response(&args.api);
     let directions = match (args.pair, is_response) {
         (true, _) => &[Direction::Request, Direction::Response][..],
         (false, true) => &[Direction::Response],

@@ -33,8 +33,7 @@ impl Guess<'_> {
             // A hidden value cannot be encoded, and those of a sample are made up.
             as_json += " --show-secrets";
         }
-        let names_response =
-            |word: &&str| !word.contains('=') && word.to_ascii_lowercase().ends_with("response");
+        let names_response = |word: &&str| !word.contains('=') && api_versions::names_response(word);
         if has(&self.line, &["--response"]) || [name].iter().chain(others).any(names_response) {
             sample += " --response";
             // A response does not name its API, and a guess could be another one.
