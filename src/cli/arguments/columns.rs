@@ -1,6 +1,5 @@
 //! The options that choose, sort and format the columns of a list.
 
-use std::collections::HashSet;
 use std::ffi::OsStr;
 
 use clap::builder::{NonEmptyStringValueParser, PossibleValue, TypedValueParser};
@@ -127,7 +126,7 @@ impl ColumnArgs {
         };
         let mut chosen = Vec::new();
         for name in &self.fields {
-            chosen.push(column("--fields", name)?);
+            replace_or_append(&mut chosen, column("--fields", name)?);
         }
         let usual = match rows {
             RowKind::Partitions if self.format != FormatArg::Json => Some(OF_PARTITIONS),
@@ -145,7 +144,6 @@ impl ColumnArgs {
         }
         let is_exact = !chosen.is_empty();
         let mut optional = Vec::new();
-        let mut added = Vec::new();
         for name in &self.columns {
             match shorthand(name) {
                 // The usual JSON has these anyway.
@@ -153,22 +151,18 @@ impl ColumnArgs {
                 Some((own, _)) if !is_exact && rows == RowKind::Messages => optional.extend(own),
                 Some((_, others)) => {
                     for name in others {
-                        added.push(column("--columns", name)?);
+                        replace_or_append(&mut chosen, column("--columns", name)?);
                     }
                 }
-                None => added.push(column("--columns", name)?),
+                None => replace_or_append(&mut chosen, column("--columns", name)?),
             }
         }
-        chosen.extend(added.iter().cloned());
-        // JSON cannot have a key twice.
-        let mut seen = HashSet::new();
-        chosen.retain(|column| seen.insert(column.name().to_owned()));
         let by = self.sort.as_ref().map(|name| column("--sort", name)).transpose()?;
-        // A usual column that an option names too shows the values that were asked for.
-        for named in added.iter().chain(&by) {
-            if let Some(same) = chosen.iter_mut().find(|column| column.name() == named.name()) {
-                *same = named.clone();
-            }
+        // A usual column shows the values by which the lines are sorted.
+        if let Some(by) = &by
+            && let Some(same) = chosen.iter_mut().find(|column| column.name() == by.name())
+        {
+            *same = by.clone();
         }
         let format = match self.format {
             FormatArg::Text => ListFormat::Text,
@@ -184,6 +178,14 @@ impl ColumnArgs {
             optional,
             order: Order { by, is_reversed: self.reverse, top: self.top },
         })
+    }
+}
+
+/// Adds a column that an option names. JSON cannot have a key twice, so it replaces a column of the same name.
+fn replace_or_append(columns: &mut Vec<Column>, named: Column) {
+    match columns.iter_mut().find(|column| column.name() == named.name()) {
+        Some(same) => *same = named,
+        None => columns.push(named),
     }
 }
 
