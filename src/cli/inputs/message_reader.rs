@@ -145,14 +145,15 @@ impl Inputs {
             ]);
         }
         let is_loose = read.looseness.is_some();
+        let is_misaligned =
+            options.product == Product::Messages && options.columns.iter().any(Column::was_misaligned);
         let can_mislead = match options.product {
-            Product::Messages => is_loose || options.columns.iter().any(Column::was_misaligned),
+            Product::Messages => is_loose || is_misaligned,
             Product::Rows => false,
             Product::Summary => is_loose || read.surplus.has_rows,
             Product::Findings => is_loose || read.surplus.has_rows || read.surplus.has_topics,
         };
-        let lists_records =
-            options.product == Product::Messages && options.columns.iter().any(Column::is_in_batches);
+        let lists_records = options.columns.iter().any(Column::is_in_batches);
         let has_other_records =
             read.surplus.has_several_records && filter.query.as_ref().is_some_and(Query::compares_records);
         match options.command_for_rows {
@@ -168,7 +169,7 @@ impl Inputs {
                  to count only what matches, run: {command}"
                 ));
             }
-            _ if can_mislead && !is_loose && lists_records => say_notes([
+            _ if is_misaligned && !is_loose && lists_records => say_notes([
                 "a line has the values of all records of its message, so its lists may not line up; list --records has a row \
                  for each record, and list --partitions for each partition",
             ]),
