@@ -225,20 +225,23 @@ fn a_request_without_its_api_key_hides_its_key_when_it_passes_for_an_answer() {
     assert_hidden(PASSWORD, &[asked, request(b"\0\0", &upsertion)].concat());
 }
 
+#[track_caller]
+fn assert_shown_only_on_request(frame: &[u8]) {
+    let shows =
+        |options: &[&str]| Needles::new([PASSWORD]).find(&kdissect(options).run_with(frame).bytes).is_some();
+    assert!(!shows(&["-"]) && !shows(&["--repair=guess", "-"]), "{frame:02x?}");
+    assert!(shows(&["--show-secrets", "-"]), "{frame:02x?}");
+}
+
 #[test]
 fn a_token_is_hidden_in_a_frame_that_passes_for_an_old_message() {
     // A SaslAuthenticate response with an error code of four bytes.
     let frame = sized(&[&b"\0\0\0\x07\0\0\0\0\0\x07welcome"[..], &sized(&token("carol"))].concat());
-    let shows =
-        |options: &[&str]| Needles::new([PASSWORD]).find(&kdissect(options).run_with(&frame).bytes).is_some();
-    assert!(!shows(&["-"]) && !shows(&["--repair=guess", "-"]) && shows(&["--show-secrets", "-"]));
+    assert_shown_only_on_request(&frame);
 }
 
 #[test]
 fn any_kind_of_token_is_hidden_in_a_request_that_passes_for_an_old_message() {
-    let shows = |options: &[&str], frame: &[u8]| {
-        Needles::new([PASSWORD]).find(&kdissect(options).run_with(frame).bytes).is_some()
-    };
     // The API key of SaslAuthenticate is little-endian. The client id then passes for a key, and the token for a value.
     let frame = |token: &[u8]| sized(&[&b"\x24\0\0\0\0\0\0\0\0\x07rdkafka"[..], &sized(token)].concat());
     for token in [
@@ -246,9 +249,7 @@ fn any_kind_of_token_is_hidden_in_a_request_that_passes_for_an_old_message() {
         [b"n,,\x01auth=Bearer ", PASSWORD, b"\x01\x01"].concat(),
         PASSWORD.to_vec(),
     ] {
-        let frame = frame(&token);
-        assert!(!shows(&["-"], &frame) && !shows(&["--repair=guess", "-"], &frame), "{token:?}");
-        assert!(shows(&["--show-secrets", "-"], &frame), "{token:?}");
+        assert_shown_only_on_request(&frame(&token));
     }
     let record = kdissect(["-"]).run_with(&frame(b"order 17 is paid"));
     assert!(record.text().contains("value bytes = \"order 17 is paid\""), "{record:?}");
