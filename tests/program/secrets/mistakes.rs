@@ -148,6 +148,20 @@ fn a_timeout_and_a_member_id_are_no_plain_token() {
 }
 
 #[test]
+fn two_small_numbers_are_no_plain_token() {
+    let numbers = b"\0\x21\0\x38\0\0";
+    let partition = [b"\0\0\0\x01\0\x06orders\0\0\0\x01\0\0", &numbers[..]].concat();
+    // Partition 33 with error 56 in an OffsetCommit response, and the same bytes long after a wrong length.
+    let commit = request(b"\0\x08\0\0", b"\0\x07billing\0\0\0\0");
+    let answered = [commit, sized(&[b"\0\0\0\x02", &partition[..]].concat())].concat();
+    let undecoded = request(b"\0\x0c\0\0", &[&b"\x7f\xff"[..], &[1; 40], numbers].concat());
+    for input in [answered, undecoded] {
+        assert_eq!(kdissect(["-"]).run_with(&input).status, 1);
+        assert_eq!(plain_and_repaired(&input)[0], input);
+    }
+}
+
+#[test]
 fn a_token_response_that_passes_for_a_request_hides_its_hmac() {
     let mut random = fastrand::Rng::with_seed(1);
     let hmac = Vec::from_iter((0..64).map(|_| random.u8(..)));
@@ -214,6 +228,69 @@ fn a_token_in_trailing_bytes_is_hidden_whatever_its_lengths() {
                 assert!(String::from_utf8_lossy(&plain).contains("billing"), "{body:?}");
             }
         }
+    }
+}
+
+/// Tokens whose parts are also numbers or length-prefixed strings, each with and without an authorization identity.
+fn tokens_like_fields() -> Vec<Vec<u8>> {
+    let like_string = format!("0{}", "Zq7".repeat(16));
+    let mut tokens = Vec::new();
+    for user in ["a", "sa", "alice", &like_string.replace("Zq", "ab")] {
+        for password in ["Z", "Zq", "Zq7", &like_string] {
+            tokens
+                .extend(["", "admin"].map(|identity| format!("{identity}\0{user}\0{password}").into_bytes()));
+        }
+    }
+    tokens
+}
+
+fn a_token_that_only_looks_like_fields_is_hidden(sweep: &Sweep) {
+    let start = &b"\0\x07billing\0\0\0\x01"[..];
+    let mut inputs = Vec::new();
+    for token in tokens_like_fields() {
+        for after in [&b"\0\0\0\0"[..], b"\0\x03m-1", b"\x01", b"\xff\xff"] {
+            let value = [&token[..], after].concat();
+            let string = [&[0, value.len() as u8], &value[..]].concat();
+            let heartbeat = |rest: &[&[u8]]| request(b"\0\x0c\0\0", &[start, &rest.concat()].concat());
+            // As trailing bytes, as undecoded bytes, as a member id before a stray byte, and as the producer id of EndTxn.
+            inputs.extend([
+                heartbeat(&[b"\0\x03m-1", &value]),
+                heartbeat(&[b"\x7f\xff", &value]),
+                heartbeat(&[&string, b"\x01"]),
+                request(b"\0\x1a\0\0", &[b"\0\x07billing", &value[..], &[0; 11]].concat()),
+            ]);
+        }
+    }
+    for input in sweep.of(inputs) {
+        let name = input.escape_ascii();
+        // Lengths are never hidden, and one of 90 is a Z too.
+        let shows =
+            |bytes: &[u8]| bytes.windows(2).any(|pair| [b"\0Z", b"0Z", b"Zq"].contains(&&[pair[0], pair[1]]));
+        let [plain, repaired] = plain_and_repaired(&input);
+        assert!(shows(&input[4..]), "{name}");
+        assert!(!shows(&plain[4..]) && !shows(repaired.get(4..).unwrap_or_default()), "{name}");
+        assert!(String::from_utf8_lossy(&plain).contains("billing"), "{name}");
+    }
+}
+sweep_tests!(a_token_that_only_looks_like_fields_is_hidden);
+
+#[test]
+fn a_repair_that_makes_up_the_name_of_a_config_hides_its_value() {
+    let string = |text: &[u8]| [&[0, text.len() as u8], text].concat();
+    let create_topics = |config: &[u8]| {
+        let topic = b"\0\0\0\x01\0\x06orders\xff\xff\xff\xff\xff\xff\0\0\0\0\0\0\0\x01";
+        request(b"\0\x13\0\0", &[topic, config, b"\0\0\x75\x30"].concat())
+    };
+    let alter_configs =
+        |config: &[u8]| request(b"\0\x21\0\0", &[b"\0\0\0\x01\x04\0\x011\0\0\0\x01", config, b"\0"].concat());
+    for frame_with in [&create_topics as &dyn Fn(&[u8]) -> Vec<u8>, &alter_configs] {
+        let repaired = |config: &[u8]| kdissect(["--repair=guess", "-"]).run_with(&frame_with(config));
+        let nameless = repaired(&string(PASSWORD));
+        assert!(nameless.errors.contains("a guess: Name at"), "{nameless:?}");
+        assert_eq!(Needles::new([PASSWORD]).find(&nameless.bytes), None, "{nameless:?}");
+        // The empty name of a valid message is the sender's own.
+        let valid = repaired(&[string(b""), string(b"compact")].concat());
+        assert!(valid.text().contains("\"compact\""), "{valid:?}");
     }
 }
 

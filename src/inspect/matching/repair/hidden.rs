@@ -6,6 +6,7 @@ use super::difference::{Cause, Difference, replacements};
 use super::repaired::Repaired;
 use super::suspect::Suspect;
 use crate::inspect::matching::secrets::{recognized_secrets, suspected_secrets};
+use crate::protocol::decode::conceal::displaced::doubtful_passwords;
 use crate::protocol::layout::Catalogue;
 use crate::protocol::schema::Bindings;
 
@@ -32,7 +33,8 @@ impl Repaired {
         if hidden.is_empty() {
             return;
         }
-        let mut recognized = recognized_secrets(written).into_iter();
+        // Even a token that can be ordinary fields counts here, since the repair may drop it or make fields of it.
+        let mut recognized = recognized_secrets(written).into_iter().chain(doubtful_passwords(written));
         if is_sure
             && recognized.all(|secret| within(&hidden, secret).next().is_none())
             && suspected_secrets(catalogue, written, None).is_empty()

@@ -6,6 +6,7 @@ use super::difference::{Cause, Difference, Shifts, Unpacked};
 use super::rewrite::{Mark, Output};
 use super::walk::{Root, Subject};
 use crate::inspect::matching::missing_start::MissingStart;
+use crate::protocol::decode::conceal::displaced::conceal_values_without_names;
 use crate::protocol::decode::{Decoder, Frame, Heading};
 use crate::protocol::layout::{Kind, Node};
 use crate::protocol::schema::{Direction, MessageKind};
@@ -140,6 +141,9 @@ impl Repaired {
         let mut heading = self.decode(decoder, tree);
         if !self.hidden.is_empty() {
             tree.conceal_ranges(&self.hidden);
+        }
+        if self.has_defaults() {
+            conceal_values_without_names(&self.bytes, tree);
         }
         let first_secret = faulty.nodes.iter().find(|node| node.is_secret());
         if let Some(secret) = first_secret {
