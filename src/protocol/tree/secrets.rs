@@ -338,6 +338,20 @@ impl Tree {
         }
     }
 
+    /// Conceals the diagnostics that quote a length or count from bytes of some secrets, which are in ascending order.
+    /// Even a small number can be two characters.
+    pub(crate) fn conceal_stated_lengths(&mut self, secrets: &[Range<usize>]) {
+        for diagnostic in &mut self.diagnostics[..] {
+            let start = diagnostic.offset as usize;
+            let next = secrets.get(secrets.partition_point(|secret| secret.end <= start));
+            if matches!(diagnostic.kind, DiagnosticKind::Length { .. } | DiagnosticKind::Count { .. })
+                && next.is_some_and(|secret| secret.start < start + size_of::<i32>())
+            {
+                diagnostic.kind = DiagnosticKind::Concealed { severity: diagnostic.kind.severity() };
+            }
+        }
+    }
+
     /// Conceals the diagnostics from an offset on, because their numbers may be bytes of a secret.
     fn conceal_diagnostics(&mut self, first: usize, doubt: u32) {
         for diagnostic in self.diagnostics.iter_mut().filter(|diagnostic| diagnostic.node as usize >= first) {

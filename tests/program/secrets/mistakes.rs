@@ -148,6 +148,33 @@ fn a_timeout_and_a_member_id_are_no_plain_token() {
 }
 
 #[test]
+fn a_generation_and_a_member_id_are_no_plain_token_in_undecoded_bytes() {
+    let fields = b"\0\0\0\x69\0\x24billing-1-0123456789-0123456789-0123";
+    // The group id has a wrong length, or is missing.
+    for group in [&b"\x7f\xffbilling"[..], b""] {
+        let frame = request(b"\0\x0c\0\0", &[group, fields].concat());
+        assert_eq!(plain_and_repaired(&frame)[0], frame);
+    }
+}
+
+#[test]
+fn no_error_quotes_a_password_as_a_length() {
+    // "Zq" is read as the length of a member id, and a zero and "Zq7" as a count of topics.
+    for (start, body, number) in
+        [(b"\0\x0c\0\0", &b"\0\x01g\0al\0Zq"[..], "23153"), (b"\0\x09\0\x01", b"\0\x04g\0al\0Zq7", "5927223")]
+    {
+        let quotes = |options: &[&str]| {
+            let ran = kdissect(options).arg("-").run_with(&request(start, body));
+            ran.text().contains(number) || ran.errors.contains(number)
+        };
+        for options in [&[][..], &["--format", "json"], &["check"]] {
+            assert!(!quotes(options), "{number} {options:?}");
+        }
+        assert!(quotes(&["--show-secrets"]), "{number}");
+    }
+}
+
+#[test]
 fn two_small_numbers_are_no_plain_token() {
     let numbers = b"\0\x21\0\x38\0\0";
     let partition = [b"\0\0\0\x01\0\x06orders\0\0\0\x01\0\0", &numbers[..]].concat();

@@ -3,8 +3,9 @@
 use super::edit::{Edit, Kinship};
 use super::formats::Duty;
 use super::repaired::Repaired;
-use super::site::Site;
+use super::site::{Place, Site};
 use super::size::WrongSize;
+use super::suspect::Suspect;
 use super::values::is_text;
 use super::walk::Visit;
 use crate::protocol::codec::record_batch::LOG_OVERHEAD;
@@ -76,10 +77,23 @@ pub struct Mistake<'l> {
     /// The number at the first of them, as the layout reads it, and the right one.
     pub stated: Option<i64>,
     pub meant: Option<i64>,
+    /// Whether `stated` may be characters of a secret, and must not be quoted.
+    pub is_hidden: bool,
     /// Whether that is a length of data which the repair compresses anew. `meant` counts the data as it was written.
     pub is_recompressed: bool,
     /// What a length counts instead, if that is the same in all places.
     pub miscount: Option<Miscount>,
+}
+
+impl Mistake<'_> {
+    /// Hides the stated number if it ends with two characters, and the faulty message hides its bytes.
+    pub(crate) fn hide_if_secret(&mut self, faulty: &Suspect<'_>) {
+        let [.., high, low] = self.stated.unwrap_or_default().to_be_bytes();
+        let Place { at, unpacked } = self.edit.place;
+        self.is_hidden = [high, low].iter().all(|byte| matches!(byte, b' '..=b'~'))
+            && unpacked.is_none()
+            && faulty.tree.secret_ranges(faulty.frame.bytes).iter().any(|range| range.contains(&(at + 1)));
+    }
 }
 
 /// The reason for a wrong length.

@@ -35,6 +35,7 @@ pub(crate) fn conceal_plain_tokens(frame: &[u8], tree: &mut Tree) -> bool {
     }
     if !passwords.is_empty() {
         tree.conceal_ranges(&passwords);
+        tree.conceal_stated_lengths(&passwords);
     }
     !passwords.is_empty()
 }
@@ -48,11 +49,14 @@ impl PlainToken {
         let (Some(first), Some(last)) = (leaf_at(user.start), leaf_at(password.end - 1)) else {
             return false;
         };
-        let before_user = first.start() as usize..user.start;
+        let before_user = frame.get(first.start() as usize..user.start).unwrap_or_default();
+        // A misread number can span several leaves, but trailing bytes do not continue the last field.
+        let before = if first.kind() == Kind::Raw { before_user } else { &frame[..user.start] };
+        if last.kind() == Kind::Raw && self.is_int32_and_string(frame, before) {
+            return true;
+        }
         let user_is_field = match first.kind() {
-            Kind::Int | Kind::Length => {
-                frame.get(before_user).is_some_and(|high| high.iter().all(|byte| *byte == 0))
-            }
+            Kind::Int | Kind::Length => before_user.iter().all(|byte| *byte == 0),
             Kind::String => user.start < first.content(frame).start,
             // Two single characters are two small int16s, which many long messages have somewhere.
             Kind::Raw => return user.len() == 1 && password.len() == 1 && before_user.len() > NEAR_MISTAKE,
@@ -68,6 +72,13 @@ impl PlainToken {
             _ => false,
         };
         user_is_field && password_is_field
+    }
+
+    /// Whether it is a small int32 and a string, such as a generation and a member id.
+    fn is_int32_and_string(&self, frame: &[u8], before_user: &[u8]) -> bool {
+        self.user.len() <= MAX_IN_NUMBER
+            && before_user.ends_with(&[0; 4][self.user.len()..])
+            && are_strings(&frame[self.password.clone()])
     }
 }
 

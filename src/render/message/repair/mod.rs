@@ -503,7 +503,10 @@ fn setting<'s>(tree: &Tree, whole: &'s str, expected: &'s str) -> Setting<'s> {
 }
 
 fn described(verdict: Verdict<'_>, patient: &Patient<'_>, setting: &Setting<'_>) -> Diagnosis {
-    let Verdict { explanations, is_sure, other_content, .. } = verdict;
+    let Verdict { mut explanations, is_sure, other_content, .. } = verdict;
+    for mistake in explanations.iter_mut().flat_map(|found| &mut found.mistakes) {
+        mistake.hide_if_secret(patient.suspect);
+    }
     if let (Some(found), Some(own)) = (other_content, patient.suspect.tree.root_layout()) {
         let own = format!("{} v{}", escape::line(&own.name), own.version);
         let hint = wording::other_content(patient.catalogue, &found, &own);

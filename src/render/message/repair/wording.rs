@@ -276,7 +276,7 @@ fn advice(gap: &[Mistake<'_>]) -> (String, String) {
             ("wrong checksum", "compute the CRC-32 from magic to the end of the message")
         }
         Change::Off(_) | Change::Miscalculated if mistake.is_recompressed => {
-            return (number(site, mistake.stated), "recompute the length after compressing".to_owned());
+            return (stated_number(mistake), "recompute the length after compressing".to_owned());
         }
         Change::Off(_)
         | Change::AnyCount
@@ -288,7 +288,7 @@ fn advice(gap: &[Mistake<'_>]) -> (String, String) {
             if let Some(right @ (Encoding::Compact | Encoding::Zigzag)) = site.encoding() {
                 help += &format!(", as {}", encoding(right));
             }
-            return (number(site, mistake.stated), help);
+            return (stated_number(mistake), help);
         }
         Change::CountInBytes => ("counts bytes", "write the number of elements"),
         Change::Characters(_) => ("counts characters", "write the length in UTF-8 bytes"),
@@ -503,14 +503,15 @@ fn number(site: &Site<'_>, value: Option<i64>) -> String {
     }
 }
 
+fn stated_number(mistake: &Mistake<'_>) -> String {
+    if mistake.is_hidden { "a hidden number".to_owned() } else { number(&mistake.edit.site, mistake.stated) }
+}
+
 /// Says which number was written and which is right, and how they came to differ.
 fn other_number(mistake: &Mistake<'_>) -> String {
     let site = &mistake.edit.site;
-    let text = format!(
-        "is {}, but should probably be {}",
-        number(site, mistake.stated),
-        number(site, mistake.meant)
-    );
+    let text =
+        format!("is {}, but should probably be {}", stated_number(mistake), number(site, mistake.meant));
     let reason = match mistake.miscount {
         None => return text,
         Some(Miscount::Unset) => "perhaps it was never filled in".to_owned(),

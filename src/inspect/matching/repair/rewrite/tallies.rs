@@ -94,6 +94,7 @@ impl<'l, 'b> Writer<'_, 'l, 'b> {
             is_in_other_fields: false,
             stated,
             meant,
+            is_hidden: false,
             is_recompressed: piece.growth.is_some(),
             miscount,
         };
