@@ -5,7 +5,7 @@ use std::cell::LazyCell;
 use std::ops::Range;
 
 use crate::protocol::decode::fragment::find_entry;
-use crate::protocol::layout::{Kind, Node};
+use crate::protocol::layout::{Kind, Node, builtin};
 use crate::protocol::schema::{Bindings, Secrecy, Slot};
 use crate::protocol::tree::Tree;
 
@@ -67,6 +67,8 @@ impl PlainToken {
             // An error code.
             Kind::Int => ends_with_leaf && last.len() == 2 && password.len() == 1,
             Kind::String => ends_with_leaf && password.start < last.content(frame).start,
+            // A small size, and the correlation id and error code of an unknown response.
+            Kind::Raw if first.is_builtin(builtin::SIZE) => before_user.len() > 1,
             // Decoding has ended in the second of two strings.
             Kind::Raw => first.kind() == Kind::String,
             _ => false,
