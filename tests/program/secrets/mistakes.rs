@@ -148,11 +148,19 @@ fn a_timeout_and_a_member_id_are_no_plain_token() {
 }
 
 #[test]
-fn a_generation_and_a_member_id_are_no_plain_token_in_undecoded_bytes() {
-    let fields = b"\0\0\0\x69\0\x24billing-1-0123456789-0123456789-0123";
-    // The group id has a wrong length, or is missing.
-    for group in [&b"\x7f\xffbilling"[..], b""] {
-        let frame = request(b"\0\x0c\0\0", &[group, fields].concat());
+fn a_token_like_a_generation_and_a_member_id_is_hidden_where_no_layout_has_them() {
+    // The password begins with its own length.
+    let password = [b"$", PASSWORD, PASSWORD].concat();
+    let token = [b"\0\0\0i\0", &password[..]].concat();
+    // After a group id with a wrong length, and after the last field.
+    for start in [&b"\x7f\xffbilling"[..], b"\0\x07billing\0\0\0\x01\0\x03m-1"] {
+        let frame = request(b"\0\x0c\0\0", &[start, &token].concat());
+        assert_hidden(PASSWORD, &frame);
+
+        // A generation that is no character cannot be a user name. The length is not 36, since trailing bytes
+        // would then start like a SaslAuthenticate request, and be hidden for that reason.
+        let fields = b"\0\0\0\x01\0\x23billing-1-0123456789-0123456789-012";
+        let frame = request(b"\0\x0c\0\0", &[start, fields].concat());
         assert_eq!(plain_and_repaired(&frame)[0], frame);
     }
 }

@@ -50,11 +50,6 @@ impl PlainToken {
             return false;
         };
         let before_user = frame.get(first.start() as usize..user.start).unwrap_or_default();
-        // A misread number can span several leaves, but trailing bytes do not continue the last field.
-        let before = if first.kind() == Kind::Raw { before_user } else { &frame[..user.start] };
-        if last.kind() == Kind::Raw && self.is_int32_and_string(frame, before) {
-            return true;
-        }
         let user_is_field = match first.kind() {
             Kind::Int | Kind::Length => before_user.iter().all(|byte| *byte == 0),
             Kind::String => user.start < first.content(frame).start,
@@ -74,13 +69,6 @@ impl PlainToken {
             _ => false,
         };
         user_is_field && password_is_field
-    }
-
-    /// Whether it is a small int32 and a string, such as a generation and a member id.
-    fn is_int32_and_string(&self, frame: &[u8], before_user: &[u8]) -> bool {
-        self.user.len() <= MAX_IN_NUMBER
-            && before_user.ends_with(&[0; 4][self.user.len()..])
-            && are_strings(&frame[self.password.clone()])
     }
 }
 
