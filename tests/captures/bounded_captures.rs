@@ -6,6 +6,7 @@
 #![cfg(target_os = "linux")]
 
 use crate::common;
+use crate::common::mistakes::string;
 
 use std::io::{self, Write};
 
@@ -105,10 +106,6 @@ fn sized(content: &[u8]) -> Vec<u8> {
     [&(content.len() as u32).to_be_bytes()[..], content].concat()
 }
 
-fn string(text: &str) -> Vec<u8> {
-    [&(text.len() as u16).to_be_bytes()[..], text.as_bytes()].concat()
-}
-
 /// A request with header v1.
 fn request(key: u16, version: u16, id: u32, client_id: &str, body: &[u8]) -> Vec<u8> {
     let head = [&key.to_be_bytes()[..], &version.to_be_bytes(), &id.to_be_bytes()].concat();
@@ -179,7 +176,7 @@ fn statistics_of_very_many_clients_and_groups() {
         let (mut at, long) = (1, "x".repeat(1000));
         for id in 0..30_000 {
             // Heartbeat v0.
-            let body = [&string(&format!("{id}{long}"))[..], &[0; 4], &string("member")].concat();
+            let body = [&string(format!("{id}{long}"))[..], &[0; 4], &string("member")].concat();
             let frame = request(12, 0, id, &format!("{id}{long}"), &body);
             at = packets.data((client(0), SERVER), at, &frame)?;
         }
@@ -204,7 +201,7 @@ fn findings_and_stories_of_very_many_connections() {
         for index in 0..15_000 {
             packets.open(client(index), SERVER)?;
             // Heartbeat v0. All groups, members and client ids are different.
-            let body = [&string(&format!("{index}{name}"))[..], &[0; 4], &string("member")].concat();
+            let body = [&string(format!("{index}{name}"))[..], &[0; 4], &string("member")].concat();
             let frame = request(12, 0, index, &format!("{index}{name}"), &body);
             packets.data((client(index), SERVER), 1, &frame)?;
         }
@@ -237,7 +234,7 @@ fn write_one(out: &mut dyn Write, request: &[u8]) -> io::Result<()> {
 #[test]
 #[ignore = "slow"]
 fn messages_of_very_many_fields() {
-    let topics: Vec<u8> = (0..700_000).flat_map(|number| string(&format!("{number:06}"))).collect();
+    let topics: Vec<u8> = (0..700_000).flat_map(|number| string(format!("{number:06}"))).collect();
     let frame = request(3, 1, 1, "client", &[&700_000u32.to_be_bytes()[..], &topics].concat());
     let ran = list_incomplete(|out| write_one(out, &frame));
     assert_eq!(ran.messages(), 1, "{}", ran.errors);
@@ -297,7 +294,7 @@ fn responses_without_requests() {
 #[test]
 #[ignore = "slow"]
 fn segments_of_one_byte() {
-    let frame = request(3, 0, 7, "client", &[&1u32.to_be_bytes()[..], &string(&"t".repeat(200))].concat());
+    let frame = request(3, 0, 7, "client", &[&1u32.to_be_bytes()[..], &string("t".repeat(200))].concat());
     let in_order = |out: &mut dyn Write| {
         let mut packets = Packets::begin(out)?;
         packets.open(client(0), SERVER)?;
@@ -380,7 +377,7 @@ fn many_connections() {
             let ends = (client(index << 16), SERVER);
             packets.segment(ends, 0, SYN, b"")?;
             // A request in two segments leaves a buffer for the next one. These buffers alone exceed the budget.
-            let body = [&string("group")[..], &[0; 4], &string(&"m".repeat(8000))].concat();
+            let body = [&string("group")[..], &[0; 4], &string("m".repeat(8000))].concat();
             let frame = request(12, 0, index, "client", &body);
             let next = packets.data(ends, 1, &frame[..4000])?;
             packets.data(ends, next, &frame[4000..]).map(|_| ())

@@ -53,6 +53,12 @@ pub fn sized(content: &[u8]) -> Vec<u8> {
     [&(content.len() as u32).to_be_bytes()[..], content].concat()
 }
 
+/// A string with its int16 length.
+pub fn string(text: impl AsRef<[u8]>) -> Vec<u8> {
+    let text = text.as_ref();
+    [&(text.len() as u16).to_be_bytes()[..], text].concat()
+}
+
 /// The leaves of the header and the body, without those of records and payloads.
 pub fn fields(tree: &Tree) -> Vec<Node> {
     fields_from(tree, Kind::Header)

@@ -1,5 +1,6 @@
 //! Valid input is accepted however it is written, and all commands give the same bytes the same verdict.
 
+use crate::common::mistakes::string;
 use crate::common::program::{Run, kdissect};
 
 /// Metadata v1 for one topic, without its size field.
@@ -108,10 +109,6 @@ fn a_record_of_tiered_storage_is_not_the_one_of_the_metadata_log_with_its_number
 fn title(bytes: &[u8]) -> String {
     let text = kdissect(["-"]).run_with(bytes).text().to_owned();
     text.lines().skip_while(|line| *line != "object tree").nth(1).unwrap_or_default().to_owned()
-}
-
-fn string(text: &str) -> Vec<u8> {
-    [&(text.len() as u16).to_be_bytes(), text.as_bytes()].concat()
 }
 
 #[test]

@@ -10,7 +10,7 @@ use kdissect::protocol::schema::Direction;
 use kdissect::protocol::tree::Tree;
 
 use crate::common::messages::real_exchanges;
-use crate::common::mistakes::{Mistake, fields_from, range_of, sized};
+use crate::common::mistakes::{Mistake, fields_from, range_of, sized, string};
 use crate::common::program::{Run, kdissect};
 use crate::common::sweep::{Sweep, scored_sweep_tests};
 use crate::common::{self, catalogue};
@@ -137,10 +137,6 @@ scored_sweep_tests!(damaged_frames_are_shown, one_in = 200, thinned_by = 8);
 /// A request with a header that is not flexible, and the correlation id 7.
 fn request(key: u8, version: u8, client_id: &str, body: &[u8]) -> Vec<u8> {
     sized(&[&[0, key, 0, version, 0, 0, 0, 7], &string(client_id)[..], body].concat())
-}
-
-fn string(text: &str) -> Vec<u8> {
-    [&(text.len() as u16).to_be_bytes(), text.as_bytes()].concat()
 }
 
 #[test]

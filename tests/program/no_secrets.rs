@@ -4,6 +4,7 @@ use kdissect::protocol::codec::hex::digits;
 use kdissect::protocol::schema::Direction::Response;
 
 use crate::common::conversation::Conversation;
+use crate::common::mistakes::string;
 use crate::common::program::{Run, kdissect};
 use crate::decoding::conversations::script::valid_frame;
 
@@ -13,10 +14,6 @@ fn hides(input: &[u8]) -> bool {
 
 fn framed(content: &[u8]) -> Vec<u8> {
     [&(content.len() as u32).to_be_bytes(), content].concat()
-}
-
-fn string(text: &str) -> Vec<u8> {
-    [&[0, text.len() as u8], text.as_bytes()].concat()
 }
 
 #[test]

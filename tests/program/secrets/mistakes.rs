@@ -12,7 +12,7 @@ use kdissect::render::message::repair::Hints;
 use super::messages::{oldest_and_newest, planted};
 use super::needles::Needles;
 use crate::common::conversation::Conversation;
-use crate::common::mistakes::{Mistake, fields, sized};
+use crate::common::mistakes::{Mistake, fields, sized, string};
 use crate::common::program::{Run, kdissect};
 use crate::common::sweep::{Sweep, sweep_tests};
 use crate::common::{self, catalogue};
@@ -113,7 +113,7 @@ fn a_whole_plain_token_is_hidden_under_any_header() {
     let handshake = |end: &[u8]| request(b"\0\x11\0\x01", &[b"\0\x05PLAIN", end].concat());
     let with_identity = [b"admin", &token("carol")[..]].concat();
     for token in [token("carol"), token("jürgen"), token("me"), with_identity] {
-        let string = [&[0, token.len() as u8], &token[..]].concat();
+        let string = string(&token);
         let compact = [&[token.len() as u8 + 1], &token[..], &[0]].concat();
         let mut truncated = request(b"\0\x0c\0\0", &[&string[..], b"\0\0\0\x01\0\x03m-1"].concat());
         truncated.pop();
@@ -285,13 +285,12 @@ fn a_token_that_only_looks_like_fields_is_hidden(sweep: &Sweep) {
     for token in tokens_like_fields() {
         for after in [&b"\0\0\0\0"[..], b"\0\x03m-1", b"\x01", b"\xff\xff"] {
             let value = [&token[..], after].concat();
-            let string = [&[0, value.len() as u8], &value[..]].concat();
             let heartbeat = |rest: &[&[u8]]| request(b"\0\x0c\0\0", &[start, &rest.concat()].concat());
             // As trailing bytes, as undecoded bytes, as a member id before a stray byte, and as the producer id of EndTxn.
             inputs.extend([
                 heartbeat(&[b"\0\x03m-1", &value]),
                 heartbeat(&[b"\x7f\xff", &value]),
-                heartbeat(&[&string, b"\x01"]),
+                heartbeat(&[&string(&value), b"\x01"]),
                 request(b"\0\x1a\0\0", &[b"\0\x07billing", &value[..], &[0; 11]].concat()),
             ]);
         }
@@ -311,7 +310,6 @@ sweep_tests!(a_token_that_only_looks_like_fields_is_hidden);
 
 #[test]
 fn a_repair_that_makes_up_the_name_of_a_config_hides_its_value() {
-    let string = |text: &[u8]| [&[0, text.len() as u8], text].concat();
     let create_topics = |config: &[u8]| {
         let topic = b"\0\0\0\x01\0\x06orders\xff\xff\xff\xff\xff\xff\0\0\0\0\0\0\0\x01";
         request(b"\0\x13\0\0", &[topic, config, b"\0\0\x75\x30"].concat())

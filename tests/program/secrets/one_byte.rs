@@ -23,6 +23,7 @@ use super::messages::{Leaks, Planted, oldest_and_newest, planted};
 use super::misframed::{after_heartbeat, visible_in_capture};
 use super::needles::Needles;
 use crate::common::misses::assert_known_for_default_seed;
+use crate::common::mistakes::string;
 use crate::common::program::{Run, kdissect};
 use crate::common::sweep::{Sweep, sweep_tests, thinning};
 use crate::common::{self, catalogue};
@@ -254,7 +255,6 @@ fn a_token_after_a_stray_byte_is_no_batch() {
 
 #[test]
 fn the_limit_of_work_suffices_for_all_configs_of_a_broker() {
-    let string = |text: &str| [&[0, text.len() as u8], text.as_bytes()].concat();
     let config = |name: &str, value: &str| [string(name), string(value), vec![0; 3]].concat();
     let mut content = b"\0\0\0\x07\0\0\0\0\0\0\0\x01\0\0\xff\xff\x04\0\x011\0\0\x01\x2d".to_vec();
     for number in 0..300 {

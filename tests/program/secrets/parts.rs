@@ -10,6 +10,7 @@ use kdissect::protocol::layout::Kind;
 use kdissect::protocol::tree::Tree;
 
 use super::messages::{oldest_and_newest, planted};
+use crate::common::mistakes::string;
 use crate::common::sweep::{Sweep, sweep_tests};
 use crate::common::{self, catalogue};
 
@@ -47,7 +48,6 @@ sweep_tests!(bodies_hide_their_secrets_with_and_without_a_size_field);
 fn a_config_that_matches_another_body_hides_its_secret() {
     const VALUE: &str = "Zq7wXv9KmT3pLr5B";
     for (name, is_shown) in [("ssl.key.password", false), ("ssl.key.location", true)] {
-        let string = |text: &str| [&[0, text.len() as u8], text.as_bytes()].concat();
         let compact = |text: &str| [&[text.len() as u8 + 1], text.as_bytes()].concat();
         for input in [
             [string(name), string(VALUE)].concat(),
