@@ -1,5 +1,7 @@
 //! The edges of bytes that were cut out of a message: a length before them, or other fields around batches.
 
+use std::ops::Range;
+
 use super::cursor::{COMPACT_LENGTH, Cursor, INT32_LENGTH};
 use super::receiver::Receiver;
 use super::records::{self, Ending};
@@ -47,6 +49,19 @@ pub fn whole_entries(bytes: &[u8]) -> usize {
 /// Returns the offset of the first batch or message that has a valid checksum.
 pub(crate) fn find_entry(bytes: &[u8]) -> Option<usize> {
     find_entry_within(bytes, &mut bytes.len().saturating_mul(MAX_PASSES))
+}
+
+/// Returns the ranges of the runs of entries that begin with a valid checksum, in ascending order.
+pub(crate) fn entry_runs(bytes: &[u8]) -> Vec<Range<usize>> {
+    let mut work = bytes.len().saturating_mul(MAX_PASSES);
+    let mut runs = Vec::new();
+    let mut end = 0;
+    while let Some(skipped) = find_entry_within(&bytes[end..], &mut work) {
+        let start = end + skipped;
+        end = start + whole_entries(&bytes[start..]);
+        runs.push(start..end);
+    }
+    runs
 }
 
 /// `work` is the number of bytes that may still be read for checksums.

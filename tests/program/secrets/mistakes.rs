@@ -5,6 +5,7 @@ use std::collections::HashSet;
 use kdissect::input::conversation::Wanted;
 use kdissect::input::frame_stream::FrameStream;
 use kdissect::input::frames::Frames;
+use kdissect::protocol::codec::hex::pairs;
 use kdissect::protocol::decode::Decoder;
 use kdissect::protocol::tree::Tree;
 use kdissect::render::message::repair::Hints;
@@ -12,6 +13,7 @@ use kdissect::render::message::repair::Hints;
 use super::messages::{oldest_and_newest, planted};
 use super::needles::Needles;
 use crate::common::conversation::Conversation;
+use crate::common::messages::real_exchanges;
 use crate::common::mistakes::{Mistake, fields, sized, string};
 use crate::common::program::{Run, kdissect};
 use crate::common::sweep::{Sweep, sweep_tests};
@@ -27,13 +29,23 @@ fn visible(bytes: &[u8], tree: &Tree) -> Vec<u8> {
 
 /// The bytes of an input that its plain view shows, and those that any of its suggested repairs shows.
 fn plain_and_repaired(input: &[u8]) -> [Vec<u8>; 2] {
+    views(input, true)
+}
+
+/// The first of these alone, which is much faster.
+fn plain_view(input: &[u8]) -> Vec<u8> {
+    let [plain, _] = views(input, false);
+    plain
+}
+
+fn views(input: &[u8], repairs: bool) -> [Vec<u8>; 2] {
     let (mut decoder, mut tree) = (Decoder::new(catalogue()), Tree::new());
     let mut stream = FrameStream::in_memory(input);
     let mut frames = Frames::new(Wanted::Any).with_parts();
     let (mut plain, mut repaired) = (Vec::new(), Vec::new());
     while let Some((found, _)) = frames.read(&mut stream, &mut decoder, &mut tree).unwrap() {
         plain.extend(visible(found.frame.bytes, &tree));
-        if found.is_rest {
+        if found.is_rest || !repairs {
             continue;
         }
         let diagnosis = Hints::default().diagnose_frame(catalogue(), &found.suspect(&tree), found.is_unsized);
@@ -139,11 +151,23 @@ fn a_whole_plain_token_is_hidden_under_any_header() {
 }
 
 #[test]
-fn a_timeout_and_a_member_id_are_no_plain_token() {
-    let member = b"\0\x24billing-1-0123456789-0123456789-0123";
-    for body in [[&b"\0\x07billing\0\0\x75\x30"[..], member].concat(), member.repeat(2)] {
-        let frame = request(b"\0\x0b\0\0", &body);
-        assert_eq!(plain_and_repaired(&frame)[0], frame);
+fn a_timeout_and_a_member_id_pass_for_a_token_only_in_a_malformed_message() {
+    let member = b"invoice-1-0123456789-0123456789-0123";
+    let join = |timeout: i32, rest: &[u8]| {
+        let fields = [&string("billing")[..], &timeout.to_be_bytes(), &string(member), rest];
+        request(b"\0\x0b\0\0", &fields.concat())
+    };
+    // The last two bytes of 30000 are the user name "u0". Those of 45000 are no text.
+    assert_hidden(member, &join(30_000, b""));
+    let two_strings = request(b"\0\x0b\0\0", &string(member).repeat(2));
+    for frame in [join(30_000, b"\0\x08consumer\0\0\0\0"), join(45_000, b""), two_strings] {
+        assert_eq!(plain_view(&frame), frame);
+    }
+    // The other fields stay visible.
+    let [plain, repaired] = plain_and_repaired(&join(30_000, b"\0\x08consumer\0\0\0\0\x01"));
+    for bytes in [plain, repaired] {
+        let text = String::from_utf8_lossy(&bytes);
+        assert!(text.contains("u0") && text.contains("consumer") && !text.contains("invoice"), "{text}");
     }
 }
 
@@ -161,7 +185,7 @@ fn a_token_like_a_generation_and_a_member_id_is_hidden_where_no_layout_has_them(
         // would then start like a SaslAuthenticate request, and be hidden for that reason.
         let fields = b"\0\0\0\x01\0\x23billing-1-0123456789-0123456789-012";
         let frame = request(b"\0\x0c\0\0", &[start, fields].concat());
-        assert_eq!(plain_and_repaired(&frame)[0], frame);
+        assert_eq!(plain_view(&frame), frame);
     }
 }
 
@@ -183,7 +207,7 @@ fn no_error_quotes_a_password_as_a_length() {
 }
 
 #[test]
-fn two_small_numbers_are_no_plain_token() {
+fn a_token_of_two_characters_is_hidden_even_where_it_can_be_two_numbers() {
     let numbers = b"\0\x21\0\x38\0\0";
     let partition = [b"\0\0\0\x01\0\x06orders\0\0\0\x01\0\0", &numbers[..]].concat();
     // Partition 33 with error 56 in an OffsetCommit response, and the same bytes long after a wrong length.
@@ -192,7 +216,119 @@ fn two_small_numbers_are_no_plain_token() {
     let undecoded = request(b"\0\x0c\0\0", &[&b"\x7f\xff"[..], &[1; 40], numbers].concat());
     for input in [answered, undecoded] {
         assert_eq!(kdissect(["-"]).run_with(&input).status, 1);
-        assert_eq!(plain_and_repaired(&input)[0], input);
+        let plain = plain_view(&input);
+        assert_eq!(plain[input.len() - 3], b'*', "{input:02x?}");
+        assert!(String::from_utf8_lossy(&plain).contains("rdkafka"), "{input:02x?}");
+    }
+}
+
+#[test]
+fn a_frame_is_one_hidden_run_if_a_length_is_a_character_of_a_password() {
+    // The zero and the first character of the password are the length of the member id, if that many bytes follow.
+    for (following, is_masked) in [(80, true), (8, false)] {
+        let body = [b"\0\x01g\0", &token("me")[..], &vec![1; following]].concat();
+        let ran = kdissect(["-"]).run_with(&request(b"\0\x0c\0\0", &body));
+        assert_eq!(ran.status, 1, "{ran:?}");
+        assert_eq!(ran.text().contains("Heartbeat"), !is_masked, "{ran:?}");
+        assert!(!ran.text().contains("72 bytes") && !ran.text().contains("00 48"), "{ran:?}");
+    }
+}
+
+fn a_token_that_a_size_cuts_is_hidden(sweep: &Sweep) {
+    let start = &request(b"\0\x0c\0\0", b"\0\x07billing\0\0\0\x01\0\x03m-1")[4..];
+    let mut inputs = Vec::new();
+    for token in [&b"\0a\0Zq"[..], b"\0sa\0Zq7", b"\0alice\0Zq7wXk93"] {
+        for after in [&[][..], &[0; 4], &[1; 100]] {
+            for size in start.len() - 6..start.len() + token.len() {
+                inputs.push([&(size as u32).to_be_bytes(), start, token, after].concat());
+            }
+        }
+    }
+    for input in sweep.of(inputs) {
+        // The excerpt of a hint has the bytes that the size leaves out.
+        let shows = |option: &str| {
+            let ran = kdissect([option, "-"]).run_with(&input);
+            assert!(ran.text().contains("billing"), "{ran:?}");
+            ["Zq", "5a 71", "q7", "71 37", "k93"].iter().any(|piece| ran.text().contains(piece))
+        };
+        assert!(!shows("--full-values") && !shows("--repair=guess"), "{}", pairs(&input));
+    }
+}
+sweep_tests!(a_token_that_a_size_cuts_is_hidden, one_in = 40);
+
+#[test]
+fn bytes_that_a_size_leaves_out_are_shown_without_a_token() {
+    let mut frame = request(b"\0\x0c\0\0", b"\0\x07billing\0\0\0\x01\0\x08member-1");
+    frame[3] -= 4;
+    assert_eq!(plain_view(&frame), frame);
+}
+
+#[test]
+fn a_real_leader_and_its_members_are_no_plain_token() {
+    let mut input = std::fs::read(common::samples().join("clients/java_join_group_range.bin")).unwrap();
+    let response_at = 4 + u32::from_be_bytes(input[..4].try_into().unwrap()) as usize;
+    input[response_at + 3] += 1;
+    let ran = kdissect(["-"]).run_with(&input);
+    assert!(
+        ran.errors.contains("size field is 374, expected 373") && !ran.text().contains("hidden"),
+        "{ran:?}"
+    );
+}
+
+#[test]
+fn a_token_is_hidden_where_it_passes_for_the_length_of_records() {
+    let produce = |partition: &[u8]| {
+        request(
+            b"\0\0\0\x03",
+            &[b"\xff\xff\0\x01\0\0\x27\x10\0\0\0\x01\0\x06orders\0\0\0\x01", partition].concat(),
+        )
+    };
+    for zeros in 0..=4 {
+        assert_hidden(PASSWORD, &produce(&[&vec![0; zeros], &token("carol")[..]].concat()));
+    }
+    // After a base offset, it is in the records.
+    let frame = produce(&[&b"\0\0\0\0\0\0\x01\0"[..], &[0; 8], b"\0a\0Zq\0\0"].concat());
+    assert_eq!(plain_view(&frame), frame);
+}
+
+#[test]
+fn a_size_and_an_api_key_are_no_plain_token() {
+    // DeleteGroups with a stray byte. The size is "!", and the API key is "*".
+    let frame = request(b"\0\x2a\0\0", b"\0\0\0\x01\0\x09billing-1\x01");
+    assert!(frame.starts_with(b"\0\0\0!\0*\0"));
+    for input in [&frame[..], &frame[..12]] {
+        assert_eq!(plain_view(input), input);
+    }
+    assert_hidden(PASSWORD, &[b"\0\0", &token("u")[..]].concat());
+}
+
+#[test]
+fn the_levels_of_the_metadata_version_are_no_plain_token() {
+    for (bytes, is_token) in [
+        (b"metadata.version\0!\0!", false),
+        (b"metadata.version\0!\0Z", true),
+        (b"metadata.example\0!\0!", true),
+    ] {
+        let frame = request(b"\0\x0c\0\0", &[&b"\x7f\xff"[..], bytes, b"\0\0"].concat());
+        assert_eq!(plain_view(&frame) != frame, is_token, "{}", bytes.escape_ascii());
+    }
+}
+
+#[test]
+fn a_short_token_is_hidden_beside_undecoded_records_but_not_in_them() {
+    let token = &b"\0a\0Zq7\0\0"[..];
+    // A message of magic 0 without a key.
+    let checked = [b"\0\0\xff\xff\xff\xff", &sized(token)[..]].concat();
+    let message = [&crc32fast::hash(&checked).to_be_bytes()[..], &checked].concat();
+    let entry = &[&[0; 8][..], &sized(&message)].concat()[..];
+    for (parts, is_hidden) in [
+        ([token, entry, entry], true),
+        ([entry, token, entry], true),
+        ([entry, entry, token], true),
+        ([entry, b"\x01", entry], false),
+    ] {
+        let frame = request(b"\0\x0c\0\0", &[&b"\x7f\xff"[..], &parts.concat()].concat());
+        assert_eq!(plain_view(&frame) != frame, is_hidden, "{frame:02x?}");
     }
 }
 
@@ -228,7 +364,7 @@ fn the_value_after_the_name_of_a_secret_config_is_hidden_in_any_fields() {
             &[&b"\0\x01\0\0\0\0\0\x02\0\0\0\x04\x021\x02"[..], &config, b"\0\x02\x01\x01\x09\0\0\0\0"]
                 .concat(),
         );
-        let [plain, _] = plain_and_repaired(&frame);
+        let plain = plain_view(&frame);
         assert_eq!(Needles::new([&b"oak-leg"[..]]).find(&plain).is_none(), is_secret, "{name}");
     }
 }
@@ -307,6 +443,43 @@ fn a_token_that_only_looks_like_fields_is_hidden(sweep: &Sweep) {
     }
 }
 sweep_tests!(a_token_that_only_looks_like_fields_is_hidden);
+
+fn a_token_is_hidden_at_any_offset_of_a_real_message(sweep: &Sweep) {
+    // Produce, Fetch, FetchSnapshot and ShareFetch.
+    const WITH_RECORDS: [u8; 4] = [0, 1, 59, 78];
+    let mut random = fastrand::Rng::with_seed(common::seed());
+    // A user name that begins with its own length is a string where the layout has one.
+    let mut tokens = tokens_like_fields();
+    tokens.retain(|token| !token.windows(3).any(|start| start == b"0ab"));
+    let mut cases = Vec::new();
+    let mut seen = HashSet::new();
+    for [request, mut response] in real_exchanges() {
+        if WITH_RECORDS.contains(&request[5]) || !seen.insert(request[4..8].to_vec()) {
+            continue;
+        }
+        response[4..8].copy_from_slice(&request[8..12]);
+        for (before, frame) in [(&[][..], &request), (&request, &response), (&[], &response)] {
+            for token in random.choose_multiple(&tokens, 8) {
+                let at = random.usize(4..=frame.len());
+                let input = [before, &sized(&[&frame[4..at], token, &frame[at..]].concat())].concat();
+                let password_at = token.iter().rposition(|byte| *byte == 0).unwrap() + 1;
+                cases.push((input, before.len() + at + password_at..before.len() + at + token.len()));
+            }
+        }
+    }
+    let mut leaks = Vec::new();
+    for (input, password) in sweep.of(cases) {
+        let plain = plain_view(&input);
+        // No length of a password is hidden, so it tells the first character of one that begins with its own.
+        let own_length = usize::from(usize::from(input[password.start]) + 1 == password.len());
+        let shown = plain[password.clone()][own_length..].iter().filter(|byte| **byte != b'*').count();
+        if shown > 0 && kdissect(["-"]).run_with(&input).status != 0 {
+            leaks.push(format!("{shown} of {password:?} in {}", pairs(&input)));
+        }
+    }
+    assert!(leaks.is_empty(), "{leaks:#?}");
+}
+sweep_tests!(a_token_is_hidden_at_any_offset_of_a_real_message, one_in = 200, thinned_by = 4);
 
 #[test]
 fn a_repair_that_makes_up_the_name_of_a_config_hides_its_value() {

@@ -15,14 +15,15 @@ use super::identify::has_batch;
 use crate::inspect::matching::ranking::Scope;
 use crate::inspect::matching::{Candidate, names_client};
 use crate::protocol::api_keys::PRODUCE;
+use crate::protocol::decode::conceal::displaced::has_password_as_length;
 use crate::protocol::decode::conceal::forget_hidden;
 use crate::protocol::decode::{Decoder, Frame, Heading, Rival};
 use crate::protocol::layout::{Catalogue, Node};
 use crate::protocol::schema::{Direction, Rules};
 use crate::protocol::tree::Tree;
 use rules::{
-    conceal_keys, conceal_mislabeled_token, conceal_other_layouts, conceal_similar, conceal_swallowed,
-    conceal_unclaimed, may_hold_login, needs_search, swallowed_request_at,
+    conceal_cut_token, conceal_keys, conceal_mislabeled_token, conceal_other_layouts, conceal_similar,
+    conceal_swallowed, conceal_unclaimed, may_hold_login, needs_search, swallowed_request_at,
 };
 
 /// The bytes of a message that must not be shown.
@@ -31,7 +32,8 @@ use rules::{
 pub(crate) enum Mask {
     /// Those of the nodes that are marked as secret, if any.
     Nodes,
-    /// All of them, since the frame may be the middle of a secret. Its API and its ids would be bytes of that.
+    /// All of them. The frame may be the middle of a secret, so that its API and its ids are bytes of that, or the
+    /// length of a field is a character of a password.
     Frame,
 }
 
@@ -125,9 +127,14 @@ impl Concealer {
             && decoder.clear(message.frame, heading, tree)
         {
             *self = Concealer::Clear;
-            return Mask::Nodes;
+        } else if self.doubtful_message(decoder, message, heading, tree) == Mask::Frame {
+            return Mask::Frame;
         }
-        self.doubtful_message(decoder, message, heading, tree)
+        if !tree.is_sound() && has_password_as_length(message.frame, tree) {
+            Mask::Frame
+        } else {
+            Mask::Nodes
+        }
     }
 
     /// Whether a message is settled, and no other message can have left a secret in it.
@@ -211,6 +218,7 @@ impl Concealer {
         if message.sender != Some(Direction::Response) {
             overruns |= conceal_swallowed(decoder, message, tree);
         }
+        overruns |= conceal_cut_token(message, tree);
         let needs_search = needs_search(message, tree);
         // A sender repeats a wrong size in thousands of requests, and the search takes longer than all else.
         let is_harmless =

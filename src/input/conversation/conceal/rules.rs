@@ -11,6 +11,7 @@ use crate::inspect::matching::{Candidate, Grade, Part, names_client, responses, 
 use crate::protocol::api_keys::{PRODUCE, SASL_AUTHENTICATE};
 use crate::protocol::codec::frame::client_id;
 use crate::protocol::codec::primitive::{uint32, uvarint};
+use crate::protocol::decode::conceal::displaced::passwords_after;
 use crate::protocol::decode::conceal::{Form, conceal_suspected, is_no_secret};
 use crate::protocol::decode::frame::{BYTE_ORDER_MARK, MIN_RESPONSE_SIZE, bad_size};
 use crate::protocol::decode::{Decoder, Frame, Heading, payload};
@@ -198,6 +199,13 @@ pub(super) fn conceal_keys(message: &Exposed<'_>, tree: &mut Tree) -> bool {
         tree.conceal_other_reading(std::slice::from_ref(&(len..message.following.len())), len);
     }
     overruns
+}
+
+/// Conceals a PLAIN token that a size field cuts, or leaves out. Returns whether there is one.
+pub(super) fn conceal_cut_token(message: &Exposed<'_>, tree: &mut Tree) -> bool {
+    let passwords = passwords_after(message.frame, message.following, message.len);
+    tree.conceal_other_reading(&passwords, message.frame.bytes.len());
+    !passwords.is_empty()
 }
 
 /// Whether the body of a valid request has the API key and a version of SaslAuthenticate. This check is all that valid

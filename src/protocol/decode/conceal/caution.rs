@@ -1,6 +1,7 @@
 //! A malformed message is decoded twice. The first tree serves to identify it, and to find all that can be secret. Once
 //! both are known, a second tree can show more.
 
+use super::displaced::hides_only_doubtful_fields;
 use crate::protocol::decode::{Decoder, Frame, Heading, Placement};
 use crate::protocol::layout::Layout;
 use crate::protocol::tree::{DiagnosticKind, ReadAs, Tree};
@@ -26,8 +27,8 @@ impl Caution {
 }
 
 impl Decoder<'_> {
-    /// Replaces the tree of a settled frame by one that hides nothing, unless it has a marked secret after all. Returns
-    /// whether it has.
+    /// Replaces the tree of a settled frame by one without the guesses, unless it has a marked secret after all.
+    /// Returns whether it has.
     pub(crate) fn clear(&mut self, frame: Frame<'_>, heading: &mut Heading, tree: &mut Tree) -> bool {
         let Some(new) = self.decode_again(frame, Caution::Settled, tree) else { return false };
         *heading = Heading { placement: Placement { is_cleared: true, ..heading.placement }, ..new };
@@ -46,7 +47,7 @@ impl Decoder<'_> {
         }
     }
 
-    /// Replaces `tree`, unless the new one would hide anything.
+    /// Replaces `tree`, unless the new one would hide more than ordinary fields that have the format of a token.
     fn decode_again(&mut self, frame: Frame<'_>, caution: Caution, tree: &mut Tree) -> Option<Heading> {
         // Further sections are decoded with full caution, and would not continue this one.
         if tree.read_as == ReadAs::Other || tree.has_next_section() {
@@ -56,7 +57,8 @@ impl Decoder<'_> {
         self.caution = caution;
         let heading = self.decode_as(frame, &tree.read_as, &mut other);
         self.caution = Caution::Full;
-        if other.has_next_section() || self.hides_bytes(&other) {
+        if other.has_next_section() || self.hides_bytes(&other) && !hides_only_doubtful_fields(frame, &other)
+        {
             return None;
         }
         *tree = other;

@@ -4,8 +4,9 @@
 use std::cell::LazyCell;
 use std::ops::Range;
 
-use crate::protocol::decode::fragment::find_entry;
-use crate::protocol::layout::{Kind, Node, builtin};
+use crate::protocol::decode::fragment::entry_runs;
+use crate::protocol::decode::frame::Frame;
+use crate::protocol::layout::{Kind, Node};
 use crate::protocol::schema::{Bindings, Secrecy, Slot};
 use crate::protocol::tree::Tree;
 
@@ -13,8 +14,8 @@ use crate::protocol::tree::Tree;
 const MAX_IN_NUMBER: usize = 2;
 /// Fewer characters after a zero can be the rest of an int32.
 const MIN_PASSWORD: usize = 4;
-/// The offset in undecoded bytes up to which even the shortest token is taken for one.
-const NEAR_MISTAKE: usize = 32;
+/// The only feature whose levels are high enough to be characters.
+const METADATA_VERSION: &[u8] = b"metadata.version";
 
 /// Bytes that have the format of a PLAIN token.
 struct PlainToken {
@@ -25,14 +26,8 @@ struct PlainToken {
 }
 
 /// Conceals the password of each whole PLAIN token outside of records. Returns whether there is one.
-pub(crate) fn conceal_plain_tokens(frame: &[u8], tree: &mut Tree) -> bool {
-    let leaves = leaves_outside_records(tree);
-    let mut passwords = Vec::new();
-    for range in ranges_of(&leaves) {
-        let tokens = plain_tokens(frame.get(..range.end).unwrap_or_default(), range.start);
-        let tokens = tokens.filter(|token| !token.may_be_fields || !token.is_fields_of(frame, &leaves));
-        passwords.extend(tokens.map(|token| token.password));
-    }
+pub(crate) fn conceal_plain_tokens(frame: Frame<'_>, tree: &mut Tree) -> bool {
+    let passwords = passwords_in(frame, tree);
     if !passwords.is_empty() {
         tree.conceal_ranges(&passwords);
         tree.conceal_stated_lengths(&passwords);
@@ -40,35 +35,92 @@ pub(crate) fn conceal_plain_tokens(frame: &[u8], tree: &mut Tree) -> bool {
     !passwords.is_empty()
 }
 
-impl PlainToken {
-    /// Whether the leaves of a tree explain both of its parts as ordinary fields.
-    fn is_fields_of(&self, frame: &[u8], leaves: &[Node]) -> bool {
-        let PlainToken { user, password, .. } = self;
-        let leaf_at =
-            |offset: usize| leaves.get(leaves.partition_point(|leaf| leaf.stop() as usize <= offset));
-        let (Some(first), Some(last)) = (leaf_at(user.start), leaf_at(password.end - 1)) else {
+/// Whether a tree has read a character of such a password as a length. Offsets and sizes would then give it away.
+pub(crate) fn has_password_as_length(frame: Frame<'_>, tree: &Tree) -> bool {
+    if !tree.nodes.iter().any(Node::is_secret) {
+        return false;
+    }
+    let passwords = passwords_in(frame, tree);
+    tree.nodes.iter().filter(|node| node.is_in_frame()).any(|node| {
+        let length_end = match node.kind() {
+            Kind::String | Kind::Bytes => node.content(frame.bytes).start,
+            Kind::Length => node.stop() as usize,
+            _ => return false,
+        };
+        let next = passwords.partition_point(|password| password.end <= node.start() as usize);
+        let Some(password) = passwords.get(next).filter(|password| password.start < length_end) else {
             return false;
         };
-        let before_user = frame.get(first.start() as usize..user.start).unwrap_or_default();
-        let user_is_field = match first.kind() {
-            Kind::Int | Kind::Length => before_user.iter().all(|byte| *byte == 0),
-            Kind::String => user.start < first.content(frame).start,
-            // Two single characters are two small int16s, which many long messages have somewhere.
-            Kind::Raw => return user.len() == 1 && password.len() == 1 && before_user.len() > NEAR_MISTAKE,
-            _ => false,
+        // A long member id begins with its own length. That tells no more than the length of any hidden value does.
+        node.stop() as usize > password.end || !are_strings(&frame.bytes[password.clone()])
+    })
+}
+
+/// The passwords of the whole PLAIN tokens outside of records that a frame's size cuts off, in ascending order. `input`
+/// begins with the frame, and its first `len` bytes are the message.
+pub(crate) fn passwords_after(frame: Frame<'_>, input: &[u8], len: usize) -> Vec<Range<usize>> {
+    if input.len() <= frame.bytes.len() {
+        return Vec::new();
+    }
+    let len = len.min(input.len());
+    let runs = LazyCell::new(|| entry_runs(&input[..len]));
+    let tokens = tokens_at(input, frame.header_at()..len);
+    let tokens = tokens.filter(|token| token.password.end > frame.bytes.len() && !token.is_levels_in(input));
+    tokens.map(|token| token.password).filter(|password| !has_offset(&runs, password.start)).collect()
+}
+
+/// Whether a tree hides nothing but fields that only can be a password, such as a member id after its generation.
+pub(super) fn hides_only_doubtful_fields(frame: Frame<'_>, tree: &Tree) -> bool {
+    let passwords = Vec::from_iter(doubtful_passwords(frame.bytes));
+    let is_doubtful = |node: &Node| {
+        let next = passwords.partition_point(|password| password.end <= node.start() as usize);
+        node.kind() != Kind::Raw && passwords.get(next).is_some_and(|next| next.start < node.stop() as usize)
+    };
+    tree.sensitive_records == 0 && tree.nodes.iter().filter(|node| node.is_secret()).all(is_doubtful)
+}
+
+/// The passwords of the whole PLAIN tokens outside of records, in ascending order.
+fn passwords_in(frame: Frame<'_>, tree: &Tree) -> Vec<Range<usize>> {
+    let strings = LazyCell::new(|| {
+        Vec::from_iter(tree.nodes.iter().filter(|node| node.kind() == Kind::String && node.is_in_frame()))
+    });
+    let is_other_data = |token: &PlainToken| {
+        token.is_levels_in(frame.bytes)
+            || token.may_be_fields
+                && (token.begins_with_size(frame) || token.begins_with_string(frame, &strings))
+    };
+    let mut passwords = Vec::new();
+    for range in ranges_outside_records(frame.bytes, tree) {
+        let tokens = plain_tokens(frame.bytes.get(..range.end).unwrap_or_default(), range.start);
+        passwords.extend(tokens.filter(|token| !is_other_data(token)).map(|token| token.password));
+    }
+    passwords
+}
+
+impl PlainToken {
+    /// Whether its user name begins with the frame's small size field, and the rest is numbers of the header.
+    fn begins_with_size(&self, frame: Frame<'_>) -> bool {
+        frame.bytes.starts_with(&[0, 0])
+            && self.user.start < frame.header_at()
+            && self.password.len() < MIN_PASSWORD
+    }
+
+    /// Whether its user name begins with the length of one of these string fields, and ends with a field too. Long topic
+    /// names and member ids do.
+    fn begins_with_string(&self, frame: Frame<'_>, strings: &[&Node]) -> bool {
+        let string_at = |at: usize| strings.get(strings.partition_point(|node| node.stop() as usize <= at));
+        let has_length = |node: &&Node| {
+            (node.start() as usize..node.content(frame.bytes).start).contains(&self.user.start)
         };
-        let ends_with_leaf = last.stop() as usize == password.end;
-        let password_is_field = match last.kind() {
-            // An error code.
-            Kind::Int => ends_with_leaf && last.len() == 2 && password.len() == 1,
-            Kind::String => ends_with_leaf && password.start < last.content(frame).start,
-            // A small size, and the correlation id and error code of an unknown response.
-            Kind::Raw if first.is_builtin(builtin::SIZE) => before_user.len() > 1,
-            // Decoding has ended in the second of two strings.
-            Kind::Raw => first.kind() == Kind::String,
-            _ => false,
-        };
-        user_is_field && password_is_field
+        string_at(self.user.start).is_some_and(has_length)
+            && string_at(self.user.end - 1).is_some_and(|node| node.stop() as usize == self.user.end)
+    }
+
+    /// Whether it is the two equal levels of the finalized metadata version, which ApiVersions responses end with.
+    fn is_levels_in(&self, bytes: &[u8]) -> bool {
+        self.user.len() == 1
+            && bytes[self.user.clone()] == bytes[self.password.clone()]
+            && bytes[..self.user.start - 1].ends_with(METADATA_VERSION)
     }
 }
 
@@ -76,7 +128,7 @@ impl PlainToken {
 pub(super) fn after_misread_config_name(frame: &[u8], tree: &Tree) -> Option<usize> {
     let names = tree.nodes.iter().filter(|node| is_config_name(tree, node));
     let known_ends = Vec::from_iter(names.map(|node| node.stop() as usize));
-    ranges_of(&leaves_outside_records(tree)).into_iter().find_map(|Range { start, end }| {
+    ranges_outside_records(frame, tree).into_iter().find_map(|Range { start, end }| {
         let mut ends = secret_config_name_ends(frame.get(start..end)?).map(|end| start + end);
         ends.find(|end| known_ends.binary_search(end).is_err())
     })
@@ -103,34 +155,37 @@ fn is_config_name(tree: &Tree, node: &Node) -> bool {
     node.kind() == Kind::String && tree.field_of(node).slot == Some(Slot::ConfigName)
 }
 
-/// The leaves of a tree that have bytes of the frame, without those of records.
-fn leaves_outside_records(tree: &Tree) -> Vec<Node> {
-    let mut leaves = Vec::new();
+/// The ranges of the frame that the leaves of a tree cover without a gap, without those of records.
+fn ranges_outside_records(frame: &[u8], tree: &Tree) -> Vec<Range<usize>> {
+    let mut ranges: Vec<Range<usize>> = Vec::new();
+    let mut add = |start: usize, stop: usize| match ranges.last_mut() {
+        Some(last) if start <= last.end => last.end = last.end.max(stop),
+        _ => ranges.push(start..stop),
+    };
     let mut index = 0;
     while let Some(node) = tree.nodes.get(index) {
         if matches!(node.kind(), Kind::Records | Kind::Batch | Kind::Folded) {
+            if let Some(records_at) = start_of_records(frame, tree, index) {
+                add(node.start() as usize, records_at);
+            }
             index = tree.end(index).max(index + 1);
             continue;
         }
         if node.is_in_frame() && tree.is_leaf(index) {
-            leaves.push(*node);
+            add(node.start() as usize, node.stop() as usize);
         }
         index += 1;
     }
-    leaves
+    ranges
 }
 
-/// The ranges of the frame that leaves cover without a gap.
-fn ranges_of(leaves: &[Node]) -> Vec<Range<usize>> {
-    let mut ranges: Vec<Range<usize>> = Vec::new();
-    for leaf in leaves {
-        let (start, stop) = (leaf.start() as usize, leaf.stop() as usize);
-        match ranges.last_mut() {
-            Some(last) if start <= last.end => last.end = last.end.max(stop),
-            _ => ranges.push(start..stop),
-        }
-    }
-    ranges
+/// The offset after the length of a records field, or its end if it begins with text instead of a base offset.
+fn start_of_records(frame: &[u8], tree: &Tree, index: usize) -> Option<usize> {
+    let field = Some(&tree.nodes[index]).filter(|node| node.kind() == Kind::Records && node.is_in_frame())?;
+    let length = tree.nodes.get(index + 1).filter(|node| node.kind() == Kind::Length)?;
+    let content = frame.get(length.stop() as usize..field.stop() as usize)?;
+    let is_offset = content.iter().take(2).all(|byte| matches!(byte, 0 | 0xff));
+    Some(if is_offset { length.stop() } else { field.stop() } as usize)
 }
 
 /// The passwords of the whole PLAIN tokens in some bytes that cannot be ordinary fields, in ascending order.
@@ -145,9 +200,19 @@ pub(crate) fn doubtful_passwords(bytes: &[u8]) -> impl Iterator<Item = Range<usi
 
 /// The whole PLAIN tokens from offset `start` on, in ascending order. Records are full of short ones, which do not count.
 fn plain_tokens(bytes: &[u8], start: usize) -> impl Iterator<Item = PlainToken> {
-    let records_at = LazyCell::new(move || find_entry(&bytes[start..]).map_or(bytes.len(), |at| start + at));
-    let tokens = (start..bytes.len()).filter(|at| bytes[*at] == 0).filter_map(|at| token_at(bytes, at));
-    tokens.filter(move |token| !token.may_be_fields || token.user.start < *records_at)
+    let runs = LazyCell::new(move || entry_runs(&bytes[start..]));
+    let tokens = tokens_at(bytes, start..bytes.len());
+    tokens.filter(move |token| !token.may_be_fields || !has_offset(&runs, token.password.start - start))
+}
+
+/// Whether one of some ascending ranges contains an offset.
+fn has_offset(ranges: &[Range<usize>], at: usize) -> bool {
+    ranges.get(ranges.partition_point(|range| range.end <= at)).is_some_and(|range| range.start <= at)
+}
+
+/// The whole PLAIN tokens whose first zero is at one of these offsets.
+fn tokens_at(bytes: &[u8], offsets: Range<usize>) -> impl Iterator<Item = PlainToken> {
+    offsets.filter(|at| bytes[*at] == 0).filter_map(|at| token_at(bytes, at))
 }
 
 /// The token, if the zero at `start` is followed by a user name, a zero and a password (RFC 4616).

@@ -192,7 +192,7 @@ impl Decoder<'_> {
 
     /// Conceals the whole PLAIN tokens in a message that has a mistake.
     pub(crate) fn conceal_plain_tokens(&self, frame: Frame<'_>, heading: &mut Heading, tree: &mut Tree) {
-        if !self.limits.shows_secrets && conceal_plain_tokens(frame.bytes, tree) {
+        if !self.limits.shows_secrets && conceal_plain_tokens(frame, tree) {
             forget_hidden(frame, heading, tree);
         }
     }
@@ -218,7 +218,7 @@ impl Decoder<'_> {
             conceal_suspected(frame, std::slice::from_ref(&(start..frame.bytes.len())), tree);
         }
         if !tree.is_sound() {
-            conceal_plain_tokens(frame.bytes, tree);
+            conceal_plain_tokens(frame, tree);
             if let Some(start) = after_misread_config_name(frame.bytes, tree) {
                 conceal_suspected(frame, std::slice::from_ref(&(start..frame.bytes.len())), tree);
             }
