@@ -69,7 +69,7 @@ pub(crate) fn passwords_after(frame: Frame<'_>, input: &[u8], len: usize) -> Vec
     tokens.map(|token| token.password).filter(|password| !has_offset(&runs, password.start)).collect()
 }
 
-/// Whether a tree hides nothing but fields that only can be a password, such as a member id after its generation.
+/// Whether a tree hides only fields that merely look like a password, such as a member id after its generation.
 pub(super) fn hides_only_doubtful_fields(frame: Frame<'_>, tree: &Tree) -> bool {
     let passwords = Vec::from_iter(doubtful_passwords(frame.bytes));
     let is_doubtful = |node: &Node| {
@@ -105,7 +105,7 @@ impl PlainToken {
             && self.password.len() < MIN_PASSWORD
     }
 
-    /// Whether its user name begins with the length of one of these string fields, and ends with a field too. Long topic
+    /// Whether its user name begins with the length of one of these strings, and ends with one of them. Long topic
     /// names and member ids do.
     fn begins_with_string(&self, frame: Frame<'_>, strings: &[&Node]) -> bool {
         let string_at = |at: usize| strings.get(strings.partition_point(|node| node.stop() as usize <= at));
