@@ -12,6 +12,13 @@ pub(crate) fn is_small_integers(bytes: &[u8]) -> bool {
     bytes.windows(3).all(|three| three.contains(&0) || three.contains(&0xff))
 }
 
+/// The first of some ascending ranges that overlaps `bytes`.
+pub(crate) fn first_overlap(ranges: &[Range<usize>], bytes: Range<usize>) -> Option<&Range<usize>> {
+    ranges
+        .get(ranges.partition_point(|range| range.end <= bytes.start))
+        .filter(|range| range.start < bytes.end)
+}
+
 impl Node {
     /// Whether its value is secret.
     pub fn is_secret(&self) -> bool {
@@ -308,9 +315,7 @@ impl Tree {
         let mut starts = Vec::new();
         for index in 0..self.nodes.len() {
             let node = self.nodes[index];
-            let (start, stop) = (node.start() as usize, node.stop() as usize);
-            let next = ranges.partition_point(|range| range.end <= start);
-            let is_hit = ranges.get(next).is_some_and(|range| range.start < stop);
+            let is_hit = first_overlap(ranges, node.start() as usize..node.stop() as usize).is_some();
             if is_hit && node.is_in_frame() && (!node.kind().covers_bytes() || self.is_leaf(index)) {
                 self.has_suspected_secret |= !node.is_secret();
                 self.nodes[index] = node.hidden();
@@ -343,9 +348,8 @@ impl Tree {
     pub(crate) fn conceal_stated_lengths(&mut self, secrets: &[Range<usize>]) {
         for diagnostic in &mut self.diagnostics[..] {
             let start = diagnostic.offset as usize;
-            let next = secrets.get(secrets.partition_point(|secret| secret.end <= start));
             if matches!(diagnostic.kind, DiagnosticKind::Length { .. } | DiagnosticKind::Count { .. })
-                && next.is_some_and(|secret| secret.start < start + size_of::<i32>())
+                && first_overlap(secrets, start..start + size_of::<i32>()).is_some()
             {
                 diagnostic.kind = DiagnosticKind::Concealed { severity: diagnostic.kind.severity() };
             }

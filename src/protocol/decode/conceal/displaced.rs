@@ -8,7 +8,7 @@ use crate::protocol::decode::fragment::entry_runs;
 use crate::protocol::decode::frame::Frame;
 use crate::protocol::layout::{Kind, Node};
 use crate::protocol::schema::{Bindings, Secrecy, Slot};
-use crate::protocol::tree::Tree;
+use crate::protocol::tree::{Tree, first_overlap};
 
 /// The number of bytes of a small number that can be characters, as the last two of 30000 are.
 const MAX_IN_NUMBER: usize = 2;
@@ -47,8 +47,7 @@ pub(crate) fn has_password_as_length(frame: Frame<'_>, tree: &Tree) -> bool {
             Kind::Length => node.stop() as usize,
             _ => return false,
         };
-        let next = passwords.partition_point(|password| password.end <= node.start() as usize);
-        let Some(password) = passwords.get(next).filter(|password| password.start < length_end) else {
+        let Some(password) = first_overlap(&passwords, node.start() as usize..length_end) else {
             return false;
         };
         // A long member id begins with its own length. That tells no more than the length of any hidden value does.
@@ -73,8 +72,8 @@ pub(crate) fn passwords_after(frame: Frame<'_>, input: &[u8], len: usize) -> Vec
 pub(super) fn hides_only_doubtful_fields(frame: Frame<'_>, tree: &Tree) -> bool {
     let passwords = Vec::from_iter(doubtful_passwords(frame.bytes));
     let is_doubtful = |node: &Node| {
-        let next = passwords.partition_point(|password| password.end <= node.start() as usize);
-        node.kind() != Kind::Raw && passwords.get(next).is_some_and(|next| next.start < node.stop() as usize)
+        node.kind() != Kind::Raw
+            && first_overlap(&passwords, node.start() as usize..node.stop() as usize).is_some()
     };
     tree.sensitive_records == 0 && tree.nodes.iter().filter(|node| node.is_secret()).all(is_doubtful)
 }
@@ -190,7 +189,7 @@ fn start_of_records(frame: &[u8], tree: &Tree, index: usize) -> Option<usize> {
 
 /// The passwords of the whole PLAIN tokens in some bytes that cannot be ordinary fields, in ascending order.
 pub(crate) fn plain_passwords(bytes: &[u8]) -> impl Iterator<Item = Range<usize>> {
-    plain_tokens(bytes, 0).filter(|token| !token.may_be_fields).map(|token| token.password)
+    tokens_at(bytes, 0..bytes.len()).filter(|token| !token.may_be_fields).map(|token| token.password)
 }
 
 /// The passwords of the other whole PLAIN tokens, in ascending order.
@@ -207,7 +206,7 @@ fn plain_tokens(bytes: &[u8], start: usize) -> impl Iterator<Item = PlainToken> 
 
 /// Whether one of some ascending ranges contains an offset.
 fn has_offset(ranges: &[Range<usize>], at: usize) -> bool {
-    ranges.get(ranges.partition_point(|range| range.end <= at)).is_some_and(|range| range.start <= at)
+    first_overlap(ranges, at..at + 1).is_some()
 }
 
 /// The whole PLAIN tokens whose first zero is at one of these offsets.
