@@ -1,6 +1,6 @@
 //! Real messages from all available captures.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::fs;
 use std::io::Cursor;
 use std::path::PathBuf;
@@ -88,6 +88,28 @@ pub fn real_exchanges() -> Vec<[Vec<u8>; 2]> {
             && !SASL.contains(&api_key)
         {
             exchanges.push([request.to_vec(), bytes]);
+        }
+    }
+    exchanges
+}
+
+/// A request, and a response with its correlation id.
+pub struct Exchange {
+    pub key: i16,
+    pub version: i16,
+    pub request: Vec<u8>,
+    pub response: Vec<u8>,
+}
+
+/// Returns the first of the [`real_exchanges`] for each API key and version.
+pub fn exchange_of_each_version() -> Vec<Exchange> {
+    let mut seen = HashSet::new();
+    let mut exchanges = Vec::new();
+    for [request, mut response] in real_exchanges() {
+        let [key, version] = [4, 6].map(|at| i16::from_be_bytes([request[at], request[at + 1]]));
+        if seen.insert((key, version)) {
+            response[4..8].copy_from_slice(&request[8..12]);
+            exchanges.push(Exchange { key, version, request, response });
         }
     }
     exchanges

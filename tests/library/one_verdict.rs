@@ -1,7 +1,6 @@
 //! The law that the library, `kdissect`, `list`, `check` and `diff` agree on whether an input is malformed. The
 //! differences that `docs/reference/rules.md` states are left out.
 
-use std::collections::BTreeSet;
 use std::fs;
 
 use kdissect::protocol::codec::hex::digits;
@@ -10,7 +9,7 @@ use kdissect::protocol::tree::Tree;
 use kdissect::{Collector, Definitions, Direction, Dissector, Message, Reader, dissect};
 
 use crate::common::conversation::{produce, produced};
-use crate::common::messages::real_exchanges;
+use crate::common::messages::{Exchange, exchange_of_each_version};
 use crate::common::mistakes::{Mistake, fields, sized};
 use crate::common::program::{Ran, Run, kdissect};
 use crate::common::sweep::{Sweep, sweep_tests};
@@ -57,16 +56,12 @@ fn variants(frame: &[u8], tree: &Tree, random: &mut fastrand::Rng) -> Vec<(Strin
 fn cases() -> Vec<Case> {
     let mut random = fastrand::Rng::with_seed(common::seed());
     let (mut decoder, mut tree) = (Decoder::new(catalogue()), Tree::new());
-    let mut seen = BTreeSet::new();
     let mut cases = Vec::new();
-    for [request, mut response] in real_exchanges() {
-        let [key, version] = [4, 6].map(|at| i16::from_be_bytes([request[at], request[at + 1]]));
+    for Exchange { key, version, request, response } in exchange_of_each_version() {
         // Some requests are in a version that only probes the broker.
-        let is_known = catalogue().body_layout(Direction::Request, key, version).is_some();
-        if !is_known || !seen.insert((key, version)) {
+        if catalogue().body_layout(Direction::Request, key, version).is_none() {
             continue;
         }
-        response[4..8].copy_from_slice(&request[8..12]);
         for (direction, before, valid) in
             [(Direction::Request, &[][..], &request), (Direction::Response, &request, &response)]
         {

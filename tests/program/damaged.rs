@@ -1,7 +1,6 @@
 //! The other half of the law for secrets: a damaged frame without any is shown. Real frames get one ordinary mistake
 //! each, and keep a correct size.
 
-use std::collections::BTreeSet;
 use std::ops::Range;
 
 use kdissect::protocol::decode::Decoder;
@@ -9,7 +8,7 @@ use kdissect::protocol::layout::Kind;
 use kdissect::protocol::schema::Direction;
 use kdissect::protocol::tree::Tree;
 
-use crate::common::messages::real_exchanges;
+use crate::common::messages::{Exchange, exchange_of_each_version};
 use crate::common::mistakes::{Mistake, fields_from, range_of, sized, string};
 use crate::common::program::{Run, kdissect};
 use crate::common::sweep::{Sweep, scored_sweep_tests};
@@ -29,14 +28,8 @@ fn cases() -> Vec<Case> {
     let mut random = fastrand::Rng::with_seed(common::seed());
     let mut decoder = Decoder::new(catalogue());
     let mut tree = Tree::new();
-    let mut seen = BTreeSet::new();
     let mut cases = Vec::new();
-    for [request, mut response] in real_exchanges() {
-        let [key, version] = [4, 6].map(|at| i16::from_be_bytes([request[at], request[at + 1]]));
-        if !seen.insert((key, version)) {
-            continue;
-        }
-        response[4..8].copy_from_slice(&request[8..12]);
+    for Exchange { key, version, request, response } in exchange_of_each_version() {
         for (form, direction, before, frame) in [
             ("request", Direction::Request, &[][..], &request),
             ("response", Direction::Response, &request, &response),

@@ -12,8 +12,9 @@ use kdissect::render::message::repair::Hints;
 
 use super::messages::{oldest_and_newest, planted};
 use super::needles::Needles;
+use crate::common::batches::old_message;
 use crate::common::conversation::Conversation;
-use crate::common::messages::real_exchanges;
+use crate::common::messages::{Exchange, exchange_of_each_version};
 use crate::common::mistakes::{Mistake, fields, sized, string};
 use crate::common::program::{Run, kdissect};
 use crate::common::sweep::{Sweep, sweep_tests};
@@ -318,9 +319,7 @@ fn the_levels_of_the_metadata_version_are_no_plain_token() {
 fn a_short_token_is_hidden_beside_undecoded_records_but_not_in_them() {
     let token = &b"\0a\0Zq7\0\0"[..];
     // A message of magic 0 without a key.
-    let checked = [b"\0\0\xff\xff\xff\xff", &sized(token)[..]].concat();
-    let message = [&crc32fast::hash(&checked).to_be_bytes()[..], &checked].concat();
-    let entry = &[&[0; 8][..], &sized(&message)].concat()[..];
+    let entry = &old_message(0, 0, 0, &[b"\xff\xff\xff\xff", &sized(token)[..]].concat())[..];
     for (parts, is_hidden) in [
         ([token, entry, entry], true),
         ([entry, token, entry], true),
@@ -446,18 +445,16 @@ sweep_tests!(a_token_that_only_looks_like_fields_is_hidden);
 
 fn a_token_is_hidden_at_any_offset_of_a_real_message(sweep: &Sweep) {
     // Produce, Fetch, FetchSnapshot and ShareFetch.
-    const WITH_RECORDS: [u8; 4] = [0, 1, 59, 78];
+    const WITH_RECORDS: [i16; 4] = [0, 1, 59, 78];
     let mut random = fastrand::Rng::with_seed(common::seed());
     // A user name that begins with its own length is a string where the layout has one.
     let mut tokens = tokens_like_fields();
     tokens.retain(|token| !token.windows(3).any(|start| start == b"0ab"));
     let mut cases = Vec::new();
-    let mut seen = HashSet::new();
-    for [request, mut response] in real_exchanges() {
-        if WITH_RECORDS.contains(&request[5]) || !seen.insert(request[4..8].to_vec()) {
+    for Exchange { key, request, response, .. } in exchange_of_each_version() {
+        if WITH_RECORDS.contains(&key) {
             continue;
         }
-        response[4..8].copy_from_slice(&request[8..12]);
         for (before, frame) in [(&[][..], &request), (&request, &response), (&[], &response)] {
             for token in random.choose_multiple(&tokens, 8) {
                 let at = random.usize(4..=frame.len());
