@@ -129,6 +129,9 @@ pub fn malformed() -> Vec<Case> {
         case!("the hint for nothing but zeros", ["--request"], "a.bin", |n: usize| {
             request(2, 1, 7, false, &[vec![0; 4], array(n, |_| vec![0; 6]), vec![0]].concat())
         }),
+        case!("the hint for nothing but text", ["--request"], "a.bin", |n| {
+            request(12, 0, 7, false, &vec![b'a'; 1024 * n])
+        }),
         case!("null names", ["--request"], "a.bin", null_names),
         case!("null names as JSON", ["--request", "--format", "json"], "a.bin", null_names),
         case!("null names as nodes", ["--request", "--format", "nodes"], "a.bin", null_names),

@@ -23,6 +23,9 @@ const SHORTENED: i32 = 8;
 /// The number of bytes of a key or value that are looked at, and the evidence in bits against one without any.
 pub const COUNTED_IN_RECORD: usize = 512;
 const EMPTY_IN_RECORD: i32 = 4;
+/// The number of bytes of a truncated string that are looked at, which is the most that Kafka reads. Any misread length
+/// can make the rest of a message such a string, so a search would otherwise take quadratic time.
+const COUNTED_IN_TRUNCATED: usize = i16::MAX as usize;
 /// The evidence in bits against a miscalculated length, however absurd. No right one has that much against it.
 const DISBELIEVED: i32 = 12;
 /// The evidence in bits against a null that is written by other code than the other lengths of its field.
@@ -371,7 +374,7 @@ pub fn content<'b>(
     let Some((content, after)) = rest.split_at_checked(length) else {
         let weight = match rest {
             [] => 0,
-            _ if is_string => text_weight(field, rest, COUNTED),
+            _ if is_string => text_weight(field, &rest[..rest.len().min(COUNTED_IN_TRUNCATED)], COUNTED),
             _ => bytes_weight(field, rest),
         };
         return Err(Stop::Cut { weight: prefix.weight + weight, missing: length - rest.len() });
