@@ -14,6 +14,7 @@ mod one_byte;
 mod parts;
 mod plant;
 mod texts;
+mod token_pieces;
 mod views;
 
 use captured::Sent;

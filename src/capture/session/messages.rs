@@ -121,6 +121,11 @@ impl SessionState<'_> {
         };
         let lacks_rest = extent.is_cut || extent.missing > 0 && conn.flows[message.flow].has_final_gap;
         let is_unfinished = lacks_rest && self.progress.is_at_end && conn.end.is_none();
+        // A large size that was never reached can be characters of a secret. The numbers that follow from it would tell them.
+        let is_size_secret =
+            lacks_rest && self.current.tree.is_masked() && !message.frame.has_plausible_size();
+        let (size, missing) =
+            if is_size_secret { (extent.size - extent.missing, 0) } else { (extent.size, extent.missing) };
         let mut shown = Message {
             number: message.number,
             connection: conn.number,
@@ -134,8 +139,8 @@ impl SessionState<'_> {
             files: &[],
             frame: message.frame,
             input: message.input,
-            size: extent.size,
-            missing: extent.missing,
+            size,
+            missing,
             not_kept: extent.not_kept,
             interrupted_by: if extent.is_cut { conn.end.map(|end| conn.side(end.flow)) } else { None },
             is_unfinished,

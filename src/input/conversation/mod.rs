@@ -27,7 +27,7 @@ use crate::protocol::schema::Direction;
 use crate::protocol::tree::Tree;
 use crate::support::budget::Budget;
 use alone::{is_fragment, lacks_size};
-use conceal::{Awaited, Basis, Concealer, Exposed, Mask};
+use conceal::{Awaited, Basis, Concealer, Exposed, Mask, Seam};
 use identify::{Allowance, Delimited, Identifier, Identity};
 use pair::Pairing;
 pub use split::Framing;
@@ -137,6 +137,8 @@ struct Progress {
     is_adrift: bool,
     /// Whether any message did not end where its size field said.
     has_wrong_size: bool,
+    /// The boundary after the previous message.
+    seam: Seam,
     /// Whether any message has filled its frame.
     has_whole_frame: bool,
     /// The correlation id of the previous message, if that is a response that fills its frame.
@@ -456,9 +458,10 @@ impl Conversation {
             }
             _ => Awaited::Secret,
         };
-        let follows_wrong_size = self.progress.has_wrong_size;
+        let Progress { has_wrong_size: follows_wrong_size, seam, .. } = self.progress;
         let exposed =
-            Exposed { frame, following: window, len, basis, sender: None, follows_wrong_size, awaited };
+            Exposed { frame, following: window, len, basis, sender: None, follows_wrong_size, seam, awaited };
+        self.progress.seam = Seam::after(&exposed, &heading, tree);
         self.progress.has_wrong_size |= !frame.is_whole() || len != frame.bytes.len();
         if self.progress.continues_responses(frame, len, &heading) && tree.is_sound() {
             self.concealer.confirm_boundary();

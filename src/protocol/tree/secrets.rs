@@ -343,12 +343,12 @@ impl Tree {
         }
     }
 
-    /// Conceals the diagnostics that quote a length or count from bytes of some secrets, which are in ascending order.
+    /// Conceals the diagnostics that quote a number from bytes of some secrets, which are in ascending order.
     /// Even a small number can be two characters.
-    pub(crate) fn conceal_stated_lengths(&mut self, secrets: &[Range<usize>]) {
+    pub(crate) fn conceal_quoted_numbers(&mut self, secrets: &[Range<usize>]) {
         for diagnostic in &mut self.diagnostics[..] {
             let start = diagnostic.offset as usize;
-            if matches!(diagnostic.kind, DiagnosticKind::Length { .. } | DiagnosticKind::Count { .. })
+            if diagnostic.kind.quotes_number()
                 && first_overlap(secrets, start..start + size_of::<i32>()).is_some()
             {
                 diagnostic.kind = DiagnosticKind::Concealed { severity: diagnostic.kind.severity() };
@@ -434,6 +434,23 @@ impl Tree {
 }
 
 impl DiagnosticKind {
+    /// Whether it quotes the number that is at its offset, outside of records.
+    pub(crate) fn quotes_number(&self) -> bool {
+        use DiagnosticKind::*;
+        matches!(
+            self,
+            Length { .. }
+                | Count { .. }
+                | NegativeLength { .. }
+                | Presence { .. }
+                | BoolByte { .. }
+                | TagOrder { .. }
+                | ForeignTag { .. }
+                | UnknownPayload { .. }
+                | UnfitVersion { .. }
+        )
+    }
+
     /// Whether it contains numbers that consist of four or more bytes of the message.
     fn reveals_bytes(&self) -> bool {
         /// Valid lengths and counts are much smaller.

@@ -20,7 +20,7 @@ use crate::common::program::{Run, kdissect};
 use crate::common::sweep::{Sweep, sweep_tests};
 use crate::common::{self, catalogue};
 
-const PASSWORD: &[u8] = b"Hn4tRw8ZpcKd2Vx6Qs";
+pub(super) const PASSWORD: &[u8] = b"Hn4tRw8ZpcKd2Vx6Qs";
 
 fn visible(bytes: &[u8], tree: &Tree) -> Vec<u8> {
     let mut visible = bytes.to_vec();
@@ -34,7 +34,7 @@ fn plain_and_repaired(input: &[u8]) -> [Vec<u8>; 2] {
 }
 
 /// The first of these alone, which is much faster.
-fn plain_view(input: &[u8]) -> Vec<u8> {
+pub(super) fn plain_view(input: &[u8]) -> Vec<u8> {
     let [plain, _] = views(input, false);
     plain
 }
@@ -92,16 +92,16 @@ fn a_repair_shows_nothing_that_the_plain_view_hides(sweep: &Sweep) {
 }
 sweep_tests!(a_repair_shows_nothing_that_the_plain_view_hides, one_in = 600, thinned_by = 32);
 
-fn request(start: &[u8], body: &[u8]) -> Vec<u8> {
+pub(super) fn request(start: &[u8], body: &[u8]) -> Vec<u8> {
     sized(&[start, b"\0\0\0\x02\0\x07rdkafka", body].concat())
 }
 
-fn token(user: &str) -> Vec<u8> {
+pub(super) fn token(user: &str) -> Vec<u8> {
     [b"\0", user.as_bytes(), b"\0", PASSWORD].concat()
 }
 
 #[track_caller]
-fn assert_hidden(secret: &[u8], input: &[u8]) {
+pub(super) fn assert_hidden(secret: &[u8], input: &[u8]) {
     for bytes in plain_and_repaired(input) {
         assert_eq!(Needles::new([secret]).find(&bytes), None, "{input:02x?}");
     }
@@ -154,13 +154,16 @@ fn a_whole_plain_token_is_hidden_under_any_header() {
 #[test]
 fn a_timeout_and_a_member_id_pass_for_a_token_only_in_a_malformed_message() {
     let member = b"invoice-1-0123456789-0123456789-0123";
+    let other = b"other-1-0123456789-0123456789-0123";
     let join = |timeout: i32, rest: &[u8]| {
         let fields = [&string("billing")[..], &timeout.to_be_bytes(), &string(member), rest];
         request(b"\0\x0b\0\0", &fields.concat())
     };
     // The last two bytes of 30000 are the user name "u0". Those of 45000 are no text.
     assert_hidden(member, &join(30_000, b""));
-    let two_strings = request(b"\0\x0b\0\0", &string(member).repeat(2));
+    // Two strings are no token where the layout has them, but they are one where it has a timeout.
+    assert_hidden(b"other-1", &request(b"\0\x0b\0\0", &[string(member), string(other)].concat()));
+    let two_strings = request(b"\0\x0d\0\0", &[&string(member)[..], &string(other), b"\x01"].concat());
     for frame in [join(30_000, b"\0\x08consumer\0\0\0\0"), join(45_000, b""), two_strings] {
         assert_eq!(plain_view(&frame), frame);
     }
@@ -308,6 +311,7 @@ fn the_levels_of_the_metadata_version_are_no_plain_token() {
     for (bytes, is_token) in [
         (b"metadata.version\0!\0!", false),
         (b"metadata.version\0!\0Z", true),
+        (b"metadata.version\0Z\0Z", true),
         (b"metadata.example\0!\0!", true),
     ] {
         let frame = request(b"\0\x0c\0\0", &[&b"\x7f\xff"[..], bytes, b"\0\0"].concat());
@@ -402,7 +406,7 @@ fn a_token_in_trailing_bytes_is_hidden_whatever_its_lengths() {
 }
 
 /// Tokens whose parts are also numbers or length-prefixed strings, each with and without an authorization identity.
-fn tokens_like_fields() -> Vec<Vec<u8>> {
+pub(super) fn tokens_like_fields() -> Vec<Vec<u8>> {
     let like_string = format!("0{}", "Zq7".repeat(16));
     let mut tokens = Vec::new();
     for user in ["a", "sa", "alice", &like_string.replace("Zq", "ab")] {
@@ -412,6 +416,10 @@ fn tokens_like_fields() -> Vec<Vec<u8>> {
         }
     }
     tokens
+}
+
+pub(super) fn has_password_of_token_like_fields(bytes: &[u8]) -> bool {
+    bytes.windows(2).any(|pair| matches!(pair, b"\0Z" | b"0Z" | b"Zq"))
 }
 
 fn a_token_that_only_looks_like_fields_is_hidden(sweep: &Sweep) {
@@ -433,8 +441,7 @@ fn a_token_that_only_looks_like_fields_is_hidden(sweep: &Sweep) {
     for input in sweep.of(inputs) {
         let name = input.escape_ascii();
         // Lengths are never hidden, and one of 90 is a Z too.
-        let shows =
-            |bytes: &[u8]| bytes.windows(2).any(|pair| [b"\0Z", b"0Z", b"Zq"].contains(&&[pair[0], pair[1]]));
+        let shows = has_password_of_token_like_fields;
         let [plain, repaired] = plain_and_repaired(&input);
         assert!(shows(&input[4..]), "{name}");
         assert!(!shows(&plain[4..]) && !shows(repaired.get(4..).unwrap_or_default()), "{name}");
@@ -447,9 +454,13 @@ fn a_token_is_hidden_at_any_offset_of_a_real_message(sweep: &Sweep) {
     // Produce, Fetch, FetchSnapshot and ShareFetch.
     const WITH_RECORDS: [i16; 4] = [0, 1, 59, 78];
     let mut random = fastrand::Rng::with_seed(common::seed());
-    // A user name that begins with its own length is a string where the layout has one.
+    // A user name that begins with its own length is a string where the layout has one. If the password is another or
+    // a single character, the two are the same bytes as a member id and the string or the length after it.
     let mut tokens = tokens_like_fields();
-    tokens.retain(|token| !token.windows(3).any(|start| start == b"0ab"));
+    tokens.retain(|token| {
+        let has = |piece: &[u8]| token.windows(piece.len()).any(|window| window == piece);
+        !(has(b"0ab") && (has(b"0Zq") || token.ends_with(b"Z")))
+    });
     let mut cases = Vec::new();
     for Exchange { key, request, response, .. } in exchange_of_each_version() {
         if WITH_RECORDS.contains(&key) {

@@ -1,5 +1,6 @@
 //! A message before it is concealed, and how far its identity and its extent can be trusted.
 
+use super::Seam;
 use crate::input::conversation::begins_with_frame;
 use crate::input::conversation::identify::has_batch;
 use crate::inspect::matching::judge::{client_id, ends_in_client_id};
@@ -48,6 +49,8 @@ pub(crate) struct Exposed<'e> {
     pub sender: Option<Direction>,
     /// Whether an earlier message of a file did not end where its size field said.
     pub follows_wrong_size: bool,
+    /// Its boundary with the previous message of its stream.
+    pub seam: Seam,
     pub awaited: &'e dyn Fn() -> Awaited,
 }
 
@@ -66,6 +69,15 @@ impl Exposed<'_> {
         self.sender.is_none()
             && self.frame.is_whole()
             && begins_with_frame(&self.following[self.frame.bytes.len()..])
+    }
+
+    /// Whether there is no doubt that it ends where its size field says.
+    pub(super) fn is_delimited(&self, heading: &Heading) -> bool {
+        let has_plain_end = match self.sender {
+            Some(_) => self.frame.is_whole() && heading.placement.rival.is_none(),
+            None => self.is_in_step(),
+        };
+        has_plain_end && self.len == self.frame.bytes.len()
     }
 
     /// Whether it is a captured request that is truncated within a readable client id, as by a short snap length.
@@ -116,14 +128,9 @@ impl Exposed<'_> {
             },
             _ => false,
         };
-        let is_delimited = match self.sender {
-            Some(_) => frame.is_whole() && heading.placement.rival.is_none(),
-            None => self.is_in_step(),
-        };
         is_harmless
-            && is_delimited
+            && self.is_delimited(heading)
             && frame.sized
-            && self.len == frame.bytes.len()
             && !self.awaits_secret()
             && !self.may_be_token_response(heading, tree)
     }

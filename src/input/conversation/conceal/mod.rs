@@ -7,9 +7,11 @@
 
 mod exposed;
 mod rules;
+mod seam;
 
 pub(crate) use exposed::{Awaited, Basis, Exposed};
 pub(super) use rules::{as_body, guessed_part};
+pub(crate) use seam::Seam;
 
 use super::identify::has_batch;
 use crate::inspect::matching::ranking::Scope;
@@ -122,6 +124,10 @@ impl Concealer {
             *self = self.after_valid(message, heading, tree);
             return Mask::Nodes;
         }
+        if !is_valid && message.seam.divides_token(message, heading) {
+            *self = Concealer::Overrun;
+            return Mask::Frame;
+        }
         if !has_token
             && self.may_clear(decoder, message, heading, tree)
             && decoder.clear(message.frame, heading, tree)
@@ -218,7 +224,7 @@ impl Concealer {
         if message.sender != Some(Direction::Response) {
             overruns |= conceal_swallowed(decoder, message, tree);
         }
-        overruns |= conceal_cut_token(message, tree);
+        overruns |= conceal_cut_token(message, heading, tree);
         let needs_search = needs_search(message, tree);
         // A sender repeats a wrong size in thousands of requests, and the search takes longer than all else.
         let is_harmless =

@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use super::{Basis, Exposed};
-use crate::input::conversation::begins_with_frame;
+use crate::input::conversation::{AHEAD, begins_with_frame};
 use crate::inspect::matching::evidence::End;
 use crate::inspect::matching::keys::key_ranges;
 use crate::inspect::matching::ranking::{MAX_LEN, bodies};
@@ -202,9 +202,12 @@ pub(super) fn conceal_keys(message: &Exposed<'_>, tree: &mut Tree) -> bool {
 }
 
 /// Conceals a PLAIN token that a size field cuts, or leaves out. Returns whether there is one.
-pub(super) fn conceal_cut_token(message: &Exposed<'_>, tree: &mut Tree) -> bool {
-    let passwords = passwords_after(message.frame, message.following, message.len);
-    tree.conceal_other_reading(&passwords, message.frame.bytes.len());
+pub(super) fn conceal_cut_token(message: &Exposed<'_>, heading: &Heading, tree: &mut Tree) -> bool {
+    let Exposed { frame, following, len, .. } = *message;
+    // If nothing says where the message ends, a hint can quote the bytes after it.
+    let has_end = heading.placement.is_delimited || begins_with_frame(&following[len..]);
+    let passwords = passwords_after(frame, following, if has_end { len } else { len + AHEAD });
+    tree.conceal_other_reading(&passwords, frame.bytes.len());
     !passwords.is_empty()
 }
 

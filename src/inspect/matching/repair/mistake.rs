@@ -9,6 +9,7 @@ use super::suspect::Suspect;
 use super::values::is_text;
 use super::walk::Visit;
 use crate::protocol::codec::record_batch::LOG_OVERHEAD;
+use crate::protocol::decode::conceal::displaced::passwords_from;
 use crate::protocol::decode::text_has_secret;
 use crate::protocol::encode::convert::Losses;
 use crate::protocol::layout::compiled::Op;
@@ -86,13 +87,21 @@ pub struct Mistake<'l> {
 }
 
 impl Mistake<'_> {
-    /// Hides the stated number if it ends with two characters, and the faulty message hides its bytes.
+    /// Hides the stated number if the faulty message hides its bytes, and they end with two characters or belong to a PLAIN
+    /// password.
     pub(crate) fn hide_if_secret(&mut self, faulty: &Suspect<'_>) {
         let [.., high, low] = self.stated.unwrap_or_default().to_be_bytes();
         let Place { at, unpacked } = self.edit.place;
-        self.is_hidden = [high, low].iter().all(|byte| matches!(byte, b' '..=b'~'))
-            && unpacked.is_none()
-            && faulty.tree.secret_ranges(faulty.frame.bytes).iter().any(|range| range.contains(&(at + 1)));
+        let hidden = faulty.tree.secret_ranges(faulty.frame.bytes);
+        if hidden.is_empty() || unpacked.is_some() {
+            return;
+        }
+        // The bytes that a size field leaves out are hidden as a whole.
+        let is_text = [high, low].iter().all(|byte| matches!(byte, b' '..=b'~'))
+            && (at + 1 >= faulty.frame.bytes.len() || hidden.iter().any(|range| range.contains(&(at + 1))));
+        let end = faulty.input.len().min(at + size_of::<i32>());
+        self.is_hidden = is_text
+            || passwords_from(faulty.input, 0..end).any(|password| password.start < end && at < password.end);
     }
 }
 

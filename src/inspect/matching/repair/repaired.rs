@@ -7,6 +7,7 @@ use super::rewrite::{Mark, Output};
 use super::walk::{Root, Subject};
 use crate::inspect::matching::missing_start::MissingStart;
 use crate::protocol::decode::conceal::displaced::conceal_values_without_names;
+use crate::protocol::decode::conceal::forget_hidden;
 use crate::protocol::decode::{Decoder, Frame, Heading};
 use crate::protocol::layout::{Kind, Node};
 use crate::protocol::schema::{Direction, MessageKind};
@@ -141,6 +142,9 @@ impl Repaired {
         let mut heading = self.decode(decoder, tree);
         if !self.hidden.is_empty() {
             tree.conceal_ranges(&self.hidden);
+            if !shows_secrets {
+                tree.conceal_quoted_numbers(&self.hidden);
+            }
         }
         if self.has_defaults() {
             conceal_values_without_names(&self.bytes, tree);
@@ -163,8 +167,10 @@ impl Repaired {
         let hides_bytes =
             !shows_secrets && (first_secret.is_some() || tree.nodes.iter().any(Node::is_secret));
         if hides_bytes {
-            let mut hidden = tree.nodes.iter().filter(|node| node.is_secret());
-            heading.client_id.take_if(|id| hidden.any(|node| node.stop() as usize == id.end));
+            // The API and its version have chosen the layout, so the tree tells them anyway.
+            let Heading { api_key, api_version, .. } = heading;
+            forget_hidden(self.frame(), &mut heading, tree);
+            heading = Heading { api_key, api_version, ..heading };
         }
         let fields = Fields::of(tree);
         let mut notes = Vec::new();

@@ -6,7 +6,7 @@ use std::ops::Range;
 
 use crate::protocol::decode::fragment::entry_runs;
 use crate::protocol::decode::frame::Frame;
-use crate::protocol::layout::{Kind, Node};
+use crate::protocol::layout::{Kind, Node, builtin};
 use crate::protocol::schema::{Bindings, Secrecy, Slot};
 use crate::protocol::tree::{Tree, first_overlap};
 
@@ -16,6 +16,8 @@ const MAX_IN_NUMBER: usize = 2;
 const MIN_PASSWORD: usize = 4;
 /// The only feature whose levels are high enough to be characters.
 const METADATA_VERSION: &[u8] = b"metadata.version";
+/// The numbers that give tagged fields their structure.
+const TAG_NUMBERS: [u16; 3] = [builtin::TAG_COUNT, builtin::TAG_NUMBER, builtin::TAG_SIZE];
 
 /// Bytes that have the format of a PLAIN token.
 struct PlainToken {
@@ -25,12 +27,19 @@ struct PlainToken {
     may_be_fields: bool,
 }
 
+/// A length, with the string or the bytes that it counts, if any.
+struct Prefixed {
+    length: Range<usize>,
+    stop: usize,
+    is_string: bool,
+}
+
 /// Conceals the password of each whole PLAIN token outside of records. Returns whether there is one.
 pub(crate) fn conceal_plain_tokens(frame: Frame<'_>, tree: &mut Tree) -> bool {
     let passwords = passwords_in(frame, tree);
     if !passwords.is_empty() {
         tree.conceal_ranges(&passwords);
-        tree.conceal_stated_lengths(&passwords);
+        tree.conceal_quoted_numbers(&passwords);
     }
     !passwords.is_empty()
 }
@@ -41,22 +50,35 @@ pub(crate) fn has_password_as_length(frame: Frame<'_>, tree: &Tree) -> bool {
         return false;
     }
     let passwords = passwords_in(frame, tree);
-    tree.nodes.iter().filter(|node| node.is_in_frame()).any(|node| {
-        let length_end = match node.kind() {
-            Kind::String | Kind::Bytes => node.content(frame.bytes).start,
-            Kind::Length => node.stop() as usize,
-            _ => return false,
-        };
-        let Some(password) = first_overlap(&passwords, node.start() as usize..length_end) else {
-            return false;
-        };
+    prefixed_fields(frame, tree).any(|field| {
+        let Some(password) = first_overlap(&passwords, field.length) else { return false };
         // A long member id begins with its own length. That tells no more than the length of any hidden value does.
-        node.stop() as usize > password.end || !are_strings(&frame.bytes[password.clone()])
+        field.stop > password.end || !are_strings(&frame.bytes[password.clone()])
     })
 }
 
+/// The strings, bytes fields and other lengths that a tree has read, in the order of their offsets.
+fn prefixed_fields(frame: Frame<'_>, tree: &Tree) -> impl Iterator<Item = Prefixed> {
+    tree.nodes.iter().filter(|node| node.is_in_frame()).filter_map(move |node| {
+        let length_end = match node.kind() {
+            Kind::String | Kind::Bytes => node.content(frame.bytes).start,
+            Kind::Length => node.stop() as usize,
+            // The tree shows the numbers of tagged fields in their parent too.
+            Kind::Uvarint if TAG_NUMBERS.iter().any(|field| node.is_builtin(*field)) => node.stop() as usize,
+            _ => return None,
+        };
+        let is_string = node.kind() == Kind::String;
+        Some(Prefixed { length: node.start() as usize..length_end, stop: node.stop() as usize, is_string })
+    })
+}
+
+/// The passwords of the whole PLAIN tokens whose first zero is at one of these offsets, in ascending order.
+pub(crate) fn passwords_from(bytes: &[u8], offsets: Range<usize>) -> impl Iterator<Item = Range<usize>> {
+    tokens_at(bytes, offsets).map(|token| token.password)
+}
+
 /// The passwords of the whole PLAIN tokens outside of records that a frame's size cuts off, in ascending order. `input`
-/// begins with the frame, and its first `len` bytes are the message.
+/// begins with the frame, and its first `len` bytes may be the message.
 pub(crate) fn passwords_after(frame: Frame<'_>, input: &[u8], len: usize) -> Vec<Range<usize>> {
     if input.len() <= frame.bytes.len() {
         return Vec::new();
@@ -80,13 +102,10 @@ pub(super) fn hides_only_doubtful_fields(frame: Frame<'_>, tree: &Tree) -> bool 
 
 /// The passwords of the whole PLAIN tokens outside of records, in ascending order.
 fn passwords_in(frame: Frame<'_>, tree: &Tree) -> Vec<Range<usize>> {
-    let strings = LazyCell::new(|| {
-        Vec::from_iter(tree.nodes.iter().filter(|node| node.kind() == Kind::String && node.is_in_frame()))
-    });
+    let prefixed = LazyCell::new(|| Vec::from_iter(prefixed_fields(frame, tree)));
     let is_other_data = |token: &PlainToken| {
         token.is_levels_in(frame.bytes)
-            || token.may_be_fields
-                && (token.begins_with_size(frame) || token.begins_with_string(frame, &strings))
+            || token.may_be_fields && (token.begins_with_size(frame) || token.consists_of_fields(&prefixed))
     };
     let mut passwords = Vec::new();
     for range in ranges_outside_records(frame.bytes, tree) {
@@ -104,20 +123,24 @@ impl PlainToken {
             && self.password.len() < MIN_PASSWORD
     }
 
-    /// Whether its user name begins with the length of one of these strings, and ends with one of them. Long topic
-    /// names and member ids do.
-    fn begins_with_string(&self, frame: Frame<'_>, strings: &[&Node]) -> bool {
-        let string_at = |at: usize| strings.get(strings.partition_point(|node| node.stop() as usize <= at));
-        let has_length = |node: &&Node| {
-            (node.start() as usize..node.content(frame.bytes).start).contains(&self.user.start)
+    /// Whether the tree has read its user name as strings with their lengths, and its password as more of them or as
+    /// one length. Long topic names and member ids are followed by these.
+    fn consists_of_fields(&self, prefixed: &[Prefixed]) -> bool {
+        let field_at =
+            |at: usize| prefixed[..prefixed.partition_point(|field| field.length.start <= at)].last();
+        let with_length_at = |at: usize| field_at(at).filter(|field| field.length.contains(&at));
+        let is_strings = |part: &Range<usize>| {
+            with_length_at(part.start).is_some_and(|field| field.is_string)
+                && field_at(part.end - 1).is_some_and(|field| field.is_string && field.stop == part.end)
         };
-        string_at(self.user.start).is_some_and(has_length)
-            && string_at(self.user.end - 1).is_some_and(|node| node.stop() as usize == self.user.end)
+        let is_length = self.password.len() == 1 && with_length_at(self.password.start).is_some();
+        is_strings(&self.user) && (is_length || is_strings(&self.password))
     }
 
-    /// Whether it is the two equal levels of the finalized metadata version, which ApiVersions responses end with.
+    /// Whether it is the two equal levels of the finalized metadata version, which ApiVersions responses end with. No
+    /// level is high enough to be a letter or a digit.
     fn is_levels_in(&self, bytes: &[u8]) -> bool {
-        self.user.len() == 1
+        matches!(bytes[self.user.clone()], [..b'0'])
             && bytes[self.user.clone()] == bytes[self.password.clone()]
             && bytes[..self.user.start - 1].ends_with(METADATA_VERSION)
     }

@@ -1,0 +1,270 @@
+//! No piece of a PLAIN password shows, whether a size divides its token between two frames or its characters are read as
+//! numbers.
+
+use std::collections::BTreeSet;
+
+use kdissect::protocol::codec::hex::pairs;
+
+use super::captured::{Sent, capture};
+use super::mistakes::{
+    PASSWORD, assert_hidden, has_password_of_token_like_fields, plain_view, request, token,
+    tokens_like_fields,
+};
+use crate::common;
+use crate::common::conversation::Conversation;
+use crate::common::messages::{Exchange, exchange_of_each_version};
+use crate::common::mistakes::{sized, string};
+use crate::common::program::{Run, kdissect};
+use crate::common::sweep::{Sweep, sweep_tests};
+
+/// Two passwords of the same length that differ in each character.
+const PASSWORDS: [&str; 2] = ["Qgr7xiKpTyQfA5D6", "Wkt3zmNrVwSjC8F2"];
+
+/// The pieces of a password in an output: as text, as hex, or as a number that is a value, a length or a size.
+fn pieces_in(output: &str, password: &str) -> BTreeSet<String> {
+    let words = BTreeSet::from_iter(output.split(|letter: char| !letter.is_ascii_alphanumeric()));
+    let after_zeros = [b"\0\0\0", password.as_bytes()].concat();
+    let values = [2, 4].into_iter().flat_map(|len| after_zeros[4 - len..].windows(len));
+    let values = values.map(|bytes| bytes.iter().fold(0, |value, byte| value << 8 | u64::from(*byte)));
+    let numbers = values.flat_map(|value| [value - 1, value, value + 4]).map(|number| number.to_string());
+    let texts =
+        password.as_bytes().windows(3).flat_map(|three| [three.escape_ascii().to_string(), pairs(three)]);
+    numbers
+        .filter(|number| words.contains(number.as_str()))
+        .chain(texts.filter(|text| output.contains(text)))
+        .collect()
+}
+
+/// The same input with each of the [`PASSWORDS`]: a token anywhere in a frame, whose size may end anywhere in that.
+fn twins(random: &mut fastrand::Rng, before: &[u8], frame: &[u8]) -> [Vec<u8>; 2] {
+    let user = ["me", "bob", "svc-billing"][random.usize(..3)];
+    let at = random.usize(4..=frame.len());
+    let rest = frame.get(at + [0, 0, 1, 2, frame.len()][random.usize(..5)]..).unwrap_or_default();
+    let cut = random.bool().then(|| random.usize(..user.len() + 6));
+    let after = frame.repeat(random.usize(..3));
+    let (is_captured, is_in_one_segment) = (before.is_empty() && random.bool(), random.bool());
+    PASSWORDS.map(|password| {
+        let content = [&frame[4..at], format!("\0{user}\0{password}").as_bytes(), rest].concat();
+        let (counted, left_out) = content.split_at(cut.map_or(content.len(), |cut| at - 4 + cut));
+        let parts = [before, &sized(counted), left_out, &after];
+        if !is_captured {
+            return parts.concat();
+        }
+        let mut talk = Conversation::default();
+        talk.connect(40_000);
+        if is_in_one_segment {
+            talk.send(40_000, &parts.concat());
+        } else {
+            parts.iter().filter(|part| !part.is_empty()).for_each(|part| talk.send(40_000, part));
+        }
+        talk.file()
+    })
+}
+
+fn no_number_depends_on_the_password(sweep: &Sweep) {
+    // Produce, Fetch, FetchSnapshot and ShareFetch.
+    const WITH_RECORDS: [i16; 4] = [0, 1, 59, 78];
+    let mut random = fastrand::Rng::with_seed(common::seed());
+    let mut cases = Vec::new();
+    for Exchange { key, request, response, .. } in exchange_of_each_version() {
+        for (before, frame) in [(&[][..], &request), (&request, &response)] {
+            if !WITH_RECORDS.contains(&key) && frame.len() < 300 {
+                cases.extend((0..8).map(|_| twins(&mut random, before, frame)));
+            }
+        }
+    }
+    let mut leaks = Vec::new();
+    for inputs in sweep.of(cases) {
+        // The first finds out whether the mistakes make a valid message.
+        for options in [&["--docs", "none"][..], &["--repair=guess", "--format", "json"], &["--repair=guess"]]
+        {
+            let ran = inputs.each_ref().map(|input| kdissect(options).arg("-").run_with(input));
+            if options[0] == "--docs" && ran.iter().any(|ran| ran.status == 0) {
+                break;
+            }
+            let outputs = ran.map(|ran| format!("{}{}", ran.text(), ran.errors));
+            // A number can be in both outputs by chance, and then says nothing about either password.
+            let told = [0, 1].map(|own| {
+                &pieces_in(&outputs[own], PASSWORDS[own]) - &pieces_in(&outputs[1 - own], PASSWORDS[own])
+            });
+            if told.iter().all(|pieces| !pieces.is_empty()) {
+                leaks.push(format!("{:?} with {options:?} in {}", told[0], pairs(&inputs[0])));
+                break;
+            }
+        }
+    }
+    assert!(leaks.is_empty(), "{leaks:#?}");
+}
+sweep_tests!(no_number_depends_on_the_password, one_in = 600, thinned_by = 16);
+
+#[test]
+fn the_pieces_of_a_password_are_found_with_show_secrets() {
+    let frame = request(b"\0\x0c\0\0", format!("\0\x07billing\0bob\0{}", PASSWORDS[0]).as_bytes());
+    let ran = kdissect(["--show-secrets", "-"]).run_with(&frame);
+    let pieces = pieces_in(ran.text(), PASSWORDS[0]);
+    assert!(["81", "Qgr", "51 67 72"].iter().all(|piece| pieces.contains(*piece)), "{pieces:?}");
+}
+
+fn a_token_that_a_size_divides_between_two_frames_is_hidden(sweep: &Sweep) {
+    // Its member id is empty, so it ends with two zeros.
+    let heartbeat = request(b"\0\x0c\0\0", b"\0\x07billing\0\0\0\x01\0\0");
+    let rest_of_request = [&b"\0\0\0\0\0\x01\0\x03abc"[..], &[1; 100]].concat();
+    // In a long input, any size may be right.
+    let long = vec![1; 70_000];
+    let mut inputs = Vec::new();
+    for token in tokens_like_fields() {
+        let sent = [&heartbeat[4..], &token].concat();
+        let near_ends = |size: &usize| *size < heartbeat.len() + 10 || *size + 4 > sent.len();
+        for size in (heartbeat.len() - 8..sent.len()).filter(near_ends) {
+            // The long one takes much time.
+            let long = matches!(&token[..], b"\0a\0Z" | b"\0alice\0Zq7").then_some(&long[..]);
+            for after in [&[][..], &[0; 4], &heartbeat, &rest_of_request].into_iter().chain(long) {
+                inputs.push([&(size as u32).to_be_bytes(), &sent[..], after].concat());
+            }
+        }
+    }
+    let mut leaks = Vec::new();
+    for input in sweep.of(inputs) {
+        let mut talk = Conversation::default();
+        talk.connect(40_000);
+        talk.send(40_000, &input);
+        let captured = super::misframed::visible_in_capture(&talk.file());
+        assert!(has_password_of_token_like_fields(&input));
+        for (form, shown) in [("file", plain_view(&input)), ("capture", captured)] {
+            // A size of 90 is a Z too.
+            if has_password_of_token_like_fields(&shown[4..]) {
+                leaks.push(format!(
+                    "{form}, {} bytes: {}",
+                    input.len(),
+                    pairs(&input[..input.len().min(160)])
+                ));
+            }
+        }
+    }
+    assert!(leaks.is_empty(), "{leaks:#?}");
+}
+sweep_tests!(a_token_that_a_size_divides_between_two_frames_is_hidden, one_in = 400, thinned_by = 4);
+
+#[test]
+fn no_hint_quotes_a_token_after_the_end_of_its_frame() {
+    // InitProducerId, whose size ends within the client id. The hint takes the bytes after that for the message too.
+    let start = b"\0\0\0\x0b\0\x16\0\x05\0\0\0\x05\0\x0fp";
+    let end = b"ment-service\0\x09payments\0\0\xea\x60\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\0";
+    let input = [start, format!("\0me\0{}", PASSWORDS[0]).as_bytes(), end].concat();
+    let tells = |option: &str| {
+        let ran = kdissect([option, "-"]).run_with(&input);
+        assert!(ran.errors.contains("hint: "), "{ran:?}");
+        !pieces_in(&format!("{}{}", ran.text(), ran.errors), PASSWORDS[0]).is_empty()
+    };
+    assert!(!tells("--full-values") && tells("--show-secrets"));
+}
+
+#[test]
+fn a_password_is_hidden_where_a_size_ends_before_it() {
+    let sent = [&request(b"\0\x0c\0\0", b"\0\x07billing\0\0\0\x01\0\0")[4..], b"\0alice"].concat();
+    // The zero and three characters are the size of a second frame, and the others are its header. A file must be long
+    // for that size to be credible.
+    let input = [&sized(&sent)[..], b"\0", PASSWORD, &vec![0xee; 70_000]].concat();
+    let mut talk = Conversation::default();
+    talk.connect(40_000);
+    talk.send(40_000, &input);
+    let size = u32::from_be_bytes([0, PASSWORD[0], PASSWORD[1], PASSWORD[2]]).to_string();
+    for file in [input, talk.file()] {
+        let quotes_size = |option: &str| {
+            let ran = kdissect([option, "-"]).run_with(&file);
+            assert!(ran.text().contains("billing"), "{ran:?}");
+            ran.text().contains(&size) || ran.errors.contains(&size)
+        };
+        assert!(!quotes_size("--repair=guess") && quotes_size("--show-secrets"));
+    }
+}
+
+#[test]
+fn the_length_of_an_unfinished_frame_tells_no_password() {
+    let mut talk = Conversation::default();
+    talk.connect(40_000);
+    talk.send(40_000, &request(b"\0\x0c\0\0", b"\0\x07billing\0\0\0\x01\0\0\0svc-billing"));
+    talk.send(40_000, &[b"\0", PASSWORD].concat());
+    let length = 4 + u32::from_be_bytes([0, PASSWORD[0], PASSWORD[1], PASSWORD[2]]);
+    // The size, the length and the number of missing bytes all begin with these digits.
+    let digits = (length / 100).to_string();
+    for command in [&[][..], &["list"], &["--format", "json"]] {
+        let tells = |options: &[&str]| {
+            kdissect(command).args(options).arg("-").run_with(&talk.file()).text().contains(&digits)
+        };
+        assert!(!tells(&[]) && tells(&["--show-secrets"]), "{command:?}");
+    }
+}
+
+#[test]
+fn a_token_is_hidden_if_its_first_zero_ends_a_valid_message() {
+    // The zero is the empty tagged fields of Heartbeat v4.
+    let heartbeat = request(b"\0\x0c\0\x04", b"\0\x08billing\0\0\0\x01\x02m\0\0");
+    let with = |stray: &[u8]| [&heartbeat, stray, &heartbeat].concat();
+    assert_hidden(PASSWORD, &with(&token("svc-billing")[1..]));
+    let text = with(b"svc-billing is ready");
+    assert_eq!(plain_view(&text), text);
+}
+
+#[test]
+fn no_hint_quotes_the_first_character_of_a_password() {
+    // A zero and "H" are the length of the member id.
+    for (rest, is_quoted) in [(token("bob"), false), (b"\0\0\0\x01\0Hmember-1".to_vec(), true)] {
+        let frame = request(b"\0\x0c\0\0", &[b"\0\x07billing", &rest[..]].concat());
+        let ran = kdissect(["-"]).run_with(&frame);
+        assert!(ran.errors.contains("hint: the length of MemberId"), "{ran:?}");
+        let quotes =
+            [ran.errors.contains("is 72"), ran.text().contains("is 72"), ran.text().contains("^ 72")];
+        assert_eq!(quotes, [is_quoted; 3], "{}", ran.text());
+    }
+}
+
+#[test]
+fn a_size_and_an_api_key_are_no_plain_token_after_a_mistake() {
+    // DeleteGroups, whose API key is "*", with and without a client id. Each size is a character.
+    let body = b"\0\0\0\x01\0\x13billing-and-returns";
+    let anonymous = |body: &[u8]| sized(&[b"\0\x2a\0\0\0\0\0\x02\xff\xff", body].concat());
+    let mut wrong_size = request(b"\0\x2a\0\0", body);
+    wrong_size[3] -= 4;
+    for frame in [
+        request(b"\0\x2a\0\0", &body[..body.len() - 1]),
+        anonymous(&body[..body.len() - 1]),
+        request(b"\0\x2a\0\x09", body),
+        sized(b"\0\x2a\0\x09\0\0\0\x02\xff\xff\0\x02\x14billing-and-returns\0"),
+        wrong_size,
+    ] {
+        let mut talk = Conversation::default();
+        talk.connect(40_000);
+        (0..3).for_each(|_| talk.send(40_000, &frame));
+        for file in [frame.repeat(3), talk.file()] {
+            let ran = kdissect(["-"]).run_with(&file);
+            assert_eq!(ran.text().matches("= 42 (DeleteGroups)").count(), 3, "{}", ran.text());
+        }
+    }
+}
+
+#[test]
+fn a_snap_length_divides_no_token() {
+    // DescribeCluster, whose API key is "<". The correlation id and the truncated client id pass for a token.
+    let frame = sized(&[&b"\0\x3c\0\0\0\0Bh"[..], &string([b'c'; 60]), b"\0\0\0"].concat());
+    let sent = [(); 3].map(|()| Sent { by_client: true, bytes: &frame, kept: 42 });
+    let ran = kdissect(["-"]).run_with(&capture(&sent, true));
+    assert_eq!(ran.text().matches("= 60 (DescribeCluster)").count(), 3, "{}", ran.text());
+}
+
+#[test]
+fn a_long_name_is_no_user_name_before_a_length() {
+    let name = "orders-of-the-eastern-warehouse-by-day";
+    // A Metadata v9 response. The topic is not internal, and has 40 partitions, of which the input has none.
+    let topic = [b"\x02\0\0", &[name.len() as u8 + 1][..], name.as_bytes(), b"\0\x29\0\0\0\0"].concat();
+    let response = sized(&[&b"\0\0\0\x02\0\0\0\0\0\x01\0\0\0\0\x01"[..], &topic, &[0; 2000]].concat());
+    let asked = request(b"\0\x03\0\x09", b"\0\0\0\0\0\0");
+    let input = [&asked, &response[..response.len() - 2000]].concat();
+    assert_eq!(plain_view(&input), input);
+
+    // As the group id of a Heartbeat request, it is followed by a generation, which is no length.
+    let frame = request(b"\0\x0c\0\0", &[&string(name)[..], b"\0Zq7\0\0\x01"].concat());
+    assert!(
+        has_password_of_token_like_fields(&frame) && !has_password_of_token_like_fields(&plain_view(&frame))
+    );
+}
