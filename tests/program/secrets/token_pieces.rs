@@ -197,6 +197,30 @@ fn the_length_of_an_unfinished_frame_tells_no_password() {
 }
 
 #[test]
+fn a_token_in_the_place_of_a_header_chooses_no_api() {
+    let heartbeat = request(b"\0\x0c\0\0", b"\0\x07billing\0\0\0\x01\0\0");
+    // The first character of the password is in the size, the API key or the version.
+    for start in [&b"\0a"[..], b"\0bob", b"\0\0me", b"\0\0\0\x23\0*"] {
+        let outputs = |option: &str| {
+            PASSWORDS.map(|password| {
+                let mut talk = Conversation::default();
+                talk.connect(40_000);
+                talk.send(40_000, &heartbeat);
+                talk.send(
+                    40_000,
+                    &[start, b"\0", password.as_bytes(), b"\0\0\0\x02\0\x07rdkafka\0\0\0"].concat(),
+                );
+                let ran = kdissect([option, "-"]).run_with(&talk.file());
+                format!("{}{}", ran.text(), ran.errors)
+            })
+        };
+        let ([one, other], shown) = (outputs("--full-values"), outputs("--show-secrets"));
+        assert_eq!(one, other);
+        assert_ne!(shown[0], shown[1]);
+    }
+}
+
+#[test]
 fn a_token_is_hidden_if_its_first_zero_ends_a_valid_message() {
     // The zero is the empty tagged fields of Heartbeat v4.
     let heartbeat = request(b"\0\x0c\0\x04", b"\0\x08billing\0\0\0\x01\x02m\0\0");

@@ -17,7 +17,7 @@ use super::identify::has_batch;
 use crate::inspect::matching::ranking::Scope;
 use crate::inspect::matching::{Candidate, names_client};
 use crate::protocol::api_keys::PRODUCE;
-use crate::protocol::decode::conceal::displaced::has_password_as_length;
+use crate::protocol::decode::conceal::displaced::has_password_as_structure;
 use crate::protocol::decode::conceal::forget_hidden;
 use crate::protocol::decode::{Decoder, Frame, Heading, Rival};
 use crate::protocol::layout::{Catalogue, Node};
@@ -34,8 +34,8 @@ use rules::{
 pub(crate) enum Mask {
     /// Those of the nodes that are marked as secret, if any.
     Nodes,
-    /// All of them. The frame may be the middle of a secret, so that its API and its ids are bytes of that, or the
-    /// length of a field is a character of a password.
+    /// All of them. The frame may be the middle of a secret, so that its API and its ids are bytes of that, or its
+    /// API or the length of a field is a character of a password.
     Frame,
 }
 
@@ -136,7 +136,7 @@ impl Concealer {
         } else if self.doubtful_message(decoder, message, heading, tree) == Mask::Frame {
             return Mask::Frame;
         }
-        if !tree.is_sound() && has_password_as_length(message.frame, tree) {
+        if !tree.is_sound() && has_password_as_structure(message.frame, tree) {
             Mask::Frame
         } else {
             Mask::Nodes

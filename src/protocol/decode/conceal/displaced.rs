@@ -8,7 +8,7 @@ use crate::protocol::decode::fragment::entry_runs;
 use crate::protocol::decode::frame::Frame;
 use crate::protocol::layout::{Kind, Node, builtin};
 use crate::protocol::schema::{Bindings, Secrecy, Slot};
-use crate::protocol::tree::{Tree, first_overlap};
+use crate::protocol::tree::{ReadAs, Tree, first_overlap};
 
 /// The number of bytes of a small number that can be characters, as the last two of 30000 are.
 const MAX_IN_NUMBER: usize = 2;
@@ -44,12 +44,22 @@ pub(crate) fn conceal_plain_tokens(frame: Frame<'_>, tree: &mut Tree) -> bool {
     !passwords.is_empty()
 }
 
-/// Whether a tree has read a character of such a password as a length. Offsets and sizes would then give it away.
-pub(crate) fn has_password_as_length(frame: Frame<'_>, tree: &Tree) -> bool {
+/// Whether a tree has read a character of such a password as a length, or as what chooses its layout. Offsets, sizes and
+/// names would then give it away.
+pub(crate) fn has_password_as_structure(frame: Frame<'_>, tree: &Tree) -> bool {
     if !tree.nodes.iter().any(Node::is_secret) {
         return false;
     }
     let passwords = passwords_in(frame, tree);
+    let framing_len = match tree.read_as {
+        // The API key and the version follow the size.
+        ReadAs::Request => frame.header_at() + 4,
+        ReadAs::Response { .. } => frame.header_at(),
+        _ => 0,
+    };
+    if passwords.first().is_some_and(|first| first.start < framing_len) {
+        return true;
+    }
     prefixed_fields(frame, tree).any(|field| {
         let Some(password) = first_overlap(&passwords, field.length) else { return false };
         // A long member id begins with its own length. That tells no more than the length of any hidden value does.
