@@ -21,6 +21,8 @@ use crate::common::sweep::{Sweep, sweep_tests};
 use crate::common::{self, catalogue};
 
 pub(super) const PASSWORD: &[u8] = b"Hn4tRw8ZpcKd2Vx6Qs";
+/// The API keys of Produce, Fetch, FetchSnapshot and ShareFetch.
+pub(super) const WITH_RECORDS: [i16; 4] = [0, 1, 59, 78];
 
 fn visible(bytes: &[u8], tree: &Tree) -> Vec<u8> {
     let mut visible = bytes.to_vec();
@@ -96,6 +98,14 @@ pub(super) fn request(start: &[u8], body: &[u8]) -> Vec<u8> {
     sized(&[start, b"\0\0\0\x02\0\x07rdkafka", body].concat())
 }
 
+/// A capture of one connection, in which the client sends these segments.
+pub(super) fn capture_of(segments: &[&[u8]]) -> Vec<u8> {
+    let mut talk = Conversation::default();
+    talk.connect(40_000);
+    segments.iter().for_each(|segment| talk.send(40_000, segment));
+    talk.file()
+}
+
 pub(super) fn token(user: &str) -> Vec<u8> {
     [b"\0", user.as_bytes(), b"\0", PASSWORD].concat()
 }
@@ -141,10 +151,7 @@ fn a_whole_plain_token_is_hidden_under_any_header() {
             truncated,
         ] {
             assert_hidden(PASSWORD, &frame);
-            let mut talk = Conversation::default();
-            talk.connect(40_000);
-            talk.send(40_000, &frame);
-            let shown = super::misframed::visible_in_capture(&talk.file());
+            let shown = super::misframed::visible_in_capture(&capture_of(&[&frame]));
             assert_eq!(Needles::new([PASSWORD]).find(&shown), None, "{frame:02x?}");
         }
     }
@@ -451,8 +458,6 @@ fn a_token_that_only_looks_like_fields_is_hidden(sweep: &Sweep) {
 sweep_tests!(a_token_that_only_looks_like_fields_is_hidden);
 
 fn a_token_is_hidden_at_any_offset_of_a_real_message(sweep: &Sweep) {
-    // Produce, Fetch, FetchSnapshot and ShareFetch.
-    const WITH_RECORDS: [i16; 4] = [0, 1, 59, 78];
     let mut random = fastrand::Rng::with_seed(common::seed());
     // A user name that begins with its own length is a string where the layout has one. If the password is another or
     // a single character, the two are the same bytes as a member id and the string or the length after it.

@@ -7,18 +7,21 @@ use kdissect::protocol::codec::hex::pairs;
 
 use super::captured::{Sent, capture};
 use super::mistakes::{
-    PASSWORD, assert_hidden, has_password_of_token_like_fields, plain_view, request, token,
-    tokens_like_fields,
+    PASSWORD, WITH_RECORDS, assert_hidden, capture_of, has_password_of_token_like_fields, plain_view,
+    request, token, tokens_like_fields,
 };
 use crate::common;
-use crate::common::conversation::Conversation;
 use crate::common::messages::{Exchange, exchange_of_each_version};
 use crate::common::mistakes::{sized, string};
-use crate::common::program::{Run, kdissect};
+use crate::common::program::{Ran, Run, kdissect};
 use crate::common::sweep::{Sweep, sweep_tests};
 
 /// Two passwords of the same length that differ in each character.
 const PASSWORDS: [&str; 2] = ["Qgr7xiKpTyQfA5D6", "Wkt3zmNrVwSjC8F2"];
+
+fn all_output(ran: &Ran) -> String {
+    format!("{}{}", ran.text(), ran.errors)
+}
 
 /// The pieces of a password in an output: as text, as hex, or as a number that is a value, a length or a size.
 fn pieces_in(output: &str, password: &str) -> BTreeSet<String> {
@@ -48,22 +51,16 @@ fn twins(random: &mut fastrand::Rng, before: &[u8], frame: &[u8]) -> [Vec<u8>; 2
         let (counted, left_out) = content.split_at(cut.map_or(content.len(), |cut| at - 4 + cut));
         let parts = [before, &sized(counted), left_out, &after];
         if !is_captured {
-            return parts.concat();
-        }
-        let mut talk = Conversation::default();
-        talk.connect(40_000);
-        if is_in_one_segment {
-            talk.send(40_000, &parts.concat());
+            parts.concat()
+        } else if is_in_one_segment {
+            capture_of(&[&parts.concat()])
         } else {
-            parts.iter().filter(|part| !part.is_empty()).for_each(|part| talk.send(40_000, part));
+            capture_of(&Vec::from_iter(parts.into_iter().filter(|part| !part.is_empty())))
         }
-        talk.file()
     })
 }
 
 fn no_number_depends_on_the_password(sweep: &Sweep) {
-    // Produce, Fetch, FetchSnapshot and ShareFetch.
-    const WITH_RECORDS: [i16; 4] = [0, 1, 59, 78];
     let mut random = fastrand::Rng::with_seed(common::seed());
     let mut cases = Vec::new();
     for Exchange { key, request, response, .. } in exchange_of_each_version() {
@@ -82,7 +79,7 @@ fn no_number_depends_on_the_password(sweep: &Sweep) {
             if options[0] == "--docs" && ran.iter().any(|ran| ran.status == 0) {
                 break;
             }
-            let outputs = ran.map(|ran| format!("{}{}", ran.text(), ran.errors));
+            let outputs = ran.each_ref().map(all_output);
             // A number can be in both outputs by chance, and then says nothing about either password.
             let told = [0, 1].map(|own| {
                 &pieces_in(&outputs[own], PASSWORDS[own]) - &pieces_in(&outputs[1 - own], PASSWORDS[own])
@@ -125,10 +122,7 @@ fn a_token_that_a_size_divides_between_two_frames_is_hidden(sweep: &Sweep) {
     }
     let mut leaks = Vec::new();
     for input in sweep.of(inputs) {
-        let mut talk = Conversation::default();
-        talk.connect(40_000);
-        talk.send(40_000, &input);
-        let captured = super::misframed::visible_in_capture(&talk.file());
+        let captured = super::misframed::visible_in_capture(&capture_of(&[&input]));
         assert!(has_password_of_token_like_fields(&input));
         for (form, shown) in [("file", plain_view(&input)), ("capture", captured)] {
             // A size of 90 is a Z too.
@@ -154,7 +148,7 @@ fn no_hint_quotes_a_token_after_the_end_of_its_frame() {
     let tells = |option: &str| {
         let ran = kdissect([option, "-"]).run_with(&input);
         assert!(ran.errors.contains("hint: "), "{ran:?}");
-        !pieces_in(&format!("{}{}", ran.text(), ran.errors), PASSWORDS[0]).is_empty()
+        !pieces_in(&all_output(&ran), PASSWORDS[0]).is_empty()
     };
     assert!(!tells("--full-values") && tells("--show-secrets"));
 }
@@ -165,11 +159,9 @@ fn a_password_is_hidden_where_a_size_ends_before_it() {
     // The zero and three characters are the size of a second frame, and the others are its header. A file must be long
     // for that size to be credible.
     let input = [&sized(&sent)[..], b"\0", PASSWORD, &vec![0xee; 70_000]].concat();
-    let mut talk = Conversation::default();
-    talk.connect(40_000);
-    talk.send(40_000, &input);
+    let captured = capture_of(&[&input]);
     let size = u32::from_be_bytes([0, PASSWORD[0], PASSWORD[1], PASSWORD[2]]).to_string();
-    for file in [input, talk.file()] {
+    for file in [input, captured] {
         let quotes_size = |option: &str| {
             let ran = kdissect([option, "-"]).run_with(&file);
             assert!(ran.text().contains("billing"), "{ran:?}");
@@ -181,16 +173,14 @@ fn a_password_is_hidden_where_a_size_ends_before_it() {
 
 #[test]
 fn the_length_of_an_unfinished_frame_tells_no_password() {
-    let mut talk = Conversation::default();
-    talk.connect(40_000);
-    talk.send(40_000, &request(b"\0\x0c\0\0", b"\0\x07billing\0\0\0\x01\0\0\0svc-billing"));
-    talk.send(40_000, &[b"\0", PASSWORD].concat());
+    let first = request(b"\0\x0c\0\0", b"\0\x07billing\0\0\0\x01\0\0\0svc-billing");
+    let captured = capture_of(&[&first, &[b"\0", PASSWORD].concat()]);
     let length = 4 + u32::from_be_bytes([0, PASSWORD[0], PASSWORD[1], PASSWORD[2]]);
     // The size, the length and the number of missing bytes all begin with these digits.
     let digits = (length / 100).to_string();
     for command in [&[][..], &["list"], &["--format", "json"]] {
         let tells = |options: &[&str]| {
-            kdissect(command).args(options).arg("-").run_with(&talk.file()).text().contains(&digits)
+            kdissect(command).args(options).arg("-").run_with(&captured).text().contains(&digits)
         };
         assert!(!tells(&[]) && tells(&["--show-secrets"]), "{command:?}");
     }
@@ -203,15 +193,8 @@ fn a_token_in_the_place_of_a_header_chooses_no_api() {
     for start in [&b"\0a"[..], b"\0bob", b"\0\0me", b"\0\0\0\x23\0*"] {
         let outputs = |option: &str| {
             PASSWORDS.map(|password| {
-                let mut talk = Conversation::default();
-                talk.connect(40_000);
-                talk.send(40_000, &heartbeat);
-                talk.send(
-                    40_000,
-                    &[start, b"\0", password.as_bytes(), b"\0\0\0\x02\0\x07rdkafka\0\0\0"].concat(),
-                );
-                let ran = kdissect([option, "-"]).run_with(&talk.file());
-                format!("{}{}", ran.text(), ran.errors)
+                let second = [start, b"\0", password.as_bytes(), b"\0\0\0\x02\0\x07rdkafka\0\0\0"].concat();
+                all_output(&kdissect([option, "-"]).run_with(&capture_of(&[&heartbeat, &second])))
             })
         };
         let ([one, other], shown) = (outputs("--full-values"), outputs("--show-secrets"));
@@ -257,10 +240,7 @@ fn a_size_and_an_api_key_are_no_plain_token_after_a_mistake() {
         sized(b"\0\x2a\0\x09\0\0\0\x02\xff\xff\0\x02\x14billing-and-returns\0"),
         wrong_size,
     ] {
-        let mut talk = Conversation::default();
-        talk.connect(40_000);
-        (0..3).for_each(|_| talk.send(40_000, &frame));
-        for file in [frame.repeat(3), talk.file()] {
+        for file in [frame.repeat(3), capture_of(&[&frame[..]; 3])] {
             let ran = kdissect(["-"]).run_with(&file);
             assert_eq!(ran.text().matches("= 42 (DeleteGroups)").count(), 3, "{}", ran.text());
         }
