@@ -8,6 +8,9 @@ use nom::combinator::map;
 use nom::error::{ErrorKind, ParseError};
 use nom::{IResult, Parser};
 
+/// The length of the longest string that Kafka reads, even if its length prefix is compact.
+pub(crate) const LONGEST_STRING: usize = i16::MAX as usize;
+
 /// The result of a parser: the remaining input and the value.
 pub type Parsed<'i, T> = IResult<&'i [u8], T, PrimitiveError>;
 

@@ -1,14 +1,12 @@
 //! Applies the rules that are data to the fields of a message.
 
 use super::values::Fields;
+use crate::protocol::codec::primitive::LONGEST_STRING;
 use crate::protocol::layout::compiled::{Body, Op, Step};
 use crate::protocol::layout::{Flags, Kind, Layout};
 use crate::protocol::schema::MessageKind;
 use crate::protocol::schema::conformance::{Check, Rule};
 use crate::protocol::tree::{Diagnostic, DiagnosticKind, Tree, Violation};
-
-/// The length of the longest string that Kafka reads, even if its length prefix is compact.
-const LONGEST_STRING: usize = i16::MAX as usize;
 
 /// The checks for a layout.
 pub(super) struct Checks {

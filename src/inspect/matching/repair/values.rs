@@ -12,6 +12,7 @@ use crate::inspect::matching::evidence::{
     BIT, COUNTED, bytes_weight, length_bits, number_bits, text_weight, uuid_bits,
 };
 use crate::protocol::codec::hex;
+use crate::protocol::codec::primitive::LONGEST_STRING;
 use crate::protocol::layout::compiled::Op;
 use crate::protocol::layout::{Field, value};
 use crate::protocol::schema::{Role, default};
@@ -25,7 +26,7 @@ pub const COUNTED_IN_RECORD: usize = 512;
 const EMPTY_IN_RECORD: i32 = 4;
 /// The number of bytes of a truncated string that are looked at, which is the most that Kafka reads. Any misread length
 /// can make the rest of a message such a string, so a search would otherwise take quadratic time.
-const COUNTED_IN_TRUNCATED: usize = i16::MAX as usize;
+const COUNTED_IN_TRUNCATED: usize = LONGEST_STRING;
 /// The evidence in bits against a miscalculated length, however absurd. No right one has that much against it.
 const DISBELIEVED: i32 = 12;
 /// The evidence in bits against a null that is written by other code than the other lengths of its field.
