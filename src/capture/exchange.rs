@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::VecDeque;
 
 use super::Time;
-use crate::input::conversation::conceal::{Awaited, Basis, Concealer, Exposed, Mask, Seam};
+use crate::input::conversation::conceal::{Awaited, Basis, Concealer, Exposed, Mask};
 use crate::input::conversation::{Pending, PendingRequests, response_id};
 use crate::inspect::matching::guess::decode_response;
 use crate::inspect::matching::{Candidate, Grade, response, responses};
@@ -63,7 +63,6 @@ pub struct Exchange<T> {
     is_new: bool,
     /// Those of the requests and of the responses.
     concealers: [Concealer; 2],
-    seams: [Seam; 2],
     pending: PendingRequests<T, Time>,
     unexpected: Option<Box<Unexpected<T>>>,
     /// The correlation id of the request that was answered last.
@@ -122,7 +121,6 @@ impl<T> Default for Exchange<T> {
             is_handshaking: false,
             is_new: true,
             concealers: Default::default(),
-            seams: Default::default(),
         }
     }
 }
@@ -331,10 +329,8 @@ impl<T: Default> Exchange<T> {
             basis,
             sender: Some(sender),
             follows_wrong_size: false,
-            seam: self.seams[sender as usize],
             awaited,
         };
-        self.seams[sender as usize] = Seam::after(&message, heading, tree);
         if self.concealers[sender as usize].message(decoder, &message, heading, tree) == Mask::Frame {
             *heading = decoder.masked(frame, tree);
             // A request that has been taken must still be released.

@@ -27,7 +27,7 @@ use crate::protocol::schema::Direction;
 use crate::protocol::tree::Tree;
 use crate::support::budget::Budget;
 use alone::{is_fragment, lacks_size};
-use conceal::{Awaited, Basis, Concealer, Exposed, Mask, Seam};
+use conceal::{Awaited, Basis, Concealer, Exposed, Mask};
 use identify::{Allowance, Delimited, Identifier, Identity};
 use pair::Pairing;
 pub use split::Framing;
@@ -137,8 +137,6 @@ struct Progress {
     is_adrift: bool,
     /// Whether any message did not end where its size field said.
     has_wrong_size: bool,
-    /// The boundary after the previous message.
-    seam: Seam,
     /// Whether any message has filled its frame.
     has_whole_frame: bool,
     /// The correlation id of the previous message, if that is a response that fills its frame.
@@ -458,10 +456,9 @@ impl Conversation {
             }
             _ => Awaited::Secret,
         };
-        let Progress { has_wrong_size: follows_wrong_size, seam, .. } = self.progress;
+        let follows_wrong_size = self.progress.has_wrong_size;
         let exposed =
-            Exposed { frame, following: window, len, basis, sender: None, follows_wrong_size, seam, awaited };
-        self.progress.seam = Seam::after(&exposed, &heading, tree);
+            Exposed { frame, following: window, len, basis, sender: None, follows_wrong_size, awaited };
         self.progress.has_wrong_size |= !frame.is_whole() || len != frame.bytes.len();
         if self.progress.continues_responses(frame, len, &heading) && tree.is_sound() {
             self.concealer.confirm_boundary();

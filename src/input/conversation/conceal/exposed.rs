@@ -1,6 +1,5 @@
 //! A message before it is concealed, and how far its identity and its extent can be trusted.
 
-use super::Seam;
 use crate::input::conversation::begins_with_frame;
 use crate::input::conversation::identify::has_batch;
 use crate::inspect::matching::judge::{client_id, ends_in_client_id};
@@ -49,8 +48,6 @@ pub(crate) struct Exposed<'e> {
     pub sender: Option<Direction>,
     /// Whether an earlier message of a file did not end where its size field said.
     pub follows_wrong_size: bool,
-    /// Its boundary with the previous message of its stream.
-    pub seam: Seam,
     pub awaited: &'e dyn Fn() -> Awaited,
 }
 

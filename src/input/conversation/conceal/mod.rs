@@ -11,7 +11,6 @@ mod seam;
 
 pub(crate) use exposed::{Awaited, Basis, Exposed};
 pub(super) use rules::{as_body, guessed_part};
-pub(crate) use seam::Seam;
 
 use super::identify::has_batch;
 use crate::inspect::matching::ranking::Scope;
@@ -27,6 +26,7 @@ use rules::{
     conceal_cut_token, conceal_keys, conceal_mislabeled_token, conceal_other_layouts, conceal_similar,
     conceal_swallowed, conceal_unclaimed, may_hold_login, needs_search, swallowed_request_at,
 };
+use seam::Seam;
 
 /// The bytes of a message that must not be shown.
 #[must_use]
@@ -39,9 +39,17 @@ pub(crate) enum Mask {
     Frame,
 }
 
-/// Conceals the messages of one stream. Its state is how near a secret is.
+/// Conceals the messages of one stream.
+#[derive(Clone, Copy, Default, Debug)]
+pub(crate) struct Concealer {
+    nearness: Nearness,
+    /// The boundary after the previous message.
+    seam: Seam,
+}
+
+/// How near a secret is.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
-pub(crate) enum Concealer {
+enum Nearness {
     #[default]
     Clear,
     /// The previous message can carry a secret, and only its size field says that this ended with it.
@@ -70,13 +78,13 @@ struct Suspicion {
 impl Concealer {
     /// Whether the next bytes may be the middle of a secret.
     pub fn is_suspicious(self) -> bool {
-        matches!(self, Concealer::Tokens | Concealer::Rest | Concealer::Overrun)
+        self.nearness.is_suspicious()
     }
 
     /// Notes that a new message begins with the next frame, which is therefore not the rest of a secret.
     pub fn confirm_boundary(&mut self) {
-        if matches!(self, Concealer::Rest | Concealer::Overrun) {
-            *self = Concealer::Clear;
+        if matches!(self.nearness, Nearness::Rest | Nearness::Overrun) {
+            self.nearness = Nearness::Clear;
         }
     }
 
@@ -84,9 +92,9 @@ impl Concealer {
     pub fn narrow<'f>(self, decoder: &Decoder<'_>, frame: Frame<'_>, scope: Scope<'f>) -> Scope<'f> {
         let Some(bare) = scope.bytes().map(Frame::unsized_bytes) else { return scope };
         // Almost any bytes match some message, and so does the rest of a secret.
-        if self != Concealer::Clear && !names_client(bare) || decoder.has_sensitive_header(frame) {
+        if self.nearness != Nearness::Clear && !names_client(bare) || decoder.has_sensitive_header(frame) {
             Scope::Frame
-        } else if self != Concealer::Clear || decoder.has_sensitive_header(bare) {
+        } else if self.nearness != Nearness::Clear || decoder.has_sensitive_header(bare) {
             Scope::Message(bare.bytes)
         } else {
             scope
@@ -120,20 +128,21 @@ impl Concealer {
         }
         let is_certain = matches!(message.basis, Basis::Stated | Basis::Paired | Basis::Token);
         let is_valid = tree.is_sound() && !tree.is_doubted() && message.len == message.frame.bytes.len();
+        let seam = std::mem::replace(&mut self.seam, Seam::after(message, heading, is_valid));
         if is_certain && is_valid && !may_hold_login(message.frame, heading) {
-            *self = self.after_valid(message, heading, tree);
+            self.nearness = self.nearness.after_valid(message, heading, tree);
             return Mask::Nodes;
         }
-        if !is_valid && message.seam.divides_token(message, heading) {
-            *self = Concealer::Overrun;
+        if !is_valid && seam.divides_token(message, heading) {
+            self.nearness = Nearness::Overrun;
             return Mask::Frame;
         }
         if !has_token
-            && self.may_clear(decoder, message, heading, tree)
+            && self.nearness.may_clear(decoder, message, heading, tree)
             && decoder.clear(message.frame, heading, tree)
         {
-            *self = Concealer::Clear;
-        } else if self.doubtful_message(decoder, message, heading, tree) == Mask::Frame {
+            self.nearness = Nearness::Clear;
+        } else if self.nearness.doubtful_message(decoder, message, heading, tree) == Mask::Frame {
             return Mask::Frame;
         }
         if !tree.is_sound() && has_password_as_structure(message.frame, tree) {
@@ -141,6 +150,21 @@ impl Concealer {
         } else {
             Mask::Nodes
         }
+    }
+
+    /// Decodes the bytes of the previous message that its size field leaves out.
+    pub fn rest(self, decoder: &mut Decoder<'_>, rest: Frame<'_>, tree: &mut Tree) -> Heading {
+        if self.nearness == Nearness::Clear {
+            decoder.unrecognized(rest, tree)
+        } else {
+            decoder.masked(rest, tree)
+        }
+    }
+}
+
+impl Nearness {
+    fn is_suspicious(self) -> bool {
+        matches!(self, Nearness::Tokens | Nearness::Rest | Nearness::Overrun)
     }
 
     /// Whether a message is settled, and no other message can have left a secret in it.
@@ -153,15 +177,15 @@ impl Concealer {
     }
 
     #[inline]
-    fn after_valid(self, message: &Exposed<'_>, heading: &Heading, tree: &Tree) -> Concealer {
+    fn after_valid(self, message: &Exposed<'_>, heading: &Heading, tree: &Tree) -> Nearness {
         let is_sensitive = tree.root_layout().is_some_and(|layout| layout.is_sensitive);
         let is_handshake = heading.api_key.is_some_and(|key| Rules::get().is_handshake(key));
         if matches!(message.basis, Basis::Token) || is_handshake || is_sensitive && self.is_suspicious() {
-            Concealer::Tokens
+            Nearness::Tokens
         } else if is_sensitive && message.frame.sized {
-            Concealer::AfterSecret
+            Nearness::AfterSecret
         } else {
-            Concealer::Clear
+            Nearness::Clear
         }
     }
 
@@ -176,8 +200,8 @@ impl Concealer {
         let frame = message.frame;
         if self.may_be_within_secret(message, heading, tree) {
             *self = match *self {
-                Concealer::Overrun if message.is_in_step() => Concealer::Rest,
-                _ => Concealer::Overrun,
+                Nearness::Overrun if message.is_in_step() => Nearness::Rest,
+                _ => Nearness::Overrun,
             };
             return Mask::Frame;
         }
@@ -206,7 +230,7 @@ impl Concealer {
             |found: &Candidate| catalogue.can_carry_secret(found.direction, found.api_key, None);
         let is_near_secret = catalogue.is_sensitive_api(heading.api_key)
             || message.awaits_secret()
-            || matches!(self, Concealer::Rest | Concealer::Overrun) && !heading.placement.is_delimited
+            || matches!(self, Nearness::Rest | Nearness::Overrun) && !heading.placement.is_delimited
             || match basis {
                 Basis::Token => true,
                 Basis::Guess(found) | Basis::Unknown(found) => found.iter().any(is_sensitive),
@@ -214,7 +238,7 @@ impl Concealer {
             };
         // If only the input ends early, each field is what it seems to be.
         let is_misread = tree.is_doubted() || message.len > frame.bytes.len();
-        if is_misread && (is_near_secret || self == Concealer::Tokens) {
+        if is_misread && (is_near_secret || self == Nearness::Tokens) {
             conceal_unclaimed(message, tree);
         }
         // A size that is much too small leaves too little of a request to identify it.
@@ -228,14 +252,14 @@ impl Concealer {
         let needs_search = needs_search(message, tree);
         // A sender repeats a wrong size in thousands of requests, and the search takes longer than all else.
         let is_harmless =
-            self == Concealer::Clear && !is_near_secret && message.has_only_wrong_size(catalogue, heading);
+            self == Nearness::Clear && !is_near_secret && message.has_only_wrong_size(catalogue, heading);
         if needs_search && !is_harmless {
             overruns |= conceal_similar(catalogue, message, tree);
         }
         let is_named = message.is_named(heading, tree);
         // Captures have many truncated Fetch responses, whose compressed records are as random as a key.
         let may_be_anything =
-            !is_named && (needs_search || self != Concealer::Clear || !tree.is_sound() && !has_batch(tree));
+            !is_named && (needs_search || self != Nearness::Clear || !tree.is_sound() && !has_batch(tree));
         let may_hold_response = !tree.is_sound() && message.awaits_secret();
         if may_be_anything || may_hold_response {
             overruns |= conceal_keys(message, tree);
@@ -250,23 +274,23 @@ impl Concealer {
         message: &Exposed<'_>,
         heading: &Heading,
         tree: &Tree,
-    ) -> Concealer {
+    ) -> Nearness {
         let Suspicion { is_near_secret, is_misread, may_be_anything, overruns } = suspicion;
         if overruns {
-            Concealer::Overrun
+            Nearness::Overrun
         } else if tree.is_sound() && !is_misread {
             self.after_valid(message, heading, tree)
         } else if !is_near_secret && !tree.nodes.iter().any(Node::is_secret) {
             match self {
-                Concealer::Tokens => Concealer::Tokens,
+                Nearness::Tokens => Nearness::Tokens,
                 // A capture does not show what follows, so a key may begin with the next byte.
-                _ if may_be_anything && message.sender.is_some() => Concealer::AfterSecret,
-                _ => Concealer::Clear,
+                _ if may_be_anything && message.sender.is_some() => Nearness::AfterSecret,
+                _ => Nearness::Clear,
             }
         } else if is_misread && (catalogue.is_sensitive_api(heading.api_key) || !message.is_in_step()) {
-            Concealer::Overrun
+            Nearness::Overrun
         } else {
-            Concealer::Rest
+            Nearness::Rest
         }
     }
 
@@ -286,7 +310,7 @@ impl Concealer {
             && !has_batch(tree);
         // Any string after a few small numbers is a client id, and so is the value of a config.
         let has_only_header =
-            self == Concealer::Overrun && !message.frame.sized && !tree.is_sound() && !has_batch(tree);
+            self == Nearness::Overrun && !message.frame.sized && !tree.is_sound() && !has_batch(tree);
         let is_guess = is_guess || is_zeros || has_only_header;
         if heading.placement.is_delimited
             && heading.api_key.is_some()
@@ -297,21 +321,16 @@ impl Concealer {
         // At a real start of a request, the API is known and the client id is valid.
         let has_header = !is_guess && heading.client_id.is_some() && heading.header_version.is_some();
         match self {
-            Concealer::Overrun if is_guess => true,
-            Concealer::AfterSecret | Concealer::Tokens
+            Nearness::Overrun if is_guess => true,
+            Nearness::AfterSecret | Nearness::Tokens
                 if message.frame.sized && !message.frame.has_plausible_size() && !has_header =>
             {
                 true
             }
             _ if tree.is_sound() => false,
-            Concealer::Clear | Concealer::AfterSecret => is_guess && message.awaits_secret(),
-            Concealer::Tokens => is_guess || heading.header_version.is_none(),
-            Concealer::Rest | Concealer::Overrun => !has_header,
+            Nearness::Clear | Nearness::AfterSecret => is_guess && message.awaits_secret(),
+            Nearness::Tokens => is_guess || heading.header_version.is_none(),
+            Nearness::Rest | Nearness::Overrun => !has_header,
         }
-    }
-
-    /// Decodes the bytes of the previous message that its size field leaves out.
-    pub fn rest(self, decoder: &mut Decoder<'_>, rest: Frame<'_>, tree: &mut Tree) -> Heading {
-        if self == Concealer::Clear { decoder.unrecognized(rest, tree) } else { decoder.masked(rest, tree) }
     }
 }

@@ -4,7 +4,6 @@
 use super::{Basis, Exposed};
 use crate::protocol::decode::Heading;
 use crate::protocol::decode::conceal::displaced::passwords_from;
-use crate::protocol::tree::Tree;
 
 /// The four parts of a token. It stands in for the real bytes, which need not be kept.
 const TOKEN: &[u8] = b"\0u\0p";
@@ -15,7 +14,7 @@ const SEARCHED_IN_VALID: usize = 8;
 
 /// What is known about the place where a message begins.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
-pub(crate) struct Seam {
+pub(super) struct Seam {
     /// Whether the previous message may have a wrong size.
     is_doubtful: bool,
     /// The number of parts of [`TOKEN`] that it ends with.
@@ -23,17 +22,16 @@ pub(crate) struct Seam {
 }
 
 impl Seam {
-    /// The seam at the end of a message that was decoded into `tree`.
+    /// The seam at the end of a message.
     #[inline]
-    pub fn after(message: &Exposed<'_>, heading: &Heading, tree: &Tree) -> Seam {
+    pub(super) fn after(message: &Exposed<'_>, heading: &Heading, is_valid: bool) -> Seam {
         let Exposed { frame, following, len, sender, .. } = *message;
         // A snap length cuts off the end of a message, but moves no boundary.
         if sender.is_some() && frame.sized && !frame.is_whole() && !heading.placement.is_delimited {
             return Seam::default();
         }
-        let is_doubtful = !tree.is_sound() || tree.is_doubted() || len > frame.bytes.len();
-        let searched = if is_doubtful { SEARCHED } else { SEARCHED_IN_VALID };
-        Seam { is_doubtful, parts: parts_at_end(&following[len.saturating_sub(searched)..len]) }
+        let searched = if is_valid { SEARCHED_IN_VALID } else { SEARCHED };
+        Seam { is_doubtful: !is_valid, parts: parts_at_end(&following[len.saturating_sub(searched)..len]) }
     }
 
     /// Whether a malformed message after this seam may begin within a token. Its size and its header would then be
