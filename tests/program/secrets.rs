@@ -8,6 +8,7 @@ mod commands;
 mod logs;
 mod messages;
 mod misframed;
+mod misread;
 mod mistakes;
 mod needles;
 mod one_byte;

@@ -5,7 +5,7 @@ use std::ops::Range;
 use super::{BUFFERS_FROM, Data, DiagnosticKind, Tree};
 use crate::protocol::compression::Codec;
 use crate::protocol::layout::{Flags, Kind, LayoutId, Node, builtin};
-use crate::protocol::schema::{Bindings, Secrecy};
+use crate::protocol::schema::{Bindings, Secrecy, Slot};
 
 /// Whether bytes are a row of small integers. No password, token or key has 0x00 or 0xff in every three bytes.
 pub(crate) fn is_small_integers(bytes: &[u8]) -> bool {
@@ -49,6 +49,11 @@ impl Tree {
     /// Whether bytes are concealed that only may be secret, because the message is malformed or its layout is in doubt.
     pub fn hides_on_suspicion(&self) -> bool {
         (self.has_suspected_secret || !self.is_sound()) && self.nodes.iter().any(Node::is_secret)
+    }
+
+    /// Whether the number of the tagged field at `index` is concealed, since it may be a byte of a secret.
+    pub(crate) fn has_secret_tag(&self, index: usize) -> bool {
+        self.children(index).next().is_some_and(|number| self.nodes[number].is_secret())
     }
 
     /// Whether the subtree at `index` contains a secret.
@@ -132,10 +137,16 @@ impl Tree {
             return;
         }
         let is_cut = misfits().all(|diagnostic| diagnostic.kind.is_end());
-        let doubt = misfits().map(|diagnostic| diagnostic.offset).min();
+        // A null can be the first byte of a wider length.
+        let nulls = self.diagnostics[diagnostics..]
+            .iter()
+            .filter(|diagnostic| !is_cut && matches!(diagnostic.kind, DiagnosticKind::NullNotAllowed { .. }));
+        let doubt = misfits().chain(nulls).map(|diagnostic| diagnostic.offset).min();
         let odd = self.nodes[first..].iter().filter(|node| !is_cut && self.is_odd(node, data));
-        let shifted = self.nodes[first..].iter().find(|node| !is_cut && self.is_misplaced_name(node, data));
-        let doubts = doubt.into_iter().chain(odd.map(Node::start)).chain(shifted.map(Node::stop));
+        // The length of a secret may be the mistake, and then the fields after it have its bytes.
+        let secret =
+            self.nodes[first..].iter().filter(|_| !is_cut).find_map(|node| self.secret_at(node, data));
+        let doubts = doubt.into_iter().chain(odd.map(Node::start)).chain(secret);
         let Some(doubt) = doubts.min() else { return };
         for node in &mut self.nodes[first..] {
             // A bytes field accepts any content, so it may have swallowed other fields.
@@ -145,15 +156,59 @@ impl Tree {
         }
         if !is_cut {
             self.conceal_unflagged(first);
+            self.conceal_misread_numbers(first, doubt);
         }
         self.conceal_diagnostics(first, doubt);
     }
 
-    /// Whether the value of a config is the name of a secret one. After a missing string, that secret is the next name.
-    fn is_misplaced_name(&self, node: &Node, data: Data<'_>) -> bool {
-        node.kind() == Kind::String
-            && self.field_of(node).secrecy == Secrecy::IfConfigIs
-            && Bindings::get().is_secret_config(data.slice(node.content(data)))
+    /// The offset from which a secret may begin, to judge by one node of a malformed message.
+    fn secret_at(&self, node: &Node, data: Data<'_>) -> Option<u32> {
+        if node.is_secret() {
+            return Some(node.start());
+        }
+        let is_name = self.is_config_name(node);
+        // After a missing string, names are read as values and values as names.
+        if node.kind() != Kind::String || !is_name && self.field_of(node).secrecy != Secrecy::IfConfigIs {
+            return None;
+        }
+        let text = data.slice(node.content(data));
+        // Almost all names have a dot.
+        if is_name && !text.is_empty() && !text.contains(&b'.') {
+            Some(node.start())
+        } else {
+            Bindings::get().is_secret_config(text).then_some(node.stop())
+        }
+    }
+
+    /// Whether a node is the name of a config. In CreateTopics, the name of a topic has the same slot.
+    pub(crate) fn is_config_name(&self, node: &Node) -> bool {
+        if node.kind() != Kind::String || self.field_of(node).slot != Some(Slot::ConfigName) {
+            return false;
+        }
+        let Some(layout) = self.layout(node.layout()) else { return false };
+        let later = layout.fields.iter().skip(usize::from(node.field()) + 1);
+        let mut before_next_name = later.take_while(|field| field.slot != Some(Slot::ConfigName));
+        before_next_name.any(|field| field.secrecy == Secrecy::IfConfigIs)
+    }
+
+    /// Conceals the diagnostics that quote a number from offset `doubt` on. The first may name the mistake, so it stays
+    /// if it is too small for two characters.
+    fn conceal_misread_numbers(&mut self, first: usize, doubt: u32) {
+        const TWO_CHARACTERS: u64 = u16::from_be_bytes(*b"  ") as u64;
+        if self.limits.shows_secrets {
+            return;
+        }
+        for diagnostic in self.diagnostics.iter_mut().filter(|diagnostic| diagnostic.node as usize >= first) {
+            let is_large = matches!(
+                diagnostic.kind,
+                DiagnosticKind::Length { stated, .. } | DiagnosticKind::Count { stated, .. } if stated >= TWO_CHARACTERS
+            );
+            if diagnostic.kind.quotes_number()
+                && (diagnostic.offset > doubt || diagnostic.offset == doubt && is_large)
+            {
+                diagnostic.kind = DiagnosticKind::Concealed { severity: diagnostic.kind.severity() };
+            }
+        }
     }
 
     /// Conceals numbers that directly follow a secret and begin with text. They have the end of the secret if its

@@ -17,14 +17,14 @@ use crate::common::program::{Ran, Run, kdissect};
 use crate::common::sweep::{Sweep, sweep_tests};
 
 /// Two passwords of the same length that differ in each character.
-const PASSWORDS: [&str; 2] = ["Qgr7xiKpTyQfA5D6", "Wkt3zmNrVwSjC8F2"];
+pub(super) const PASSWORDS: [&str; 2] = ["Qgr7xiKpTyQfA5D6", "Wkt3zmNrVwSjC8F2"];
 
-fn all_output(ran: &Ran) -> String {
+pub(super) fn all_output(ran: &Ran) -> String {
     format!("{}{}", ran.text(), ran.errors)
 }
 
 /// The pieces of a password in an output: as text, as hex, or as a number that is a value, a length or a size.
-fn pieces_in(output: &str, password: &str) -> BTreeSet<String> {
+pub(super) fn pieces_in(output: &str, password: &str) -> BTreeSet<String> {
     let words = BTreeSet::from_iter(output.split(|letter: char| !letter.is_ascii_alphanumeric()));
     let after_zeros = [b"\0\0\0", password.as_bytes()].concat();
     let values = [2, 4].into_iter().flat_map(|len| after_zeros[4 - len..].windows(len));

@@ -7,7 +7,7 @@ use std::ops::Range;
 use crate::protocol::decode::fragment::entry_runs;
 use crate::protocol::decode::frame::Frame;
 use crate::protocol::layout::{Kind, Node, builtin};
-use crate::protocol::schema::{Bindings, Secrecy, Slot};
+use crate::protocol::schema::{Bindings, Secrecy};
 use crate::protocol::tree::{ReadAs, Tree, first_overlap};
 
 /// The number of bytes of a small number that can be characters, as the last two of 30000 are.
@@ -158,7 +158,7 @@ impl PlainToken {
 
 /// The offset after the first name of a secret config that the tree has read as something else, outside of records.
 pub(super) fn after_misread_config_name(frame: &[u8], tree: &Tree) -> Option<usize> {
-    let names = tree.nodes.iter().filter(|node| is_config_name(tree, node));
+    let names = tree.nodes.iter().filter(|node| tree.is_config_name(node));
     let known_ends = Vec::from_iter(names.map(|node| node.stop() as usize));
     ranges_outside_records(frame, tree).into_iter().find_map(|Range { start, end }| {
         let mut ends = secret_config_name_ends(frame.get(start..end)?).map(|end| start + end);
@@ -172,7 +172,7 @@ pub(crate) fn conceal_values_without_names(frame: &[u8], tree: &mut Tree) {
     let mut lacks_name = false;
     for node in tree.nodes.iter().filter(|node| node.kind() == Kind::String && node.is_in_frame()) {
         let content = node.content(frame);
-        if is_config_name(tree, node) {
+        if tree.is_config_name(node) {
             lacks_name = content.is_empty();
         } else if lacks_name && !content.is_empty() && tree.field_of(node).secrecy == Secrecy::IfConfigIs {
             values.push(content);
@@ -181,10 +181,6 @@ pub(crate) fn conceal_values_without_names(frame: &[u8], tree: &mut Tree) {
     if !values.is_empty() {
         tree.conceal_ranges(&values);
     }
-}
-
-fn is_config_name(tree: &Tree, node: &Node) -> bool {
-    node.kind() == Kind::String && tree.field_of(node).slot == Some(Slot::ConfigName)
 }
 
 /// The ranges of the frame that the leaves of a tree cover without a gap, without those of records.

@@ -209,7 +209,11 @@ impl<'f, W: Write> Fields<'f, W> {
             for Tag { index, tag, bytes, .. } in nameless {
                 self.json.open(b'{')?;
                 self.json.key("tag")?;
-                self.json.int(tag.into())?;
+                if !self.show_secrets && tree.has_secret_tag(index) {
+                    self.hidden(index + 1)?;
+                } else {
+                    self.json.int(tag.into())?;
+                }
                 self.json.key("data")?;
                 match self.hides(index) {
                     true => self.json.hidden(bytes.len())?,

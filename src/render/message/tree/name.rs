@@ -71,6 +71,9 @@ impl TreeWriter<'_> {
                 line.push(b' ');
                 line.extend_from_slice(field.name.as_bytes());
             }
+            Kind::UnknownTag if !self.view.show_secrets && self.view.tree.has_secret_tag(index) => {
+                line.extend_from_slice(b"tag (hidden)");
+            }
             Kind::UnknownTag => {
                 line.extend_from_slice(b"tag ");
                 decimal(line, node.uvarint(data));

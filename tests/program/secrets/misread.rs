@@ -1,0 +1,171 @@
+//! A mistake can make the decoder read a key or a config value as other fields. It does not show there, as text or as
+//! numbers.
+
+use kdissect::protocol::codec::hex::pairs;
+use kdissect::protocol::decode::Decoder;
+use kdissect::protocol::layout::{Flags, Kind, Node};
+use kdissect::protocol::tree::Tree;
+
+use super::messages::{Planted, oldest_and_newest, planted};
+use super::mistakes::{assert_hidden, plain_view, request};
+use super::token_pieces::{PASSWORDS, all_output, pieces_in};
+use crate::common::mistakes::{Mistake, fields, range_of, sized, string};
+use crate::common::program::{Run, kdissect};
+use crate::common::sweep::{Sweep, sweep_tests};
+use crate::common::{self, catalogue};
+
+const ALTER_CONFIGS_V0: &[u8] = b"\0\x21\0\0";
+const ALTER_CONFIGS_V2: &[u8] = b"\0\x21\0\x02";
+
+/// The frame with each wrong length for a string or a bytes field: missing, miscounted, or in another encoding.
+fn with_wrong_length(frame: &[u8], node: &Node) -> Vec<Vec<u8>> {
+    if !matches!(node.kind(), Kind::String | Kind::Bytes) {
+        return Vec::new();
+    }
+    let (start, content) = (range_of(node).start, node.content(frame));
+    let fixed = |len: usize, width: usize| (len as u32).to_be_bytes()[4 - width..].to_vec();
+    let mut prefixes =
+        vec![vec![], fixed(content.len() + 1, 1), fixed(content.len(), 2), fixed(content.len(), 4)];
+    let stated = content.len() + usize::from(node.flags().contains(Flags::COMPACT));
+    let miscounts = [-4, -2, -1, 1, 2].into_iter().filter_map(|by| stated.checked_add_signed(by));
+    prefixes.extend(miscounts.map(|len| fixed(len, content.start - start)));
+    prefixes.retain(|prefix| *prefix != frame[start..content.start]);
+    let with = |prefix: &Vec<u8>| sized(&[&frame[4..start], prefix, &frame[content.start..]].concat());
+    prefixes.iter().map(with).collect()
+}
+
+/// The inputs with one mistake in a message that has `password` in place of all its secrets.
+fn inputs_with(decoder: &mut Decoder<'_>, planted: &Planted, password: &str, seed: u64) -> Vec<Vec<u8>> {
+    let mut frame = planted.frame.clone();
+    for secret in &planted.secrets {
+        for at in (0..frame.len()).filter(|at| planted.frame[*at..].starts_with(secret.as_bytes())) {
+            frame[at..at + secret.len()].copy_from_slice(password.as_bytes());
+        }
+    }
+    let (mut tree, mut random) = (Tree::new(), fastrand::Rng::with_seed(seed));
+    common::decode(decoder, planted.message, &frame, &mut tree);
+    let mut frames = Vec::new();
+    for node in fields(&tree) {
+        let mistakes = Mistake::ALL.into_iter().filter(|mistake| mistake.applies_to(&node));
+        frames.extend(mistakes.map(|mistake| mistake.apply(&frame, &node, &mut random)));
+        frames.extend(with_wrong_length(&frame, &node));
+    }
+    frames.iter().map(|frame| [&planted.before[..], frame].concat()).collect()
+}
+
+fn no_two_characters_of_a_secret_show_after_a_mistake(sweep: &Sweep) {
+    let (mut decoder, seed) = (Decoder::new(catalogue()), common::seed());
+    let mut cases = Vec::new();
+    for planted in oldest_and_newest(planted(&mut decoder, false)) {
+        let [ones, others] = PASSWORDS.map(|password| inputs_with(&mut decoder, &planted, password, seed));
+        cases.extend(ones.into_iter().zip(others).map(|(one, other)| (planted.name.clone(), [one, other])));
+    }
+    let mut leaks = Vec::new();
+    for (name, inputs) in sweep.of(cases) {
+        // The first finds out whether the mistake makes a valid message.
+        for options in [&["--docs", "none"][..], &["--repair=guess", "--format", "json"]] {
+            let ran = inputs.each_ref().map(|input| kdissect(options).arg("-").run_with(input));
+            if options[0] == "--docs" && ran.iter().any(|ran| ran.status == 0) {
+                break;
+            }
+            let outputs = ran.each_ref().map(all_output);
+            let told = [0, 1].map(|own| {
+                let mut pieces =
+                    &pieces_in(&outputs[own], PASSWORDS[own]) - &pieces_in(&outputs[1 - own], PASSWORDS[own]);
+                // One byte can be the length of a hidden value, which is always shown.
+                pieces.retain(|piece| piece.parse::<u8>().is_err());
+                pieces
+            });
+            if told.iter().all(|pieces| !pieces.is_empty()) {
+                leaks.push(format!("{name}: {:?} with {options:?} in {}", told[0], pairs(&inputs[0])));
+                break;
+            }
+        }
+    }
+    assert!(leaks.is_empty(), "{leaks:#?}");
+}
+sweep_tests!(no_two_characters_of_a_secret_show_after_a_mistake, one_in = 600, thinned_by = 16);
+
+/// An AlterConfigs v0 request for broker 1, with this many configs.
+fn alter_configs(count: u8, configs: &[&[u8]]) -> Vec<u8> {
+    let start = [b"\0\0\0\x01\x04\0\x011\0\0\0", &[count][..]].concat();
+    request(ALTER_CONFIGS_V0, &[&start[..], &configs.concat(), b"\0"].concat())
+}
+
+#[test]
+fn a_value_with_an_int32_length_is_not_shown_as_the_next_name() {
+    // The first half of the length makes the value empty.
+    let with = |name: &str, value: &str| {
+        alter_configs(
+            2,
+            &[&string(name), &sized(value.as_bytes()), &string("log.retention.ms"), &string("1")],
+        )
+    };
+    for password in [PASSWORDS[0], "correct.horse.battery"] {
+        let input = with("ssl.key.password", password);
+        assert_hidden(password.as_bytes(), &input);
+        assert!(String::from_utf8_lossy(&plain_view(&input)).contains("ssl.key.password"));
+    }
+    let other = plain_view(&with("ssl.provider", "org.example.Provider"));
+    assert!(String::from_utf8_lossy(&other).contains("org.example.Provider"));
+}
+
+#[test]
+fn a_value_is_not_shown_as_its_missing_name() {
+    let configs = [b"\x11", PASSWORDS[0].as_bytes(), b"\0\x11log.retention.ms\x021\0"].concat();
+    let input = request(ALTER_CONFIGS_V2, &[&b"\0\x02\x04\x021\x03"[..], &configs, &[0; 3]].concat());
+    assert_hidden(PASSWORDS[0].as_bytes(), &input);
+    // A name may lack a dot if nothing is wrong.
+    let valid = alter_configs(1, &[&string("preallocate"), &string("true")]);
+    assert_eq!(plain_view(&valid), valid);
+}
+
+#[test]
+fn a_topic_name_needs_no_dot() {
+    // A CreateTopics v5 response that ends within the numbers of its topic.
+    let response = sized(b"\0\0\0\x02\0\0\0\0\0\x02\x07orders\0\0\0\0\0\0\x03");
+    let options = ["--response", "--api", "CreateTopics", "--api-version", "5", "-"];
+    let ran = kdissect(options).run_with(&response);
+    assert!(ran.status == 1 && ran.text().contains("\"orders\""), "{ran:?}");
+}
+
+#[test]
+fn the_end_of_a_key_is_not_shown_in_the_next_number() {
+    // ExpireDelegationToken v0, in which the length of the HMAC is too small by one.
+    let output = |hmac: &str, options: &[&str]| {
+        let body = [b"\0\0\0\x0f", hmac.as_bytes(), &[0; 8]].concat();
+        all_output(&kdissect(options).arg("-").run_with(&request(b"\0\x28\0\0", &body)))
+    };
+    let [one, other] = PASSWORDS.map(|hmac| output(hmac, &[]));
+    assert_eq!(one, other);
+    assert!(one.contains("is 15, but should be 16"), "{one}");
+    let number = (i64::from(PASSWORDS[0].as_bytes()[15]) << 56).to_string();
+    assert!(output(PASSWORDS[0], &["--show-secrets"]).contains(&number));
+}
+
+#[test]
+fn no_character_of_a_value_is_shown_as_a_tag() {
+    // The length of the value is too small. Its rest is a count of tagged fields, and the tags "z" and "w".
+    let value = [&b"Qgr7!z!"[..], &[b'x'; 33], b"w!", &[b'x'; 40]].concat();
+    let start = b"\0\x02\x04\x021\x02\x11ssl.key.password\x05";
+    let input = request(ALTER_CONFIGS_V2, &[start, &value[..], &[0; 4]].concat());
+    let folder = tempfile::tempdir().unwrap();
+    let valid = folder.path().join("valid.bin");
+    std::fs::write(&valid, request(ALTER_CONFIGS_V2, &[start, &value[..4], &[0; 4]].concat())).unwrap();
+    for command in
+        [&[][..], &["--format", "json"], &["--format", "markdown"], &["diff", valid.to_str().unwrap()]]
+    {
+        let tells = |options: &[&str]| {
+            let output = all_output(&kdissect(command).args(options).arg("-").run_with(&input));
+            ["tag 122", "tag 119", "\"tag\":122", "\"tag\": 122"].iter().any(|tag| output.contains(tag))
+        };
+        assert!(!tells(&[]) && tells(&["--show-secrets"]), "{command:?}");
+    }
+}
+
+#[test]
+fn an_error_quotes_the_wrong_length_of_a_secret() {
+    let input = alter_configs(1, &[&string("ssl.key.password"), b"\0\x63", PASSWORDS[0].as_bytes()]);
+    let ran = kdissect(["-"]).run_with(&input);
+    assert!(ran.errors.contains("length 99 exceeds the 17 bytes left"), "{ran:?}");
+}
