@@ -2,9 +2,9 @@
 
 use std::ops::Range;
 
-use super::{BUFFERS_FROM, Data, DiagnosticKind, Tree};
+use super::{BUFFERS_FROM, Data, Diagnostic, DiagnosticKind, Tree};
 use crate::protocol::compression::Codec;
-use crate::protocol::layout::{Flags, Kind, LayoutId, Node, builtin};
+use crate::protocol::layout::{Field, Flags, Kind, LayoutId, Node, builtin};
 use crate::protocol::schema::{Bindings, Secrecy, Slot};
 
 /// Whether bytes are a row of small integers. No password, token or key has 0x00 or 0xff in every three bytes.
@@ -17,6 +17,15 @@ pub(crate) fn first_overlap(ranges: &[Range<usize>], bytes: Range<usize>) -> Opt
     ranges
         .get(ranges.partition_point(|range| range.end <= bytes.start))
         .filter(|range| range.start < bytes.end)
+}
+
+/// Whether a text has the form of a config's name. Those without a dot, such as `listeners`, are lowercase words.
+fn may_be_config_name(text: &[u8]) -> bool {
+    if text.contains(&b'.') {
+        text.iter().all(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'_' | b'-'))
+    } else {
+        text.iter().all(|byte| byte.is_ascii_lowercase() || *byte == b'_')
+    }
 }
 
 impl Node {
@@ -133,15 +142,23 @@ impl Tree {
         let diagnostics = self.diagnostics.partition_point(|diagnostic| (diagnostic.node as usize) < first);
         let misfits =
             || self.diagnostics[diagnostics..].iter().filter(|diagnostic| diagnostic.kind.is_misfit());
-        if misfits().next().is_none() {
+        // A null can be the first byte of a wider length.
+        let is_null =
+            |diagnostic: &&Diagnostic| matches!(diagnostic.kind, DiagnosticKind::NullNotAllowed { .. });
+        let nulls = || self.diagnostics[diagnostics..].iter().filter(is_null);
+        if misfits().chain(nulls()).next().is_none() {
             return;
         }
-        let is_cut = misfits().all(|diagnostic| diagnostic.kind.is_end());
-        // A null can be the first byte of a wider length.
-        let nulls = self.diagnostics[diagnostics..]
-            .iter()
-            .filter(|diagnostic| !is_cut && matches!(diagnostic.kind, DiagnosticKind::NullNotAllowed { .. }));
-        let doubt = misfits().chain(nulls).map(|diagnostic| diagnostic.offset).min();
+        let has_misfit = misfits().next().is_some();
+        let is_cut = has_misfit && misfits().all(|diagnostic| diagnostic.kind.is_end());
+        let lacks_name =
+            nulls().any(|null| self.field(null.layout, null.field).slot == Some(Slot::ConfigName));
+        let expects_secret = !is_cut && (lacks_name || self.suggests_secret(first, bytes));
+        if !has_misfit && !expects_secret {
+            return;
+        }
+        let doubt =
+            misfits().chain(nulls().filter(|_| expects_secret)).map(|diagnostic| diagnostic.offset).min();
         let odd = self.nodes[first..].iter().filter(|node| !is_cut && self.is_odd(node, data));
         // The length of a secret may be the mistake, and then the fields after it have its bytes.
         let secret =
@@ -156,9 +173,23 @@ impl Tree {
         }
         if !is_cut {
             self.conceal_unflagged(first);
+        }
+        if expects_secret && !self.limits.shows_secrets {
             self.conceal_misread_numbers(first, doubt);
         }
         self.conceal_diagnostics(first, doubt);
+    }
+
+    /// Whether the nodes from `first` on, their layouts or their bytes have a sign of a secret. Most configs have none.
+    fn suggests_secret(&self, first: usize, bytes: &[u8]) -> bool {
+        let is_for_secret = |field: &Field| matches!(field.secrecy, Secrecy::Always | Secrecy::IfUndecoded);
+        let has_sign = |node: &Node| {
+            node.is_secret()
+                || self.layout(node.layout()).is_some_and(|layout| layout.fields.iter().any(is_for_secret))
+        };
+        // Undecoded bytes are hidden without any sign.
+        let mut fields = self.nodes[first..].iter().filter(|node| node.layout() != LayoutId::BUILTIN);
+        fields.any(has_sign) || Bindings::get().may_have_secret_config(bytes)
     }
 
     /// The offset from which a secret may begin, to judge by one node of a malformed message.
@@ -172,8 +203,7 @@ impl Tree {
             return None;
         }
         let text = data.slice(node.content(data));
-        // Almost all names have a dot.
-        if is_name && !text.is_empty() && !text.contains(&b'.') {
+        if is_name && !may_be_config_name(text) {
             Some(node.start())
         } else {
             Bindings::get().is_secret_config(text).then_some(node.stop())
@@ -192,16 +222,14 @@ impl Tree {
     }
 
     /// Conceals the diagnostics that quote a number from offset `doubt` on. The first may name the mistake, so it stays
-    /// if it is too small for two characters.
+    /// if it takes only one byte in any encoding.
     fn conceal_misread_numbers(&mut self, first: usize, doubt: u32) {
-        const TWO_CHARACTERS: u64 = u16::from_be_bytes(*b"  ") as u64;
-        if self.limits.shows_secrets {
-            return;
-        }
+        /// A compact length adds 1, and a varint has 7 bits in a byte.
+        const MAX_IN_BYTE: u64 = 126;
         for diagnostic in self.diagnostics.iter_mut().filter(|diagnostic| diagnostic.node as usize >= first) {
             let is_large = matches!(
                 diagnostic.kind,
-                DiagnosticKind::Length { stated, .. } | DiagnosticKind::Count { stated, .. } if stated >= TWO_CHARACTERS
+                DiagnosticKind::Length { stated, .. } | DiagnosticKind::Count { stated, .. } if stated > MAX_IN_BYTE
             );
             if diagnostic.kind.quotes_number()
                 && (diagnostic.offset > doubt || diagnostic.offset == doubt && is_large)

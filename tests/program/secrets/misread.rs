@@ -112,12 +112,35 @@ fn a_value_with_an_int32_length_is_not_shown_as_the_next_name() {
 
 #[test]
 fn a_value_is_not_shown_as_its_missing_name() {
-    let configs = [b"\x11", PASSWORDS[0].as_bytes(), b"\0\x11log.retention.ms\x021\0"].concat();
-    let input = request(ALTER_CONFIGS_V2, &[&b"\0\x02\x04\x021\x03"[..], &configs, &[0; 3]].concat());
-    assert_hidden(PASSWORDS[0].as_bytes(), &input);
-    // A name may lack a dot if nothing is wrong.
-    let valid = alter_configs(1, &[&string("preallocate"), &string("true")]);
-    assert_eq!(plain_view(&valid), valid);
+    let with = |name: &[u8], value: &str| {
+        let configs =
+            [name, &[value.len() as u8 + 1], value.as_bytes(), b"\0\x11log.retention.ms\x021\0"].concat();
+        request(ALTER_CONFIGS_V2, &[&b"\0\x02\x04\x021\x03"[..], &configs, &[0; 3]].concat())
+    };
+    for password in [PASSWORDS[0], "Tq4.wLx!9r.Zb#"] {
+        for missing_or_null in [&b""[..], b"\0"] {
+            assert_hidden(password.as_bytes(), &with(missing_or_null, password));
+        }
+    }
+}
+
+#[test]
+fn configs_without_a_secret_keep_their_values_and_their_error() {
+    let configs = [&string("listeners")[..], &string("SSL://:9093"), &string("log.dirs"), b"\x01\x2c/data"];
+    let ran = kdissect(["-"]).run_with(&alter_configs(2, &configs));
+    assert!(ran.text().contains("\"SSL://:9093\"") && ran.errors.contains("length 300 exceeds"), "{ran:?}");
+}
+
+#[test]
+fn no_error_quotes_two_bytes_of_a_key_as_a_varint() {
+    // RenewDelegationToken v2 without the length of the HMAC.
+    let input = request(b"\0\x27\0\x02", &[&b"\0\xc7\x15"[..], &[0x9e; 62], &[0; 9]].concat());
+    for command in [&[][..], &["--format", "json"], &["check"]] {
+        let quotes = |options: &[&str]| {
+            all_output(&kdissect(command).args(options).arg("-").run_with(&input)).contains("2758")
+        };
+        assert!(!quotes(&[]) && (command == ["check"] || quotes(&["--show-secrets"])), "{command:?}");
+    }
 }
 
 #[test]
@@ -127,6 +150,32 @@ fn a_topic_name_needs_no_dot() {
     let options = ["--response", "--api", "CreateTopics", "--api-version", "5", "-"];
     let ran = kdissect(options).run_with(&response);
     assert!(ran.status == 1 && ran.text().contains("\"orders\""), "{ran:?}");
+}
+
+#[test]
+fn a_response_that_passes_for_another_quotes_no_secret() {
+    // DescribeConfigs v1 without its throttle time. The length of the value and two characters are read as a count.
+    let config =
+        |name: &str, value: &str| [&string(name)[..], &string(value), b"\0\x02\x01\0\0\0\0"].concat();
+    let start = b"\0\0\0\x07\0\0\0\x01\0\0\xff\xff\x04\0\x011\0\0\0\x02";
+    let input = sized(
+        &[&start[..], &config("ssl.key.password", "Qgr7xiKpTy"), &config("log.retention.ms", "604800000")]
+            .concat(),
+    );
+    let count = u32::from_be_bytes(*b"\0\x0aQg").to_string();
+    let quotes = |options: &[&str]| all_output(&kdissect(options).arg("-").run_with(&input)).contains(&count);
+    assert!(!quotes(&[]) && quotes(&["--show-secrets"]));
+}
+
+#[test]
+fn a_null_is_a_mistake_like_any_other_only_near_a_secret() {
+    // The name of the resource is null. All lengths fit.
+    let shows_last = |name: &[u8]| {
+        let configs = [name, b"\x04abc\0\x09log.dirs\x06/data\0"].concat();
+        let input = request(ALTER_CONFIGS_V2, &[&b"\0\x02\x04\0\x03"[..], &configs, &[0; 3]].concat());
+        String::from_utf8_lossy(&plain_view(&input)).contains("/data")
+    };
+    assert!(shows_last(b"\x0dssl.provider") && !shows_last(b"\x11ssl.key.password"));
 }
 
 #[test]

@@ -220,7 +220,7 @@ impl Decoder<'_> {
         if !tree.is_sound() {
             conceal_plain_tokens(frame, tree);
             if let Some(start) = after_misread_config_name(frame.bytes, tree) {
-                conceal_suspected(frame, std::slice::from_ref(&(start..frame.bytes.len())), tree);
+                conceal_found(frame, start, tree);
             }
         }
         if frame.bytes.len() > MAX_DISGUISED {
@@ -345,8 +345,15 @@ fn conceal_token(frame: Frame<'_>, token_at: &dyn Fn(&[u8]) -> Option<usize>, tr
     }
     let mut uncertain = uncertain_ranges(frame, tree).into_iter();
     if let Some(start) = uncertain.find_map(|range| Some(range.start + token_at(&frame.bytes[range])?)) {
-        conceal_suspected(frame, std::slice::from_ref(&(start..frame.bytes.len())), tree);
+        conceal_found(frame, start, tree);
     }
+}
+
+/// Conceals a frame from the offset on at which its bytes show a secret, and the numbers that were read from there.
+fn conceal_found(frame: Frame<'_>, start: usize, tree: &mut Tree) {
+    let rest = start..frame.bytes.len();
+    conceal_suspected(frame, std::slice::from_ref(&rest), tree);
+    tree.conceal_quoted_numbers(std::slice::from_ref(&rest));
 }
 
 /// Conceals ranges, in ascending order, that would be secret if the frame were something else. Bytes that are
