@@ -6,6 +6,7 @@ mod diagnostic;
 mod duplicate;
 mod expansion;
 mod path;
+mod quoted_numbers;
 mod secrets;
 mod section;
 mod tiling;
