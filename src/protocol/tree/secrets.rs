@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use super::{BUFFERS_FROM, Data, Diagnostic, DiagnosticKind, Tree};
+use super::{BUFFERS_FROM, Data, DiagnosticKind, Tree};
 use crate::protocol::compression::Codec;
 use crate::protocol::layout::{Field, Flags, Kind, LayoutId, Node, builtin};
 use crate::protocol::schema::{Bindings, Secrecy, Slot};
@@ -26,6 +26,15 @@ fn may_be_config_name(text: &[u8]) -> bool {
     } else {
         text.iter().all(|byte| byte.is_ascii_lowercase() || *byte == b'_')
     }
+}
+
+/// The first error in a message that can carry secrets.
+struct Damage {
+    at: u32,
+    /// Whether the input only ends early. Each field is then what it seems to be.
+    is_cut: bool,
+    /// Whether anything suggests that a secret was misread.
+    expects_secret: bool,
 }
 
 impl Node {
@@ -139,32 +148,15 @@ impl Tree {
         let first = first.min(self.nodes.len());
         let data = Data::of_part(bytes, start);
         self.conceal_flagged(first, data);
-        let diagnostics = self.diagnostics.partition_point(|diagnostic| (diagnostic.node as usize) < first);
-        let misfits =
-            || self.diagnostics[diagnostics..].iter().filter(|diagnostic| diagnostic.kind.is_misfit());
-        // A null can be the first byte of a wider length.
-        let is_null =
-            |diagnostic: &&Diagnostic| matches!(diagnostic.kind, DiagnosticKind::NullNotAllowed { .. });
-        let nulls = || self.diagnostics[diagnostics..].iter().filter(is_null);
-        if misfits().chain(nulls()).next().is_none() {
-            return;
+        let Some(Damage { at, is_cut, expects_secret }) = self.damage(first, bytes) else { return };
+        let mut doubt = at;
+        if !is_cut {
+            let nodes = &self.nodes[first..];
+            let odd = nodes.iter().filter(|node| self.is_odd(node, data)).map(Node::start);
+            // The length of a secret may be the mistake, and then the fields after it have its bytes.
+            let secret = nodes.iter().find_map(|node| self.secret_at(node, data));
+            doubt = odd.chain(secret).fold(at, u32::min);
         }
-        let has_misfit = misfits().next().is_some();
-        let is_cut = has_misfit && misfits().all(|diagnostic| diagnostic.kind.is_end());
-        let lacks_name =
-            nulls().any(|null| self.field(null.layout, null.field).slot == Some(Slot::ConfigName));
-        let expects_secret = !is_cut && (lacks_name || self.suggests_secret(first, bytes));
-        if !has_misfit && !expects_secret {
-            return;
-        }
-        let doubt =
-            misfits().chain(nulls().filter(|_| expects_secret)).map(|diagnostic| diagnostic.offset).min();
-        let odd = self.nodes[first..].iter().filter(|node| !is_cut && self.is_odd(node, data));
-        // The length of a secret may be the mistake, and then the fields after it have its bytes.
-        let secret =
-            self.nodes[first..].iter().filter(|_| !is_cut).find_map(|node| self.secret_at(node, data));
-        let doubts = doubt.into_iter().chain(odd.map(Node::start)).chain(secret);
-        let Some(doubt) = doubts.min() else { return };
         for node in &mut self.nodes[first..] {
             // A bytes field accepts any content, so it may have swallowed other fields.
             if node.start() >= doubt || !is_cut && node.kind() == Kind::Bytes {
@@ -178,6 +170,29 @@ impl Tree {
             self.conceal_misread_numbers(first, doubt);
         }
         self.conceal_diagnostics(first, doubt);
+    }
+
+    /// What shows that the nodes from `first` on may have been misread, if anything does.
+    fn damage(&self, first: usize, bytes: &[u8]) -> Option<Damage> {
+        let start = self.diagnostics.partition_point(|diagnostic| (diagnostic.node as usize) < first);
+        let diagnostics = &self.diagnostics[start..];
+        let misfits = diagnostics.iter().filter(|diagnostic| diagnostic.kind.is_misfit());
+        let nulls = diagnostics
+            .iter()
+            .filter(|diagnostic| matches!(diagnostic.kind, DiagnosticKind::NullNotAllowed { .. }));
+        let misfit = misfits.clone().map(|diagnostic| diagnostic.offset).min();
+        if let Some(at) = misfit
+            && misfits.clone().all(|diagnostic| diagnostic.kind.is_end())
+        {
+            return Some(Damage { at, is_cut: true, expects_secret: false });
+        }
+        // A null can be the first byte of a wider length.
+        let misfit_or_null = nulls.clone().map(|diagnostic| diagnostic.offset).chain(misfit).min()?;
+        let lacks_name =
+            nulls.clone().any(|null| self.field(null.layout, null.field).slot == Some(Slot::ConfigName));
+        let expects_secret = lacks_name || self.suggests_secret(first, bytes);
+        let at = if expects_secret { misfit_or_null } else { misfit? };
+        Some(Damage { at, is_cut: false, expects_secret })
     }
 
     /// Whether the nodes from `first` on, their layouts or their bytes have a sign of a secret. Most configs have none.
