@@ -8,10 +8,18 @@ impl Tree {
     /// Conceals the diagnostics that quote a number from bytes of some secrets, which are in ascending order.
     /// Even a small number can be two characters.
     pub(crate) fn conceal_quoted_numbers(&mut self, secrets: &[Range<usize>]) {
+        self.conceal_quotes_of(secrets, DiagnosticKind::quotes_number);
+    }
+
+    /// The same for bytes that only look like keys. One byte may be the length before a key, and tells little otherwise.
+    pub(crate) fn conceal_quoted_keys(&mut self, keys: &[Range<usize>]) {
+        self.conceal_quotes_of(keys, DiagnosticKind::quotes_several_bytes);
+    }
+
+    fn conceal_quotes_of(&mut self, secrets: &[Range<usize>], is_quote: fn(&DiagnosticKind) -> bool) {
         for diagnostic in &mut self.diagnostics[..] {
             let start = diagnostic.offset as usize;
-            if diagnostic.kind.quotes_number()
-                && first_overlap(secrets, start..start + size_of::<i32>()).is_some()
+            if is_quote(&diagnostic.kind) && first_overlap(secrets, start..start + size_of::<i32>()).is_some()
             {
                 diagnostic.kind.conceal();
             }
@@ -30,13 +38,8 @@ impl Tree {
     /// Conceals the diagnostics that quote a number from offset `doubt` on. The first may name the mistake, so it stays
     /// if it takes only one byte in any encoding.
     pub(super) fn conceal_misread_numbers(&mut self, first: usize, doubt: u32) {
-        /// A compact length adds 1, and a varint has 7 bits in a byte.
-        const MAX_IN_BYTE: u64 = 126;
         for diagnostic in self.diagnostics.iter_mut().filter(|diagnostic| diagnostic.node as usize >= first) {
-            let is_large = matches!(
-                diagnostic.kind,
-                DiagnosticKind::Length { stated, .. } | DiagnosticKind::Count { stated, .. } if stated > MAX_IN_BYTE
-            );
+            let is_large = diagnostic.kind.quotes_several_bytes();
             if diagnostic.kind.quotes_number()
                 && (diagnostic.offset > doubt || diagnostic.offset == doubt && is_large)
             {
@@ -66,6 +69,18 @@ impl DiagnosticKind {
                 | UnknownPayload { .. }
                 | UnfitVersion { .. }
         )
+    }
+
+    /// Whether that number takes more than one byte in some encoding.
+    fn quotes_several_bytes(&self) -> bool {
+        /// A compact length adds 1, and a varint has 7 bits in a byte.
+        const MAX_IN_BYTE: u64 = 126;
+        use DiagnosticKind::*;
+        match self {
+            Length { stated, .. } | Count { stated, .. } => *stated > MAX_IN_BYTE,
+            TagOrder { tag, before } => u64::from(*tag.max(before)) > MAX_IN_BYTE,
+            _ => false,
+        }
     }
 
     /// Whether it contains numbers that consist of four or more bytes of the message.

@@ -411,9 +411,11 @@ impl Tree {
                 violation.found = "a hidden value".into();
             }
         }
-        // The length prefix of an array gives only the number of elements.
+        // The length prefix of an array gives only the number of elements. Tagged fields show their count too.
         for index in 1..self.nodes.len() {
-            if self.nodes[index].is_secret() && self.nodes[index].kind() == Kind::Length {
+            let node = self.nodes[index];
+            let is_tag_count = node.kind() == Kind::Uvarint && node.is_builtin(builtin::TAG_COUNT);
+            if node.is_secret() && (node.kind() == Kind::Length || is_tag_count) {
                 self.nodes[index - 1] = self.nodes[index - 1].hidden();
             }
         }

@@ -168,6 +168,22 @@ fn a_response_that_passes_for_another_quotes_no_secret() {
 }
 
 #[test]
+fn a_response_that_passes_for_another_quotes_no_key() {
+    // DescribeDelegationToken v3, in which the first length is little-endian. "s" of "User" becomes the length of an
+    // assignment, and two bytes of the HMAC after that are a count of tagged fields.
+    let mut random = fastrand::Rng::with_seed(1);
+    let start = b"\0\0\0\x07\0\0\0\x02\x04\0User\x06alice\x05User\x06admin";
+    let token =
+        [&start[..], &[0, 0, 1, 0x8b, 0xcf, 0xe5, 0x68, 0].repeat(3), b"\x17m5Yk2uVxQ0aH7rLpW3cZ9g\x41"]
+            .concat();
+    let mut input =
+        sized(&[token, Vec::from_iter((0..64).map(|_| random.u8(..))), vec![1, 0, 0, 0, 0, 0, 0]].concat());
+    input[0x82..0x84].copy_from_slice(&[0x9c, 0x26]);
+    let quotes = |options: &[&str]| all_output(&kdissect(options).arg("-").run_with(&input)).contains("4892");
+    assert!(!quotes(&[]) && quotes(&["--show-secrets"]));
+}
+
+#[test]
 fn a_null_is_a_mistake_like_any_other_only_near_a_secret() {
     // The name of the resource is null. All lengths fit.
     let shows_last = |name: &[u8]| {

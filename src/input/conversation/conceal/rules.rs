@@ -193,6 +193,7 @@ pub(super) fn conceal_keys(message: &Exposed<'_>, tree: &mut Tree) -> bool {
     }
     let ranges = key_ranges(message.following, message.len);
     conceal_suspected(message.frame, &ranges, tree);
+    tree.conceal_quoted_keys(&ranges);
     let len = message.frame.bytes.len();
     let overruns = ranges.last().is_some_and(|last| last.end > len) && !message.is_in_step();
     if overruns && message.following.len() > len {
