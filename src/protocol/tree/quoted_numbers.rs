@@ -11,9 +11,14 @@ impl Tree {
         self.conceal_quotes_of(secrets, DiagnosticKind::quotes_number);
     }
 
-    /// The same for bytes that only look like keys. One byte may be the length before a key, and tells little otherwise.
+    /// The same for bytes that only look like a secret. A length that merely exceeds a truncated input was not misread.
+    pub(crate) fn conceal_quoted_suspects(&mut self, suspects: &[Range<usize>]) {
+        self.conceal_quotes_of(suspects, |kind| kind.quotes_number() && !kind.is_end());
+    }
+
+    /// The same for bytes that look like keys. One byte may be the length before a key, and tells little otherwise.
     pub(crate) fn conceal_quoted_keys(&mut self, keys: &[Range<usize>]) {
-        self.conceal_quotes_of(keys, DiagnosticKind::quotes_several_bytes);
+        self.conceal_quotes_of(keys, |kind| kind.quotes_several_bytes() && !kind.is_end());
     }
 
     fn conceal_quotes_of(&mut self, secrets: &[Range<usize>], is_quote: fn(&DiagnosticKind) -> bool) {

@@ -6,6 +6,7 @@ use kdissect::protocol::decode::Decoder;
 use kdissect::protocol::layout::{Flags, Kind, Node};
 use kdissect::protocol::tree::Tree;
 
+use super::captured::{Sent, capture};
 use super::messages::{Planted, oldest_and_newest, planted};
 use super::mistakes::{assert_hidden, plain_view, request};
 use super::token_pieces::{PASSWORDS, all_output, pieces_in};
@@ -181,6 +182,16 @@ fn a_response_that_passes_for_another_quotes_no_key() {
     input[0x82..0x84].copy_from_slice(&[0x9c, 0x26]);
     let quotes = |options: &[&str]| all_output(&kdissect(options).arg("-").run_with(&input)).contains("4892");
     assert!(!quotes(&[]) && quotes(&["--show-secrets"]));
+}
+
+#[test]
+fn a_truncated_value_that_looks_like_a_key_is_still_called_truncated() {
+    // PushTelemetry with 468 bytes of metrics. The first byte of the zstd magic number can be the length of a key.
+    let metrics = Vec::from_iter((0..464_u32).map(|at| (at * 167 + 13) as u8));
+    let body = [&[0; 22][..], b"\x04\xd5\x03\x28\xb5\x2f\xfd", &metrics, &[0]].concat();
+    let frame = request(b"\0\x48\0\0", &body);
+    let ran = kdissect(["-"]).run_with(&capture(&[Sent { by_client: true, bytes: &frame, kept: 104 }], true));
+    assert!(ran.text().contains("length 468 exceeds"), "{}", ran.text());
 }
 
 #[test]

@@ -353,7 +353,7 @@ fn conceal_token(frame: Frame<'_>, token_at: &dyn Fn(&[u8]) -> Option<usize>, tr
 fn conceal_found(frame: Frame<'_>, start: usize, tree: &mut Tree) {
     let rest = start..frame.bytes.len();
     conceal_suspected(frame, std::slice::from_ref(&rest), tree);
-    tree.conceal_quoted_numbers(std::slice::from_ref(&rest));
+    tree.conceal_quoted_suspects(std::slice::from_ref(&rest));
 }
 
 /// Conceals ranges, in ascending order, that would be secret if the frame were something else. Bytes that are
