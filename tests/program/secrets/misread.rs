@@ -1,7 +1,6 @@
 //! A mistake can make the decoder read a key or a config value as other fields. It does not show there, as text or as
 //! numbers.
 
-use kdissect::protocol::codec::hex::pairs;
 use kdissect::protocol::decode::Decoder;
 use kdissect::protocol::layout::{Flags, Kind, Node};
 use kdissect::protocol::tree::Tree;
@@ -9,7 +8,7 @@ use kdissect::protocol::tree::Tree;
 use super::captured::{Sent, capture};
 use super::messages::{Planted, oldest_and_newest, planted};
 use super::mistakes::{assert_hidden, plain_view, request};
-use super::token_pieces::{PASSWORDS, all_output, pieces_in};
+use super::token_pieces::{PASSWORDS, all_output, leak_in_twins};
 use crate::common::mistakes::{Mistake, fields, range_of, sized, string};
 use crate::common::program::{Run, kdissect};
 use crate::common::sweep::{Sweep, sweep_tests};
@@ -63,25 +62,11 @@ fn no_two_characters_of_a_secret_show_after_a_mistake(sweep: &Sweep) {
     }
     let mut leaks = Vec::new();
     for (name, inputs) in sweep.of(cases) {
-        // The first finds out whether the mistake makes a valid message.
-        for options in [&["--docs", "none"][..], &["--repair=guess", "--format", "json"]] {
-            let ran = inputs.each_ref().map(|input| kdissect(options).arg("-").run_with(input));
-            if options[0] == "--docs" && ran.iter().any(|ran| ran.status == 0) {
-                break;
-            }
-            let outputs = ran.each_ref().map(all_output);
-            let told = [0, 1].map(|own| {
-                let mut pieces =
-                    &pieces_in(&outputs[own], PASSWORDS[own]) - &pieces_in(&outputs[1 - own], PASSWORDS[own]);
-                // One byte can be the length of a hidden value, which is always shown.
-                pieces.retain(|piece| piece.parse::<u8>().is_err());
-                pieces
-            });
-            if told.iter().all(|pieces| !pieces.is_empty()) {
-                leaks.push(format!("{name}: {:?} with {options:?} in {}", told[0], pairs(&inputs[0])));
-                break;
-            }
-        }
+        // One byte can be the length of a hidden value, which is always shown.
+        let leak = leak_in_twins(&inputs, &[&["--repair=guess", "--format", "json"]], |piece| {
+            piece.parse::<u8>().is_err()
+        });
+        leaks.extend(leak.map(|leak| format!("{name}: {leak}")));
     }
     assert!(leaks.is_empty(), "{leaks:#?}");
 }

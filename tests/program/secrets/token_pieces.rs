@@ -24,7 +24,7 @@ pub(super) fn all_output(ran: &Ran) -> String {
 }
 
 /// The pieces of a password in an output: as text, as hex, or as a number that is a value, a length or a size.
-pub(super) fn pieces_in(output: &str, password: &str) -> BTreeSet<String> {
+fn pieces_in(output: &str, password: &str) -> BTreeSet<String> {
     let words = BTreeSet::from_iter(output.split(|letter: char| !letter.is_ascii_alphanumeric()));
     let after_zeros = [b"\0\0\0", password.as_bytes()].concat();
     let values = [2, 4].into_iter().flat_map(|len| after_zeros[4 - len..].windows(len));
@@ -36,6 +36,34 @@ pub(super) fn pieces_in(output: &str, password: &str) -> BTreeSet<String> {
         .filter(|number| words.contains(number.as_str()))
         .chain(texts.filter(|text| output.contains(text)))
         .collect()
+}
+
+/// Describes the first view, the plain one or one of the `others`, in which two inputs each tell a piece of their own one of
+/// the [`PASSWORDS`] that `counts`. Valid messages have none.
+pub(super) fn leak_in_twins(
+    inputs: &[Vec<u8>; 2],
+    others: &[&[&str]],
+    counts: fn(&str) -> bool,
+) -> Option<String> {
+    let plain: &[&str] = &["--docs", "none"];
+    for &options in [plain].iter().chain(others) {
+        let ran = inputs.each_ref().map(|input| kdissect(options).arg("-").run_with(input));
+        if options == plain && ran.iter().any(|ran| ran.status == 0) {
+            return None;
+        }
+        let outputs = ran.each_ref().map(all_output);
+        // A number can be in both outputs by chance, and then says nothing about either password.
+        let told = [0, 1].map(|own| {
+            let mut pieces =
+                &pieces_in(&outputs[own], PASSWORDS[own]) - &pieces_in(&outputs[1 - own], PASSWORDS[own]);
+            pieces.retain(|piece| counts(piece));
+            pieces
+        });
+        if told.iter().all(|pieces| !pieces.is_empty()) {
+            return Some(format!("{:?} with {options:?} in {}", told[0], pairs(&inputs[0])));
+        }
+    }
+    None
 }
 
 /// The same input with each of the [`PASSWORDS`]: a token anywhere in a frame, whose size may end anywhere in that.
@@ -72,23 +100,11 @@ fn no_number_depends_on_the_password(sweep: &Sweep) {
     }
     let mut leaks = Vec::new();
     for inputs in sweep.of(cases) {
-        // The first finds out whether the mistakes make a valid message.
-        for options in [&["--docs", "none"][..], &["--repair=guess", "--format", "json"], &["--repair=guess"]]
-        {
-            let ran = inputs.each_ref().map(|input| kdissect(options).arg("-").run_with(input));
-            if options[0] == "--docs" && ran.iter().any(|ran| ran.status == 0) {
-                break;
-            }
-            let outputs = ran.each_ref().map(all_output);
-            // A number can be in both outputs by chance, and then says nothing about either password.
-            let told = [0, 1].map(|own| {
-                &pieces_in(&outputs[own], PASSWORDS[own]) - &pieces_in(&outputs[1 - own], PASSWORDS[own])
-            });
-            if told.iter().all(|pieces| !pieces.is_empty()) {
-                leaks.push(format!("{:?} with {options:?} in {}", told[0], pairs(&inputs[0])));
-                break;
-            }
-        }
+        leaks.extend(leak_in_twins(
+            &inputs,
+            &[&["--repair=guess", "--format", "json"], &["--repair=guess"]],
+            |_| true,
+        ));
     }
     assert!(leaks.is_empty(), "{leaks:#?}");
 }
