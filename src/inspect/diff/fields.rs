@@ -59,7 +59,7 @@ fn collect<'t>(found: &mut Vec<Field<'t>>, tree: &'t Tree, data: Data<'_>, paren
             }
             _ if node.flags().contains(Flags::ELEMENT) => {}
             Kind::Header | Kind::Body | Kind::TaggedFields | Kind::Tag => collect(found, tree, data, index),
-            Kind::UnknownTag if !tree.limits.shows_secrets && tree.has_secret_tag(index) => {
+            Kind::UnknownTag if !tree.limits.shows_secrets && tree.secret_tag(index).is_some() => {
                 found.push(Field { name: Name::Known("tag (hidden)"), node: index });
             }
             Kind::UnknownTag => found.push(Field { name: Name::Tag(node.uvarint(data)), node: index }),

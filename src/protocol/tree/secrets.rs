@@ -19,10 +19,15 @@ pub(crate) fn first_overlap(ranges: &[Range<usize>], bytes: Range<usize>) -> Opt
         .filter(|range| range.start < bytes.end)
 }
 
+/// Whether a character occurs in the names of configs.
+pub(crate) fn is_in_config_names(byte: &u8) -> bool {
+    byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'_' | b'-')
+}
+
 /// Whether a text has the form of a config's name. Those without a dot, such as `listeners`, are lowercase words.
 fn may_be_config_name(text: &[u8]) -> bool {
     if text.contains(&b'.') {
-        text.iter().all(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'_' | b'-'))
+        text.iter().all(is_in_config_names)
     } else {
         text.iter().all(|byte| byte.is_ascii_lowercase() || *byte == b'_')
     }
@@ -69,9 +74,9 @@ impl Tree {
         (self.has_suspected_secret || !self.is_sound()) && self.nodes.iter().any(Node::is_secret)
     }
 
-    /// Whether the number of the tagged field at `index` is concealed, since it may be a byte of a secret.
-    pub(crate) fn has_secret_tag(&self, index: usize) -> bool {
-        self.children(index).next().is_some_and(|number| self.nodes[number].is_secret())
+    /// The node with the number of the tagged field at `index`, if that is concealed since it may be a byte of a secret.
+    pub(crate) fn secret_tag(&self, index: usize) -> Option<usize> {
+        self.children(index).next().filter(|number| self.nodes[*number].is_secret())
     }
 
     /// Whether the subtree at `index` contains a secret.
@@ -198,13 +203,14 @@ impl Tree {
     /// Whether the nodes from `first` on, their layouts or their bytes have a sign of a secret. Most configs have none.
     fn suggests_secret(&self, first: usize, bytes: &[u8]) -> bool {
         let is_for_secret = |field: &Field| matches!(field.secrecy, Secrecy::Always | Secrecy::IfUndecoded);
-        let has_sign = |node: &Node| {
-            node.is_secret()
-                || self.layout(node.layout()).is_some_and(|layout| layout.fields.iter().any(is_for_secret))
-        };
         // Undecoded bytes are hidden without any sign.
         let mut fields = self.nodes[first..].iter().filter(|node| node.layout() != LayoutId::BUILTIN);
-        fields.any(has_sign) || Bindings::get().may_have_secret_config(bytes)
+        let mut ids = Vec::from_iter(fields.clone().map(Node::layout));
+        ids.dedup();
+        let mut layouts = ids.into_iter().filter_map(|id| self.layout(id));
+        fields.any(Node::is_secret)
+            || layouts.any(|layout| layout.fields.iter().any(is_for_secret))
+            || Bindings::get().may_have_secret_config(bytes)
     }
 
     /// The offset from which a secret may begin, to judge by one node of a malformed message.

@@ -8,7 +8,7 @@ use crate::protocol::decode::fragment::entry_runs;
 use crate::protocol::decode::frame::Frame;
 use crate::protocol::layout::{Kind, Node, builtin};
 use crate::protocol::schema::{Bindings, Secrecy};
-use crate::protocol::tree::{ReadAs, Tree, first_overlap};
+use crate::protocol::tree::{ReadAs, Tree, first_overlap, is_in_config_names};
 
 /// The number of bytes of a small number that can be characters, as the last two of 30000 are.
 const MAX_IN_NUMBER: usize = 2;
@@ -295,9 +295,8 @@ fn ends_with_length(bytes: &[u8], len: usize) -> bool {
 
 /// The offsets at which the names of secret configs end, in ascending order.
 pub(crate) fn secret_config_name_ends(bytes: &[u8]) -> impl Iterator<Item = usize> {
-    let is_of_name = |byte: &u8| byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'_' | b'-');
     let mut next_start = 0;
-    bytes.split(move |byte| !is_of_name(byte)).filter_map(move |word| {
+    bytes.split(|byte| !is_in_config_names(byte)).filter_map(move |word| {
         let start = next_start;
         next_start += word.len() + 1;
         if !word.contains(&b'.') {

@@ -209,8 +209,10 @@ impl<'f, W: Write> Fields<'f, W> {
             for Tag { index, tag, bytes, .. } in nameless {
                 self.json.open(b'{')?;
                 self.json.key("tag")?;
-                if !self.show_secrets && tree.has_secret_tag(index) {
-                    self.hidden(index + 1)?;
+                if !self.show_secrets
+                    && let Some(number) = tree.secret_tag(index)
+                {
+                    self.hidden(number)?;
                 } else {
                     self.json.int(tag.into())?;
                 }

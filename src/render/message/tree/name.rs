@@ -71,7 +71,7 @@ impl TreeWriter<'_> {
                 line.push(b' ');
                 line.extend_from_slice(field.name.as_bytes());
             }
-            Kind::UnknownTag if !self.view.show_secrets && self.view.tree.has_secret_tag(index) => {
+            Kind::UnknownTag if !self.view.show_secrets && self.view.tree.secret_tag(index).is_some() => {
                 line.extend_from_slice(b"tag (hidden)");
             }
             Kind::UnknownTag => {
