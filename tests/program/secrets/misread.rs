@@ -14,6 +14,8 @@ use crate::common::program::{Run, kdissect};
 use crate::common::sweep::{Sweep, sweep_tests};
 use crate::common::{self, catalogue};
 
+/// The API keys of the messages with an HMAC or a SCRAM key.
+const WITH_KEYS: [i16; 5] = [38, 39, 40, 41, 51];
 const ALTER_CONFIGS_V0: &[u8] = b"\0\x21\0\0";
 const ALTER_CONFIGS_V2: &[u8] = b"\0\x21\0\x02";
 
@@ -34,38 +36,78 @@ fn with_wrong_length(frame: &[u8], node: &Node) -> Vec<Vec<u8>> {
     prefixes.iter().map(with).collect()
 }
 
-/// The inputs with one mistake in a message that has `password` in place of all its secrets.
-fn inputs_with(decoder: &mut Decoder<'_>, planted: &Planted, password: &str, seed: u64) -> Vec<Vec<u8>> {
+/// The frames with one mistake that a message gives if it has `secret` in place of all its secrets. The length of that
+/// must fit in the last byte of their prefixes.
+fn frames_with(decoder: &mut Decoder<'_>, planted: &Planted, secret: &[u8], seed: u64) -> Vec<Vec<u8>> {
     let mut frame = planted.frame.clone();
-    for secret in &planted.secrets {
-        for at in (0..frame.len()).filter(|at| planted.frame[*at..].starts_with(secret.as_bytes())) {
-            frame[at..at + secret.len()].copy_from_slice(password.as_bytes());
+    for old in planted.secrets.iter().map(String::as_bytes) {
+        while let Some(at) = frame.windows(old.len()).position(|bytes| bytes == old) {
+            frame[at - 1] += (secret.len() - old.len()) as u8;
+            frame = sized(&[&frame[4..at], secret, &frame[at + old.len()..]].concat());
         }
     }
     let (mut tree, mut random) = (Tree::new(), fastrand::Rng::with_seed(seed));
     common::decode(decoder, planted.message, &frame, &mut tree);
+    assert!(tree.is_sound(), "{}", planted.name);
     let mut frames = Vec::new();
     for node in fields(&tree) {
         let mistakes = Mistake::ALL.into_iter().filter(|mistake| mistake.applies_to(&node));
         frames.extend(mistakes.map(|mistake| mistake.apply(&frame, &node, &mut random)));
         frames.extend(with_wrong_length(&frame, &node));
     }
-    frames.iter().map(|frame| [&planted.before[..], frame].concat()).collect()
+    frames
+}
+
+/// Two keys that differ in the lowest bit of each byte. So their varints end at the same places.
+fn twin_keys(random: &mut fastrand::Rng) -> [Vec<u8>; 2] {
+    let len = if random.bool() { 32 } else { 64 };
+    let key = Vec::from_iter((0..len).map(|_| random.u8(..)));
+    [Vec::from_iter(key.iter().map(|byte| byte ^ 1)), key]
+}
+
+/// Two inputs with the same mistake and different secrets.
+struct Twins {
+    name: String,
+    inputs: [Vec<u8>; 2],
+    secrets: [Vec<u8>; 2],
+}
+
+/// Each message with passwords, and with random keys if it has a field for one. A response is tried without its request too.
+fn twins_with_one_mistake() -> Vec<Twins> {
+    let (mut decoder, seed) = (Decoder::new(catalogue()), common::seed());
+    let mut random = fastrand::Rng::with_seed(seed);
+    let mut all = Vec::new();
+    for planted in oldest_and_newest(planted(&mut decoder, false)) {
+        let mut kinds = vec![PASSWORDS.map(Vec::from)];
+        if WITH_KEYS.contains(&planted.message.1) {
+            kinds.extend((0..4).map(|_| twin_keys(&mut random)));
+        }
+        for secrets in kinds {
+            let [ones, others] =
+                secrets.each_ref().map(|secret| frames_with(&mut decoder, &planted, secret, seed));
+            for frames in ones.iter().zip(&others) {
+                let twins = |place: &str, before: &[u8]| Twins {
+                    name: format!("{}{place}", planted.name),
+                    inputs: [frames.0, frames.1].map(|frame| [before, frame].concat()),
+                    secrets: secrets.clone(),
+                };
+                all.push(twins("", &planted.before));
+                if !planted.before.is_empty() {
+                    all.push(twins(" alone", &[]));
+                }
+            }
+        }
+    }
+    all
 }
 
 fn no_two_characters_of_a_secret_show_after_a_mistake(sweep: &Sweep) {
-    let (mut decoder, seed) = (Decoder::new(catalogue()), common::seed());
-    let mut cases = Vec::new();
-    for planted in oldest_and_newest(planted(&mut decoder, false)) {
-        let [ones, others] = PASSWORDS.map(|password| inputs_with(&mut decoder, &planted, password, seed));
-        cases.extend(ones.into_iter().zip(others).map(|(one, other)| (planted.name.clone(), [one, other])));
-    }
     let mut leaks = Vec::new();
-    for (name, inputs) in sweep.of(cases) {
+    for Twins { name, inputs, secrets } in sweep.of(twins_with_one_mistake()) {
+        let views: [&[&str]; 1] = [&["--repair=guess", "--format", "json"]];
         // One byte can be the length of a hidden value, which is always shown.
-        let leak = leak_in_twins(&inputs, &[&["--repair=guess", "--format", "json"]], |piece| {
-            piece.parse::<u8>().is_err()
-        });
+        let counts = |piece: &str| piece.parse::<u8>().is_err();
+        let leak = leak_in_twins(&inputs, [&secrets[0], &secrets[1]], &views, counts);
         leaks.extend(leak.map(|leak| format!("{name}: {leak}")));
     }
     assert!(leaks.is_empty(), "{leaks:#?}");

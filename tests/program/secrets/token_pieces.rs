@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use kdissect::protocol::codec::hex::pairs;
+use kdissect::protocol::codec::primitive::uvarint;
 
 use super::captured::{Sent, capture};
 use super::mistakes::{
@@ -23,15 +24,29 @@ pub(super) fn all_output(ran: &Ran) -> String {
     format!("{}{}", ran.text(), ran.errors)
 }
 
-/// The pieces of a password in an output: as text, as hex, or as a number that is a value, a length or a size.
-fn pieces_in(output: &str, password: &str) -> BTreeSet<String> {
+/// The numbers that bytes of a secret can be read as, without their signs. The first can follow the zeros of a length.
+fn values_in(secret: &[u8]) -> Vec<u64> {
+    let after_zeros = [b"\0\0\0", secret].concat();
+    let mut values = Vec::new();
+    for bytes in [2, 4].into_iter().flat_map(|len| after_zeros[4 - len..].windows(len)) {
+        let value = bytes.iter().fold(0, |value, byte| value << 8 | u64::from(*byte));
+        values.push(value);
+        if !bytes[0].is_ascii() {
+            values.push((1 << (8 * bytes.len())) - value);
+        }
+    }
+    let varints = (0..secret.len()).filter(|at| !secret[*at].is_ascii());
+    values.extend(varints.filter_map(|at| uvarint(&secret[at..]).ok()).map(|(_, value)| u64::from(value)));
+    values
+}
+
+/// The pieces of a secret in an output: as text, as hex, or as a number that is a value, a length or a size.
+fn pieces_in(output: &str, secret: &[u8]) -> BTreeSet<String> {
     let words = BTreeSet::from_iter(output.split(|letter: char| !letter.is_ascii_alphanumeric()));
-    let after_zeros = [b"\0\0\0", password.as_bytes()].concat();
-    let values = [2, 4].into_iter().flat_map(|len| after_zeros[4 - len..].windows(len));
-    let values = values.map(|bytes| bytes.iter().fold(0, |value, byte| value << 8 | u64::from(*byte)));
-    let numbers = values.flat_map(|value| [value - 1, value, value + 4]).map(|number| number.to_string());
-    let texts =
-        password.as_bytes().windows(3).flat_map(|three| [three.escape_ascii().to_string(), pairs(three)]);
+    let values = values_in(secret).into_iter();
+    let numbers =
+        values.flat_map(|value| [value.saturating_sub(1), value, value + 4]).map(|number| number.to_string());
+    let texts = secret.windows(3).flat_map(|three| [three.escape_ascii().to_string(), pairs(three)]);
     numbers
         .filter(|number| words.contains(number.as_str()))
         .chain(texts.filter(|text| output.contains(text)))
@@ -39,9 +54,10 @@ fn pieces_in(output: &str, password: &str) -> BTreeSet<String> {
 }
 
 /// Describes the first view, the plain one or one of the `others`, in which two inputs each tell a piece of their own one of
-/// the [`PASSWORDS`] that `counts`. Valid messages have none.
+/// the `secrets` that `counts`. Valid messages have none.
 pub(super) fn leak_in_twins(
     inputs: &[Vec<u8>; 2],
+    secrets: [&[u8]; 2],
     others: &[&[&str]],
     counts: fn(&str) -> bool,
 ) -> Option<String> {
@@ -52,10 +68,10 @@ pub(super) fn leak_in_twins(
             return None;
         }
         let outputs = ran.each_ref().map(all_output);
-        // A number can be in both outputs by chance, and then says nothing about either password.
+        // A number can be in both outputs by chance, and then says nothing about either secret.
         let told = [0, 1].map(|own| {
             let mut pieces =
-                &pieces_in(&outputs[own], PASSWORDS[own]) - &pieces_in(&outputs[1 - own], PASSWORDS[own]);
+                &pieces_in(&outputs[own], secrets[own]) - &pieces_in(&outputs[1 - own], secrets[own]);
             pieces.retain(|piece| counts(piece));
             pieces
         });
@@ -102,6 +118,7 @@ fn no_number_depends_on_the_password(sweep: &Sweep) {
     for inputs in sweep.of(cases) {
         leaks.extend(leak_in_twins(
             &inputs,
+            PASSWORDS.map(str::as_bytes),
             &[&["--repair=guess", "--format", "json"], &["--repair=guess"]],
             |_| true,
         ));
@@ -114,7 +131,7 @@ sweep_tests!(no_number_depends_on_the_password, one_in = 600, thinned_by = 16);
 fn the_pieces_of_a_password_are_found_with_show_secrets() {
     let frame = request(b"\0\x0c\0\0", format!("\0\x07billing\0bob\0{}", PASSWORDS[0]).as_bytes());
     let ran = kdissect(["--show-secrets", "-"]).run_with(&frame);
-    let pieces = pieces_in(ran.text(), PASSWORDS[0]);
+    let pieces = pieces_in(ran.text(), PASSWORDS[0].as_bytes());
     assert!(["81", "Qgr", "51 67 72"].iter().all(|piece| pieces.contains(*piece)), "{pieces:?}");
 }
 
@@ -164,7 +181,7 @@ fn no_hint_quotes_a_token_after_the_end_of_its_frame() {
     let tells = |option: &str| {
         let ran = kdissect([option, "-"]).run_with(&input);
         assert!(ran.errors.contains("hint: "), "{ran:?}");
-        !pieces_in(&all_output(&ran), PASSWORDS[0]).is_empty()
+        !pieces_in(&all_output(&ran), PASSWORDS[0].as_bytes()).is_empty()
     };
     assert!(!tells("--full-values") && tells("--show-secrets"));
 }
