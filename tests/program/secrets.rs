@@ -10,6 +10,7 @@ mod messages;
 mod misframed;
 mod misread;
 mod mistakes;
+mod nameless;
 mod needles;
 mod one_byte;
 mod parts;

@@ -22,6 +22,8 @@ pub(crate) struct Bindings {
     sensitive_flags: Vec<Fields>,
     /// Lowercase names of configs whose values are secret. `*` at either end matches any text.
     secret_configs: Vec<String>,
+    /// The names of Kafka's own configs in the same notation. Most are only a first word, which new configs share.
+    kafka_configs: Vec<String>,
     /// Patterns for secrets in bytes of unknown type.
     secret_texts: ShapeTexts,
     pub(crate) topics: Vec<TopicRecords>,
@@ -231,6 +233,12 @@ impl Bindings {
     pub fn is_secret_config(&self, name: &[u8]) -> bool {
         let name = String::from_utf8_lossy(name).to_ascii_lowercase();
         self.secret_configs.iter().any(|pattern| matches(pattern, &name))
+    }
+
+    /// Whether a text begins like the name of one of Kafka's own configs.
+    pub(crate) fn begins_like_kafka_config(&self, text: &[u8]) -> bool {
+        let text = String::from_utf8_lossy(text);
+        self.kafka_configs.iter().any(|pattern| matches(pattern, &text))
     }
 
     /// Whether bytes have the name of a secret config or the shape of a secret anywhere, whatever their lengths say.

@@ -160,7 +160,8 @@ impl Tree {
             let odd = nodes.iter().filter(|node| self.is_odd(node, data)).map(Node::start);
             // The length of a secret may be the mistake, and then the fields after it have its bytes.
             let secret = nodes.iter().find_map(|node| self.secret_at(node, data));
-            doubt = odd.chain(secret).fold(at, u32::min);
+            let nameless = self.first_nameless_config(first, data);
+            doubt = odd.chain(secret).chain(nameless).fold(at, u32::min);
         }
         for node in &mut self.nodes[first..] {
             // A bytes field accepts any content, so it may have swallowed other fields.
@@ -233,13 +234,38 @@ impl Tree {
 
     /// Whether a node is the name of a config. In CreateTopics, the name of a topic has the same slot.
     pub(crate) fn is_config_name(&self, node: &Node) -> bool {
-        if node.kind() != Kind::String || self.field_of(node).slot != Some(Slot::ConfigName) {
+        let is_string = matches!(node.kind(), Kind::String | Kind::NullString);
+        if !is_string || self.field_of(node).slot != Some(Slot::ConfigName) {
             return false;
         }
         let Some(layout) = self.layout(node.layout()) else { return false };
         let later = layout.fields.iter().skip(usize::from(node.field()) + 1);
         let mut before_next_name = later.take_while(|field| field.slot != Some(Slot::ConfigName));
         before_next_name.any(|field| field.secrecy == Secrecy::IfConfigIs)
+    }
+
+    /// The offset of the first config from the node `first` on whose name may be missing. Its value is then read as the
+    /// name, and a password can have the form of one.
+    pub(crate) fn first_nameless_config<'d>(&self, first: usize, data: impl Into<Data<'d>>) -> Option<u32> {
+        let (bindings, data) = (Bindings::get(), data.into());
+        // Where the value of a harmless config begins. A missing string or a wide length puts it in the place of a name.
+        let mut harmless_at = None;
+        for node in &self.nodes[first..] {
+            let text = match node.kind() {
+                Kind::String => data.slice(node.content(data)),
+                Kind::NullString if self.is_config_name(node) => return Some(node.start()),
+                _ => continue,
+            };
+            let is_harmless = harmless_at == Some(node.start());
+            if bindings.begins_like_kafka_config(text) {
+                harmless_at = (!bindings.is_secret_config(text)).then_some(node.stop());
+            } else if self.is_config_name(node) && !is_harmless {
+                return Some(node.start());
+            } else if is_harmless && text.is_empty() {
+                harmless_at = Some(node.stop());
+            }
+        }
+        None
     }
 
     /// Conceals numbers that directly follow a secret and begin with text. They have the end of the secret if its

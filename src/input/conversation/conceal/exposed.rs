@@ -120,7 +120,10 @@ impl Exposed<'_> {
             (Basis::Stated, Direction::Request) if names_client(frame) => match key {
                 // Any small correlation id of a response is also the key of Produce, and a count can be a short length.
                 PRODUCE => client_id(frame).is_some_and(|id| id.len() >= MIN_PRODUCER_NAME),
-                CREATE_TOPICS => !Bindings::get().may_have_secret_config(frame.bytes),
+                CREATE_TOPICS => {
+                    !Bindings::get().may_have_secret_config(frame.bytes)
+                        && tree.first_nameless_config(0, frame.bytes).is_none()
+                }
                 _ => !decoder.catalogue().can_carry_secret(Direction::Request, key, None),
             },
             _ => false,

@@ -1,0 +1,107 @@
+//! Without its name, nothing marks the value of a config as secret, and it is read as a name itself.
+
+use std::process::Command;
+
+use kdissect::protocol::codec::hex::pairs;
+use kdissect::protocol::decode::Decoder;
+use kdissect::protocol::layout::{Flags, Kind, Node};
+use kdissect::protocol::schema::Direction;
+use kdissect::protocol::tree::Tree;
+
+use super::mistakes::{plain_view, request};
+use super::token_pieces::all_output;
+use crate::common::messages::{Exchange, exchange_of_each_version};
+use crate::common::mistakes::{fields, range_of, sized, string};
+use crate::common::program::{Run, kdissect};
+use crate::common::sweep::{Sweep, sweep_tests};
+use crate::common::{self, catalogue};
+
+/// The API keys of CreateTopics, DescribeConfigs, AlterConfigs and IncrementalAlterConfigs.
+const WITH_CONFIGS: [i16; 4] = [19, 32, 33, 44];
+/// Most have only the characters of a config's name.
+const PASSWORDS: [&str; 4] = ["zebrafish", "purple.horse.battery", "Tq4.wLx9r", "Qgr7xi!KpTy"];
+
+/// The frames in which the name of one config is missing or null, and its value is `password`.
+fn without_a_name(frame: &[u8], tree: &Tree, password: &str) -> Vec<Vec<u8>> {
+    let strings =
+        fields(tree).into_iter().filter(|node| matches!(node.kind(), Kind::String | Kind::NullString));
+    let strings = Vec::from_iter(strings);
+    let is_called = |node: &Node, name: &str| &*tree.field_of(node).name == name;
+    let mut frames = Vec::new();
+    for [name, value] in strings.windows(2).map(|pair| [pair[0], pair[1]]) {
+        if !is_called(&name, "Name") || !is_called(&value, "Value") {
+            continue;
+        }
+        let (null, written) = match name.flags().contains(Flags::COMPACT) {
+            true => (&[0][..], [&[password.len() as u8 + 1], password.as_bytes()].concat()),
+            false => (&[0xff; 2][..], string(password)),
+        };
+        let (name, value) = (range_of(&name), range_of(&value));
+        for instead in [&[], null] {
+            let between = &frame[name.end..value.start];
+            frames.push(sized(
+                &[&frame[4..name.start], instead, between, &written, &frame[value.end..]].concat(),
+            ));
+        }
+    }
+    frames
+}
+
+fn a_value_without_its_name_is_hidden(sweep: &Sweep) {
+    let (mut decoder, mut tree) = (Decoder::new(catalogue()), Tree::new());
+    let mut cases = Vec::new();
+    for Exchange { key, version, request, response } in exchange_of_each_version() {
+        if !WITH_CONFIGS.contains(&key) {
+            continue;
+        }
+        for (direction, before, frame) in [
+            (Direction::Request, &[][..], &request),
+            (Direction::Response, &request, &response),
+            (Direction::Response, &[], &response),
+        ] {
+            common::decode(&mut decoder, (direction, key, version), frame, &mut tree);
+            for password in PASSWORDS {
+                let frames = without_a_name(frame, &tree, password);
+                cases.extend(frames.iter().map(|frame| (password, [before, frame].concat())));
+            }
+        }
+    }
+    assert!(cases.len() > 100, "{}", cases.len());
+    let mut leaks = Vec::new();
+    for (password, input) in sweep.of(cases) {
+        let shows = |options: &[&str]| {
+            let output = all_output(&kdissect(options).arg("-").run_with(&input));
+            output.contains(password) || output.contains(&pairs(&password.as_bytes()[..4]))
+        };
+        assert!(shows(&["--show-secrets"]), "{}", pairs(&input));
+        if shows(&[]) || shows(&["--repair=guess"]) {
+            leaks.push(format!("{password} in {}", pairs(&input)));
+        }
+    }
+    assert!(leaks.is_empty(), "{leaks:#?}");
+}
+sweep_tests!(a_value_without_its_name_is_hidden, one_in = 400, thinned_by = 16);
+
+/// Whether the name of a config shows in a CreateTopics v2 request that lacks its last field.
+fn shows_name(name: &str) -> bool {
+    let topic = b"\0\0\0\x01\0\x06orders\0\0\0\x03\0\x01\0\0\0\0\0\0\0\x01";
+    let input =
+        request(b"\0\x13\0\x02", &[&topic[..], &string(name), &string("1"), b"\0\0\x75\x30"].concat());
+    String::from_utf8_lossy(&plain_view(&input)).contains(name)
+}
+
+#[test]
+fn a_name_in_a_malformed_message_shows_if_it_begins_like_one_of_kafka() {
+    assert!(["retention.ms", "retention.days", "preallocate"].into_iter().all(shows_name));
+    assert!(!["retention", "preallocate1", "my.retention.ms"].into_iter().any(shows_name));
+}
+
+#[test]
+#[ignore = "needs Java and Kafka"]
+fn each_name_that_kafka_has_shows_in_a_malformed_message() {
+    let class_path = Command::new("tests/kafka/classpath.sh").run().ok();
+    let names =
+        Command::new("java").args(["-cp", class_path.trim(), "tests/kafka/ConfigNames.java"]).run().ok();
+    assert!(names.lines().count() > 400, "{names}");
+    assert_eq!(Vec::from_iter(names.lines().filter(|name| !shows_name(name))), [""; 0]);
+}
