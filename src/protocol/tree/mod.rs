@@ -7,6 +7,7 @@ mod duplicate;
 mod expansion;
 mod path;
 mod quoted_numbers;
+mod secret_configs;
 mod secrets;
 mod section;
 mod tiling;
@@ -20,7 +21,8 @@ pub use data::{BUFFERS_FROM, Buffer, Data};
 pub use diagnostic::{ChecksumCause, Correction, Crc, Diagnostic, DiagnosticKind, Limit, Severity};
 pub(crate) use diagnostic::{FieldAt, Violation};
 pub(crate) use path::FieldPath;
-pub(crate) use secrets::{first_overlap, is_in_config_names, is_small_integers};
+pub(crate) use secret_configs::is_in_config_names;
+pub(crate) use secrets::{first_overlap, is_small_integers};
 pub(crate) use section::Section;
 pub(crate) use section::{ComputedChecksum, Decompressed, Fold, OMITTED_RECORDS, Skip};
 

@@ -19,20 +19,6 @@ pub(crate) fn first_overlap(ranges: &[Range<usize>], bytes: Range<usize>) -> Opt
         .filter(|range| range.start < bytes.end)
 }
 
-/// Whether a character occurs in the names of configs.
-pub(crate) fn is_in_config_names(byte: &u8) -> bool {
-    byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'_' | b'-')
-}
-
-/// Whether a text has the form of a config's name. Those without a dot, such as `listeners`, are lowercase words.
-fn may_be_config_name(text: &[u8]) -> bool {
-    if text.contains(&b'.') {
-        text.iter().all(is_in_config_names)
-    } else {
-        text.iter().all(|byte| byte.is_ascii_lowercase() || *byte == b'_')
-    }
-}
-
 /// The first error in a message that can carry secrets.
 struct Damage {
     at: u32,
@@ -214,60 +200,6 @@ impl Tree {
             || Bindings::get().may_have_secret_config(bytes)
     }
 
-    /// The offset from which a secret may begin, to judge by one node of a malformed message.
-    fn secret_at(&self, node: &Node, data: Data<'_>) -> Option<u32> {
-        if node.is_secret() {
-            return Some(node.start());
-        }
-        let is_name = self.is_config_name(node);
-        // After a missing string, names are read as values and values as names.
-        if node.kind() != Kind::String || !is_name && self.field_of(node).secrecy != Secrecy::IfConfigIs {
-            return None;
-        }
-        let text = data.slice(node.content(data));
-        if is_name && !may_be_config_name(text) {
-            Some(node.start())
-        } else {
-            Bindings::get().is_secret_config(text).then_some(node.stop())
-        }
-    }
-
-    /// Whether a node is the name of a config. In CreateTopics, the name of a topic has the same slot.
-    pub(crate) fn is_config_name(&self, node: &Node) -> bool {
-        let is_string = matches!(node.kind(), Kind::String | Kind::NullString);
-        if !is_string || self.field_of(node).slot != Some(Slot::ConfigName) {
-            return false;
-        }
-        let Some(layout) = self.layout(node.layout()) else { return false };
-        let later = layout.fields.iter().skip(usize::from(node.field()) + 1);
-        let mut before_next_name = later.take_while(|field| field.slot != Some(Slot::ConfigName));
-        before_next_name.any(|field| field.secrecy == Secrecy::IfConfigIs)
-    }
-
-    /// The offset of the first config from the node `first` on whose name may be missing. Its value is then read as the
-    /// name, and a password can have the form of one.
-    pub(crate) fn first_nameless_config<'d>(&self, first: usize, data: impl Into<Data<'d>>) -> Option<u32> {
-        let (bindings, data) = (Bindings::get(), data.into());
-        // Where the value of a harmless config begins. A missing string or a wide length puts it in the place of a name.
-        let mut harmless_at = None;
-        for node in &self.nodes[first..] {
-            let text = match node.kind() {
-                Kind::String => data.slice(node.content(data)),
-                Kind::NullString if self.is_config_name(node) => return Some(node.start()),
-                _ => continue,
-            };
-            let is_harmless = harmless_at == Some(node.start());
-            if bindings.begins_like_kafka_config(text) {
-                harmless_at = (!bindings.is_secret_config(text)).then_some(node.stop());
-            } else if self.is_config_name(node) && !is_harmless {
-                return Some(node.start());
-            } else if is_harmless && text.is_empty() {
-                harmless_at = Some(node.stop());
-            }
-        }
-        None
-    }
-
     /// Conceals numbers that directly follow a secret and begin with text. They have the end of the secret if its
     /// length is too small.
     pub(crate) fn conceal_overflow(&mut self, frame: &[u8]) {
@@ -283,51 +215,6 @@ impl Tree {
             }
             if node.is_secret() {
                 secret_end = Some(node.stop());
-            }
-        }
-    }
-
-    /// Conceals the values of a guessed message that may be configs of another: a text that has a secret, and the
-    /// value after the name of a secret config.
-    pub(crate) fn conceal_named(&mut self, frame: &[u8]) {
-        let (bindings, mut ranges, mut follows_name) = (Bindings::get(), Vec::new(), false);
-        let is_value = |node: &&Node| node.is_in_frame() && matches!(node.kind(), Kind::String | Kind::Bytes);
-        for node in self.nodes.iter().filter(is_value) {
-            // Messages with configs have concealed theirs.
-            let fields = self.layout(node.layout()).map(|layout| &layout.fields);
-            let is_open =
-                fields.is_some_and(|all| all.iter().all(|field| field.secrecy != Secrecy::IfConfigIs));
-            let range = node.content(self.data(frame));
-            if !is_open || node.layout() == LayoutId::BUILTIN || range.is_empty() {
-                continue;
-            }
-            let bytes = self.data(frame).slice(range.clone());
-            let is_text = bytes.iter().all(|byte| *byte >= b' ');
-            let has_secret = match is_text {
-                true => bindings.shapes().has_secret(bytes),
-                false => bindings.shapes().may_have_secret_in_records(bytes),
-            };
-            if has_secret || follows_name && !node.flags().contains(Flags::ELEMENT) {
-                ranges.push(range);
-            }
-            follows_name = is_text && bytes.contains(&b'.') && bindings.is_secret_config(bytes);
-        }
-        if !ranges.is_empty() {
-            self.conceal_ranges(&ranges);
-        }
-    }
-
-    /// Conceals all config values that have a field to mark them as secret. The field that was read may
-    /// belong to a different config.
-    pub(crate) fn conceal_unflagged(&mut self, first: usize) {
-        for index in first..self.nodes.len() {
-            let node = self.nodes[index];
-            if node.kind() == Kind::String
-                && self.field_of(&node).secrecy == Secrecy::IfConfigIs
-                && self.layout(node.layout()).is_some_and(|layout| layout.flags_secrets)
-            {
-                self.has_suspected_secret |= !node.is_secret();
-                self.nodes[index] = node.hidden();
             }
         }
     }
@@ -458,7 +345,7 @@ impl Tree {
     }
 
     /// Whether a value is implausible, and is probably the result of misinterpreted bytes.
-    fn is_odd(&self, node: &Node, data: Data<'_>) -> bool {
+    pub(super) fn is_odd(&self, node: &Node, data: Data<'_>) -> bool {
         let is_text = |bytes: &[u8]| bytes.iter().all(|byte| matches!(byte, b' '..=b'~'));
         match node.kind() {
             Kind::String => {
@@ -474,53 +361,6 @@ impl Tree {
                 meaning.is_some_and(|meaning| !meaning.accepts(node.int(data)))
             }
             _ => false,
-        }
-    }
-
-    /// Conceals config values that a later field marks as secret, and those that are truncated before such a
-    /// field.
-    fn conceal_flagged(&mut self, first: usize, data: Data<'_>) {
-        let flags_secrets =
-            |node: &Node| self.layout(node.layout()).is_some_and(|layout| layout.flags_secrets);
-        if !self.nodes[first..].iter().any(flags_secrets) {
-            return;
-        }
-        /// A structure, its parent, and whether it marks its values as secret.
-        struct Structure {
-            end: usize,
-            outer: Option<usize>,
-            is_secret: Option<bool>,
-        }
-        let (mut structures, mut values): (Vec<Structure>, Vec<(usize, usize)>) = (Vec::new(), Vec::new());
-        let mut current = None;
-        for (index, node) in self.nodes.iter().enumerate().skip(first) {
-            while let Some(left) = current.filter(|current: &usize| structures[*current].end <= index) {
-                current = structures[left].outer;
-            }
-            match (node.kind(), current) {
-                (Kind::Struct, outer) => {
-                    structures.push(Structure { end: self.end(index), outer, is_secret: None });
-                    current = Some(structures.len() - 1);
-                }
-                // The value has spilled into the fields after it, so the flag is misread too.
-                (Kind::Bool, Some(current)) if self.is_odd(node, data) => {
-                    structures[current].is_secret = Some(true);
-                }
-                (Kind::Bool, Some(current)) if self.field_of(node).flags_secrets => {
-                    structures[current].is_secret.get_or_insert(node.int(data) != 0);
-                }
-                (Kind::String, Some(current)) if self.field_of(node).secrecy == Secrecy::IfConfigIs => {
-                    values.push((index, current));
-                }
-                _ => {}
-            }
-        }
-        for (index, structure) in values {
-            // A synonym has no such field of its own; that of its config applies.
-            let mut around = std::iter::successors(Some(structure), |inner| structures[*inner].outer);
-            if around.find_map(|around| structures[around].is_secret) != Some(false) {
-                self.nodes[index] = self.nodes[index].hidden();
-            }
         }
     }
 }
