@@ -22,8 +22,8 @@ pub(crate) struct Bindings {
     sensitive_flags: Vec<Fields>,
     /// Lowercase names of configs whose values are secret. `*` at either end matches any text.
     secret_configs: Vec<String>,
-    /// The names of Kafka's own configs in the same notation. Most are only a first word, which new configs share.
-    kafka_configs: Vec<String>,
+    /// The names of well-known configs and loggers in the same notation. Most are only a first word, which new configs share.
+    known_configs: Vec<String>,
     /// Patterns for secrets in bytes of unknown type.
     secret_texts: ShapeTexts,
     pub(crate) topics: Vec<TopicRecords>,
@@ -235,10 +235,10 @@ impl Bindings {
         self.secret_configs.iter().any(|pattern| matches(pattern, &name))
     }
 
-    /// Whether a text begins like the name of one of Kafka's own configs.
-    pub(crate) fn begins_like_kafka_config(&self, text: &[u8]) -> bool {
+    /// Whether a text begins like the name of a well-known config.
+    pub(crate) fn begins_like_known_config(&self, text: &[u8]) -> bool {
         let text = String::from_utf8_lossy(text);
-        self.kafka_configs.iter().any(|pattern| matches(pattern, &text))
+        self.known_configs.iter().any(|pattern| matches(pattern, &text))
     }
 
     /// Whether bytes have the name of a secret config or the shape of a secret anywhere, whatever their lengths say.

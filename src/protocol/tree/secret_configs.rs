@@ -49,26 +49,28 @@ impl Tree {
         }
     }
 
-    /// The offset of the first config from the node `first` on whose name may be missing. Its value is then read as the
-    /// name, and a password can have the form of one.
-    pub(crate) fn first_nameless_config<'d>(&self, first: usize, data: impl Into<Data<'d>>) -> Option<u32> {
+    /// The offset of the first text from the node `first` on that may be the value of a config whose name is missing. It
+    /// follows an empty name, or is read as a name, and a password can have the form of one.
+    pub(crate) fn first_nameless_value<'d>(&self, first: usize, data: impl Into<Data<'d>>) -> Option<u32> {
         let (bindings, data) = (Bindings::get(), data.into());
         // Where the value of a harmless config begins. A missing string or a wide length puts it in the place of a name.
         let mut harmless_at = None;
+        let mut follows_empty_name = false;
         for node in &self.nodes[first..] {
             let text = match node.kind() {
                 Kind::String => data.slice(node.content(data)),
-                Kind::NullString if self.is_config_name(node) => return Some(node.start()),
+                Kind::NullString => &[],
                 _ => continue,
             };
-            let is_harmless = harmless_at == Some(node.start());
-            if bindings.begins_like_kafka_config(text) {
+            let (is_name, is_harmless) = (self.is_config_name(node), harmless_at == Some(node.start()));
+            if text.is_empty() {
+                harmless_at = (is_harmless && node.kind() == Kind::String).then_some(node.stop());
+            } else if bindings.begins_like_known_config(text) {
                 harmless_at = (!bindings.is_secret_config(text)).then_some(node.stop());
-            } else if self.is_config_name(node) && !is_harmless {
+            } else if (is_name || follows_empty_name) && !is_harmless {
                 return Some(node.start());
-            } else if is_harmless && text.is_empty() {
-                harmless_at = Some(node.stop());
             }
+            follows_empty_name = is_name && text.is_empty();
         }
         None
     }

@@ -140,14 +140,14 @@ impl Tree {
         let data = Data::of_part(bytes, start);
         self.conceal_flagged(first, data);
         let Some(Damage { at, is_cut, expects_secret }) = self.damage(first, bytes) else { return };
-        let mut doubt = at;
+        // If the size counts a name that is missing, the message looks truncated.
+        let mut doubt = self.first_nameless_value(first, data).map_or(at, |value| value.min(at));
         if !is_cut {
             let nodes = &self.nodes[first..];
             let odd = nodes.iter().filter(|node| self.is_odd(node, data)).map(Node::start);
             // The length of a secret may be the mistake, and then the fields after it have its bytes.
             let secret = nodes.iter().find_map(|node| self.secret_at(node, data));
-            let nameless = self.first_nameless_config(first, data);
-            doubt = odd.chain(secret).chain(nameless).fold(at, u32::min);
+            doubt = odd.chain(secret).fold(doubt, u32::min);
         }
         for node in &mut self.nodes[first..] {
             // A bytes field accepts any content, so it may have swallowed other fields.

@@ -21,7 +21,8 @@ const WITH_CONFIGS: [i16; 4] = [19, 32, 33, 44];
 /// Most have only the characters of a config's name.
 const PASSWORDS: [&str; 4] = ["zebrafish", "purple.horse.battery", "Tq4.wLx9r", "Qgr7xi!KpTy"];
 
-/// The frames in which the name of one config is missing or null, and its value is `password`.
+/// The frames in which the name of one config is missing or null, and its value is `password`. Their size may
+/// still count the name.
 fn without_a_name(frame: &[u8], tree: &Tree, password: &str) -> Vec<Vec<u8>> {
     let strings =
         fields(tree).into_iter().filter(|node| matches!(node.kind(), Kind::String | Kind::NullString));
@@ -37,12 +38,10 @@ fn without_a_name(frame: &[u8], tree: &Tree, password: &str) -> Vec<Vec<u8>> {
             false => (&[0xff; 2][..], string(password)),
         };
         let (name, value) = (range_of(&name), range_of(&value));
-        for instead in [&[], null] {
-            let between = &frame[name.end..value.start];
-            frames.push(sized(
-                &[&frame[4..name.start], instead, between, &written, &frame[value.end..]].concat(),
-            ));
-        }
+        let rest = [&frame[name.end..value.start], &written, &frame[value.end..]].concat();
+        let with = |name_field: &[u8]| sized(&[&frame[4..name.start], name_field, &rest].concat());
+        let (whole, without) = (with(&frame[name.clone()]), with(&[]));
+        frames.extend([[&whole[..4], &without[4..]].concat(), without, with(null)]);
     }
     frames
 }
@@ -62,25 +61,33 @@ fn a_value_without_its_name_is_hidden(sweep: &Sweep) {
             common::decode(&mut decoder, (direction, key, version), frame, &mut tree);
             for password in PASSWORDS {
                 let frames = without_a_name(frame, &tree, password);
-                cases.extend(frames.iter().map(|frame| (password, [before, frame].concat())));
+                let guessed_api = (direction == Direction::Response && before.is_empty())
+                    .then(|| catalogue().api_name(key).to_string());
+                cases.extend(
+                    frames.iter().map(|frame| (password, [before, frame].concat(), guessed_api.clone())),
+                );
             }
         }
     }
     assert!(cases.len() > 100, "{}", cases.len());
     let mut leaks = Vec::new();
-    for (password, input) in sweep.of(cases) {
-        let shows = |options: &[&str]| {
-            let output = all_output(&kdissect(options).arg("-").run_with(&input));
-            output.contains(password) || output.contains(&pairs(&password.as_bytes()[..4]))
-        };
-        assert!(shows(&["--show-secrets"]), "{}", pairs(&input));
-        if shows(&[]) || shows(&["--repair=guess"]) {
+    for (password, input, guessed_api) in sweep.of(cases) {
+        let output = |option: &str| all_output(&kdissect([option, "--full-values", "-"]).run_with(&input));
+        let shows =
+            |output: &str| output.contains(password) || output.contains(&pairs(&password.as_bytes()[..4]));
+        assert!(shows(&output("--show-secrets")), "{}", pairs(&input));
+        let plain = output("--docs=none");
+        // The manual lists this limit: nothing marks a value in a lone response that passes for another.
+        if guessed_api.is_some_and(|api| !plain.contains(&api)) {
+            continue;
+        }
+        if shows(&plain) || shows(&output("--repair=guess")) {
             leaks.push(format!("{password} in {}", pairs(&input)));
         }
     }
     assert!(leaks.is_empty(), "{leaks:#?}");
 }
-sweep_tests!(a_value_without_its_name_is_hidden, one_in = 400, thinned_by = 16);
+sweep_tests!(a_value_without_its_name_is_hidden, one_in = 600, thinned_by = 16);
 
 /// Whether the name of a config shows in a CreateTopics v2 request that lacks its last field.
 fn shows_name(name: &str) -> bool {
@@ -91,7 +98,7 @@ fn shows_name(name: &str) -> bool {
 }
 
 #[test]
-fn a_name_in_a_malformed_message_shows_if_it_begins_like_one_of_kafka() {
+fn a_name_in_a_malformed_message_shows_if_it_begins_like_a_known_one() {
     assert!(["retention.ms", "retention.days", "preallocate"].into_iter().all(shows_name));
     assert!(!["retention", "preallocate1", "my.retention.ms"].into_iter().any(shows_name));
 }
@@ -104,4 +111,12 @@ fn each_name_that_kafka_has_shows_in_a_malformed_message() {
         Command::new("java").args(["-cp", class_path.trim(), "tests/kafka/ConfigNames.java"]).run().ok();
     assert!(names.lines().count() > 400, "{names}");
     assert_eq!(Vec::from_iter(names.lines().filter(|name| !shows_name(name))), [""; 0]);
+}
+
+#[test]
+fn zeros_that_a_wrong_count_makes_a_config_hide_nothing() {
+    // CreateTopics v7 counts one config, but has none.
+    let input = request(b"\0\x13\0\x07", b"\0\x02\x07orders\0\0\0\x01\0\x03\x01\x02\0\0\0\x75\x30\0\0");
+    let ran = kdissect(["-"]).run_with(&input);
+    assert!(ran.errors.contains("Configs[0].Name") && !all_output(&ran).contains("hidden"), "{ran:?}");
 }

@@ -122,7 +122,7 @@ impl Exposed<'_> {
                 PRODUCE => client_id(frame).is_some_and(|id| id.len() >= MIN_PRODUCER_NAME),
                 CREATE_TOPICS => {
                     !Bindings::get().may_have_secret_config(frame.bytes)
-                        && tree.first_nameless_config(0, frame.bytes).is_none()
+                        && tree.first_nameless_value(0, frame.bytes).is_none()
                 }
                 _ => !decoder.catalogue().can_carry_secret(Direction::Request, key, None),
             },
