@@ -44,7 +44,7 @@ fn a_capture_on_standard_input() {
     let capture = sample("captures/java_errors.pcap");
     let mut terminal = Terminal::run(&format!("cat {capture} | \"$KDISSECT\" explore --errors"), 140);
     // Keys come from the terminal.
-    terminal.wait_for("filtered from 142");
+    terminal.wait_for("message 1 of 13, filtered from 142");
     terminal.press("\x1b[B\x1b[B");
     terminal.wait_for("message 3 of ");
     terminal.press("f\x15--topic nobody\r");

@@ -153,7 +153,7 @@ fn explore_ends_quietly_after_a_hangup() {
 #[ignore = "needs script"]
 fn sorted_rows_of_explore_are_aligned() {
     let mut terminal = shell("COLORFGBG=0 \"$KDISSECT\" explore --errors samples/captures/java_errors.pcap");
-    terminal.wait_for("filtered from 142");
+    terminal.wait_for("message 1 of 13, filtered from 142");
     terminal.press("s");
     terminal.wait_for("slowest first");
     terminal.press("q");
