@@ -16,6 +16,7 @@ use crate::common::{self, catalogue};
 
 /// The API keys of the messages with an HMAC or a SCRAM key.
 const WITH_KEYS: [i16; 5] = [38, 39, 40, 41, 51];
+const ENVELOPE: i16 = 58;
 const ALTER_CONFIGS_V0: &[u8] = b"\0\x21\0\0";
 const ALTER_CONFIGS_V2: &[u8] = b"\0\x21\0\x02";
 
@@ -92,7 +93,8 @@ fn twins_with_one_mistake() -> Vec<Twins> {
                     secrets: secrets.clone(),
                 };
                 all.push(twins("", &planted.before));
-                if !planted.before.is_empty() {
+                // The manual lists this limit: without its request, nothing marks the opaque content of an envelope.
+                if !planted.before.is_empty() && planted.message.1 != ENVELOPE {
                     all.push(twins(" alone", &[]));
                 }
             }
