@@ -6,6 +6,7 @@ mod captured;
 use crate::common;
 mod commands;
 mod logs;
+mod marked_tokens;
 mod messages;
 mod misframed;
 mod misread;

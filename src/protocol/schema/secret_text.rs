@@ -14,7 +14,8 @@ use serde::Deserialize;
 pub(crate) struct ShapeTexts {
     /// SASL tokens that consist only of text between zero bytes.
     tokens: Vec<String>,
-    /// Parts of SASL tokens with a distinctive prefix.
+    /// Parts of SASL tokens with a distinctive prefix. The length before it can be a letter, as that of a server signature
+    /// of SCRAM-SHA-512 is.
     marked: Vec<String>,
     /// Text that introduces a password or similar, and URLs that contain one.
     values: Vec<String>,
@@ -147,6 +148,7 @@ mod tests {
             "\0ü\0pässwörd",
             "user\0pw",
             "c=biws,r=abc,p=v0X8v3Bz",
+            "\0\0\0Zv=6rriTRBi",
             "n,,\u{1}auth=Bearer abc",
             "org.x required username=\"u\" password=\"pw\";",
             "jdbc:x://u:pw@host/db",
@@ -168,6 +170,8 @@ mod tests {
             "http://host:9092/path?a=b",
             "retention.ms\0\u{6}604800",
             "a1=b2, p=5",
+            "kv=6rriTRBi\nkv=6rriTRBi",
+            "\0\x0eenv=production",
             "INTERNAL:PLAINTEXT,TOKEN:SASL_SSL",
             "TOKEN://kafka-1.shop.example:9094,API_KEY://:9095",
             "\0\0\0'Ot\0#\0\x02",

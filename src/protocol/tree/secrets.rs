@@ -175,6 +175,7 @@ impl Tree {
         let misfit = misfits.clone().map(|diagnostic| diagnostic.offset).min();
         if let Some(at) = misfit
             && misfits.clone().all(|diagnostic| diagnostic.kind.is_end())
+            && nulls.clone().next().is_none()
         {
             return Some(Damage { at, is_cut: true, expects_secret: false });
         }

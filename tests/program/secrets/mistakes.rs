@@ -31,7 +31,7 @@ fn visible(bytes: &[u8], tree: &Tree) -> Vec<u8> {
 }
 
 /// The bytes of an input that its plain view shows, and those that any of its suggested repairs shows.
-fn plain_and_repaired(input: &[u8]) -> [Vec<u8>; 2] {
+pub(super) fn plain_and_repaired(input: &[u8]) -> [Vec<u8>; 2] {
     views(input, true)
 }
 

@@ -262,6 +262,10 @@ impl Nearness {
             !is_named && (needs_search || self != Nearness::Clear || !tree.is_sound() && !has_batch(tree));
         let may_hold_response = !tree.is_sound() && message.awaits_secret();
         if may_be_anything || may_hold_response {
+            // A size that is too large makes a misread message look truncated, so the decoder has trusted its fields.
+            if !tree.is_sound() && !has_batch(tree) {
+                decoder.conceal_marked(frame, tree);
+            }
             overruns |= conceal_keys(message, tree);
         }
         Suspicion { is_near_secret, is_misread, may_be_anything, overruns }
