@@ -63,6 +63,7 @@ impl Decoder<'_> {
         });
         if is_sensitive {
             tree.conceal_from(0, bytes, 0);
+            tree.conceal_overflow(bytes);
         }
         self.conceal_doubtful(frame, tree);
         self.validate(frame, &heading, tree);

@@ -33,7 +33,8 @@ impl Tree {
 
     /// The offset from which a secret may begin, to judge by one node of a malformed message.
     pub(super) fn secret_at(&self, node: &Node, data: Data<'_>) -> Option<u32> {
-        if node.is_secret() {
+        // An empty value is no secret, but the real one may follow its length.
+        if node.is_secret() || self.field_of(node).secrecy == Secrecy::Always {
             return Some(node.start());
         }
         let is_name = self.is_config_name(node);

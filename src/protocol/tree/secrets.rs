@@ -19,6 +19,13 @@ pub(crate) fn first_overlap(ranges: &[Range<usize>], bytes: Range<usize>) -> Opt
         .filter(|range| range.start < bytes.end)
 }
 
+/// Whether a node is a string with bytes that not even a text of several lines has.
+fn is_binary_string(node: &Node, data: Data<'_>) -> bool {
+    let is_text =
+        |text: &str| text.chars().all(|letter| !letter.is_control() || letter.is_ascii_whitespace());
+    node.kind() == Kind::String && !str::from_utf8(data.slice(node.content(data))).is_ok_and(is_text)
+}
+
 /// The first error in a message that can carry secrets.
 struct Damage {
     at: u32,
@@ -139,7 +146,7 @@ impl Tree {
         let first = first.min(self.nodes.len());
         let data = Data::of_part(bytes, start);
         self.conceal_flagged(first, data);
-        let Some(Damage { at, is_cut, expects_secret }) = self.damage(first, bytes) else { return };
+        let Some(Damage { at, is_cut, expects_secret }) = self.damage(first, bytes, data) else { return };
         // If the size counts a name that is missing, the message looks truncated.
         let mut doubt = self.first_nameless_value(first, data).map_or(at, |value| value.min(at));
         if !is_cut {
@@ -165,7 +172,7 @@ impl Tree {
     }
 
     /// What shows that the nodes from `first` on may have been misread, if anything does.
-    fn damage(&self, first: usize, bytes: &[u8]) -> Option<Damage> {
+    fn damage(&self, first: usize, bytes: &[u8], data: Data<'_>) -> Option<Damage> {
         let start = self.diagnostics.partition_point(|diagnostic| (diagnostic.node as usize) < first);
         let diagnostics = &self.diagnostics[start..];
         let misfits = diagnostics.iter().filter(|diagnostic| diagnostic.kind.is_misfit());
@@ -173,9 +180,11 @@ impl Tree {
             .iter()
             .filter(|diagnostic| matches!(diagnostic.kind, DiagnosticKind::NullNotAllowed { .. }));
         let misfit = misfits.clone().map(|diagnostic| diagnostic.offset).min();
+        // A size that counts a missing field makes a message end early too. The fields after that are then misread.
         if let Some(at) = misfit
             && misfits.clone().all(|diagnostic| diagnostic.kind.is_end())
             && nulls.clone().next().is_none()
+            && !self.nodes[first..].iter().any(|node| is_binary_string(node, data))
         {
             return Some(Damage { at, is_cut: true, expects_secret: false });
         }
@@ -201,7 +210,7 @@ impl Tree {
             || Bindings::get().may_have_secret_config(bytes)
     }
 
-    /// Conceals numbers that directly follow a secret and begin with text. They have the end of the secret if its
+    /// Conceals numbers that directly follow a secret and begin like one. They have the end of the secret if its
     /// length is too small.
     pub(crate) fn conceal_overflow(&mut self, frame: &[u8]) {
         let mut secret_end = None;
@@ -209,10 +218,14 @@ impl Tree {
             if node.kind() == Kind::Int
                 && node.len() >= 4
                 && secret_end == Some(node.start())
-                && let Some(text) = frame.get(node.start() as usize..).and_then(|rest| rest.get(..4))
-                && text.iter().all(|byte| matches!(byte, b' '..=b'~'))
+                && let Some(start) = frame.get(node.start() as usize..).and_then(|rest| rest.get(..4))
             {
-                *node = node.hidden();
+                let is_text = start.iter().all(|byte| matches!(byte, b' '..=b'~'));
+                // An int64 there is a duration, whose first bytes are those of 0, -1 or the largest value.
+                let is_random = node.len() == 8 && !is_small_integers(start);
+                if is_text || is_random {
+                    *node = node.hidden();
+                }
             }
             if node.is_secret() {
                 secret_end = Some(node.stop());

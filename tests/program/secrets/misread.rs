@@ -15,7 +15,7 @@ use crate::common::sweep::{Sweep, sweep_tests};
 use crate::common::{self, catalogue};
 
 /// The API keys of the messages with an HMAC or a SCRAM key.
-const WITH_KEYS: [i16; 5] = [38, 39, 40, 41, 51];
+pub(super) const WITH_KEYS: [i16; 5] = [38, 39, 40, 41, 51];
 const ENVELOPE: i16 = 58;
 const ALTER_CONFIGS_V0: &[u8] = b"\0\x21\0\0";
 const ALTER_CONFIGS_V2: &[u8] = b"\0\x21\0\x02";

@@ -6,7 +6,6 @@ use crate::inspect::matching::judge::{client_id, ends_in_client_id};
 use crate::inspect::matching::keys::key_ranges;
 use crate::inspect::matching::{Candidate, Grade, names_client, request};
 use crate::protocol::api_keys::{CREATE_TOPICS, PRODUCE};
-use crate::protocol::codec::frame;
 use crate::protocol::decode::fragment::find_entry;
 use crate::protocol::decode::{Decoder, Frame, Heading};
 use crate::protocol::layout::Catalogue;
@@ -177,8 +176,9 @@ impl Exposed<'_> {
                 self.frame.is_whole()
                     && (self.sender.is_some() || self.is_in_step())
                     && heading.api_key != Some(PRODUCE)
-                    // Without its API key, a request passes for another up to the length of the client id.
-                    && (tree.is_sound() || frame::client_id(self.frame.content()).is_ok())
+                    // Without its API key, a request passes for another up to the length of the client id. That can be
+                    // the zeros or the compact length before a key.
+                    && (tree.is_sound() || names_client(self.frame))
                     && !self.may_be_token_response(heading, tree)
             }
             Basis::InTurn | Basis::Guess(_) | Basis::Unknown(_) => false,

@@ -260,7 +260,7 @@ impl Nearness {
         // Captures have many truncated Fetch responses, whose compressed records are as random as a key.
         let may_be_anything =
             !is_named && (needs_search || self != Nearness::Clear || !tree.is_sound() && !has_batch(tree));
-        let may_hold_response = !tree.is_sound() && message.awaits_secret();
+        let may_hold_response = (!tree.is_sound() || !is_named) && message.awaits_secret();
         if may_be_anything || may_hold_response {
             // A size that is too large makes a misread message look truncated, so the decoder has trusted its fields.
             if !tree.is_sound() && !has_batch(tree) {
