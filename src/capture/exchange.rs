@@ -316,7 +316,16 @@ impl<T: Default> Exchange<T> {
         };
         let catalogue = decoder.catalogue();
         let awaited = &|| {
-            if sender == Direction::Response && self.pending.awaits_secret(catalogue) {
+            // The first response that passes over a request may be its own, with a wrong correlation id.
+            let overtakes_secret = match (&*identity, &self.unexpected) {
+                (Identity::Response(request), Some(unexpected))
+                    if unexpected.overtaken_by == request.number =>
+                {
+                    unexpected.overtaken.awaits_secret(catalogue)
+                }
+                _ => false,
+            };
+            if overtakes_secret || sender == Direction::Response && self.pending.awaits_secret(catalogue) {
                 Awaited::Secret
             } else {
                 Awaited::NoSecret

@@ -451,7 +451,7 @@ impl Conversation {
         };
         let awaited = &|| match identity {
             _ if !self.pairing.pending.awaits_secret(catalogue) => Awaited::NoSecret,
-            Identity::Answer(request) if request.number > self.pairing.last_sensitive => {
+            Identity::Answer(request) if self.pairing.has_overtaken_secret(&request) => {
                 Awaited::OvertakenSecret
             }
             _ => Awaited::Secret,

@@ -89,6 +89,12 @@ impl Pairing {
         self.pending.first_after(self.answered_until).copied()
     }
 
+    /// Whether the last request whose response can carry a secret is older than this one, and had lost its turn to another
+    /// before. The first response that passes over it may be its own, with a wrong correlation id.
+    pub fn has_overtaken_secret(&self, request: &Pending) -> bool {
+        request.number.min(self.answered_until) > self.last_sensitive
+    }
+
     /// Lends what splitting needs to know.
     pub fn with_context<T>(
         &self,

@@ -5,7 +5,7 @@ use std::ops::Range;
 use super::{BUFFERS_FROM, Data, DiagnosticKind, Tree};
 use crate::protocol::compression::Codec;
 use crate::protocol::layout::{Field, Flags, Kind, LayoutId, Node, builtin};
-use crate::protocol::schema::{Bindings, Secrecy, Slot};
+use crate::protocol::schema::{Bindings, MessageKind, Secrecy, Slot};
 
 /// Whether bytes are a row of small integers. No password, token or key has 0x00 or 0xff in every three bytes.
 pub(crate) fn is_small_integers(bytes: &[u8]) -> bool {
@@ -213,6 +213,7 @@ impl Tree {
     /// Conceals numbers that directly follow a secret and begin like one. They have the end of the secret if its
     /// length is too small.
     pub(crate) fn conceal_overflow(&mut self, frame: &[u8]) {
+        let is_response = self.root_layout().is_some_and(|layout| layout.kind == MessageKind::Response);
         let mut secret_end = None;
         for node in &mut self.nodes[..] {
             if node.kind() == Kind::Int
@@ -221,8 +222,8 @@ impl Tree {
                 && let Some(start) = frame.get(node.start() as usize..).and_then(|rest| rest.get(..4))
             {
                 let is_text = start.iter().all(|byte| matches!(byte, b' '..=b'~'));
-                // An int64 there is a duration, whose first bytes are those of 0, -1 or the largest value.
-                let is_random = node.len() == 8 && !is_small_integers(start);
+                // A response can pass for SaslAuthenticate. No real session lifetime is as large as random bytes are.
+                let is_random = is_response && node.len() == 8 && !is_small_integers(start);
                 if is_text || is_random {
                     *node = node.hidden();
                 }

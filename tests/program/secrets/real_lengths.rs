@@ -257,11 +257,62 @@ fn a_response_that_passes_for_another_may_be_the_awaited_one() {
 }
 
 #[test]
-fn the_end_of_a_key_is_no_period() {
-    // ExpireDelegationToken v1, in which the period is an int32 and the length of the HMAC is too small by as much.
-    let expire = |period: &[u8]| request(b"\0\x28\0\x01", &[&sized(&[b'k'; 60])[..], period].concat());
-    assert_hidden(b"\x02\xbd\x54\xa3", &expire(b"\x02\xbd\x54\xa3\0\0\0\0"));
-    for period in [-1, 86_400_000, i64::MAX].map(i64::to_be_bytes) {
-        assert!(plain_view(&expire(&period)).ends_with(&period));
+fn the_end_of_a_key_is_no_session_lifetime() {
+    let response =
+        |lifetime: [u8; 8]| sized(&[&b"\0\0\0\x02\0\0\0\0\x0bv=6rriTRBi"[..], &lifetime, &[0]].concat());
+    let shows = |lifetime: [u8; 8]| {
+        let input = [request(b"\0\x24\0\x02", b"\0\x01\0"), response(lifetime)].concat();
+        plain_view(&input).ends_with(&[&lifetime[..], &[0]].concat())
+    };
+    assert!(!shows(*b"\x02\xbd\x54\xa3\x20\0\0\0"));
+    assert!([0, 86_400_000, i64::MAX].map(i64::to_be_bytes).into_iter().all(shows));
+    // A client may ask for any period.
+    let period = 1_700_000_000_000_000_i64.to_be_bytes();
+    let renew = request(b"\0\x27\0\x01", &[&sized(&[b'k'; 64])[..], &period].concat());
+    assert!(plain_view(&renew).ends_with(&period));
+}
+
+#[test]
+fn a_response_that_overtakes_a_token_request_may_be_its_own() {
+    let asked = |key: u8, id: u8, body: &[u8]| {
+        sized(&[&[0, key, 0, 1, 0, 0, 0, id, 0, 3], &b"app"[..], body].concat())
+    };
+    let metadata = |id| asked(3, id, &[0xff; 4]);
+    let requests = [asked(38, 2, &[0; 12]), metadata(3), metadata(4)].concat();
+    // CreateDelegationToken v1 without its header. The error code and the length of "User" are the correlation id 4.
+    let key = random_bytes(&mut fastrand::Rng::with_seed(1), 64);
+    let fields = [&b"\0\0\0\x04User\0\x05alice"[..], &[1; 24], &string("id"), &sized(&key), &[0; 4]].concat();
+    let faulty = sized(&fields);
+    let shows_key = |responses: &[u8]| {
+        let in_file = plain_view(&[&requests, responses].concat());
+        let in_capture = visible_in_capture(&captured(Some(&requests), responses));
+        [in_file, in_capture].map(|shown| Needles::new([&key[..]]).find(&shown).is_some())
+    };
+    assert_eq!(shows_key(&faulty), [false; 2]);
+    // Once a valid response has passed over the request, these bytes are a damaged Metadata response like any other.
+    let valid = sized(b"\0\0\0\x03\0\0\0\0\0\0\0\x01\0\0\0\0");
+    assert_eq!(shows_key(&[valid, faulty].concat()), [true; 2]);
+}
+
+#[test]
+fn a_token_is_no_error_message_of_a_response_with_a_wrong_correlation_id() {
+    let asked = sasl_authenticate(Direction::Request, 1, "c=biws,r=k7,p=AAAA");
+    let shows = |text: &str| {
+        let response = sized(&[&b"\0\0\xff\xff\0\0"[..], &string(text), &[0; 12]].concat());
+        Needles::new([text.as_bytes()])
+            .find(&visible_in_capture(&captured(Some(&asked), &response)))
+            .is_some()
+    };
+    assert!(!shows(&format!("v={}", random_base64(&mut fastrand::Rng::with_seed(1), 32))));
+    assert!(shows("Try again"));
+}
+
+#[test]
+fn a_mark_within_a_text_hides_nothing_in_a_truncated_request() {
+    for text in ["svc,v=2024", "billing,auth=mtls", "/shop?p=1234"] {
+        let heartbeat =
+            sized(&[&b"\0\x0c\0\0\0\0\0\x02"[..], &string(text), &string("orders"), &[0; 6]].concat());
+        let truncated = &heartbeat[..heartbeat.len() - 2];
+        assert_eq!(plain_view(truncated), truncated);
     }
 }

@@ -54,7 +54,7 @@ pub(crate) struct Exposed<'e> {
 #[derive(Clone, Copy)]
 pub(crate) enum Awaited {
     NoSecret,
-    /// The message answers a later request. A broker answers in order, so the secret should no longer come.
+    /// This message and an earlier one answer later requests. A broker answers in order, so the secret should no longer come.
     OvertakenSecret,
     Secret,
 }

@@ -24,7 +24,8 @@ use crate::protocol::schema::{Direction, Rules};
 use crate::protocol::tree::Tree;
 use rules::{
     conceal_cut_token, conceal_keys, conceal_mislabeled_token, conceal_other_layouts, conceal_similar,
-    conceal_swallowed, conceal_unclaimed, may_hold_login, needs_search, swallowed_request_at,
+    conceal_swallowed, conceal_tokens_as_strings, conceal_unclaimed, may_hold_login, needs_search,
+    swallowed_request_at,
 };
 use seam::Seam;
 
@@ -262,10 +263,7 @@ impl Nearness {
             !is_named && (needs_search || self != Nearness::Clear || !tree.is_sound() && !has_batch(tree));
         let may_hold_response = (!tree.is_sound() || !is_named) && message.awaits_secret();
         if may_be_anything || may_hold_response {
-            // A size that is too large makes a misread message look truncated, so the decoder has trusted its fields.
-            if !tree.is_sound() && !has_batch(tree) {
-                decoder.conceal_marked(frame, tree);
-            }
+            conceal_tokens_as_strings(frame, tree);
             overruns |= conceal_keys(message, tree);
         }
         Suspicion { is_near_secret, is_misread, may_be_anything, overruns }

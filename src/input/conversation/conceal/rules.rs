@@ -81,13 +81,22 @@ pub(super) fn conceal_mislabeled_token(frame: Frame<'_>, heading: &Heading, tree
     true
 }
 
+/// Conceals each string that is a whole SASL token. After a mistake in the header, its length can be read as that of a
+/// client id or an error message, and the message still looks valid or merely truncated.
+pub(super) fn conceal_tokens_as_strings(frame: Frame<'_>, tree: &mut Tree) {
+    let strings = tree.nodes.iter().filter(|node| node.is_in_frame() && node.kind() == Kind::String);
+    let mut tokens = Vec::from_iter(strings.map(|node| node.content(frame.bytes)));
+    tokens.retain(|range| payload::token_sender(&frame.bytes[range.clone()]).is_some());
+    tree.conceal_other_reading(&tokens, frame.bytes.len());
+}
+
 /// Conceals what is secret in the other messages that a frame may be.
 pub(super) fn conceal_other_layouts(decoder: &mut Decoder<'_>, message: &Exposed<'_>, tree: &mut Tree) {
     let frame = message.frame;
     match message.basis {
         Basis::Stated | Basis::Token | Basis::Guess([]) => return,
         Basis::Paired => {}
-        Basis::InTurn if tree.is_sound() => {}
+        Basis::InTurn if tree.is_sound() => conceal_tokens_as_strings(frame, tree),
         Basis::InTurn | Basis::Unknown(_) => {
             if frame.bytes.len() <= MAX_COMPARED
                 && let Some(nearest) = responses(decoder.catalogue(), frame).first()
