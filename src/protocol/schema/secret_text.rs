@@ -17,6 +17,8 @@ pub(crate) struct ShapeTexts {
     /// Parts of SASL tokens with a distinctive prefix. The length before it can be a letter, as that of a server signature
     /// of SCRAM-SHA-512 is.
     marked: Vec<String>,
+    /// Enough of such a token to tell it from a client id or a sentence with the same prefix.
+    unmistakable: Vec<String>,
     /// Text that introduces a password or similar, and URLs that contain one.
     values: Vec<String>,
     /// What follows the name of a listener: its security protocol, or its address.
@@ -33,6 +35,7 @@ pub(crate) struct Shapes {
     texts: &'static ShapeTexts,
     tokens: OnceLock<Regex>,
     marked: OnceLock<Regex>,
+    unmistakable: OnceLock<Regex>,
     values: OnceLock<Regex>,
     words: OnceLock<Regex>,
     listeners: OnceLock<Regex>,
@@ -40,14 +43,20 @@ pub(crate) struct Shapes {
 
 impl Shapes {
     pub fn new(texts: &'static ShapeTexts) -> Shapes {
-        let [tokens, marked, values, words, listeners] = [const { OnceLock::new() }; 5];
-        Shapes { texts, tokens, marked, values, words, listeners }
+        let [tokens, marked, unmistakable, values, words, listeners] = [const { OnceLock::new() }; 6];
+        Shapes { texts, tokens, marked, unmistakable, values, words, listeners }
     }
 
     /// Returns the position of the first part of a SASL token that has a distinctive prefix.
     pub fn marked_token_at(&self, bytes: &[u8]) -> Option<usize> {
         let marked = self.marked.get_or_init(|| any_of(&[&self.texts.marked]));
         marked.find(bytes).map(|found| found.start())
+    }
+
+    /// Like [`Shapes::marked_token_at`], but ordinary text with such a prefix does not count.
+    pub fn unmistakable_token_at(&self, bytes: &[u8]) -> Option<usize> {
+        let unmistakable = self.unmistakable.get_or_init(|| any_of(&[&self.texts.unmistakable]));
+        unmistakable.find(bytes).map(|found| found.start())
     }
 
     /// Returns the position of the first SASL token or part of one.
@@ -185,6 +194,18 @@ mod tests {
         assert_eq!(shapes.marked_token_at(b"\0user\0pw"), None);
         assert!(shapes.has_secret(b"password=x") && !shapes.has_secret(b"the password is wrong"));
         assert!(!shapes.may_have_secret_in_records(b"\0user\0pw"));
+    }
+
+    #[test]
+    fn a_prefix_alone_is_no_unmistakable_token() {
+        let token_at = |text: &str| Bindings::get().shapes().unmistakable_token_at(text.as_bytes());
+        let signature = format!("Zv={}=", "6rriTRBi".repeat(6));
+        for text in ["\0c=biws,r=a%c,p=v0X8", &signature, ",\u{1}auth=Bearer abc"] {
+            assert_eq!(token_at(text), Some(1), "{text:?}");
+        }
+        for text in ["svc,v=2024", "/shop?c=1,p=1234", "ssl.client.auth=required", "c=biws,r=abc"] {
+            assert_eq!(token_at(text), None, "{text:?}");
+        }
     }
 
     #[test]

@@ -91,7 +91,7 @@ fn with_key(frame: &[u8], key: &[u8]) -> Option<Vec<u8>> {
     with_key(&frame, key).or(Some(frame))
 }
 
-/// The messages with an HMAC or a SCRAM key. A request has a readable, an empty and a null client id in turn.
+/// The messages with an HMAC or a SCRAM key.
 fn with_keys(random: &mut fastrand::Rng) -> Vec<Holder> {
     let mut all = Vec::new();
     for message @ (sender, key, version) in common::all_messages(catalogue()) {
@@ -102,17 +102,21 @@ fn with_keys(random: &mut fastrand::Rng) -> Vec<Holder> {
             |direction| realistic::frame(catalogue(), direction, key, version, 0).unwrap().unwrap();
         let secret = random_bytes(random, HASH_LENS[1]);
         let Some(frame) = with_key(&frame_of(sender), &secret) else { continue };
-        if sender == Direction::Response {
-            all.push(Holder { message, asked: Some(frame_of(Direction::Request)), frame, secret });
-            continue;
-        }
-        let rest = &frame[CLIENT_ID_AT + 2 + usize::from(frame[CLIENT_ID_AT + 1])..];
-        for client_id in [string("rdkafka"), string(""), vec![0xff; 2]] {
-            let frame = sized(&[&frame[4..CLIENT_ID_AT], &client_id, rest].concat());
-            all.push(Holder { message, asked: None, frame, secret: secret.clone() });
-        }
+        let asked = (sender == Direction::Response).then(|| frame_of(Direction::Request));
+        all.push(Holder { message, asked, frame, secret });
     }
     all
+}
+
+/// A request with a readable, an empty and a null client id in turn, or a response as it is.
+fn with_each_client_id(holder: Holder) -> Vec<Holder> {
+    let Holder { message, asked: None, frame, secret } = holder else { return vec![holder] };
+    let rest = &frame[CLIENT_ID_AT + 2 + usize::from(frame[CLIENT_ID_AT + 1])..];
+    let with = |client_id: Vec<u8>| {
+        let frame = sized(&[&frame[4..CLIENT_ID_AT], &client_id, rest].concat());
+        Holder { message, asked: None, frame, secret: secret.clone() }
+    };
+    [string("rdkafka"), string(""), vec![0xff; 2]].map(with).into()
 }
 
 /// The frame with each mistake. A sender that calculates the size separately still writes that of the correct frame.
@@ -144,12 +148,14 @@ fn captured(asked: Option<&[u8]>, frame: &[u8]) -> Vec<u8> {
 
 fn assert_hidden_after_each_mistake(sweep: &Sweep, holders: fn(&mut fastrand::Rng) -> Vec<Holder>) {
     let mut random = fastrand::Rng::with_seed(common::seed());
-    let holders = holders(&mut random);
+    let holders = Vec::from_iter(holders(&mut random).into_iter().flat_map(with_each_client_id));
+    let next = request(b"\0\x03\0\x01", &[0xff; 4]);
     let mut cases = Vec::new();
     for holder in &holders {
         let asked = holder.asked.as_deref();
         for frame in with_one_mistake(holder, &mut random) {
             cases.extend(asked.map(|asked| ([asked, &frame].concat(), holder)));
+            cases.push(([asked.unwrap_or_default(), &frame, &next].concat(), holder));
             cases.extend([(captured(asked, &frame), holder), (frame, holder)]);
         }
     }
@@ -172,12 +178,12 @@ fn assert_hidden_after_each_mistake(sweep: &Sweep, holders: fn(&mut fastrand::Rn
 fn a_token_is_hidden_after_a_mistake(sweep: &Sweep) {
     assert_hidden_after_each_mistake(sweep, with_tokens);
 }
-sweep_tests!(a_token_is_hidden_after_a_mistake, one_in = 300);
+sweep_tests!(a_token_is_hidden_after_a_mistake, one_in = 800);
 
 fn a_key_is_hidden_after_a_mistake(sweep: &Sweep) {
     assert_hidden_after_each_mistake(sweep, with_keys);
 }
-sweep_tests!(a_key_is_hidden_after_a_mistake, one_in = 600);
+sweep_tests!(a_key_is_hidden_after_a_mistake, one_in = 800);
 
 #[test]
 fn the_length_of_a_server_signature_can_be_a_letter() {
@@ -198,6 +204,26 @@ fn a_token_is_not_shown_as_a_missing_client_id() {
     let client_id_end = CLIENT_ID_AT + string("rdkafka").len();
     assert_hidden(proof.as_bytes(), &[&valid[..CLIENT_ID_AT], &valid[client_id_end..]].concat());
     assert_eq!(plain_view(&valid[..client_id_end]), valid[..client_id_end]);
+}
+
+#[test]
+fn a_token_is_hidden_in_a_client_id_that_has_more_or_less_than_the_token() {
+    let proof = random_base64(&mut fastrand::Rng::with_seed(1), 32);
+    // Without its API key, SaslAuthenticate v2 is a truncated ListOffsets request. The length of its client id is the first
+    // byte of the token's compact length.
+    let shows_proof = |token: String| {
+        let valid = sasl_authenticate(Direction::Request, 2, &token);
+        let rest = &valid[CLIENT_ID_AT + string("rdkafka").len()..];
+        let frame = sized(&[&valid[4..CLIENT_ID_AT], &string(""), rest].concat());
+        let faulty = [&frame[..4], &frame[6..]].concat();
+        let views = [plain_view(&faulty), visible_in_capture(&captured(None, &faulty))];
+        views.iter().any(|shown| Needles::new([proof.as_bytes()]).find(shown).is_some())
+    };
+    for filler in [20, 100, 220].map(|len| "k".repeat(len)) {
+        assert!(!shows_proof(format!("c=biws,r={filler},p={proof}")), "{filler}");
+        assert!(!shows_proof(format!("n,,\x01auth=Bearer {proof}.{filler}\x01\x01")), "{filler}");
+    }
+    assert!(shows_proof(format!("billing.{proof}")));
 }
 
 #[test]

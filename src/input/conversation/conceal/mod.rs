@@ -17,15 +17,14 @@ use crate::inspect::matching::ranking::Scope;
 use crate::inspect::matching::{Candidate, names_client};
 use crate::protocol::api_keys::PRODUCE;
 use crate::protocol::decode::conceal::displaced::has_password_as_structure;
-use crate::protocol::decode::conceal::forget_hidden;
+use crate::protocol::decode::conceal::{conceal_unmistakable_token, forget_hidden};
 use crate::protocol::decode::{Decoder, Frame, Heading, Rival};
 use crate::protocol::layout::{Catalogue, Node};
 use crate::protocol::schema::{Direction, Rules};
 use crate::protocol::tree::Tree;
 use rules::{
     conceal_cut_token, conceal_keys, conceal_mislabeled_token, conceal_other_layouts, conceal_similar,
-    conceal_swallowed, conceal_tokens_as_strings, conceal_unclaimed, may_hold_login, needs_search,
-    swallowed_request_at,
+    conceal_swallowed, conceal_unclaimed, may_hold_login, needs_search, swallowed_request_at,
 };
 use seam::Seam;
 
@@ -263,7 +262,7 @@ impl Nearness {
             !is_named && (needs_search || self != Nearness::Clear || !tree.is_sound() && !has_batch(tree));
         let may_hold_response = (!tree.is_sound() || !is_named) && message.awaits_secret();
         if may_be_anything || may_hold_response {
-            conceal_tokens_as_strings(frame, tree);
+            conceal_unmistakable_token(frame, tree);
             overruns |= conceal_keys(message, tree);
         }
         Suspicion { is_near_secret, is_misread, may_be_anything, overruns }

@@ -12,7 +12,7 @@ use crate::protocol::api_keys::{PRODUCE, SASL_AUTHENTICATE};
 use crate::protocol::codec::frame::client_id;
 use crate::protocol::codec::primitive::{uint32, uvarint};
 use crate::protocol::decode::conceal::displaced::passwords_after;
-use crate::protocol::decode::conceal::{Form, conceal_suspected, is_no_secret};
+use crate::protocol::decode::conceal::{Form, conceal_suspected, conceal_unmistakable_token, is_no_secret};
 use crate::protocol::decode::frame::{BYTE_ORDER_MARK, MIN_RESPONSE_SIZE, bad_size};
 use crate::protocol::decode::{Decoder, Frame, Heading, payload};
 use crate::protocol::layout::{Catalogue, Kind, Node, builtin};
@@ -81,22 +81,13 @@ pub(super) fn conceal_mislabeled_token(frame: Frame<'_>, heading: &Heading, tree
     true
 }
 
-/// Conceals each string that is a whole SASL token. After a mistake in the header, its length can be read as that of a
-/// client id or an error message, and the message still looks valid or merely truncated.
-pub(super) fn conceal_tokens_as_strings(frame: Frame<'_>, tree: &mut Tree) {
-    let strings = tree.nodes.iter().filter(|node| node.is_in_frame() && node.kind() == Kind::String);
-    let mut tokens = Vec::from_iter(strings.map(|node| node.content(frame.bytes)));
-    tokens.retain(|range| payload::token_sender(&frame.bytes[range.clone()]).is_some());
-    tree.conceal_other_reading(&tokens, frame.bytes.len());
-}
-
 /// Conceals what is secret in the other messages that a frame may be.
 pub(super) fn conceal_other_layouts(decoder: &mut Decoder<'_>, message: &Exposed<'_>, tree: &mut Tree) {
     let frame = message.frame;
     match message.basis {
         Basis::Stated | Basis::Token | Basis::Guess([]) => return,
         Basis::Paired => {}
-        Basis::InTurn if tree.is_sound() => conceal_tokens_as_strings(frame, tree),
+        Basis::InTurn if tree.is_sound() => conceal_unmistakable_token(frame, tree),
         Basis::InTurn | Basis::Unknown(_) => {
             if frame.bytes.len() <= MAX_COMPARED
                 && let Some(nearest) = responses(decoder.catalogue(), frame).first()

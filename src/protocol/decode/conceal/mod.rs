@@ -337,6 +337,12 @@ fn conceal_after(start: Option<usize>, tree: &mut Tree) {
     }
 }
 
+/// Conceals a SCRAM or OAuth token, whichever fields have taken it. After a mistake in the header, its length can be read
+/// as that of a client id or an error message, and the message still looks valid or merely truncated.
+pub(crate) fn conceal_unmistakable_token(frame: Frame<'_>, tree: &mut Tree) {
+    conceal_token(frame, &|bytes| Bindings::get().shapes().unmistakable_token_at(bytes), tree);
+}
+
 /// Conceals a frame from the first token on that `token_at` finds in its bytes of uncertain meaning.
 fn conceal_token(frame: Frame<'_>, token_at: &dyn Fn(&[u8]) -> Option<usize>, tree: &mut Tree) {
     // Most frames have nothing like a token, and need no second look at their checksums.
