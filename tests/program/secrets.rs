@@ -5,6 +5,7 @@
 mod captured;
 use crate::common;
 mod commands;
+mod frames_as_parts;
 mod logs;
 mod messages;
 mod misframed;

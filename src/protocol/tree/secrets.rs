@@ -179,7 +179,10 @@ impl Tree {
         let nulls = diagnostics
             .iter()
             .filter(|diagnostic| matches!(diagnostic.kind, DiagnosticKind::NullNotAllowed { .. }));
-        let misfit = misfits.clone().map(|diagnostic| diagnostic.offset).min();
+        // A body can be complete although its frame is not. Its last fields may then be the next frame's first bytes.
+        let ends_early = diagnostics.iter().any(|found| matches!(found.kind, DiagnosticKind::Cut { .. }));
+        let early_end = ends_early.then_some(bytes.len() as u32);
+        let misfit = misfits.clone().map(|diagnostic| diagnostic.offset).min().or(early_end);
         // A size that counts a missing field makes a message end early too. The fields after that are then misread.
         if let Some(at) = misfit
             && misfits.clone().all(|diagnostic| diagnostic.kind.is_end())

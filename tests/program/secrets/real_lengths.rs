@@ -36,11 +36,11 @@ struct Holder {
     secret: Vec<u8>,
 }
 
-fn random_bytes(random: &mut fastrand::Rng, len: usize) -> Vec<u8> {
+pub(super) fn random_bytes(random: &mut fastrand::Rng, len: usize) -> Vec<u8> {
     Vec::from_iter((0..len).map(|_| random.u8(..)))
 }
 
-fn random_base64(random: &mut fastrand::Rng, len: usize) -> String {
+pub(super) fn random_base64(random: &mut fastrand::Rng, len: usize) -> String {
     STANDARD.encode(random_bytes(random, len))
 }
 
@@ -108,7 +108,7 @@ fn with_keys(random: &mut fastrand::Rng) -> Vec<Holder> {
     all
 }
 
-/// A request with a readable, an empty and a null client id in turn, or a response as it is.
+/// A request with a short, a long, an empty and a null client id in turn, or a response as it is.
 fn with_each_client_id(holder: Holder) -> Vec<Holder> {
     let Holder { message, asked: None, frame, secret } = holder else { return vec![holder] };
     let rest = &frame[CLIENT_ID_AT + 2 + usize::from(frame[CLIENT_ID_AT + 1])..];
@@ -116,7 +116,7 @@ fn with_each_client_id(holder: Holder) -> Vec<Holder> {
         let frame = sized(&[&frame[4..CLIENT_ID_AT], &client_id, rest].concat());
         Holder { message, asked: None, frame, secret: secret.clone() }
     };
-    [string("rdkafka"), string(""), vec![0xff; 2]].map(with).into()
+    [string("rdkafka"), string("kafka-python-producer-1"), string(""), vec![0xff; 2]].map(with).into()
 }
 
 /// The frame with each mistake. A sender that calculates the size separately still writes that of the correct frame.

@@ -28,6 +28,16 @@ pub(crate) fn guessed_part(decoder: &mut Decoder<'_>, part: Frame<'_>, tree: &mu
     as_body(decoder, part.bytes, tree);
     let ranges = suspected_secrets(decoder.catalogue(), part.bytes, None);
     tree.conceal_other_reading(&ranges, part.bytes.len());
+    if tree.is_body() && may_begin_with_size(part.bytes) {
+        let keys = key_ranges(part.bytes, part.bytes.len());
+        tree.conceal_other_reading(&keys, part.bytes.len());
+        tree.conceal_quoted_keys(&keys);
+    }
+}
+
+/// Whether the first number of an input roughly counts the rest, as a size does that is off by a field.
+fn may_begin_with_size(input: &[u8]) -> bool {
+    uint32(input).is_ok_and(|(rest, size)| rest.len().abs_diff(size as usize) <= rest.len() / 2)
 }
 
 /// Conceals what would be secret if an input were the body of a message, with or without a size field. `tree` has its

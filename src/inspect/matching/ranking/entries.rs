@@ -17,6 +17,7 @@ use crate::protocol::compression::Compression;
 use crate::protocol::decode::conceal::displaced::plain_passwords;
 use crate::protocol::decode::fragment::{find_entry, has_key_and_value, length_prefix, whole_entries};
 use crate::protocol::layout::Catalogue;
+use crate::protocol::schema::Bindings;
 
 /// The numbers of bytes that are cut off an entry: up to its length, after that, up to its magic byte, and after that.
 const LACKING: [usize; 4] = [SIZE_OFFSET, LOG_OVERHEAD, MAGIC_OFFSET, MAGIC_OFFSET + 1];
@@ -131,9 +132,19 @@ fn may_be_frame_with_secret(reading: &Reading, input: &[u8]) -> bool {
     match start.entries(input)[MAGIC_OFFSET..] {
         // The magic byte and the attributes are those of a small correlation id, or an error code of 0.
         [0, 0, ..] => !recognized_secrets(input).is_empty(),
+        // Only the size of a frame and one byte say that this is a batch.
+        [2, ..] if !has_values(reading.fit) => !recognized_secrets(input).is_empty(),
         // Other entries can be compressed, and are then as random as a key.
-        _ => plain_passwords(input).next().is_some(),
+        _ => {
+            plain_passwords(input).next().is_some()
+                || Bindings::get().shapes().unmistakable_token_at(input).is_some()
+        }
     }
+}
+
+/// Whether the values of a batch confirm it, such as its timestamps.
+fn has_values(fit: Fit) -> bool {
+    Fit { structure: fit.structure - MIN_STRUCTURE, ..fit }.is_significant()
 }
 
 fn reading(catalogue: &Catalogue, input: &[u8], start: EntryStart) -> Option<Reading> {
@@ -147,8 +158,7 @@ fn reading(catalogue: &Catalogue, input: &[u8], start: EntryStart) -> Option<Rea
     let is_filled = is_old && has_content && has_key_and_value(bytes);
     // The magic byte is the only sign of a batch without a valid checksum, so it must not be made up.
     let has_magic = !matches!(start, EntryStart::Before(MAGIC_OFFSET..));
-    let has_values = Fit { structure: fit.structure - MIN_STRUCTURE, ..fit }.is_significant();
-    let is_batch = !is_old && (has_values || has_own_length(start) && whole == bytes.len());
+    let is_batch = !is_old && (has_values(fit) || has_own_length(start) && whole == bytes.len());
     let is_credible = fit.is_verified || has_magic && (is_filled || is_batch);
     // Entries among other bytes must not outweigh a body that has the same entries, and explains those bytes too.
     if is_filled && !matches!(start, EntryStart::Among(_)) {
