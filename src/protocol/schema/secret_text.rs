@@ -199,11 +199,12 @@ mod tests {
     #[test]
     fn a_prefix_alone_is_no_unmistakable_token() {
         let token_at = |text: &str| Bindings::get().shapes().unmistakable_token_at(text.as_bytes());
-        let signature = format!("Zv={}=", "6rriTRBi".repeat(6));
-        for text in ["\0c=biws,r=a%c,p=v0X8", &signature, ",\u{1}auth=Bearer abc"] {
+        let [sha_256, sha_512] = [format!("Zv={}=", "r".repeat(43)), format!("Zv={}==", "r".repeat(86))];
+        let url = format!("/a.js?v={}", "d6".repeat(32));
+        for text in ["\0c=biws,r=a%c,p=v0X8", &sha_256, &sha_512, ",\u{1}auth=Bearer abc"] {
             assert_eq!(token_at(text), Some(1), "{text:?}");
         }
-        for text in ["svc,v=2024", "/shop?c=1,p=1234", "ssl.client.auth=required", "c=biws,r=abc"] {
+        for text in ["svc,v=2024", "/shop?c=1,p=1234", "ssl.client.auth=required", "c=biws,r=abc", &url] {
             assert_eq!(token_at(text), None, "{text:?}");
         }
     }

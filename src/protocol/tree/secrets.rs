@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use super::{BUFFERS_FROM, Data, DiagnosticKind, Tree};
+use super::{BUFFERS_FROM, Data, Diagnostic, DiagnosticKind, Tree};
 use crate::protocol::compression::Codec;
 use crate::protocol::layout::{Field, Flags, Kind, LayoutId, Node, builtin};
 use crate::protocol::schema::{Bindings, MessageKind, Secrecy, Slot};
@@ -24,6 +24,12 @@ fn is_binary_string(node: &Node, data: Data<'_>) -> bool {
     let is_text =
         |text: &str| text.chars().all(|letter| !letter.is_control() || letter.is_ascii_whitespace());
     node.kind() == Kind::String && !str::from_utf8(data.slice(node.content(data))).is_ok_and(is_text)
+}
+
+/// Whether a size counts a field that a complete body lacks. The first bytes of the next frame can have completed it.
+fn may_lack_field(diagnostic: &Diagnostic) -> bool {
+    // Many sizes count their own four bytes.
+    matches!(diagnostic.kind, DiagnosticKind::Cut { size, found } if u64::from(size) > found + 4)
 }
 
 /// The first error in a message that can carry secrets.
@@ -179,9 +185,7 @@ impl Tree {
         let nulls = diagnostics
             .iter()
             .filter(|diagnostic| matches!(diagnostic.kind, DiagnosticKind::NullNotAllowed { .. }));
-        // A body can be complete although its frame is not. Its last fields may then be the next frame's first bytes.
-        let ends_early = diagnostics.iter().any(|found| matches!(found.kind, DiagnosticKind::Cut { .. }));
-        let early_end = ends_early.then_some(bytes.len() as u32);
+        let early_end = diagnostics.iter().any(may_lack_field).then_some(bytes.len() as u32);
         let misfit = misfits.clone().map(|diagnostic| diagnostic.offset).min().or(early_end);
         // A size that counts a missing field makes a message end early too. The fields after that are then misread.
         if let Some(at) = misfit

@@ -106,14 +106,16 @@ fn a_name_in_a_malformed_message_shows_if_it_begins_like_a_known_one() {
 #[test]
 fn a_value_without_its_name_is_hidden_if_the_next_bytes_complete_the_body() {
     // The size of AlterConfigs v1 counts the name. Two zeros of the next size field pass for an empty value.
-    let shows = |text: &str| {
+    let shows = |text: &str, excess: u8| {
         let resource = b"\0\0\0\x01\x04\0\x011\0\0\0\x01";
         let mut input = request(b"\0\x21\0\x01", &[&resource[..], &string(text), &[0; 3]].concat());
-        input[3] += 20;
+        input[3] += excess;
         String::from_utf8_lossy(&plain_view(&input)).contains(text)
     };
-    assert!(!PASSWORDS.into_iter().any(shows));
-    assert!(shows("log.retention.ms"));
+    assert!(!PASSWORDS.into_iter().any(|password| shows(password, 20)));
+    assert!(shows("log.retention.ms", 20));
+    // This size counts itself instead.
+    assert!(shows("my.custom.setting", 4));
 }
 
 #[test]
