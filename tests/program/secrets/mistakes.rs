@@ -495,6 +495,19 @@ fn a_token_is_hidden_at_any_offset_of_a_real_message(sweep: &Sweep) {
 sweep_tests!(a_token_is_hidden_at_any_offset_of_a_real_message, one_in = 200, thinned_by = 4);
 
 #[test]
+fn a_secret_config_is_hidden_within_a_string_of_a_guessed_response() {
+    // DescribeConfigs v4 with the tagged fields of its header twice is a valid FindCoordinator v3 response. The name of
+    // the resource is the length of the host, which has the config.
+    let response = |name: &[u8; 16]| {
+        let start = b"\0\0\0\x02\0\0\0\0\0\0\x02\0\0\0\x04\x021\x02\x11";
+        sized(&[&start[..], name, b"\x1a", PASSWORD, b"7bYe3Lu\0\x02\x01\x01\x09\0\0\0\0"].concat())
+    };
+    assert_hidden(PASSWORD, &response(b"ssl.key.password"));
+    let harmless = response(b"log.retention.ms");
+    assert_eq!(plain_view(&harmless), harmless);
+}
+
+#[test]
 fn a_repair_that_makes_up_the_name_of_a_config_hides_its_value() {
     let create_topics = |config: &[u8]| {
         let topic = b"\0\0\0\x01\0\x06orders\xff\xff\xff\xff\xff\xff\0\0\0\0\0\0\0\x01";

@@ -113,7 +113,7 @@ pub(super) fn conceal_other_layouts(decoder: &mut Decoder<'_>, message: &Exposed
             }
         }
         Basis::Guess([best, others @ ..]) => {
-            if is_opaque(best, tree) {
+            if is_opaque(best, tree) || tree.nodes.iter().any(|node| may_hold_fields(node, frame.bytes)) {
                 tree.conceal_named(frame.bytes);
             }
             decoder.conceal_marked(frame, tree);
@@ -143,14 +143,20 @@ fn is_opaque(guess: &Candidate, tree: &Tree) -> bool {
         && tree.nodes.iter().any(|node| node.kind() == Kind::Bytes)
 }
 
+/// Whether a node is a string with control characters, which the lengths and numbers of other fields would be.
+fn may_hold_fields(node: &Node, frame: &[u8]) -> bool {
+    node.kind() == Kind::String
+        && node.is_in_frame()
+        && frame[node.content(frame)].iter().any(u8::is_ascii_control)
+}
+
 /// Conceals the bytes that no field claims, and the fields that accept any bytes.
 pub(super) fn conceal_unclaimed(message: &Exposed<'_>, tree: &mut Tree) {
     let bytes = message.frame.bytes;
     let is_unclaimed = |node: &&Node| match node.kind() {
         Kind::Raw => !node.is_builtin(builtin::SKIPPED_RECORDS),
         Kind::Bytes => true,
-        Kind::String => bytes[node.content(bytes)].iter().any(u8::is_ascii_control),
-        _ => false,
+        _ => may_hold_fields(node, bytes),
     };
     let unclaimed = tree.nodes.iter().filter(|node| node.is_in_frame()).filter(is_unclaimed);
     let mut ranges: Vec<Range<usize>> =
