@@ -27,6 +27,7 @@ pub(crate) const ADD_OFFSETS_TO_TXN: i16 = 25;
 pub(crate) const END_TXN: i16 = 26;
 pub(crate) const WRITE_TXN_MARKERS: i16 = 27;
 pub(crate) const TXN_OFFSET_COMMIT: i16 = 28;
+pub(crate) const DESCRIBE_CONFIGS: i16 = 32;
 pub(crate) const SASL_AUTHENTICATE: i16 = 36;
 pub(crate) const CREATE_PARTITIONS: i16 = 37;
 pub(crate) const CREATE_DELEGATION_TOKEN: i16 = 38;
@@ -86,6 +87,7 @@ mod tests {
             (super::END_TXN, "EndTxn"),
             (super::WRITE_TXN_MARKERS, "WriteTxnMarkers"),
             (super::TXN_OFFSET_COMMIT, "TxnOffsetCommit"),
+            (super::DESCRIBE_CONFIGS, "DescribeConfigs"),
             (super::SASL_AUTHENTICATE, "SaslAuthenticate"),
             (super::CREATE_PARTITIONS, "CreatePartitions"),
             (super::CREATE_DELEGATION_TOKEN, "CreateDelegationToken"),

@@ -8,7 +8,7 @@ use kdissect::protocol::layout::{Flags, Kind, Node};
 use kdissect::protocol::schema::Direction;
 use kdissect::protocol::tree::Tree;
 
-use super::mistakes::{plain_view, request};
+use super::mistakes::{assert_hidden, plain_view, request};
 use super::token_pieces::all_output;
 use crate::common::messages::{Exchange, exchange_of_each_version};
 use crate::common::mistakes::{fields, range_of, sized, string};
@@ -61,27 +61,18 @@ fn a_value_without_its_name_is_hidden(sweep: &Sweep) {
             common::decode(&mut decoder, (direction, key, version), frame, &mut tree);
             for password in PASSWORDS {
                 let frames = without_a_name(frame, &tree, password);
-                let guessed_api = (direction == Direction::Response && before.is_empty())
-                    .then(|| catalogue().api_name(key).to_string());
-                cases.extend(
-                    frames.iter().map(|frame| (password, [before, frame].concat(), guessed_api.clone())),
-                );
+                cases.extend(frames.iter().map(|frame| (password, [before, frame].concat())));
             }
         }
     }
     assert!(cases.len() > 100, "{}", cases.len());
     let mut leaks = Vec::new();
-    for (password, input, guessed_api) in sweep.of(cases) {
+    for (password, input) in sweep.of(cases) {
         let output = |option: &str| all_output(&kdissect([option, "--full-values", "-"]).run_with(&input));
         let shows =
             |output: &str| output.contains(password) || output.contains(&pairs(&password.as_bytes()[..4]));
         assert!(shows(&output("--show-secrets")), "{}", pairs(&input));
-        let plain = output("--docs=none");
-        // The manual lists this limit: nothing marks a value in a lone response that passes for another.
-        if guessed_api.is_some_and(|api| !plain.contains(&api)) {
-            continue;
-        }
-        if shows(&plain) || shows(&output("--repair=guess")) {
+        if shows(&output("--docs=none")) || shows(&output("--repair=guess")) {
             leaks.push(format!("{password} in {}", pairs(&input)));
         }
     }
@@ -116,6 +107,40 @@ fn a_value_without_its_name_is_hidden_if_the_next_bytes_complete_the_body() {
     assert!(shows("log.retention.ms", 20));
     // This size counts itself instead.
     assert!(shows("my.custom.setting", 4));
+}
+
+#[test]
+fn a_value_without_its_name_is_hidden_if_its_response_passes_for_something_else() {
+    // The size of DescribeConfigs v4 counts the name of the first config.
+    let config = |name: &[u8], value: &str| {
+        [name, &[value.len() as u8 + 1], value.as_bytes(), b"\0\x05\0\x01\x02\0\0"].concat()
+    };
+    let with = |password: &str, others: u8| {
+        let start = b"\0\0\0\x0c\0\0\0\0\0\x02\0\0\x01\x02\x08refunds".to_vec();
+        let rest = config(b"\x11compression.type", "producer").repeat(others.into());
+        let mut input = sized(&[start, vec![others + 2], config(b"", password), rest, vec![0, 0]].concat());
+        input[3] += 17;
+        input
+    };
+    for (others, guess) in [(0, "request body of"), (1, "missing size field"), (2, "shown as Metadata")] {
+        assert!(
+            all_output(&kdissect(["-"]).run_with(&with(PASSWORDS[0], others))).contains(guess),
+            "{guess}"
+        );
+        for password in PASSWORDS {
+            assert_hidden(password.as_bytes(), &with(password, others));
+        }
+    }
+}
+
+#[test]
+fn a_misidentified_response_without_configs_hides_nothing() {
+    // The size of Produce v2 counts a byte that is missing.
+    let partition = [&[0; 13][..], b"\x2a", &[0xff; 7], &[0; 4]].concat();
+    let mut input = sized(&[&b"\0\0\0\x05\0\0\0\x01\0\x06orders\0\0\0\x01"[..], &partition].concat());
+    input[3] += 1;
+    let ran = kdissect(["-"]).run_with(&input);
+    assert!(ran.errors.contains("missing size field") && !all_output(&ran).contains("hidden"), "{ran:?}");
 }
 
 #[test]

@@ -8,7 +8,7 @@ use crate::inspect::matching::evidence::End;
 use crate::inspect::matching::keys::key_ranges;
 use crate::inspect::matching::ranking::{MAX_LEN, bodies};
 use crate::inspect::matching::{Candidate, Grade, Part, names_client, responses, suspected_secrets};
-use crate::protocol::api_keys::{PRODUCE, SASL_AUTHENTICATE};
+use crate::protocol::api_keys::{CREATE_TOPICS, DESCRIBE_CONFIGS, PRODUCE, SASL_AUTHENTICATE};
 use crate::protocol::codec::frame::client_id;
 use crate::protocol::codec::primitive::{uint32, uvarint};
 use crate::protocol::decode::conceal::displaced::passwords_after;
@@ -32,6 +32,7 @@ pub(crate) fn guessed_part(decoder: &mut Decoder<'_>, part: Frame<'_>, tree: &mu
         let keys = key_ranges(part.bytes, part.bytes.len());
         tree.conceal_other_reading(&keys, part.bytes.len());
         tree.conceal_quoted_keys(&keys);
+        as_response_with_configs(decoder, part.bytes, tree);
     }
 }
 
@@ -91,6 +92,21 @@ pub(super) fn conceal_mislabeled_token(frame: Frame<'_>, heading: &Heading, tree
     true
 }
 
+/// Conceals the value of a config whose name is missing, if an input begins like the frame of a response with configs. That
+/// mistake can make it pass for another response, with or without a size field, or for a body.
+fn as_response_with_configs(decoder: &mut Decoder<'_>, input: &[u8], tree: &mut Tree) {
+    if input.len() > MAX_COMPARED || !may_begin_with_size(input) {
+        return;
+    }
+    let frame = Frame { bytes: input, sized: true };
+    for key in [CREATE_TOPICS, DESCRIBE_CONFIGS] {
+        let Some(api) = decoder.catalogue().api(key) else { continue };
+        for version in api.versions.iter() {
+            decoder.conceal_as(frame, (Direction::Response, key, version), Form::UpToNamelessValue, tree);
+        }
+    }
+}
+
 /// Conceals what is secret in the other messages that a frame may be.
 pub(super) fn conceal_other_layouts(decoder: &mut Decoder<'_>, message: &Exposed<'_>, tree: &mut Tree) {
     let frame = message.frame;
@@ -104,10 +120,12 @@ pub(super) fn conceal_other_layouts(decoder: &mut Decoder<'_>, message: &Exposed
             {
                 decoder.conceal_broken(frame, nearest.fit.stop, tree);
             }
+            as_response_with_configs(decoder, frame.bytes, tree);
             tree.conceal_named(frame.bytes);
         }
         Basis::Guess([best, ..]) if best.fit.grade <= Grade::Cut => {
             decoder.conceal_broken(frame, best.fit.stop, tree);
+            as_response_with_configs(decoder, frame.bytes, tree);
             if best.fit.grade == Grade::Partial {
                 tree.conceal_named(frame.bytes);
             }

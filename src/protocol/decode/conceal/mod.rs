@@ -288,11 +288,18 @@ impl Decoder<'_> {
         }
         let parts =
             [(message_layout.header, ids.0, Flags::HEADER), (message_layout.body, ids.1, Flags::empty())];
-        let parts = if tree.is_body() { &parts[1..] } else { &parts };
+        let parts = if tree.is_body() && form != Form::UpToNamelessValue { &parts[1..] } else { &parts };
         let fits = parts
             .iter()
             .all(|(layout, id, flags)| fields.message(&Route { layout, id: *id, flags: *flags }).is_ok());
-        if fits && fields.cursor.left() == 0 && other.is_sound() {
+        if form == Form::UpToNamelessValue {
+            if let Some(value) = other.first_nameless_value(0, frame.bytes)
+                && other.first_secret(frame.bytes).is_some()
+                && other.diagnostics.iter().all(|diagnostic| diagnostic.offset > value)
+            {
+                conceal_suspected(frame, std::slice::from_ref(&(value as usize..frame.bytes.len())), tree);
+            }
+        } else if fits && fields.cursor.left() == 0 && other.is_sound() {
             other.conceal_from(0, frame.bytes, 0);
             let mut ranges = other.secret_ranges(frame.bytes);
             ranges.retain(|range| !is_no_secret(key, &frame.bytes[range.clone()]));
@@ -321,6 +328,8 @@ pub(crate) enum Form {
     Whole,
     /// The part before the first secret, and at least everything up to offset `reach`.
     Beginning { reach: usize },
+    /// The header, and the body up to the value of a config whose name is missing. Only such a value is looked for.
+    UpToNamelessValue,
 }
 
 /// The offset of the bytes that a frame has after its message.
