@@ -134,6 +134,20 @@ fn a_value_without_its_name_is_hidden_if_its_response_passes_for_something_else(
 }
 
 #[test]
+fn a_value_without_its_name_is_hidden_if_its_response_passes_for_a_request() {
+    // The correlation id of DescribeConfigs v3 is read as Fetch v32016.
+    let with = |text: &str| {
+        let start = b"\0\x01\x7d\x10\0\0\0\0\0\0\0\x01\0\0\0\0\x02\0\x06orders\0\0\0\x01";
+        sized(&[&start[..], &string(text), b"\0\x01\x01\0\0\0\0\x02\xff\xff"].concat())
+    };
+    assert!(kdissect(["-"]).run_with(&with("hunter2")).errors.contains("Fetch version 32016"));
+    for password in PASSWORDS.into_iter().chain(["hunter2"]) {
+        assert_hidden(password.as_bytes(), &with(password));
+    }
+    assert!(!all_output(&kdissect(["-"]).run_with(&with("log.dir"))).contains("hidden"));
+}
+
+#[test]
 fn a_misidentified_response_without_configs_hides_nothing() {
     // The size of Produce v2 counts a byte that is missing.
     let partition = [&[0; 13][..], b"\x2a", &[0xff; 7], &[0; 4]].concat();

@@ -23,8 +23,9 @@ use crate::protocol::layout::{Catalogue, Node};
 use crate::protocol::schema::{Direction, Rules};
 use crate::protocol::tree::Tree;
 use rules::{
-    conceal_cut_token, conceal_keys, conceal_mislabeled_token, conceal_other_layouts, conceal_similar,
-    conceal_swallowed, conceal_unclaimed, may_hold_login, needs_search, swallowed_request_at,
+    as_response_with_configs, conceal_cut_token, conceal_keys, conceal_mislabeled_token,
+    conceal_other_layouts, conceal_similar, conceal_swallowed, conceal_unclaimed, may_hold_login,
+    needs_search, swallowed_request_at,
 };
 use seam::Seam;
 
@@ -264,6 +265,9 @@ impl Nearness {
         if may_be_anything || may_hold_response {
             conceal_unmistakable_token(frame, tree);
             overruns |= conceal_keys(message, tree);
+        }
+        if may_be_anything && !tree.is_sound() && message.sender != Some(Direction::Request) {
+            as_response_with_configs(decoder, frame.bytes, tree);
         }
         Suspicion { is_near_secret, is_misread, may_be_anything, overruns }
     }

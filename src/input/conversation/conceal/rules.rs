@@ -93,8 +93,8 @@ pub(super) fn conceal_mislabeled_token(frame: Frame<'_>, heading: &Heading, tree
 }
 
 /// Conceals the value of a config whose name is missing, if an input begins like the frame of a response with configs. That
-/// mistake can make it pass for another response, with or without a size field, or for a body.
-fn as_response_with_configs(decoder: &mut Decoder<'_>, input: &[u8], tree: &mut Tree) {
+/// mistake can make it pass for another response, with or without a size field, for a request, or for a body.
+pub(super) fn as_response_with_configs(decoder: &mut Decoder<'_>, input: &[u8], tree: &mut Tree) {
     if input.len() > MAX_COMPARED || !may_begin_with_size(input) {
         return;
     }
@@ -120,12 +120,10 @@ pub(super) fn conceal_other_layouts(decoder: &mut Decoder<'_>, message: &Exposed
             {
                 decoder.conceal_broken(frame, nearest.fit.stop, tree);
             }
-            as_response_with_configs(decoder, frame.bytes, tree);
             tree.conceal_named(frame.bytes);
         }
         Basis::Guess([best, ..]) if best.fit.grade <= Grade::Cut => {
             decoder.conceal_broken(frame, best.fit.stop, tree);
-            as_response_with_configs(decoder, frame.bytes, tree);
             if best.fit.grade == Grade::Partial {
                 tree.conceal_named(frame.bytes);
             }
