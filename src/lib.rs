@@ -117,8 +117,6 @@ pub mod query;
 pub mod render;
 #[doc(hidden)]
 pub mod support;
-#[doc(hidden)]
-pub mod wire;
 
 pub use dissect::{
     Capture, CapturedMessage, Children, Collector, Definitions, DefinitionsBuilder, Diagnosis, Diagnostic,
@@ -137,9 +135,6 @@ pub use {
     query::reader::{Connection, Outcome, Reader},
     support::budget::Incomplete,
 };
-
-#[doc(hidden)]
-pub use wire::aliases::{schema, tree};
 
 /// What [`Reader::check`] finds.
 pub mod findings {

@@ -6,7 +6,7 @@ REPOSITORY = Path(__file__).resolve().parents[2]
 SAMPLES = REPOSITORY / "samples"
 INCIDENTS = REPOSITORY / "tests/kafka/incidents"
 # With a key, `scrub` gives the same names in each run.
-SCRUB_KEY = REPOSITORY / "tests/compatibility/stored/scrub.key"
+SCRUB_KEY = REPOSITORY / "tests/compatibility/0.1.0-c56568f2/scrub.key"
 TABLES = (
     "api,client,profile,broker,topic,partition,leader,follower,group,ledger,flow,transactional-id,producer-id,"
     "connection,failed-connection"

@@ -24,8 +24,6 @@ pub(crate) mod table;
 pub mod theme;
 
 pub use crate::support::{quoted, text};
-#[allow(deprecated, reason = "its users get the warning")]
-pub use crate::wire::aliases::tree_text;
 pub use table::shortened;
 pub use theme::Theme;
 

@@ -1,10 +1,7 @@
 //! Everything that a script could rely on in a release is still there.
 
 use std::collections::BTreeSet;
-use std::ffi::OsStr;
 use std::fs::{self, File};
-use std::io::Write;
-use std::process::Command;
 
 use kdissect::findings::Kind;
 use parquet::file::reader::{FileReader, SerializedFileReader};
@@ -13,26 +10,15 @@ use serde_json::Value;
 use crate::common::program::{Ran, Run, kdissect};
 use crate::common::{commands, files, files_below, samples};
 
-/// The listing of the newest release, which has only what the earlier ones lack.
-const LISTING: &str = "tests/compatibility/1a07ac67/interface.txt";
-const EARLIER: &str = concat!(
-    include_str!("interface.txt"),
-    include_str!("4b15caf/interface.txt"),
-    include_str!("b49c3fcb/interface.txt"),
-    include_str!("0be84552/interface.txt"),
-    include_str!("694cc3b7/interface.txt"),
-    include_str!("401eedb6/interface.txt"),
-    include_str!("7af69edb/interface.txt"),
-    include_str!("c0124166/interface.txt"),
-    include_str!("8c431933/interface.txt"),
-    include_str!("dfacc9f5/interface.txt")
-);
+const LISTING: &str = include_str!("interface.txt");
 
-/// Runs this program or a released one, with arguments that are separated by white space.
-type Runner<'r> = &'r dyn Fn(&str) -> Ran;
+/// Runs the program with arguments that are separated by white space.
+fn run(arguments: &str) -> Ran {
+    kdissect(arguments.split_whitespace()).run()
+}
 
 /// Adds the options of each command and their possible values, from the completions for Bash.
-fn options(run: Runner<'_>, facts: &mut BTreeSet<String>) {
+fn options(facts: &mut BTreeSet<String>) {
     for (command, options) in commands::parse(run("completions bash").text()) {
         for (option, values) in options {
             let fact = format!("accepts {}", format!("{command} {option}").trim_start());
@@ -65,7 +51,7 @@ fn keys(path: &str, value: &Value, facts: &mut BTreeSet<String>) {
     facts.insert(format!("{path} {kind}"));
 }
 
-fn json(run: Runner<'_>, facts: &mut BTreeSet<String>) {
+fn json(facts: &mut BTreeSet<String>) {
     let names = ["java_errors", "java_transactions", "java_classic_group", "java_0_9_unsupported_version"];
     let captures = names.map(|name| format!("samples/captures/{name}.pcap")).join(" ");
     let frames = files(&samples(), "bin")
@@ -110,7 +96,7 @@ fn json(run: Runner<'_>, facts: &mut BTreeSet<String>) {
     }
 }
 
-fn columns(run: Runner<'_>, facts: &mut BTreeSet<String>) {
+fn columns(facts: &mut BTreeSet<String>) {
     for table in ["messages", "partitions", "records", "errors"] {
         let export = format!("export samples/captures/java_errors.pcap --tables {table}");
         let csv = run(&format!("{export} --format csv")).ok();
@@ -132,7 +118,7 @@ fn columns(run: Runner<'_>, facts: &mut BTreeSet<String>) {
     }
 }
 
-fn statuses(run: Runner<'_>, facts: &mut BTreeSet<String>) {
+fn statuses(facts: &mut BTreeSet<String>) {
     for arguments in [
         "samples/conversation.bin",
         "samples/list_offsets_request_v5_cut.bin",
@@ -154,47 +140,29 @@ fn statuses(run: Runner<'_>, facts: &mut BTreeSet<String>) {
     }
 }
 
-fn facts_of(run: Runner<'_>) -> BTreeSet<String> {
+fn findings(facts: &mut BTreeSet<String>) {
+    facts.extend(Kind::all().map(|kind| format!("finding {}", kind.id)));
+}
+
+#[test]
+fn options_statuses_keys_columns_and_findings_are_still_there() {
     let mut facts = BTreeSet::new();
-    [options, json, columns, statuses].iter().for_each(|add| add(run, &mut facts));
-    facts
-}
-
-/// Writes the listing of a released program. An existing one is never replaced, as that would accept any
-/// loss.
-fn record(program: &OsStr) {
-    let facts = facts_of(&|arguments| Command::new(program).args(arguments.split_whitespace()).run());
-    let new = facts.iter().filter(|fact| EARLIER.lines().all(|line| line != *fact));
-    let text: String = new.flat_map(|fact| [fact, "\n"]).collect();
-    File::create_new(LISTING).expect(LISTING).write_all(text.as_bytes()).unwrap();
-}
-
-#[test]
-fn options_statuses_keys_and_columns_are_still_there() {
-    if let Some(program) = std::env::var_os("KDISSECT_RELEASED") {
-        record(&program);
+    [options, json, columns, statuses, findings].iter().for_each(|add| add(&mut facts));
+    let lost: Vec<&str> = LISTING.lines().filter(|fact| !facts.contains(*fact)).collect();
+    assert!(lost.is_empty() && LISTING.lines().count() > 1000, "{lost:#?}");
+    // Only after that check, so that no loss is accepted in passing.
+    if std::env::var_os("KDISSECT_RELEASE").is_some() {
+        let text: String = facts
+            .iter()
+            .flat_map(|fact| {
+                [
+                    fact, "
+",
+                ]
+            })
+            .collect();
+        fs::write("tests/compatibility/interface.txt", text).unwrap();
     }
-    let facts = facts_of(&|arguments| kdissect(arguments.split_whitespace()).run());
-    let released = fs::read_to_string(LISTING).unwrap() + EARLIER;
-    let lost: Vec<&str> = released.lines().filter(|fact| !facts.contains(*fact)).collect();
-    assert!(lost.is_empty() && released.lines().count() > 1000, "{lost:#?}");
-}
-
-#[test]
-fn finding_ids_are_still_there() {
-    let released = concat!(
-        include_str!("finding_ids.txt"),
-        include_str!("4b15caf/finding_ids.txt"),
-        include_str!("b49c3fcb/finding_ids.txt"),
-        include_str!("0be84552/finding_ids.txt"),
-        include_str!("401eedb6/finding_ids.txt"),
-        include_str!("7af69edb/finding_ids.txt"),
-        include_str!("8c431933/finding_ids.txt")
-    );
-    for id in released.lines() {
-        assert_eq!(Kind::find(id).map(|kind| kind.id), Some(id));
-    }
-    assert!(Kind::find("absent").is_none());
 }
 
 #[test]

@@ -10,16 +10,15 @@ use crate::common::program::{Run, kdissect};
 use crate::common::{copy_directory, files_below, samples};
 
 fn stored(name: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/compatibility/stored").join(name)
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/compatibility").join(name)
 }
 
 /// The files of this name that each release wrote.
-fn of_each_release(name: &str) -> [PathBuf; 11] {
-    [
-        "stored", "4b15caf", "b49c3fcb", "0be84552", "694cc3b7", "401eedb6", "7af69edb", "c0124166",
-        "8c431933", "dfacc9f5", "1a07ac67",
-    ]
-    .map(|release| stored("..").join(release).join(name))
+fn of_each_release(name: &str) -> Vec<PathBuf> {
+    let folders = fs::read_dir(stored("")).unwrap().map(|entry| entry.unwrap().path());
+    let files = Vec::from_iter(folders.filter(|path| path.is_dir()).map(|folder| folder.join(name)));
+    assert!(files.len() > 10);
+    files
 }
 
 #[test]
@@ -35,7 +34,7 @@ fn json_is_encoded_to_the_same_bytes() {
 #[test]
 fn definitions_are_used() {
     let frame = ["--format", "json", "--request", "--hex", "0000000e 03e8 0000 00000001 0000 00000007"];
-    let ran = kdissect(frame).arg("--schemas").arg(stored("definitions")).run();
+    let ran = kdissect(frame).arg("--schemas").arg(stored("0.1.0-c56568f2/definitions")).run();
     assert_eq!(ran.json()["body"]["sequence"], 7);
     assert!(!kdissect(frame).run().text().contains("sequence"));
 }
@@ -48,7 +47,7 @@ fn a_data_set_takes_its_capture_again_and_another_one() {
 #[test]
 fn rows_with_topic_ids_are_replaced_by_those_with_names() {
     let folder = tempfile::tempdir().unwrap();
-    copy_directory(&stored("../c0124166/rows_with_ids"), folder.path());
+    copy_directory(&stored("1.3.0-c0124166/rows_with_ids"), folder.path());
     let files = files_below(folder.path());
     let mut export =
         kdissect(["export", "--host-name", "sample", "--matching-rows", "--where", "partition == 2", "-o"]);
@@ -99,8 +98,13 @@ fn a_scrub_key_gives_the_same_names() {
     let folder = tempfile::tempdir().unwrap();
     let (original, scrubbed) =
         (samples().join("captures/java_transactions.pcap"), folder.path().join("new.pcapng"));
-    kdissect(["scrub", "--key"]).arg(stored("scrub.key")).arg("-o").args([&scrubbed, &original]).run().ok();
-    for released in of_each_release("scrubbed.pcapng").map(|file| names(&file)) {
+    kdissect(["scrub", "--key"])
+        .arg(stored("0.1.0-c56568f2/scrub.key"))
+        .arg("-o")
+        .args([&scrubbed, &original])
+        .run()
+        .ok();
+    for released in of_each_release("scrubbed.pcapng").iter().map(|file| names(file)) {
         assert_eq!(names(&scrubbed), released);
         assert!(released.len() == names(&original).len() && released != names(&original));
     }
@@ -125,7 +129,9 @@ fn a_capture_with_secrets_is_decrypted() {
 #[test]
 fn links_to_the_playground_open() {
     let mut frames = Vec::new();
-    for fragment in concat!(include_str!("b49c3fcb/links.txt"), include_str!("0be84552/links.txt")).lines() {
+    for fragment in
+        concat!(include_str!("0.1.0-b49c3fcb/links.txt"), include_str!("0.1.0-0be84552/links.txt")).lines()
+    {
         let opened = link::open(fragment).unwrap();
         if let Some(id) = fragment.strip_prefix("exercise=") {
             assert_eq!(opened.exercise.unwrap().id, id);
@@ -155,7 +161,7 @@ fn links_to_the_playground_open() {
 #[test]
 fn a_recording_of_the_proxy_is_read_completely() {
     let mut messages = Vec::new();
-    for found in kdissect::Capture::open(stored("../b49c3fcb/recording.pcapng")).unwrap() {
+    for found in kdissect::Capture::open(stored("0.1.0-b49c3fcb/recording.pcapng")).unwrap() {
         let found = found.unwrap();
         assert!(!found.message.is_malformed());
         assert_eq!(found.latency.is_some(), found.from.port() == 19192);

@@ -84,7 +84,7 @@ fn threads_and_fast_paths_change_nothing(sweep: &Sweep) {
 sweep_tests!(threads_and_fast_paths_change_nothing);
 
 fn the_program_the_library_and_the_page_agree(sweep: &Sweep) {
-    let with_secrets = fs::read("tests/compatibility/stored/secrets.pcapng").unwrap();
+    let with_secrets = fs::read("tests/compatibility/0.1.0-c56568f2/secrets.pcapng").unwrap();
     let folder = tempfile::tempdir().unwrap();
     for (bytes, has_messages) in sweep.of([
         (sample("java_errors.pcap"), true),

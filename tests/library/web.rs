@@ -168,7 +168,7 @@ fn the_module_gives_the_same_pages() {
     for name in [
         "metadata_response_v12.bin",
         "captures/java_codecs.pcap",
-        "../tests/compatibility/stored/secrets.pcapng",
+        "../tests/compatibility/0.1.0-c56568f2/secrets.pcapng",
     ] {
         let path = samples.join(name);
         let output = Command::new("node").args(["-e", SCRIPT]).arg(module).arg(&path).output().unwrap();

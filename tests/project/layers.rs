@@ -148,11 +148,11 @@ fn each_part_uses_only_those_before_it() {
     for path in source_files(&root) {
         let relative = path.strip_prefix(&root).unwrap();
         let (module, depth) = place(relative);
-        // The library root, the deprecated names and the program may use all modules.
-        if matches!(&*module, "lib" | "wire" | "main" | "cli") {
+        // The library root and the program may use all modules.
+        if matches!(&*module, "lib" | "main" | "cli") {
             continue;
         }
-        let text = fs::read_to_string(&path).unwrap().replace("pub use crate::wire::aliases::", "");
+        let text = fs::read_to_string(&path).unwrap();
         let found = check(PARTS, &module, &uses(&text, &module, depth));
         wrong.extend(found.into_iter().map(|found| format!("src/{}, {found}", relative.display())));
     }

@@ -1,14 +1,10 @@
 //! Rows in the situations that the comparison with SQL does not generate: truncated, late, or joined by their producer.
 
-use std::fs;
-
 use serde_json::{Value, json};
 
 use super::production::{PORT, Traffic, three_writes};
 use super::{ask, csv, listed};
 use crate::common::conversation::{Conversation, produce, produced};
-use crate::common::files_below;
-use crate::common::program::{Run, kdissect};
 
 #[test]
 fn markers_are_joined_by_their_producer() {
@@ -101,24 +97,4 @@ fn accepted_writes_do_not_wait_behind_a_late_failure() {
             ran.errors
         );
     }
-}
-
-#[test]
-fn an_export_replaces_the_rows_that_a_neighbor_had_selected() {
-    let capture = three_writes().talk.file();
-    let folder = tempfile::tempdir().unwrap();
-    let export = |text: &str| {
-        let line = "export - --format csv --tables partitions --matching-rows --grep";
-        kdissect(line.split(' ')).args([text, "-o"]).arg(folder.path()).run_with(&capture)
-    };
-    export("stock").ok();
-    let [file] = &files_below(folder.path())[..] else { panic!("expected one file") };
-    let right = fs::read_to_string(file).unwrap();
-    // Version 1.4 missed the row of the request, and wrote all rows of the response.
-    let [titles, _, response] = Vec::from_iter(right.lines())[..] else { panic!("{right}") };
-    let old = format!("{titles}\n{response}\n{}\n", response.replace("stock,2", "orders,0"));
-    fs::write(file, &old).unwrap();
-    assert_eq!((export("stoc").status, fs::read_to_string(file).unwrap()), (2, old));
-    assert!(export("stock").errors.contains("replaced old files"));
-    assert_eq!(fs::read_to_string(file).unwrap(), right);
 }

@@ -193,7 +193,7 @@ fn the_compact_view_says_that_it_shows_no_records() {
 }
 
 #[test]
-fn expressions_accept_the_label_of_a_value_and_its_alias() {
+fn expressions_accept_the_label_of_a_value() {
     let matches = |label: &str| {
         let condition = format!("Topics.TopicAuthorizedOperations == \"{label}\"");
         kdissect(["list", "--where", &condition])
@@ -202,7 +202,6 @@ fn expressions_accept_the_label_of_a_value_and_its_alias() {
             .unwrap()
     };
     assert!(String::from_utf8(matches("not provided").stdout).unwrap().contains("Metadata"));
-    assert_eq!(matches("not requested").stdout, matches("not provided").stdout);
     assert_eq!(matches("not known").status.code(), Some(2));
 }
 

@@ -173,7 +173,6 @@ pub fn run(args: &ExportArgs, account: &RunAccount) -> Result<Outcome, Error> {
             let mut files = DataSet::new(folder, &host, format, shape, budget::get());
             files.is_live = !input.has_logs() && !input.is_files();
             files.has_selected_rows = args.matching_rows;
-            files.has_searched_rows = args.matching_rows && selection.filter.searches_text();
             signals::watch();
             let (outcome, result) = input.read_rows(
                 &args.capture,
@@ -186,12 +185,6 @@ pub fn run(args: &ExportArgs, account: &RunAccount) -> Result<Outcome, Error> {
             print(report(&finished.written, &tables).as_bytes())?;
             if finished.known > 0 {
                 say(format!("note: skipped rows that are already in the directory ({})", finished.known));
-            }
-            if finished.corrected > 0 {
-                say(format!(
-                    "note: replaced old files of this export that also had rows without the text ({})",
-                    finished.corrected
-                ));
             }
             if finished.removed > 0 {
                 say(format!(

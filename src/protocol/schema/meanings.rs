@@ -24,9 +24,6 @@ pub struct Meaning {
     /// The names of values.
     #[serde(default, deserialize_with = "numbered")]
     names: BTreeMap<i64, String>,
-    /// Names that are not shown, but that expressions written for earlier releases can contain.
-    #[serde(default, deserialize_with = "numbered")]
-    aliases: BTreeMap<i64, String>,
     /// The names of bits. The lowest bit is 0.
     #[serde(default, deserialize_with = "numbered")]
     bits: BTreeMap<i64, String>,
@@ -63,11 +60,6 @@ impl Meaning {
     /// Returns all named values, lowest first.
     pub fn names(&self) -> impl Iterator<Item = (i64, &str)> {
         self.names.iter().map(|(value, name)| (*value, name.as_str()))
-    }
-
-    /// Returns all names that an expression accepts, with their values.
-    pub(crate) fn accepted_names(&self) -> impl Iterator<Item = (i64, &str)> {
-        self.names().chain(self.aliases.iter().map(|(value, name)| (*value, name.as_str())))
     }
 
     /// Whether the values are Kafka error codes.

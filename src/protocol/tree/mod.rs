@@ -42,9 +42,6 @@ pub struct Tree {
     pub(crate) layouts: Vec<Arc<Layout>>,
     /// The diagnostics, in the order of their nodes.
     pub diagnostics: Vec<Diagnostic>,
-    /// A copy of the diagnostics, which only the deprecated `wire::Decoder` makes.
-    #[deprecated(note = "use `Message::diagnostics`")]
-    pub problems: Vec<Diagnostic>,
     /// The buffers of decompressed bytes, ordered by offset.
     pub buffers: Vec<Buffer>,
     /// The limits for decoding the message and keeping it in memory.

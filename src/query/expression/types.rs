@@ -327,7 +327,7 @@ fn named(catalogue: &Catalogue, meaning: &Meaning, text: &str) -> Option<i64> {
     let wanted = bare(text);
     // Producers are configured with `acks=all`.
     let is_it = |name: &str| bare(name) == wanted || (wanted == "all" && name.starts_with("all "));
-    meaning.accepted_names().find(|(_, name)| is_it(name)).map(|(number, _)| number)
+    meaning.names().find(|(_, name)| is_it(name)).map(|(number, _)| number)
 }
 
 fn names(catalogue: &Catalogue, meaning: &Meaning) -> Vec<String> {

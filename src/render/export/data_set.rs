@@ -63,8 +63,6 @@ pub struct DataSet {
     pub is_live: bool,
     /// Whether the rows can be only some of those of their messages.
     pub has_selected_rows: bool,
-    /// Whether those rows are selected by a search for a text.
-    pub has_searched_rows: bool,
     /// The names of the topic ids in such rows. Earlier exports can have the ids instead.
     topic_names: TopicNames,
     complete: Vec<NewFile>,
@@ -85,8 +83,6 @@ pub struct Finished {
     pub written: Vec<Written>,
     /// The number of files that were removed, because new files with other names have their rows.
     pub removed: usize,
-    /// The number of files of the same export that were replaced, although they had rows that do not match.
-    pub corrected: usize,
     /// The number of rows that were not written, because the data set has them.
     pub known: u64,
 }
@@ -130,12 +126,11 @@ impl DataSet {
             access: Access::Usual,
             is_live: false,
             has_selected_rows: false,
-            has_searched_rows: false,
             topic_names: TopicNames::within(budget),
             complete: Vec::new(),
             open: Vec::new(),
             names: HashMap::new(),
-            finished: Finished { written, removed: 0, corrected: 0, known: 0 },
+            finished: Finished { written, removed: 0, known: 0 },
             message: (0, 0),
             rows: [0; Table::ALL.len()],
         }
@@ -170,17 +165,12 @@ impl DataSet {
         // Two exports at once would not see each other's files. Not every system can lock a folder.
         let _lock = File::open(&self.folder).inspect(|folder| _ = folder.lock());
         let mut files = std::mem::take(&mut self.complete);
-        let mut overlap = Overlap {
-            has_selected_rows: self.has_selected_rows,
-            has_searched_rows: self.has_searched_rows,
-            ..Overlap::default()
-        };
+        let mut overlap = Overlap { has_selected_rows: self.has_selected_rows, ..Overlap::default() };
         files.index_sort_by(|a, b| a.pending.target().cmp(b.pending.target()));
         for folder in files.chunk_by(|a, b| a.pending.target().parent() == b.pending.target().parent()) {
             let is_own = |path: &Path| self.names.get(path) == Some(&true);
             overlap.add(folder, self.format, is_own, &self.topic_names, self.memory)?;
         }
-        overlap.finish();
         if let Some(path) = &overlap.partial {
             let reason = "has some rows of this export and others, so rows would be lost or doubled; export all \
                           inputs together, or use another directory";
@@ -194,16 +184,13 @@ impl DataSet {
             let written = &mut self.finished.written[table as usize];
             (written.rows, written.files) = (written.rows + rows, written.files + 1);
         }
-        let remove = |paths: &[PathBuf]| {
-            let paths = Vec::from_iter(paths.iter().filter(|path| self.names.get(*path) != Some(&true)));
-            paths
-                .iter()
-                .try_for_each(|path| fs::remove_file(path).map_err(|error| about(path, &error)))
-                .map(|()| paths.len())
-        };
-        self.finished.removed += remove(&overlap.superseded)?;
-        remove(&overlap.outdated)?;
-        self.finished.corrected += overlap.outdated.len();
+        for path in &overlap.superseded {
+            // A new file can have taken its name.
+            if self.names.get(path) != Some(&true) {
+                fs::remove_file(path).map_err(|error| about(path, &error))?;
+                self.finished.removed += 1;
+            }
+        }
         Ok(())
     }
 

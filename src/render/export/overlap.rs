@@ -3,8 +3,7 @@
 //! The rows themselves are compared, so a data set needs no index, and its folders can be merged and pruned with any
 //! tool. Only files in the same folder can have the same rows.
 
-use std::collections::HashSet;
-use std::hash::{BuildHasher, DefaultHasher, Hash, Hasher, RandomState};
+use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
@@ -46,10 +45,6 @@ pub(super) struct Overlap {
     /// Whether the new rows can be only some of those of their messages. Counting the rows of a message then does
     /// not identify them.
     pub has_selected_rows: bool,
-    /// Whether they are selected by a text. Up to version 1.4, that also selected the neighbors of a row.
-    pub has_searched_rows: bool,
-    /// The files of the same export that have such further rows.
-    pub outdated: Vec<PathBuf>,
     /// The files all of whose rows are in the new ones.
     pub superseded: Vec<PathBuf>,
     /// A file with some of the new rows, and with others.
@@ -127,38 +122,13 @@ impl Overlap {
         }
         for (path, (has_same, has_others)) in old.into_iter().zip(found) {
             if has_others && (has_same || has_new_name(&path)) {
-                if self.has_searched_rows && passes == 1 && is_of_same_messages(&path, new, format)? {
-                    self.outdated.push(path);
-                } else {
-                    self.partial.get_or_insert(path);
-                }
+                self.partial.get_or_insert(path);
             } else if has_same {
                 self.superseded.push(path);
             }
         }
         Ok(())
     }
-
-    /// Decides about the outdated files once all folders are added. They are replaced only if they lack rows.
-    pub fn finish(&mut self) {
-        if !self.has_news && self.partial.is_none() {
-            self.partial = self.outdated.pop();
-        }
-    }
-}
-
-/// Whether an old file was written with the same filters as the new ones, and has no message that they lack.
-fn is_of_same_messages(old: &Path, new: &[NewFile], format: FileFormat) -> io::Result<bool> {
-    let columns = [&["capture_id", "message_number"], &COLUMNS[..MESSAGE]].concat();
-    let hasher = RandomState::new();
-    let mut messages = HashSet::new();
-    stored::read(old, format, &columns, &mut |cells| _ = messages.insert(hasher.hash_one(cells)))?;
-    for file in new {
-        stored::read(file.pending.path(), format, &columns, &mut |cells| {
-            _ = messages.remove(&hasher.hash_one(cells))
-        })?;
-    }
-    Ok(messages.is_empty())
 }
 
 /// The files of earlier exports that can have rows of the new ones.

@@ -2,9 +2,9 @@
 
 use serde_json::{Value, json};
 
+use super::Columns;
 use super::datum::{Datum, known, nonzero, short, time};
 use super::records::partition_name;
-use super::{Columns, Figure};
 use crate::analysis::{Delays, FlowCounts, LedgerCounts, OffsetRanges, Reading, RecordFlow};
 use crate::render::table::Cell;
 
@@ -27,8 +27,6 @@ pub(super) fn reading(row: &mut Columns, reading: Option<&Reading>, counts: &Led
     row.add("aborted", "abortedRecords", aborted(counts));
     row.json("abortedRecordsDelivered", tally.aborted_delivered);
     row.add("no record", "compactedOffsets", nonzero(tally.compacted));
-    // `--sort` still accepts the title that earlier releases had.
-    row.sort_key("compacted", Figure::of(&nonzero(tally.compacted)));
     row.add("again", "repeated", repeated(counts));
     row.json("repeatedRecords", tally.repeated);
     row.add("skipped", "skipped", offsets(&counts.skipped));
