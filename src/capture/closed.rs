@@ -57,7 +57,7 @@ pub struct ClosedConnection {
 
 impl ClosedConnection {
     /// Whether it can have had messages in TLS records that were not decrypted.
-    pub(crate) fn hides_messages(&self) -> bool {
+    pub fn hides_messages(&self) -> bool {
         let is_established = self.has_data == [true; 2] || !self.has_handshake;
         self.is_encrypted && is_established && self.failed_handshake.is_none() && !self.has_only_tls_handshake
     }

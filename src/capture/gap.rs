@@ -9,6 +9,8 @@ pub enum Gap {
     Connection(ConnectionGap),
     /// Nothing was captured, since the capture tool paused or no file covers the time. Whole connections can be missing.
     Blackout(Period),
+    /// Messages of any connection and time, since the capture is a copy of selected ones.
+    Omissions,
 }
 
 /// Data of a connection that the capture lacks.

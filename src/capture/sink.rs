@@ -36,6 +36,11 @@ pub trait Sink {
 ///
 /// A reader takes any [`Sink`], and only finds these methods if `session_sink` returns the sink.
 pub trait SessionSink: Sink {
+    /// Whether it has found what it looks for, even if there is no message or none matches.
+    fn has_result_without_messages(&self) -> bool {
+        false
+    }
+
     /// Sees each message that does not match the filter.
     fn skip(&mut self, _message: &Message<'_>, _names: &TopicNames) {}
 

@@ -6,7 +6,6 @@ use super::message::Message;
 use crate::input::conversation::{Reason, Wanted};
 use crate::input::frame_stream::FrameStream;
 use crate::input::frames::{Frames, Identified};
-use crate::input::json_frame::frame_from_json;
 use crate::input::json_value::JsonError;
 use crate::inspect::matching::repair::Circumstances;
 use crate::protocol::decode::Frame;
@@ -14,6 +13,7 @@ use crate::protocol::encode::frame::{HeaderValues, assemble};
 use crate::protocol::encode::sample;
 use crate::protocol::schema::Direction;
 use crate::protocol::tree::Tree;
+use crate::render::message::json::encoded::EncodedFrame;
 use crate::support::budget::Budget;
 
 /// Decodes a frame: the size field, the header and the body of a request or response.
@@ -108,7 +108,7 @@ impl Dissector {
     pub fn encode(&self, json: &str) -> Result<Vec<u8>> {
         let json =
             serde_json::from_str(json).map_err(|error| JsonError::new("", format!("not JSON: {error}")))?;
-        Ok(frame_from_json(&mut self.definitions.decoder(), &json)?)
+        Ok(EncodedFrame::new(&mut self.definitions.decoder(), &json)?.bytes)
     }
 
     /// Returns the smallest request of an API and version: numbers are 0, strings are empty, and arrays have

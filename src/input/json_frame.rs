@@ -34,15 +34,15 @@ pub struct FrameError {
 /// Converts a text with any number of consecutive JSON objects to frames. Objects may share a line. Reading
 /// stops at the first syntax error.
 pub fn frames_from_json(decoder: &mut Decoder<'_>, json: &[u8]) -> Vec<Result<Vec<u8>, FrameError>> {
-    frames_from_json_within(decoder, json, &Budget::default())
+    convert_each(json, &Budget::default(), |object| frame_from_json(decoder, object))
 }
 
-/// The same within a memory budget.
-pub fn frames_from_json_within(
-    decoder: &mut Decoder<'_>,
+/// Converts each object of such a text, within a memory budget.
+pub fn convert_each<T>(
     json: &[u8],
     budget: &Budget,
-) -> Vec<Result<Vec<u8>, FrameError>> {
+    mut convert: impl FnMut(&Json) -> Result<T, JsonError>,
+) -> Vec<Result<T, FrameError>> {
     // The text and the frames need the rest.
     let limit = budget.bytes() / 8 * 5;
     let text = match text_file::decode(json) {
@@ -68,9 +68,7 @@ pub fn frames_from_json_within(
         let Some(object) = objects.next() else { break };
         let number = frames.len() + 1;
         frames.push(match object {
-            Ok(Unique(object)) => {
-                frame_from_json(decoder, &object).map_err(|error| FrameError { number, line, error })
-            }
+            Ok(Unique(object)) => convert(&object).map_err(|error| FrameError { number, line, error }),
             Err(error) => Err(syntax_error(number, &error)),
         });
     }
@@ -183,6 +181,16 @@ pub fn frame_from_json(decoder: &mut Decoder<'_>, json: &Json) -> Result<Vec<u8>
     };
     content.bytes.extend(message.bytes("trailing")?.unwrap_or_default());
     message.sized(content)
+}
+
+/// The direction, API key and version that a JSON object states.
+pub(crate) fn stated_identity(
+    decoder: &Decoder<'_>,
+    members: &Map<String, Json>,
+) -> Option<(Direction, i16, i16)> {
+    let members = &*respelled(members, KEYS.into_iter());
+    let message = Message { members };
+    Some((message.direction().ok()?, message.api_key(decoder).ok()?, message.int16("apiVersion").ok()??))
 }
 
 /// The keys of the tagged fields that a header defines. They are members of the message, like `clientId`.

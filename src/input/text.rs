@@ -78,11 +78,6 @@ impl TextError {
         self.kind == TextErrorKind::NoBytes
     }
 
-    /// Whether parts of the text resemble bytes, although they are none.
-    pub fn is_like_bytes(&self) -> bool {
-        self.kind == TextErrorKind::LikeBytes
-    }
-
     /// Whether the text is too large to be read.
     pub fn is_limit(&self) -> bool {
         self.kind == TextErrorKind::Limit

@@ -2,19 +2,31 @@
 
 use std::borrow::Cow;
 
-/// The text with an apostrophe before it if a spreadsheet could run it as a formula.
+/// The text with an apostrophe before it if a spreadsheet could run it as a formula. A formula after apostrophes gets
+/// one more, so that different texts stay different.
 pub(super) fn guarded(text: &[u8]) -> Cow<'_, [u8]> {
-    if is_formula(text) { [b"'", text].concat().into() } else { text.into() }
+    if is_formula(after_apostrophes(text)) { [b"'", text].concat().into() } else { text.into() }
 }
 
 /// The same for a cell of TSV. It is written as it is, so a spreadsheet takes quotes at its start for its own.
 pub(super) fn guarded_without_quoting(text: &[u8]) -> Cow<'_, [u8]> {
-    if text.starts_with(b"\"")
-        && is_formula(&Vec::from_iter(text.iter().copied().filter(|byte| *byte != b'"')))
+    let rest = after_apostrophes(text);
+    if rest.starts_with(b"\"")
+        && is_formula(&Vec::from_iter(rest.iter().copied().filter(|byte| *byte != b'"')))
     {
         return [b"'", text].concat().into();
     }
     guarded(text)
+}
+
+/// A formula without any apostrophes before it. It is the same whether the text was [`guarded`] or not.
+pub(super) fn without_guards(text: &[u8]) -> &[u8] {
+    let rest = after_apostrophes(text);
+    if is_formula(rest) { rest } else { text }
+}
+
+fn after_apostrophes(text: &[u8]) -> &[u8] {
+    &text[text.iter().take_while(|byte| **byte == b'\'').count()..]
 }
 
 /// Whether a spreadsheet could run a text as a formula. A number with a sign is none.

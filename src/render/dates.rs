@@ -67,6 +67,16 @@ impl Dates {
     }
 }
 
+/// Any milliseconds since 1970 as a date and time in UTC, with six decimal digits. The year can have more than four.
+pub fn distant_date(milliseconds: i64) -> String {
+    /// The calendar repeats after 400 years.
+    const CYCLE: i64 = 146_097 * 24 * 60 * MINUTE;
+    let near = timestamp(milliseconds.rem_euclid(CYCLE)).unwrap_or_default();
+    let (year, rest) = near.split_once('-').unwrap_or_default();
+    let year = year.parse().unwrap_or(0) + 400 * milliseconds.div_euclid(CYCLE);
+    format!("{year:04}-{}000Z", rest.trim_end_matches('Z'))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -520,9 +520,13 @@ fn loss_that_the_receiver_cannot_see_is_a_finding() {
 }
 
 #[test]
-fn a_note_says_that_a_pipe_is_not_compared() {
+fn a_pipe_beside_a_file_is_refused() {
     let folder = kafka().join("both_ends/late_responses");
     let broker = fs::read(folder.join("broker.pcap.zst")).unwrap();
     let ran = kdissect(["check", "client.pcap.zst", "-"]).current_dir(folder).run_with(&broker);
-    assert!(ran.errors.contains("not compared if one is a pipe"), "{}", ran.errors);
+    assert!(
+        ran.status == 2 && ran.bytes.is_empty() && ran.errors.contains("a pipe cannot"),
+        "{}",
+        ran.errors
+    );
 }

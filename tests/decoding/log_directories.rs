@@ -159,7 +159,7 @@ fn old_entries_of_a_preallocated_index_get_one_note() {
     for (extension, current, old, count) in [
         ("index", offset(3, len), [offset(9, 4 * len), offset(11, 5 * len)].concat(), "2 old entries"),
         // The log has grown again, with batches of other sizes.
-        ("index", offset(3, len), [offset(4, len + 7), offset(7, 3 * len)].concat(), "2 old entries"),
+        ("index", offset(3, len), [offset(4, len + 7), offset(7, 3 * len + 7)].concat(), "2 old entries"),
         ("index", offset(7, 3 * len), offset(5, 2 * len), "1 old entry"),
         ("index", Vec::new(), many.collect(), "3000 old entries"),
         ("timeindex", time(TIME + 9, 1), [time(TIME + 4, 3), time(TIME + 20, 30)].concat(), "2 old entries"),

@@ -4,10 +4,11 @@
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
-use std::process::{Output, Stdio};
+use std::process::Output;
 
 use serde_json::Value as Json;
 
+use crate::common::program::Run;
 use crate::common::{self, program};
 
 fn kdissect(arguments: &[&str], capture: &Path) -> Output {
@@ -111,12 +112,10 @@ fn names_cannot_become_markup() {
 }
 
 #[test]
-fn a_report_of_standard_input_has_no_messages() {
-    let mut command = program::kdissect(["check", "--format", "html", "-"]);
-    command.stdin(Stdio::from(fs::File::open(errors()).unwrap()));
-    let output = command.output().unwrap();
-    let html = String::from_utf8(output.stdout).unwrap();
+fn a_report_of_a_pipe_has_no_messages() {
+    let ran = program::kdissect(["check", "--format", "html", "-"]).run_with(&fs::read(errors()).unwrap());
+    let html = ran.text();
     assert!(html.contains("message 32)</span>") && !html.contains("application/json"));
     let note = "kdissect: note: the report has no messages, since its input cannot be read twice\n";
-    assert_eq!((output.status.code(), String::from_utf8(output.stderr).unwrap().as_str()), (Some(0), note));
+    assert_eq!((ran.status, ran.errors.as_str()), (0, note));
 }

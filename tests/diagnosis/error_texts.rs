@@ -327,12 +327,12 @@ fn the_last_line_records_the_bytes() {
 }
 
 #[test]
-fn text_without_bytes_is_explained_and_keeps_its_status() {
+fn text_without_bytes_is_explained_and_refused() {
     let log = format!("{SECRET} is the password\nInvalid receive (size = 369296129 larger than 104857600)\n");
     let explanation = kdissect(["errors", "-"]).run_with(log.as_bytes()).ok();
-    for (arguments, status) in [(&["-"][..], 1), (&["list", "-"], 2), (&["check", "-"], 2)] {
+    for arguments in [&["-"][..], &["list", "-"], &["check", "-"]] {
         let ran = kdissect(arguments).run_with(log.as_bytes());
-        assert_eq!((ran.status, ran.text()), (status, ""), "{arguments:?}");
+        assert_eq!((ran.status, ran.text()), (2, ""), "{arguments:?}");
         assert!(
             ran.errors.contains("no bytes found") && ran.errors.ends_with(&explanation),
             "{}",

@@ -153,8 +153,8 @@ fn related_messages_are_added() {
     assert_eq!(numbers("21", "next:SyncGroup"), "21,27,28");
     assert_eq!(numbers("21", "previous:SyncGroup"), "21");
     assert_eq!(numbers("29", "previous:SyncGroup"), "27,28,29");
-    let capture = std::fs::File::open(samples().join("captures/java_errors.pcap")).unwrap();
-    let piped = kdissect(["--message", "2", "--with", "pair", "-"]).stdin(capture).run();
+    let capture = std::fs::read(samples().join("captures/java_errors.pcap")).unwrap();
+    let piped = kdissect(["--message", "2", "--with", "pair", "-"]).run_with(&capture);
     assert!(piped.status == 2 && piped.errors.contains("twice"), "{}", piped.errors);
 }
 

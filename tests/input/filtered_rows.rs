@@ -204,13 +204,13 @@ fn a_wider_result_is_noted() {
     let capture = two_topics();
     for table in ["records", "partitions", "errors"] {
         let export = |options| run(&format!("export --format csv --tables {table} {options}"), &capture);
-        let wide = export("--topic orders");
+        let wide = export("--topic orders --whole-messages");
         assert!(
             wide.text().contains("payroll") && wide.errors.contains("some rows (1 of 2)"),
             "{}",
             wide.errors
         );
-        let exact = export("--topic orders --matching-rows");
+        let exact = export("--topic orders");
         assert!(exact.text().contains("orders") && !exact.text().contains("payroll"));
         assert_eq!(exact.errors + &export("--topic orders,payroll").errors, "");
     }
@@ -223,7 +223,7 @@ fn a_wider_result_is_noted() {
 #[ignore = "slow"]
 fn summaries_and_copies_note_other_topics_and_partitions() {
     let folder = tempfile::tempdir().unwrap();
-    let (input, output) = (folder.path().join("in.pcap"), folder.path().join("out.pcap"));
+    let input = folder.path().join("in.pcap");
     let partitions = [partition(0, 1, &[], &[]), partition(1, 0, &[], &[])];
     let two_partitions = fetches(&[vec![topic("orders", &partitions)]]);
     for (capture, commands, some, all) in [
@@ -233,6 +233,7 @@ fn summaries_and_copies_note_other_topics_and_partitions() {
     ] {
         fs::write(&input, capture).unwrap();
         for command in commands {
+            let output = folder.path().join(command);
             let errors = [some, all]
                 .map(|filter| kdissect([*command, filter, "-o"]).arg(&output).arg(&input).run().errors);
             let are_noted = errors.each_ref().map(|text| text.contains("other topics or partitions"));
@@ -253,7 +254,6 @@ fn a_condition_without_effect_is_noted() {
         ("list --message 1,143", "list --message 1,142", ERRORS, "no message 14"),
         ("--message 1,143", "--message 1,142 --first 1", ERRORS, "no message 14"),
         ("list --records --errors --api Produce", "list --records --api Metadata", ERRORS, "to responses"),
-        ("--topic orders", "--where topic=='orders'", "samples/conversation.bin", "does not select frames"),
     ] {
         let errors = [noted, quiet].map(|arguments| kdissect(arguments.split(' ')).arg(file).run().errors);
         assert_eq!(errors.each_ref().map(|text| text.contains(note)), [true, false], "{noted}: {errors:?}");

@@ -150,7 +150,10 @@ fn lists_of_records_have_those_with_the_text() {
 #[test]
 fn records_that_lack_the_text_are_not_called_missing() {
     let export = |filter: [&str; 2]| {
-        kdissect(["export", "--format", "csv", "--tables", "records", CODECS]).args(filter).run().errors
+        kdissect(["export", "--format", "csv", "--tables", "records", "--whole-messages", CODECS])
+            .args(filter)
+            .run()
+            .errors
     };
     let rejected = export(["--grep", "orders"]);
     assert!(rejected.contains("none of the records (40)") && !rejected.contains("have no"), "{rejected}");

@@ -76,7 +76,7 @@ fn one_malformed_message_keeps_all_from_being_written() {
         "kdissect: standard input: line 2: body.generationId: expected int32, found \"one\"\n"
     );
     let output = run(&["encode", "-"], b" \n");
-    assert_eq!(output.status, 1);
+    assert_eq!(output.status, 2);
     assert_eq!(output.errors, "kdissect: standard input: expected JSON, found none\n");
     assert_eq!(run(&["encode", "no_such_file.json"], b"").status, 2);
 }

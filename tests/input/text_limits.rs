@@ -61,7 +61,7 @@ fn the_longest_text_of_a_budget_stays_within_it() {
         let ran = crate::common::limited::from_file("--max-memory 32M", 64 << 10, |out| {
             write!(out, "{start}{}", piece.repeat((SMALL / 4 - 100) / piece.len()))
         });
-        assert!(ran.status == Some(1) && ran.errors.contains("--max-memory"), "{piece}: {}", ran.errors);
+        assert!(ran.status == Some(2) && ran.errors.contains("--max-memory"), "{piece}: {}", ran.errors);
     }
 }
 

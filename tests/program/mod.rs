@@ -12,6 +12,7 @@ mod named_inputs;
 mod no_secrets;
 mod obvious_guesses;
 mod quoting;
+mod safe_defaults;
 mod saved_files;
 mod secrets;
 #[cfg(unix)]

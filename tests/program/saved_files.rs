@@ -19,8 +19,8 @@ fn run(command: &[&str], input: &[u8]) -> (i32, String) {
 
 /// Asserts that an input is named, with these exit statuses of plain `kdissect` and of `list`.
 #[track_caller]
-fn assert_named(input: &[u8], name: &str, statuses: [i32; 2]) {
-    for (command, expected) in [&[][..], &["list"]].into_iter().zip(statuses) {
+fn assert_named(input: &[u8], name: &str, expected: i32) {
+    for command in [&[][..], &["list"]] {
         let (status, all) = run(command, input);
         assert!(status == expected && all.contains(name), "{command:?}: {status}: {all}");
         assert!(!all.contains("malformed") && !all.contains("contains no Kafka"), "{all}");
@@ -58,7 +58,7 @@ fn as_utf16(bytes: &[u8]) -> Vec<u8> {
 fn binary_data_in_utf16_is_named_and_text_is_read() {
     let frame = produce(1, 1, &["lamp"]);
     for bytes in captures().iter().chain([&frame]) {
-        assert_named(&as_utf16(bytes), "PowerShell", [1, 1]);
+        assert_named(&as_utf16(bytes), "PowerShell", 2);
     }
     let hex: String = frame.iter().map(|byte| format!("{byte:02x} ")).collect();
     assert_eq!(run(&["list"], &as_utf16(hex.as_bytes())), run(&["list"], &frame));
@@ -67,10 +67,11 @@ fn binary_data_in_utf16_is_named_and_text_is_read() {
 #[test]
 fn converted_line_ends_and_status_lines_are_named() {
     for capture in captures() {
-        assert_named(&through_terminal(&capture), "CR LF", [1, 1]);
+        // Only the signature of pcapng has line ends, so a pcap file is a capture with damage.
+        assert_named(&through_terminal(&capture), "CR LF", if capture.starts_with(b"\n\r") { 2 } else { 1 });
         let after_line = [b"tcpdump: listening on eth0\n", &capture[..]].concat();
-        assert_named(&after_line, "27 bytes of text before the packet capture", [1, 2]);
-        assert_named(&through_terminal(&after_line), "2>&1", [1, 2]);
+        assert_named(&after_line, "27 bytes of text before the packet capture", 2);
+        assert_named(&through_terminal(&after_line), "2>&1", 2);
     }
 }
 
@@ -111,7 +112,7 @@ fn the_output_of_the_dump_tool_is_named() {
     for file in ["payments-0/00000000000000000004.log", "countries-0/00000000000000000000.timeindex"] {
         let dump = fs::read(format!("tests/kafka/recorded/{file}.dump")).unwrap();
         let (status, all) = run(&[], &dump);
-        assert!(status == 1 && all.contains("output of kafka-dump-log.sh"), "{all}");
+        assert!(status == 2 && all.contains("output of kafka-dump-log.sh"), "{all}");
     }
 }
 
@@ -119,7 +120,7 @@ fn the_output_of_the_dump_tool_is_named() {
 fn a_dissection_is_named_unless_it_has_bytes() {
     let dissection = "Frame 4: 90 bytes on wire (720 bits), 90 bytes captured (720 bits)\n\
                       \x20   0000 0000 0000 0000 0000 = Flow Label: 0x00000\n";
-    assert_named(dissection.as_bytes(), "Wireshark's dissection", [1, 1]);
+    assert_named(dissection.as_bytes(), "Wireshark's dissection", 2);
     let hex: String = produce(1, 1, &["lamp"]).iter().map(|byte| format!("{byte:02x}")).collect();
     // Next to hex, the digits of the bit field would be read as a part of it.
     let title = dissection.lines().next().unwrap();
@@ -146,7 +147,7 @@ fn the_exports_of_tshark_are_read_or_named() {
         assert_eq!(list(&export(options), fields), expected, "{options:?}");
     }
     for format in ["pdml", "json"] {
-        assert_named(&export(&["-T", format]), "Wireshark's dissection", [1, 1]);
+        assert_named(&export(&["-T", format]), "Wireshark's dissection", 2);
     }
     assert!(run(&["list"], &export(&["-V", "-x"])).1.contains("Metadata"));
 }

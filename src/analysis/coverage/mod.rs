@@ -31,6 +31,7 @@ pub struct Coverage {
     /// Applies to every view: blackouts, and the gaps of scopes that had no room.
     everywhere: Lacks,
     blackouts: Gaps,
+    is_partial_copy: bool,
     budget: Budget,
     account: Account,
 }
@@ -57,6 +58,7 @@ impl Coverage {
             midway: Some(Default::default()),
             everywhere: Lacks::default(),
             blackouts: Gaps::default(),
+            is_partial_copy: false,
             budget: budget.clone(),
             account: budget.account(Share::Tables, NO_ROOM),
         }
@@ -132,6 +134,11 @@ impl Coverage {
         self.midway.as_ref().is_some_and(|midway| !midway.contains(&view.into().scope))
     }
 
+    /// Whether the capture is a copy of selected messages, so that any others can be missing.
+    pub fn is_partial_copy(&self) -> bool {
+        self.is_partial_copy
+    }
+
     /// The periods in which the capture was interrupted.
     pub fn blackouts(&self) -> &[Period] {
         self.blackouts.all()
@@ -150,6 +157,13 @@ impl Coverage {
                 self.blackouts.add(period, Some(&mut self.account));
                 for set in &mut self.everywhere.messages {
                     set.add(period, Some(&mut self.account));
+                }
+            }
+            Gap::Omissions => {
+                self.is_partial_copy = true;
+                self.midway = None;
+                for set in &mut self.everywhere.messages {
+                    set.add(Period::covering(None, None), Some(&mut self.account));
                 }
             }
             Gap::Connection(gap) => {

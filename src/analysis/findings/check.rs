@@ -41,6 +41,8 @@ pub struct Check<'c, L = ()> {
     sink: EventSink<'c, Checked<'c, L>>,
     /// The ids of the findings and message rules to leave out.
     pub ignored: Vec<String>,
+    /// Whether findings can quote the keys of records.
+    pub quotes_keys: bool,
 }
 
 /// Gets what a [`Check`] sees, so that a report needs only one model of the cluster.
@@ -108,7 +110,7 @@ impl<'c, L: Listener> Check<'c, L> {
         let mut sink = EventSink::new(catalogue, Patience::All, budget, checked);
         // This is for the tables of a report. Rules read the errors of exchanges.
         sink.events.count_errors_of(&filter.topics);
-        Check { catalogue, budget: budget.clone(), sink, ignored: Vec::new() }
+        Check { catalogue, budget: budget.clone(), sink, ignored: Vec::new(), quotes_keys: true }
     }
 
     /// Receives the inputs that are not captures.
@@ -129,6 +131,9 @@ impl<'c, L: Listener> Check<'c, L> {
     /// Returns the findings, and what `finish` makes of the listener.
     pub fn finish<T>(mut self, finish: impl FnOnce(L, &Cluster, &Ledger) -> T) -> (Findings, T) {
         self.sink.finish();
+        if !self.quotes_keys {
+            self.sink.receiver.judge.profiles.forget_key_texts();
+        }
         let Checked { judge, mut listener, conformance, capture_points } = self.sink.receiver;
         let Judge {
             is_filtered,

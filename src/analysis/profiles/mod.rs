@@ -105,6 +105,11 @@ impl Profiles {
         }
     }
 
+    /// Keeps findings from quoting the keys of records.
+    pub fn forget_key_texts(&mut self) {
+        self.written.iter_mut().for_each(|(_, written)| written.forget_key_texts());
+    }
+
     pub fn iter(&self) -> impl Iterator<Item = (ClientKey, &Profile)> {
         self.clients.iter().map(|(client, profile)| (*client, profile))
     }

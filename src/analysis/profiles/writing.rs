@@ -107,6 +107,10 @@ impl TopicWritten {
         fitting.filter(|_| self.hashed >= IDENTIFYING)
     }
 
+    pub(super) fn forget_key_texts(&mut self) {
+        self.keys.iter_mut().for_each(|key| key.text = None);
+    }
+
     /// A clause on the key that most records have, if there is one.
     pub fn dominant_key(&self) -> Option<String> {
         let key = self.top_key()?;

@@ -105,7 +105,7 @@ impl<W: Write> Replica<W> {
     /// Begins a file.
     pub fn new(out: W) -> Replica<W> {
         let (ids, originals, current, waiting) = Default::default();
-        Replica { packets: SyntheticPackets::new(out), ids, originals, current, waiting }
+        Replica { packets: SyntheticPackets::new(out).of_command("scrub"), ids, originals, current, waiting }
     }
 
     /// Sees the next segment of the capture.

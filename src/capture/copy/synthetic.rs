@@ -122,6 +122,17 @@ impl<W: Write> SyntheticPackets<W> {
         }
     }
 
+    /// Names the command of kdissect that writes the file.
+    #[must_use]
+    pub fn of_command(self, command: &str) -> SyntheticPackets<W> {
+        SyntheticPackets { writer: self.writer.of_command(command), ..self }
+    }
+
+    /// Says in the file that messages are left out without a gap.
+    pub fn mark_as_partial(&mut self) {
+        self.writer.comment_on_capture(&[crate::capture::file::PARTIAL_COPY.to_vec()]);
+    }
+
     /// Keeps the comments of an original packet for the first packet that replaces it.
     pub fn keep_comments(&mut self, packet: u64, comments: &Comments) {
         self.writer.comment_on_capture(&comments.on_capture);

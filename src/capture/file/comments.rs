@@ -7,6 +7,11 @@ use nom::number::complete::u16;
 
 const OPT_END: u16 = 0;
 const OPT_COMMENT: u16 = 1;
+/// The option of a section header that names the program which wrote it.
+const SHB_USERAPPL: u16 = 4;
+
+/// The comment on a copy of selected messages. Unlike other options, comments survive the tools of Wireshark.
+pub(crate) const PARTIAL_COPY: &[u8] = b"kdissect: this is a partial copy, with only selected messages";
 
 /// The text of a comment. It is kept as bytes, since nothing enforces its encoding.
 pub type Comment = Vec<u8>;
@@ -21,6 +26,11 @@ pub struct Comments {
 }
 
 impl Comments {
+    /// Whether they say that messages were left out of the capture.
+    pub(crate) fn mark_partial_copy(&self) -> bool {
+        self.on_capture.iter().chain(&self.on_packet).any(|comment| comment == PARTIAL_COPY)
+    }
+
     #[inline]
     pub(crate) fn is_empty(&self) -> bool {
         self.on_capture.is_empty() && self.on_packet.is_empty()
@@ -30,6 +40,16 @@ impl Comments {
 /// The comments of a whole block whose options begin at `start`.
 #[inline]
 pub(super) fn read(block: &[u8], start: usize, big_endian: bool) -> Vec<Comment> {
+    values(block, start, big_endian, OPT_COMMENT)
+}
+
+/// The program that a whole section header names.
+pub(super) fn application(block: &[u8], start: usize, big_endian: bool) -> Option<Vec<u8>> {
+    values(block, start, big_endian, SHB_USERAPPL).pop()
+}
+
+#[inline]
+fn values(block: &[u8], start: usize, big_endian: bool, wanted: u16) -> Vec<Vec<u8>> {
     let order = if big_endian { Endianness::Big } else { Endianness::Little };
     // A block ends with its length.
     let mut options = block.get(start..block.len().saturating_sub(4)).unwrap_or_default();
@@ -37,7 +57,7 @@ pub(super) fn read(block: &[u8], start: usize, big_endian: bool) -> Vec<Comment>
     while let Ok((rest, (code, value))) = option(options, order)
         && code != OPT_END
     {
-        if code == OPT_COMMENT {
+        if code == wanted {
             comments.push(value.to_vec());
         }
         options = rest;
@@ -53,14 +73,15 @@ fn option(input: &[u8], order: Endianness) -> nom::IResult<&[u8], (u16, &[u8]), 
     Ok((input, (code, &padded[..length.into()])))
 }
 
-/// The options of a little-endian block with these comments.
-pub(super) fn options(comments: &[Comment]) -> Vec<u8> {
+/// The options of a little-endian block with these comments. Only a section header has an `application`.
+pub(super) fn options(comments: &[Comment], application: Option<&str>) -> Vec<u8> {
     let mut options = Vec::new();
-    for comment in comments {
-        let length = comment.len().try_into().unwrap_or(u16::MAX);
-        options.extend(OPT_COMMENT.to_le_bytes());
+    let comments = comments.iter().map(|comment| (OPT_COMMENT, &comment[..]));
+    for (code, value) in comments.chain(application.map(|name| (SHB_USERAPPL, name.as_bytes()))) {
+        let length = value.len().try_into().unwrap_or(u16::MAX);
+        options.extend(code.to_le_bytes());
         options.extend(length.to_le_bytes());
-        options.extend(&comment[..length.into()]);
+        options.extend(&value[..length.into()]);
         options.resize(options.len().next_multiple_of(4), 0);
     }
     if !options.is_empty() {

@@ -39,6 +39,7 @@ mod window;
 mod words;
 mod writer;
 
+pub(crate) use comments::PARTIAL_COPY;
 pub use comments::{Comment, Comments};
 pub(crate) use compression::MaxWindow;
 pub use error::CaptureError;
@@ -48,6 +49,7 @@ pub use merge::{Merge, Merged};
 pub use note::{FileNote, FileNoteKind};
 pub(super) use notes::Notes;
 pub use packet::Packet;
+pub use pcapng::application;
 pub use reader::PacketReader;
 pub use recognize::{is_capture, recognize};
 pub use writer::PacketWriter;

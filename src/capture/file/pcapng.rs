@@ -46,6 +46,14 @@ pub(super) fn is_byte_order(bytes: &[u8]) -> bool {
     is_big_endian(bytes).is_some()
 }
 
+/// The program that has written a pcapng file, if the first bytes of the file name it.
+pub fn application(first: &[u8]) -> Option<Vec<u8>> {
+    let head = first.first_chunk::<HEAD>().filter(|head| is_magic(*head))?;
+    let big_endian = is_big_endian(&head[8..])?;
+    let block = first.get(..word(head, 4, big_endian) as usize)?;
+    comments::application(block, SECTION_OPTIONS, big_endian)
+}
+
 fn is_big_endian(magic: &[u8]) -> Option<bool> {
     [true, false].into_iter().find(|big_endian| words(magic, *big_endian) == Some([BYTE_ORDER_MAGIC]))
 }

@@ -42,6 +42,7 @@ pub struct PacketWriter<W> {
 /// The section header waits for the first packet, since a reader has the comments on its capture only then.
 #[derive(Default, Debug)]
 struct FileStart {
+    application: Option<String>,
     comments: Vec<Comment>,
     /// The first block of secrets, which must follow the header.
     secrets: Option<Vec<u8>>,
@@ -51,6 +52,15 @@ impl<W: Write> PacketWriter<W> {
     /// Begins a file. Nothing is written yet.
     pub fn new(out: W) -> PacketWriter<W> {
         PacketWriter { out, interfaces: Vec::new(), start: Some(FileStart::default()), comments: Vec::new() }
+    }
+
+    /// Names the command of kdissect that writes the file.
+    #[must_use]
+    pub fn of_command(mut self, command: &str) -> PacketWriter<W> {
+        if let Some(start) = &mut self.start {
+            start.application = Some(format!("kdissect {command}"));
+        }
+        self
     }
 
     /// Adds comments to the file. Once its header is written, the next packet gets them.
@@ -110,7 +120,7 @@ impl<W: Write> PacketWriter<W> {
             all.push(comment.into());
         }
         let padding = &[0; 3][..packet.data.len().next_multiple_of(4) - packet.data.len()];
-        self.block(ENHANCED_PACKET, &[&bytes, packet.data, padding, &comments::options(&all)])
+        self.block(ENHANCED_PACKET, &[&bytes, packet.data, padding, &comments::options(&all, None)])
     }
 
     /// Flushes the output and returns it.
@@ -147,7 +157,7 @@ impl<W: Write> PacketWriter<W> {
         let Some(start) = self.start.take() else { return Ok(()) };
         // Version 1.0, and a section of unknown length.
         let version = [1, 0, 0, 0];
-        let options = comments::options(&start.comments);
+        let options = comments::options(&start.comments, start.application.as_deref());
         self.block(SECTION_HEADER, &[&BYTE_ORDER_MAGIC.to_le_bytes(), &version, &[0xff; 8], &options])?;
         start.secrets.map_or(Ok(()), |key_log| self.secrets(&key_log))
     }

@@ -91,6 +91,9 @@ impl<'d> CaptureDecoder<'d> {
                         "read fewer or shorter captures",
                     );
                 }
+                if *note == PointsNote::PartialCopy {
+                    output.see_gap(&crate::capture::Gap::Omissions);
+                }
                 output.see_note(&CaptureNote::Points(note));
             }
         }

@@ -146,6 +146,16 @@ impl CaptureInput {
         }
     }
 
+    /// A capture of this size, which `open` reads from its start each time.
+    pub fn repeatable(
+        name: String,
+        size: u64,
+        open: impl Fn() -> Bytes + Send + Sync + 'static,
+    ) -> CaptureInput {
+        let source = Source::Repeatable(Arc::new(move |_| Ok(open())));
+        CaptureInput { name, size: Some(size), is_complete_log: false, source }
+    }
+
     /// The same capture for another reading, unless it can be read only once.
     pub fn again(&self) -> Option<CaptureInput> {
         let Source::Repeatable(open) = &self.source else { return None };

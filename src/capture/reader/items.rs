@@ -111,6 +111,9 @@ impl<R: Read> Items<R> {
                     receive(Item::Other(Other::Interruption(period)));
                 }
                 if !comments.is_empty() {
+                    if comments.mark_partial_copy() {
+                        pass_notes(vec![PointsNote::PartialCopy], receive);
+                    }
                     receive(Item::Comments(packet.number, comments));
                 }
                 let mut is_copy = false;

@@ -52,8 +52,8 @@ struct Entries {
     has_error_note: bool,
     /// Whether a note has said that bytes of a text are missing or left out.
     lacks_text: bool,
-    /// Whether the error that ends the run is about a malformed input.
-    fails_as_malformed: bool,
+    /// Whether an input was left out, because it has no bytes or is another kind of file.
+    has_refusal: bool,
     /// How the inputs that are text were read, by their names.
     readings: BTreeMap<String, String>,
     /// The cause of the first malformed message that a terminal has shown.
@@ -176,9 +176,10 @@ impl RunAccount {
         self.entries().lacks_text = true;
     }
 
-    /// Records that the error which ends the run is about a malformed input, so that the exit status is 1.
-    pub fn fail_as_malformed(&self) {
-        self.entries().fails_as_malformed = true;
+    /// Says why an input is left out. The others are shown, but the exit status is 2.
+    pub fn refuse(&self, line: String) {
+        self.entries().has_refusal = true;
+        self.say_once(line);
     }
 
     /// Records how a text was read.
@@ -233,13 +234,6 @@ impl RunAccount {
         if let Some(cause) = &entries.first_cause {
             say_wrapped(cause);
         }
-        let result = match result {
-            Err(Error(message)) if entries.fails_as_malformed => {
-                say(message);
-                Ok(Outcome::Malformed)
-            }
-            result => result,
-        };
         let failure = result.as_ref().err().map(|Error(message)| message.clone());
         let result = result.and_then(|outcome| shown.map(|()| outcome.max(entries.say_omissions())));
         let status = exit::status(result);
@@ -278,6 +272,9 @@ impl Entries {
                 say_wrapped(format!("incomplete: {limit}"));
                 is_incomplete = true;
             }
+        }
+        if self.has_refusal {
+            return Outcome::Refused;
         }
         if is_incomplete { Outcome::Malformed } else { Outcome::Fine }
     }

@@ -127,6 +127,10 @@ pub struct FilterArgs {
     #[arg(long, value_name = "FILE")]
     pub keylog: Vec<PathBuf>,
 
+    /// Whether `SSLKEYLOGFILE` is ignored, because the secrets would end up in an output.
+    #[arg(skip)]
+    pub ignores_key_variable: bool,
+
     /// Format of the times of messages, and of the timestamps in a list of records
     #[arg(long, value_enum, default_value_t = TimeArg::Absolute, value_name = "FORM")]
     pub time: TimeArg,

@@ -163,6 +163,7 @@ pub fn judge(
                 ignored: &args.ignore,
                 tables: &usual_tables(),
                 interval: None,
+                shows_records: true,
             },
             account,
         ),

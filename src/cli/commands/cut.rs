@@ -9,7 +9,7 @@ use crate::cli::arguments::options::{RecordSchemaArgs, SchemaArgs};
 use crate::cli::arguments::settings;
 use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
-use crate::cli::inputs::key_log::key_log;
+use crate::cli::inputs::key_log::named_key_log;
 use crate::cli::inputs::matching_messages::{Found, read_messages};
 use crate::cli::inputs::packet_files::{
     Failure, OutputFile, decrypt_item, finish_packets, read_packets, refuse_streams,
@@ -29,7 +29,8 @@ use kdissect::{Note, Reader, Sink};
 
 const EXAMPLES: &str = "\
 If any message of a connection matches the filters, all packets of the connection are copied, along with its TLS \
-secrets if they are known. The last packet of each matching message gets a comment with the message's number in \
+secrets if the capture or --keylog has them; SSLKEYLOGFILE is ignored. --connection and --host need no \
+secrets. The last packet of each matching message gets a comment with the message's number in \
 the input. Failed attempts to connect are kept unless there is a filter other than --host or --connection. \
 Passwords and records are copied too; `kdissect scrub` replaces them.
 
@@ -41,9 +42,13 @@ Examples:
 Exit status: 0 on success, 1 if the input is malformed or the result incomplete, \
 2 on wrong usage, unreadable input or no matches.";
 
+const KEYLOG: &str =
+    "Decrypt TLS with the secrets in this key log (NSS format), and copy those of the selected connections";
+
 /// Arguments of `kdissect cut`.
 #[derive(clap::Args, Debug)]
 #[command(after_help = EXAMPLES, mut_arg("time", |time| time.hide(true)))]
+#[command(mut_arg("keylog", |keylog| keylog.help(KEYLOG)))]
 pub struct CutArgs {
     /// Captures (pcap or pcapng, optionally compressed), read as one; they must be files, not pipes
     #[arg(value_name = "FILE", required = true)]
@@ -86,26 +91,38 @@ fn cut(
     catalogue: &'static Catalogue,
     account: &RunAccount,
 ) -> Result<Outcome, Failure> {
-    let found = Found::search(&args.files, filter, &args.filter, catalogue, !args.messages, account)?;
+    let options = FilterArgs { ignores_key_variable: true, ..args.filter.clone() };
+    let found = Found::search(&args.files, filter, &options, catalogue, !args.messages, account)?;
     if found.has_credentials {
         output_files::keep_private();
     }
     if args.messages {
-        let mut copy = Copy { found: &found, packets: SyntheticPackets::new(args.output.open()?) };
+        let packets = SyntheticPackets::new(args.output.open()?).of_command("cut");
+        let mut copy = Copy { found: &found, packets, has_decrypted: false };
+        if *filter != Filter::default() || options.first.is_some() {
+            copy.packets.mark_as_partial();
+        }
         Reader::read_packets(captures(&args.files, account)?, budget::get(), |item| {
             if let PacketItem::Comments(number, comments) = item {
                 copy.packets.keep_comments(number, &without_message_numbers(comments));
             }
             Ok(())
         })?;
-        read_messages(&args.files, &Filter::default(), None, &args.filter, catalogue, &mut copy, account)?;
+        read_messages(&args.files, &Filter::default(), None, &options, catalogue, &mut copy, account)?;
         finish_packets(copy.packets)?;
+        if copy.has_decrypted {
+            output_files::keep_private();
+            say("note: the copy has decrypted data, including any passwords; `kdissect scrub` replaces them");
+        }
     } else {
-        let mut writer = PacketWriter::new(args.output.open()?);
-        if found.has_secrets || !key_log(&args.filter.keylog, account)?.is_empty() {
+        let mut writer = PacketWriter::new(args.output.open()?).of_command("cut");
+        if found.has_secrets || !named_key_log(&args.filter.keylog, account)?.is_empty() {
             let secrets = secrets(args, &found.connections, account)?;
             if !secrets.is_empty() {
                 writer.secrets(secrets.as_bytes())?;
+                say(
+                    "note: the copy has TLS secrets, so anyone who has it can read its traffic, including passwords",
+                );
             }
         }
         copy_packets(args, &found, writer, account)?;
@@ -125,7 +142,7 @@ fn secrets(
     connections: &SelectedConnections,
     account: &RunAccount,
 ) -> Result<String, Failure> {
-    let mut streams = TlsStreams::new(key_log(&args.filter.keylog, account)?);
+    let mut streams = TlsStreams::new(named_key_log(&args.filter.keylog, account)?);
     let mut wanted = Wanted(connections);
     read_packets(
         &args.files,
@@ -193,11 +210,13 @@ fn without_message_numbers(comments: &Comments) -> Comments {
 struct Copy<'f, W: Write> {
     found: &'f Found,
     packets: SyntheticPackets<W>,
+    has_decrypted: bool,
 }
 
 impl<W: Write> Sink for Copy<'_, W> {
     fn message(&mut self, message: &mut Message<'_>, _: &TopicNames) -> io::Result<()> {
         if self.found.has(message) {
+            self.has_decrypted |= message.is_encrypted;
             let comment = format!("kdissect: #{}", message.number);
             self.packets.message(message, message.frame.bytes, &comment);
         }

@@ -64,7 +64,7 @@ pub fn run(args: &DecryptArgs, account: &RunAccount) -> Result<Outcome, Error> {
 fn decrypt(args: &DecryptArgs, account: &RunAccount) -> Result<Outcome, Failure> {
     let mut streams = TlsStreams::new(key_log(&args.keylog, account)?);
     if args.plain {
-        let mut packets = SyntheticPackets::new(args.output.open()?);
+        let mut packets = SyntheticPackets::new(args.output.open()?).of_command("decrypt");
         let outcome = read_packets(
             &args.files,
             |item| {
@@ -131,7 +131,7 @@ impl DecryptArgs {
         }
         let mut out = match writer.take() {
             Some(writer) => writer,
-            None => PacketWriter::new(self.output.open()?),
+            None => PacketWriter::new(self.output.open()?).of_command("decrypt"),
         };
         out.secrets(std::mem::take(secrets).as_bytes())?;
         *writer = Some(out);

@@ -146,6 +146,11 @@ fn frame_numbers(text: &str) -> Result<FrameNumbers, String> {
 /// # Errors
 /// If there are not two inputs, one cannot be read, or they cannot be compared.
 pub fn run(args: &DiffArgs, account: &RunAccount) -> Result<Outcome, Error> {
+    if !args.input.topic.is_empty() && args.part.payload.is_none() {
+        return Err(Error(
+            "--topic: diff has no filters; select messages with --frame or --message".to_owned(),
+        ));
+    }
     let catalogue = settings::catalogue_with_records(&args.schemas, &args.values, account)?;
     let mut decoder = Decoder::new(catalogue);
     decoder.limits.shows_secrets = args.show_secrets;

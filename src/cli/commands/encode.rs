@@ -2,15 +2,20 @@
 
 use std::path::PathBuf;
 
+use crate::cli::account::RunAccount;
 use crate::cli::arguments::options::SchemaArgs;
 use crate::cli::arguments::settings;
 use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::inputs::sources::{read, standard_input};
 use crate::cli::output::frame_bytes::FrameOutputArgs;
+use crate::cli::output::output_files;
 use crate::cli::terminal::streams::say;
-use kdissect::input::json_frame::frames_from_json_within;
+use kdissect::input::json_frame::convert_each;
+use kdissect::input::packed_files::PackedFile;
 use kdissect::protocol::decode::Decoder;
+use kdissect::protocol::decode::frame::other_kind_of_file;
+use kdissect::render::message::json::encoded::EncodedFrame;
 
 const EXAMPLES: &str = "\
 Missing fields get their default values; direction, apiKey or apiName, apiVersion and body are required. \
@@ -42,7 +47,7 @@ pub struct EncodeArgs {
 ///
 /// # Errors
 /// If a file cannot be read, or the output cannot be written.
-pub fn run(args: &EncodeArgs) -> Result<Outcome, Error> {
+pub fn run(args: &EncodeArgs, account: &RunAccount) -> Result<Outcome, Error> {
     let catalogue = settings::catalogue(&args.schemas)?;
     let mut decoder = Decoder::new(catalogue);
     let (mut bytes, mut outcome) = (Vec::new(), Outcome::Fine);
@@ -53,13 +58,22 @@ pub fn run(args: &EncodeArgs) -> Result<Outcome, Error> {
     let files = if args.files.is_empty() { vec![standard_input()?.to_owned()] } else { args.files.clone() };
     for path in &files {
         let (name, json) = read(path)?;
-        let frames = frames_from_json_within(&mut decoder, &json, budget::get());
+        if let Some(kind) = other_kind_of_file(&json).or(PackedFile::of(&json).map(|file| file.name)) {
+            return Err(Error(format!("{name}: expected JSON, found {kind}")));
+        }
+        let frames = convert_each(&json, budget::get(), |object| EncodedFrame::new(&mut decoder, object));
         if frames.is_empty() {
-            report(&name, &"expected JSON, found none");
+            return Err(Error(format!("{name}: expected JSON, found none")));
         }
         for frame in frames {
             match frame {
-                Ok(frame) => bytes.extend(frame),
+                Ok(frame) => {
+                    if frame.may_have_secret {
+                        output_files::keep_private();
+                    }
+                    frame.notes.iter().for_each(|note| account.say_once(format!("{name}: note: {note}")));
+                    bytes.extend(frame.bytes);
+                }
                 Err(failed) => report(&format!("{name}: line {}", failed.line), &failed.error),
             }
         }

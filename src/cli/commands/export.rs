@@ -18,6 +18,7 @@ use crate::cli::output::output_files;
 use crate::cli::terminal::streams::{Output, print, say, written};
 use crate::cli::{budget, signals};
 use kdissect::capture::{NeededNames, Reach};
+use kdissect::query::Filter;
 use kdissect::query::expression::Names;
 use kdissect::query::rows::{RowSelection, Table};
 use kdissect::render::export::{CellRows, DataSet, FileFormat, Shape, TextFormat, TextRows, Written};
@@ -29,7 +30,8 @@ Captures from many machines can be exported to one directory. No row is written 
 files that it fully covers, writes nothing if all of its rows are there already, and fails if it partly overlaps a \
 file.
 
-Log segments, or directories with them, can be given instead of captures. They fill the records table.
+Log segments, or directories with them, can be given instead of captures. They fill the records table, and only \
+add the records that it lacks.
 
 Examples:
   kdissect export capture.pcap -o traffic
@@ -71,8 +73,12 @@ pub struct ExportArgs {
     #[arg(long, value_name = "NAME", help_heading = "Output")]
     pub host_name: Option<String>,
 
-    /// Write only the rows that match the filters themselves, instead of all rows of the matching messages
-    #[arg(long, help_heading = "Output")]
+    /// Write all rows of the matching messages, including those of other topics and partitions
+    #[arg(long, overrides_with_all = ["matching_rows", "whole_messages"], help_heading = "Output")]
+    pub whole_messages: bool,
+
+    /// Write only the rows that match the filters themselves, which is the default
+    #[arg(long, overrides_with_all = ["matching_rows", "whole_messages"], help_heading = "Output")]
     pub matching_rows: bool,
 
     /// In CSV, do not put an apostrophe before text that a spreadsheet would run as a formula
@@ -139,7 +145,7 @@ pub fn run(args: &ExportArgs, account: &RunAccount) -> Result<Outcome, Error> {
     let are_segments = are_segments(&args.capture.files);
     let filtered: &[Table] = match &tables[..] {
         _ if are_segments => &[Table::Records],
-        _ if !args.matching_rows => &[],
+        _ if args.whole_messages => &[],
         [] if output_files::named(&args.output).is_some() => &Table::ALL,
         [] => &[Table::Messages],
         tables => tables,
@@ -155,9 +161,14 @@ pub fn run(args: &ExportArgs, account: &RunAccount) -> Result<Outcome, Error> {
         }
         tables = vec![Table::Records];
     }
+    if tables.contains(&Table::Messages) || tables.is_empty() {
+        // The reader looks into records only for a column that needs it.
+        input.message_options.columns.extend(Names::new(catalogue).column("malformed", &mut Vec::new()));
+    }
+    let is_strict = !args.whole_messages && filter != Filter::default();
     let selection = RowSelection {
         filter,
-        is_strict: args.matching_rows,
+        is_strict,
         shows_secrets: args.show_secrets,
         to_json: Some(record_as_json),
         ..RowSelection::default()
@@ -172,7 +183,7 @@ pub fn run(args: &ExportArgs, account: &RunAccount) -> Result<Outcome, Error> {
             };
             let mut files = DataSet::new(folder, &host, format, shape, budget::get());
             files.is_live = !input.has_logs() && !input.is_files();
-            files.has_selected_rows = args.matching_rows;
+            files.has_selected_rows = is_strict;
             signals::watch();
             let (outcome, result) = input.read_rows(
                 &args.capture,
@@ -190,6 +201,13 @@ pub fn run(args: &ExportArgs, account: &RunAccount) -> Result<Outcome, Error> {
                 say(format!(
                     "note: removed old files whose rows are all in the new files ({})",
                     finished.removed
+                ));
+            }
+            if finished.earlier > 0 {
+                say(format!(
+                    "note: the directory keeps files of earlier exports ({}), with any rows that do not match these \
+                     filters; for only the matching rows, export into a new directory",
+                    finished.earlier
                 ));
             }
             Ok(outcome)

@@ -143,7 +143,7 @@ impl Command {
             Command::Types(args) => types::run(args),
             Command::Errors(args) => errors::run(args, account),
             Command::Sample(args) => sample::run(args),
-            Command::Encode(args) => encode::run(args),
+            Command::Encode(args) => encode::run(args, account),
             Command::Diff(args) => diff::run(args, account),
             Command::List(args) => list::run(args, account),
             Command::Stats(args) => stats::run(args, account),

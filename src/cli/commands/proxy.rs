@@ -3,7 +3,7 @@
 mod gate;
 
 use std::io;
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv4Addr};
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
 use std::thread;
@@ -24,7 +24,7 @@ use crate::cli::terminal::streams::{say, say_lines};
 use crate::cli::{budget, dissect, signals};
 use gate::GateArgs;
 use kdissect::CaptureInput;
-use kdissect::network::proxy::{Proxy, Settings};
+use kdissect::network::proxy::{Proxy, ProxyUser, Settings};
 use kdissect::network::{Address, TlsSettings};
 use kdissect::render::lists::RowKind;
 use kdissect::render::message::repair::Hints;
@@ -76,9 +76,10 @@ pub struct ProxyArgs {
     #[arg(short, long)]
     quiet: bool,
 
-    /// Listen on this address. Anyone who can reach it gets the proxy's access to the brokers
-    #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1")]
-    listen: IpAddr,
+    /// Listen on this address. Anyone who can reach it gets the proxy's access to the brokers [default: 127.0.0.1, and
+    /// with a client certificate only for you and root]
+    #[arg(long, value_name = "ADDRESS")]
+    listen: Option<IpAddr>,
 
     /// Host name at which clients reach the proxy [default: the address of --listen]
     #[arg(long, value_name = "HOST", value_parser = host)]
@@ -200,7 +201,14 @@ fn settings(
     brokers: Vec<Address>,
     security: Option<&TlsSettings>,
 ) -> Result<Settings, Error> {
-    let advertise = args.advertise.clone().unwrap_or_else(|| args.listen.to_string());
+    let listen = args.listen.unwrap_or(Ipv4Addr::LOCALHOST.into());
+    let mut user = None;
+    if args.listen.is_none() && security.is_some_and(|tls| tls.certificate.is_some()) {
+        let unknown = "cannot find out which user a connection belongs to, so any local user could use the client \
+                       certificate; to accept that, pass --listen 127.0.0.1";
+        user = Some(ProxyUser::find(listen).ok_or_else(|| Error(unknown.to_owned()))?);
+    }
+    let advertise = args.advertise.clone().unwrap_or_else(|| listen.to_string());
     if advertise.parse::<IpAddr>().is_ok_and(|address| address.is_unspecified()) {
         return Err(Error(format!(
             "clients cannot connect to {advertise}; name the host that they use with --advertise"
@@ -208,7 +216,8 @@ fn settings(
     }
     Ok(Settings {
         brokers,
-        listen: args.listen,
+        listen,
+        user,
         advertise,
         first_port: args.first_port.unwrap_or(FIRST_PORT),
         needs_first_port: args.first_port.is_some(),
@@ -218,11 +227,10 @@ fn settings(
 }
 
 fn warn_if_exposed(args: &ProxyArgs, tls: Option<&TlsSettings>) {
-    if !args.listen.is_loopback() {
+    if let Some(listen) = args.listen.filter(|listen| !listen.is_loopback()) {
         let certificate = tls.is_some_and(|tls| tls.certificate.is_some());
         say(format!(
-            "warning: listening on {} beyond loopback, without TLS; anyone who connects acts with the proxy's {}",
-            args.listen,
+            "warning: listening on {listen} beyond loopback, without TLS; anyone who connects acts with the proxy's {}",
             if certificate {
                 "certificate and address"
             } else {

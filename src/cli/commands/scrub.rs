@@ -135,6 +135,9 @@ fn scrub(
         left_out: 0,
         empty: 0,
     };
+    if matches!(scrubbed.part, Part::Messages(_)) {
+        scrubbed.replica.packets.mark_as_partial();
+    }
     // Stored keys have always replaced them, and must go on giving the same names.
     if args.key.is_none() {
         scrubbed.scrubber.keep_loopback();
@@ -315,8 +318,10 @@ impl SessionSink for Scrubbed<'_> {
     }
 
     fn see_gap(&mut self, gap: &Gap) {
-        if let Gap::Connection(gap) = gap {
-            self.replica.gap(gap);
+        match gap {
+            Gap::Connection(gap) => self.replica.gap(gap),
+            Gap::Omissions => self.replica.packets.mark_as_partial(),
+            Gap::Blackout(_) => {}
         }
     }
 

@@ -21,7 +21,7 @@ use crate::cli::{budget, dissect};
 use kdissect::capture::file::recognize;
 use kdissect::input::conversation::Wanted;
 use kdissect::input::frames::Stated;
-use kdissect::input::json_frame::frames_from_json_within;
+use kdissect::input::json_frame::convert_each;
 use kdissect::network::Address;
 use kdissect::network::client::properties::Properties;
 use kdissect::network::client::{self, Client, ConnectError, End, Mechanism, Reply, Target};
@@ -31,6 +31,7 @@ use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::schema::Api;
 use kdissect::protocol::tree::Tree;
 use kdissect::query::frames::FrameInput;
+use kdissect::render::message::json::encoded::EncodedFrame;
 use kdissect::render::printer::{Form, MESSAGE_FORMATS};
 use kdissect::support::text_file;
 
@@ -244,11 +245,15 @@ fn json(bytes: &[u8]) -> Option<String> {
 }
 
 fn encode(catalogue: &Catalogue, name: &str, json: &[u8]) -> Result<Vec<u8>, Error> {
-    let frames = frames_from_json_within(&mut Decoder::new(catalogue), json, budget::get());
-    let frames: Result<Vec<_>, _> = frames.into_iter().collect();
-    frames
-        .map(|frames| frames.concat())
-        .map_err(|failed| Error(format!("{name}: line {}: {}", failed.line, failed.error)))
+    let mut decoder = Decoder::new(catalogue);
+    let mut bytes = Vec::new();
+    for frame in convert_each(json, budget::get(), |object| EncodedFrame::new(&mut decoder, object)) {
+        let frame =
+            frame.map_err(|failed| Error(format!("{name}: line {}: {}", failed.line, failed.error)))?;
+        frame.notes.iter().for_each(|note| say(format!("{name}: note: {note}")));
+        bytes.extend(frame.bytes);
+    }
+    Ok(bytes)
 }
 
 fn make(catalogue: &Catalogue, api: &Api, version: i16, body: Option<&str>) -> Result<Vec<u8>, Error> {
@@ -380,7 +385,7 @@ fn exchange(
     (main.output.format, main.output.show_secrets) = (args.format, args.show_secrets);
     main.output.output = args.output.clone();
     main.input.no_size = !has_size;
-    let response = Input::of_frames(FrameInput::new("response".to_owned(), bytes));
+    let response = Input::Frames(FrameInput::new("response".to_owned(), bytes));
     let wanted = Wanted::Responses(heading.api_key.zip(heading.api_version));
     let mut inputs = Inputs { others: vec![response], ..Inputs::default() };
     inputs.frame_options.stated = Stated { wanted, no_size: !has_size, ..Stated::default() };

@@ -217,7 +217,13 @@ fn report_messages(
     if !args.format.is_report() {
         return write(args, catalogue, count_messages(args, inputs, (catalogue, &filter), choice, account)?);
     }
-    let contents = Contents { extent: None, ignored: &[], tables: choice, interval: args.interval };
+    let contents = Contents {
+        extent: None,
+        ignored: &[],
+        tables: choice,
+        interval: args.interval,
+        shows_records: false,
+    };
     html_report::write(inputs, (catalogue, filter), &args.capture, &args.report, contents, account)
         .map(|(_, outcome)| outcome)
 }

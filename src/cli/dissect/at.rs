@@ -5,7 +5,6 @@ use std::io;
 use crate::cli::arguments::options::OutputArgs;
 use crate::cli::arguments::similar_names::did_you_mean;
 use crate::cli::exit::Error;
-use crate::cli::terminal::streams::say;
 use kdissect::inspect::explain::place::Place;
 use kdissect::inspect::paths::Named;
 use kdissect::protocol::decode::{Decoder, Frame};
@@ -29,7 +28,7 @@ impl At {
     /// The place that an argument describes, if there is one.
     ///
     /// # Errors
-    /// If the output format has no form for it.
+    /// If the output format has no form for it, or an offset can be decimal or hexadecimal.
     pub fn new(output: &OutputArgs) -> Result<Option<At>, Error> {
         let Some(argument) = &output.at else { return Ok(None) };
         match output.format {
@@ -45,8 +44,8 @@ impl At {
             | Form::Raw => {}
         }
         let place = Place::parse(argument);
-        if let Some(note) = note_on_decimal(argument) {
-            say(note);
+        if let Some(reason) = ambiguity(argument) {
+            return Err(Error(reason));
         }
         Ok(Some(At { place, is_found: false, paths: Vec::new(), longest: 0 }))
     }
@@ -122,14 +121,14 @@ impl At {
     }
 }
 
-/// A note if a decimal offset has leading zeros, like the hexadecimal ones at the start of the rows of bytes.
-fn note_on_decimal(argument: &str) -> Option<String> {
+/// The error for a decimal offset with leading zeros, like the hexadecimal ones at the start of the rows of bytes.
+fn ambiguity(argument: &str) -> Option<String> {
     let digits = argument.trim().rsplit('+').next()?;
     let codec = argument.trim().strip_suffix(digits)?;
     let decimal = digits.parse::<u64>().ok()?;
     let hex = u64::from_str_radix(digits, 16).ok()?;
     (digits.starts_with('0') && hex != decimal).then(|| {
-        format!("note: --at reads {digits} as decimal, which is {decimal:#x}; for the offset that is printed as {digits}, write {codec}{hex:#x}")
+        format!("--at: {digits} is ambiguous; write {codec}{hex:#x} for the offset that is printed as {digits}, or {codec}{decimal} for the decimal one")
     })
 }
 

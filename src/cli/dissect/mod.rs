@@ -30,14 +30,13 @@ use self::log_files::{LogFilePrinter, LogHistory};
 use self::presenter::Presenter;
 use crate::cli::account::RunAccount;
 use crate::cli::arguments::options::{Args, InputArg};
-use crate::cli::arguments::{settings, usage};
+use crate::cli::arguments::settings;
 use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
-use crate::cli::inputs::capture_reader::say_notes;
+use crate::cli::inputs::capture_reader::{say_notes, say_unsearched};
 use crate::cli::inputs::frame_reader::explain_selection;
 use crate::cli::inputs::selectors::{InputKind, Selectors, Task};
 use crate::cli::inputs::sources::Input;
-use crate::cli::inputs::sources::NoBytesCause;
 use crate::cli::inputs::{FrameOptions, Inputs};
 use crate::cli::output::output_files;
 use crate::cli::terminal::streams::say;
@@ -74,9 +73,12 @@ pub fn run(args: &Args, account: &RunAccount) -> Result<Outcome, Error> {
     let are_frames = args.input.input == InputArg::Frames;
     let stated = Stated { part, no_size: args.input.no_size, are_frames, ..Stated::default() };
     if kinds.contains(&InputKind::Frames) || kinds.contains(&InputKind::Part) {
-        let options = selectors.for_frames(&kinds);
-        let filter = selectors.messages.filter(&options, names)?;
-        inputs.settle_frames(&selectors, FrameOptions { stated, filter, first: options.first }, catalogue)?;
+        let filter = selectors.messages.filter(&args.filter, names)?;
+        inputs.settle_frames(
+            &selectors,
+            FrameOptions { stated, filter, first: args.filter.first },
+            catalogue,
+        )?;
     }
     // A repair must not give out a body as if it were the corrected frame.
     let body_hint =
@@ -168,12 +170,6 @@ fn print(
             match input {
                 Input::Frames(input) => frames.print(reader, input.open(budget::get()).1)?,
                 Input::Log(mut input) => LogFilePrinter::new(presenter, &mut history).print(&mut input)?,
-                Input::NoBytes(input) => {
-                    presenter.complain(name, &input.reason())?;
-                    if matches!(input.cause, NoBytesCause::Empty) {
-                        usage::show_examples();
-                    }
-                }
             }
             Ok(())
         })?;
@@ -189,7 +185,7 @@ fn print(
             say("no record matches");
             say_notes(query.absences());
         }
-        say_notes(query.unsearched());
+        say_unsearched(query);
     }
     explain_selection(reader, has_logs || !captures.is_empty());
     if !captures.is_empty() {

@@ -99,7 +99,6 @@ fn are_short(all: &Inputs) -> bool {
     for input in &all.others {
         match input {
             Input::Frames(frames) if frames.titles.is_empty() => inputs.push(&frames.begun[..]),
-            Input::NoBytes(_) => inputs.push(&[]),
             Input::Frames(_) | Input::Log(_) => return false,
         }
     }

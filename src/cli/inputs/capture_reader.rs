@@ -2,7 +2,7 @@
 
 use std::io;
 
-use super::key_log::key_log;
+use super::key_log::{key_log, named_key_log};
 use crate::cli::account::RunAccount;
 use crate::cli::arguments::filter::FilterArgs;
 use crate::cli::exit::Error;
@@ -14,6 +14,7 @@ use crate::cli::{budget, signals};
 use kdissect::capture::tls::KeyLog;
 use kdissect::input::frames::Stated;
 use kdissect::protocol::layout::Catalogue;
+use kdissect::query::expression::Query;
 use kdissect::query::frames::FrameInput;
 pub use kdissect::query::reader::NODES;
 use kdissect::{CaptureInput, Outcome, Reader, Sink};
@@ -27,7 +28,8 @@ pub fn reader<'c>(
     options: &FilterArgs,
     account: &RunAccount,
 ) -> Result<Reader<'c>, Error> {
-    Ok(reader_with(catalogue, &options.port, key_log(&options.keylog, account)?))
+    let read_keys = if options.ignores_key_variable { named_key_log } else { key_log };
+    Ok(reader_with(catalogue, &options.port, read_keys(&options.keylog, account)?))
 }
 
 /// A reader with these ports and secrets.
@@ -95,4 +97,12 @@ fn explain(outcome: &Outcome, is_written: bool, account: &RunAccount) {
 /// Shows notes on standard error.
 pub fn say_notes(notes: impl IntoIterator<Item = impl std::fmt::Display>) {
     notes.into_iter().for_each(|note| say_wrapped(format!("note: {note}")));
+}
+
+/// Says so if an expression could not be applied to some records of log files, which makes the result incomplete.
+pub fn say_unsearched(query: &Query) {
+    if let Some(note) = query.unsearched() {
+        say_notes([note]);
+        kdissect::query::reader::report_missed(budget::get());
+    }
 }

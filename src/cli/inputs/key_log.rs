@@ -23,21 +23,31 @@ const NO_LINE: &str =
 /// # Errors
 /// If one of `files` cannot be opened. The file of the environment variable may be created later.
 pub fn key_log(files: &[PathBuf], account: &RunAccount) -> Result<KeyLog, Error> {
+    let mut log = named_key_log(files, account)?;
+    // The variable is often set for other programs, so its log gets no note.
+    if let Some(path) = environment_path()
+        && !files.contains(&path)
+    {
+        log.add(escape::file_name(&path), Box::new(Later { path, file: None }));
+        output_files::keep_private();
+    }
+    Ok(log)
+}
+
+/// Reads only these key logs.
+///
+/// # Errors
+/// If one cannot be opened.
+pub fn named_key_log(files: &[PathBuf], account: &RunAccount) -> Result<KeyLog, Error> {
     let mut log = KeyLog::new(budget::get());
     for path in files {
         let name = escape::file_name(path);
         let file = File::open(path).map_err(|error| Error(format!("{name}: {error}")))?;
         log.add(name, Box::new(file));
     }
-    // The variable is often set for other programs, so its log gets no note.
     for (name, is_empty) in log.without_secrets() {
         let reason = if is_empty { "it is empty" } else { NO_LINE };
         account.say_once(format!("note: {name} has no secrets: {reason}"));
-    }
-    if let Some(path) = environment_path()
-        && !files.contains(&path)
-    {
-        log.add(escape::file_name(&path), Box::new(Later { path, file: None }));
     }
     if !log.is_empty() {
         output_files::keep_private();

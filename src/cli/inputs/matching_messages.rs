@@ -59,15 +59,28 @@ impl Found {
             numbers: Numbers::default(),
             has_credentials: false,
             wants_failed_attempts: filter.selects_whole_connections() && options.first.is_none(),
+            names_connections: *filter != Filter::default(),
+            has_encrypted: false,
+            lacks_secrets: false,
             account: account.clone(),
             for_connections: room("later connections cannot be selected"),
             for_packets: needs_packets.then(|| room("later packets have no comments")),
         };
         let read = read_messages(files, filter, options.first, options, catalogue, &mut search, account)?;
-        if search.numbers.0.is_empty() {
+        if search.numbers.0.is_empty() && !search.has_encrypted {
+            if search.lacks_secrets {
+                let text = "some connections use TLS, and their messages cannot be read; pass the secrets with --keylog";
+                return Err(Error(text.to_owned()).into());
+            }
             // The reasons of a filter have been shown.
             let text = if read.is_filtered_out { "" } else { "no message matches" };
             return Err(Error(text.to_owned()).into());
+        }
+        if search.lacks_secrets && !search.wants_failed_attempts {
+            budget::get().report_limit(
+                "the filter was not applied to some connections with TLS",
+                "pass their secrets with --keylog",
+            );
         }
         if read.surplus.has_topics || read.surplus.has_rows || read.looseness.is_some() {
             say_notes([WHOLE_MESSAGES]);
@@ -117,6 +130,12 @@ struct Search {
     has_credentials: bool,
     /// Whether failed attempts to connect are selected too. They tell a broker that is down from a frozen one.
     wants_failed_attempts: bool,
+    /// Whether there is a filter. Otherwise TLS must be on a port of Kafka to be selected.
+    names_connections: bool,
+    /// Whether a connection was selected whose messages cannot be decrypted.
+    has_encrypted: bool,
+    /// Whether there is such a connection, selected or not.
+    lacks_secrets: bool,
     account: RunAccount,
     for_connections: Account,
     for_packets: Option<Account>,
@@ -163,6 +182,25 @@ impl SessionSink for Search {
         if self.wants_failed_attempts && connection.failure.is_some() && connection.is_kafka_port {
             self.connections.select(connection.number);
         }
+        if connection.hides_messages()
+            && (connection.is_kafka_port || self.names_connections && self.wants_failed_attempts)
+        {
+            self.lacks_secrets = true;
+            // Only a copy of the packets is of use without the secrets.
+            if self.wants_failed_attempts && self.for_packets.is_some() {
+                self.has_encrypted = true;
+                self.connections.select(connection.number);
+            }
+        }
+    }
+
+    fn skip_closed(&mut self, connection: &ClosedConnection) {
+        self.lacks_secrets |=
+            !self.wants_failed_attempts && connection.hides_messages() && connection.is_kafka_port;
+    }
+
+    fn has_result_without_messages(&self) -> bool {
+        self.has_encrypted
     }
 }
 

@@ -1,11 +1,12 @@
 //! Passes the messages of captures or frames through a filter to a sink.
 
 use std::io;
+use std::path::Path;
 
-use super::Inputs;
 use super::capture_reader::{read, read_frames, reader_with, say_notes};
 use super::key_log::key_log;
 use super::sources::Input;
+use super::{Inputs, redirected};
 use crate::cli::account::RunAccount;
 use crate::cli::arguments::filter::CaptureArgs;
 use crate::cli::arguments::settings;
@@ -79,7 +80,10 @@ impl MessageOptions {
     /// If a key log cannot be read.
     pub(super) fn of(args: &CaptureArgs, account: &RunAccount) -> Result<MessageOptions, Error> {
         Ok(MessageOptions {
-            is_piped: args.files.is_empty() || !args.files.iter().all(|path| path.is_file()),
+            is_piped: match &args.files[..] {
+                [] => !redirected::is_file(Path::new("-")),
+                files => !files.iter().all(|path| redirected::is_file(path)),
+            },
             keys: Some(key_log(&args.filter.keylog, account)?),
             account: account.clone(),
             ports: args.filter.port.clone(),

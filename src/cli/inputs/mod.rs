@@ -12,6 +12,7 @@ pub mod matching_messages;
 pub mod message_reader;
 pub mod packet_files;
 pub mod pasted_text;
+mod redirected;
 pub mod related_messages;
 mod resolved;
 pub mod rows;

@@ -84,7 +84,7 @@ impl OutputFile {
 /// # Errors
 /// If one is among the files. `instead` is what the user can do.
 pub fn refuse_streams(files: &[PathBuf], instead: &str) -> Result<(), Error> {
-    for file in files {
+    for file in files.iter().filter(|file| !super::redirected::is_file(file)) {
         if file == Path::new("-") {
             return Err(Error(format!("standard input cannot be read twice; {instead}")));
         }

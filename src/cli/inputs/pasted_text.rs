@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use super::error_messages::explain_later;
-use super::sources::{CaptureInput, Input, NoBytes, NoBytesCause, Source, by_content};
+use super::sources::{CaptureInput, Source, Unusable, by_content};
 use crate::cli::account::RunAccount;
 use crate::cli::arguments::options::{InputArg, InputArgs};
 use crate::cli::budget;
@@ -168,7 +168,7 @@ pub(super) fn text_sources(
     let decoded = match or_idle_thread(&name, decoded) {
         Ok(decoded) => decoded,
         Err(error) => {
-            return vec![Source::Other(Input::NoBytes(NoBytes { name, cause: NoBytesCause::Text(error) }))];
+            return vec![Source::Unusable(Unusable { name, reason: error.to_string(), is_text: true })];
         }
     };
     say_notes(&name, &decoded, account);
@@ -197,7 +197,7 @@ pub(super) fn text_sources(
         };
         remember_reading(&name, &dump, account);
         let frames = FrameInput { line_ends: dump.line_ends, ..FrameInput::new(name, dump.bytes) };
-        Source::Other(by_content(frames, path, args))
+        by_content(frames, path, args)
     };
     dumps.into_iter().map(input).collect()
 }

@@ -55,7 +55,8 @@ pub fn numbers(
     if args.output.with.is_empty() {
         return Ok(None);
     }
-    let is_piped = args.files.is_empty() || args.files.iter().any(|path| path.as_os_str() == "-");
+    let reads_standard_input = args.files.is_empty() || args.files.iter().any(|path| path.as_os_str() == "-");
+    let is_piped = reads_standard_input && !super::redirected::is_file("-".as_ref());
     if is_piped || inputs.iter().any(|input| input.size.is_none()) {
         return Err(Error("--with reads a capture twice; save it to a file first".to_owned()));
     }

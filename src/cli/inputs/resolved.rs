@@ -4,9 +4,10 @@ use std::path::PathBuf;
 
 use super::message_reader::MessageOptions;
 use super::rows::find_segments;
-use super::selectors::{Detection, InputKind, Mixture, Reaction, Selectors, Task};
+use super::selectors::{Detection, InputKind, Mixture, Selectors, Task};
 use super::sources::{
-    CaptureInput, Input, NoBytesCause, SHORT, Source, captures_or_others, sources, sources_by_origin,
+    CaptureInput, Input, SHORT, Source, Unusable, captures_or_others, refuse_pipe_among, sources,
+    sources_by_origin,
 };
 use super::stated_frames::settle;
 use crate::cli::account::RunAccount;
@@ -15,7 +16,7 @@ use crate::cli::arguments::message_parts::ExtentArgs;
 use crate::cli::arguments::options::{InputArg, InputArgs};
 use crate::cli::exit::Error;
 use kdissect::input::frames::Stated;
-use kdissect::protocol::decode::frame::{MIN_RESPONSE_SIZE, bad_size, other_format};
+use kdissect::protocol::decode::frame::{MIN_RESPONSE_SIZE, bad_size, other_format, other_kind_of_file};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::query::Filter;
 use kdissect::query::frames::{FrameInput, Preview, begins_with_messages};
@@ -57,12 +58,20 @@ impl Inputs {
         let found = match task.opening_rules().detection {
             Detection::ByContent => sources(files, args, account)?,
             Detection::SegmentsFirst if are_plain_files => match find_segments(files)? {
-                Some(segments) => segments.into_iter().map(Input::Log).map(Source::Other).collect(),
-                None => captures_or_others(files, args, account)?,
+                (segments, _) if segments.is_empty() => captures_or_others(files, args, account)?,
+                (segments, others) => {
+                    let mut found = Vec::from_iter(segments.into_iter().map(Input::Log).map(Source::Other));
+                    if !others.is_empty() {
+                        found.extend(captures_or_others(&others, args, account)?);
+                    }
+                    found
+                }
             },
             Detection::SegmentsFirst | Detection::PacketsFirst => captures_or_others(files, args, account)?,
         };
-        Inputs::accept(task, found, account)
+        // Only a text gives several inputs, and a piece of a message in a log can look like anything.
+        let is_whole = found.len() <= files.len().max(1);
+        Inputs::accept(task, found, is_whole && !args.no_size && args.input != InputArg::Frames, account)
     }
 
     /// Opens each file and text by itself, and returns it with its name.
@@ -76,7 +85,11 @@ impl Inputs {
         account: &RunAccount,
     ) -> Result<Vec<(String, Inputs)>, Error> {
         let origins = sources_by_origin(files, args, account)?.into_iter();
-        origins.map(|origin| Ok((origin.name, Inputs::accept(task, origin.sources, account)?))).collect()
+        let accept = |sources: Vec<Source>| {
+            let is_whole = sources.len() == 1;
+            Inputs::accept(task, sources, is_whole, account)
+        };
+        origins.map(|origin| Ok((origin.name, accept(origin.sources)?))).collect()
     }
 
     /// Opens the inputs of a command with filters, and applies its options.
@@ -97,8 +110,8 @@ impl Inputs {
             input.input = InputArg::Segment;
         }
         let mut inputs = Inputs::open(task, &args.files, &input, account)?;
-        if rules.foreign == Reaction::Refuse && !stated.no_size {
-            inputs.refuse_foreign(args.files.len(), catalogue)?;
+        if rules.detection != Detection::ByContent && !stated.no_size {
+            inputs.refuse_without_messages(args.files.len(), catalogue)?;
         }
         inputs.check_mixture(rules.mixture)?;
         inputs.keep_usable_logs(task)?;
@@ -181,29 +194,46 @@ impl Inputs {
         self.others.iter().filter_map(Input::frames)
     }
 
-    fn accept(task: Task, found: Vec<Source>, account: &RunAccount) -> Result<Inputs, Error> {
-        let rules = task.opening_rules();
+    /// Takes the usable inputs. Any other makes the run fail, once these are shown. `has_signatures` is whether the first
+    /// bytes of an input can say that it is not Kafka's.
+    fn accept(
+        task: Task,
+        found: Vec<Source>,
+        has_signatures: bool,
+        account: &RunAccount,
+    ) -> Result<Inputs, Error> {
         let mut inputs = Inputs::default();
+        let mut refusals = Vec::new();
         for source in found {
             match source {
                 Source::Capture(capture) => inputs.captures.push(capture),
-                Source::Other(Input::NoBytes(input)) if rules.no_bytes == Reaction::Refuse => {
-                    let is_foreign =
-                        rules.foreign == Reaction::Refuse && matches!(input.cause, NoBytesCause::Text(_));
-                    let reason =
-                        if is_foreign { format!("{NEITHER}: {}", input.reason()) } else { input.reason() };
-                    if input.is_malformed() {
-                        account.fail_as_malformed();
-                    }
-                    return Err(Error(format!("{}: {reason}", input.name)));
+                Source::Unusable(Unusable { name, reason, is_text: true })
+                    if task.opening_rules().detection != Detection::ByContent =>
+                {
+                    refusals.push(format!("{name}: {NEITHER}: {reason}"));
                 }
-                Source::Other(input) => inputs.others.push(input),
+                Source::Unusable(Unusable { name, reason, .. }) => refusals.push(format!("{name}: {reason}")),
+                Source::Other(input) => {
+                    match input.frames().and_then(|frames| other_kind_of_file(&frames.begun)) {
+                        Some(kind) if has_signatures => {
+                            refusals.push(format!("{}: {NEITHER}: it looks like {kind}", input.name()));
+                        }
+                        _ => inputs.others.push(input),
+                    }
+                }
             }
         }
+        let failure = if inputs.names().count() == 0 { refusals.pop() } else { None };
+        refusals.into_iter().for_each(|line| account.refuse(line));
+        if let Some(line) = failure {
+            return Err(Error(line));
+        }
+        refuse_pipe_among(&inputs.captures)?;
         Ok(inputs)
     }
 
-    fn refuse_foreign(&self, files: usize, catalogue: &Catalogue) -> Result<(), Error> {
+    /// Refuses bytes of which only a tree can say more.
+    fn refuse_without_messages(&self, files: usize, catalogue: &Catalogue) -> Result<(), Error> {
         // Only a text gives several inputs, and a piece of a message in a log can look like anything.
         let has_pieces = self.frames().count() > files.max(1);
         for FrameInput { name, begun, .. } in self.frames() {

@@ -37,15 +37,11 @@ pub enum Task {
     Compare,
 }
 
-/// How a task opens its inputs. Scripts rely on these differences, and on the exit statuses that follow from them.
+/// How a task opens its inputs.
 #[derive(Clone, Copy)]
 pub struct OpeningRules {
     pub detection: Detection,
     pub mixture: Mixture,
-    /// For an empty input, or a text without bytes.
-    pub no_bytes: Reaction,
-    /// For bytes that are evidently not Kafka's.
-    pub foreign: Reaction,
 }
 
 /// What an input is taken for if it can be read in several ways.
@@ -66,14 +62,6 @@ pub enum Mixture {
     /// Either captures, or frames and log files.
     CapturesApart,
     OneKind,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Reaction {
-    /// The command reports the input in its place, and goes on.
-    Report,
-    /// The command does not run, and the exit status is 2.
-    Refuse,
 }
 
 /// What an option is about.
@@ -101,8 +89,6 @@ enum Meaning {
     Describes,
     /// One of the two, depending on the [frames](super::stated_frames).
     FiltersOrDescribes,
-    /// It has no effect. The text follows its name in a note.
-    Ignored(&'static str),
     /// The run makes no sense. The text follows its name in the error.
     Inapplicable(&'static str),
 }
@@ -115,9 +101,6 @@ fn meaning(subject: Subject, kind: InputKind, task: Task) -> Meaning {
                 Meaning::Describes
             }
             (Subject::Identity, _) => Meaning::FiltersOrDescribes,
-            (Subject::Topic, Task::Show) => {
-                Meaning::Ignored("does not select frames; use --where \"topic == 'NAME'\"")
-            }
             // Lists and timelines have all frames in connection 1.
             (Subject::Connection, Task::List | Task::Follow) => Meaning::Filters,
             (Subject::Connection | Subject::Packets, _) => {
@@ -128,7 +111,9 @@ fn meaning(subject: Subject, kind: InputKind, task: Task) -> Meaning {
             }
         },
         InputKind::Records | InputKind::OtherLog => match (subject, task) {
-            (Subject::Identity, Task::Show | Task::Check) => Meaning::Ignored("does not apply to log files"),
+            (Subject::Identity, Task::Show | Task::Check) => {
+                Meaning::Inapplicable("does not apply to log files")
+            }
             (_, Task::Check) => {
                 Meaning::Inapplicable("does not apply to log files, which are checked as a whole")
             }
@@ -162,14 +147,12 @@ impl<'s> Selectors<'s> {
         Selectors { task, messages: &args.messages, filter: &args.filter, query, has_related: false }
     }
 
-    /// Checks the options against the kinds of the inputs, and says which of them have no effect.
+    /// Checks the options against the kinds of the inputs.
     ///
     /// # Errors
     /// If one does not apply.
     pub fn check(&self, kinds: &[InputKind]) -> Result<(), Error> {
-        for note in self.notes(kinds)? {
-            say(format!("note: {note}"));
-        }
+        self.check_options(kinds)?;
         if self.task == Task::Show
             && kinds.contains(&InputKind::OtherLog)
             && self.query.is_some_and(|query| query.search().is_some())
@@ -185,35 +168,22 @@ impl<'s> Selectors<'s> {
         self.task.opening_rules().mixture.allows(kinds)
             && kinds.iter().all(|kind| self.task.reads(*kind))
             && !(lacks_version && self.task.may_need_version(kinds))
-            && self.notes(kinds).is_ok_and(|notes| notes.is_empty())
+            && self.check_options(kinds).is_ok()
     }
 
-    /// The filters for the frames among inputs of these kinds. Beside a capture, that is only the expression.
-    pub fn for_frames(&self, kinds: &[InputKind]) -> FilterArgs {
-        let all = self.filter.clone();
-        if !kinds.contains(&InputKind::Capture) {
-            return all;
-        }
-        FilterArgs { expression: all.expression, grep: all.grep, ..FilterArgs::default() }
-    }
-
-    /// Whether `--topic` filters frames.
-    pub fn filters_frames_by_topic(&self) -> bool {
-        meaning(Subject::Topic, InputKind::Frames, self.task) == Meaning::Filters
-    }
-
-    fn notes(&self, kinds: &[InputKind]) -> Result<Vec<String>, Error> {
-        let mut notes = Vec::new();
+    fn check_options(&self, kinds: &[InputKind]) -> Result<(), Error> {
         for (option, subject) in self.given() {
-            let meanings = Vec::from_iter(kinds.iter().map(|kind| meaning(subject, *kind, self.task)));
-            // Other inputs beside a capture are filtered only by the expression.
-            let is_for_capture = kinds.contains(&InputKind::Capture) && subject != Subject::Expression;
-            for meaning in &meanings {
-                match meaning {
-                    Meaning::Inapplicable(reason) if !is_for_capture => {
+            for kind in kinds {
+                match meaning(subject, *kind, self.task) {
+                    Meaning::Inapplicable(reason) => {
                         let has_groups_in_keys =
                             kinds.contains(&InputKind::Records) && self.task != Task::Check;
                         let tip = if has_groups_in_keys && self.names_groups() { GROUP_IN_KEY } else { "" };
+                        if kinds.contains(&InputKind::Capture) {
+                            return Err(Error(format!(
+                                "{option} applies only to the captures; read the other inputs separately"
+                            )));
+                        }
                         return Err(Error(format!("{option} {reason}{tip}")));
                     }
                     Meaning::Describes if subject == Subject::Topic && self.has_several_topics() => {
@@ -223,13 +193,8 @@ impl<'s> Selectors<'s> {
                     _ => {}
                 }
             }
-            if let Some(first @ Meaning::Ignored(reason)) = meanings.first()
-                && meanings.iter().all(|meaning| meaning == first)
-            {
-                notes.push(format!("{option} {reason}"));
-            }
         }
-        Ok(notes)
+        Ok(())
     }
 
     fn names_groups(&self) -> bool {
@@ -298,15 +263,13 @@ impl Task {
     pub fn opening_rules(self) -> OpeningRules {
         use Detection::{ByContent, PacketsFirst, SegmentsFirst};
         use Mixture::{Any, CapturesApart, OneKind};
-        use Reaction::{Refuse, Report};
-        let (detection, mixture, no_bytes, foreign) = match self {
-            Task::Show | Task::Explore => (ByContent, Any, Report, Report),
-            Task::Compare => (ByContent, Any, Refuse, Report),
-            Task::Check => (ByContent, CapturesApart, Refuse, Report),
-            Task::List => (SegmentsFirst, OneKind, Refuse, Refuse),
-            Task::Follow => (PacketsFirst, OneKind, Refuse, Refuse),
+        let (detection, mixture) = match self {
+            Task::Show | Task::Explore | Task::Compare => (ByContent, Any),
+            Task::Check => (ByContent, CapturesApart),
+            Task::List => (SegmentsFirst, OneKind),
+            Task::Follow => (PacketsFirst, OneKind),
         };
-        OpeningRules { detection, mixture, no_bytes, foreign }
+        OpeningRules { detection, mixture }
     }
 
     /// Whether `--api` and the direction describe frames if these allow both meanings. A list of mixed responses is

@@ -8,6 +8,7 @@ use std::sync::LazyLock;
 
 use super::error_messages::explain_later;
 use super::pasted_text::{TEXT_HEAD, TextContent, packets_of_text, read_text, shows_packets, text_sources};
+use super::redirected::Redirected;
 use super::rows::log_file;
 use crate::cli::account::RunAccount;
 use crate::cli::arguments::options::{InputArg, InputArgs};
@@ -33,6 +34,8 @@ pub(super) enum Source {
     /// A capture. It is read later, since it may be large or still growing.
     Capture(CaptureInput),
     Other(Input),
+    /// It has no bytes, or is another kind of file.
+    Unusable(Unusable),
 }
 
 /// An input that is not a capture.
@@ -40,40 +43,30 @@ pub enum Input {
     Frames(FrameInput),
     /// A log file. It is read later, since it may be large.
     Log(LogInput),
-    NoBytes(NoBytes),
 }
 
-/// An input from which no bytes can be taken.
-pub struct NoBytes {
+/// An input from which no bytes of Kafka can be taken.
+pub(super) struct Unusable {
     /// The name for messages.
     pub name: String,
-    pub cause: NoBytesCause,
+    pub reason: String,
+    /// Whether it is a text that cannot be parsed.
+    pub is_text: bool,
 }
 
-/// The reason why an input has no bytes.
-pub enum NoBytesCause {
-    Empty,
-    /// It is a text that cannot be parsed.
-    Text(text::TextError),
-    /// It was damaged as it was saved.
-    Saved(Mishap),
-}
+const EMPTY: &str = "empty input";
 
-impl NoBytes {
-    pub fn reason(&self) -> String {
-        match &self.cause {
-            NoBytesCause::Empty => "empty input".to_owned(),
-            NoBytesCause::Text(error) => error.to_string(),
-            NoBytesCause::Saved(mishap) => mishap.to_string(),
-        }
+impl Source {
+    fn unusable(name: String, reason: impl ToString) -> Source {
+        Source::Unusable(Unusable { name, reason: reason.to_string(), is_text: false })
     }
 
-    /// Whether it could be read as malformed frames. It then has their exit status, which scripts rely on.
-    pub fn is_malformed(&self) -> bool {
-        match &self.cause {
-            NoBytesCause::Empty | NoBytesCause::Saved(Mishap::TextBefore(_)) => false,
-            NoBytesCause::Text(error) => error.is_like_bytes(),
-            NoBytesCause::Saved(Mishap::Utf16 | Mishap::CrLf) => true,
+    /// Frames, unless there are no bytes.
+    fn of_frames(frames: FrameInput) -> Source {
+        if frames.begun.is_empty() {
+            Source::unusable(frames.name, EMPTY)
+        } else {
+            Source::Other(Input::Frames(frames))
         }
     }
 }
@@ -84,16 +77,6 @@ impl Input {
         match self {
             Input::Frames(input) => &input.name,
             Input::Log(input) => &input.name,
-            Input::NoBytes(input) => &input.name,
-        }
-    }
-
-    /// Frames, unless there are no bytes.
-    pub fn of_frames(frames: FrameInput) -> Input {
-        if frames.begun.is_empty() {
-            Input::NoBytes(NoBytes { name: frames.name, cause: NoBytesCause::Empty })
-        } else {
-            Input::Frames(frames)
         }
     }
 
@@ -184,7 +167,21 @@ pub fn captures(files: &[PathBuf], account: &RunAccount) -> Result<Vec<CaptureIn
             Err(Error(format!("{}: not a packet capture (expected pcap or pcapng)", name(path))))
         }
     };
-    paths(files)?.into_iter().map(only_capture).collect()
+    let captures = paths(files)?.into_iter().map(only_capture).collect::<Result<Vec<_>, _>>()?;
+    refuse_pipe_among(&captures)?;
+    Ok(captures)
+}
+
+/// Refuses a pipe among several captures. They are read ahead for the packets that they share, which would otherwise
+/// count twice and look like retransmissions.
+pub(super) fn refuse_pipe_among(captures: &[CaptureInput]) -> Result<(), Error> {
+    match captures.iter().find(|capture| capture.size.is_none()) {
+        Some(pipe) if captures.len() > 1 => Err(Error(format!(
+            "{}: a pipe cannot be compared with other captures, which needs two passes; save it to a file first",
+            pipe.name
+        ))),
+        _ => Ok(()),
+    }
 }
 
 /// Opens inputs of any type. In contrast to [`sources`], text is read as packets wherever that is possible,
@@ -236,27 +233,33 @@ fn capture(path: &Path, is_needed: bool, account: &RunAccount) -> Result<Recogni
     if !is_capture {
         let mut text = Vec::new();
         bytes.by_ref().take(TEXT_HEAD).read_to_end(&mut text).map_err(unreadable)?;
-        refuse(path, PackedFile::named(path, &text))?;
+        let packed = PackedFile::named(path, &text);
+        if is_needed {
+            refuse(path, packed)?;
+        }
         let mishap = Mishap::of(&text);
         if is_needed && let Some(mishap) = mishap {
             return Err(Error(format!("{name}: {mishap}")));
         }
-        if mishap.is_none() && shows_packets(&text) {
+        if packed.is_none() && mishap.is_none() && shows_packets(&text) {
             read_whole(path, &mut bytes, &mut text)?;
             if let Some(input) = packets_of_text(&name, &text, is_needed, account) {
                 return Ok(Recognized::Capture(input));
             }
         }
-        return match text.is_empty() {
-            true => Err(Error(format!("{name}: empty input"))),
-            false => Ok(Recognized::Other(Box::new(Cursor::new(text).chain(bytes)), size)),
-        };
+        if is_needed && text.is_empty() {
+            return Err(Error(format!("{name}: {EMPTY}")));
+        }
+        return Ok(Recognized::Other(Box::new(Cursor::new(text).chain(bytes)), size));
     }
     Ok(Recognized::Capture(recognized(path, size, Box::new(bytes))))
 }
 
 /// A capture that has been recognized. A file is closed until it is read, since there may be thousands.
 fn recognized(path: &Path, size: Option<u64>, bytes: Box<dyn Read + Send>) -> CaptureInput {
+    if let Some(file) = Redirected::at(path) {
+        return CaptureInput::repeatable(name(path), file.size, || file.open());
+    }
     match size {
         Some(size) => CaptureInput::file(path, size),
         None => CaptureInput::stream(&name(path), bytes),
@@ -353,6 +356,9 @@ fn name(path: &Path) -> String {
 
 /// Opens a file, or standard input for `-`. Also returns the size of regular files.
 fn open(path: &Path) -> Result<(Box<dyn Read + Send>, Option<u64>), Error> {
+    if let Some(file) = Redirected::at(path) {
+        return Ok((file.open(), Some(file.size)));
+    }
     if path == Path::new("-") {
         return Ok((Box::new(io::stdin()), None));
     }
@@ -441,15 +447,18 @@ fn detect(
         let (is_one, bytes) = recognize(open).map_err(unreadable)?;
         (is_capture, open) = (is_one, Box::new(bytes));
     }
-    if is_capture {
+    if is_capture && size != Some(0) {
         return Ok(vec![Source::Capture(recognized(path, size, open))]);
     }
     let mut bytes = Vec::new();
     open.by_ref().take(HEAD as u64).read_to_end(&mut bytes).map_err(unreadable)?;
-    refuse(path, if is_detected { PackedFile::named(path, &bytes) } else { PackedFile::pointer(&bytes) })?;
+    if let Some(packed) =
+        if is_detected { PackedFile::named(path, &bytes) } else { PackedFile::pointer(&bytes) }
+    {
+        return Ok(vec![Source::unusable(name(path), packed)]);
+    }
     if is_detected && let Some(mishap) = Mishap::of(&bytes) {
-        let input = NoBytes { name: name(path), cause: NoBytesCause::Saved(mishap) };
-        return Ok(vec![Source::Other(Input::NoBytes(input))]);
+        return Ok(vec![Source::unusable(name(path), mishap)]);
     }
     let kind = match specified {
         Specified::Nothing if is_segment(&bytes) => Some(LogFileKind::Segment),
@@ -461,7 +470,7 @@ fn detect(
     }
     let is_whole = read_up_to(&mut open, SHORT, &mut bytes).map_err(unreadable)?;
     if !is_whole && !text::is_text(&bytes) && !args.no_size {
-        let file = size.is_some().then(|| path.to_owned());
+        let file = (size.is_some() && path != Path::new("-")).then(|| path.to_owned());
         let frames = FrameInput { rest: open, file, ..FrameInput::new(name(path), bytes) };
         return Ok(vec![Source::Other(Input::Frames(frames))]);
     }
@@ -470,14 +479,14 @@ fn detect(
         && let Some(len) = token_len(&bytes)
     {
         bytes.truncate(len);
-        return Ok(vec![Source::Other(Input::of_frames(FrameInput::new(name(path), bytes)))]);
+        return Ok(vec![Source::of_frames(FrameInput::new(name(path), bytes))]);
     }
     Ok(match read_text(&name(path), &bytes, TextContent::of(args), account) {
         Some(decoded) if matches!(specified, Specified::Nothing) || args.reads_titles => {
             with_titles(text_sources(name(path), decoded, path, args, account), titles(&bytes))
         }
         Some(decoded) => text_sources(name(path), decoded, path, args, account),
-        None => vec![Source::Other(by_content(FrameInput::new(name(path), bytes), path, args))],
+        None => vec![by_content(FrameInput::new(name(path), bytes), path, args)],
     })
 }
 
@@ -571,7 +580,7 @@ pub(super) fn refuse_pointer(path: &Path) -> Result<(), Error> {
 }
 
 /// Detects the type of an input that is in memory.
-pub(super) fn by_content(mut input: FrameInput, path: &Path, args: &InputArgs) -> Input {
+pub(super) fn by_content(mut input: FrameInput, path: &Path, args: &InputArgs) -> Source {
     let FrameInput { name, begun: bytes, .. } = &mut input;
     let kind = match specified(args) {
         Specified::Log(kind) => Some(kind),
@@ -579,13 +588,13 @@ pub(super) fn by_content(mut input: FrameInput, path: &Path, args: &InputArgs) -
         Specified::Nothing => make_segment(name, bytes, args.shows_parts).then_some(LogFileKind::Segment),
         Specified::Frames | Specified::Capture => None,
     };
-    let Some(kind) = kind else { return Input::of_frames(input) };
-    Input::Log(LogInput {
+    let Some(kind) = kind else { return Source::of_frames(input) };
+    Source::Other(Input::Log(LogInput {
         name: input.name,
         file: with_topic(named(path, kind), args),
         size: Some(input.begun.len() as u64),
         bytes: LogBytes::Open(Box::new(Cursor::new(input.begun))),
-    })
+    }))
 }
 
 /// Replaces an input that is batches or old messages by these alone, and says how. Returns whether it has done so.

@@ -3,7 +3,7 @@
 //! They filter a conversation, whose frames identify each other. They describe frames whose identity would be a guess.
 //! The part of the inputs that is in memory decides.
 
-use super::selectors::Selectors;
+use super::selectors::{Selectors, Task};
 use super::sources::{Input, SHORT};
 use super::{FrameOptions, Inputs};
 use crate::cli::arguments::settings;
@@ -57,7 +57,8 @@ pub fn settle(
             filter.api_versions.clear();
         }
     }
-    if !selectors.filters_frames_by_topic() {
+    // The topic of a payload says how to decode it.
+    if stated.part.is_some() && selectors.task == Task::Show {
         filter.topics.clear();
     }
     Ok(stated)

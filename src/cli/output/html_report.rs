@@ -102,6 +102,8 @@ pub struct Contents<'c> {
     pub tables: &'c TableChoice,
     /// The interval of the charts, in nanoseconds.
     pub interval: Option<i64>,
+    /// Whether findings and their messages can show the content of records.
+    pub shows_records: bool,
 }
 
 /// Writes a report, and returns its findings.
@@ -113,7 +115,7 @@ pub fn write(
     (catalogue, filter): (&'static Catalogue, Filter),
     args: &CaptureArgs,
     output: &ReportArgs,
-    Contents { extent, ignored, tables: choice, interval }: Contents<'_>,
+    Contents { extent, ignored, tables: choice, interval, shows_records }: Contents<'_>,
     account: &RunAccount,
 ) -> Result<(Findings, Outcome), Error> {
     // Whoever gets the report does not have the directory.
@@ -132,6 +134,7 @@ pub fn write(
     };
     let mut check = Check::new(catalogue, &filter, budget::get(), WORDING, collected);
     check.ignored = ignored.to_vec();
+    check.quotes_keys = shows_records;
     let (outcome, origin) = read_into(&mut check, inputs, args, extent, (catalogue, &filter), account)?;
     let (findings, (tables, charts, failed)) =
         check.finish(|Collected { tables, charts, failed, .. }, cluster, ledger| {
@@ -144,7 +147,7 @@ pub fn write(
             let mut wanted = evidence(&findings, &charts);
             // What the client asked for often explains an error.
             wanted.extend(wanted.clone().iter().filter_map(|response| failed.get(response)));
-            messages(args, (catalogue, &filter), &printer, &findings, wanted, account)?
+            messages(args, (catalogue, &filter), &printer, &findings, (wanted, shows_records), account)?
         }
         Some(false) => {
             say("note: the report has no messages, since its input cannot be read twice");
@@ -208,7 +211,7 @@ fn messages(
     (catalogue, filter): (&'static Catalogue, &Filter),
     printer: &Printer<'_>,
     findings: &Findings,
-    wanted: BTreeSet<u64>,
+    (wanted, shows_records): (BTreeSet<u64>, bool),
     account: &RunAccount,
 ) -> Result<Messages, Error> {
     let Some(last) = wanted.last().copied() else { return Ok(Messages::default()) };
@@ -216,6 +219,7 @@ fn messages(
     decoder.limits = Limits { nodes: capture_reader::NODES, rules: true, ..Limits::default() };
     let mut evidence = Evidence {
         wanted,
+        shows_records,
         printer,
         decoder,
         clock: Clock::new(TimeForm::Absolute),
@@ -233,6 +237,7 @@ fn messages(
 /// Writes messages of a report.
 struct Evidence<'e> {
     wanted: BTreeSet<u64>,
+    shows_records: bool,
     printer: &'e Printer<'e>,
     decoder: Decoder<'e>,
     clock: Clock,
@@ -250,6 +255,15 @@ impl Evidence<'_> {
     }
 }
 
+/// Whether a message has records, or bytes that were not decoded with certainty.
+fn may_have_records(message: &Message<'_>) -> bool {
+    let is_known = matches!(message.identity, Identity::Request | Identity::Response(_));
+    message.summary.record_bytes > 0
+        || !is_known
+        || message.heading.header_version.is_none()
+        || !message.tree.is_sound()
+}
+
 impl Sink for Evidence<'_> {
     fn see(&mut self, message: &Message<'_>, _: &TopicNames) {
         self.clock.see(message.first.time);
@@ -258,6 +272,9 @@ impl Sink for Evidence<'_> {
     fn message(&mut self, message: &mut Message<'_>, names: &TopicNames) -> io::Result<()> {
         let is_large = message.frame.bytes.len() > MAX_MESSAGE || self.messages.html.len() > MAX_MESSAGES;
         if is_large || !self.wanted.contains(&message.number) {
+            return Ok(());
+        }
+        if !self.shows_records && may_have_records(message) {
             return Ok(());
         }
         let entry = entry(message, self.printer.context(names), &mut self.clock, None);

@@ -12,6 +12,7 @@ use std::sync::{Mutex, OnceLock, PoisonError};
 
 use clap::ArgMatches;
 
+use super::replacement::{self, NewContent};
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::inputs::key_log;
 use crate::cli::signals;
@@ -38,9 +39,9 @@ static IS_PRIVATE: AtomicBool = AtomicBool::new(false);
 /// Collects the inputs of the run.
 ///
 /// # Errors
-/// If an output is one of them.
+/// If an output is one of them, or another file that must not be replaced.
 pub fn begin(matches: &ArgMatches) -> Result<(), Error> {
-    let matches = matches.subcommand().map_or(matches, |(_, command)| command);
+    let (command, matches) = matches.subcommand().unwrap_or(("", matches));
     if matches!(matches.try_get_one::<bool>("show_secrets"), Ok(Some(true))) {
         keep_private();
     }
@@ -64,7 +65,21 @@ pub fn begin(matches: &ArgMatches) -> Result<(), Error> {
     }
     let ids = outputs.into_iter().filter_map(|path| FileId::of(path)).chain(redirected);
     let ids = OUTPUT_IDS.get_or_init(|| ids.collect());
-    ids.iter().find_map(|id| inputs.get(id)).map_or(Ok(()), |name| Err(both_input_and_output(name)))
+    if let Some(name) = ids.iter().find_map(|id| inputs.get(id)) {
+        return Err(both_input_and_output(name));
+    }
+    for id in OUTPUTS {
+        let content = match (command, id) {
+            ("cut" | "scrub" | "decrypt", _) | (_, "save_capture") => NewContent::Capture(command),
+            // `finish` sees whether it has become one.
+            ("", _) if matches.contains_id("repair") => NewContent::RepairedSegment,
+            _ => NewContent::Other,
+        };
+        for path in values::<PathBuf>(matches, id).into_iter().filter(|path| path.as_os_str() != "-") {
+            replacement::check(path, content)?;
+        }
+    }
+    Ok(())
 }
 
 /// Protects an input that is not among the arguments, such as a store that a properties file names.
@@ -147,6 +162,9 @@ pub fn finish(result: Result<Outcome, Error>) -> Result<Outcome, Error> {
         };
         let name = escape::file_name(file.target());
         if !has_failed {
+            if replacement::is_segment(file.target()) && !replacement::is_segment(file.path()) {
+                replacement::check(file.target(), NewContent::Other)?;
+            }
             file.commit(access()).map_err(|error| Error(format!("{name}: {error}")))?;
         } else if outcome == Outcome::Malformed && file.path() != file.target() {
             say(format!("note: {name} is unchanged, since there is nothing to write"));

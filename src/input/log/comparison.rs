@@ -1,5 +1,6 @@
 //! Compares the entries of an index with its segment. Both ascend, so the segment is read once.
 
+use std::collections::HashMap;
 use std::fs::{self, File};
 use std::io;
 use std::path::PathBuf;
@@ -58,6 +59,31 @@ impl Comparison {
             _ => ("transaction-index", parsed(aborted_txn(entry)).map(|entry| self.transaction(entry))),
         };
         Ok(mismatch.transpose()?.flatten().map(|(field, found)| (field, Violation::of(rule, found))))
+    }
+
+    /// Whether any of these entries of an offset or time index describes a batch of the segment. They need not ascend.
+    pub fn any_fits(&self, entries: &[&[u8]]) -> io::Result<bool> {
+        // The relative offsets, by the position or the timestamp of their entries.
+        let mut offsets = HashMap::<i64, Vec<i32>>::new();
+        for (key, relative_offset) in entries.iter().filter_map(|entry| fields(self.kind, entry)) {
+            offsets.entry(key).or_default().push(relative_offset);
+        }
+        let mut segment = Segment::new(File::open(&self.path)?, Some(self.base_offset));
+        while let Some(raw) = segment.next_raw()? {
+            let Some(batch) = EntryFacts::of(segment.bytes()).filter(|_| raw.is_intact) else { continue };
+            let key = match self.kind {
+                LogFileKind::OffsetIndex => i64::try_from(raw.part.start).ok(),
+                _ => batch.max_timestamp,
+            };
+            let is_in_batch = |relative: &i32| {
+                (batch.base_offset..=batch.last_offset)
+                    .contains(&self.base_offset.saturating_add((*relative).into()))
+            };
+            if key.and_then(|key| offsets.get(&key)).is_some_and(|offsets| offsets.iter().any(is_in_batch)) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     fn position(&mut self, OffsetEntry { relative_offset, position }: OffsetEntry) -> Mismatch {
@@ -142,5 +168,20 @@ impl Comparison {
         self.is_damaged |= !raw.is_intact && raw.part.kind != PartKind::Padding;
         self.current = Some((raw.part, EntryFacts::of(self.segment.bytes()).filter(|_| raw.is_intact)));
         Ok(true)
+    }
+}
+
+/// Whether Kafka can have written an entry of an offset or time index, for whatever content of the segment.
+pub(super) fn is_possible(kind: LogFileKind, entry: &[u8]) -> bool {
+    matches!(fields(kind, entry), Some((0.., 0..)))
+}
+
+/// The position or the timestamp of such an entry, and its relative offset.
+fn fields(kind: LogFileKind, entry: &[u8]) -> Option<(i64, i32)> {
+    match kind {
+        LogFileKind::OffsetIndex => {
+            parsed(offset_entry(entry)).map(|entry| (entry.position.into(), entry.relative_offset))
+        }
+        _ => parsed(time_entry(entry)).map(|entry| (entry.timestamp, entry.relative_offset)),
     }
 }

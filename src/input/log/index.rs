@@ -4,7 +4,7 @@
 use std::io::{self, Read};
 use std::sync::Arc;
 
-use super::comparison::Comparison;
+use super::comparison::{Comparison, is_possible};
 use super::window::Window;
 use super::{LogFile, LogFileKind, Part, PartKind, ROOT};
 use crate::protocol::codec::primitive::{int16, parsed, uint32};
@@ -64,13 +64,14 @@ enum OldEntries {
     NotYet,
     /// All further entries are old.
     Reached,
-    /// The file has no preallocated space, so an entry that does not fit is damage.
+    /// The file has no preallocated space or is damaged, so an entry that does not fit is damage.
     Impossible,
 }
 
 /// Reads a binary file beside a segment.
 pub struct Index<R> {
     window: Window<R>,
+    kind: LogFileKind,
     format: Format,
     layout: Arc<Layout>,
     /// The values of the ascending fields in the previous entry.
@@ -102,6 +103,7 @@ impl<R: Read> Index<R> {
         Some(Index {
             old_entries: if is_preallocated { OldEntries::NotYet } else { OldEntries::Impossible },
             window,
+            kind,
             format,
             layout,
             before: [None; 2],
@@ -166,7 +168,8 @@ impl<R: Read> Index<R> {
         Ok(Some(Part { kind: PartKind::Tree, start, len: read as u64 }))
     }
 
-    /// If an entry in `tree` does not fit and the file is preallocated, replaces all diagnostics by one note at that entry.
+    /// If an entry in `tree` does not fit and a truncation explains that, replaces all diagnostics by one note at that
+    /// entry. Kafka must be able to have written it and the later ones, and none of those may fit the segment.
     fn find_old_entries(&mut self, tree: &mut Tree, size: usize) -> io::Result<()> {
         let Some(first) = tree.diagnostics.iter().map(|found| found.offset as usize / size).min() else {
             return Ok(());
@@ -179,6 +182,13 @@ impl<R: Read> Index<R> {
             self.old_entries = OldEntries::Impossible;
             return Ok(());
         };
+        let entries = Vec::from_iter(ahead[first * size..padding * size].chunks(size));
+        let is_damaged = !entries.iter().all(|entry| is_possible(self.kind, entry))
+            || self.comparison.as_ref().map_or(Ok(false), |segment| segment.any_fits(&entries[1..]))?;
+        if is_damaged {
+            self.old_entries = OldEntries::Impossible;
+            return Ok(());
+        }
         self.old_entries = OldEntries::Reached;
         self.comparison = None;
         self.entries -= (self.current / size) as u64;

@@ -88,6 +88,7 @@ impl Scrubber {
         let has_true_lengths = is_doubted && malformed::is_padded(frame, tree);
         let data = tree.data(frame);
         let mut index = 0;
+        let mut last_array = None;
         while index < tree.nodes.len() {
             let node = &tree.nodes[index];
             let (start, stop) = (node.start() as usize, node.stop() as usize);
@@ -117,8 +118,14 @@ impl Scrubber {
                 index = tree.end(index);
                 continue;
             }
+            if node.kind() == Kind::Array {
+                last_array = Some(node);
+            }
             if !node.kind().is_container() || tree.is_leaf(index) {
-                self.leaf(tree, node, data, target);
+                // Only its array says what a string in it is.
+                let named =
+                    if node.flags().contains(Flags::ELEMENT) { last_array.unwrap_or(node) } else { node };
+                self.leaf(tree, node, tree.field_of(named), data, target);
             }
             index += 1;
         }
@@ -141,8 +148,8 @@ impl Scrubber {
         true
     }
 
-    /// Writes a leaf to `out`, which has its length and consists of zeros.
-    fn leaf(&mut self, tree: &Tree, node: &Node, data: Data<'_>, out: &mut [u8]) {
+    /// Writes a leaf to `out`, which has its length and consists of zeros. `named` is its field, or that of its array.
+    fn leaf(&mut self, tree: &Tree, node: &Node, named: &Field, data: Data<'_>, out: &mut [u8]) {
         let bytes = node.bytes(data);
         let field = tree.field_of(node);
         if out.len() != bytes.len() {
@@ -188,7 +195,7 @@ impl Scrubber {
                     let message = tree.layout(node.layout()).map_or("", |layout| &layout.name);
                     let is_local =
                         self.names.keeps_loopback && content == b"localhost" && field.name.ends_with("Host");
-                    if !is_local && !keywords::is_public(message, field, content) {
+                    if !is_local && !keywords::is_public(message, named, content) {
                         self.names.name(out);
                     }
                 }

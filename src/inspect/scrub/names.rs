@@ -4,6 +4,7 @@
 //! letters and digits become digits, so that the result is valid wherever the name was.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+use std::ops::Range;
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -102,8 +103,38 @@ impl Names {
     }
 
     fn characters(&self, text: &mut [u8]) {
-        /// What control characters and bytes outside of ASCII become. The latter would not be valid one by
-        /// one.
+        if text.is_ascii() {
+            return self.ascii(text);
+        }
+        if let Ok(name) = std::str::from_utf8(text) {
+            let replaced = self.permuted_codes(name.chars().map(u32::from), unicode_range);
+            let replaced = String::from_iter(replaced.into_iter().filter_map(char::from_u32));
+            return text.copy_from_slice(replaced.as_bytes());
+        }
+        // Since this is a permutation, the steps lead to bytes that no other name becomes.
+        loop {
+            let range = |code| if code < 0x80 { unicode_range(code) } else { 0x80..0x100 };
+            let replaced = self.permuted_codes(text.iter().map(|byte| u32::from(*byte)), range);
+            for (byte, code) in text.iter_mut().zip(replaced) {
+                *byte = code as u8;
+            }
+            if std::str::from_utf8(text).is_err() {
+                return;
+            }
+        }
+    }
+
+    /// Replaces each code by one of its range.
+    fn permuted_codes(&self, codes: impl Iterator<Item = u32>, range: fn(u32) -> Range<u32>) -> Vec<u32> {
+        let codes = Vec::from_iter(codes.map(|code| (code, range(code))));
+        let symbol = |(code, range): &(u32, Range<u32>)| ((code - range.start) as u16, range.len() as u16);
+        let mut symbols = Vec::from_iter(codes.iter().map(symbol));
+        self.permute(&mut symbols, b"unicode");
+        codes.iter().zip(symbols).map(|((_, range), symbol)| range.start + u32::from(symbol.0)).collect()
+    }
+
+    fn ascii(&self, text: &mut [u8]) {
+        /// What control characters become.
         const OTHER: u8 = b'x';
         let class = |byte: u8| match byte {
             b'a'..=b'z' => Some((b'a', 26)),
@@ -242,6 +273,28 @@ impl Names {
                 }
             }
         }
+    }
+}
+
+/// The characters that one can become in a name that is not ASCII. They have the same length in UTF-8.
+fn unicode_range(code: u32) -> Range<u32> {
+    /// The number of values of a symbol is limited.
+    const BLOCK: u32 = 0x8000;
+    let ranges = [
+        0..0x20,
+        0x30..0x3a,
+        0x41..0x5b,
+        0x61..0x7b,
+        0x80..0xa0,
+        0xa0..0x800,
+        0x800..0xd800,
+        0xe000..0x1_0000,
+    ];
+    match ranges.into_iter().find(|range| range.contains(&code)) {
+        Some(range) => range,
+        // Punctuation stays.
+        None if code < 0x80 => code..code + 1,
+        None => code / BLOCK * BLOCK..(code / BLOCK + 1) * BLOCK,
     }
 }
 

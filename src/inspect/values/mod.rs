@@ -13,7 +13,37 @@ pub(crate) use types::{Symbols, Type, Unit};
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub(crate) enum Number {
     Integer(i64),
+    /// An integer above the range of an i64, as ids often are.
+    Unsigned(u64),
     Float(f64),
+}
+
+impl Number {
+    /// Its exact value, if it is an integer.
+    pub fn whole(self) -> Option<i128> {
+        match self {
+            Number::Integer(number) => Some(number.into()),
+            Number::Unsigned(number) => Some(number.into()),
+            Number::Float(_) => None,
+        }
+    }
+
+    /// The nearest float.
+    pub fn rounded(self) -> f64 {
+        match self {
+            Number::Integer(number) => number as f64,
+            Number::Unsigned(number) => number as f64,
+            Number::Float(number) => number,
+        }
+    }
+
+    /// Compares integers exactly, and other numbers as floats.
+    pub fn compare(self, other: Number) -> Option<std::cmp::Ordering> {
+        match self.whole().zip(other.whole()) {
+            Some((own, other)) => Some(own.cmp(&other)),
+            None => self.rounded().partial_cmp(&other.rounded()),
+        }
+    }
 }
 
 /// A value of a message, or the reason why there is none.

@@ -18,6 +18,7 @@ mod requests;
 mod responses;
 mod rewrite;
 mod routes;
+mod users;
 
 use std::collections::HashMap;
 use std::io::{self, Read, Write};
@@ -31,6 +32,7 @@ pub use pool::Pool;
 pub use requests::{Pending, Requests, Seen};
 pub use responses::Responses;
 pub use rewrite::Router;
+pub use users::ProxyUser;
 
 use super::{Address, Tls, lock};
 use crate::protocol::layout::Catalogue;
@@ -58,6 +60,8 @@ pub struct Settings {
     pub brokers: Vec<Address>,
     /// The address to listen on.
     pub listen: IpAddr,
+    /// The only user besides root whose connections are accepted; `None` for anyone.
+    pub user: Option<ProxyUser>,
     /// The host that clients are sent to.
     pub advertise: String,
     /// The port for the first broker. Others get the next free ones. With 0, the system chooses each.
@@ -222,6 +226,9 @@ impl Shared {
         let (Ok(from), Ok(to)) = (client.peer_addr(), client.local_addr()) else { return Ok(()) };
         let (shared, broker, client) = (Arc::clone(self), broker.clone(), Arc::new(client));
         let serve = move || {
+            if let Some(Err(reason)) = shared.settings.user.map(|user| user.check(from, to)) {
+                return shared.notices.say(reason);
+            }
             lock(&shared.clients).insert([from, to], Arc::clone(&client));
             connection::serve(&shared, &client, from, &broker);
             lock(&shared.clients).remove(&[from, to]);
@@ -272,6 +279,7 @@ mod tests {
     fn the_proxy_and_a_live_view_fit_into_the_budget_together() {
         let (budget, catalogue) = (Budget::new(256 << 20), Box::leak(Box::new(Catalogue::embedded())));
         let settings = Settings {
+            user: None,
             brokers: Vec::new(),
             listen: [127, 0, 0, 1].into(),
             advertise: String::new(),

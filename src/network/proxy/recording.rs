@@ -49,7 +49,7 @@ pub(super) struct Recording<'r> {
 
 impl Recorder {
     pub fn new(has_tls: bool, say: fn(&str)) -> Recorder {
-        let writer = PacketWriter::new(Vec::new());
+        let writer = PacketWriter::new(Vec::new()).of_command("proxy");
         let output = Output { writer, packet: Vec::new(), file: None, error: None };
         Recorder {
             output: Mutex::new(output),

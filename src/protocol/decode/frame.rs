@@ -99,10 +99,26 @@ pub(crate) fn begins_with_text(input: &[u8]) -> bool {
     input.first_chunk::<8>().is_some_and(|first| first.iter().all(is_text))
 }
 
+/// The kind of file that the first bytes identify, if no connection and no message has such bytes.
+pub fn other_kind_of_file(input: &[u8]) -> Option<&'static str> {
+    const SIGNATURES: [(&[u8], &str); 9] = [
+        (b"\x89PNG", "a PNG image"),
+        (b"\xff\xd8\xff", "a JPEG image"),
+        (b"%PDF", "a PDF document"),
+        (b"PK\x03\x04", "a ZIP archive or a jar"),
+        (b"\x7fELF", "an ELF program"),
+        (b"GIF87a", "a GIF image"),
+        (b"GIF89a", "a GIF image"),
+        (b"PAR1", "a Parquet file"),
+        (b"SQLite format 3\0", "an SQLite database"),
+    ];
+    SIGNATURES.iter().find(|(signature, _)| input.starts_with(signature)).map(|(_, name)| *name)
+}
+
 /// Returns the protocol or file format that the first bytes identify, for those that are often mistaken for
 /// Kafka. Interpreted as a size, these bytes would mean hundreds of megabytes.
 fn other_protocol(input: &[u8]) -> Option<&'static str> {
-    const BEGINNINGS: [(&[u8], &str); 20] = [
+    const BEGINNINGS: [(&[u8], &str); 15] = [
         (b"GET ", "an HTTP request"),
         (b"POST", "an HTTP request"),
         (b"PUT ", "an HTTP request"),
@@ -113,11 +129,6 @@ fn other_protocol(input: &[u8]) -> Option<&'static str> {
         (b"PRI ", "an HTTP/2 connection"),
         (b"HTTP", "an HTTP response"),
         (b"SSH-", "an SSH connection"),
-        (b"\x89PNG", "a PNG image"),
-        (b"\xff\xd8\xff", "a JPEG image"),
-        (b"%PDF", "a PDF document"),
-        (b"PK\x03\x04", "a ZIP archive or a jar"),
-        (b"\x7fELF", "an ELF program"),
         (b"\x1f\x8b\x08", "gzip data"),
         (b"\x28\xb5\x2f\xfd", "zstd data"),
         (b"\x04\x22\x4d\x18", "an lz4 frame"),
@@ -133,6 +144,9 @@ fn other_protocol(input: &[u8]) -> Option<&'static str> {
     ];
     if let Some((_, name)) = BEGINNINGS.iter().find(|(beginning, _)| input.starts_with(beginning)) {
         return Some(name);
+    }
+    if let Some(kind) = other_kind_of_file(input) {
+        return Some(kind);
     }
     if CAPTURES.iter().any(|magic| input.starts_with(magic)) {
         return Some("a packet capture");

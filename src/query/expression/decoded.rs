@@ -83,10 +83,11 @@ fn any_in_json(value: &Json, path: &[Part], accept: Accept<'_>) -> bool {
         (_, Some(_)) => false,
         (Json::Null, None) => accept(Datum::Null),
         (Json::Bool(value), None) => accept(Datum::Bool(*value)),
-        (Json::Number(value), None) => accept(match value.as_i64() {
-            Some(value) => Datum::Integer(value),
-            None => Datum::Float(value.as_f64().unwrap_or(f64::NAN)),
-        }),
+        (Json::Number(value), None) => match (value.as_i64(), value.as_u64()) {
+            (Some(value), _) => accept(Datum::Integer(value)),
+            (None, Some(value)) => accept(Datum::Logical(Number::Unsigned(value), &value.to_string())),
+            (None, None) => accept(Datum::Float(value.as_f64().unwrap_or(f64::NAN))),
+        },
         (Json::String(value), None) => accept(Datum::Bytes(value.as_bytes())),
         (Json::Object(_), None) => accept(Datum::Structure(&value.to_string())),
     }
@@ -151,7 +152,9 @@ fn accept_scalar(value: Scalar<'_>, detail: &Detail, accept: Accept<'_>) -> bool
     let meaning = detail.meaning(value);
     accept(match (value, meaning.as_deref()) {
         (Scalar::Int(number), Some(text)) => Datum::Logical(Number::Integer(number), text),
-        (Scalar::Uint(number), _) if i64::try_from(number).is_err() => Datum::Float(number as f64),
+        (Scalar::Uint(number), _) if i64::try_from(number).is_err() => {
+            return accept(Datum::Logical(Number::Unsigned(number), &number.to_string()));
+        }
         (Scalar::Bytes(_), Some(text)) => text
             .parse()
             .map_or(Datum::Bytes(text.as_bytes()), |number| Datum::Logical(Number::Float(number), text)),

@@ -96,11 +96,8 @@ impl Matcher {
                 matches!(datum, Datum::Endpoint(end) if network.has(&end) == *wanted)
             }
             (Matcher::Null(wanted), datum) => (datum == Datum::Null) == *wanted,
-            (Matcher::Number(..), Datum::Logical(Number::Integer(value), _)) => {
-                self.accepts(Datum::Integer(value), row)
-            }
-            (Matcher::Number(..), Datum::Logical(Number::Float(value), _)) => {
-                self.accepts(Datum::Float(value), row)
+            (Matcher::Number(operator, number), Datum::Logical(value, _)) => {
+                is(*operator, value.compare(*number))
             }
             (_, Datum::Logical(_, text)) => self.accepts(Datum::Bytes(text.as_bytes()), row),
             (Matcher::Time(operator, wanted), datum) => {
@@ -108,15 +105,9 @@ impl Matcher {
                 let time = text.and_then(in_utc);
                 is(*operator, time.map(|time| time.cmp(wanted)))
             }
-            (Matcher::Number(operator, number), datum) => match (*number, datum) {
-                (Number::Integer(number), Datum::Integer(value)) => is(*operator, Some(value.cmp(&number))),
-                (Number::Integer(number), Datum::Float(value)) => {
-                    is(*operator, value.partial_cmp(&(number as f64)))
-                }
-                (Number::Float(number), Datum::Integer(value)) => {
-                    is(*operator, (value as f64).partial_cmp(&number))
-                }
-                (Number::Float(number), Datum::Float(value)) => is(*operator, value.partial_cmp(&number)),
+            (Matcher::Number(operator, number), datum) => match datum {
+                Datum::Integer(value) => is(*operator, Number::Integer(value).compare(*number)),
+                Datum::Float(value) => is(*operator, Number::Float(value).compare(*number)),
                 _ => *operator == Operator::NotEqual,
             },
             (Matcher::Bytes(equal, wanted), Datum::Bytes(bytes)) => (bytes == wanted) == *equal,

@@ -280,6 +280,8 @@ impl<'c> Scope<'c> {
                 }
                 Ok(written)
             }
+            // A host name is no address, and most messages have it in an array.
+            (Ok(_), Err(_)) if other == "address" => self.field(parts, wanted),
             (Err(_), Ok(meant)) => {
                 self.note(format!("{name} is read as {other}"));
                 Ok(meant)
@@ -336,10 +338,8 @@ impl<'c> Scope<'c> {
         let value_type = match (property.getter, rest) {
             (Getter::Field(name), _) => return self.field(&[Part::new(name, None, place)], wanted),
             _ if property.needs == Need::TableOfRecords && !is_in_table => {
-                let message = format!(
-                    "{} is only known in list --records and export --matching-rows --tables records",
-                    wanted.name
-                );
+                let message =
+                    format!("{} is only known in list --records and export --tables records", wanted.name);
                 return Err(QueryError::new(message, place));
             }
             (Getter::Text, _) if is_printed => {

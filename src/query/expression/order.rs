@@ -163,10 +163,7 @@ impl SortKey {
 impl Ord for SortKey {
     fn cmp(&self, other: &SortKey) -> Ordering {
         // A float stands for many large integers, so these also decide between those.
-        let parts = |number: Number| match number {
-            Number::Integer(number) => (number as f64, number),
-            Number::Float(number) => (number, number as i64),
-        };
+        let parts = |number: Number| (number.rounded(), number.whole().unwrap_or(number.rounded() as i128));
         match (self, other) {
             (SortKey::Number(own), SortKey::Number(other)) => {
                 let [own, other] = [*own, *other].map(parts);

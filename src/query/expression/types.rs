@@ -266,6 +266,10 @@ impl Unit {
             Unit::CaptureTime if plain != Some(0) => in_units(instant(text)?, 1),
             _ if plain.is_some() => plain.map(Number::Integer),
             Unit::Bit | Unit::CaptureTime => None,
+            // An integer that does not fit would be rounded, and match its neighbors.
+            Unit::Plain if text.trim_start_matches('-').bytes().all(|byte| byte.is_ascii_digit()) => {
+                text.parse().ok().map(Number::Unsigned)
+            }
             Unit::Plain => match text.parse() {
                 Ok(number) => Some(Number::Float(number)),
                 Err(_) => {

@@ -132,14 +132,17 @@ impl<'d> Reading<'d> {
 
     /// Processes the end of the inputs.
     pub fn finish(&mut self, sink: &mut (dyn Sink + Send)) -> io::Result<Outcome> {
+        let mut has_result = false;
         let mut selected = self.selection.before(sink);
         if !selected.is_done() {
             self.decoder.session.finish(&mut selected);
+            has_result = sink.session_sink().is_some_and(|sink| sink.has_result_without_messages());
+            selected = self.selection.before(sink);
             // The content of a file that cannot be read is unknown.
             let is_unread = self.decoder.failed_inputs > 0
                 && !self.decoder.has_segments
                 && self.decoder.session.other_traffic().is_none();
-            if self.decoder.session.messages() == 0 && !is_unread {
+            if self.decoder.session.messages() == 0 && !is_unread && !has_result {
                 let inputs = self.decoder.input_names.join(", ");
                 let mut text = "it contains no Kafka messages".to_owned();
                 if self.decoder.has_cr_lf {
@@ -151,7 +154,12 @@ impl<'d> Reading<'d> {
             }
         }
         selected.finish()?;
-        Ok(self.outcome())
+        let mut outcome = self.outcome();
+        if has_result && outcome.is_filtered_out {
+            outcome.is_filtered_out = false;
+            outcome.filter_notes.clear();
+        }
+        Ok(outcome)
     }
 
     /// The result so far.

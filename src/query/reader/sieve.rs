@@ -11,6 +11,7 @@ use crate::protocol::layout::Catalogue;
 use crate::protocol::schema::Direction;
 use crate::query::expression::{Query, Row};
 use crate::query::{Filter, SelectedHalves};
+use crate::support::budget::Budget;
 use crate::support::escape;
 
 /// The number of names that a note gives as examples, and the maximum length of one in bytes.
@@ -24,6 +25,11 @@ const SEPARATE: &str = "a request and its response are separate messages; to com
 pub const WHOLE_MESSAGES: &str = "some messages name several topics or partitions, and are taken as a whole: each \
                                   condition can be true for a different one, and values can be those of other topics or \
                                   partitions; any(…) joins conditions, and list --partitions has a row for each";
+
+/// Makes a result incomplete, because a filter could not be applied to all of the input. A note has the reason.
+pub fn report_missed(budget: &Budget) {
+    budget.report_limit("the filter may have missed messages", "see the note");
+}
 
 /// What the matching messages have besides the topics and partitions that a filter asks for.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
@@ -161,6 +167,12 @@ impl Sieve {
     /// Notes on messages that were missed or included because they have only the id or only the name of a topic.
     pub fn topic_notes(&self) -> Vec<String> {
         self.missed_topics.iter().flat_map(MissedTopics::notes).collect()
+    }
+
+    /// Whether a message may have been rejected only for lack of the name of a topic, or of a schema.
+    pub fn may_have_missed(&self) -> bool {
+        self.missed_topics.as_ref().is_some_and(MissedTopics::may_have_missed)
+            || self.filter.query.as_ref().is_some_and(|query| query.unsearched().is_some())
     }
 
     /// A note if some messages have matched, but a number is beyond the `last` one.

@@ -147,6 +147,10 @@ impl MissedTopics {
         notes
     }
 
+    pub fn may_have_missed(&self) -> bool {
+        !self.late.is_empty() || !self.unnamed.is_empty() && self.may_have_names()
+    }
+
     fn may_have_names(&self) -> bool {
         self.has_names || !self.unconfirmed.is_empty()
     }

@@ -169,6 +169,7 @@ impl<'c> Divider<'c> {
             })
         })?;
         if sections.last().is_limited() {
+            counts.limited += 1;
             whole.context.budget.report(NOT_DECODED);
         } else if !sections.last().is_sound() && message.tree.is_sound() {
             counts.damaged += 1;

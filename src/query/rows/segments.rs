@@ -5,7 +5,7 @@ use std::io::{self, Read};
 use super::NOT_DECODED;
 use super::divider::{Divider, each_record};
 use super::sections::max_decompressed;
-use super::stream::{RowReceiver, Rows};
+use super::stream::{RowReceiver, Rows, pass_first_timestamp};
 use super::table::Table;
 use crate::capture::TopicNames;
 use crate::input::log::{LogFile, PartKind};
@@ -75,6 +75,7 @@ impl Rows<'_> {
                 LoggedBatch { bytes: batch, topic, partition: file.partition, is_aborted }.place(&tree);
             place.json = Some(&json);
             let row = Row { number: Some(number), ..Row::without_message(context) }.at(&place);
+            self.has_first_timestamp = self.has_first_timestamp || pass_first_timestamp(&row, out);
             let query = selection.query(Table::Records);
             if query.is_some_and(|query| !query.batch_matches(&row)) {
                 continue;

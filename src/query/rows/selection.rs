@@ -72,6 +72,8 @@ pub struct RowCounts {
     pub given_up: u64,
     /// The messages whose records are malformed, so that rows can be missing.
     pub damaged: u64,
+    /// The messages with records that a limit has kept from being decoded.
+    pub limited: u64,
 }
 
 impl RowCounts {

@@ -13,7 +13,8 @@ use crate::input::log::LogFile;
 use crate::protocol::api_keys::PRODUCE;
 use crate::protocol::schema::Direction;
 use crate::query::expression::row::Outcome;
-use crate::query::expression::{Basis, Row};
+use crate::query::expression::vocabulary::Property;
+use crate::query::expression::{Basis, Datum, Row};
 use crate::support::budget::Share;
 
 /// Passes some rows, each with its table, to a function.
@@ -26,6 +27,9 @@ pub trait RowReceiver {
 
     /// Sees each log segment with its first batch.
     fn see_segment(&mut self, _file: &LogFile, _batch: &[u8]) {}
+
+    /// Sees the timestamp of the first record of the input, selected or not.
+    fn see_first_timestamp(&mut self, _timestamp: Time) {}
 
     /// Receives the rows of a whole message, or of a batch of a log segment.
     ///
@@ -49,6 +53,8 @@ pub struct Rows<'c> {
     tables: Vec<Table>,
     /// `None` if records do not wait for responses.
     waiting: Option<Waiting>,
+    /// Whether the receiver has got the timestamp of the first record.
+    pub(super) has_first_timestamp: bool,
 }
 
 impl<'c> Rows<'c> {
@@ -56,7 +62,13 @@ impl<'c> Rows<'c> {
     pub fn new(basis: Basis<'c>, tables: &[Table], selection: RowSelection) -> Rows<'c> {
         let mut ordered = vec![Table::Messages, Table::Errors, Table::Partitions, Table::Records];
         ordered.retain(|table| tables.contains(table));
-        Rows { divider: Divider::new(&basis, selection), basis, tables: ordered, waiting: None }
+        Rows {
+            divider: Divider::new(&basis, selection),
+            basis,
+            tables: ordered,
+            waiting: None,
+            has_first_timestamp: false,
+        }
     }
 
     /// What has become of the rows so far.
@@ -120,6 +132,9 @@ impl<'c> Rows<'c> {
         names: &TopicNames,
         out: &mut dyn RowReceiver,
     ) -> io::Result<()> {
+        if !self.has_first_timestamp && message.summary.record_bytes > 0 {
+            self.has_first_timestamp = pass_first_timestamp(&Row::of(message, self.basis.with(names)), out);
+        }
         if let Some(waiting) = &mut self.waiting {
             waiting.see(message, names);
         }
@@ -221,6 +236,17 @@ impl<'c> Rows<'c> {
             })
         })
     }
+}
+
+/// Passes on the first timestamp among the records in a row. Returns whether there is one.
+pub(super) fn pass_first_timestamp(row: &Row<'_>, out: &mut dyn RowReceiver) -> bool {
+    let Some(timestamp) = Property::named("record.timestamp") else { return false };
+    row.any_record(&mut |record| {
+        let Datum::Integer(milliseconds @ 0..) = timestamp.single(record, false) else { return false };
+        let Some(nanoseconds) = milliseconds.checked_mul(1_000_000) else { return false };
+        out.see_first_timestamp(Time(nanoseconds));
+        true
+    })
 }
 
 /// The rows of a message that are made at one time.

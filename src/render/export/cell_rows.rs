@@ -17,6 +17,8 @@ pub struct Origin<'o> {
     pub(super) segment: u64,
     pub(super) number: u64,
     pub(super) time: Option<Time>,
+    /// The timestamp of the first record of the input.
+    pub(super) first_timestamp: Option<Time>,
     /// Whether the row can have secrets or decrypted data.
     pub(super) is_private: bool,
     /// The name of a file that begins with it.
@@ -63,6 +65,7 @@ pub struct CellRows<R> {
     capture_id: String,
     /// The number of log segments so far.
     segments: u64,
+    first_timestamp: Option<Time>,
 }
 
 impl<R> CellRows<R> {
@@ -75,6 +78,7 @@ impl<R> CellRows<R> {
             options,
             capture_id: String::new(),
             segments: 0,
+            first_timestamp: None,
         }
     }
 }
@@ -91,11 +95,16 @@ impl<R: CellReceiver> RowReceiver for CellRows<R> {
         self.capture_id = id_of_segment(file, batch, &self.options);
     }
 
+    fn see_first_timestamp(&mut self, timestamp: Time) {
+        self.first_timestamp = Some(timestamp);
+    }
+
     fn rows(&mut self, whole: &Row<'_>, each: EachRow<'_>) -> io::Result<()> {
         let origin = Origin {
             segment: self.segments,
             number: whole.number.unwrap_or_default(),
             time: whole.message.and_then(|message| message.first.time),
+            first_timestamp: self.first_timestamp,
             is_private: self.shows_secrets || whole.message.is_some_and(|message| message.is_encrypted),
             id: &|| {
                 whole.message.map_or_else(|| self.capture_id.clone(), |message| id_of(message, &self.options))

@@ -19,6 +19,8 @@ pub enum Cell<'c> {
     Bool(bool),
     /// For the types of integers, and for [`ColumnType::Time`].
     Int(i64),
+    /// For [`ColumnType::Time`]: milliseconds that are centuries from 1970, as those of a timestamp in the wrong unit.
+    DistantTime(i64),
     /// For [`ColumnType::Text`].
     Text(&'c str),
     /// For [`ColumnType::Bytes`].
@@ -106,10 +108,9 @@ impl Cells {
                 symbols.name(row.context.catalogue, number).map_or(Cell::Null, kept)
             }
             (Datum::Integer(time), Type::Integer(Unit::CaptureTime, _)) => Cell::Int(time.div_euclid(1000)),
-            // A time that nanoseconds since 1970 cannot express is null, as databases and text have different ranges.
-            (Datum::Integer(time), Type::Integer(Unit::Date(unit), _)) => {
-                time.checked_mul(*unit).map_or(Cell::Null, |nanoseconds| Cell::Int(nanoseconds / 1000))
-            }
+            (Datum::Integer(time), Type::Integer(Unit::Date(unit), _)) => time
+                .checked_mul(*unit)
+                .map_or(Cell::DistantTime(time), |nanoseconds| Cell::Int(nanoseconds / 1000)),
             (Datum::Integer(number), _) => Cell::Int(number),
             (Datum::Bytes(bytes), _) if source.column_type == ColumnType::Bytes => Cell::Bytes(bytes),
             (Datum::Bytes(bytes), _) => kept(String::from_utf8_lossy(bytes)),

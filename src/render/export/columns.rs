@@ -108,6 +108,11 @@ impl ColumnBuffer {
                 values.push(*value);
                 (true, 8)
             }
+            (Values::Int64(values), Cell::DistantTime(milliseconds)) => {
+                let microseconds = milliseconds.checked_mul(1000);
+                values.extend(microseconds);
+                (microseconds.is_some(), 8)
+            }
             (Values::Bytes(values), Cell::Text(text)) => {
                 values.push(text.as_bytes());
                 (true, text.len() + size_of::<usize>())

@@ -6,7 +6,7 @@
 //!
 //! A file is named after its first message, so exports of different captures never overwrite each other's files.
 
-use std::collections::HashMap;
+use std::collections::HashSet;
 use std::fmt::Write as _;
 use std::fs::{self, File};
 use std::io::{self, BufWriter, Write};
@@ -14,15 +14,16 @@ use std::path::{Path, PathBuf};
 
 use super::cell_rows::{CellReceiver, Origin};
 use super::cells::Cell;
-use super::overlap::{NewFile, Overlap};
+use super::overlap::NewFile;
 use super::parquet::ParquetFile;
+use super::publication::Publication;
+use super::stored;
 use super::text::{Shape, TextFormat, TextRows};
 use crate::capture::TopicNames;
 use crate::protocol::codec::dates::nanoseconds;
 use crate::query::rows::Table;
 use crate::support::budget::{Budget, Share};
 use crate::support::output_file::{self, Access};
-use crate::support::sort::IndexSort;
 
 /// The format of the files.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -56,8 +57,7 @@ pub struct DataSet {
     host: String,
     format: FileFormat,
     shape: Shape,
-    /// The memory for comparing files.
-    memory: usize,
+    budget: Budget,
     access: Access,
     /// Whether each file is added as soon as it is complete, because the input may have no end.
     pub is_live: bool,
@@ -67,8 +67,8 @@ pub struct DataSet {
     topic_names: TopicNames,
     complete: Vec<NewFile>,
     open: Vec<OpenFile>,
-    /// The files of this export, and whether they are in the data set.
-    names: HashMap<PathBuf, bool>,
+    /// The files that this export has added.
+    own: HashSet<PathBuf>,
     finished: Finished,
     /// The segment and the number of the last message.
     message: (u64, u64),
@@ -85,6 +85,8 @@ pub struct Finished {
     pub removed: usize,
     /// The number of rows that were not written, because the data set has them.
     pub known: u64,
+    /// The number of files of earlier exports that remain. They are only counted if rows are selected.
+    pub earlier: usize,
 }
 
 /// The number of rows and files of a table.
@@ -122,15 +124,15 @@ impl DataSet {
             host: partition_value(host),
             format,
             shape,
-            memory: budget.limit(Share::Tables),
+            budget: budget.clone(),
             access: Access::Usual,
             is_live: false,
             has_selected_rows: false,
             topic_names: TopicNames::within(budget),
             complete: Vec::new(),
             open: Vec::new(),
-            names: HashMap::new(),
-            finished: Finished { written, removed: 0, known: 0 },
+            own: HashSet::new(),
+            finished: Finished { written, removed: 0, known: 0, earlier: 0 },
             message: (0, 0),
             rows: [0; Table::ALL.len()],
         }
@@ -146,6 +148,11 @@ impl DataSet {
             self.close(0)?;
         }
         self.publish()?;
+        if self.has_selected_rows {
+            let files =
+                Table::ALL.map(|table| stored::files_below(&self.folder.join(table.name()), self.format));
+            self.finished.earlier = files.iter().flatten().filter(|path| !self.own.contains(*path)).count();
+        }
         Ok(self.finished)
     }
 
@@ -160,38 +167,20 @@ impl DataSet {
         if self.is_live { self.publish() } else { Ok(()) }
     }
 
-    /// Gives the complete files their names, and removes those that they supersede.
     fn publish(&mut self) -> io::Result<()> {
-        // Two exports at once would not see each other's files. Not every system can lock a folder.
-        let _lock = File::open(&self.folder).inspect(|folder| _ = folder.lock());
-        let mut files = std::mem::take(&mut self.complete);
-        let mut overlap = Overlap { has_selected_rows: self.has_selected_rows, ..Overlap::default() };
-        files.index_sort_by(|a, b| a.pending.target().cmp(b.pending.target()));
-        for folder in files.chunk_by(|a, b| a.pending.target().parent() == b.pending.target().parent()) {
-            let is_own = |path: &Path| self.names.get(path) == Some(&true);
-            overlap.add(folder, self.format, is_own, &self.topic_names, self.memory)?;
-        }
-        if let Some(path) = &overlap.partial {
-            let reason = "has some rows of this export and others, so rows would be lost or doubled; export all \
-                          inputs together, or use another directory";
-            self.finished.known += files.iter().map(|file| file.rows).sum::<u64>();
-            return if overlap.has_news { Err(about(path, &io::Error::other(reason))) } else { Ok(()) };
-        }
-        for NewFile { table, rows, pending } in files {
-            let path = pending.target().to_owned();
-            pending.commit(self.access).map_err(|error| about(&path, &error))?;
-            self.names.insert(path, true);
-            let written = &mut self.finished.written[table as usize];
-            (written.rows, written.files) = (written.rows + rows, written.files + 1);
-        }
-        for path in &overlap.superseded {
-            // A new file can have taken its name.
-            if self.names.get(path) != Some(&true) {
-                fs::remove_file(path).map_err(|error| about(path, &error))?;
-                self.finished.removed += 1;
-            }
-        }
-        Ok(())
+        let publication = Publication {
+            folder: &self.folder,
+            format: self.format,
+            has_schemas: self.shape.has_schemas,
+            has_selected_rows: self.has_selected_rows,
+            topic_names: &self.topic_names,
+            has_segments: self.message.0 > 0,
+            memory: self.budget.limit(Share::Tables),
+            access: self.access,
+            own: &mut self.own,
+            finished: &mut self.finished,
+        };
+        publication.publish(std::mem::take(&mut self.complete))
     }
 
     /// Finds or creates the file for a row. The files that were used last are at the end.
@@ -236,13 +225,8 @@ impl DataSet {
             // The other rows of the message are in the file before.
             name = format!("{name}-{rows}");
         }
-        // Two messages can be equal, for example if packets have no times.
-        let names = (2..).map(|number| format!("{name}_{number}.{extension}"));
-        let mut paths =
-            std::iter::once(format!("{name}.{extension}")).chain(names).map(|name| folder.join(name));
-        let path = paths.find(|path| !self.names.contains_key(path)).unwrap_or_default();
+        let path = folder.join(format!("{name}.{extension}"));
         let (out, pending) = output_file::create(&path).map_err(|error| about(&path, &error))?;
-        self.names.insert(path, false);
         let out = BufWriter::new(out);
         let rows = match self.format {
             FileFormat::Parquet => {
@@ -276,6 +260,14 @@ impl CellReceiver for DataSet {
             && let Some(name) = origin.row.context.names.name(&id)
         {
             self.topic_names.insert(id, name);
+        }
+        let is_too_distant =
+            |cell: &Cell<'_>| matches!(cell, Cell::DistantTime(time) if time.checked_mul(1000).is_none());
+        if self.format == FileFormat::Parquet && own.iter().any(is_too_distant) {
+            self.budget.report_limit(
+                "some timestamps are null, since Parquet has none beyond the year 294247",
+                "use --format csv or ndjson",
+            );
         }
         let has_schemas = self.shape.has_schemas;
         let file = self.file(origin, table)?;

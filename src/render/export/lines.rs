@@ -7,7 +7,7 @@ use crate::capture::Time;
 use crate::protocol::decode::frame::BYTE_ORDER_MARK;
 use crate::query::rows::Table;
 use crate::render::capture::clock::{Clock, TimeForm};
-use crate::render::dates::Dates;
+use crate::render::dates::{Dates, distant_date};
 use crate::render::lists::{Heading, SEPARATOR};
 use crate::render::message::region::Region;
 use crate::render::theme::Role;
@@ -165,10 +165,17 @@ impl RecordLines {
         }
     }
 
-    /// Shows `%d` in this form. Relative timestamps start at that of the first record written.
+    /// Shows `%d` in this form.
     #[must_use]
     pub fn with_times(self, form: TimeForm) -> RecordLines {
         RecordLines { clock: (form != TimeForm::Absolute).then(|| Clock::new(form)), ..self }
+    }
+
+    /// Sets the time from which relative timestamps count.
+    pub(super) fn start_at(&mut self, origin: Option<Time>) {
+        if let Some(clock) = &mut self.clock {
+            clock.see(origin);
+        }
     }
 
     /// The columns of the default format; `None` for another one. `added` are those before the key.
@@ -211,6 +218,8 @@ impl RecordLines {
                 Some(clock) => clock.write(&mut self.line, time.checked_mul(1000).map(Time)),
                 None => _ = self.dates.append(&mut self.line, time / 1000),
             },
+            ('d', Cell::DistantTime(time)) => self.line.extend(distant_date(time).as_bytes()),
+            (_, Cell::DistantTime(time)) => self.cell('o', Cell::Int(time)),
             ('T', Cell::Int(time)) => self.cell('o', Cell::Int(time / 1000)),
             (_, Cell::Int(number)) => self.line.extend(itoa::Buffer::new().format(number).as_bytes()),
             (_, Cell::Bytes([])) if self.is_default => self.line.extend(b"\"\""),

@@ -12,7 +12,9 @@ mod identity;
 mod lines;
 mod overlap;
 mod parquet;
+mod publication;
 mod record_list;
+mod row_identity;
 mod stored;
 mod text;
 

@@ -76,6 +76,7 @@ impl<W: Write> CellReceiver for RecordList<W> {
         let row = origin.row;
         self.out.add(row, |line| match &mut self.form {
             RecordForm::Lines(lines, added) => {
+                lines.start_at(origin.first_timestamp);
                 self.added.clear();
                 added.cells(&mut self.added, row);
                 let is_damaged = row.batch.is_some_and(|batch| batch.is_damaged());

@@ -6,7 +6,7 @@ use super::cell_rows::{CellReceiver, Origin};
 use super::cells::Cell;
 use crate::query::rows::{Column, ColumnType, Table};
 use crate::render::csv;
-use crate::render::dates::Dates;
+use crate::render::dates::{Dates, distant_date};
 use crate::render::json_writer::JsonText;
 
 /// A text format.
@@ -99,6 +99,10 @@ impl<W: Write> TextRows<W> {
                     self.line.extend_from_slice(itoa::Buffer::new().format(*value).as_bytes());
                     continue;
                 }
+                Cell::DistantTime(time) => {
+                    self.line.extend_from_slice(distant_date(*time).as_bytes());
+                    continue;
+                }
                 Cell::Text(text) => text.as_bytes(),
                 Cell::Bytes(bytes) if std::str::from_utf8(bytes).is_ok() => bytes,
                 Cell::Bytes(_) | Cell::Headers(_) => {
@@ -160,6 +164,7 @@ fn json(out: &mut JsonText<&mut Vec<u8>>, cell: &Cell<'_>) -> io::Result<()> {
         Cell::Null => out.null(),
         Cell::Bool(value) => out.bool(*value),
         Cell::Int(value) => out.int(*value),
+        Cell::DistantTime(time) => out.string(&distant_date(*time)),
         Cell::Text(text) => out.string(text),
         Cell::Bytes(bytes) => out.text(bytes),
         Cell::Headers(headers) => {

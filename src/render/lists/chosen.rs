@@ -326,6 +326,9 @@ impl ValueWriter {
             (Datum::Integer(number), Type::Any) => json.int(number),
             (Datum::Bytes(id), Type::Uuid | Type::TopicId) => json.uuid(id),
             (Datum::Bytes(bytes), _) => json.text(bytes),
+            (Datum::Logical(crate::inspect::values::Number::Unsigned(_), digits), _) => {
+                json.value()?.write_all(digits.as_bytes())
+            }
             (Datum::Logical(_, text), _) => json.string(text),
             (Datum::Structure(text), _) if !text.is_empty() => {
                 json.value()?.write_all(escape::json(text).as_bytes())

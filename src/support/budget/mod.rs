@@ -125,7 +125,7 @@ impl Budget {
 
     /// Records that something was left out because of the limit that `option` sets.
     #[cold]
-    pub(crate) fn report_limit(&self, what: &'static str, option: &'static str) {
+    pub fn report_limit(&self, what: &'static str, option: &'static str) {
         let mut reached = self.0.reached.lock().unwrap_or_else(PoisonError::into_inner);
         match reached.binary_search_by_key(&what, |known| known.what) {
             Ok(index) => reached[index].count += 1,

@@ -85,6 +85,11 @@ impl PendingFile {
         &self.target
     }
 
+    /// Changes the name that the file will have to another one in its folder.
+    pub fn rename(&mut self, target: &Path) {
+        target.clone_into(&mut self.target);
+    }
+
     /// The name that the file has now.
     pub fn path(&self) -> &Path {
         self.temporary.as_ref().unwrap_or(&self.target)

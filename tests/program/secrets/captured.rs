@@ -101,7 +101,7 @@ impl CellReceiver for Cells<'_> {
                         self.0.extend(header.value.unwrap_or_default());
                     }
                 }
-                Cell::Null | Cell::Bool(_) | Cell::Int(_) => {}
+                Cell::Null | Cell::Bool(_) | Cell::Int(_) | Cell::DistantTime(_) => {}
             }
             self.0.push(b'\n');
         }

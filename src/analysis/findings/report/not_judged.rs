@@ -83,6 +83,11 @@ impl NotJudged {
         let counts = counts.iter().filter(|(count, _)| *count > 0);
         let mut phrases: Vec<_> =
             counts.map(|(count, rest)| format!("{} {rest}", counted(count, "connection"))).collect();
+        if report.cluster.coverage().is_partial_copy() {
+            phrases.push(
+                "whatever needs the omitted messages, because the capture is a partial copy".to_owned(),
+            );
+        }
         let blackouts = report.cluster.coverage().blackouts();
         if !blackouts.is_empty() {
             let length: Duration = blackouts.iter().map(|blackout| blackout.duration()).sum();

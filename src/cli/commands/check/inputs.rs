@@ -171,7 +171,6 @@ fn read_others(
                 found.log_file(&name, &file, &mut read, &mut logs).map_err(|error| failed(&name, error))?;
                 continue;
             }
-            Input::NoBytes(input) => return Err(failed(&input.name, input.reason())),
         };
         let (name, stream) = input.open(budget::get());
         let mut has_told_of_size = false;

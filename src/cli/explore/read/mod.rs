@@ -68,7 +68,6 @@ pub fn read(inputs: &InputOptions, catalogue: &'static Catalogue, shared: &Share
         match input {
             Input::Frames(input) => reader.frames(input)?,
             Input::Log(input) => reader.log(input)?,
-            Input::NoBytes(input) => reader.note(&input.name, &input.reason()),
         }
     }
     if !captures.is_empty() {

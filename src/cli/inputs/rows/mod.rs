@@ -11,7 +11,7 @@ use segments::read_segments;
 pub use segments::{are_segments, find_segments, has_records, log_file};
 
 use super::Inputs;
-use super::capture_reader::say_notes;
+use super::capture_reader::{say_notes, say_unsearched};
 use super::message_reader::Product;
 use crate::cli::account::RunAccount;
 use crate::cli::arguments::filter::CaptureArgs;
@@ -73,8 +73,10 @@ impl Inputs {
                 ));
             }
             if is_log {
-                explain_segments(counts, query);
-            } else if counts.damaged == 0 || counts.written + counts.unmatched + counts.rejected > 0 {
+                explain_segments(counts, query, outcome);
+            } else if counts.damaged + counts.limited == 0
+                || counts.written + counts.unmatched + counts.rejected > 0
+            {
                 explain_captures(counts, selection, tables, args.filter.first);
             }
             if !is_log && let [table @ (Table::Records | Table::Partitions)] = tables {
@@ -94,14 +96,14 @@ pub fn with_damage(outcome: Outcome, damaged: u64) -> Outcome {
     Outcome::Malformed
 }
 
-fn explain_segments(counts: RowCounts, query: Option<&Query>) {
-    if counts.messages == 0 {
+fn explain_segments(counts: RowCounts, query: Option<&Query>, outcome: Outcome) {
+    if counts.messages == 0 && outcome == Outcome::Fine {
         say("note: the segments have no records");
     } else if let Some(query) = query.filter(|query| !query.has_matched()) {
         say("no record matches");
         say_notes(query.absences());
     }
-    say_notes(query.and_then(Query::unsearched));
+    query.into_iter().for_each(say_unsearched);
 }
 
 /// Says why the selected messages have no rows, or more than the filter names.
@@ -109,8 +111,8 @@ fn explain_captures(counts: RowCounts, selection: &RowSelection, tables: &[Table
     let RowCounts { messages, written, unmatched, rejected, aborted, .. } = counts;
     if unmatched > 0 && !selection.is_strict {
         say(format!(
-            "note: filters select whole messages, so some rows ({unmatched} of {written}) belong to other topics or \
-             partitions, or otherwise do not match; --matching-rows leaves them out"
+            "note: with --whole-messages, some rows ({unmatched} of {written}) belong to other topics or \
+             partitions, or otherwise do not match"
         ));
     }
     if messages == 0 || written + aborted > 0 {

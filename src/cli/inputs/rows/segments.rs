@@ -5,6 +5,7 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use crate::cli::exit::{Error, Outcome};
+use crate::cli::inputs::redirected::Redirected;
 use crate::cli::inputs::sources::{Input, LogBytes, LogInput, log_files_in, refuse_pointer};
 use crate::cli::terminal::streams::say;
 use kdissect::capture::file::is_capture;
@@ -17,16 +18,23 @@ use kdissect::support::escape;
 /// Whether the files are log segments, as far as that is known before they are opened. The names in a filter
 /// depend on it, and a mistake in those is reported without waiting for standard input.
 pub fn are_segments(files: &[PathBuf]) -> bool {
-    matches!(find_segments(files), Ok(Some(_)))
+    find_segments(files).is_ok_and(|(segments, _)| !segments.is_empty())
 }
 
-/// The segments among the files and in the directories of the arguments; `None` if there is none.
+/// The segments among the files and in the directories of the arguments, and the files that are no log files.
 ///
 /// # Errors
-/// If there are captures too.
-pub fn find_segments(files: &[PathBuf]) -> Result<Option<Vec<LogInput>>, Error> {
-    let (mut found, mut other) = (Vec::new(), None);
-    for given in files {
+/// If a directory cannot be read.
+pub fn find_segments(files: &[PathBuf]) -> Result<(Vec<LogInput>, Vec<PathBuf>), Error> {
+    let (mut found, mut others) = (Vec::new(), Vec::new());
+    let standard_input = [PathBuf::from("-")];
+    for given in if files.is_empty() { &standard_input } else { files } {
+        if let Some(redirected) = Redirected::at(given).filter(|file| is_segment(&head(file.open()))) {
+            let file = LogFile::unnamed(LogFileKind::Segment);
+            let bytes = LogBytes::Open(redirected.open());
+            found.push(LogInput { name: "standard input".to_owned(), file, size: None, bytes });
+            continue;
+        }
         let paths = if given.is_dir() {
             log_files_in(given).map_err(|error| named(given, error))?
         } else {
@@ -41,17 +49,11 @@ pub fn find_segments(files: &[PathBuf]) -> Result<Option<Vec<LogInput>>, Error> 
                 }
                 // Indexes have no records.
                 Some(_) => {}
-                None => other = Some(path),
+                None => others.push(path),
             }
         }
     }
-    if found.is_empty() {
-        return Ok(None);
-    }
-    if let Some(path) = other {
-        return Err(named(&path, "not a log segment, unlike the other inputs"));
-    }
-    Ok(Some(found))
+    Ok((found, others))
 }
 
 /// Passes on the rows of all records. The errors of `out` are in the inner result.
@@ -94,13 +96,16 @@ pub fn has_records(file: &LogFile) -> bool {
 
 /// Detects a log file by its name or its first bytes. Pipes can only be read once, so they are not looked at.
 pub fn log_file(path: &Path) -> Option<LogFile> {
-    let mut head = Vec::new();
-    if path.is_file() {
-        // An error is reported when the file is read.
-        _ = File::open(path).and_then(|file| file.take(HEAD as u64).read_to_end(&mut head));
-    }
+    let head = if path.is_file() { File::open(path).map(head).unwrap_or_default() } else { Vec::new() };
     let by_content = || is_segment(&head).then(|| LogFile::of_kind(LogFileKind::Segment, path));
     LogFile::named(path).or_else(by_content).filter(|_| !is_capture(&head))
+}
+
+/// The first bytes of a file. An error is reported when it is read.
+fn head(file: impl Read) -> Vec<u8> {
+    let mut head = Vec::new();
+    _ = file.take(HEAD as u64).read_to_end(&mut head);
+    head
 }
 
 fn named(path: &Path, text: impl std::fmt::Display) -> Error {

@@ -170,6 +170,9 @@ impl<'c> Selection<'c> {
     /// The result after this number of messages, without what depends on the kind of input.
     pub fn outcome(&self, messages: u64) -> Outcome {
         let sieve = self.sieve.as_ref();
+        if sieve.is_some_and(Sieve::may_have_missed) {
+            super::report_missed(&self.context.budget);
+        }
         let mut filter_notes = sieve.map(Sieve::notes).unwrap_or_default();
         if !self.has_enough() {
             filter_notes.extend(sieve.and_then(|sieve| sieve.beyond(messages)));

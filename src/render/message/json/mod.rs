@@ -86,6 +86,7 @@
 
 mod alone;
 mod body;
+pub mod encoded;
 mod lossless;
 pub mod payload;
 mod records;
