@@ -177,6 +177,8 @@ fn plain_copies_remember_whether_there_was_tls() {
     };
     for command in ["scrub", "scrub --messages --first 900", "cut --messages", "decrypt --plain"] {
         let command = Vec::from_iter(command.split(' '));
+        // A command does not replace the capture of another.
+        _ = std::fs::remove_file(&copy);
         kdissect(&[&command[..], &["--keylog", &keys, &sample("java_sasl_tls.pcap"), "-o", &copy]].concat());
         kdissect(&["scrub", &copy, "-o", &again]);
         for file in [&copy, &again] {

@@ -35,7 +35,6 @@ fn printed_forms_mean_the_same_as_the_options() {
         ("list --api Produce v13 CAPTURE", "list --api Produce --api-version v13 CAPTURE"),
         ("list --api 'Produce v13,Fetch v13' CAPTURE", "list --api Produce CAPTURE"),
         ("--at 001c FRAME", "--at 0x1c FRAME"),
-        ("--at 0024 FRAME", "--at 24 FRAME"),
         ("--at RequestHeader.client_id FRAME", "--at client_id FRAME"),
         ("--at MetadataRequest.Topics.MetadataRequestTopic[0].Name FRAME", "--at Topics[0].Name FRAME"),
         ("--fields Topics[0].Name FRAME", "--fields Name FRAME"),
@@ -43,6 +42,8 @@ fn printed_forms_mean_the_same_as_the_options() {
         assert_eq!(run(printed).ok(), run(spelled).ok(), "{printed}");
     }
     assert_eq!(run("--at ResponseHeader.client_id FRAME").status, 2);
+    let label = run("--at 0024 FRAME");
+    assert!(label.status == 2 && label.errors.contains("0x24") && label.errors.contains(" 24 "), "{label:?}");
 }
 
 #[test]
