@@ -97,7 +97,7 @@ fn common_mistakes_get_the_command_that_was_meant() {
         ("explain c.pcap", "kdissect c.pcap"),
         ("list --api Metadata -w out.pcap c.pcap", "kdissect cut --api Metadata -o out.pcap c.pcap"),
         ("-r c.pcap -Y request -w out.pcap", "kdissect cut c.pcap --where request -o out.pcap"),
-        ("scrub c.pcap -w out.pcap", "kdissect scrub c.pcap -o out.pcap"),
+        ("scrub c.pcap -w new.pcap", "kdissect scrub c.pcap -o new.pcap"),
         ("list -w out.txt c.pcap", "kdissect list -o out.txt c.pcap"),
         ("list --latency 100ms c.pcap", "kdissect list --slower-than 100ms c.pcap"),
         // Only the words of a filter go to tcpdump.
