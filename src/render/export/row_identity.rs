@@ -102,7 +102,7 @@ impl Identifier<'_> {
             let topic = String::from_utf8_lossy(topic);
             let topic = self.names.resolve(&topic);
             identity.topic = stated(topic.as_bytes());
-            identity.has_topic_id = parse_topic_id(&topic).is_some();
+            identity.has_topic_id = parse_topic_id(topic).is_some();
             identity.details[3] = stated(group);
         }
         RowIdentity { key: hasher.finish(), ..identity }
