@@ -19,6 +19,7 @@ mod plant;
 mod real_lengths;
 mod texts;
 mod token_pieces;
+mod valid;
 mod views;
 
 use captured::Sent;

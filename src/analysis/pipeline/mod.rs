@@ -17,7 +17,7 @@ pub use backlog::Patience;
 pub(super) use sink::{EventReceiver, EventSink};
 
 use super::cluster::{ClientKey, Cluster, Placement};
-use super::events::exposure::exposes_secret;
+use super::events::exposure::Exposure;
 use super::events::flows::Flows;
 use super::events::scan::{self, Scanner};
 use super::events::undecrypted::UndecryptedConnections;
@@ -356,10 +356,12 @@ impl<'c> Events<'c> {
             && !message.is_unfinished;
         let error = refusals::first_code(self.scanner.catalogue, message, names, &self.topics);
         // In truncated messages, everything that can be secret is hidden.
-        let has_secrets = !is_sasl
-            && is_complete
-            && message.tree.root_layout().is_some_and(|layout| layout.is_sensitive)
-            && message.tree.holds_secret(0);
+        let is_sensitive = message.tree.root_layout().is_some_and(|layout| layout.is_sensitive);
+        let exposure = if is_sensitive && is_complete && !is_sasl {
+            Exposure::of(message.tree, message.frame.bytes)
+        } else {
+            Exposure::None
+        };
         let stamp = Stamp {
             number: message.number,
             time: message.last.time,
@@ -367,8 +369,8 @@ impl<'c> Events<'c> {
             is_selected,
             is_whole: is_complete && scan::is_reliable(message),
             has_error: error.is_some() || is_complete && message.is_malformed(),
-            has_secrets,
-            exposes_secret: has_secrets && exposes_secret(message.tree, message.frame.bytes),
+            has_secrets: exposure != Exposure::None,
+            exposes_secret: exposure == Exposure::Certain,
         };
         let is_first_of_client =
             before.is_none_or(|before| before != client && self.share(number, before, client));

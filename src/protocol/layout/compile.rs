@@ -4,7 +4,8 @@ use std::borrow::Cow;
 use std::sync::{Arc, OnceLock};
 
 use crate::protocol::schema::{
-    Bindings, FieldDefinition, FieldType, Format, Meanings, Message, MessageKind, NameRule, Named,
+    Bindings, FieldDefinition, FieldType, Format, Meanings, Message, MessageKind, NameRule, Named, Secrecy,
+    Slot,
 };
 use crate::support::sort::IndexSort;
 
@@ -98,6 +99,7 @@ impl Compiler<'_> {
             }
         }
         self.name_topic_id(fields, &steps);
+        self.mark_config_name(&steps);
         tagged.index_sort_by_key(|definition| definition.tag);
         let size: u32 = steps.iter().map(|step| self.min_size(step)).fold(0, u32::saturating_add);
         let layout = &mut self.layout;
@@ -143,6 +145,17 @@ impl Compiler<'_> {
             if field.entity == Some(Entity::TopicId) {
                 field.other_names.push(replaced.name.to_string().into());
             }
+        }
+    }
+
+    /// Finds the name beside the value of a config. In CreateTopics, the name of a topic has the same slot.
+    fn mark_config_name(&mut self, steps: &[Step]) {
+        let fields = &mut self.layout.fields;
+        if steps.iter().any(|step| fields[usize::from(step.field)].secrecy == Secrecy::IfConfigIs)
+            && let Some(name) =
+                steps.iter().find(|step| fields[usize::from(step.field)].slot == Some(Slot::ConfigName))
+        {
+            fields[usize::from(name.field)].secrecy = Secrecy::IfNoConfigName;
         }
     }
 
@@ -207,6 +220,9 @@ impl Compiler<'_> {
                 new(SegmentKind::Field, node_type(Kind::Raw, Flags::empty()))
             }
             Op::Bool => new(SegmentKind::Bool, node_type(Kind::Bool, flags)),
+            Op::String if layout.fields[usize::from(step.field)].is_error_text => {
+                new(SegmentKind::ErrorText, node_type(Kind::String, text))
+            }
             Op::String => new(SegmentKind::String, node_type(Kind::String, text)),
             Op::Bytes => new(SegmentKind::Bytes, node_type(Kind::Bytes, text)),
             Op::Array => {
@@ -305,6 +321,7 @@ impl Compiler<'_> {
         field.slot = bindings.slot(message, &definition.name);
         field.format = bindings.format(message, &definition.name);
         field.secrecy = bindings.secrecy(message, &definition.name);
+        field.is_error_text = bindings.is_error_text(&definition.name);
         field.flags_secrets = bindings.is_sensitive_flag(message, &definition.name);
         field.absence = self.meanings.absence(message, &definition.name, self.layout.version);
         field.versions = versions;

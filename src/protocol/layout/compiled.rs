@@ -103,6 +103,8 @@ pub struct Field {
     pub(crate) secrecy: Secrecy,
     /// Whether it marks a preceding value as secret.
     pub(crate) flags_secrets: bool,
+    /// Whether it is an error message, which can quote a password.
+    pub(crate) is_error_text: bool,
     /// The value that is assumed when the field is absent, if that is not the default of its type.
     pub default: Option<Value>,
     /// Details of a field in a schema for keys and values.
@@ -164,6 +166,7 @@ impl Field {
             format: None,
             secrecy: Secrecy::None,
             flags_secrets: false,
+            is_error_text: false,
             default: None,
             detail: None,
             texts: OnceLock::new(),
@@ -421,6 +424,8 @@ pub enum SegmentKind {
     Bool,
     /// A string.
     String,
+    /// A string that is searched for a password, unless it is null or empty.
+    ErrorText,
     /// Bytes.
     Bytes,
     /// An array of elements of fixed size.

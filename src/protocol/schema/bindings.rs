@@ -20,6 +20,8 @@ pub(crate) struct Bindings {
     secrets: Vec<Secret>,
     /// Fields that state whether the value of a preceding config is secret.
     sensitive_flags: Vec<Fields>,
+    /// Fields that are secret if they quote a password.
+    error_texts: Vec<String>,
     /// Lowercase names of configs whose values are secret. `*` at either end matches any text.
     secret_configs: Vec<String>,
     /// The names of well-known configs and loggers in the same notation. Most are only a first word, which new configs share.
@@ -163,7 +165,10 @@ pub(crate) enum Secrecy {
     /// Always secret.
     #[serde(skip)]
     Always,
-    /// Secret if the name of the config or the value itself indicates it.
+    /// The name of a config. Secret if it does not look like one.
+    #[serde(skip)]
+    IfNoConfigName,
+    /// The value of a config. Secret unless its name, a flag or the value itself shows that it is harmless.
     #[serde(rename = "config")]
     IfConfigIs,
     /// Secret if its content could not be decoded. Otherwise, the fields in it have their own secrecy.
@@ -222,6 +227,11 @@ impl Bindings {
         let is_it =
             |name: &String| name == message || api(message).is_some_and(|wanted| api(name) == Some(wanted));
         self.secrets.iter().any(|secret| secret.messages.iter().any(is_it))
+    }
+
+    /// Whether a field of any message has a text in which a broker can quote a request.
+    pub fn is_error_text(&self, field: &str) -> bool {
+        has(&self.error_texts, field)
     }
 
     /// Whether a field states that the value of its config is secret.

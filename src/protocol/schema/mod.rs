@@ -16,6 +16,7 @@ pub mod versions;
 
 pub(crate) mod avro_names;
 mod bindings;
+pub(crate) mod configs;
 pub mod conformance;
 pub(crate) mod default;
 pub(crate) mod lines;

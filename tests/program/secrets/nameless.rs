@@ -164,7 +164,12 @@ fn each_name_that_kafka_has_shows_in_a_malformed_message() {
     let names =
         Command::new("java").args(["-cp", class_path.trim(), "tests/kafka/ConfigNames.java"]).run().ok();
     assert!(names.lines().count() > 400, "{names}");
-    assert_eq!(Vec::from_iter(names.lines().filter(|name| !shows_name(name))), [""; 0]);
+    assert_eq!(
+        Vec::from_iter(
+            names.lines().filter_map(|line| line.split(' ').next()).filter(|name| !shows_name(name))
+        ),
+        [""; 0]
+    );
 }
 
 #[test]

@@ -38,6 +38,14 @@ impl<R: Receiver> FieldDecoder<'_, R> {
     }
 
     #[inline]
+    pub(in crate::protocol::decode) fn no_text(&mut self, route: &Route<'_>, segment: &Segment) -> bool {
+        matches!(
+            (segment.compact, self.cursor.rest),
+            (true, [0 | 1, ..]) | (false, [0, 0, ..] | [0xff, 0xff, ..])
+        ) && self.short_string(route, segment)
+    }
+
+    #[inline]
     pub(in crate::protocol::decode) fn short_bytes(&mut self, route: &Route<'_>, segment: &Segment) -> bool {
         match self.short_length(segment) {
             Some((length, prefix)) => self.short_leaf(segment.node_type.in_layout(route.id), prefix + length),
@@ -148,7 +156,7 @@ impl<R: Receiver> FieldDecoder<'_, R> {
         let Some(tree) = self.cursor.receiver.tree() else { return 0 };
         let nodes = tree.nodes_since(mark);
         // With few nodes, decoding is as fast as comparing.
-        if nodes.len() < 8 || !self.shape.take(nodes, bytes, start) {
+        if nodes.len() < 8 || self.shape.has_error_text || !self.shape.take(nodes, bytes, start) {
             return 0;
         }
         let (count, size) = (nodes.len(), self.shape.size());

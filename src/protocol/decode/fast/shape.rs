@@ -13,6 +13,8 @@ use crate::protocol::layout::{Flags, Kind, LayoutId, Node, builtin};
 pub struct Shape {
     windows: Vec<Window>,
     size: usize,
+    /// Whether the message has an error text. Of two with the same length, only one may be secret.
+    pub has_error_text: bool,
 }
 
 /// Four consecutive bytes, some of which must have a value.

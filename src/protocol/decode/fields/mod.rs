@@ -64,6 +64,7 @@ impl<'b, R: Receiver> FieldDecoder<'b, R> {
                 SegmentKind::Run => self.run(route, segment),
                 SegmentKind::Bool => self.sound_bool(route, segment),
                 SegmentKind::String => self.short_string(route, segment),
+                SegmentKind::ErrorText => self.no_text(route, segment),
                 SegmentKind::Bytes => self.short_bytes(route, segment),
                 SegmentKind::FixedArray => self.fixed_array(route, segment),
                 SegmentKind::StructArray => self.struct_array(route, segment)?,
@@ -127,7 +128,7 @@ impl<'b, R: Receiver> FieldDecoder<'b, R> {
         absent: Kind,
     ) -> Result<(), Stopped> {
         let (length, prefix) = self.length(step, at)?;
-        let secret = self.is_secret(&route.layout.fields[usize::from(step.field)], length, prefix);
+        let secret = self.is_secret(route.layout, step, length, prefix);
         let flags =
             route.flags.union(Flags::COMPACT.only_if(step.compact)).union(Flags::SECRET.only_if(secret));
         let Some(length) = length else {

@@ -7,7 +7,8 @@ use crate::protocol::decode::fast::shape::Shape;
 use crate::protocol::decode::payload::recognize;
 use crate::protocol::decode::receiver::Receiver;
 use crate::protocol::layout::compiled::{Op, Step};
-use crate::protocol::layout::{Field, Kind};
+use crate::protocol::layout::{Kind, Layout};
+use crate::protocol::schema::configs::{self, ConfigValue};
 use crate::protocol::schema::{Bindings, Secrecy, Slot};
 use crate::protocol::tree::{FieldAt, Limit};
 
@@ -74,19 +75,33 @@ impl<'b, R: Receiver> FieldDecoder<'b, R> {
     /// Whether the value of the next field is secret. The value has `length` bytes (`None` for null) after a
     /// prefix of `prefix` bytes.
     #[inline]
-    pub(super) fn is_secret(&self, field: &Field, length: Option<usize>, prefix: usize) -> bool {
-        match (field.secrecy, length) {
-            (Secrecy::None, _) => false,
-            // Null and empty values are not secret.
-            (_, None | Some(0)) => false,
-            (Secrecy::Always | Secrecy::IfUndecoded, _) => true,
-            (Secrecy::IfConfigIs, Some(length)) => {
-                let value = &self.cursor.rest[prefix..];
-                let value = value.get(..length).unwrap_or(value);
-                let name = self.context.get(Slot::ConfigName);
-                let bindings = Bindings::get();
-                name.is_some_and(|name| bindings.is_secret_config(name))
-                    || bindings.shapes().has_secret(value)
+    pub(super) fn is_secret(
+        &mut self,
+        layout: &Layout,
+        step: &Step,
+        length: Option<usize>,
+        prefix: usize,
+    ) -> bool {
+        // Null and empty values are not secret.
+        let Some(length @ 1..) = length else { return false };
+        let field = &layout.fields[usize::from(step.field)];
+        let value = &self.cursor.rest[prefix..];
+        let value = value.get(..length).unwrap_or(value);
+        match field.secrecy {
+            Secrecy::None if field.is_error_text && self.cursor.receiver.tree().is_some() => {
+                self.shape.has_error_text = true;
+                Bindings::get().shapes().has_secret(value)
+            }
+            Secrecy::None => false,
+            Secrecy::Always | Secrecy::IfUndecoded => true,
+            Secrecy::IfNoConfigName => !configs::looks_like_name(value),
+            Secrecy::IfConfigIs => {
+                match ConfigValue::of(self.context.get(Slot::ConfigName).unwrap_or_default(), value) {
+                    ConfigValue::Secret => true,
+                    // The flag comes after the value, and decides once the message is decoded.
+                    ConfigValue::Undefined => !layout.flags_secrets,
+                    ConfigValue::Harmless => false,
+                }
             }
         }
     }
