@@ -103,6 +103,7 @@ struct Details {
     response_to: Option<u64>,
     latency: Option<Latency>,
     read_as: ReadAs,
+    mask: Option<Box<[Range<usize>]>>,
 }
 
 impl Details {
@@ -122,6 +123,7 @@ impl Details {
             response_to: message.response_to,
             latency: message.latency,
             read_as: message.tree.read_as.clone(),
+            mask: message.tree.mask.clone(),
         }
     }
 
@@ -141,6 +143,7 @@ impl Details {
             && !message.is_unfinished
             && !message.is_unsolicited
             && message.proxied_client.is_none()
+            && message.tree.mask.is_none()
     }
 
     /// Those of a complete message in one packet.
@@ -168,6 +171,7 @@ impl Details {
                 asked: (request.api_key, request.api_version),
                 enveloped: request.enveloped,
             }),
+            mask: None,
         }
     }
 }
@@ -390,6 +394,7 @@ impl Replay {
                     let details = own.unwrap_or_else(|| Details::usual(length, message.last, identity));
                     let diagnostics = diagnostics.by_ref().take(message.diagnostics as usize);
                     self.tree.restore(details.read_as.clone(), diagnostics);
+                    self.tree.mask.clone_from(&details.mask);
                     self.tree.nodes.extend_from_slice(take(&mut nodes, message.nodes));
                     let client_id = client_id.and_then(text::utf8);
                     if copied.len() == length {

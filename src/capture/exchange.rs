@@ -4,8 +4,8 @@ use std::cmp::Reverse;
 use std::collections::VecDeque;
 
 use super::Time;
-use crate::input::conversation::conceal::{Awaited, Basis, Concealer, Exposed, Mask};
 use crate::input::conversation::{Pending, PendingRequests, response_id};
+use crate::inspect::mask::{Exposed, Masker, Seam};
 use crate::inspect::matching::guess::decode_response;
 use crate::inspect::matching::{Candidate, Grade, response, responses};
 use crate::protocol::decode::{Decoder, Frame, Heading, Rival, payload};
@@ -62,7 +62,7 @@ pub struct Exchange<T> {
     /// Whether there has been no message yet.
     is_new: bool,
     /// Those of the requests and of the responses.
-    concealers: [Concealer; 2],
+    seams: [Seam; 2],
     pending: PendingRequests<T, Time>,
     unexpected: Option<Box<Unexpected<T>>>,
     /// The correlation id of the request that was answered last.
@@ -120,7 +120,7 @@ impl<T> Default for Exchange<T> {
             token: None,
             is_handshaking: false,
             is_new: true,
-            concealers: Default::default(),
+            seams: Default::default(),
         }
     }
 }
@@ -268,10 +268,6 @@ impl<T: Default> Exchange<T> {
         frame: Frame<'_>,
         tree: &mut Tree,
     ) -> Option<(Heading, Identity<T>)> {
-        // After a frame with a wrong size, these bytes can be the middle of a secret, and no response at all.
-        if self.concealers[Direction::Response as usize].is_suspicious() {
-            return None;
-        }
         let id = response_id(frame)?;
         let oldest = self.pending.oldest()?;
         let is_known = self.unexpected.as_ref().is_some_and(|unexpected| unexpected.has(id));
@@ -294,59 +290,32 @@ impl<T: Default> Exchange<T> {
         Some((heading, Identity::Response(request)))
     }
 
-    /// Conceals a message of a `sender` that was decoded into `tree`. `sent` includes what its size field leaves out.
+    /// Masks a message of a `sender` that was decoded into `tree`. `sent` includes what its size field leaves out.
     #[inline]
     pub(super) fn conceal(
         &mut self,
-        decoder: &mut Decoder<'_>,
+        (decoder, masker): (&mut Decoder<'_>, &mut Masker),
         sender: Direction,
         (frame, sent): (Frame<'_>, &[u8]),
         (heading, identity): &mut (Heading, Identity<T>),
         tree: &mut Tree,
     ) {
-        let basis = match &*identity {
-            Identity::Request => Basis::Stated,
-            Identity::Response(request) if response_id(frame) == Some(request.correlation_id) => {
-                Basis::Paired
-            }
-            Identity::Response(_) => Basis::InTurn,
-            Identity::Unmatched(candidates) => Basis::Guess(candidates),
-            Identity::Token => Basis::Token,
-            Identity::Unidentified => Basis::Unknown(&[]),
+        let guess = match &*identity {
+            Identity::Request | Identity::Token => None,
+            Identity::Response(request) if heading.correlation_id == Some(request.correlation_id) => None,
+            Identity::Unmatched(candidates) => Some(&candidates[..]),
+            Identity::Response(_) | Identity::Unidentified => Some(&[][..]),
         };
         let catalogue = decoder.catalogue();
-        let awaited = &|| {
-            // The first response that passes over a request may be its own, with a wrong correlation id.
-            let overtakes_secret = match (&*identity, &self.unexpected) {
-                (Identity::Response(request), Some(unexpected))
-                    if unexpected.overtaken_by == request.number =>
-                {
-                    unexpected.overtaken.awaits_secret(catalogue)
-                }
-                _ => false,
-            };
-            if overtakes_secret || sender == Direction::Response && self.pending.awaits_secret(catalogue) {
-                Awaited::Secret
-            } else {
-                Awaited::NoSecret
-            }
+        // A response that passes over a request may be its own, with a wrong correlation id.
+        let overtaken = self.unexpected.iter().map(|unexpected| &unexpected.overtaken);
+        let awaits_secret = &|| {
+            let mut waiting = overtaken.clone().chain([&self.pending]);
+            sender == Direction::Response && waiting.any(|requests| requests.awaits_secret(catalogue))
         };
-        let message = Exposed {
-            frame,
-            following: sent,
-            len: sent.len(),
-            basis,
-            sender: Some(sender),
-            follows_wrong_size: false,
-            awaited,
-        };
-        if self.concealers[sender as usize].message(decoder, &message, heading, tree) == Mask::Frame {
-            *heading = decoder.masked(frame, tree);
-            // A request that has been taken must still be released.
-            if !matches!(identity, Identity::Response(_)) {
-                *identity = Identity::Unidentified;
-            }
-        }
+        let message =
+            Exposed { len: sent.len(), following: sent, guess, awaits_secret, ..Exposed::named(frame) };
+        masker.conceal(decoder, &message, &mut self.seams[sender as usize], heading, tree);
     }
 
     /// The correlation ids of the last request that wants a response, and of the last one that got it.

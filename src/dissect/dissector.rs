@@ -7,6 +7,7 @@ use crate::input::conversation::{Reason, Wanted};
 use crate::input::frame_stream::FrameStream;
 use crate::input::frames::{Frames, Identified};
 use crate::input::json_value::JsonError;
+use crate::inspect::mask::conceal;
 use crate::inspect::matching::repair::Circumstances;
 use crate::protocol::decode::Frame;
 use crate::protocol::encode::frame::{HeaderValues, assemble};
@@ -84,7 +85,9 @@ impl Dissector {
     pub fn response(&mut self, bytes: &[u8], api: &str, version: i16) -> Result<Message> {
         let (key, _) = self.message_kind(api, version)?;
         let (frame, mut tree) = (Frame { bytes, sized: true }, Tree::new());
-        let heading = self.definitions.decoder().response(frame, key, version, &mut tree);
+        let mut decoder = self.definitions.decoder();
+        let mut heading = decoder.response(frame, key, version, &mut tree);
+        conceal(&mut decoder, frame, &mut heading, &mut tree);
         Ok(Message::new(&self.definitions, frame, heading, tree))
     }
 

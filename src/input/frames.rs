@@ -22,6 +22,7 @@ use std::io::{self, Read};
 use crate::input::conversation::{Conversation, Decoded, Pending, Reason, Wanted, begins_with_frame};
 use crate::input::frame_stream::{FrameStream, Streamed};
 use crate::input::titles::Extent;
+use crate::inspect::mask::conceal;
 use crate::inspect::matching::names::{Alternative, names};
 use crate::inspect::matching::ranking::{MAX_LEN, Ranking, Scope};
 use crate::inspect::matching::repair::{Asked, Suspect, is_flawed};
@@ -218,8 +219,8 @@ impl Frames {
         tree: &mut Tree,
     ) -> Identified<'f> {
         self.conversation.count_part();
-        let (heading, alternatives) = part.decode(decoder, frame, tree);
-        decoder.decode_short_array(frame, &heading, tree);
+        let (mut heading, alternatives) = part.decode(decoder, frame, tree);
+        conceal(decoder, frame, &mut heading, tree);
         Identified { reason: Reason::Part, alternatives, ..Identified::certain(frame, heading) }
     }
 
@@ -239,16 +240,12 @@ impl Frames {
         &mut self,
         window: &'f [u8],
         decoded: Decoded,
-        decoder: &mut Decoder<'_>,
-        tree: &mut Tree,
+        decoder: &Decoder<'_>,
+        tree: &Tree,
     ) -> Identified<'f> {
         let catalogue = decoder.catalogue();
         let Decoded { extent, mut heading, reason, request, unanswered, ranking } = decoded;
         let frame = extent.frame(window);
-        decoder.decode_short_array(frame, &heading, tree);
-        if !frame.sized && !self.no_size && reason != Reason::Part {
-            decoder.conceal_plain_tokens(frame, &mut heading, tree);
-        }
         if heading.direction == Direction::Request {
             self.has_sized_request = frame.sized;
         }

@@ -1,6 +1,7 @@
 //! Questions about one message.
 //!
 //! - [`matching`]: what is it, if nothing says so, and which change would repair it?
+//! - [`mask`]: which of its bytes must stay hidden, if it is malformed or guessed?
 //! - [`diff`]: how does it differ from another one ([`Comparison`](diff::Comparison))?
 //! - [`explain`]: how does a value follow from its bytes ([`Explainer`](explain::Explainer))?
 //! - `error_meaning`: is its error code a failure?
@@ -15,6 +16,7 @@ pub mod diff;
 pub(crate) mod error_meaning;
 pub mod error_text;
 pub mod explain;
+pub mod mask;
 pub mod matching;
 pub(crate) mod partitions;
 pub mod paths;

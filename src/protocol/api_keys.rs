@@ -27,16 +27,12 @@ pub(crate) const ADD_OFFSETS_TO_TXN: i16 = 25;
 pub(crate) const END_TXN: i16 = 26;
 pub(crate) const WRITE_TXN_MARKERS: i16 = 27;
 pub(crate) const TXN_OFFSET_COMMIT: i16 = 28;
-pub(crate) const DESCRIBE_CONFIGS: i16 = 32;
 pub(crate) const SASL_AUTHENTICATE: i16 = 36;
 pub(crate) const CREATE_PARTITIONS: i16 = 37;
-pub(crate) const CREATE_DELEGATION_TOKEN: i16 = 38;
-pub(crate) const DESCRIBE_DELEGATION_TOKEN: i16 = 41;
 pub(crate) const DELETE_GROUPS: i16 = 42;
 pub(crate) const ALTER_PARTITION_REASSIGNMENTS: i16 = 45;
 pub(crate) const LIST_PARTITION_REASSIGNMENTS: i16 = 46;
 pub(crate) const OFFSET_DELETE: i16 = 47;
-pub(crate) const ALTER_USER_SCRAM_CREDENTIALS: i16 = 51;
 pub(crate) const ALTER_PARTITION: i16 = 56;
 pub(crate) const DESCRIBE_CLUSTER: i16 = 60;
 pub(crate) const DESCRIBE_PRODUCERS: i16 = 61;
@@ -87,16 +83,12 @@ mod tests {
             (super::END_TXN, "EndTxn"),
             (super::WRITE_TXN_MARKERS, "WriteTxnMarkers"),
             (super::TXN_OFFSET_COMMIT, "TxnOffsetCommit"),
-            (super::DESCRIBE_CONFIGS, "DescribeConfigs"),
             (super::SASL_AUTHENTICATE, "SaslAuthenticate"),
             (super::CREATE_PARTITIONS, "CreatePartitions"),
-            (super::CREATE_DELEGATION_TOKEN, "CreateDelegationToken"),
-            (super::DESCRIBE_DELEGATION_TOKEN, "DescribeDelegationToken"),
             (super::ALTER_PARTITION_REASSIGNMENTS, "AlterPartitionReassignments"),
             (super::LIST_PARTITION_REASSIGNMENTS, "ListPartitionReassignments"),
             (super::DELETE_GROUPS, "DeleteGroups"),
             (super::OFFSET_DELETE, "OffsetDelete"),
-            (super::ALTER_USER_SCRAM_CREDENTIALS, "AlterUserScramCredentials"),
             (super::ALTER_PARTITION, "AlterPartition"),
             (super::DESCRIBE_CLUSTER, "DescribeCluster"),
             (super::DESCRIBE_PRODUCERS, "DescribeProducers"),

@@ -14,6 +14,7 @@ pub mod escape;
 #[cfg(feature = "export")]
 pub mod output_file;
 pub mod quoted;
+pub(crate) mod ranges;
 pub mod sort;
 #[cfg(test)]
 pub(crate) mod testing;

@@ -6,6 +6,7 @@ mod captured;
 use crate::common;
 mod commands;
 mod frames_as_parts;
+mod law;
 mod logs;
 mod messages;
 mod misframed;

@@ -211,7 +211,7 @@ impl TopicWritten {
         let is_quoted = key.len() <= QUOTED && key.iter().all(|byte| (b' '..=b'~').contains(byte));
         let text = is_quoted
             .then(|| String::from_utf8_lossy(key))
-            .filter(|text| !crate::protocol::decode::text_has_secret(text))
+            .filter(|text| !crate::protocol::schema::text_has_secret(text))
             .map(Box::from);
         push(&mut self.keys, KeyUse { hash, text, records: 1, moves: 0, moved_in: [0; 2], place }, account);
     }

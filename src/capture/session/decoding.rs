@@ -4,6 +4,7 @@ use super::Settings;
 use crate::capture::connection::{FrameExtent, SessionConnection};
 use crate::capture::tcp::Flow;
 use crate::capture::{Identity, RequestInfo, Side, Summary, TopicNames};
+use crate::inspect::mask::Masker;
 use crate::inspect::partitions::Partitions;
 use crate::protocol::decode::{Decoder, Frame, Heading, Placement};
 use crate::protocol::layout::Catalogue;
@@ -12,6 +13,7 @@ use crate::protocol::tree::Tree;
 /// The tree and the summary of the current message, and what later messages need from earlier ones.
 pub(super) struct MessageDecoder<'c> {
     pub decoder: Decoder<'c>,
+    masker: Masker,
     pub tree: Tree,
     pub summary: Summary,
     pub names: TopicNames,
@@ -51,6 +53,7 @@ impl<'c> MessageDecoder<'c> {
         decoder.is_for_names = settings.is_for_names;
         MessageDecoder {
             decoder,
+            masker: Masker::default(),
             tree: Tree::new(),
             summary: Summary::default(),
             names: settings.topic_names(catalogue),
@@ -77,9 +80,9 @@ impl<'c> MessageDecoder<'c> {
         };
         decoded.0.placement =
             Placement { rival: extent.placement.rival.or(decoded.0.placement.rival), ..extent.placement };
-        conn.exchange.conceal(&mut self.decoder, side.sends(), (frame, bytes), &mut decoded, &mut self.tree);
+        let tools = (&mut self.decoder, &mut self.masker);
+        conn.exchange.conceal(tools, side.sends(), (frame, bytes), &mut decoded, &mut self.tree);
         let (heading, identity) = decoded;
-        self.decoder.decode_short_array(frame, &heading, &mut self.tree);
         DecodedFrame { number: self.count, frame, input: bytes, extent, flow, side, heading, identity }
     }
 

@@ -122,8 +122,7 @@ impl SessionState<'_> {
         let lacks_rest = extent.is_cut || extent.missing > 0 && conn.flows[message.flow].has_final_gap;
         let is_unfinished = lacks_rest && self.progress.is_at_end && conn.end.is_none();
         // A large size that was never reached can be characters of a secret. The numbers that follow from it would tell them.
-        let is_size_secret =
-            lacks_rest && self.current.tree.is_masked() && !message.frame.has_plausible_size();
+        let is_size_secret = lacks_rest && self.current.tree.hides_size();
         let (size, missing) =
             if is_size_secret { (extent.size - extent.missing, 0) } else { (extent.size, extent.missing) };
         let mut shown = Message {

@@ -9,8 +9,8 @@ use std::sync::LazyLock;
 
 use kdissect::input::frames::Stated;
 use kdissect::input::text::{self, Content};
-use kdissect::protocol::decode::text_has_secret;
 use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::schema::text_has_secret;
 use kdissect::protocol::tree::Limits;
 use kdissect::query::frames::{FrameReader, Next, Preview};
 use kdissect::support::budget::Budget;

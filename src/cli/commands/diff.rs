@@ -332,7 +332,7 @@ impl Sink for Picker<'_> {
                 Hints::default().diagnose_frame(self.catalogue, &suspect, message.lacks_size())
             });
             let own = Message { names, diagnosis, ..own };
-            *picked = Some((own, Interpretation::of(message.frame, message.heading, message.tree)));
+            *picked = Some((own, Interpretation::of(message.heading, message.tree)));
         }
         Ok(())
     }
@@ -469,8 +469,9 @@ impl Message {
                 version,
                 &mut self.tree,
             );
-            self.tree.conceal_ranges(&secrets);
             let frame = Frame { bytes: &self.bytes, sized: self.is_sized };
+            kdissect::inspect::mask::conceal(decoder, frame, &mut self.heading, &mut self.tree);
+            self.tree.hide(&self.bytes, &secrets);
             let suspect = Suspect::certain(frame, &self.heading, &self.tree);
             self.diagnosis = Hints::default().diagnose(decoder.catalogue(), &suspect);
         }

@@ -269,7 +269,7 @@ impl<'scope, 'a: 'scope> Trees<'_, 'scope, '_, 'a> {
         if let Some(repaired) = &repaired {
             let printer = self.presenter.printer;
             let mut tree = Tree::new();
-            let heading = repaired.show(&mut self.decoder, message.tree, printer.show_secrets, &mut tree);
+            let heading = repaired.show(&mut self.decoder, printer.show_secrets, &mut tree);
             let flaw = Flaw::Repaired(ByteMarks::of_repaired(repaired, &tree));
             let (frame, size) = (repaired.frame(), repaired.bytes.len() as u64);
             self.present(

@@ -168,8 +168,7 @@ impl FramePrinter<'_, '_> {
         let examined = &comments.examined;
         let mut summary = None;
         if let Some(repaired) = &examined.repaired {
-            let faulty = std::mem::take(read.tree);
-            heading = repaired.show(read.decoder, &faulty, self.presenter.printer.show_secrets, read.tree);
+            heading = repaired.show(read.decoder, self.presenter.printer.show_secrets, read.tree);
             frame = repaired.frame();
             lacks_size = false;
         } else if self.presenter.printer.has_summaries() && !is_rest {

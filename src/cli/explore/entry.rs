@@ -87,7 +87,7 @@ impl IndexedMessage {
             Identity::Unidentified => Identified::Nothing,
         };
         let context = Context { catalogue, budget: crate::cli::budget::get(), names };
-        let interpretation = Interpretation::of(message.frame, message.heading, message.tree);
+        let interpretation = Interpretation::of(message.heading, message.tree);
         IndexedMessage {
             message: DetachedMessage::of(message),
             about: AboutLine::of(&Row::of(message, context)),

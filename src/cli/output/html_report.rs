@@ -249,7 +249,7 @@ impl Evidence<'_> {
     /// Decodes a message again with its records, which the statistics do not need.
     fn decode(&mut self, message: &Message<'_>) -> Option<Heading> {
         matches!(message.identity, Identity::Request | Identity::Response(_)).then(|| {
-            let interpretation = Interpretation::of(message.frame, message.heading, message.tree);
+            let interpretation = Interpretation::of(message.heading, message.tree);
             self.decoder.interpreted(message.frame, &interpretation, &mut self.tree)
         })
     }

@@ -2,11 +2,11 @@
 
 use super::identify::{Delimited, Identity};
 use super::split::{Body, Split, Window, WindowEnd};
-use super::{Conversation, Decoded, Extent, Framing, Reason, Wanted, conceal};
+use super::{Conversation, Decoded, Extent, Framing, Reason, Wanted};
+use crate::inspect::mask::Exposed;
 use crate::inspect::matching::missing_start::MissingStart;
-use crate::inspect::matching::ranking::{EntryStart, Flaw, Ranking, Scope, SizeField, Subject};
+use crate::inspect::matching::ranking::{Flaw, Ranking, Scope, SizeField, Subject};
 use crate::inspect::matching::{Candidate, Part};
-use crate::protocol::decode::conceal::forget_hidden;
 use crate::protocol::decode::payload::schema_registry;
 use crate::protocol::decode::{Decoder, Frame, Placement, Rival};
 use crate::protocol::layout::Catalogue;
@@ -29,7 +29,7 @@ impl Conversation {
         } else {
             Scope::Message(bare.bytes)
         };
-        let ranking = self.rank_alone(decoder, stated, widest);
+        let ranking = self.identifier().rank_alone(decoder, stated, widest);
         let frame = if lacks_size(ranking.as_ref()) { bare } else { stated };
         if let (Some(input), Some(ranking)) = (scope.bytes(), &ranking) {
             if self.is_record_value(input, stated, ranking) {
@@ -48,7 +48,6 @@ impl Conversation {
         let is_valid = decoded.reason == Reason::Certain && decoded.extent.has_size && tree.is_sound();
         if matches!(scope, Scope::Anything(_)) && !is_valid {
             decoded.ranking = ranking.unwrap_or_default();
-            conceal_possible_body(decoder, window.bytes, &mut decoded, tree);
         }
         decoded
     }
@@ -115,16 +114,6 @@ impl Conversation {
         self.conclude(decoder, window, Extent::as_stated(frame), identified, tree)
     }
 
-    pub(super) fn rank_alone(
-        &mut self,
-        decoder: &Decoder<'_>,
-        stated: Frame<'_>,
-        scope: Scope<'_>,
-    ) -> Option<Ranking> {
-        let scope = self.concealer.narrow(decoder, stated, scope);
-        self.identifier().rank_alone(decoder, stated, scope)
-    }
-
     /// Decodes an input as a part of a message, if that is its best interpretation.
     fn guessed_part(
         &mut self,
@@ -139,12 +128,9 @@ impl Conversation {
             && !best.fit.has_strings
             && !best.fit.is_verified;
         heading.placement.rival = ranking.rival().or(is_opaque_body.then_some(Rival::Api));
-        // The fields of batches are no secrets, and their values are searched when they are decoded.
-        let is_entries =
-            matches!(best.subject, Subject::Entries(EntryStart::First | EntryStart::AfterLength(_)));
-        if !best.fit.is_verified && !is_entries && !decoder.limits.shows_secrets {
-            conceal::guessed_part(decoder, input, tree);
-        }
+        let candidates = ranking.responses();
+        let exposed = Exposed { guess: Some(&candidates), ..Exposed::named(input) };
+        self.masker.conceal(decoder, &exposed, &mut self.seam, &mut heading, tree);
         self.count_part();
         let extent = Extent::of(input);
         Some(Decoded {
@@ -164,18 +150,6 @@ fn may_be_size(split: Split, frame: Frame<'_>) -> bool {
     split.body == Body::Complete
         && matches!(split.framing, Framing::Off(-4..=4) | Framing::Unset)
         && split.len == frame.bytes.len()
-}
-
-/// Hides what would be a secret if a doubtful message were a body without a header.
-fn conceal_possible_body(decoder: &mut Decoder<'_>, input: &[u8], decoded: &mut Decoded, tree: &mut Tree) {
-    if decoder.limits.shows_secrets || decoded.heading.placement.is_cleared {
-        return;
-    }
-    let is_guess = !matches!(decoded.reason, Reason::Certain | Reason::Paired);
-    if !decoded.ranking.parts().is_empty() || is_guess && !tree.is_sound() {
-        conceal::as_body(decoder, input, tree);
-        forget_hidden(decoded.extent.frame(input), &mut decoded.heading, tree);
-    }
 }
 
 /// Whether a whole input is one valid message without its start. Its values can look like several malformed messages, of

@@ -7,17 +7,14 @@
 //! | this one | Is it valid, or does the user or the conversation say what it is? |
 //! | `content` | If not, what do its bytes suggest? |
 //! | `requests`, `answers` | How much speaks for a request, and for the response to an open one? |
-//! | `secrecy` | Which identity must it get, however unlikely, so that a secret stays hidden? |
 //! | `rankings` | How much time may the comparison with all layouts take? |
 
 mod answers;
 mod content;
 mod rankings;
 mod requests;
-mod secrecy;
 
 pub(super) use rankings::Allowance;
-pub(super) use requests::has_batch;
 
 use super::pair::Pairing;
 use super::split::Role;

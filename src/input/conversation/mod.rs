@@ -4,19 +4,21 @@
 //! |---|---|
 //! | `split` | Where does the next message end, and who sent it? A valid frame skips this step. |
 //! | `identify`, `alone`, `tokens` | Which layout does it have? |
-//! | `conceal` | What must stay hidden if these answers are wrong? |
+//! | `inspect::mask` | What must stay hidden if these answers are wrong? |
 //! | `pair` | Which requests are open after it? |
 //!
-//! Captures know the direction of their bytes, and share the steps `split` and `conceal`.
+//! Captures know the direction of their bytes, and share `split` and the mask.
 
 mod alone;
-pub(crate) mod conceal;
 mod identify;
 mod pair;
 pub(crate) mod split;
 mod tokens;
 
+use std::ops::Range;
+
 pub(crate) use super::pending::{Pending, PendingRequests, response_id};
+use crate::inspect::mask::{Exposed, Masker, Seam};
 pub use crate::inspect::matching::ranking::Wanted;
 use crate::inspect::matching::ranking::{Ranking, Scope};
 use crate::inspect::matching::{Candidate, Grade};
@@ -26,8 +28,8 @@ use crate::protocol::layout::Catalogue;
 use crate::protocol::schema::Direction;
 use crate::protocol::tree::Tree;
 use crate::support::budget::Budget;
+use crate::support::ranges::within;
 use alone::{is_fragment, lacks_size};
-use conceal::{Awaited, Basis, Concealer, Exposed, Mask};
 use identify::{Allowance, Delimited, Identifier, Identity};
 use pair::Pairing;
 pub use split::Framing;
@@ -123,7 +125,10 @@ pub struct Conversation {
     splitter: Splitter,
     allowance: Allowance,
     authentication: Authentication,
-    concealer: Concealer,
+    masker: Masker,
+    seam: Seam,
+    /// The mask of the bytes that the size field of the previous message leaves out.
+    mask_of_rest: Vec<Range<usize>>,
     pairing: Pairing,
     progress: Progress,
 }
@@ -135,25 +140,8 @@ struct Progress {
     bytes: u64,
     /// Whether the next bytes can be the rest of the previous message.
     is_adrift: bool,
-    /// Whether any message did not end where its size field said.
-    has_wrong_size: bool,
     /// Whether any message has filled its frame.
     has_whole_frame: bool,
-    /// The correlation id of the previous message, if that is a response that fills its frame.
-    response_id: Option<i32>,
-}
-
-impl Progress {
-    /// Notes the next message. Returns whether it is a response that repeats or increments the correlation id of the
-    /// one before it. Zeros are everywhere, so they do not count.
-    fn continues_responses(&mut self, frame: Frame<'_>, len: usize, heading: &Heading) -> bool {
-        let fills_frame = frame.sized && frame.is_whole() && len == frame.bytes.len();
-        self.has_whole_frame |= fills_frame;
-        let id = response_id(frame)
-            .filter(|id| *id > 0 && fills_frame && heading.direction == Direction::Response);
-        let previous = std::mem::replace(&mut self.response_id, id);
-        id.zip(previous).is_some_and(|(id, previous)| matches!(id - previous, 0 | 1))
-    }
 }
 
 impl Conversation {
@@ -166,7 +154,9 @@ impl Conversation {
             splitter: Splitter::default(),
             allowance: Allowance::USUAL,
             authentication: Authentication::default(),
-            concealer: Concealer::default(),
+            masker: Masker::default(),
+            seam: Seam::default(),
+            mask_of_rest: Vec::new(),
             pairing: Pairing::default(),
             progress: Progress::default(),
         }
@@ -265,7 +255,7 @@ impl Conversation {
                     message.evidence = Frame::unsized_bytes(message.frame.content());
                 }
                 _ => {
-                    message.ranking = self.rank_alone(decoder, stated, Scope::Message(bytes));
+                    message.ranking = self.identifier().rank_alone(decoder, stated, Scope::Message(bytes));
                     message.frame.sized = !lacks_size(message.ranking.as_ref());
                 }
             }
@@ -393,7 +383,9 @@ impl Conversation {
 
     /// Decodes the bytes of the previous message that its size field leaves out.
     pub(crate) fn rest(&self, decoder: &mut Decoder<'_>, rest: Frame<'_>, tree: &mut Tree) -> Heading {
-        self.concealer.rest(decoder, rest, tree)
+        let heading = decoder.unrecognized(rest, tree);
+        tree.set_mask(rest.bytes, self.mask_of_rest.clone());
+        heading
     }
 
     fn identifier(&mut self) -> Identifier<'_> {
@@ -429,52 +421,41 @@ impl Conversation {
         (heading, identity)
     }
 
-    /// Conceals and pairs a message that has been identified.
+    /// Masks and pairs a message that has been identified.
     fn conclude(
         &mut self,
         decoder: &mut Decoder<'_>,
         window: &[u8],
         extent: Extent,
-        (mut heading, mut identity): (Heading, Identity),
+        (mut heading, identity): (Heading, Identity),
         tree: &mut Tree,
     ) -> Decoded {
         let catalogue = decoder.catalogue();
         let frame = extent.frame(window);
         let len = extent.len.unwrap_or(extent.frame_len);
-        let basis = match &identity {
-            Identity::Request | Identity::Specified => Basis::Stated,
-            Identity::Answer(_) => Basis::Paired,
-            Identity::InTurn(_) => Basis::InTurn,
-            Identity::Token => Basis::Token,
-            Identity::Guess(candidates) => Basis::Guess(candidates),
-            Identity::Unknown(candidates) => Basis::Unknown(candidates),
+        let guess = match &identity {
+            Identity::Request | Identity::Specified | Identity::Answer(_) | Identity::Token => None,
+            Identity::InTurn(_) => Some(&[][..]),
+            Identity::Guess(candidates) | Identity::Unknown(candidates) => Some(&candidates[..]),
         };
-        let awaited = &|| match identity {
-            _ if !self.pairing.pending.awaits_secret(catalogue) => Awaited::NoSecret,
-            Identity::Answer(request) if self.pairing.has_overtaken_secret(&request) => {
-                Awaited::OvertakenSecret
-            }
-            _ => Awaited::Secret,
+        let exposed = Exposed {
+            frame,
+            len,
+            following: window,
+            is_delimited: extent.len.is_some() || begins_with_frame(&window[len..]),
+            guess,
+            awaits_secret: &|| self.pairing.pending.awaits_secret(catalogue),
         };
-        let follows_wrong_size = self.progress.has_wrong_size;
-        let exposed =
-            Exposed { frame, following: window, len, basis, sender: None, follows_wrong_size, awaited };
-        self.progress.has_wrong_size |= !frame.is_whole() || len != frame.bytes.len();
-        if self.progress.continues_responses(frame, len, &heading) && tree.is_sound() {
-            self.concealer.confirm_boundary();
-        }
-        if self.concealer.message(decoder, &exposed, &mut heading, tree) == Mask::Frame {
-            heading = decoder.masked(frame, tree);
-            identity = Identity::Unknown(Vec::new());
-        }
+        self.masker.conceal(decoder, &exposed, &mut self.seam, &mut heading, tree);
+        let rest_at = extent.frame_len;
+        let rest = within(tree.mask().unwrap_or_default(), rest_at..len);
+        self.mask_of_rest = rest.map(|range| range.start - rest_at..range.end - rest_at).collect();
+        self.progress.has_whole_frame |= frame.sized && frame.is_whole() && len == rest_at;
         if self.wanted == Wanted::Any {
             self.authentication = self.authentication.after(&identity, &heading, tree);
         }
         self.progress.messages += 1;
         self.progress.bytes += len as u64;
-        if matches!(identity, Identity::Request) && catalogue.is_sensitive_api(heading.api_key) {
-            self.pairing.last_sensitive = self.progress.messages;
-        }
         self.progress.is_adrift = !tree.is_sound() && !heading.placement.is_delimited;
         self.pairing.add(
             self.progress.messages,

@@ -29,8 +29,6 @@ pub(super) struct Pairing {
     answered_until: u64,
     /// The correlation ids of the previous request and of the previous response.
     last_ids: [Option<i32>; 2],
-    /// The number of the last request whose response can carry a secret.
-    pub last_sensitive: u64,
     /// Whether pending requests were dropped to stay within the budget.
     pub has_dropped: bool,
 }
@@ -65,12 +63,6 @@ impl Pairing {
                 _ => {}
             }
         }
-        // Only its own layout hides the secrets of a malformed response.
-        if let Some(sensitive) =
-            self.with_id(id).find(|request| catalogue.is_sensitive_api(Some(request.api_key)))
-        {
-            return Some(*sensitive);
-        }
         flawed.into_iter().min_by_key(|(rank, _)| Reverse(*rank)).map(|(_, request)| request)
     }
 
@@ -87,12 +79,6 @@ impl Pairing {
     /// The request whose response is due.
     pub fn in_turn(&self) -> Option<Pending> {
         self.pending.first_after(self.answered_until).copied()
-    }
-
-    /// Whether the last request whose response can carry a secret is older than this one, and had lost its turn to another
-    /// before. The first response that passes over it may be its own, with a wrong correlation id.
-    pub fn has_overtaken_secret(&self, request: &Pending) -> bool {
-        request.number.min(self.answered_until) > self.last_sensitive
     }
 
     /// Lends what splitting needs to know.

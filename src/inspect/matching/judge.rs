@@ -121,21 +121,6 @@ pub fn names_client(frame: Frame<'_>) -> bool {
     client_id(frame).is_some_and(|id| id.len() > 1 && is_readable(id))
 }
 
-/// Whether a request is truncated within a readable client id that its size field has room for.
-pub(crate) fn ends_in_client_id(frame: Frame<'_>) -> bool {
-    let content = frame.content();
-    let Ok((text, len)) = codec::frame::request_header(content).and_then(|(rest, _)| primitive::int16(rest))
-    else {
-        return false;
-    };
-    let Ok(len) = usize::try_from(len) else { return false };
-    let end = content.len() - text.len() + len;
-    frame.has_plausible_size()
-        && frame.size().is_some_and(|size| end <= size as usize)
-        && text.len() < len
-        && is_readable(text)
-}
-
 fn is_readable(client_id: &[u8]) -> bool {
     client_id.iter().all(|byte| matches!(byte, b' '..=b'~'))
 }

@@ -8,18 +8,15 @@ pub mod evidence;
 pub(crate) mod guess;
 pub(crate) mod instead;
 pub(crate) mod judge;
-pub(crate) mod keys;
 mod layouts;
 pub(crate) mod missing_start;
 pub mod names;
 mod part;
 pub mod ranking;
 pub mod repair;
-mod secrets;
 
 pub(crate) use evidence::Fit;
 pub use evidence::Grade;
 pub(crate) use judge::{Candidate, names_client};
 pub use judge::{identify, request, response, responses};
 pub use part::Part;
-pub use secrets::suspected_secrets;

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::catalogue;
 use crate::inspect::explain::Explainer;
+use crate::inspect::mask::conceal;
 use crate::protocol::decode::{Decoder, Frame, FrameKind, Heading};
 use crate::protocol::layout::Kind;
 use crate::protocol::schema::Direction;
@@ -105,7 +106,7 @@ impl Draft {
             FrameKind::Request | FrameKind::Body(..) => Reading::Request,
             FrameKind::Response((api, version), enveloped) => Reading::Response { api, version, enveloped },
             FrameKind::Token { sender, .. } => Reading::Token { sender },
-            FrameKind::Unrecognized | FrameKind::Masked => Reading::Unknown { sized: frame.sized },
+            FrameKind::Unrecognized => Reading::Unknown { sized: frame.sized },
         };
         Draft { bytes: frame.bytes.to_vec(), reading, secrets: tree.secret_ranges(frame.bytes) }
     }
@@ -154,7 +155,7 @@ impl Draft {
         if !self.secrets.iter().all(is_valid) || !self.secrets.is_sorted_by(|a, b| a.end <= b.start) {
             return Err("The secrets of the draft are not ranges of its bytes.".to_owned());
         }
-        tree.conceal_ranges(&self.secrets);
+        tree.hide(&self.bytes, &self.secrets);
         conceal_decompressed(&mut tree, &self.secrets);
         let mut explainer = Explainer::new(&tree, tree.data(&self.bytes), &heading, catalogue());
         let paths = (0..tree.nodes.len()).map(|index| explainer.path(index)).collect();
@@ -204,7 +205,7 @@ fn decode(bytes: &[u8], reading: Reading) -> Result<(Tree, Heading), String> {
         return Err(format!("The frame has {} bytes; the playground takes up to {MAX_FRAME}.", bytes.len()));
     }
     let (frame, mut tree, mut decoder) = (reading.frame(bytes), Tree::new(), decoder());
-    let heading = match reading {
+    let mut heading = match reading {
         Reading::Request => decoder.request(frame, &mut tree),
         Reading::Response { api, version, enveloped } => {
             decoder.response_with(frame, (api, version), enveloped, &mut tree)
@@ -212,6 +213,7 @@ fn decode(bytes: &[u8], reading: Reading) -> Result<(Tree, Heading), String> {
         Reading::Token { sender } => decoder.token(frame, sender, &mut tree),
         Reading::Unknown { .. } => decoder.unrecognized(frame, &mut tree),
     };
+    conceal(&mut decoder, frame, &mut heading, &mut tree);
     if tree.is_limited() || tree.has_next_section() {
         return Err(format!(
             "The frame has more than {MAX_NODES} fields or {MAX_DECOMPRESSED} decompressed bytes, which is too \

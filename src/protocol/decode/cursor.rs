@@ -3,7 +3,6 @@
 
 use std::sync::Arc;
 
-use super::conceal::caution::Caution;
 use super::receiver::Receiver;
 use crate::protocol::codec::primitive::{self, Parsed, PrimitiveError};
 use crate::protocol::layout::record_schemas::TopicSchemas;
@@ -29,8 +28,8 @@ pub struct Scope<'c> {
     pub fast_paths: bool,
     /// The user's schemas for records without a schema id.
     pub schemas: TopicSchemas<'c>,
-    /// How cautiously a malformed message is decoded.
-    pub(crate) caution: Caution,
+    /// Whether an array that lacks bytes is decoded as far as it goes. Otherwise its count ends the decoding.
+    pub(crate) short_arrays: bool,
 }
 
 impl Scope<'_> {
@@ -41,7 +40,7 @@ impl Scope<'_> {
         records: true,
         fast_paths: true,
         schemas: TopicSchemas { key: None, value: None },
-        caution: Caution::Full,
+        short_arrays: false,
     };
 }
 
@@ -199,18 +198,10 @@ impl<'b, R: Receiver> Cursor<'b, R> {
     }
 
     /// Whether the next `len` bytes must be hidden if they cannot be decoded.
-    pub(super) fn may_be_secret(&mut self, len: usize) -> bool {
-        if self.is_sensitive {
-            return true;
-        }
-        if !self.receiver.tree().is_some_and(|tree| tree.takes_nodes()) {
-            return false;
-        }
-        let shapes = Bindings::get().shapes();
-        match self.scope.caution {
-            Caution::Full | Caution::Identified => shapes.may_have_secret(&self.rest[..len]),
-            Caution::Settled => shapes.has_marked_secret(&self.rest[..len]),
-        }
+    fn may_be_secret(&mut self, len: usize) -> bool {
+        self.is_sensitive
+            || self.receiver.tree().is_some_and(|tree| tree.takes_nodes())
+                && Bindings::get().shapes().may_have_secret(&self.rest[..len])
     }
 
     /// Emits all remaining bytes as a raw leaf.

@@ -7,8 +7,6 @@ use std::sync::Arc;
 use foldhash::fast::RandomState;
 use serde::{Deserialize, Serialize};
 
-use super::conceal::Form;
-use super::conceal::caution::Caution;
 use super::cursor::{Cursor, Scope, Stopped};
 use super::fields::{FieldDecoder, Route};
 use super::frame::{Frame, MIN_REQUEST_SIZE, MIN_RESPONSE_SIZE, bad_size};
@@ -24,6 +22,7 @@ use crate::protocol::layout::{Catalogue, Flags, Kind, Layout, LayoutId, NodeType
 use crate::protocol::schema::{Api, Direction, Format, HeaderVersion, Rules, Topic, Unanswered};
 use crate::protocol::tree::{DiagnosticKind, Limits, ReadAs, Tree};
 use crate::protocol::validate::Validator;
+use crate::support::ranges::overlaps;
 
 /// Decodes frames. Use one decoder for many frames: it keeps the layouts that it has looked up.
 pub struct Decoder<'c> {
@@ -41,11 +40,12 @@ pub struct Decoder<'c> {
     places: HashMap<Identity, Option<usize>, RandomState>,
     /// The indices of recent lookups, by direction and the lowest bits of the API key.
     recent: [[Option<(Identity, usize)>; RECENT]; 2],
-    /// Whether the trees are shown to the user, so that secrets must be detected everywhere.
-    pub(super) is_shown: bool,
+    /// Whether the trees are shown to the user, so that Kafka's rules are checked.
+    is_shown: bool,
     /// Whether bodies that cannot name a topic id stay undecoded. Such trees must not be shown.
     pub(crate) is_for_names: bool,
-    pub(super) caution: Caution,
+    /// See [`Scope::short_arrays`].
+    short_arrays: bool,
 }
 
 /// The number of recent lookups for each direction. Kafka's API keys are below it.
@@ -117,6 +117,22 @@ impl Heading {
     pub(crate) fn client_id<'f>(&self, frame: Frame<'f>) -> Option<&'f str> {
         text::utf8(frame.bytes.get(self.client_id.clone()?)?)
     }
+
+    /// Removes the values that the mask of its tree hides.
+    pub(crate) fn forget_hidden(&mut self, frame: Frame<'_>, tree: &Tree) {
+        let mask = tree.mask().unwrap_or_default();
+        self.client_id.take_if(|id| overlaps(mask, id.clone()));
+        let id_at = frame.header_at() + if self.direction == Direction::Request { 4 } else { 0 };
+        self.correlation_id.take_if(|_| overlaps(mask, id_at..id_at + 4));
+        // A layout tells the API and the version anyway.
+        if tree.read_as == ReadAs::Request
+            && self.header_version.is_none()
+            && overlaps(mask, frame.header_at()..id_at)
+        {
+            self.api_key = None;
+            self.api_version = None;
+        }
+    }
 }
 
 fn schemas_of<'c>(catalogue: &'c Catalogue, topic: Option<&str>) -> TopicSchemas<'c> {
@@ -136,12 +152,11 @@ impl<'c> Decoder<'c> {
             recent: [[None; RECENT]; 2],
             is_shown: true,
             is_for_names: false,
-            caution: Caution::Full,
+            short_arrays: false,
         }
     }
 
-    /// Creates a decoder for trees that are only checked for diagnostics, never shown. Their secrets are not
-    /// concealed.
+    /// Creates a decoder for trees that are only checked for diagnostics, never shown.
     pub(crate) fn for_judging(catalogue: &'c Catalogue) -> Decoder<'c> {
         Decoder { is_shown: false, ..Decoder::new(catalogue) }
     }
@@ -155,7 +170,7 @@ impl<'c> Decoder<'c> {
     pub(crate) fn scope(&self) -> Scope<'c> {
         let (catalogue, schemas) = (Some(self.catalogue), self.schemas);
         let Limits { records, fast_paths, .. } = self.limits;
-        Scope { catalogue, topic: self.topic, records, fast_paths, schemas, caution: self.caution }
+        Scope { catalogue, topic: self.topic, records, fast_paths, schemas, short_arrays: self.short_arrays }
     }
 
     /// Selects the user's schemas for records whose message does not name their topic.
@@ -250,8 +265,28 @@ impl<'c> Decoder<'c> {
         }
         let Some(next) = tree.rest() else { return false };
         tree.next_section = Some(next);
+        let mask = tree.mask.take();
         self.decode_as(frame, &read_as, tree);
+        tree.hide(frame.bytes, &mask.unwrap_or_default());
         true
+    }
+
+    /// Decodes the elements of an array that lacks bytes. While a message is being identified, its count ends the decoding.
+    pub(crate) fn decode_short_array(&mut self, frame: Frame<'_>, tree: &mut Tree) {
+        let has_one = tree.diagnostics.iter().any(
+            |diagnostic| matches!(diagnostic.kind, DiagnosticKind::Count { stated, found, .. } if stated <= found),
+        );
+        // Further sections would not continue this one.
+        if !has_one || tree.read_as == ReadAs::Other || tree.has_next_section() {
+            return;
+        }
+        let mut other = Tree::new();
+        self.short_arrays = true;
+        self.decode_as(frame, &tree.read_as, &mut other);
+        self.short_arrays = false;
+        if !other.has_next_section() {
+            *tree = other;
+        }
     }
 
     /// Decodes a frame into `tree` as what another tree says it is.
@@ -281,7 +316,6 @@ impl<'c> Decoder<'c> {
         }
         let stop = fields.cursor.pos();
         tree.close(root, stop);
-        self.conceal_disguised(frame, &[Direction::Request, Direction::Response], Form::Whole, tree);
         Heading { answered: false, ..Heading::new(Direction::Request) }
     }
 
@@ -373,9 +407,8 @@ impl<'c> Decoder<'c> {
         report: Option<DiagnosticKind>,
         tree: &mut Tree,
     ) {
-        let is_sensitive = self.read_message(frame, heading, report, tree);
-        if self.is_shown && (is_sensitive || !tree.diagnostics.is_empty() || tree.is_doubted()) {
-            self.conceal(frame, heading, is_sensitive, tree);
+        if self.read_message(frame, heading, report, tree) {
+            tree.conceal_flagged(frame.bytes);
         }
         self.validate(frame, heading, tree);
     }
@@ -408,7 +441,7 @@ impl<'c> Decoder<'c> {
             framed(frame, direction, title, &scope, tree, |fields| self.unknown(fields, frame, heading));
             return self.catalogue.is_sensitive_api(heading.api_key);
         };
-        let is_sensitive = scope.caution.distrusts(layout.body);
+        let is_sensitive = layout.body.is_sensitive;
         let ids = layout_ids(tree, layout);
         let title = NodeType::new(Kind::Message, Flags::empty(), 0).in_layout(ids.1);
         framed(frame, direction, title, &scope, tree, |fields| {

@@ -4,11 +4,10 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
-use super::conceal::forget_hidden;
 use super::{Decoder, Frame, Heading};
 use crate::protocol::layout::builtin;
 use crate::protocol::schema::Direction;
-use crate::protocol::tree::{DiagnosticKind, ReadAs, Tree};
+use crate::protocol::tree::{DiagnosticKind, Limits, ReadAs, Tree};
 
 /// How a frame was interpreted, and which of its bytes are secret.
 ///
@@ -17,10 +16,7 @@ use crate::protocol::tree::{DiagnosticKind, ReadAs, Tree};
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Interpretation {
     kind: FrameKind,
-    /// The ranges of the frame that are secret, in ascending order.
-    secrets: Vec<Range<usize>>,
-    /// See [`Placement::is_cleared`](super::Placement::is_cleared).
-    is_cleared: bool,
+    mask: Option<Box<[Range<usize>]>>,
 }
 
 /// What a frame was decoded as.
@@ -37,17 +33,12 @@ pub(crate) enum FrameKind {
         is_agreed: bool,
     },
     Unrecognized,
-    Masked,
 }
 
 impl Interpretation {
     /// The interpretation of a frame that was decoded into `tree`.
-    pub fn of(frame: Frame<'_>, heading: &Heading, tree: &Tree) -> Interpretation {
-        Interpretation {
-            kind: FrameKind::of(heading, tree),
-            secrets: secrets(frame, tree),
-            is_cleared: heading.placement.is_cleared,
-        }
+    pub fn of(heading: &Heading, tree: &Tree) -> Interpretation {
+        Interpretation { kind: FrameKind::of(heading, tree), mask: tree.mask.clone() }
     }
 }
 
@@ -63,29 +54,9 @@ impl FrameKind {
                 let is_agreed = !tree.diagnostics.iter().any(|diagnostic| is_stray(&diagnostic.kind));
                 FrameKind::Token { sender: heading.direction, is_agreed }
             }
-            _ if tree.is_masked() => FrameKind::Masked,
             _ => FrameKind::Unrecognized,
         }
     }
-}
-
-/// The ranges of the frame whose nodes are secret. In contrast to [`Tree::secret_ranges`], records that were not
-/// decoded do not count: their secrets are found when they are.
-fn secrets(frame: Frame<'_>, tree: &Tree) -> Vec<Range<usize>> {
-    let (data, mut ranges) = (tree.data(frame.bytes), Vec::<Range<usize>>::new());
-    for node in tree.nodes.iter().filter(|node| node.is_secret()) {
-        let mut range = node.secret_content(data);
-        while let Some(buffer) = tree.buffer_at(range.start as u32) {
-            let compressed = &tree.nodes[buffer.node as usize];
-            range = compressed.start() as usize..compressed.stop() as usize;
-        }
-        match ranges.last_mut() {
-            Some(last) if range.start <= last.end => last.end = last.end.max(range.end),
-            _ if range.is_empty() => {}
-            _ => ranges.push(range),
-        }
-    }
-    ranges
 }
 
 impl Decoder<'_> {
@@ -104,17 +75,22 @@ impl Decoder<'_> {
             }
             FrameKind::Token { sender, is_agreed } => self.token_after(frame, sender, is_agreed, tree),
             FrameKind::Unrecognized => self.unrecognized(frame, tree),
-            FrameKind::Masked => self.masked(frame, tree),
         };
-        if interpretation.is_cleared && self.clear(frame, &mut heading, tree) {
-            return heading;
+        self.decode_short_array(frame, tree);
+        if let Some(mask) = &interpretation.mask {
+            tree.set_mask(frame.bytes, mask.to_vec());
+            heading.forget_hidden(frame, tree);
         }
-        if !interpretation.secrets.is_empty() {
-            tree.conceal_ranges(&interpretation.secrets);
-            forget_hidden(frame, &mut heading, tree);
-        }
-        self.decode_short_array(frame, &heading, tree);
         heading
+    }
+
+    /// Whether the bytes of a frame that was decoded into `tree` must not be repeated. Its records are searched
+    /// too, even if they were skipped.
+    pub fn may_have_secret(&self, frame: Frame<'_>, heading: &Heading, tree: &Tree) -> bool {
+        let (mut decoder, mut whole) = (Decoder::new(self.catalogue()), Tree::new());
+        decoder.limits = Limits { records: true, ..self.limits };
+        decoder.interpreted(frame, &Interpretation::of(heading, tree), &mut whole);
+        whole.has_next_section() || whole.is_limited() || !whole.secret_ranges(frame.bytes).is_empty()
     }
 }
 
@@ -136,7 +112,7 @@ mod tests {
                 10 => decoder.response(frame, 12, 0, &mut first),
                 _ => decoder.token(frame, Direction::Request, &mut first),
             };
-            let interpretation = Interpretation::of(frame, &heading, &first);
+            let interpretation = Interpretation::of(&heading, &first);
             assert_eq!(decoder.interpreted(frame, &interpretation, &mut again), heading);
             assert!(first.nodes == again.nodes && first.is_sound());
         }
@@ -148,8 +124,9 @@ mod tests {
         let mut decoder = Decoder::new(&catalogue);
         let frame = Frame { bytes: b"\0\0\0\x06secret", sized: true };
         let mut tree = Tree::new();
-        let heading = decoder.masked(frame, &mut tree);
-        let interpretation = Interpretation::of(frame, &heading, &tree);
+        let heading = decoder.unrecognized(frame, &mut tree);
+        tree.hide(frame.bytes, &[0..2, 2..10]);
+        let interpretation = Interpretation::of(&heading, &tree);
         decoder.unrecognized(frame, &mut tree);
         assert!(!tree.secret_ranges(frame.bytes).contains(&(0..10)));
         decoder.interpreted(frame, &interpretation, &mut tree);

@@ -15,7 +15,6 @@
 //! The rest can wait. `fast/` gives the same nodes sooner, `payload/` decodes the formats inside bytes fields, and
 //! `conceal/` hides secrets in malformed frames. `docs/architecture.md` says where nom is used, and where it is not.
 
-pub(crate) mod conceal;
 pub mod cursor;
 pub mod decoder;
 pub(crate) mod fast;
@@ -31,7 +30,6 @@ pub mod receiver;
 pub mod records;
 mod token;
 
-pub use conceal::text_has_secret;
 pub use decoder::{Decoder, Heading};
 pub use frame::Frame;
 pub(crate) use interpretation::FrameKind;

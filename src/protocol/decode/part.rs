@@ -1,6 +1,5 @@
 //! Parts of messages given alone: a body without size field and header, and embedded data.
 
-use super::conceal::Form;
 use super::cursor::Cursor;
 use super::decoder::{Decoder, Heading};
 use super::fields::FieldDecoder;
@@ -13,7 +12,7 @@ use super::records::{self, Ending};
 use crate::protocol::codec::primitive;
 use crate::protocol::layout::{Catalogue, Flags, Kind, NodeType};
 use crate::protocol::schema::{self, Direction, Payload, Rules};
-use crate::protocol::tree::{DiagnosticKind, ReadAs, Severity, Tree};
+use crate::protocol::tree::{DiagnosticKind, ReadAs, Tree};
 
 impl Payload {
     /// Returns the [candidates](Payload::candidates) for bytes that may come with their length.
@@ -62,10 +61,8 @@ impl Decoder<'_> {
             known_body(fields, frame, &mut heading, layout, ids.1, report)
         });
         if is_sensitive {
-            tree.conceal_from(0, bytes, 0);
-            tree.conceal_overflow(bytes);
+            tree.conceal_flagged(bytes);
         }
-        self.conceal_doubtful(frame, tree);
         self.validate(frame, &heading, tree);
         heading
     }
@@ -114,7 +111,6 @@ impl Decoder<'_> {
         tree: &mut Tree,
     ) -> Heading {
         let start = length.map_or(0, |(_, len)| len);
-        let frame = Frame::unsized_bytes(bytes);
         tree.start(&self.limits);
         tree.read_as = ReadAs::Payload(payload.clone());
         let scope = self.scope();
@@ -136,31 +132,11 @@ impl Decoder<'_> {
         let (is_sensitive, stop) = (fields.cursor.is_sensitive, fields.cursor.pos());
         tree.close(mark, stop);
         if is_sensitive {
-            tree.conceal_from(0, bytes, 0);
+            tree.conceal_misfit_from(0);
         }
-        self.conceal_doubtful(frame, tree);
         let version =
             tree.nodes.first().and_then(|root| tree.layout(root.layout())).map(|layout| layout.version);
         Heading { answered: false, api_version: version, ..Heading::new(Direction::Request) }
-    }
-
-    /// Conceals what would be secret if the bytes were of another type than stated, if there are signs of
-    /// that.
-    fn conceal_doubtful(&mut self, frame: Frame<'_>, tree: &mut Tree) {
-        // A wrong checksum is only reported for bytes that have the form of a batch.
-        let is_doubt = |kind: &DiagnosticKind| {
-            kind.doubts_message()
-                || kind.severity() == Severity::Malformed && !matches!(kind, DiagnosticKind::Checksum { .. })
-        };
-        if self.is_shown && tree.diagnostics.iter().any(|diagnostic| is_doubt(&diagnostic.kind)) {
-            self.conceal_disguised(frame, &[Direction::Request, Direction::Response], Form::Whole, tree);
-        }
-    }
-
-    /// Conceals what would be secret in any other message that a guessed part matches.
-    pub(crate) fn conceal_guessed(&mut self, frame: Frame<'_>, tree: &mut Tree) {
-        self.conceal_disguised(frame, &[Direction::Request, Direction::Response], Form::Whole, tree);
-        tree.conceal_named(frame.bytes);
     }
 
     /// Decodes the content of a records field (batches and messages) into `tree`, replacing its content.

@@ -11,14 +11,11 @@ pub struct Placement {
     pub is_delimited: bool,
     /// Another interpretation that is about as plausible.
     pub rival: Option<Rival>,
-    /// Whether it is malformed, but was cleared of holding a secret that must stay hidden.
-    pub is_cleared: bool,
 }
 
 impl Placement {
     /// Nothing is known but the frame.
-    pub const ALONE: Placement =
-        Placement { lacks_size: false, is_delimited: false, rival: None, is_cleared: false };
+    pub const ALONE: Placement = Placement { lacks_size: false, is_delimited: false, rival: None };
 }
 
 /// How another interpretation of a message differs. Each of these puts the later ones in doubt too.

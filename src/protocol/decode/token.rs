@@ -12,9 +12,6 @@ use crate::protocol::layout::{Flags, Kind, NodeType, builtin};
 use crate::protocol::schema::Direction;
 use crate::protocol::tree::{Diagnostic, DiagnosticKind, ReadAs, Tree};
 
-/// The maximum size of a token in bytes. A larger value is not a valid size.
-const LONGEST: i32 = 1 << 24;
-
 impl Decoder<'_> {
     /// Decodes a token into `tree`, replacing its content.
     pub fn token(&mut self, frame: Frame<'_>, direction: Direction, tree: &mut Tree) -> Heading {
@@ -66,11 +63,6 @@ impl Decoder<'_> {
             ));
         }
         tree.close(root, stop);
-        let is_size = |size: i32| (0..LONGEST).contains(&size);
-        if result.is_err() || !frame.size().is_none_or(is_size) {
-            // Even the size field may be part of a secret.
-            tree.conceal_all();
-        }
         Heading { answered: false, ..Heading::new(direction) }
     }
 }

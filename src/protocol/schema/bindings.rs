@@ -24,8 +24,6 @@ pub(crate) struct Bindings {
     error_texts: Vec<String>,
     /// Lowercase names of configs whose values are secret. `*` at either end matches any text.
     secret_configs: Vec<String>,
-    /// The names of well-known configs and loggers in the same notation. Most are only a first word, which new configs share.
-    known_configs: Vec<String>,
     /// Patterns for secrets in bytes of unknown type.
     secret_texts: ShapeTexts,
     pub(crate) topics: Vec<TopicRecords>,
@@ -243,22 +241,6 @@ impl Bindings {
     pub fn is_secret_config(&self, name: &[u8]) -> bool {
         let name = String::from_utf8_lossy(name).to_ascii_lowercase();
         self.secret_configs.iter().any(|pattern| matches(pattern, &name))
-    }
-
-    /// Whether a text begins like the name of a well-known config.
-    pub(crate) fn begins_like_known_config(&self, text: &[u8]) -> bool {
-        let text = String::from_utf8_lossy(text);
-        self.known_configs.iter().any(|pattern| matches(pattern, &text))
-    }
-
-    /// Whether bytes have the name of a secret config or the shape of a secret anywhere, whatever their lengths say.
-    pub fn may_have_secret_config(&self, bytes: &[u8]) -> bool {
-        let text = String::from_utf8_lossy(bytes).to_ascii_lowercase();
-        // Some shapes extend to the end of a value.
-        let mut values = bytes.split(u8::is_ascii_control);
-        self.secret_configs.iter().any(|pattern| text.contains(pattern.trim_matches('*')))
-            || self.shapes().has_marked_secret(bytes)
-            || values.any(|value| self.shapes().has_marked_secret(value))
     }
 
     /// Whether a name is part of Kafka or its clients.

@@ -44,6 +44,7 @@ pub use payload_names::{Payload, payload_names};
 pub use read::{SchemaError, read_message};
 pub(crate) use rules::HeaderVersion;
 pub use rules::{Rules, Unanswered};
+pub use secret_text::text_has_secret;
 pub use topic::Topic;
 pub use types::{Example, WireType};
 pub use versions::Versions;

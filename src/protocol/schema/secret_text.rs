@@ -34,8 +34,7 @@ pub(crate) struct ShapeTexts {
 pub(crate) struct Shapes {
     texts: &'static ShapeTexts,
     tokens: OnceLock<Regex>,
-    marked: OnceLock<Regex>,
-    unmistakable: OnceLock<Regex>,
+    starts: OnceLock<Regex>,
     values: OnceLock<Regex>,
     words: OnceLock<Regex>,
     listeners: OnceLock<Regex>,
@@ -43,33 +42,18 @@ pub(crate) struct Shapes {
 
 impl Shapes {
     pub fn new(texts: &'static ShapeTexts) -> Shapes {
-        let [tokens, marked, unmistakable, values, words, listeners] = [const { OnceLock::new() }; 6];
-        Shapes { texts, tokens, marked, unmistakable, values, words, listeners }
+        let [tokens, starts, values, words, listeners] = [const { OnceLock::new() }; 5];
+        Shapes { texts, tokens, starts, values, words, listeners }
     }
 
-    /// Returns the position of the first part of a SASL token that has a distinctive prefix.
-    pub fn marked_token_at(&self, bytes: &[u8]) -> Option<usize> {
-        let marked = self.marked.get_or_init(|| any_of(&[&self.texts.marked]));
-        marked.find(bytes).map(|found| found.start())
-    }
-
-    /// Like [`Shapes::marked_token_at`], but ordinary text with such a prefix does not count.
-    pub fn unmistakable_token_at(&self, bytes: &[u8]) -> Option<usize> {
-        let unmistakable = self.unmistakable.get_or_init(|| any_of(&[&self.texts.unmistakable]));
-        unmistakable.find(bytes).map(|found| found.start())
+    /// Returns the position of the first PLAIN, SCRAM or OAuth token. Ordinary text with the same prefix does not count.
+    pub fn token_start(&self, bytes: &[u8]) -> Option<usize> {
+        find_token(self.starts.get_or_init(|| any_of(&[&self.texts.tokens, &self.texts.unmistakable])), bytes)
     }
 
     /// Returns the position of the first SASL token or part of one.
     pub fn token_at(&self, bytes: &[u8]) -> Option<usize> {
-        let tokens = self.tokens.get_or_init(|| any_of(&[&self.texts.tokens, &self.texts.marked]));
-        let mut from = 0;
-        loop {
-            let start = tokens.find_at(bytes, from)?.start();
-            if !is_other_data(bytes, start) {
-                return Some(start);
-            }
-            from = start + 1;
-        }
+        find_token(self.tokens.get_or_init(|| any_of(&[&self.texts.tokens, &self.texts.marked])), bytes)
     }
 
     /// Whether a text contains a password or similar.
@@ -82,11 +66,6 @@ impl Shapes {
         self.token_at(bytes).is_some() || self.may_have_secret_in_records(bytes)
     }
 
-    /// Whether bytes have a name or a prefix that marks a secret. A PLAIN token has neither.
-    pub fn has_marked_secret(&self, bytes: &[u8]) -> bool {
-        self.marked_token_at(bytes).is_some() || self.may_have_secret_in_records(bytes)
-    }
-
     /// Like [`Shapes::may_have_secret`], for the bytes of records. SASL tokens are not searched for: records
     /// do not contain any, but compressed bytes often look like one.
     pub fn may_have_secret_in_records(&self, bytes: &[u8]) -> bool {
@@ -94,7 +73,7 @@ impl Shapes {
     }
 
     /// Whether a text introduces a password or similar. The name of a listener does not, even if it is `TOKEN`.
-    fn has_value(&self, text: &[u8]) -> bool {
+    pub fn has_value(&self, text: &[u8]) -> bool {
         let values = self.values.get_or_init(|| any_of(&[&self.texts.values]));
         if !values.is_match(text) {
             return false;
@@ -102,6 +81,17 @@ impl Shapes {
         let listeners = self.listeners.get_or_init(|| any_of(&[&self.texts.after_listener]));
         // A letter before the colon separates it from the name, and leaves a URL a URL.
         values.is_match(&listeners.replace_all(text, &b"x${0}"[..]))
+    }
+}
+
+fn find_token(tokens: &Regex, bytes: &[u8]) -> Option<usize> {
+    let mut from = 0;
+    loop {
+        let start = tokens.find_at(bytes, from)?.start();
+        if !is_other_data(bytes, start) {
+            return Some(start);
+        }
+        from = start + 1;
     }
 }
 
@@ -131,6 +121,11 @@ fn any_of(groups: &[&Vec<String>]) -> Regex {
     let mut builder = RegexBuilder::new(&format!("(?:{})", patterns.join(")|(?:")));
     builder.unicode(false).case_insensitive(true).dot_matches_new_line(true);
     builder.build().expect("the patterns of bindings.json are valid; a test reads them")
+}
+
+/// Whether a text has a password, a token or a key, to judge by its format.
+pub fn text_has_secret(text: &str) -> bool {
+    super::Bindings::get().shapes().has_secret(text.as_bytes())
 }
 
 /// Whether a name matches a lowercase pattern, in which `*` at either end matches any text.
@@ -191,14 +186,13 @@ mod tests {
         }
         // This call compiles the remaining patterns, so that the test covers all of them.
         assert_eq!(shapes.token_at(b"\x01\0user\0pw"), Some(1));
-        assert_eq!(shapes.marked_token_at(b"\0user\0pw"), None);
         assert!(shapes.has_secret(b"password=x") && !shapes.has_secret(b"the password is wrong"));
         assert!(!shapes.may_have_secret_in_records(b"\0user\0pw"));
     }
 
     #[test]
     fn a_prefix_alone_is_no_unmistakable_token() {
-        let token_at = |text: &str| Bindings::get().shapes().unmistakable_token_at(text.as_bytes());
+        let token_at = |text: &str| Bindings::get().shapes().token_start(text.as_bytes());
         let [sha_256, sha_512] = [format!("Zv={}=", "r".repeat(43)), format!("Zv={}==", "r".repeat(86))];
         let url = format!("/a.js?v={}", "d6".repeat(32));
         for text in ["\0c=biws,r=a%c,p=v0X8", &sha_256, &sha_512, ",\u{1}auth=Bearer abc"] {

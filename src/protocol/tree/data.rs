@@ -43,11 +43,6 @@ impl<'d> Data<'d> {
         Data { bytes: frame, start: 0, buffers }
     }
 
-    /// Bytes that start at an offset, without any buffers.
-    pub(crate) fn of_part(bytes: &'d [u8], start: usize) -> Data<'d> {
-        Data { bytes, start: start as u32, buffers: &[] }
-    }
-
     /// Restricts the data to the slice that contains an offset: the frame, or a single buffer. Lookups are
     /// then faster.
     pub fn near(self, offset: u32) -> Data<'d> {

@@ -31,6 +31,8 @@ pub struct Diagnostic {
     pub element: Option<u32>,
     /// Whether it refers to a payload. The message itself is then still well-formed.
     pub in_payload: bool,
+    /// Whether its numbers were read from bytes that may be secret, and must not be quoted.
+    pub is_hidden: bool,
 }
 
 /// The field that a diagnostic refers to, with the index if it is an array element.
@@ -76,7 +78,16 @@ impl Diagnostic {
     /// Creates a diagnostic about a field at an offset of the frame, outside payloads.
     pub fn new(field: impl Into<FieldAt>, offset: usize, kind: DiagnosticKind) -> Diagnostic {
         let FieldAt { layout, field, element } = field.into();
-        Diagnostic { kind, node: 0, offset: offset as u32, layout, field, element, in_payload: false }
+        Diagnostic {
+            kind,
+            node: 0,
+            offset: offset as u32,
+            layout,
+            field,
+            element,
+            in_payload: false,
+            is_hidden: false,
+        }
     }
 
     /// The severity.

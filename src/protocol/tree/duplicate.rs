@@ -13,6 +13,7 @@ impl Tree {
             limits: self.limits,
             origin: self.origin,
             sensitive_records: self.sensitive_records,
+            mask: self.mask.clone(),
             section: self.section.clone(),
             next_section: self.next_section.clone(),
             read_as: self.read_as.clone(),

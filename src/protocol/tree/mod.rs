@@ -5,8 +5,8 @@ mod data;
 mod diagnostic;
 mod duplicate;
 mod expansion;
+mod mask;
 mod path;
-mod quoted_numbers;
 mod secret_configs;
 mod secrets;
 mod section;
@@ -20,9 +20,8 @@ use aborted::TransactionEnds;
 pub use data::{BUFFERS_FROM, Buffer, Data};
 pub use diagnostic::{ChecksumCause, Correction, Crc, Diagnostic, DiagnosticKind, Limit, Severity};
 pub(crate) use diagnostic::{FieldAt, Violation};
+pub(crate) use mask::bytes_of_number;
 pub(crate) use path::FieldPath;
-pub(crate) use secret_configs::is_in_config_names;
-pub(crate) use secrets::{first_overlap, is_small_integers};
 pub(crate) use section::Section;
 pub(crate) use section::{ComputedChecksum, Decompressed, Fold, OMITTED_RECORDS, Skip};
 
@@ -49,10 +48,11 @@ pub struct Tree {
     /// The position of the message's first byte in a larger input. Offsets of nodes are relative to it;
     /// offsets shown to the user are relative to the start of the input.
     pub origin: u64,
-    /// The number of times that data which can carry secrets was decoded in records, or suspected in another reading.
+    /// The number of times that data which can carry secrets was decoded in records.
     pub(crate) sensitive_records: u32,
-    /// Whether values were concealed although their layout does not call them secret.
-    has_suspected_secret: bool,
+    /// The ranges of the message that are hidden, if it is malformed or guessed. They are in ascending order, and can
+    /// extend beyond the frame.
+    pub(crate) mask: Option<Box<[std::ops::Range<usize>]>>,
     /// Memory of unused buffers, kept for reuse.
     pub(crate) spare: Vec<Vec<u8>>,
     /// The section of the message whose nodes are in memory.
@@ -180,7 +180,7 @@ impl Tree {
     pub fn clear(&mut self) {
         self.nodes.clear();
         self.diagnostics.clear();
-        self.has_suspected_secret = false;
+        self.mask = None;
         self.carry_over();
         while let Some(buffer) = self.buffers.pop() {
             self.keep_spare(buffer.bytes);

@@ -58,7 +58,7 @@ impl<'c> Sections<'c> {
 
     fn decode(&mut self, message: &Message<'_>, limits: Limits) {
         self.decoder.limits = Limits { decompressed: max_decompressed(&self.budget), ..limits };
-        let interpretation = Interpretation::of(message.frame, message.heading, message.tree);
+        let interpretation = Interpretation::of(message.heading, message.tree);
         self.decoder.interpreted(message.frame, &interpretation, &mut self.tree);
     }
 

@@ -42,7 +42,7 @@ pub fn check(input: &[u8]) {
         assert!(!hint.chars().any(char::is_control), "{hint:?}");
         if let Ok(Repair { repaired, .. }) = found.repair {
             let mut sound = Tree::new();
-            repaired.show(decoder, &tree, false, &mut sound);
+            repaired.show(decoder, false, &mut sound);
             assert!(repaired.bytes != bytes[..repaired.replaces] && sound.is_sound(), "{hint:?}");
             assert!(!sound.diagnostics.is_empty() || sound.has_next_section(), "{hint:?}");
         }

@@ -54,7 +54,7 @@ fn views(input: &[u8], repairs: bool) -> [Vec<u8>; 2] {
         let diagnosis = Hints::default().diagnose_frame(catalogue(), &found.suspect(&tree), found.is_unsized);
         for repair in diagnosis.iter().flat_map(|diagnosis| diagnosis.suggestions()) {
             let mut shown = Tree::new();
-            repair.repaired.show(&mut decoder, &tree, false, &mut shown);
+            repair.repaired.show(&mut decoder, false, &mut shown);
             repaired.extend(visible(&repair.repaired.bytes, &shown));
         }
     }

@@ -11,9 +11,7 @@ use kdissect::input::frame_stream::FrameStream;
 use kdissect::input::frames::Frames;
 use kdissect::input::log::content::is_segment;
 use kdissect::inspect::matching::ranking::as_segment;
-use kdissect::inspect::matching::suspected_secrets;
 use kdissect::protocol::decode::{Decoder, Frame};
-use kdissect::protocol::encode::realistic;
 use kdissect::protocol::layout::Kind;
 use kdissect::protocol::schema::Direction;
 use kdissect::protocol::tree::Tree;
@@ -22,8 +20,6 @@ use kdissect::render::message::diagnostics::malformed_texts;
 use super::messages::{Leaks, Planted, oldest_and_newest, planted};
 use super::misframed::{after_heartbeat, visible_in_capture};
 use super::needles::Needles;
-use crate::common::misses::assert_known_for_default_seed;
-use crate::common::mistakes::string;
 use crate::common::program::{Run, kdissect};
 use crate::common::sweep::{Sweep, sweep_tests, thinning};
 use crate::common::{self, catalogue};
@@ -252,55 +248,6 @@ fn a_token_after_a_stray_byte_is_no_batch() {
         b"\0\0\0\x35\0\x24\0\0\x02\0\0\0\x05\0\x03app\0\x25n,,\x01auth=Bearer Hn4tRw8ZpcKd2Vx6Qs\x01\x01\0";
     assert_eq!(Needles::new([&b"Hn4tRw8ZpcKd2Vx6Qs"[..]]).find(&visible(request)), None);
 }
-
-#[test]
-fn the_limit_of_work_suffices_for_all_configs_of_a_broker() {
-    let config = |name: &str, value: &str| [string(name), string(value), vec![0; 3]].concat();
-    let mut content = b"\0\0\0\x07\0\0\0\0\0\0\0\x01\0\0\xff\xff\x04\0\x011\0\0\x01\x2d".to_vec();
-    for number in 0..300 {
-        content.extend(config(&format!("log.cleaner.setting.number.{number}"), "604800000"));
-    }
-    content.extend(config("ssl.key.password", "Hn4tRw8ZpcKd2Vx6"));
-    // The last flag is lost.
-    content.pop();
-    let frame = [&(content.len() as u32 + 1).to_be_bytes()[..], &content].concat();
-    let at = frame.len() - 10;
-    assert!(suspected_secrets(catalogue(), &frame, None).iter().any(|range| range.contains(&at)));
-
-    let zeros = [&b"\0\0\x20\x0c\0\0\0\x07\0\0\0\0\0\0\x02\0"[..], &[0; 0x2000]].concat();
-    assert!(suspected_secrets(catalogue(), &zeros, None).is_empty());
-}
-
-/// Returns the frames of the messages with records, and of other frequent ones.
-fn ordinary() -> Vec<Vec<u8>> {
-    let mut all = Vec::new();
-    for (key, version) in
-        [(0, 3), (0, 9), (1, 4), (1, 12), (2, 4), (3, 1), (3, 12), (8, 8), (9, 5), (11, 5), (18, 3)]
-    {
-        for direction in [Direction::Request, Direction::Response] {
-            all.push(realistic::frame(catalogue(), direction, key, version, 0).unwrap().unwrap());
-        }
-    }
-    all
-}
-
-fn ordinary_messages_are_not_suspected(sweep: &Sweep) {
-    let mut random = fastrand::Rng::with_seed(common::seed());
-    let mut suspected = Vec::new();
-    for frame in ordinary() {
-        let mut all = edits(&frame, &mut random);
-        random.shuffle(&mut all);
-        all.truncate(300);
-        for Edited { name, bytes, .. } in sweep.of(all) {
-            if !suspected_secrets(catalogue(), &bytes, None).is_empty() {
-                suspected.push(format!("{:02x?}, {name}", &frame[..12]));
-            }
-        }
-    }
-    assert_known_for_default_seed(&sweep.own_name("secrets/suspected").to_lowercase(), &suspected);
-    assert!(suspected.len() <= 12, "{suspected:#?}");
-}
-sweep_tests!(ordinary_messages_are_not_suspected);
 
 #[test]
 fn a_batch_with_a_wrong_checksum_shows_its_records() {

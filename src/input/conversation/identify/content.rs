@@ -1,7 +1,6 @@
-//! Identifies a frame by its bytes: what is evident first, then what keeps secrets hidden, then what is likely.
+//! Identifies a frame by its bytes: what is evident first, then what is likely.
 
 use super::requests::ranks_as_request;
-use super::secrecy::{must_be_answer, must_be_request};
 use super::{Delimited, Identifier, Identity, answer, guessed};
 use crate::inspect::matching::ranking::{Ranking, Subject};
 use crate::inspect::matching::{Candidate, Grade, response};
@@ -43,10 +42,7 @@ impl Identifier<'_> {
         let catalogue = decoder.catalogue();
         let ranks_as_answer = ranking.best().is_some_and(|best| best.subject == Subject::Answer);
         match self.pairing.expected(catalogue, frame) {
-            Some(request) if ranks_as_answer || must_be_answer(catalogue, request) => {
-                answer(request, decoder, frame, tree)
-            }
-            _ if must_be_request(decoder, frame, &heading, ranking) => (heading, Identity::Request),
+            Some(request) if ranks_as_answer => answer(request, decoder, frame, tree),
             _ => self.likeliest(decoder, frame, heading, ranking, tree),
         }
     }

@@ -68,6 +68,6 @@ pub(super) fn ranks_as_request(heading: &Heading, frame: Frame<'_>, ranking: &Ra
     })
 }
 
-pub fn has_batch(tree: &Tree) -> bool {
+fn has_batch(tree: &Tree) -> bool {
     tree.nodes.iter().any(|node| node.kind() == Kind::Batch)
 }

@@ -7,17 +7,16 @@
 use std::borrow::Cow;
 
 use super::reading::{EntryStart, Flaw, LENGTH, Reading, SizeField, Subject};
+use crate::inspect::mask::runs::keys;
+use crate::inspect::mask::signs::Signs;
 use crate::inspect::matching::evidence::{BIT, Fit, entries_fit};
-use crate::inspect::matching::secrets::{recognized_secrets, suspected_secrets};
 use crate::protocol::codec::primitive::int32;
 use crate::protocol::codec::record_batch::{
     ATTRIBUTES_OFFSET, LOG_OVERHEAD, MAGIC_OFFSET, SIZE_OFFSET, SMALLEST_SIZES, entry_start,
 };
 use crate::protocol::compression::Compression;
-use crate::protocol::decode::conceal::displaced::plain_passwords;
 use crate::protocol::decode::fragment::{find_entry, has_key_and_value, length_prefix, whole_entries};
 use crate::protocol::layout::Catalogue;
-use crate::protocol::schema::Bindings;
 
 /// The numbers of bytes that are cut off an entry: up to its length, after that, up to its magic byte, and after that.
 const LACKING: [usize; 4] = [SIZE_OFFSET, LOG_OVERHEAD, MAGIC_OFFSET, MAGIC_OFFSET + 1];
@@ -115,30 +114,25 @@ pub(super) fn readings(catalogue: &Catalogue, input: &[u8], starts: &[EntryStart
             found.extend(reading(catalogue, input, *start));
         }
     }
-    // Entries are shown as a log segment, in which nothing is known of the secrets of a message.
-    let doubtful = || found.iter().filter(|reading| reading.is_credible && !reading.fit.is_verified);
-    if doubtful().next().is_some()
-        && (doubtful().any(|reading| may_be_frame_with_secret(reading, input))
-            || !suspected_secrets(catalogue, input, None).is_empty())
-    {
-        found.retain(|reading| reading.fit.is_verified);
-    }
+    found.retain(|reading| {
+        reading.fit.is_verified || !reading.is_credible || !is_frame_with_secret(reading, input)
+    });
     found
 }
 
-/// A frame with a wrong header fits no layout with a secret, but it can pass for an entry without its beginning.
-fn may_be_frame_with_secret(reading: &Reading, input: &[u8]) -> bool {
+/// A frame with a wrong header can pass for an entry without its beginning. A config, a token or a key speaks against that.
+fn is_frame_with_secret(reading: &Reading, input: &[u8]) -> bool {
     let Subject::Entries(start @ EntryStart::Before(_)) = reading.subject else { return false };
+    let signs = Signs::of(input, &[0..input.len()]);
+    let has_any =
+        || signs.first_certain.or(signs.first_likely).is_some() || !keys(input, 0..input.len()).is_empty();
     match start.entries(input)[MAGIC_OFFSET..] {
         // The magic byte and the attributes are those of a small correlation id, or an error code of 0.
-        [0, 0, ..] => !recognized_secrets(input).is_empty(),
+        [0, 0, ..] => has_any(),
         // Only the size of a frame and one byte say that this is a batch.
-        [2, ..] if !has_values(reading.fit) => !recognized_secrets(input).is_empty(),
+        [2, ..] => !has_values(reading.fit) && has_any(),
         // Other entries can be compressed, and are then as random as a key.
-        _ => {
-            plain_passwords(input).next().is_some()
-                || Bindings::get().shapes().unmistakable_token_at(input).is_some()
-        }
+        _ => signs.first_certain.is_some(),
     }
 }
 

@@ -517,10 +517,7 @@ impl<'l> Changes<'_, 'l, '_> {
         if site.op() == Some(Op::Bytes) && site.definition().format.is_some() {
             self.add(Change::Uncounted, SLIP + bits(1));
         }
-        // The hint would quote the number.
-        let may_be_secret = site.layout.is_sensitive
-            && usual.read(self.bytes).is_some_and(|(stated, _)| !(-1..ABSURD_LENGTH).contains(&stated));
-        if site.op() != Some(Op::String) && !may_be_secret {
+        if site.op() != Some(Op::String) {
             self.add(Change::Miscalculated, SLIP);
         }
         let Some((Ok(count), prefix)) =

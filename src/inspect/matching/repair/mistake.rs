@@ -9,10 +9,11 @@ use super::suspect::Suspect;
 use super::values::is_text;
 use super::walk::Visit;
 use crate::protocol::codec::record_batch::LOG_OVERHEAD;
-use crate::protocol::decode::conceal::displaced::passwords_from;
-use crate::protocol::decode::text_has_secret;
 use crate::protocol::encode::convert::Losses;
 use crate::protocol::layout::compiled::Op;
+use crate::protocol::schema::text_has_secret;
+use crate::protocol::tree::bytes_of_number;
+use crate::support::ranges::overlaps;
 
 /// A longer text is not shown as the consequence of a mistake.
 const MAX_TEXT: usize = 80;
@@ -42,6 +43,20 @@ impl Explanation<'_> {
     /// Whether that is at most one.
     pub fn is_single(&self) -> bool {
         self.count() <= 1
+    }
+
+    /// Leaves out the values that may have been read from hidden bytes of the faulty message.
+    pub(crate) fn hide_values(&mut self, faulty: &Suspect<'_>) {
+        let hidden = faulty.hidden(self.repaired.replaces);
+        if hidden.is_empty() {
+            return;
+        }
+        self.consequence = None;
+        for mistake in &mut self.mistakes {
+            if let (Some(stated), Place { at, unpacked: None }) = (mistake.stated, mistake.edit.place) {
+                mistake.is_hidden = overlaps(&hidden, bytes_of_number(faulty.input, at, stated));
+            }
+        }
     }
 
     /// Whether another one blames the same places.
@@ -84,25 +99,6 @@ pub struct Mistake<'l> {
     pub is_recompressed: bool,
     /// What a length counts instead, if that is the same in all places.
     pub miscount: Option<Miscount>,
-}
-
-impl Mistake<'_> {
-    /// Hides the stated number if the faulty message hides its bytes, and they end with two characters or belong to a PLAIN
-    /// password.
-    pub(crate) fn hide_if_secret(&mut self, faulty: &Suspect<'_>) {
-        let [.., high, low] = self.stated.unwrap_or_default().to_be_bytes();
-        let Place { at, unpacked } = self.edit.place;
-        let hidden = faulty.tree.secret_ranges(faulty.frame.bytes);
-        if hidden.is_empty() || unpacked.is_some() {
-            return;
-        }
-        // The bytes that a size field leaves out are hidden as a whole.
-        let is_text = [high, low].iter().all(|byte| matches!(byte, b' '..=b'~'))
-            && (at + 1 >= faulty.frame.bytes.len() || hidden.iter().any(|range| range.contains(&(at + 1))));
-        let end = faulty.input.len().min(at + size_of::<i32>());
-        self.is_hidden = is_text
-            || passwords_from(faulty.input, 0..end).any(|password| password.start < end && at < password.end);
-    }
 }
 
 /// The reason for a wrong length.

@@ -66,7 +66,6 @@ pub(crate) use size::size_hint;
 pub use suspect::{Batches, Circumstances, Suspect};
 pub use verdict::Verdict;
 
-use super::suspected_secrets;
 use crate::protocol::codec::frame::request_header;
 use crate::protocol::decode::Frame;
 use crate::protocol::layout::{Catalogue, Flags, Kind};
@@ -117,8 +116,6 @@ pub struct Repairer<'c> {
     pub is_stored: bool,
     /// Whether something other than its size field confirms where the message ends.
     pub is_delimited: bool,
-    /// Whether the message was cleared of holding a secret.
-    pub is_cleared: bool,
     /// The number of steps that have been taken.
     pub work: usize,
     /// Whether a search was given up.
@@ -136,7 +133,6 @@ impl<'c> Repairer<'c> {
             is_inside: false,
             is_stored: false,
             is_delimited: false,
-            is_cleared: false,
             work: 0,
             is_limited: false,
         }
@@ -271,16 +267,6 @@ impl<'c> Repairer<'c> {
         }
         verdict.is_sure &= !found.is_limited;
         verdict.may_be_truncated = matches!((unedited.ending, lacking), (Ending::Cut(missing), Some(lacking @ 1..MAX_TRUNCATED)) if lacking as usize >= missing);
-        // The edits read the bytes as other fields, and so may any other message that they resemble.
-        if !verdict.explanations.is_empty()
-            && !self.is_cleared
-            && let Some(secret) = suspected_secrets(self.catalogue, first.subject.bytes, None).first()
-        {
-            for found in &mut verdict.explanations {
-                found.consequence = None;
-                found.repaired.suspected_from = Some(secret.start);
-            }
-        }
         // An input that is cut off has an explanation already, so a search that is given up is not worth a word.
         let is_cut = matches!(unedited.ending, Ending::Cut(_)) && lacking.is_none_or(|bytes| bytes > 0);
         self.is_limited |= found.is_limited && !is_cut || first.subject.memo.is_limited();

@@ -82,10 +82,8 @@ impl<'l, 'b> Hypotheses<'l, 'b> {
                 if fit.grade != Grade::Sound || !fit.has_strings && !fit.is_verified {
                     continue;
                 }
-                // Under another key, a secret would be shown.
-                let may_relabel = own.states_version()
-                    && !own_body.is_sensitive
-                    && (direction, version) == (Direction::Request, own_body.version);
+                let may_relabel =
+                    own.states_version() && (direction, version) == (Direction::Request, own_body.version);
                 if may_relabel && let Some(relabeled) = with_api_key(own, (direction, key, version)) {
                     self.relabeled.push(relabeled);
                 } else {

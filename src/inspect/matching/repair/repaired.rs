@@ -2,14 +2,12 @@
 
 use std::ops::Range;
 
-use super::difference::{Cause, Difference, Shifts, Unpacked};
+use super::difference::{Cause, Difference, Unpacked};
 use super::rewrite::{Mark, Output};
 use super::walk::{Root, Subject};
 use crate::inspect::matching::missing_start::MissingStart;
-use crate::protocol::decode::conceal::displaced::conceal_values_without_names;
-use crate::protocol::decode::conceal::forget_hidden;
 use crate::protocol::decode::{Decoder, Frame, Heading};
-use crate::protocol::layout::{Kind, Node};
+use crate::protocol::layout::Kind;
 use crate::protocol::schema::{Direction, MessageKind};
 use crate::protocol::tree::{Correction, DiagnosticKind, ReadAs, Tree};
 
@@ -28,10 +26,8 @@ pub struct Repaired {
     pub unpacked: Vec<Unpacked>,
     pub(super) marks: Vec<Mark>,
     read_as: ReadAs,
-    /// The offset of the first faulty byte that is secret in a similar message.
-    pub(super) suspected_from: Option<usize>,
-    /// The ranges of its bytes that the faulty message hides, in ascending order.
-    pub(super) hidden: Vec<Range<usize>>,
+    /// The ranges of its bytes that are hidden, in ascending order.
+    pub(crate) hidden: Vec<Range<usize>>,
 }
 
 impl Repaired {
@@ -57,7 +53,6 @@ impl Repaired {
             unpacked: output.unpacked,
             marks: output.marks,
             read_as,
-            suspected_from: None,
             hidden: Vec::new(),
         }
     }
@@ -72,7 +67,6 @@ impl Repaired {
             unpacked: Vec::new(),
             marks: Vec::new(),
             read_as: tree.read_as.clone(),
-            suspected_from: None,
             hidden: Vec::new(),
         };
         unchanged.with_size()
@@ -98,7 +92,6 @@ impl Repaired {
             unpacked: Vec::new(),
             marks: output.marks,
             read_as,
-            suspected_from: None,
             hidden: Vec::new(),
         }
     }
@@ -130,47 +123,14 @@ impl Repaired {
         decoder.decode_as(self.frame(), &self.read_as, tree)
     }
 
-    /// Decodes it into `tree`, with a note at each field that was changed. `faulty` is the tree of the bytes as they
-    /// were given. Unless `shows_secrets`, what may be a secret there stays hidden.
-    pub fn show(
-        &self,
-        decoder: &mut Decoder<'_>,
-        faulty: &Tree,
-        shows_secrets: bool,
-        tree: &mut Tree,
-    ) -> Heading {
+    /// Decodes it into `tree`, with a note at each field that was changed. Unless `shows_secrets`, what the faulty message
+    /// hides stays hidden.
+    pub fn show(&self, decoder: &mut Decoder<'_>, shows_secrets: bool, tree: &mut Tree) -> Heading {
         let mut heading = self.decode(decoder, tree);
-        if !self.hidden.is_empty() {
-            tree.conceal_ranges(&self.hidden);
-            if !shows_secrets {
-                tree.conceal_quoted_numbers(&self.hidden);
-            }
-        }
-        if self.has_defaults() {
-            conceal_values_without_names(&self.bytes, tree);
-        }
-        let first_secret = faulty.nodes.iter().find(|node| node.is_secret());
-        if let Some(secret) = first_secret {
-            // The repair reads the bytes as other fields, and may have moved a part of a secret into any of them.
-            if faulty.root_layout().is_none_or(|layout| layout.is_sensitive) || faulty.sensitive_records > 0 {
-                if secret.is_in_frame() {
-                    self.conceal_from(secret.start() as usize, tree);
-                } else {
-                    self.conceal_from(self.first_change().unwrap_or(0), tree);
-                }
-            }
-            tree.conceal_named(&self.bytes);
-        }
-        if let Some(suspected) = self.suspected_from {
-            self.conceal_from(suspected, tree);
-        }
-        let hides_bytes =
-            !shows_secrets && (first_secret.is_some() || tree.nodes.iter().any(Node::is_secret));
+        let hides_bytes = !shows_secrets && !self.hidden.is_empty();
         if hides_bytes {
-            // The API and its version have chosen the layout, so the tree tells them anyway.
-            let Heading { api_key, api_version, .. } = heading;
-            forget_hidden(self.frame(), &mut heading, tree);
-            heading = Heading { api_key, api_version, ..heading };
+            tree.hide(&self.bytes, &self.hidden);
+            heading.forget_hidden(self.frame(), tree);
         }
         let fields = Fields::of(tree);
         let mut notes = Vec::new();
@@ -183,21 +143,6 @@ impl Repaired {
         }
         tree.insert(notes);
         heading
-    }
-
-    /// Conceals all that can have come from the faulty bytes at `offset` or after it.
-    fn conceal_from(&self, offset: usize, tree: &mut Tree) {
-        let shifted = Shifts::forward(&self.differences).floor(offset);
-        let start = offset.min(shifted).min(self.first_change().unwrap_or(offset));
-        tree.conceal_ranges(std::slice::from_ref(&(start..self.bytes.len())));
-    }
-
-    /// The offset of the first change after the size field. A moved field also changes the place that it has left,
-    /// which has no mark.
-    fn first_change(&self) -> Option<usize> {
-        let extents = self.differences.iter().flat_map(|difference| [difference.written, difference.meant]);
-        let starts = extents.map(|extent| extent.packed_at.unwrap_or(extent.start));
-        starts.chain(self.marks.iter().map(|mark| mark.at)).filter(|at| *at > 0).min()
     }
 }
 

@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 
 use crate::network::tls::{KEY_PASSWORD, KEYSTORE_PASSWORD, TRUSTSTORE_PASSWORD};
 use crate::network::{Address, variable_for};
-use crate::protocol::decode::text_has_secret;
+use crate::protocol::schema::text_has_secret;
 use crate::support::escape;
 use syntax::Entry;
 

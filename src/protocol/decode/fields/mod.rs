@@ -6,7 +6,6 @@
 mod payload;
 mod tags;
 
-use super::conceal::caution::Caution;
 use super::cursor::{COMPACT_LENGTH, Cursor, INT32_LENGTH, Stopped};
 use super::fast::shape::Shape;
 use super::payload::Context;
@@ -51,8 +50,7 @@ impl<'b, R: Receiver> FieldDecoder<'b, R> {
     /// Returns [`Stopped`] if not all bytes could be decoded. The bytes up to the limit are accounted for
     /// nevertheless.
     pub fn message(&mut self, route: &Route<'_>) -> Result<(), Stopped> {
-        self.cursor.is_sensitive |= route.layout.is_sensitive && self.cursor.in_payload
-            || self.cursor.scope.caution.distrusts(route.layout);
+        self.cursor.is_sensitive |= route.layout.is_sensitive;
         self.body(route, &route.layout.bodies[0])
     }
 
@@ -301,7 +299,8 @@ impl<'b, R: Receiver> FieldDecoder<'b, R> {
             let found = self.cursor.left() as u64;
             let kind =
                 DiagnosticKind::Count { stated: count as u64, wanted, found, limit: self.cursor.limit };
-            if !self.decodes_short_array(count) {
+            // A count above the number of bytes is hardly a count at all.
+            if !self.cursor.scope.short_arrays || count > self.cursor.left() {
                 return Err(self.stop_at(at, count_at, kind));
             }
             self.cursor.report(at, count_at, kind);
@@ -332,18 +331,6 @@ impl<'b, R: Receiver> FieldDecoder<'b, R> {
             index += 1;
         }
         Ok(())
-    }
-
-    /// Whether to decode an array although its elements need more bytes than are left. A count above the number of
-    /// bytes is hardly a count at all.
-    #[cold]
-    fn decodes_short_array(&mut self, count: usize) -> bool {
-        let cursor = &mut self.cursor;
-        if cursor.scope.caution == Caution::Full || count > cursor.left() {
-            return false;
-        }
-        cursor.receiver.tree().is_some_and(|tree| tree.limits.shows_secrets)
-            || !cursor.may_be_secret(cursor.left())
     }
 
     /// Whether the frame can contain `wanted` more bytes. For a truncated frame, its stated size is used.

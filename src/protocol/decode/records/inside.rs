@@ -213,20 +213,16 @@ pub(super) fn bytes_or<R: Receiver>(
     let Some(reading) = reading else { return plain(cursor, field, prefix) };
     cursor.node(NodeType::new(Kind::Payload, Flags::empty(), field), |cursor| {
         let len = length(cursor, prefix)?;
-        let start = cursor.pos();
         let mut inner = cursor.sub(len, Limit::Value { length: len as u32 });
-        let (content, is_sensitive) = (inner.rest, inner.is_sensitive);
+        let is_sensitive = inner.is_sensitive;
         (inner.in_payload, inner.is_sensitive) = (true, false);
         let first = inner.receiver.tree().map_or(0, |tree| tree.nodes.len());
         let mut fields = FieldDecoder::new(inner);
         reading.decode(&mut fields);
         let Cursor { is_sensitive: has_secrets, receiver, .. } = fields.cursor;
         if let Some(tree) = receiver.tree() {
-            if has_secrets {
-                tree.sensitive_records += 1;
-                tree.conceal_from(first, content, start);
-            }
-            if is_sensitive {
+            tree.sensitive_records += u32::from(has_secrets);
+            if has_secrets || is_sensitive {
                 tree.conceal_misfit_from(first);
             }
         }

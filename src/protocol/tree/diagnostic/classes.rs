@@ -36,7 +36,6 @@ impl DiagnosticKind {
                 | TagRest { .. }
                 | Trailing { .. }
                 | Rest { .. }
-                | Concealed { severity: Severity::Malformed }
         )
     }
 
@@ -62,13 +61,11 @@ impl DiagnosticKind {
             | Trailing { .. }
             | BadSize { .. }
             | Unrecognized
-            | Masked
             | RegistryValue { .. }
             | UnknownApi { .. }
             | UnknownVersion { .. }
             | UnfitPayload
-            | Outside { .. }
-            | Concealed { .. } => true,
+            | Outside { .. } => true,
             _ => false,
         }
     }
@@ -99,7 +96,6 @@ impl DiagnosticKind {
     pub fn severity(&self) -> Severity {
         use DiagnosticKind::*;
         match self {
-            Concealed { severity } => *severity,
             TagOrder { .. }
             | Violation(_)
             | Repaired(_)

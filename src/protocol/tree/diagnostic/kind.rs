@@ -1,6 +1,6 @@
 //! The kinds of diagnostics, with the values that their texts need.
 
-use super::{Limit, Severity, Violation};
+use super::{Limit, Violation};
 use crate::protocol::compression::Oddity;
 use crate::protocol::schema::Versions;
 
@@ -122,8 +122,6 @@ pub enum DiagnosticKind {
     },
     /// A frame that is neither a valid request nor matches any response.
     Unrecognized,
-    /// A frame that is not decoded, since it may be the middle of a secret.
-    Masked,
     /// Unrecognized bytes that begin with the prefix of the Schema Registry.
     RegistryValue {
         /// The id in the prefix.
@@ -402,12 +400,6 @@ pub enum DiagnosticKind {
     TooDeep {
         /// The maximum number of levels.
         levels: u32,
-    },
-    /// A diagnostic about bytes that may be part of a secret. Its details are concealed because they could
-    /// reveal it.
-    Concealed {
-        /// The severity of the concealed diagnostic.
-        severity: Severity,
     },
     /// A field of a repaired message that differs from what was written.
     Repaired(Box<super::Correction>),

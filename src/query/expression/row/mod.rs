@@ -193,7 +193,7 @@ impl<'r> Row<'r> {
         match Part::of(tree) {
             Some(part) => _ = part.decode(&mut decoder, frame, &mut section),
             None => {
-                let interpretation = Interpretation::of(frame, message.heading, tree);
+                let interpretation = Interpretation::of(message.heading, tree);
                 decoder.interpreted(frame, &interpretation, &mut section);
             }
         }

@@ -49,7 +49,7 @@ impl Selected<'_, '_> {
 
 /// Decodes the records of a message with the user's schemas for the topics that have just been named.
 fn decode_again(message: &mut Message<'_>, catalogue: &Catalogue) {
-    let interpretation = Interpretation::of(message.frame, message.heading, message.tree);
+    let interpretation = Interpretation::of(message.heading, message.tree);
     let mut decoder = Decoder::new(catalogue);
     decoder.limits = *message.tree.limits();
     decoder.interpreted(message.frame, &interpretation, message.tree);

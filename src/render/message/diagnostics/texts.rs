@@ -13,6 +13,9 @@ use crate::support::clauses::{Clauses, clauses};
 pub(super) fn text_of(tree: &Tree, diagnostic: &Diagnostic) -> Clauses {
     use DiagnosticKind as Kind;
 
+    if diagnostic.is_hidden {
+        return without_numbers(&diagnostic.kind);
+    }
     let field = tree.field(diagnostic.layout, diagnostic.field);
     let type_name = if field.type_name.is_empty() { "value" } else { &field.type_name };
     match diagnostic.kind {
@@ -39,9 +42,6 @@ pub(super) fn text_of(tree: &Tree, diagnostic: &Diagnostic) -> Clauses {
             clauses!["[{id}] {requires}", "found {found}", "{outcome}"]
         }
         Kind::Repaired(ref correction) => correction_text(correction).into(),
-        Kind::Concealed { .. } => {
-            clauses!["invalid value", "details are hidden because it may contain a secret"]
-        }
 
         // Tagged fields.
         Kind::TagOrder { tag, before } => tag_order(tag, before),
@@ -71,7 +71,6 @@ pub(super) fn text_of(tree: &Tree, diagnostic: &Diagnostic) -> Clauses {
             "it looks like a record value with the Schema Registry prefix, for schema id {schema_id}"
         ],
         Kind::Unrecognized => "not a known request, and no response matches all bytes".into(),
-        Kind::Masked => "not decoded, since these bytes may be part of a secret".into(),
         Kind::UnknownApi { key } => clauses!["unknown API key {key}", "body not decoded"],
         Kind::UnknownVersion { ref api, version, known, is_probe } => {
             let text =
@@ -211,6 +210,24 @@ fn shortage(wanted: u64, found: u64, limit: Limit) -> String {
 }
 
 /// The range of bytes that a field must not exceed, with its size.
+/// The text of a diagnostic whose numbers may be bytes of a secret.
+fn without_numbers(kind: &DiagnosticKind) -> Clauses {
+    use DiagnosticKind as Kind;
+
+    let text = match kind {
+        Kind::BadSize { instead: Some(other), .. } => {
+            return clauses!["not a Kafka frame: the bytes look like {other}"];
+        }
+        Kind::BadSize { .. } | Kind::Cut { .. } | Kind::Uncounted { .. } => "invalid frame size",
+        Kind::UnknownApi { .. } | Kind::UnknownVersion { .. } => "unknown API key or version",
+        Kind::Short { .. } | Kind::Length { .. } | Kind::Count { .. } => {
+            "more bytes are needed than are left"
+        }
+        _ => "invalid value",
+    };
+    clauses!["{text}", "the number is hidden because it may be part of a secret"]
+}
+
 fn limit_text(limit: Limit) -> String {
     match limit {
         Limit::Frame { size } => format!("the frame (size {size})"),

@@ -7,7 +7,7 @@ use super::records::RecordsJson;
 use crate::protocol::layout::compiled::Body;
 use crate::protocol::layout::{Flags, Kind, Layout, LayoutId, Node, builtin};
 use crate::protocol::schema::Rules;
-use crate::protocol::tree::{Data, DiagnosticKind, Severity, Tree};
+use crate::protocol::tree::{Data, DiagnosticKind, Tree};
 use crate::render::json_writer::JsonText;
 
 /// The extent to which a value was decoded and written.
@@ -263,7 +263,6 @@ impl<'f, W: Write> Fields<'f, W> {
                             | NegativeLength { .. }
                             | Presence { .. }
                             | TagRest { .. }
-                            | Concealed { severity: Severity::Malformed }
                     )
                 })
         })

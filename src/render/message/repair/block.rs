@@ -19,6 +19,7 @@
 //! It has the look of rustc's errors. Their renderer, `annotate-snippets`, can only put line numbers in the gutter.
 
 use std::io::{self, Write};
+use std::ops::Range;
 
 use super::excerpt::{Excerpt, Sheet};
 use super::{Diagnosis, Fault, MAX_RIVALS, Repair, Symptom};
@@ -207,21 +208,21 @@ impl<'b> Block<'b> {
             .written
             .packed_at
             .map(|at| repair.repaired.unpacked.iter().find(|data| data.written_at == at));
-        let (written_from, meant_from) = repair.hidden_from(self.view.show_secrets);
-        let excerpt = |bytes: &'r [u8], codec: Option<&'static str>, hidden_from: usize, role| {
+        let [in_written, in_meant] = repair.hidden(self.view.show_secrets);
+        let excerpt = |bytes: &'r [u8], codec: Option<&'static str>, hidden: &[Range<usize>], role| {
             // Nothing says where a secret is in the bytes that only the search has decompressed.
-            let hidden_from = if codec.is_some() && hidden_from < usize::MAX { 0 } else { hidden_from };
+            let all = 0..bytes.len();
+            let hidden = if codec.is_some() && !hidden.is_empty() { vec![all] } else { hidden.to_vec() };
             let wanted = if first.cause == Cause::Version && !self.is_compact { usize::MAX } else { 1 };
-            let hidden = Vec::from_iter(std::iter::once(hidden_from..usize::MAX));
             Excerpt { bytes, codec, hidden, marked: Vec::new(), wanted, role, label: String::new() }
         };
-        let mut wrong = excerpt(&repair.written, None, written_from, self.severity().0);
-        let mut right = excerpt(&repair.repaired.bytes, None, meant_from, Role::Added);
+        let mut wrong = excerpt(&repair.written, None, in_written, self.severity().0);
+        let mut right = excerpt(&repair.repaired.bytes, None, in_meant, Role::Added);
         if let Some(data) = unpacked {
             let data = data?;
-            wrong = excerpt(&data.written, Some(data.codec), written_from, wrong.role);
+            wrong = excerpt(&data.written, Some(data.codec), in_written, wrong.role);
             if first.meant.packed_at.is_some() {
-                right = excerpt(&data.meant, Some(data.codec), meant_from, right.role);
+                right = excerpt(&data.meant, Some(data.codec), in_meant, right.role);
             }
         }
         wrong.label.clone_from(&fault.label);

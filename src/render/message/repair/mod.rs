@@ -29,7 +29,7 @@ use crate::inspect::matching::repair::{
 };
 use crate::protocol::decode::frame::BYTE_ORDER_MARK;
 use crate::protocol::decode::{Decoder, Frame, Heading, Rival};
-use crate::protocol::layout::{Catalogue, Kind, Node};
+use crate::protocol::layout::{Catalogue, Kind};
 use crate::protocol::schema::Direction;
 use crate::protocol::tree::{DiagnosticKind, ReadAs, Severity, Tree, Violation};
 use crate::render::View;
@@ -347,7 +347,6 @@ impl Hints {
         repairer.is_inside = tree.is_sound() && suspect.wrong_id().is_none();
         repairer.is_stored = suspect.is_stored;
         repairer.is_delimited = heading.placement.is_delimited;
-        repairer.is_cleared = heading.placement.is_cleared;
         repairer.work = self.work;
         let mut diagnosis =
             if is_part { in_part(&mut repairer, patient) } else { in_frame(&mut repairer, patient) };
@@ -497,15 +496,13 @@ fn in_part(repairer: &mut Repairer<'_>, patient: &Patient<'_>) -> Diagnosis {
 }
 
 fn setting<'s>(tree: &Tree, whole: &'s str, expected: &'s str) -> Setting<'s> {
-    // A repair reads bytes as other fields than the tree does, so any value may be one that it hides.
-    let may_quote = !tree.nodes.iter().any(Node::is_secret);
-    Setting { whole, expected, may_quote, may_quote_size: !tree.hides_size() }
+    Setting { whole, expected, may_quote_size: !tree.hides_size() }
 }
 
 fn described(verdict: Verdict<'_>, patient: &Patient<'_>, setting: &Setting<'_>) -> Diagnosis {
     let Verdict { mut explanations, is_sure, other_content, .. } = verdict;
-    for mistake in explanations.iter_mut().flat_map(|found| &mut found.mistakes) {
-        mistake.hide_if_secret(patient.suspect);
+    for found in &mut explanations {
+        found.hide_values(patient.suspect);
     }
     if let (Some(found), Some(own)) = (other_content, patient.suspect.tree.root_layout()) {
         let own = format!("{} v{}", escape::line(&own.name), own.version);

@@ -15,6 +15,7 @@ use crate::protocol::layout::{Catalogue, Kind};
 use crate::protocol::tree::Tree;
 use crate::render::message::marks::{ByteMarks, in_order};
 use crate::support::clauses::Clauses;
+use crate::support::ranges::overlaps;
 
 /// A correction of a message.
 #[derive(Clone, Debug)]
@@ -35,8 +36,8 @@ pub struct Repair {
     pub consequence: Option<String>,
     /// The changes that turn `written` into the corrected message, in order and without overlaps.
     pub edits: Vec<WireEdit>,
-    /// The offsets from which the bytes may be secret: in `written`, and in the corrected message.
-    secret_from: Option<(usize, usize)>,
+    /// The ranges of `written` that are hidden, in ascending order.
+    hidden: Vec<Range<usize>>,
     other_version: Option<OtherVersion>,
     /// What its mistakes have in common with the same ones in another message.
     pub(super) signature: Option<Signature>,
@@ -119,9 +120,7 @@ impl Patient<'_> {
         repair.signature = Some(Signature::of_mistakes(self.suspect, Some(same[0])));
         let others = same[1..].iter().flat_map(|other| wording::faults(other, false, setting));
         repair.other_causes = others.map(|(_, fault)| fault.sentence.to_string()).collect();
-        if setting.may_quote {
-            repair.consequence = same[0].consequence.as_ref().map(wording::consequence);
-        }
+        repair.consequence = same[0].consequence.as_ref().map(wording::consequence);
         (repair, marks)
     }
 
@@ -135,8 +134,9 @@ impl Patient<'_> {
     ) -> (Repair, ByteMarks) {
         let Suspect { input, frame, .. } = *self.suspect;
         let written = input.get(..repaired.replaces).unwrap_or(frame.bytes).to_vec();
-        repaired.keep_hidden(self.catalogue, self.suspect, &written, is_sure);
-        let (secret_from, tree) = self.secrets(&repaired);
+        let mut decoder = Decoder::for_judging(self.catalogue);
+        decoder.topic = self.suspect.topic;
+        let (hidden, tree) = repaired.carry_mask(&mut decoder, self.suspect, &written, is_sure);
         for (causes, fault) in &mut faults {
             fault.occurrences = occurrences(&repaired.differences, causes);
             // Extra bytes belong to no field, and another version to all.
@@ -181,39 +181,12 @@ impl Patient<'_> {
             other_causes: Vec::new(),
             consequence: None,
             edits,
-            secret_from,
+            hidden,
             other_version: None,
             signature: None,
         };
         let marks = repair.marks(self.suspect.tree, &tree);
         (repair, marks)
-    }
-
-    /// Finds the first byte that is secret in the faulty or in the repaired message, and returns its offset in each,
-    /// with the first section of the repaired tree. Both read the same bytes in different ways, so all that follows
-    /// may be secret too.
-    fn secrets(&self, repaired: &Repaired) -> (Option<(usize, usize)>, Tree) {
-        let Suspect { frame, tree: faulty, topic, .. } = *self.suspect;
-        let first = |tree: &Tree, bytes: &[u8]| tree.secret_ranges(bytes).first().map(|range| range.start);
-        let mut decoder = Decoder::for_judging(self.catalogue);
-        decoder.topic = topic;
-        let mut tree = Tree::new();
-        repaired.show(&mut decoder, faulty, true, &mut tree);
-        let mut meant = first(&tree, &repaired.bytes);
-        if meant.is_none() && tree.has_next_section() {
-            let mut later = Tree::new();
-            repaired.show(&mut decoder, faulty, true, &mut later);
-            while meant.is_none() && decoder.next_section(repaired.frame(), &mut later) {
-                meant = first(&later, &repaired.bytes);
-            }
-        }
-        let forward = Shifts::forward(&repaired.differences);
-        let backward = Shifts::backward(&repaired.differences);
-        let in_both = [
-            first(faulty, frame.bytes).map(|at| (at, forward.floor(at))),
-            meant.map(|at| (backward.floor(at), at)),
-        ];
-        (in_both.into_iter().flatten().reduce(|one, other| (one.0.min(other.0), one.1.min(other.1))), tree)
     }
 }
 
@@ -261,18 +234,14 @@ impl Repair {
         if own.is_empty() { self.cause() } else { own.join("; also, ") }
     }
 
-    /// The offsets from which bytes are hidden, in `written` and in the corrected message.
-    pub fn hidden_from(&self, shows_secrets: bool) -> (usize, usize) {
-        match self.secret_from {
-            Some(offsets) if !shows_secrets => offsets,
-            _ => (usize::MAX, usize::MAX),
-        }
+    /// The hidden ranges of `written`, and those of the corrected message.
+    pub fn hidden(&self, shows_secrets: bool) -> [&[Range<usize>]; 2] {
+        if shows_secrets { [&[], &[]] } else { [&self.hidden, &self.repaired.hidden] }
     }
 
     /// The bytes that an edit puts in. `None` if they may be secret.
     pub fn replacement(&self, edit: &WireEdit, shows_secrets: bool) -> Option<&[u8]> {
-        let (written, meant) = self.hidden_from(shows_secrets);
-        if !edit.meant.is_empty() && (edit.written.end > written || edit.meant.end > meant) {
+        if !shows_secrets && overlaps(&self.repaired.hidden, edit.meant.clone()) {
             return None;
         }
         self.repaired.bytes.get(edit.meant.clone())

@@ -27,8 +27,7 @@ pub struct Setting<'s> {
     pub whole: &'s str,
     /// The clause that says which version they should have.
     pub expected: &'s str,
-    /// Whether values other than lengths and counts may be quoted, and whether the size field may.
-    pub may_quote: bool,
+    /// Whether the value of the size field may be quoted.
     pub may_quote_size: bool,
 }
 
@@ -64,9 +63,7 @@ pub fn explanations(all: &[&Explanation<'_>], setting: &Setting<'_>) -> Clauses 
     let mut text = Clauses::linked(texts, "or ");
     let consequences = Vec::from_iter(all.iter().map(|found| found.consequence.as_ref().map(consequence)));
     match &consequences[0] {
-        Some(first)
-            if setting.may_quote && consequences.iter().all(|other| other.as_ref() == Some(first)) =>
-        {
+        Some(first) if consequences.iter().all(|other| other.as_ref() == Some(first)) => {
             text.push(format!("then {first}"));
         }
         _ if all.iter().all(|found| found.version.is_some()) => {}

@@ -1,0 +1,140 @@
+//! What the tree of a doubtful message says about its bytes.
+
+use std::ops::Range;
+
+use super::runs::leading_text;
+use crate::protocol::layout::{Flags, Kind, Node, builtin};
+use crate::protocol::schema::Secrecy;
+use crate::protocol::schema::configs::is_in_names;
+use crate::protocol::tree::{Diagnostic, DiagnosticKind, Severity, Tree, bytes_of_number};
+
+/// The decoder marks these as a precaution. The mask knows better.
+const UNDECODED: [u16; 5] =
+    [builtin::UNDECODED, builtin::TRAILING, builtin::UNKNOWN_BODY, builtin::PAYLOAD_REST, builtin::TAG_REST];
+
+/// The bytes of a message by what they were decoded as. All ranges are in ascending order.
+#[derive(Default)]
+pub(super) struct Fields {
+    /// Record batches and message sets. The decoder has marked their secrets.
+    pub records: Vec<Range<usize>>,
+    /// The secret fields outside of records.
+    pub marked: Vec<Range<usize>>,
+    /// The strings that consist of the characters of names, before the first error and any place for a secret.
+    pub names: Vec<Range<usize>>,
+    /// The ids in that part.
+    pub ids: Vec<Range<usize>>,
+    /// The other texts and the numbers in that part.
+    pub others: Vec<Range<usize>>,
+    /// Whether a value suggests that it was misread.
+    pub has_odd_value: bool,
+}
+
+impl Fields {
+    pub fn of(frame: &[u8], tree: &Tree, is_guess: bool) -> Fields {
+        let errors = tree.diagnostics.iter().filter(|found| is_error(found));
+        let mut doubt = errors.map(|error| error.offset).min().unwrap_or(u32::MAX);
+        let mut fields = Fields::default();
+        let mut records_end = 0;
+        for (index, node) in tree.nodes.iter().enumerate() {
+            let range = node.start() as usize..node.stop() as usize;
+            if index < records_end || !node.is_in_frame() {
+                continue;
+            }
+            if are_records(frame, tree, index) {
+                fields.records.push(range);
+                records_end = tree.end(index);
+                continue;
+            }
+            let is_odd = is_odd(frame, node) || is_guess && node.kind() == Kind::UnknownTag;
+            fields.has_odd_value |= is_odd && !node.is_secret();
+            if is_odd || is_place_for_secret(tree, index) {
+                doubt = doubt.min(node.start());
+            }
+            if !tree.is_leaf(index) {
+                continue;
+            }
+            if node.is_secret() {
+                fields.add_secret(frame, node);
+            } else if node.stop() <= doubt {
+                fields.add_value(frame, node);
+            }
+        }
+        fields
+    }
+
+    fn add_secret(&mut self, frame: &[u8], node: &Node) {
+        let content = node.secret_content(frame);
+        let is_small_numbers = frame[content.clone()].iter().all(|byte| matches!(byte, ..b' ' | 0xff));
+        if !is_small_numbers && !UNDECODED.iter().any(|field| node.is_builtin(*field)) {
+            self.marked.push(content);
+        }
+    }
+
+    fn add_value(&mut self, frame: &[u8], node: &Node) {
+        let range = node.start() as usize..node.stop() as usize;
+        let content = &frame[node.secret_content(frame)];
+        match node.kind() {
+            Kind::String if content.iter().all(is_in_names) => self.names.push(range),
+            Kind::Uuid => self.ids.push(range),
+            Kind::Bytes | Kind::Raw if leading_text(content).len() < content.len() => {}
+            _ => self.others.push(range),
+        }
+    }
+}
+
+/// Whether the fields after a diagnostic may be misread. A wrong size field moves none of them.
+fn is_error(diagnostic: &Diagnostic) -> bool {
+    let is_about_size =
+        matches!(diagnostic.kind, DiagnosticKind::Cut { .. } | DiagnosticKind::Uncounted { .. });
+    diagnostic.kind.doubts_message() || diagnostic.severity() == Severity::Malformed && !is_about_size
+}
+
+/// Whether the message is valid as far as its input goes.
+pub(super) fn only_ends_early(tree: &Tree) -> bool {
+    !tree.is_doubted() && tree.diagnostics.iter().all(|found| !found.kind.is_independent_of_cut())
+}
+
+/// The start of a secret within which the input ends.
+pub(super) fn truncated_secret(frame: &[u8], tree: &Tree) -> Option<Range<usize>> {
+    let end = tree.diagnostics.iter().find(|found| found.kind.is_end())?;
+    let DiagnosticKind::Length { stated, .. } = end.kind else { return None };
+    let is_secret =
+        !matches!(tree.field(end.layout, end.field).secrecy, Secrecy::None | Secrecy::IfNoConfigName);
+    is_secret.then(|| bytes_of_number(frame, end.offset as usize, stated as i64).end..frame.len())
+}
+
+/// Whether a node is a batch, a record, or a field for batches that begins with an offset.
+fn are_records(frame: &[u8], tree: &Tree, index: usize) -> bool {
+    let start = match tree.nodes[index].kind() {
+        Kind::Record => return true,
+        Kind::Batch => tree.nodes[index].start() as usize,
+        Kind::Records => tree.content_after_length(index).start,
+        _ => return false,
+    };
+    frame.get(start).is_none_or(|first| matches!(first, 0 | 0xff))
+}
+
+fn is_place_for_secret(tree: &Tree, index: usize) -> bool {
+    match tree.field_of(&tree.nodes[index]).secrecy {
+        Secrecy::None => false,
+        Secrecy::IfUndecoded => tree.is_leaf(index),
+        Secrecy::Always | Secrecy::IfConfigIs | Secrecy::IfNoConfigName => true,
+    }
+}
+
+/// Whether a string has the bytes of numbers, or a number those of a text.
+fn is_odd(frame: &[u8], node: &Node) -> bool {
+    let is_text = |bytes: &[u8]| bytes.iter().all(|byte| matches!(byte, b' '..=b'~'));
+    let (start, stop) = (node.start() as usize, node.stop() as usize);
+    match node.kind() {
+        Kind::String => !str::from_utf8(&frame[node.content(frame)]).is_ok_and(|text| {
+            text.chars().all(|letter| !letter.is_control() || letter.is_ascii_whitespace())
+        }),
+        // One random id in fifty is four characters, so an int32 counts only as a part of a longer text.
+        Kind::Int if node.len() >= 4 && !node.flags().contains(Flags::HEADER) => {
+            let around = &frame[start.saturating_sub(1)..frame.len().min(stop + 1)];
+            is_text(&frame[start..stop]) && around.windows(5).any(is_text)
+        }
+        _ => false,
+    }
+}

@@ -1,0 +1,153 @@
+//! What the bytes of a message say about secrets, whatever it was decoded as.
+
+use std::ops::Range;
+
+use super::runs::{leading_text, text_runs};
+use crate::protocol::codec::frame::client_id;
+use crate::protocol::decode::Decoder;
+use crate::protocol::layout::compiled::Op;
+use crate::protocol::layout::{Catalogue, Layout};
+use crate::protocol::schema::configs::{ConfigValue, is_defined, is_in_names};
+use crate::protocol::schema::{Bindings, Direction, Secrecy};
+use crate::protocol::tree::Tree;
+
+/// An operation and a length can stand between the name of a config and its value.
+const MAX_BEFORE_VALUE: usize = 5;
+const MIN_HMAC: usize = 16;
+/// Messages with secrets are shorter.
+const MAX_COMPARED: usize = 1 << 20;
+
+/// The configs and tokens in a message.
+#[derive(Default)]
+pub(crate) struct Signs {
+    /// The names of Kafka's configs, and the values of the harmless ones.
+    pub public: Vec<Range<usize>>,
+    /// The offset of the first of those names, or of the first token.
+    pub first_certain: Option<usize>,
+    /// The offset after the first other name of a secret config. A topic can have such a name too.
+    pub first_likely: Option<usize>,
+}
+
+impl Signs {
+    /// Searches some ranges of a message.
+    pub fn of(bytes: &[u8], ranges: &[Range<usize>]) -> Signs {
+        let shapes = Bindings::get().shapes();
+        let mut signs = Signs::default();
+        let mut certain = Vec::new();
+        for range in ranges {
+            certain.extend(shapes.token_start(&bytes[range.clone()]).map(|at| range.start + at));
+            let texts = text_runs(bytes, range.clone());
+            for (index, run) in texts.iter().enumerate() {
+                if let Some(name) = names_at(bytes, run).find(|name| is_defined(&bytes[name.clone()])) {
+                    certain.push(name.start);
+                    signs.public.push(run.start..name.end);
+                    signs.public.extend(harmless_value(bytes, name, &texts[index..]));
+                } else if shapes.has_value(&bytes[run.clone()]) {
+                    certain.push(run.start);
+                } else if signs.first_likely.is_none() {
+                    signs.first_likely = after_secret_name(bytes, run);
+                }
+            }
+        }
+        Signs { first_certain: certain.into_iter().min(), ..signs }
+    }
+}
+
+/// The dotted names that a run of text may begin with. Long names and values have lengths that are characters too.
+fn names_at<'b>(bytes: &'b [u8], run: &Range<usize>) -> impl Iterator<Item = Range<usize>> + 'b {
+    let end = run.end;
+    let from = move |start: usize| {
+        let stated = start.checked_sub(1).map_or(0, |before| usize::from(bytes[before]));
+        let word = bytes[start..end].iter().take_while(|byte| is_in_names(byte)).count();
+        let lens = [stated.saturating_sub(1), stated, word].into_iter().filter(move |len| *len <= word);
+        lens.map(move |len| start..start + len)
+    };
+    from(run.start).chain(from(run.start + 1)).filter(|name| bytes[name.clone()].contains(&b'.'))
+}
+
+/// The value after the name of a config, if it is harmless. `texts` begins with the run that has the name.
+fn harmless_value(bytes: &[u8], name: Range<usize>, texts: &[Range<usize>]) -> Option<Range<usize>> {
+    let run = texts.iter().find(|run| run.end > name.end)?;
+    let value = run.start.max(name.end)..run.end;
+    // The text is another field if the value before it is null or empty.
+    let between = &bytes[name.end..value.start];
+    let is_next = between.len() <= MAX_BEFORE_VALUE && between.iter().all(|byte| *byte < 0xff);
+    (is_next && ConfigValue::of(&bytes[name], &bytes[value.clone()]) == ConfigValue::Harmless)
+        .then_some(value)
+}
+
+fn after_secret_name(bytes: &[u8], run: &Range<usize>) -> Option<usize> {
+    let is_secret = |name: &[u8]| name.contains(&b'.') && Bindings::get().is_secret_config(name);
+    if let Some(name) = names_at(bytes, run).find(|name| is_secret(&bytes[name.clone()])) {
+        return Some(name.end).filter(|end| *end < run.end || has_length(bytes, &name)).or(Some(run.start));
+    }
+    bytes[run.clone()].split(|byte| !is_in_names(byte)).any(is_secret).then_some(run.start)
+}
+
+/// Whether the byte before a name states its length. Otherwise the name may go on into its value.
+fn has_length(bytes: &[u8], name: &Range<usize>) -> bool {
+    name.start > 0 && usize::from(bytes[name.start - 1]).abs_diff(name.len()) <= 1
+}
+
+/// The passwords of the PLAIN tokens from an offset on, however short they are (RFC 4616).
+pub(super) fn plain_passwords(bytes: &[u8], start: usize) -> impl Iterator<Item = Range<usize>> {
+    (start..bytes.len()).filter(|at| bytes[*at] == 0).filter_map(|at| {
+        let user = leading_text(&bytes[at + 1..]);
+        let password = leading_text(bytes[at + 1 + user.len()..].strip_prefix(&[0])?);
+        let password_at = at + user.len() + 2;
+        (!user.is_empty()).then_some(password_at..password_at + password.len())
+    })
+}
+
+/// The ranges that are secret in any message or body that the bytes are valid as, with or without a size field.
+pub(super) fn secrets_of_others(catalogue: &Catalogue, bytes: &[u8]) -> Vec<Range<usize>> {
+    let mut found = Vec::new();
+    if bytes.len() > MAX_COMPARED {
+        return found;
+    }
+    let mut decoder = Decoder::for_judging(catalogue);
+    let mut tree = Tree::new();
+    for api in catalogue.sensitive_apis().iter().filter_map(|key| catalogue.api(*key)) {
+        for direction in [Direction::Request, Direction::Response] {
+            for version in api.versions.iter() {
+                let Some(body) = catalogue.body_layout(direction, api.key, version) else { continue };
+                if !body.has_secret_field() || is_opaque(body) {
+                    continue;
+                }
+                for start in body_starts(bytes, direction, body.flexible) {
+                    decoder.body(&bytes[start..], direction, (api.key, version), &mut tree);
+                    if tree.is_sound() {
+                        let secrets = tree.secret_ranges(&bytes[start..]).into_iter();
+                        let secrets = secrets.map(|secret| start + secret.start..start + secret.end);
+                        found.extend(secrets.filter(|secret| can_be_secret(body, &bytes[secret.clone()])));
+                    }
+                }
+            }
+        }
+    }
+    found
+}
+
+/// Whether a body is only a length and opaque bytes, as every frame is.
+fn is_opaque(body: &Layout) -> bool {
+    matches!(&body.steps[..], [only] if body.fields[usize::from(only.field)].secrecy != Secrecy::None)
+}
+
+/// Whether a value can be the secret of a body. Numbers and a bytes field fit many other messages by chance.
+fn can_be_secret(body: &Layout, value: &[u8]) -> bool {
+    let has_names = body.steps.iter().any(|step| step.op == Op::String);
+    !value.windows(2).any(|pair| pair == [0, 0]) && (has_names || value.len() >= MIN_HMAC)
+}
+
+/// The offsets at which a body can begin. The API key and the version in its header may be wrong.
+fn body_starts(bytes: &[u8], direction: Direction, is_flexible: bool) -> impl Iterator<Item = usize> {
+    let after_header = move |header_at: usize| {
+        let end = match direction {
+            Direction::Request => bytes.len() - client_id(bytes.get(header_at..)?).ok()?.0.len(),
+            Direction::Response => header_at + size_of::<i32>(),
+        };
+        Some(end + usize::from(is_flexible))
+    };
+    let starts = [Some(0), Some(4), after_header(0), after_header(4)];
+    starts.into_iter().flatten().filter(|start| *start < bytes.len())
+}
