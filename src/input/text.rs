@@ -23,6 +23,7 @@ mod decoded;
 mod directions;
 mod dump;
 mod exports;
+mod field_table;
 pub mod language;
 mod lex;
 mod limits;
@@ -165,6 +166,7 @@ fn read_with(
     match plain::text(input) {
         Some(text) if !text.is_empty() => {
             let text = with_line_feeds(text);
+            field_table::refuse(&text)?;
             printouts::name(&text, read(&text, TextLimits::of(budget))).map(Some)
         }
         _ => Ok(None),

@@ -97,6 +97,26 @@ pub(crate) fn continue_below(text: &mut Text, rest: &Text, width: usize, indent:
     append_rows(text, rest, width.saturating_sub(columns(indent)), width, indent);
 }
 
+/// Appends spaces to a single line until it takes `width` columns.
+pub(crate) fn pad(line: &mut Text, width: usize) {
+    let missing = width.saturating_sub(columns(line));
+    line.extend(std::iter::repeat_n(b' ', missing));
+}
+
+/// Appends as much of a line as fits in `room` columns, with an ellipsis if that is not all.
+pub(crate) fn append_truncated(text: &mut Text, line: &Text, room: usize) {
+    if columns(line) <= room {
+        return text.copy(line, 0..line.len());
+    }
+    let mut used = 0;
+    let first_beyond = str::from_utf8(line).unwrap_or_default().char_indices().find(|(_, letter)| {
+        used += letter.width().unwrap_or(0);
+        used >= room
+    });
+    text.copy(line, 0..first_beyond.map_or(0, |(at, _)| at));
+    text.extend_from_slice("\u{2026}".as_bytes());
+}
+
 /// Appends a line in rows, the first of which has `room` columns.
 fn append_rows(text: &mut Text, line: &Text, room: usize, width: usize, indent: &Text) {
     let letters = str::from_utf8(line).unwrap_or_default();

@@ -11,6 +11,7 @@ use super::capture::list::write_about;
 use super::message::asciidoc::{self, write_asciidoc};
 use super::message::byte_layout::write_byte_layout;
 use super::message::explanation::{line_of, write_explanation};
+use super::message::field_table;
 use super::message::html::{Document, ListedMessage};
 use super::message::json::write_json_with_hints;
 use super::message::markdown::{self, write_markdown};
@@ -116,8 +117,17 @@ impl<'p> Printer<'p> {
             self.theme = Theme::plain();
             self.options.fit = false;
         }
+        self.is_annotated = true;
+        if self.is_table() {
+            return self;
+        }
         // The view breaks its own lines, so that they remain comments.
-        Printer { is_annotated: true, theme: self.theme.fitted(None), ..self }
+        Printer { theme: self.theme.fitted(None), ..self }
+    }
+
+    /// Whether the annotated view is the table for a terminal, and not text that can be read back.
+    fn is_table(&self) -> bool {
+        self.is_dump() && self.options.fit && self.options.literal.is_none()
     }
 
     /// Whether the output is the text of the annotated view.
@@ -127,6 +137,10 @@ impl<'p> Printer<'p> {
 
     /// Writes the annotated rows of a message, or of a piece of a log file.
     pub fn dump(&self, out: &mut dyn Write, view: View<'_>, piece: Option<Piece>) -> io::Result<()> {
+        if self.is_table() {
+            let sink = &mut |text: &Text| self.theme.write(out, text);
+            return field_table::draw(sink, view, &self.options, &self.theme, piece);
+        }
         annotated::draw(
             &mut |text| self.theme.write(out, text),
             self.with_shown_docs(view),
@@ -136,8 +150,11 @@ impl<'p> Printer<'p> {
         )
     }
 
-    /// Writes lines as comments of the annotated view.
+    /// Writes lines between the rows of the annotated view, as comments if it can be read back.
     pub fn comments(&self, out: &mut dyn Write, role: Role, lines: &str) -> io::Result<()> {
+        if self.is_table() {
+            return lines.lines().try_for_each(|line| self.line(out, role, line));
+        }
         self.theme.write(out, &annotated::comments(lines, role, &self.options, &self.theme))
     }
 
@@ -371,12 +388,12 @@ impl<'p> Printer<'p> {
         }
     }
 
-    /// Mentions the compact view if the tree of a message fills several screens, and no option shortens it.
+    /// Mentions the shorter views if the tree of a message fills several screens, and no option shortens it.
     fn suggest_compact_view(&self, out: &mut dyn Write, view: View<'_>) -> io::Result<()> {
         let Some(rows) = self.screen_rows else { return Ok(()) };
         let has_tree = self.form.is_plain_text() && self.options.has_fields && !self.is_annotated;
         if has_tree && self.options.show_all() && view.tree.nodes.len() > LONG_SCREENS * rows {
-            self.note(out, "hint: --view compact shows this message in fewer lines")?;
+            self.note(out, "hint: --view compact or --view annotated shows this message in fewer lines")?;
         }
         Ok(())
     }
@@ -476,14 +493,16 @@ impl<'p> Printer<'p> {
             Form::AsciiDoc => asciidoc::write_note(out, text),
             // These have the message only.
             Form::Svg | Form::Raw => Ok(()),
-            Form::Page | Form::Tree | Form::Bytes | Form::Json | Form::Nodes => self.plain_note(out, text),
+            Form::Page | Form::Tree | Form::Bytes | Form::Json | Form::Nodes => {
+                self.line(out, Role::Note, text)
+            }
         }
     }
 
-    fn plain_note(&self, out: &mut dyn Write, text: &str) -> io::Result<()> {
+    fn line(&self, out: &mut dyn Write, role: Role, text: &str) -> io::Result<()> {
         let mut line = Text::new();
         line.reserve(text.len() + 1);
-        self.theme.paint(&mut line, Role::Note, text);
+        self.theme.paint(&mut line, role, text);
         line.push(b'\n');
         self.theme.write(out, &line)
     }

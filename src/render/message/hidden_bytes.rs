@@ -5,7 +5,7 @@ use std::ops::Range;
 use crate::render::View;
 
 /// The secret bytes of a frame and of the data that was decompressed from it. Empty if secrets are shown.
-pub(super) struct HiddenBytes {
+pub struct HiddenBytes {
     /// In ascending order.
     ranges: Vec<Range<usize>>,
 }
@@ -15,6 +15,15 @@ impl HiddenBytes {
         let ranges =
             if view.show_secrets { Vec::new() } else { view.tree.all_secret_ranges(view.frame.bytes) };
         HiddenBytes { ranges }
+    }
+
+    /// The numbers of the secrets that have any of these bytes.
+    pub fn secrets_in(&self, bytes: &Range<u32>) -> Range<usize> {
+        if bytes.is_empty() {
+            return 0..0;
+        }
+        let first = self.ranges.partition_point(|range| range.end <= bytes.start as usize);
+        first..self.ranges.partition_point(|range| range.start < bytes.end as usize)
     }
 
     /// Whether the byte at an offset, as nodes have them, is hidden.

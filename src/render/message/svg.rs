@@ -16,7 +16,7 @@ use super::page::title;
 use super::region::Region;
 use super::tree::{annotated, draw_tree};
 use crate::render::fit::columns;
-use crate::render::theme::{Role, Text};
+use crate::render::theme::{Role, Sink, Text};
 use crate::render::{Options, Theme, View};
 use crate::support::budget::{self, Budget};
 
@@ -58,26 +58,61 @@ pub fn write_picture(
     is_annotated: bool,
     budget: &Budget,
 ) -> io::Result<()> {
-    let most = budget.bytes() / (budget::DEFAULT / MOST_LINES);
+    let most = most_lines(budget);
     let is_figure = options.has_bytes && !options.has_fields && !is_annotated;
-    let Drawing { parts, width, height, left_out } =
+    let drawing =
         if is_figure { figure::draw(view, most) } else { draw_text(view, options, is_annotated, most)? };
+    let figure_style = if is_figure { figure::STYLE } else { "" };
+    let marks_style = if view.marks.is_empty() { "" } else { MARKS_STYLE };
+    write_drawing(out, &title(view), &[figure_style, marks_style].concat(), drawing, budget)
+}
+
+/// Writes the lines that `draw` passes to its sink, in a picture that is as wide as they are.
+pub(super) fn write_lines(
+    out: &mut dyn Write,
+    title: &str,
+    budget: &Budget,
+    draw: impl FnOnce(Sink<'_>) -> io::Result<()>,
+) -> io::Result<()> {
+    let mut lines = Lines { most: most_lines(budget), ..Lines::default() };
+    draw(&mut |text| lines.add(text))?;
+    let left_out = lines.count.saturating_sub(lines.most);
+    let mut text = lines.text;
+    if left_out > 0 {
+        writeln!(text, "... {left_out} more lines (--format text shows all)")?;
+    }
+    let mut picture = Picture { parts: Vec::new(), y: TITLE_Y + 2 * LINE, seen: [false; 7] };
+    text.rows().for_each(|row| picture.line(&text, row));
+    // The letters of the title are larger by up to a third.
+    let widest =
+        text.rows().map(|row| columns(&text[row])).fold(columns(title.as_bytes()) * 4 / 3, usize::max);
+    write_drawing(out, title, MARKS_STYLE, picture.finish(widest, left_out), budget)
+}
+
+fn most_lines(budget: &Budget) -> usize {
+    budget.bytes() / (budget::DEFAULT / MOST_LINES)
+}
+
+/// Writes the document. `style` has the rules that only some pictures need.
+fn write_drawing(
+    out: &mut dyn Write,
+    title: &str,
+    style: &str,
+    drawing: Drawing,
+    budget: &Budget,
+) -> io::Result<()> {
+    let Drawing { parts, width, height, left_out } = drawing;
     if left_out > 0 {
         budget.report("the picture omits some lines");
     }
-    let title = title(view);
     let svg = html! {
         svg xmlns="http://www.w3.org/2000/svg" width=(width) height=(height)
             viewBox={ "0 0 " (width) " " (height) } xml:space="preserve"
             style="max-width: 100%; height: auto" {
-            "\n" title { (Escaped(&title)) } "\n"
-            style {
-                "\n" (PreEscaped(STYLE))
-                @if is_figure { (PreEscaped(figure::STYLE)) }
-                @if !view.marks.is_empty() { (PreEscaped(MARKS_STYLE)) }
-            } "\n"
+            "\n" title { (Escaped(title)) } "\n"
+            style { "\n" (PreEscaped(STYLE)) (PreEscaped(style)) } "\n"
             rect.ground width="100%" height="100%" {} "\n"
-            text.title x=(MARGIN) y=(TITLE_Y) { (Escaped(&title)) } "\n"
+            text.title x=(MARGIN) y=(TITLE_Y) { (Escaped(title)) } "\n"
             @for part in &parts { (part) "\n" }
         }
     };
@@ -108,10 +143,8 @@ fn draw_text(view: View<'_>, options: &Options, is_annotated: bool, most: usize)
         writeln!(tree.text, "... {left_out} more lines (--format html shows all)")?;
     }
     tree.text.rows().for_each(|row| picture.line(&tree.text, row));
-    let mut parts = legend(legend_y, picture.seen);
-    parts.extend(picture.parts);
-    let width = 2 * MARGIN + (COLUMNS as f64 * LETTER).ceil() as usize;
-    Ok(Drawing { parts, width, height: picture.y - LINE + MARGIN, left_out })
+    picture.parts.splice(0..0, legend(legend_y, picture.seen));
+    Ok(picture.finish(COLUMNS, left_out))
 }
 
 /// Lines of which only the first are kept.
@@ -183,6 +216,11 @@ struct Picture {
 }
 
 impl Picture {
+    fn finish(self, columns: usize, left_out: usize) -> Drawing {
+        let width = 2 * MARGIN + (columns as f64 * LETTER).ceil() as usize;
+        Drawing { parts: self.parts, width, height: self.y - LINE + MARGIN, left_out }
+    }
+
     /// Draws a line. In the byte layout, regions are shown by the color behind the text, and by that of the text
     /// elsewhere.
     fn line(&mut self, text: &Text, row: Range<usize>) {

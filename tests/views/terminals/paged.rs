@@ -42,7 +42,7 @@ fn only_output_that_is_longer_than_the_terminal_is_paged() {
         assert_eq!((expected, other.as_str(), status), (&piped, "", 0), "{lines} lines in {rows} rows");
     }
     let (shown, paged, _) = run(&folder, 5, &[&["--no-pager"], &arguments[..]].concat());
-    let hint = "hint: --view compact shows this message in fewer lines\n";
+    let hint = "hint: --view compact or --view annotated shows this message in fewer lines\n";
     assert_eq!((shown, paged.as_str()), (format!("{hint}{piped}"), ""));
 }
 

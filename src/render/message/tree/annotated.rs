@@ -1,4 +1,4 @@
-//! The annotated view: the bytes of each field beside its line of the tree.
+//! The annotated view in a pipe or a file: the bytes of each field beside its line of the tree.
 //!
 //! Everything but offsets and bytes is a comment, so that the text is a hex dump that can be read back:
 //!
@@ -14,26 +14,20 @@
 
 use std::borrow::Cow;
 use std::io;
-use std::ops::Range;
 
-use super::parts::Line;
-use super::{FLUSH_AT, Piece, TreeWriter};
+use super::parts::{Line, PRUNED, ShownLine, each_shown_line};
+use super::{FLUSH_AT, Piece};
 use crate::input::text::language::LiteralSyntax;
 use crate::protocol::layout::Kind;
 use crate::protocol::schema::summary::MAX_SUMMARY;
-use crate::protocol::tree::Severity;
 use crate::render::fit::{columns, wrap};
 use crate::render::message::emphasis::Emphasis;
-use crate::render::message::hidden_bytes::HiddenBytes;
-use crate::render::text::hex_byte;
+use crate::render::message::field_bytes::{FieldBytes, ROW, shown_len};
+use crate::render::message::field_rows::name_role;
 use crate::render::theme::{Role, Sink, Text, Theme};
 use crate::render::{Docs, Options, View};
 use crate::support::escape;
 
-/// Bytes per row.
-const ROW: usize = 8;
-/// Longer fields have two rows that end with an ellipsis, unless values are shown in full.
-const WHOLE: usize = 64;
 /// The columns that the indent of a comment leaves for its text.
 const LEAST_COMMENT: usize = 24;
 /// The text before a doc.
@@ -47,12 +41,6 @@ pub fn draw(
     theme: &Theme,
     piece: Option<Piece>,
 ) -> io::Result<()> {
-    let tree = view.tree;
-    let (all, plain) = (Options { docs: Docs::Short, max_depth: usize::MAX, ..*options }, Theme::plain());
-    let mut writer = TreeWriter::new(view, &all, &plain);
-    let mut index = writer.begin(piece);
-    let ends =
-        tree.buffers.iter().map(|buffer| buffer.start + buffer.len).chain([view.frame.bytes.len() as u32]);
     let syntax = options.literal.and_then(|language| language.literal.as_ref());
     let mut rows = Rows {
         view,
@@ -60,27 +48,20 @@ pub fn draw(
         theme,
         sink,
         text: Text::new(),
-        gap_named: None,
-        hidden: HiddenBytes::of(view),
-        margin: ends.map(|end| offset(view, end).len()).max().unwrap_or(0) + 2,
+        bytes: FieldBytes::new(view, theme),
+        margin: margin(view),
         syntax,
     };
     if let Some(syntax) = syntax {
         rows.text.extend_from_slice(format!("{}\n", syntax.open).as_bytes());
     }
-    while index < tree.nodes.len().min(writer.end) {
-        let (mut line, mut next) = writer.parts(index, true);
-        if line.depth >= options.max_depth && next < tree.end(index) {
-            line.name.push_str(" ... (--max-depth)");
-            (line.leaf, next) = (true, tree.end(index));
+    each_shown_line(view, options, piece, |ShownLine { mut line, is_pruned, repeats_doc }| {
+        if is_pruned {
+            line.name = format!("{} {PRUNED}", line.name);
         }
         // The title stands for the root.
-        if line.depth > 0 || line.leaf {
-            let repeats_doc = !line.remark().is_empty() && writer.repeats_doc(line.node);
-            rows.line(&line, repeats_doc)?;
-        }
-        index = next;
-    }
+        if line.depth > 0 || line.leaf { rows.line(&line, repeats_doc) } else { Ok(()) }
+    })?;
     if let Some(syntax) = syntax {
         rows.text.extend_from_slice(format!("{}\n", syntax.close).as_bytes());
     }
@@ -128,15 +109,20 @@ pub fn offset(view: View<'_>, at: u32) -> String {
     crate::render::text::string(|text| super::offset(text, view.tree, at)).replace("0x", "")
 }
 
+/// The columns that the longest offset of a message takes, with the gap after it.
+pub fn margin(view: View<'_>) -> usize {
+    let ends = view.tree.buffers.iter().map(|buffer| buffer.start + buffer.len);
+    let ends = ends.chain([view.frame.bytes.len() as u32]);
+    ends.map(|end| offset(view, end).len()).max().unwrap_or(0) + 2
+}
+
 struct Rows<'r> {
     view: View<'r>,
     options: &'r Options,
     theme: &'r Theme,
     sink: Sink<'r>,
     text: Text,
-    /// The offset of the last gap that a comment has named.
-    gap_named: Option<u32>,
-    hidden: HiddenBytes,
+    bytes: FieldBytes<'r>,
     /// The column of the first byte.
     margin: usize,
     /// The syntax of bytes, if the rows are source code.
@@ -150,9 +136,8 @@ impl Rows<'_> {
         // Source code has only the bytes on the wire, from which the decompressed ones follow.
         let has_bytes = line.leaf && (self.syntax.is_none() || start < self.view.frame.bytes.len());
         let bytes = if has_bytes { self.view.data().slice(start..line.bytes.end as usize) } else { &[] };
-        let is_whole = self.options.full_values || self.syntax.is_some() || bytes.len() <= WHOLE;
-        let shown = if is_whole { bytes.len() } else { 2 * ROW - 1 };
-        let remark = if has_bytes { self.remark(line) } else { None };
+        let shown = shown_len(bytes.len(), self.options.full_values || self.syntax.is_some());
+        let remark = if has_bytes { self.bytes.remark(line.bytes.clone()) } else { None };
         let comment = self.comment(line, remark, repeats_doc);
         let (mut chunks, mut comments) =
             (bytes[..shown].chunks(ROW).zip((start..).step_by(ROW)), comment.rows());
@@ -166,7 +151,8 @@ impl Rows<'_> {
             } else if let Some((chunk, at)) = chunk {
                 self.theme.paint(&mut self.text, Role::Location, &offset(self.view, at as u32));
                 self.text.resize(begin + self.margin, b' ');
-                self.hex(chunk, at, Role::Region(line.region));
+                let range = at as u32..(at + chunk.len()) as u32;
+                self.bytes.hex(&mut self.text, range, None, |at| self.bytes.role(at, line.region));
                 if shown < bytes.len() && chunk.len() < ROW {
                     self.text.extend_from_slice(" \u{2026}".as_bytes());
                 }
@@ -185,32 +171,6 @@ impl Rows<'_> {
         }
     }
 
-    /// The words for the marks of a line with bytes, which need no color.
-    fn remark(&mut self, line: &Line) -> Option<(Emphasis, &'static str)> {
-        let (marks, Range { start, end }) = (self.view.marks, line.bytes.clone());
-        if marks.is_empty() || start == end {
-            return None;
-        }
-        if let Some(emphasis) = marks.of_field(start..end) {
-            return Some((emphasis, if emphasis == Emphasis::Wrong { "<-- wrong" } else { "<-- changed" }));
-        }
-        // A gap between two fields is named once.
-        let first = start + u32::from(self.gap_named == Some(start));
-        if let Some((at, emphasis)) = (first..=end).find_map(|at| Some((at, marks.before(at)?))) {
-            self.gap_named = Some(at);
-            let words = match emphasis {
-                Emphasis::Wrong if at == start => "<-- bytes are missing before this",
-                Emphasis::Wrong if at == end => "<-- bytes are missing after this",
-                Emphasis::Wrong => "<-- bytes are missing in this",
-                _ if at == start => "<-- bytes were removed before this",
-                _ if at == end => "<-- bytes were removed after this",
-                _ => "<-- bytes were removed from this",
-            };
-            return Some((emphasis, words));
-        }
-        marks.is_misread(start).then_some((Emphasis::Misread, "(misread)"))
-    }
-
     /// The column of the comment mark.
     fn comment_column(&self) -> usize {
         // Source code is aligned for an int32, since longer fields would leave little room for comments.
@@ -221,39 +181,13 @@ impl Rows<'_> {
     /// compile with wrong bytes.
     fn elements(&mut self, syntax: &LiteralSyntax, (bytes, start): (&[u8], usize), role: Role) {
         let element = |(byte, at): (&u8, usize)| match byte {
-            _ if self.hidden.contains(at) => "HIDDEN,".to_owned(),
+            _ if self.bytes.hidden.contains(at) => "HIDDEN,".to_owned(),
             0x80.. => format!("{}{byte:#04x},", syntax.cast),
             _ => format!("{byte:#04x},"),
         };
         let elements: Vec<String> = bytes.iter().zip(start..).map(element).collect();
         self.text.extend_from_slice(syntax.indent.as_bytes());
         self.theme.paint(&mut self.text, role, &elements.join(" "));
-    }
-
-    fn hex(&mut self, bytes: &[u8], start: usize, role: Role) {
-        let marks = self.view.marks;
-        let role_at = |at: usize| {
-            if marks.is_empty() { role } else { marks.at(at as u32).map_or(role, Emphasis::of_bytes) }
-        };
-        let mut open = role_at(start);
-        self.theme.begin(&mut self.text, open);
-        for (byte, at) in bytes.iter().zip(start..) {
-            if role_at(at) != open {
-                self.text.pop();
-                self.theme.end(&mut self.text, open);
-                self.text.push(b' ');
-                open = role_at(at);
-                self.theme.begin(&mut self.text, open);
-            }
-            if self.hidden.contains(at) {
-                self.text.extend_from_slice(b"**");
-            } else {
-                hex_byte(&mut self.text, *byte);
-            }
-            self.text.push(b' ');
-        }
-        self.text.pop();
-        self.theme.end(&mut self.text, open);
     }
 
     /// The name, value and doc of a line, in rows that fit beside the bytes. A repeated doc gets no row of its own.
@@ -266,12 +200,7 @@ impl Rows<'_> {
         let (mut text, mut indent) = (Text::new(), Text::new());
         text.resize(depth, b' ');
         indent.resize(depth + DASH.len(), b' ');
-        let role = match tree.diagnostic(line.node).map(|diagnostic| diagnostic.severity()) {
-            Some(Severity::Note) => Role::Note,
-            Some(_) => Role::Diagnostic,
-            None if self.view.marks.of_node(tree, line.node) == Some(Emphasis::Misread) => Role::Misread,
-            None => Role::Region(line.region),
-        };
+        let role = name_role(self.view, line);
         theme.paint(&mut text, role, &in_comment(&line.name, options));
         if !line.value.is_empty() && tree.nodes[line.node].kind() != Kind::Struct {
             text.extend_from_slice(b" = ");

@@ -38,7 +38,7 @@ use pattern::{Gap, Patterns, has_patterns};
 use value::is_mere_number;
 
 /// The buffer is written when it exceeds this size.
-const FLUSH_AT: usize = 1 << 16;
+pub(super) const FLUSH_AT: usize = 1 << 16;
 
 /// The prefix of every node except the root.
 const BRANCH: &[u8] = b"+-- ";

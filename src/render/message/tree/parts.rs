@@ -1,5 +1,6 @@
 //! The lines of the object tree in separate parts, for renderers with another layout than the text.
 
+use std::io;
 use std::ops::Range;
 
 use super::doc::shows_field_doc;
@@ -9,7 +10,7 @@ use crate::protocol::layout::Kind;
 use crate::protocol::schema::ErrorAdvice;
 use crate::render::message::region::Region;
 use crate::render::message::remarks::{about_value, error_advice};
-use crate::render::{Options, Theme, View};
+use crate::render::{Docs, Options, Theme, View};
 use crate::support::escape;
 
 /// One line of the object tree.
@@ -92,6 +93,41 @@ pub fn each_line(view: View<'_>, from: &Place, full_values: bool, mut take: impl
     lines.writer.go_to(from);
     lines.next = from.node();
     while lines.next().is_some_and(&mut take) {}
+}
+
+/// The words after a line whose children are beyond the maximum depth.
+pub(crate) const PRUNED: &str = "... (--max-depth)";
+
+/// A line of a view that shows bytes beside fields. A line that stands for omitted nodes is a leaf with their bytes.
+pub(crate) struct ShownLine {
+    pub line: Line,
+    /// Whether its children are beyond the maximum depth.
+    pub is_pruned: bool,
+    /// Whether an earlier line had its doc.
+    pub repeats_doc: bool,
+}
+
+/// Passes the lines that the options leave of a message, of its section, or of a piece of a log file to `take`.
+pub(crate) fn each_shown_line(
+    view: View<'_>,
+    options: &Options,
+    piece: Option<Piece>,
+    mut take: impl FnMut(ShownLine) -> io::Result<()>,
+) -> io::Result<()> {
+    let tree = view.tree;
+    let all = Options { docs: Docs::Short, max_depth: usize::MAX, ..*options };
+    let plain = Theme::plain();
+    let mut writer = TreeWriter::new(view, &all, &plain);
+    let mut index = writer.begin(piece);
+    while index < tree.nodes.len().min(writer.end) {
+        let (mut line, next) = writer.parts(index, true);
+        let is_pruned = line.depth >= options.max_depth && next < tree.end(index);
+        line.leaf |= is_pruned;
+        index = if is_pruned { tree.end(index) } else { next };
+        let repeats_doc = !line.remark().is_empty() && writer.repeats_doc(line.node);
+        take(ShownLine { line, is_pruned, repeats_doc })?;
+    }
+    Ok(())
 }
 
 /// The lines of an object tree, one by one.

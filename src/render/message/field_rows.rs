@@ -1,0 +1,224 @@
+//! A message as one row for each field, for the [table](super::field_table) and for [two messages](super::side_by_side).
+//!
+//! The rows are the lines of the object tree without those that only repeat their neighbors: a container shares a row
+//! with its length, and neither the frame, the body nor the only element of an array has a heading.
+
+use std::io;
+use std::ops::Range;
+
+use super::emphasis::Emphasis;
+use super::hidden_bytes::HiddenBytes;
+use super::tree::parts::{Line, PRUNED, ShownLine, each_shown_line};
+use super::tree::{Piece, has_value};
+use super::value::split_encoding;
+use crate::protocol::layout::{Flags, Kind};
+use crate::protocol::tree::{Severity, Tree};
+use crate::render::theme::{Role, Text, Theme};
+use crate::render::{Options, View};
+use crate::support::escape;
+
+/// What a row is.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum RowKind {
+    /// A name with a value.
+    Field,
+    /// The name of a structure, with its key as the value.
+    Heading,
+    /// A structure that needs no heading. It is not shown.
+    Implied,
+    /// A diagnostic, or a count of omitted nodes. The name has all of the text.
+    Sentence,
+}
+
+/// A field with its bytes.
+pub struct FieldRow {
+    /// The line of the tree that it is made from.
+    pub line: Line,
+    pub kind: RowKind,
+    /// The number of levels by which the name is indented.
+    pub indent: usize,
+    pub name: String,
+    pub type_name: String,
+    /// The value without what its bytes show anyway.
+    pub value: String,
+    /// The bytes that no other row has.
+    pub bytes: Range<u32>,
+}
+
+impl FieldRow {
+    /// The offset after the length prefix, if the row has both a prefix and content.
+    pub fn content(&self, view: View<'_>, hidden: &HiddenBytes) -> Option<u32> {
+        let node = &view.tree.nodes[self.line.node];
+        let has_prefix = matches!(node.kind(), Kind::String | Kind::Bytes | Kind::VarintBytes);
+        // The size of a prefix says something about its bytes.
+        if !has_prefix || self.kind != RowKind::Field || hidden.contains(self.bytes.start as usize) {
+            return None;
+        }
+        Some(node.content(view.data()).start as u32).filter(|start| *start < self.bytes.end)
+    }
+
+    /// The value in its colors.
+    pub fn painted_value(&self, view: View<'_>, theme: &Theme) -> Text {
+        let mut text = Text::new();
+        if self.value.is_empty() {
+            return text;
+        }
+        if self.kind == RowKind::Field {
+            theme.paint_value(&mut text, view, self.line.node, &self.value);
+        } else {
+            theme.paint(&mut text, Role::Value, &self.value);
+        }
+        text
+    }
+}
+
+/// The role of the name of a line.
+pub fn name_role(view: View<'_>, line: &Line) -> Role {
+    match view.tree.diagnostic(line.node).map(|diagnostic| diagnostic.severity()) {
+        Some(Severity::Note) => Role::Note,
+        Some(_) => Role::Diagnostic,
+        None if view.marks.of_node(view.tree, line.node) == Some(Emphasis::Misread) => Role::Misread,
+        None => Role::Region(line.region),
+    }
+}
+
+/// Passes the rows of a message, of its section, or of a piece of a log file to `take`.
+pub fn each_row(
+    view: View<'_>,
+    options: &Options,
+    piece: Option<Piece>,
+    mut take: impl FnMut(FieldRow) -> io::Result<()>,
+) -> io::Result<()> {
+    let mut ancestors = Ancestors { tree: view.tree, parents: Vec::new() };
+    // A row waits for the next line, which can be its length.
+    let mut waiting: Option<FieldRow> = None;
+    each_shown_line(view, options, piece, |shown| {
+        if let Some(container) = &mut waiting
+            && is_length_of(view, &shown.line, container)
+        {
+            container.bytes = shown.line.bytes;
+            return Ok(());
+        }
+        let place = ancestors.enter(shown.line.node, shown.line.depth);
+        waiting.replace(row(view, shown, place)).map_or(Ok(()), &mut take)
+    })?;
+    waiting.map_or(Ok(()), take)
+}
+
+fn is_length_of(view: View<'_>, line: &Line, container: &FieldRow) -> bool {
+    let node = &view.tree.nodes[line.node];
+    let is_first_child = line.node == container.line.node + 1 && line.depth > container.line.depth;
+    let is_length = node.is_framing() && !node.kind().is_container() && !view.hides(node);
+    container.kind == RowKind::Field && container.bytes.is_empty() && is_first_child && is_length
+}
+
+fn row(view: View<'_>, ShownLine { line, is_pruned, .. }: ShownLine, place: RowPlace) -> FieldRow {
+    let node = &view.tree.nodes[line.node];
+    let kind = match node.kind() {
+        _ if line.location.is_empty() => RowKind::Sentence,
+        _ if place.is_implied && !line.leaf => RowKind::Implied,
+        kind if kind == Kind::Struct || !has_value(kind) => RowKind::Heading,
+        _ => RowKind::Field,
+    };
+    let (name, type_name) = match (kind, node.kind()) {
+        // The type of raw bytes is their codec, which belongs to the name.
+        (RowKind::Sentence, _) | (_, Kind::Raw) => (&*line.name, ""),
+        (_, Kind::Record) if place.is_only_element => ("Record", ""),
+        _ => split_type(&line.name, &view.tree.field_of(node).type_name),
+    };
+    let mut value = match kind {
+        RowKind::Field => escape::line(&without_hex(split_encoding(&line.value).0)).into_owned(),
+        _ => line.label.clone(),
+    };
+    if is_pruned {
+        value = format!("{value} {PRUNED}").trim_start().to_owned();
+    }
+    let bytes = if line.leaf { line.bytes.clone() } else { line.bytes.start..line.bytes.start };
+    FieldRow {
+        kind,
+        indent: place.indent,
+        name: name.to_owned(),
+        type_name: type_name.to_owned(),
+        value,
+        bytes,
+        line,
+    }
+}
+
+/// Splits the start of a line into its name and its type.
+fn split_type<'n>(text: &'n str, type_name: &str) -> (&'n str, &'n str) {
+    match text.strip_suffix(type_name).and_then(|name| name.strip_suffix(' ')) {
+        Some(name) => (name, &text[name.len() + 1..]),
+        None => (text, ""),
+    }
+}
+
+/// Removes the hex digits from a value such as `2 bytes ca fe`.
+fn without_hex(value: &str) -> String {
+    let after_count = value.trim_start_matches(|letter: char| letter.is_ascii_digit());
+    let Some(mut rest) = after_count.strip_prefix(" bytes").or_else(|| after_count.strip_prefix(" byte"))
+    else {
+        return value.to_owned();
+    };
+    let size = &value[..value.len() - rest.len()];
+    while matches!(rest.as_bytes(), [b' ', high, low, ..] if high.is_ascii_hexdigit() && low.is_ascii_hexdigit())
+    {
+        rest = &rest[3..];
+    }
+    format!("{size}{}", rest.strip_prefix(" \u{2026}").unwrap_or(rest))
+}
+
+/// Where the row of a node stands.
+#[derive(Clone, Copy)]
+struct RowPlace {
+    indent: usize,
+    is_only_element: bool,
+    is_implied: bool,
+}
+
+/// The nodes around the current one, outermost first.
+struct Ancestors<'t> {
+    tree: &'t Tree,
+    parents: Vec<(usize, RowPlace)>,
+}
+
+impl Ancestors<'_> {
+    /// Moves to the next node, which has `depth` ancestors.
+    fn enter(&mut self, index: usize, depth: usize) -> RowPlace {
+        // A section begins in the middle of a tree.
+        if self.parents.is_empty() {
+            for ancestor in self.tree.ancestors(index).rev() {
+                self.push(ancestor);
+            }
+        }
+        self.parents.truncate(depth);
+        self.push(index)
+    }
+
+    fn push(&mut self, index: usize) -> RowPlace {
+        let kind = self.tree.nodes[index].kind();
+        let mut place = RowPlace { indent: 0, is_only_element: false, is_implied: false };
+        match self.parents[..] {
+            [] => place.is_implied = true,
+            [_] => place.is_implied = matches!(kind, Kind::Frame | Kind::Body),
+            [.., (parent, outer)] => {
+                if kind != Kind::Batch {
+                    place.indent = outer.indent + usize::from(!outer.is_implied);
+                }
+                place.is_only_element = self.is_only_element(index, parent);
+                // Nothing else would set a record apart from the fields of its batch.
+                place.is_implied = place.is_only_element && kind == Kind::Struct;
+            }
+        }
+        self.parents.push((index, place));
+        place
+    }
+
+    fn is_only_element(&self, index: usize, parent: usize) -> bool {
+        let is_element = |index: &usize| {
+            let node = &self.tree.nodes[*index];
+            node.flags().contains(Flags::ELEMENT) || node.kind() == Kind::Folded
+        };
+        is_element(&index) && self.tree.children(parent).filter(is_element).nth(1).is_none()
+    }
+}

@@ -1,0 +1,229 @@
+//! The annotated view on a terminal: a table of offset, bytes, name and value, and of type and doc where they fit.
+//!
+//! ```text
+//! 0023  02                       TopicData             1 element
+//! 0024  07|6f 72 64 65 72 73       Name                "orders"
+//! ```
+//!
+//! It cannot be read back. `input/text/field_table.rs` recognizes it by these columns, and refuses it.
+
+use std::io;
+
+use super::emphasis::Emphasis;
+use super::field_bytes::{FieldBytes, ROW, shown_len};
+use super::field_rows::{FieldRow, RowKind, each_row, name_role};
+use super::tree::annotated::{margin, offset};
+use super::tree::{FLUSH_AT, Piece};
+use crate::render::fit::{append_truncated, columns, pad, wrap};
+use crate::render::theme::{Role, Sink, Text, Theme};
+use crate::render::{Docs, Options, View};
+
+/// The number of rows that decide the widths of the columns. A large message is not kept in memory for that.
+const MEASURED_ROWS: usize = 500;
+/// The columns between two cells, and those of a level of the indent.
+const GAP: usize = 2;
+/// The width of the column of bytes, with its gap.
+const BYTES: usize = 3 * ROW - 1 + GAP;
+/// Names leave this much room for values: an int64 with a short meaning, or a uuid.
+const LEAST_VALUE: usize = 26;
+/// The widths beyond which a column does not grow. That of values is enough for a timestamp with its date.
+const MOST_NAME: usize = 36;
+const MOST_VALUE: usize = 40;
+const MOST_TYPE: usize = 20;
+/// Less of a doc says nothing.
+const LEAST_DOC: usize = 32;
+/// Less of a value could be a part of a number.
+const LEAST_TRUNCATED: usize = 21;
+
+/// Passes the rows of a message, of a section of it, or of a piece of a log file to a sink.
+pub fn draw(
+    sink: Sink<'_>,
+    view: View<'_>,
+    options: &Options,
+    theme: &Theme,
+    piece: Option<Piece>,
+) -> io::Result<()> {
+    let margin = margin(view);
+    let mut table = Table {
+        view,
+        options,
+        theme,
+        sink,
+        bytes: FieldBytes::new(view, theme),
+        margin,
+        room: options.width.saturating_sub(margin + BYTES).max(LEAST_VALUE),
+        text: Text::new(),
+    };
+    let mut waiting = Vec::new();
+    let mut layout = None;
+    each_row(view, options, piece, |row| {
+        if row.kind != RowKind::Implied {
+            waiting.push(row);
+        }
+        if waiting.len() < MEASURED_ROWS {
+            return Ok(());
+        }
+        let layout = *layout.get_or_insert_with(|| table.measure(&waiting));
+        waiting.drain(..).try_for_each(|row| table.row(&row, layout))
+    })?;
+    let layout = layout.unwrap_or_else(|| table.measure(&waiting));
+    waiting.iter().try_for_each(|row| table.row(row, layout))?;
+    (table.sink)(&table.text)
+}
+
+/// Where the columns begin, counted from that of the names.
+#[derive(Clone, Copy)]
+struct ColumnStarts {
+    value: usize,
+    type_name: Option<usize>,
+    doc: Option<usize>,
+}
+
+struct Table<'t> {
+    view: View<'t>,
+    options: &'t Options,
+    theme: &'t Theme,
+    sink: Sink<'t>,
+    bytes: FieldBytes<'t>,
+    /// The column of the first byte.
+    margin: usize,
+    /// The columns to the right of the bytes.
+    room: usize,
+    text: Text,
+}
+
+impl Table<'_> {
+    fn measure(&self, rows: &[FieldRow]) -> ColumnStarts {
+        let widest = |width: &dyn Fn(&FieldRow) -> usize| {
+            rows.iter().filter(|row| row.kind == RowKind::Field).map(width).max().unwrap_or(0)
+        };
+        let names = widest(&|row| self.indent(row) + columns(row.name.as_bytes())).min(MOST_NAME);
+        let values = widest(&|row| columns(row.value.as_bytes())).min(MOST_VALUE);
+        let types = widest(&|row| columns(row.type_name.as_bytes())).min(MOST_TYPE);
+        let value = (names + GAP).min(self.room - values.min(LEAST_VALUE));
+        let type_name = value + values + GAP;
+        let doc = type_name + types + GAP;
+        let has_docs = self.options.docs == Docs::Short && doc + LEAST_DOC <= self.room;
+        ColumnStarts {
+            value,
+            type_name: (type_name + types <= self.room).then_some(type_name),
+            doc: has_docs.then_some(doc),
+        }
+    }
+
+    fn indent(&self, row: &FieldRow) -> usize {
+        (GAP * row.indent).min((self.room - LEAST_VALUE) / GAP * GAP)
+    }
+
+    /// Writes as many lines as the bytes or the text of a row need.
+    fn row(&mut self, row: &FieldRow, layout: ColumnStarts) -> io::Result<()> {
+        let remark = self.bytes.remark(row.bytes.clone());
+        let cells = self.cells(row, remark, layout);
+        let content = row.content(self.view, &self.bytes.hidden);
+        let end = row.bytes.start + shown_len(row.bytes.len(), self.options.full_values) as u32;
+        let mut starts = (row.bytes.start..end).step_by(ROW);
+        let mut lines_of_cells = cells.rows();
+        let mut line = Text::new();
+        loop {
+            let start = starts.next();
+            let line_of_cells = lines_of_cells.next();
+            if start.is_none() && line_of_cells.is_none() {
+                return Ok(());
+            }
+            line.clear();
+            if let Some(start) = start {
+                // Only the first line has an offset, which shows where a field begins.
+                if start == row.bytes.start {
+                    self.theme.paint(&mut line, Role::Location, &offset(self.view, start));
+                }
+                pad(&mut line, self.margin);
+                let stop = end.min(start + ROW as u32);
+                self.bytes.hex(&mut line, start..stop, content, |at| self.bytes.role(at, row.line.region));
+                if stop == end && end < row.bytes.end {
+                    line.extend_from_slice(" \u{2026}".as_bytes());
+                }
+            }
+            if let Some(line_of_cells) = line_of_cells {
+                pad(&mut line, self.margin + BYTES);
+                line.copy(&cells, line_of_cells);
+            }
+            self.text.copy(&line, 0..line.len());
+            self.text.push(b'\n');
+            if self.text.len() >= FLUSH_AT {
+                (self.sink)(&self.text)?;
+                self.text.clear();
+            }
+        }
+    }
+
+    /// The text to the right of the bytes. It is one line, unless something is wanted in full or the name is very long.
+    fn cells(&self, row: &FieldRow, remark: Option<(Emphasis, &str)>, layout: ColumnStarts) -> Text {
+        let mut below = Text::new();
+        pad(&mut below, self.indent(row) + GAP);
+        let mut text = Text::new();
+        pad(&mut text, self.indent(row));
+        self.theme.paint(&mut text, name_role(self.view, &row.line), &row.name);
+
+        let mut mark = Text::new();
+        if let Some((emphasis, words)) = remark {
+            mark.push(b' ');
+            self.theme.paint(&mut mark, emphasis.of_value(), words);
+        }
+        let column = if row.kind == RowKind::Field { layout.value } else { 0 };
+        self.value(&mut text, &row.painted_value(self.view, self.theme), &mark, column);
+        if row.kind == RowKind::Field {
+            self.cell(&mut text, layout.type_name, &row.type_name, layout.doc);
+        }
+        self.cell(&mut text, layout.doc, &row.line.summary, None);
+        wrap(&mut text, 0, self.room, &below);
+
+        let doc = if self.options.docs == Docs::Full { row.line.long_remark() } else { String::new() };
+        if !doc.is_empty() && doc != row.value {
+            text.push(b'\n');
+            let begin = text.len();
+            text.copy(&below, 0..below.len());
+            self.theme.paint(&mut text, Role::Doc, &doc);
+            wrap(&mut text, begin, self.room, &below);
+        }
+        text
+    }
+
+    /// Appends a value and its mark to a name. It leaves its column if that saves it from being truncated.
+    fn value(&self, text: &mut Text, value: &Text, mark: &Text, column: usize) {
+        if value.is_empty() {
+            return text.copy(mark, 0..mark.len());
+        }
+        let after_name = columns(text) + GAP;
+        let column = column.max(after_name);
+        let room = self.room.saturating_sub(columns(mark));
+        let has_match = value.runs(0..value.len()).any(|(role, _)| role == Some(Role::Match));
+        match room.checked_sub(columns(value)) {
+            Some(last_start) if last_start >= after_name => {
+                pad(text, column.min(last_start));
+                text.copy(value, 0..value.len());
+            }
+            _ if self.options.full_values || has_match => {
+                pad(text, after_name);
+                text.copy(value, 0..value.len());
+            }
+            _ => {
+                let start = column.min(room.saturating_sub(LEAST_TRUNCATED)).max(after_name);
+                pad(text, start);
+                append_truncated(text, value, room.saturating_sub(start).max(LEAST_TRUNCATED));
+            }
+        }
+        text.copy(mark, 0..mark.len());
+    }
+
+    /// Appends a type or a doc, if the table has its column and no long value has taken it. `next` is the column after it.
+    fn cell(&self, text: &mut Text, column: Option<usize>, words: &str, next: Option<usize>) {
+        let Some(column) = column else { return };
+        if words.is_empty() || columns(text) + GAP > column {
+            return;
+        }
+        let mut cell = Text::new();
+        self.theme.paint(&mut cell, Role::Doc, words);
+        pad(text, column);
+        append_truncated(text, &cell, next.map_or(self.room, |next| next - GAP) - column);
+    }
+}
