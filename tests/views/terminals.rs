@@ -2,6 +2,7 @@
 //! and the whole output is searched for it. Also tests full and closed output streams.
 
 mod conversations;
+mod field_table;
 mod fitted;
 mod narrow;
 mod paged;

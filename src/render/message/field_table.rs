@@ -7,6 +7,7 @@
 //!
 //! It cannot be read back. `input/text/field_table.rs` recognizes it by these columns, and refuses it.
 
+use std::borrow::Cow;
 use std::io;
 
 use super::emphasis::Emphasis;
@@ -16,7 +17,7 @@ use super::tree::annotated::{margin, offset};
 use super::tree::{FLUSH_AT, Piece};
 use crate::render::fit::{append_truncated, columns, pad, wrap};
 use crate::render::theme::{Role, Sink, Text, Theme};
-use crate::render::{Docs, Options, View};
+use crate::render::{Docs, Options, View, shortened};
 
 /// The number of rows that decide the widths of the columns. A large message is not kept in memory for that.
 const MEASURED_ROWS: usize = 500;
@@ -32,8 +33,10 @@ const MOST_VALUE: usize = 40;
 const MOST_TYPE: usize = 20;
 /// Less of a doc says nothing.
 const LEAST_DOC: usize = 32;
-/// Less of a value could be a part of a number.
-const LEAST_TRUNCATED: usize = 21;
+/// A truncated value keeps its first word up to this width, which is that of the longest number.
+const FIRST_WORD: usize = 20;
+/// A long name is not shortened to less.
+const LEAST_NAME: usize = 12;
 
 /// Passes the rows of a message, of a section of it, or of a piece of a log file to a sink.
 pub fn draw(
@@ -156,13 +159,13 @@ impl Table<'_> {
         }
     }
 
-    /// The text to the right of the bytes. It is one line, unless something is wanted in full or the name is very long.
+    /// The text to the right of the bytes. It is one line, unless something is wanted in full or a mark is long.
     fn cells(&self, row: &FieldRow, remark: Option<(Emphasis, &str)>, layout: ColumnStarts) -> Text {
         let mut below = Text::new();
         pad(&mut below, self.indent(row) + GAP);
         let mut text = Text::new();
         pad(&mut text, self.indent(row));
-        self.theme.paint(&mut text, name_role(self.view, &row.line), &row.name);
+        self.theme.paint(&mut text, name_role(self.view, &row.line), &self.name(row));
 
         let mut mark = Text::new();
         if let Some((emphasis, words)) = remark {
@@ -188,17 +191,33 @@ impl Table<'_> {
         text
     }
 
+    /// The name, shortened if it would leave no room for the value.
+    fn name<'r>(&self, row: &'r FieldRow) -> Cow<'r, str> {
+        if row.value.is_empty() || self.options.full_values {
+            return Cow::Borrowed(&row.name);
+        }
+        let room = self.room - self.indent(row) - GAP;
+        let is_too_long = columns(row.name.as_bytes()) + columns(row.value.as_bytes()) > room;
+        match row.name.rfind('[') {
+            // The key of an element says more than its type.
+            Some(position) if row.kind == RowKind::Heading && is_too_long => {
+                Cow::Borrowed(&row.name[position..])
+            }
+            _ => shortened(&row.name, room.saturating_sub(least_width(row.value.as_bytes())).max(LEAST_NAME)),
+        }
+    }
+
     /// Appends a value and its mark to a name. It leaves its column if that saves it from being truncated.
     fn value(&self, text: &mut Text, value: &Text, mark: &Text, column: usize) {
         if value.is_empty() {
             return text.copy(mark, 0..mark.len());
         }
         let after_name = columns(text) + GAP;
-        let column = column.max(after_name);
+        let column = if columns(text) < column { column } else { after_name };
         let room = self.room.saturating_sub(columns(mark));
         let has_match = value.runs(0..value.len()).any(|(role, _)| role == Some(Role::Match));
         match room.checked_sub(columns(value)) {
-            Some(last_start) if last_start >= after_name => {
+            Some(last_start) if last_start >= after_name.min(column) => {
                 pad(text, column.min(last_start));
                 text.copy(value, 0..value.len());
             }
@@ -207,9 +226,10 @@ impl Table<'_> {
                 text.copy(value, 0..value.len());
             }
             _ => {
-                let start = column.min(room.saturating_sub(LEAST_TRUNCATED)).max(after_name);
+                let least = least_width(value);
+                let start = column.min(room.saturating_sub(least).max(after_name));
                 pad(text, start);
-                append_truncated(text, value, room.saturating_sub(start).max(LEAST_TRUNCATED));
+                append_truncated(text, value, room.saturating_sub(start).max(least));
             }
         }
         text.copy(mark, 0..mark.len());
@@ -226,4 +246,10 @@ impl Table<'_> {
         pad(text, column);
         append_truncated(text, &cell, next.map_or(self.room, |next| next - GAP) - column);
     }
+}
+
+/// The columns that a value needs for its first word, a space and an ellipsis.
+fn least_width(value: &[u8]) -> usize {
+    let first_word = value.split(|byte| *byte == b' ').next().unwrap_or_default();
+    columns(value).min(columns(first_word).min(FIRST_WORD) + 2)
 }

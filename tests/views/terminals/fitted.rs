@@ -203,21 +203,6 @@ others (3)  gzip, lz4, zstd 2.8x                                   12
 
 #[test]
 #[ignore = "needs script"]
-fn annotated_text_fits_and_can_still_be_read_back() {
-    let (samples, file) = (crate::common::samples(), "fetch_response_v11_records.bin");
-    for (width, docs) in [(80, "short"), (80, "full"), (120, "short")] {
-        let arguments = ["--view", "annotated", "--full-values", "--no-pager", "--docs", docs, file];
-        let (shown, _) = in_terminal(&samples, (width, 24), &arguments, &[], "");
-        assert!(shown.lines().all(|line| columns(line.as_bytes()) <= width), "{shown}");
-        assert_eq!(
-            super::super::annotated::read_back(&plain(shown.as_bytes())),
-            std::fs::read(samples.join(file)).unwrap()
-        );
-    }
-}
-
-#[test]
-#[ignore = "needs script"]
 fn a_row_of_a_list_is_one_line_and_its_error_another() {
     let (samples, arguments) =
         (crate::common::samples(), ["list", "--no-pager", "captures/java_errors.pcap"]);

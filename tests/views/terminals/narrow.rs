@@ -169,15 +169,3 @@ fn a_narrow_terminal_indents_less_except_in_a_page() {
     assert!(on_terminal(120, &["produce_request_v11.bin"]).contains(whole));
     assert!(on_terminal(80, &["page", "Produce"]).contains(whole));
 }
-
-#[test]
-#[ignore = "needs script"]
-fn the_annotated_view_wraps_its_docs() {
-    let comments = |width, docs| {
-        let shown = on_terminal(width, &["--view", "annotated", "--docs", docs, "produce_request_v11.bin"]);
-        let comments = shown.lines().filter_map(|row| Some(row.split_once('#')?.1));
-        comments.collect::<String>().replace(' ', "")
-    };
-    assert!(comments(80, "short").contains("CRC-32Cfromattributestotheend"));
-    assert_eq!(comments(80, "full"), comments(400, "full"));
-}

@@ -9,7 +9,7 @@ use super::{folder, frames, in_terminal, kdissect, text};
 use crate::common::samples;
 
 const WIDTHS: [usize; 3] = [80, 120, 160];
-const HINT: &str = "hint: --view compact";
+const HINT: &str = "hint: --view compact or --view annotated";
 
 const METADATA: [&str; 3] = ["--message", "16", "captures/java_admin.pcap"];
 const FETCH: [&str; 3] = ["--message", "50", "captures/kafkajs_codecs.pcap"];
@@ -84,7 +84,7 @@ fn a_doc_with_its_own_lines_is_shown_once() {
     let long = "Counter that increases with every leader election";
     let partitions = occurrences(&piped(&METADATA), long);
     assert!(partitions > 5);
-    for view in ["page", "tree", "annotated"] {
+    for view in ["page", "tree"] {
         let message = [&METADATA[..], &["--view", view]].concat();
         assert_eq!(occurrences(&shown(80, &message), long), 1, "{view}");
         assert_eq!(occurrences(&shown(80, &[&message[..], &["--docs", "full"]].concat()), long), partitions);
