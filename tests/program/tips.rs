@@ -135,6 +135,29 @@ fn a_tip_is_given_only_for_files_that_it_works_with() {
 }
 
 #[test]
+fn a_tip_never_answers_another_question() {
+    let desk = Desk::new();
+    for mistake in [
+        "diff f.bin f.bin --format html",
+        "diff f.bin f.bin --docs full",
+        "diff --count f.bin f.bin",
+        "diff -w f.bin f.bin",
+        "diff --list f.bin f.bin",
+        "follow --group g --format svg c.pcap",
+        "follow -i eth0",
+        "check --format csv c.pcap",
+        "stats --format mermaid c.pcap",
+        "list --format svg c.pcap",
+    ] {
+        let command = format!("kdissect {} ", mistake.split(' ').next().unwrap());
+        let tips = desk.follow_tips(mistake);
+        assert!(tips.iter().all(|tip| tip.starts_with(&command)), "{mistake}: {tips:?}");
+    }
+    assert_eq!(desk.follow_tips("--format mermaid c.pcap"), ["kdissect list --format mermaid c.pcap"]);
+    assert_eq!(desk.follow_tips("list --view tree c.pcap"), ["kdissect --view tree c.pcap"]);
+}
+
+#[test]
 fn the_tip_for_a_page_as_svg_draws_a_message() {
     let desk = Desk::new();
     for (mistake, file, title) in [

@@ -41,6 +41,9 @@ const WRITING: [&str; 3] = ["-w", "--write", "--save"];
 const PACKET_FILTERS: [&str; 13] =
     ["port", "portrange", "host", "net", "src", "dst", "tcp", "ip", "ip6", "vlan", "not", "and", "or"];
 
+/// The commands whose result no other command gives. A tip for one of their options must not lead away from them.
+const WITH_OWN_QUESTION: [&str; 6] = ["diff", "check", "follow", "stats", "scrub", "decrypt"];
+
 /// The commands that list all their names if they get none.
 const LISTING: [&str; 4] = ["tour", "errors", "types", "apis"];
 
@@ -141,6 +144,10 @@ impl Guess<'_> {
         {
             return Some(self.with_options(&["-o"], &words));
         }
+        // The -w of the program `diff` is about white space.
+        if self.line.name == "diff" {
+            return None;
+        }
         Some(format!("to write packets to a capture, try: {}", self.working_or_help("cut", &words)))
     }
 
@@ -199,8 +206,14 @@ impl Guess<'_> {
         } else {
             format!("port {}", ports.join(" or port "))
         };
-        let reader = self.working(self.line.name, &options).or_else(|| self.working("list", &["-"]))?;
         let interface = quoted(&interface.text);
+        let reader = match self.working(self.line.name, &options) {
+            Some(reader) => reader,
+            None if self.keeps_question("list", &[]) => self.working("list", &["-"])?,
+            None => {
+                return Some(format!("record the traffic first: tcpdump -i {interface} -w FILE {filter}"));
+            }
+        };
         Some(format!("to read live traffic, try: tcpdump -i {interface} -U -w - {filter} | {reader}"))
     }
 
@@ -211,6 +224,9 @@ impl Guess<'_> {
             return None;
         }
         let words = self.replaced(place..=place, &[]);
+        if !self.keeps_question("stats", &words) {
+            return None;
+        }
         Some(format!("to count messages, try: {}", self.working_or_help("stats", &words)))
     }
 
@@ -254,7 +270,7 @@ impl Guess<'_> {
         let named = self.program.find_subcommand(word).map(Command::get_name);
         let command = named.or_else(|| self.command_for(word))?;
         let others = self.replaced(place..=place, &[]);
-        Some(self.other_command(command, &others))
+        self.keeps_question(command, &others).then(|| self.other_command(command, &others))
     }
 
     /// A word that is a value of an option of other commands.
@@ -266,7 +282,17 @@ impl Guess<'_> {
         self.elsewhere(&format!("{name} {value} is an option"), owners.collect())
     }
 
-    /// Names the commands that have something, and shows the first that works with its words.
+    /// Whether a command with these words answers the question of the command that was typed.
+    fn keeps_question(&self, command: &str, words: &[&str]) -> bool {
+        if command == self.line.name {
+            return true;
+        }
+        // A picture has a single message.
+        let is_picture = words.windows(2).any(|pair| pair == ["--format", "svg"]);
+        !WITH_OWN_QUESTION.contains(&self.line.name) && !is_picture
+    }
+
+    /// Names the commands that have something, and shows the first that answers the same question with its words.
     fn elsewhere(&self, subject: &str, owners: Vec<(&str, Vec<&str>)>) -> Option<String> {
         if owners.is_empty() {
             return None;
@@ -278,7 +304,8 @@ impl Guess<'_> {
             }));
         let mut advice = format!("{subject} of {}", names.join(", "));
         // A suggestion must not connect to anything.
-        let mut usable = owners.iter().filter(|(command, _)| !matches!(*command, "proxy" | "send"));
+        let usable = owners.iter().filter(|(command, _)| !matches!(*command, "proxy" | "send"));
+        let mut usable = usable.filter(|(command, words)| self.keeps_question(command, words));
         if self.line.has("files")
             && let Some(line) = usable.find_map(|(command, words)| self.working(command, words))
         {
