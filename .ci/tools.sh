@@ -13,6 +13,7 @@ tools=(
     "tcpdump tcpdump tcpdump"
     "Chromium chromium chromium"
     "Node.js node nodejs"
+    "Mermaid npm npm"
     "Go go golang-go"
     "Python pip3 python3-pip"
     "rustc rustc rustc"
@@ -68,6 +69,13 @@ export PYTHONPATH="$packages${PYTHONPATH:+:$PYTHONPATH}"
 python3 -c "import duckdb, pandas, pyarrow, fastavro, grpc_tools, kafka, confluent_kafka.schema_registry.protobuf" 2>/dev/null ||
     timeout 600 python3 -m pip install -q --upgrade --target "$packages" duckdb pandas pyarrow fastavro protobuf \
         grpcio-tools 'confluent-kafka[avro,protobuf,schemaregistry]' kafka-python || unavailable+=("${python_modules[@]}")
+
+# Mermaid runs in Node.js with a simulated DOM. The folder has the versions in its name, so that others are installed anew.
+mermaid=(mermaid@11.12.0 jsdom@26.1.0)
+export MERMAID_DIR="${XDG_CACHE_HOME:-$HOME/.cache}/kdissect/${mermaid[0]}-${mermaid[1]}"
+[ -f "$MERMAID_DIR/node_modules/.package-lock.json" ] ||
+    timeout 300 npm install --silent --ignore-scripts --no-audit --no-fund --save-exact --prefix "$MERMAID_DIR" \
+        "${mermaid[@]}" || unavailable+=(Mermaid)
 
 if KAFKA_CLASSPATH=$(timeout 600 tests/kafka/classpath.sh); then
     export KAFKA_CLASSPATH

@@ -64,6 +64,8 @@ pub enum FormatArg {
     Csv,
     /// Tab-separated values with a header row
     Tsv,
+    /// Sequence diagram of the messages, in the syntax of Mermaid
+    Mermaid,
 }
 
 /// What the lines of a list have.
@@ -98,7 +100,9 @@ impl ColumnArgs {
     /// Whether any option asks for something other than text or JSON in the order of the input.
     pub fn is_for_lines(&self) -> bool {
         let is_ordered = self.sort.is_some() || self.reverse || self.top.is_some();
-        !(self.fields.is_empty() && self.columns.is_empty()) || is_ordered || self.is_separated()
+        !(self.fields.is_empty() && self.columns.is_empty())
+            || is_ordered
+            || !matches!(self.format, FormatArg::Text | FormatArg::Json)
     }
 
     /// The format for output other than a list.
@@ -110,11 +114,28 @@ impl ColumnArgs {
         matches!(self.format, FormatArg::Csv | FormatArg::Tsv)
     }
 
+    /// Rejects the options that a sequence diagram has no place for.
+    fn check_diagram(&self, rows: RowKind) -> Result<(), Error> {
+        let reason = if rows != RowKind::Messages {
+            "shows messages, and not partitions, records or log segments"
+        } else if self.sort.is_some() || self.reverse {
+            "keeps the order of the messages, so it cannot be used with --sort or --reverse"
+        } else if !self.fields.is_empty() || !self.columns.is_empty() {
+            "has no columns, so it cannot be used with --fields or --columns"
+        } else {
+            return Ok(());
+        };
+        Err(Error(format!("--format mermaid {reason}")))
+    }
+
     /// Looks up the names, for a list with this kind of rows.
     ///
     /// # Errors
     /// If one is unknown.
     pub fn layout(&self, names: Names<'_>, rows: RowKind, filter: &Filter) -> Result<Layout, Error> {
+        if self.format == FormatArg::Mermaid {
+            self.check_diagram(rows)?;
+        }
         let context =
             Context { catalogue: names.catalogue(), budget: budget::get(), names: &TopicNames::default() };
         let column = |option: &str, name: &str| {
@@ -165,7 +186,7 @@ impl ColumnArgs {
             *same = by.clone();
         }
         let format = match self.format {
-            FormatArg::Text => ListFormat::Text,
+            FormatArg::Text | FormatArg::Mermaid => ListFormat::Text,
             FormatArg::Json => ListFormat::Json,
             FormatArg::Csv => ListFormat::Csv,
             FormatArg::Tsv => ListFormat::Tsv,

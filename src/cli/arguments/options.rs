@@ -373,7 +373,7 @@ pub enum ViewArg {
     Compact,
     /// Byte layout only, with all rows
     Bytes,
-    /// The bytes of each field beside its name and value; can be read back as input
+    /// The bytes of each field beside its name and value; a table on a terminal, and otherwise a dump that can be read back
     Annotated,
 }
 

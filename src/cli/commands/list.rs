@@ -1,9 +1,11 @@
 //! `kdissect list`: the messages of captures or frames, one per line.
 
+mod diagram;
+
 use std::io;
 
 use crate::cli::account::RunAccount;
-use crate::cli::arguments::columns::{ColumnArgs, Layout};
+use crate::cli::arguments::columns::{ColumnArgs, FormatArg, Layout};
 use crate::cli::arguments::filter::CaptureArgs;
 use crate::cli::arguments::message_parts::ExtentArgs;
 use crate::cli::arguments::{name_tips, settings};
@@ -45,6 +47,7 @@ Examples:
   kdissect list --where unanswered capture.pcap
   kdissect list --partitions --api Produce --errors capture.pcap
   kdissect list --api Produce --requests --fields time,client_id,topic,acks --format csv capture.pcap
+  kdissect list --connection 2 --format mermaid capture.pcap
   kdissect list -f '%t %p %o %k %s' /var/lib/kafka/orders-0
   tcpdump -i any -U -w - port 9092 | kdissect list -
 
@@ -143,6 +146,10 @@ pub fn show(
     account: &RunAccount,
 ) -> Result<Outcome, Error> {
     inputs.message_options.is_sorted = layout.order.holds_rows();
+    let is_diagram = args.columns.format == FormatArg::Mermaid;
+    if is_diagram && inputs.has_logs() {
+        return Err(Error("--format mermaid shows messages, and log segments have none".to_owned()));
+    }
     if inputs.has_logs() || layout.rows != RowKind::Messages {
         return args.records.run(inputs, capture, (catalogue, filter), report, layout, account);
     }
@@ -153,6 +160,9 @@ pub fn show(
     options.columns = layout.columns();
     if !layout.order.holds_rows() {
         options.first = options.first.into_iter().chain(layout.order.top).min();
+    }
+    if is_diagram {
+        return diagram::show(inputs, capture, (catalogue, filter), layout, report, account);
     }
     let failed = |path, error| Error(format!("{}: {error}", escape::file_name(path)));
     let out = match report.file() {

@@ -5,3 +5,4 @@ pub mod clock;
 pub mod heading;
 pub mod html;
 pub mod list;
+pub mod mermaid;
