@@ -70,20 +70,20 @@ b: <b>.bin: HeartbeatRequest v4, request header v2, 112 bytes on the wire
 
                        a: HeartbeatRequest v3   b: HeartbeatRequest v4
 ~ size                 00 00 00 6d              00 00 00 6c
-                       109 -> 108
+                       = 109 -> 108
 ~ RequestHeader v1 -> RequestHeader v2
    request_api_key     00 0c                    00 0c
-                       12 (Heartbeat)
+                       = 12 (Heartbeat)
 ~  request_api_version 00 03                    00 04                    3 -> 4
    correlation_id      00 00 04 b7              00 00 04 b7              1207
    client_id           00 0c|66 75 6c 66 69 6c  00 0c|66 75 6c 66 69 6c
                        6d 65 6e 74 2d 31        6d 65 6e 74 2d 31
-                       "fulfilment-1"
+                       = "fulfilment-1"
 +  tagged_fields                                00                       0
 ~ GroupId              00 10|6f 72 64 65 72 2d  11|6f 72 64 65 72 2d 66
                        66 75 6c 66 69 6c 6d 65  75 6c 66 69 6c 6d 65 6e
                        6e 74                    74
-                       "order-fulfilment"
+                       = "order-fulfilment"
   GenerationId         00 00 00 2a              00 00 00 2a              42
 ~ MemberId             00 31|66 75 6c 66 69 6c  32|66 75 6c 66 69 6c 6d
                        6d 65 6e 74 2d 31 2d 35  65 6e 74 2d 31 2d 35 62
@@ -92,13 +92,17 @@ b: <b>.bin: HeartbeatRequest v4, request header v2, 112 bytes on the wire
                        39 2d 39 64 30 61 2d 36  2d 39 64 30 61 2d 36 34
                        34 66 31 66 37 61 62 33  66 31 66 37 61 62 33 63
                        63 31 31                 31 31
-                       "fulfilment-1-5b0f6a52-7c1e-4c39-9d0a-64f1f7ab3c11"
+                       = "fulfilment-1-5b0f6a52-7c1e-4c39-9d0a-64f1f7ab3c11"
 ~ GroupInstanceId      00 0c|66 75 6c 66 69 6c  0d|66 75 6c 66 69 6c 6d
                        6d 65 6e 74 2d 31        65 6e 74 2d 31
-                       "fulfilment-1"
+                       = "fulfilment-1"
 + tagged_fields                                 00                       0
 "#;
     assert_eq!(text([&frames[0], &frames[1]]), expected.trim_start());
+    assert!(
+        kdissect::input::text::read(expected.as_bytes())
+            .is_err_and(|error| error.to_string().contains("read back"))
+    );
     let picture = svg([&frames[0], &frames[1]]);
     assert!(picture.contains(">b: HeartbeatRequest v4<") && picture.contains("mark changed"), "{picture}");
     assert!(picture.contains("&lt;b&gt;.bin") && !picture.contains("<b>"), "{picture}");

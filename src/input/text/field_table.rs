@@ -1,5 +1,5 @@
-//! The table that `--view annotated` shows on a terminal. Its values would be read as bytes, and it can omit some, so
-//! it is refused.
+//! The table that `--view annotated` shows on a terminal, or for two messages. Its values would be read as bytes, and it
+//! can omit some, so it is refused.
 //!
 //! ```text
 //!                                RequestHeader v2
@@ -9,9 +9,9 @@
 use super::TextError;
 use super::place::{Piece, PlacedError};
 
-const ADVICE: &str = "this is the table that --view annotated shows on a terminal, which cannot be read back; \
-                      use the original input, or write that view to a file or a pipe";
-/// The columns from the first byte of a row to a name without an indent.
+const ADVICE: &str = "this is a table of --view annotated, which cannot be read back; use the original input, or \
+                      write the annotated view of one input to a file or a pipe";
+/// The columns from the first byte of a row to a name without an indent, or to the bytes of a second message.
 const NAME_COLUMN: usize = 25;
 /// The number of lines in which a table has to show itself.
 const FIRST_LINES: usize = 1000;
@@ -22,9 +22,8 @@ pub(super) fn refuse(text: &str) -> Result<(), TextError> {
     for line in Piece::whole(text).lines().take(FIRST_LINES) {
         let row = line.text.trim_start_matches([' ', '\t', '>']).trim_end();
         // A chat or a web page may have collapsed the spaces, which leaves only the headings to go by.
-        if after_offset(row)
-            .is_some_and(|cells| has_columns(cells) || follows_heading && has_first_field(cells))
-        {
+        let is_row = |cells| has_columns(cells) || follows_heading && has_first_field(cells);
+        if after_offset(row).is_some_and(is_row) || is_heading_of_two(row) {
             return Err(TextError::new(text.as_bytes(), PlacedError::new(line.at, ADVICE)));
         }
         follows_heading =
@@ -59,6 +58,16 @@ fn has_columns(cells: &str) -> bool {
 fn has_first_field(cells: &str) -> bool {
     let name = cells.split_whitespace().find(|word| !is_byte(word));
     matches!(name, Some("request_api_key" | "correlation_id" | "baseOffset"))
+}
+
+/// Whether a line has the headings above the bytes of two messages.
+fn is_heading_of_two(row: &str) -> bool {
+    let Some((a, b)) = row.split_at_checked(NAME_COLUMN) else { return false };
+    let is_heading = |text: &str, label: &str| match text.trim_end().strip_prefix(label) {
+        Some(name) => name.is_empty() || name.contains("Request v") || name.contains("Response v"),
+        None => false,
+    };
+    is_heading(a, "a") && is_heading(b, "b")
 }
 
 fn is_byte(word: &str) -> bool {

@@ -192,7 +192,7 @@ impl PairWriter<'_> {
     /// Moves a line to the text, in several parts if it is too long.
     fn end_line(&mut self, line: &mut Text) {
         let mut indent = Text::new();
-        pad(&mut indent, self.layout.bytes[0]);
+        pad(&mut indent, MARKER + line.iter().take_while(|byte| **byte == b' ').count().max(MARKER));
         wrap(line, 0, self.options.width, &indent);
         self.text.copy(line, 0..line.len());
         self.text.push(b'\n');
@@ -247,9 +247,16 @@ impl PairWriter<'_> {
                     values.clear();
                 }
             }
-            self.end_line(&mut line);
+            // Without bytes, a long value can take their place.
+            if has_bytes || values.is_empty() || columns(&line) >= self.layout.bytes[0] {
+                self.end_line(&mut line);
+            }
         }
         // A long value gets its own row, below the bytes that it is about.
+        if let [value] = &mut values[..] {
+            // Otherwise a number could pass for a byte.
+            *value = self.labeled("= ", value);
+        }
         for value in &values {
             let below_b = self.layout.bytes[1];
             let is_below_b = pair.rows[0].is_none() && below_b + columns(value) <= self.options.width;
@@ -300,16 +307,17 @@ impl PairWriter<'_> {
         let mut both = a.clone();
         both.extend_from_slice(b" -> ");
         both.copy(b, 0..b.len());
-        if !has_remark && self.layout.bytes[0] + columns(&both) <= self.options.width {
+        if !has_remark && self.layout.bytes[0] + "= ".len() + columns(&both) <= self.options.width {
             return vec![both];
         }
-        let labeled = |(label, value): (&&str, &Text)| {
-            let mut text = Text::new();
-            self.theme.paint(&mut text, Role::Location, &format!("{label}: "));
-            text.copy(value, 0..value.len());
-            text
-        };
-        LABELS.iter().zip(&values).map(labeled).collect()
+        vec![self.labeled("a: ", a), self.labeled("b: ", b)]
+    }
+
+    fn labeled(&self, label: &str, value: &Text) -> Text {
+        let mut text = Text::new();
+        self.theme.paint(&mut text, Role::Location, label);
+        text.copy(value, 0..value.len());
+        text
     }
 
     /// For each byte of each side, whether it differs. `None` unless both sides are there and hide nothing.
