@@ -61,6 +61,8 @@ fn json(facts: &mut BTreeSet<String>) {
                   profile,ledger,flow";
     for (name, arguments) in [
         ("frames", format!("--format json {}", frames.collect::<String>())),
+        ("frames", "--format json --input frames tests/cli/picture.jpg".to_owned()),
+        ("frames", "--format json --request --hex 0000000c00120000000000010000abcd".to_owned()),
         ("captures", "--format json --api Heartbeat samples/captures/java_classic_group.pcap".to_owned()),
         ("logs", "--format json samples/payments-0".to_owned()),
         (

@@ -1,6 +1,7 @@
 //! Parts of messages as input: bodies without a header, and payloads.
 
 use crate::common;
+use crate::common::program::{Run, kdissect};
 
 use common::{all_messages, catalogue, decode, make_frame, seed};
 use kdissect::input::json_frame::frame_from_json;
@@ -106,8 +107,6 @@ fn a_payload_cut_anywhere_is_malformed_and_shows_what_is_there() {
 
 #[test]
 fn secrets_are_hidden_in_payloads_too() {
-    let mut decoder = Decoder::new(catalogue());
-    let mut tree = Tree::new();
     // A SCRAM credential of the metadata log: name, mechanism, salt, stored key, server key, iterations.
     let credential = b"\x01\x0b\0\x06alice\x01\x05salt\x09hushhush\x09hushhush\0\0\x10\0\0";
     for (name, bytes) in [
@@ -118,10 +117,10 @@ fn secrets_are_hidden_in_payloads_too() {
         ("subscription", b"\0alice\0hushhush"),
         ("records", b"\0alice\0hushhush"),
     ] {
-        let (text, json) = shown(&mut decoder, name, bytes, &mut tree);
-        assert!(!text.contains("hush") && text.contains("hidden"), "{name}: {text}");
-        let json = json.to_string();
-        assert!(!json.contains("hush") && json.contains("hidden"), "{name}: {json}");
+        for format in ["text", "json"] {
+            let ran = kdissect(["--payload", name, "--format", format, "-"]).run_with(bytes);
+            assert!(!ran.text().contains("hush") && ran.text().contains("hidden"), "{name}: {}", ran.text());
+        }
     }
 }
 

@@ -28,7 +28,7 @@ fn a_correlation_id_is_not_the_length_of_a_key() {
 
 #[test]
 fn a_size_a_correlation_id_and_an_error_code_are_no_login() {
-    assert!(!hides(b"\0\0\0\x2aShop\0\x23\0\x02\0\x12\0\0\0\x04\0\0\0\0\0\0"));
+    assert!(!hides(b"\0\0\0\x2a\0\0\0\x41\0\x23\0\x02\0\x12\0\0\0\x04\0\0\0\0\0\0"));
     assert!(hides(b"\0\0\0\x2aShop\0Hn4tRw8Z\0\x02\0\x12\0\0\0\x04\0\0"));
 }
 

@@ -6,7 +6,7 @@ use super::runs::leading_text;
 use crate::protocol::layout::{Flags, Kind, Node, builtin};
 use crate::protocol::schema::Secrecy;
 use crate::protocol::schema::configs::is_in_names;
-use crate::protocol::tree::{Diagnostic, DiagnosticKind, Severity, Tree, bytes_of_number};
+use crate::protocol::tree::{Diagnostic, DiagnosticKind, Limit, Severity, Tree, bytes_of_number};
 
 /// The decoder marks these as a precaution. The mask knows better.
 const UNDECODED: [u16; 5] =
@@ -25,6 +25,8 @@ pub(super) struct Fields {
     pub ids: Vec<Range<usize>>,
     /// The other texts and the numbers in that part.
     pub others: Vec<Range<usize>>,
+    /// The offset of the first name of a config.
+    pub first_config: Option<usize>,
     /// Whether a value suggests that it was misread.
     pub has_odd_value: bool,
 }
@@ -40,7 +42,7 @@ impl Fields {
             if index < records_end || !node.is_in_frame() {
                 continue;
             }
-            if are_records(frame, tree, index) {
+            if are_records(frame, node) {
                 fields.records.push(range);
                 records_end = tree.end(index);
                 continue;
@@ -52,6 +54,9 @@ impl Fields {
             }
             if !tree.is_leaf(index) {
                 continue;
+            }
+            if tree.field_of(node).secrecy == Secrecy::IfNoConfigName {
+                fields.first_config.get_or_insert(range.start);
             }
             if node.is_secret() {
                 fields.add_secret(frame, node);
@@ -94,24 +99,32 @@ pub(super) fn only_ends_early(tree: &Tree) -> bool {
     !tree.is_doubted() && tree.diagnostics.iter().all(|found| !found.kind.is_independent_of_cut())
 }
 
-/// The start of a secret within which the input ends.
-pub(super) fn truncated_secret(frame: &[u8], tree: &Tree) -> Option<Range<usize>> {
-    let end = tree.diagnostics.iter().find(|found| found.kind.is_end())?;
-    let DiagnosticKind::Length { stated, .. } = end.kind else { return None };
-    let is_secret =
-        !matches!(tree.field(end.layout, end.field).secrecy, Secrecy::None | Secrecy::IfNoConfigName);
-    is_secret.then(|| bytes_of_number(frame, end.offset as usize, stated as i64).end..frame.len())
+/// The string or bytes field within which the input ends.
+pub(super) struct TruncatedValue {
+    /// The bytes of its length.
+    pub length: Range<usize>,
+    pub is_secret: bool,
 }
 
-/// Whether a node is a batch, a record, or a field for batches that begins with an offset.
-fn are_records(frame: &[u8], tree: &Tree, index: usize) -> bool {
-    let start = match tree.nodes[index].kind() {
-        Kind::Record => return true,
-        Kind::Batch => tree.nodes[index].start() as usize,
-        Kind::Records => tree.content_after_length(index).start,
-        _ => return false,
-    };
-    frame.get(start).is_none_or(|first| matches!(first, 0 | 0xff))
+pub(super) fn truncated_value(frame: &[u8], tree: &Tree) -> Option<TruncatedValue> {
+    let end = tree.diagnostics.iter().find(|found| found.kind.is_end())?;
+    let DiagnosticKind::Length { stated, limit: Limit::Cut { size }, .. } = end.kind else { return None };
+    let secrecy = tree.field(end.layout, end.field).secrecy;
+    // A length that exceeds the whole frame was misread.
+    (stated < size.into()).then(|| TruncatedValue {
+        length: bytes_of_number(frame, end.offset as usize, stated as i64),
+        is_secret: !matches!(secrecy, Secrecy::None | Secrecy::IfNoConfigName),
+    })
+}
+
+/// Whether a node is a record, or a batch that begins with an offset. Folded nodes are mostly these.
+fn are_records(frame: &[u8], node: &Node) -> bool {
+    match node.kind() {
+        Kind::Record => true,
+        Kind::Batch => matches!(node.bytes(frame), [0, 0, ..] | [0xff, 0xff, ..]),
+        Kind::Folded => !node.is_secret(),
+        _ => false,
+    }
 }
 
 fn is_place_for_secret(tree: &Tree, index: usize) -> bool {
@@ -122,7 +135,7 @@ fn is_place_for_secret(tree: &Tree, index: usize) -> bool {
     }
 }
 
-/// Whether a string has the bytes of numbers, or a number those of a text.
+/// Whether a string has the bytes of numbers, or a number or a bool those of a text.
 fn is_odd(frame: &[u8], node: &Node) -> bool {
     let is_text = |bytes: &[u8]| bytes.iter().all(|byte| matches!(byte, b' '..=b'~'));
     let (start, stop) = (node.start() as usize, node.stop() as usize);
@@ -130,6 +143,7 @@ fn is_odd(frame: &[u8], node: &Node) -> bool {
         Kind::String => !str::from_utf8(&frame[node.content(frame)]).is_ok_and(|text| {
             text.chars().all(|letter| !letter.is_control() || letter.is_ascii_whitespace())
         }),
+        Kind::Bool => frame[start] > 1,
         // One random id in fifty is four characters, so an int32 counts only as a part of a longer text.
         Kind::Int if node.len() >= 4 && !node.flags().contains(Flags::HEADER) => {
             let around = &frame[start.saturating_sub(1)..frame.len().min(stop + 1)];

@@ -18,16 +18,16 @@ use std::ops::Range;
 
 use super::matching::repair::Repairer;
 use super::matching::{Candidate, names_client};
-use crate::protocol::api_keys::METADATA;
+use crate::protocol::api_keys::{METADATA, SASL_AUTHENTICATE};
 use crate::protocol::decode::fragment::entry_runs;
-use crate::protocol::decode::{Decoder, Frame, Heading};
-use crate::protocol::layout::{Catalogue, Layout, builtin};
-use crate::protocol::schema::{Bindings, Form, Format, Rules};
+use crate::protocol::decode::{Decoder, Frame, Heading, Rival};
+use crate::protocol::layout::{Catalogue, builtin};
+use crate::protocol::schema::{Bindings, Direction, Form, Rules};
 use crate::protocol::tree::{ReadAs, Tree};
 use crate::support::ranges::{merged, within, without};
-use fields::{Fields, only_ends_early, truncated_secret};
+use fields::{Fields, only_ends_early, truncated_value};
 use runs::{MIN_BINARY, MIN_CHARACTERS, keys, leading_text, runs};
-use signs::{Signs, plain_passwords, secrets_of_others};
+use signs::{Signs, may_hold_login, plain_passwords, secrets_of_others};
 
 /// A message that has been decoded, and what its input says about it.
 #[derive(Clone, Copy)]
@@ -89,8 +89,10 @@ impl Masker {
         tree: &mut Tree,
     ) {
         let before = std::mem::take(seam);
-        let is_plain = message.guess.is_none()
-            && heading.placement.rival.is_none()
+        let is_guess = message.guess.is_some()
+            || heading.placement.rival.is_some()
+            || heading.direction == Direction::Request && may_hold_login(message.frame);
+        let is_plain = !is_guess
             && message.len == message.frame.bytes.len()
             && tree.is_sound()
             && !tree.root_layout().is_some_and(|layout| layout.is_sensitive);
@@ -101,7 +103,8 @@ impl Masker {
         if decoder.limits.shows_secrets || decoder.is_for_names {
             return;
         }
-        let doubtful = Doubtful { catalogue: decoder.catalogue(), message, heading, tree, seam: before };
+        let doubtful =
+            Doubtful { catalogue: decoder.catalogue(), message, heading, tree, is_guess, seam: before };
         if let Some(mask) = doubtful.mask(&mut self.work) {
             let last = message.following[..message.len].iter().rev().take(MIN_CHARACTERS);
             *seam = Seam(last.take_while(|byte| !byte.is_ascii_control()).count() as u8);
@@ -117,6 +120,8 @@ struct Doubtful<'d> {
     message: &'d Exposed<'d>,
     heading: &'d Heading,
     tree: &'d Tree,
+    /// Whether its type or its extent is not certain.
+    is_guess: bool,
     seam: Seam,
 }
 
@@ -126,15 +131,22 @@ impl Doubtful<'_> {
     fn mask(&self, work: &mut usize) -> Option<Vec<Range<usize>>> {
         let Exposed { frame, len, following, guess, .. } = *self.message;
         let bytes = &following[..len];
-        let is_guess = guess.is_some() || self.heading.placement.rival.is_some();
-        let fields = Fields::of(frame.bytes, self.tree, is_guess);
+        let fields = Fields::of(frame.bytes, self.tree, self.is_guess);
         let is_valid = self.tree.is_sound() && len == frame.bytes.len();
         let is_harmless = self.is_harmless();
-        if is_valid
-            && (is_harmless && !is_guess || !is_harmless && !self.tree.is_doubted() && !fields.has_odd_value)
-        {
+        let needs_mask = if is_harmless {
+            self.is_guess
+        } else {
+            // One byte too many moves the flag that marks a config as sensitive.
+            self.tree.is_doubted()
+                || fields.has_odd_value
+                || self.heading.placement.rival == Some(Rival::Boundary)
+        };
+        if is_valid && !needs_mask {
             return None;
         }
+
+        let is_named = guess.is_none() && is_harmless && self.has_credible_header();
 
         // Reason 4: records, and Kafka's configs.
         let mut always = fields.marked;
@@ -146,10 +158,14 @@ impl Doubtful<'_> {
             }
         }
         let signs = Signs::of(bytes, &open);
-        let public = merged(signs.public);
-        always.extend(without(truncated_secret(frame.bytes, self.tree).as_slice(), &public));
-        if self.is_sasl() {
-            let body_at = self.heading.client_id.as_ref().map_or(frame.header_at(), |id| id.end);
+        let last_value = truncated_value(frame.bytes, self.tree);
+        // The length of a truncated value is a number, even if random bytes follow it.
+        let length = last_value.iter().filter(|_| is_named).map(|value| value.length.clone());
+        let public = merged(signs.public.into_iter().chain(length));
+        if let Some(value) = last_value.filter(|value| value.is_secret) {
+            always.extend(without(&[value.length.end..frame.bytes.len()], &public));
+        }
+        if let Some(body_at) = self.sasl_body().filter(|_| !is_valid) {
             always.extend(plain_passwords(bytes, body_at));
         }
         let open = without(&open, &public);
@@ -158,10 +174,13 @@ impl Doubtful<'_> {
         }
 
         // Reasons 1 to 3 do not hold for these bytes.
-        let is_named = guess.is_none() && is_harmless && self.has_credible_header();
         let is_cut = frame.sized && !frame.is_whole() && only_ends_early(self.tree);
         let likely = if is_named && is_cut { None } else { signs.first_likely };
-        let after_sign = signs.first_certain.into_iter().chain(likely).min().map(|start| start..len);
+        let after_sign = [signs.first_certain, likely, fields.first_config]
+            .into_iter()
+            .flatten()
+            .min()
+            .map(|start| start..len);
         let random = merged(open.iter().flat_map(|range| keys(bytes, range.clone())));
         let others =
             if fields.records.is_empty() { secrets_of_others(self.catalogue, bytes) } else { Vec::new() };
@@ -212,12 +231,19 @@ impl Doubtful<'_> {
         }
     }
 
-    fn is_sasl(&self) -> bool {
-        let has_token =
-            |root: &Layout| root.fields.iter().any(|field| field.format == Some(&Format::SaslToken));
-        self.tree.root_layout().is_some_and(|root| has_token(root))
-            || self.tree.nodes.first().is_some_and(|root| root.is_builtin(builtin::SASL_TOKEN))
-            || self.heading.api_key.is_some_and(|key| Rules::get().is_handshake(key))
+    /// The offset after the header, if it is a SASL message.
+    fn sasl_body(&self) -> Option<usize> {
+        let header_at = self.message.frame.header_at();
+        if self.tree.nodes.first()?.is_builtin(builtin::SASL_TOKEN) {
+            return Some(header_at);
+        }
+        let key = self.heading.api_key?;
+        let header_end = match self.tree.read_as {
+            ReadAs::Request => self.heading.client_id.as_ref().map_or(header_at + 8, |id| id.end),
+            ReadAs::Response { .. } => header_at + 4,
+            _ => 0,
+        };
+        (key == SASL_AUTHENTICATE || Rules::get().is_handshake(key)).then_some(header_end)
     }
 
     /// Any small numbers pass for the header of Produce, Fetch, ListOffsets or Metadata. A client id confirms it.

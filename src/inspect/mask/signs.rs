@@ -3,17 +3,18 @@
 use std::ops::Range;
 
 use super::runs::{leading_text, text_runs};
+use crate::protocol::api_keys::{PRODUCE, SASL_AUTHENTICATE};
 use crate::protocol::codec::frame::client_id;
-use crate::protocol::decode::Decoder;
-use crate::protocol::layout::compiled::Op;
-use crate::protocol::layout::{Catalogue, Layout};
+use crate::protocol::codec::primitive::{uint32, uvarint};
+use crate::protocol::decode::payload::token_sender;
+use crate::protocol::decode::{Decoder, Frame};
+use crate::protocol::layout::{Catalogue, Kind, Layout};
 use crate::protocol::schema::configs::{ConfigValue, is_defined, is_in_names};
-use crate::protocol::schema::{Bindings, Direction, Secrecy};
+use crate::protocol::schema::{Bindings, Direction};
 use crate::protocol::tree::Tree;
 
 /// An operation and a length can stand between the name of a config and its value.
 const MAX_BEFORE_VALUE: usize = 5;
-const MIN_HMAC: usize = 16;
 /// Messages with secrets are shorter.
 const MAX_COMPARED: usize = 1 << 20;
 
@@ -39,7 +40,10 @@ impl Signs {
             let texts = text_runs(bytes, range.clone());
             for (index, run) in texts.iter().enumerate() {
                 if let Some(name) = names_at(bytes, run).find(|name| is_defined(&bytes[name.clone()])) {
-                    certain.push(name.start);
+                    // A topic can be called `metrics` too.
+                    if bytes[name.clone()].contains(&b'.') {
+                        certain.push(name.start);
+                    }
                     signs.public.push(run.start..name.end);
                     signs.public.extend(harmless_value(bytes, name, &texts[index..]));
                 } else if shapes.has_value(&bytes[run.clone()]) {
@@ -53,7 +57,7 @@ impl Signs {
     }
 }
 
-/// The dotted names that a run of text may begin with. Long names and values have lengths that are characters too.
+/// The names that a run of text may begin with. Long names and values have lengths that are characters too.
 fn names_at<'b>(bytes: &'b [u8], run: &Range<usize>) -> impl Iterator<Item = Range<usize>> + 'b {
     let end = run.end;
     let from = move |start: usize| {
@@ -62,7 +66,7 @@ fn names_at<'b>(bytes: &'b [u8], run: &Range<usize>) -> impl Iterator<Item = Ran
         let lens = [stated.saturating_sub(1), stated, word].into_iter().filter(move |len| *len <= word);
         lens.map(move |len| start..start + len)
     };
-    from(run.start).chain(from(run.start + 1)).filter(|name| bytes[name.clone()].contains(&b'.'))
+    from(run.start).chain(from(run.start + 1))
 }
 
 /// The value after the name of a config, if it is harmless. `texts` begins with the run that has the name.
@@ -100,7 +104,7 @@ pub(super) fn plain_passwords(bytes: &[u8], start: usize) -> impl Iterator<Item 
 }
 
 /// The ranges that are secret in any message or body that the bytes are valid as, with or without a size field.
-pub(super) fn secrets_of_others(catalogue: &Catalogue, bytes: &[u8]) -> Vec<Range<usize>> {
+pub(crate) fn secrets_of_others(catalogue: &Catalogue, bytes: &[u8]) -> Vec<Range<usize>> {
     let mut found = Vec::new();
     if bytes.len() > MAX_COMPARED {
         return found;
@@ -111,15 +115,19 @@ pub(super) fn secrets_of_others(catalogue: &Catalogue, bytes: &[u8]) -> Vec<Rang
         for direction in [Direction::Request, Direction::Response] {
             for version in api.versions.iter() {
                 let Some(body) = catalogue.body_layout(direction, api.key, version) else { continue };
-                if !body.has_secret_field() || is_opaque(body) {
+                if !body.has_secret_field() {
                     continue;
                 }
-                for start in body_starts(bytes, direction, body.flexible) {
+                for start in body_starts(bytes, direction, body) {
                     decoder.body(&bytes[start..], direction, (api.key, version), &mut tree);
-                    if tree.is_sound() {
+                    if tree.is_sound() && has_plausible_numbers(&bytes[start..], &tree) {
                         let secrets = tree.secret_ranges(&bytes[start..]).into_iter();
                         let secrets = secrets.map(|secret| start + secret.start..start + secret.end);
-                        found.extend(secrets.filter(|secret| can_be_secret(body, &bytes[secret.clone()])));
+                        // No token or key has wide numbers in it.
+                        found.extend(
+                            secrets
+                                .filter(|secret| !bytes[secret.clone()].windows(2).any(|two| two == [0, 0])),
+                        );
                     }
                 }
             }
@@ -128,26 +136,43 @@ pub(super) fn secrets_of_others(catalogue: &Catalogue, bytes: &[u8]) -> Vec<Rang
     found
 }
 
-/// Whether a body is only a length and opaque bytes, as every frame is.
-fn is_opaque(body: &Layout) -> bool {
-    matches!(&body.steps[..], [only] if body.fields[usize::from(only.field)].secrecy != Secrecy::None)
-}
-
-/// Whether a value can be the secret of a body. Numbers and a bytes field fit many other messages by chance.
-fn can_be_secret(body: &Layout, value: &[u8]) -> bool {
-    let has_names = body.steps.iter().any(|step| step.op == Op::String);
-    !value.windows(2).any(|pair| pair == [0, 0]) && (has_names || value.len() >= MIN_HMAC)
+/// Whether the times of a body are times. A bytes field and an int64 fit many other messages by chance.
+fn has_plausible_numbers(body: &[u8], tree: &Tree) -> bool {
+    let mut times = tree.nodes.iter().filter(|node| node.kind() == Kind::Int && node.len() == 8);
+    times.all(|time| matches!(time.bytes(body), [0, 0, ..] | [0xff | 0x7f, 0xff, ..]))
 }
 
 /// The offsets at which a body can begin. The API key and the version in its header may be wrong.
-fn body_starts(bytes: &[u8], direction: Direction, is_flexible: bool) -> impl Iterator<Item = usize> {
+fn body_starts(bytes: &[u8], direction: Direction, body: &Layout) -> impl Iterator<Item = usize> + use<> {
     let after_header = move |header_at: usize| {
         let end = match direction {
             Direction::Request => bytes.len() - client_id(bytes.get(header_at..)?).ok()?.0.len(),
             Direction::Response => header_at + size_of::<i32>(),
         };
-        Some(end + usize::from(is_flexible))
+        Some(end + usize::from(body.flexible))
     };
-    let starts = [Some(0), Some(4), after_header(0), after_header(4)];
-    starts.into_iter().flatten().filter(|start| *start < bytes.len())
+    // Without a header, a length and opaque bytes say nothing, since every frame is that.
+    let bare = if body.steps.len() == 1 { [None; 2] } else { [Some(0), Some(4)] };
+    let len = bytes.len();
+    [after_header(0), after_header(4)].into_iter().chain(bare).flatten().filter(move |start| *start < len)
+}
+
+/// Whether a request may be a login under another API key, or may have taken one in after it was truncated. It can be
+/// valid then, so this check is all that each request can afford.
+#[inline]
+pub(super) fn may_hold_login(frame: Frame<'_>) -> bool {
+    const KEY: u8 = SASL_AUTHENTICATE as u8;
+    let Ok((body, _)) = client_id(frame.content()) else { return false };
+    let token = match (uint32(body), body) {
+        (Ok((token, len)), _) if len as usize == token.len() => Some(token),
+        (_, [0, flexible @ .., 0]) => uvarint(flexible)
+            .ok()
+            .filter(|(token, len)| *len as usize == token.len() + 1)
+            .map(|(token, _)| token),
+        _ => None,
+    };
+    // The records of Produce have a checksum.
+    let is_searched = !frame.content().starts_with(&PRODUCE.to_be_bytes()) && body.contains(&KEY);
+    token.and_then(token_sender).is_some()
+        || is_searched && body.windows(8).any(|start| matches!(start, [0, 0, _, 1..=255, 0, KEY, 0, 0..=2]))
 }

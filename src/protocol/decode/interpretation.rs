@@ -17,6 +17,8 @@ use crate::protocol::tree::{DiagnosticKind, Limits, ReadAs, Tree};
 pub struct Interpretation {
     kind: FrameKind,
     mask: Option<Box<[Range<usize>]>>,
+    /// The records that were hidden as a whole, since they were not decoded.
+    skipped: Vec<Range<usize>>,
 }
 
 /// What a frame was decoded as.
@@ -38,7 +40,13 @@ pub(crate) enum FrameKind {
 impl Interpretation {
     /// The interpretation of a frame that was decoded into `tree`.
     pub fn of(heading: &Heading, tree: &Tree) -> Interpretation {
-        Interpretation { kind: FrameKind::of(heading, tree), mask: tree.mask.clone() }
+        let skipped =
+            tree.nodes.iter().filter(|node| node.is_secret() && node.is_builtin(builtin::SKIPPED_RECORDS));
+        Interpretation {
+            kind: FrameKind::of(heading, tree),
+            mask: tree.mask.clone(),
+            skipped: skipped.map(|node| node.start() as usize..node.stop() as usize).collect(),
+        }
     }
 }
 
@@ -81,6 +89,7 @@ impl Decoder<'_> {
             tree.set_mask(frame.bytes, mask.to_vec());
             heading.forget_hidden(frame, tree);
         }
+        tree.hide(frame.bytes, &interpretation.skipped);
         heading
     }
 

@@ -14,7 +14,7 @@ use serde::Deserialize;
 pub(crate) struct ShapeTexts {
     /// SASL tokens that consist only of text between zero bytes.
     tokens: Vec<String>,
-    /// Parts of SASL tokens with a distinctive prefix. The length before it can be a letter, as that of a server signature
+    /// The end of a PLAIN token, and parts of others with a distinctive prefix. The length before it can be a letter, as that of a server signature
     /// of SCRAM-SHA-512 is.
     marked: Vec<String>,
     /// Enough of such a token to tell it from a client id or a sentence with the same prefix.
@@ -98,21 +98,22 @@ fn find_token(tokens: &Regex, bytes: &[u8]) -> Option<usize> {
 /// Whether the bytes at `start` only look like a PLAIN token, which is a zero, a user name, a zero and a password.
 fn is_other_data(bytes: &[u8], start: usize) -> bool {
     let (before, token) = bytes.split_at(start);
-    // The int16 length of a string is a zero and a character if the string is as long as a member id.
-    let are_strings = after_long_string(token)
-        .is_some_and(|rest| rest.first() == Some(&0) && after_long_string(rest).is_some());
+    // The length of a string is a character if the string is as long as a member id.
+    let is_string = is_long_string(token);
+    // A timeout before such a string has two characters too.
+    let has_timeout = before.ends_with(&[0]) && token.get(3..).is_some_and(is_long_string);
     // A token has a length before it. Without one, a single character between zeros is a small integer.
     let mut parts = token.splitn(4, |byte| *byte == 0);
     let has_number =
         matches!(parts.next(), Some([])) && matches!(parts.nth(1), Some([_])) && parts.next().is_some();
-    are_strings || has_number && before.ends_with(&[0; 2])
+    is_string || has_timeout || has_number && before.ends_with(&[0; 2])
 }
 
-/// The bytes after a text whose int16 length looks like a zero and a character, if they begin with one.
-fn after_long_string(bytes: &[u8]) -> Option<&[u8]> {
-    let [0, len @ b' '..=b'~', rest @ ..] = bytes else { return None };
-    let (text, after) = rest.split_at_checked(usize::from(*len))?;
-    if text.iter().all(|byte| matches!(byte, b' '..=b'~')) { Some(after) } else { None }
+/// Whether bytes begin with a zero and a text whose first character is its length, as an int16 or compact.
+fn is_long_string(bytes: &[u8]) -> bool {
+    let [0, len @ b' '..=b'~', rest @ ..] = bytes else { return false };
+    let text = rest.iter().take(usize::from(*len) + 1).take_while(|byte| matches!(byte, b' '..=b'~')).count();
+    matches!(usize::from(*len).checked_sub(text), Some(0 | 1))
 }
 
 /// Compiles all patterns of several groups to a single expression.

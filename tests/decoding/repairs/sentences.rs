@@ -115,8 +115,8 @@ fn batches_are_no_guessed_secrets() {
     let text =
         shown(&["--payload", "records"], &[&message[..], b"\0\0\0\0\0\0\0\x01\xff\0bob\0swallow"].concat());
     assert!(text.contains(QUINCE) && text.contains("(hidden") && !text.contains("73 77 61"), "{text}");
-    // With a wrong length of the value, only the header is certain.
+    // It is in a message set even if the length of the value is wrong.
     message[25] = 3;
     let text = shown(&["--payload", "records"], &message);
-    assert!(text.contains("magic int8 = 0") && !text.contains(QUINCE), "{text}");
+    assert!(text.contains("magic int8 = 0") && text.contains(QUINCE), "{text}");
 }

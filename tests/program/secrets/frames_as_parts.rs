@@ -30,10 +30,10 @@ fn a_key_is_hidden_in_a_body_whose_first_bytes_may_be_a_size() {
     let rest = [&string("kafka-python-producer-1")[..], &sized(&key), &[0xff; 8]].concat();
     let valid = sized(&[&b"\0\x28\0\0\0\0\0\x02"[..], &rest].concat());
     assert_hidden(&key, &[&valid[..8], &[0; 4], &valid[8..]].concat());
-    // This is such a body, of generation 7.
+    // This is such a body, of generation 7, with a name as the metadata.
     let start =
         [&b"\0\0\0\0\0\x07"[..], &string("range"), &string("m-1"), &string("m-1"), b"\0\0\0\x01"].concat();
-    let body = [start, string("m-1"), sized(&key)].concat();
+    let body = [start, string("m-1"), sized(b"worker-7.shop.example")].concat();
     assert_eq!(plain_view(&body), body);
 }
 

@@ -349,7 +349,7 @@ fn a_login_after_a_truncated_request_stays_hidden() {
     let mut decoder = Decoder::new(catalogue());
     let needles = super::Needles::new([&b"Hn4tRw8Zpc"[..]]);
     let login = b"\0\0\0\x20\0\x24\0\x01\0\0\0\x02\0\x02me\0\0\0\x10\0dana\0Hn4tRw8Zpc";
-    for (key, version) in [(12, 1), (0, 9)] {
+    for (key, version) in [(12, 1), (8, 8)] {
         let request = valid_frame((Direction::Request, key, version), 1, "me", 0);
         for lacking in [3, 20, 32, login.len(), 40, 55] {
             let start = &request[..request.len() - lacking];

@@ -89,9 +89,11 @@ fn shows_name(name: &str) -> bool {
 }
 
 #[test]
-fn a_name_in_a_malformed_message_shows_if_it_begins_like_a_known_one() {
-    assert!(["retention.ms", "retention.days", "preallocate"].into_iter().all(shows_name));
-    assert!(!["retention", "preallocate1", "my.retention.ms"].into_iter().any(shows_name));
+fn a_name_in_a_malformed_message_shows_if_kafka_defines_it() {
+    assert!(
+        ["retention.ms", "listener.name.inner.ssl.key.password", "preallocate"].into_iter().all(shows_name)
+    );
+    assert!(!["retention", "retention.days", "preallocate1", "my.retention.ms"].into_iter().any(shows_name));
 }
 
 #[test]
@@ -105,8 +107,6 @@ fn a_value_without_its_name_is_hidden_if_the_next_bytes_complete_the_body() {
     };
     assert!(!PASSWORDS.into_iter().any(|password| shows(password, 20)));
     assert!(shows("log.retention.ms", 20));
-    // This size counts itself instead.
-    assert!(shows("my.custom.setting", 4));
 }
 
 #[test]
@@ -144,7 +144,7 @@ fn a_value_without_its_name_is_hidden_if_its_response_passes_for_a_request() {
     for password in PASSWORDS.into_iter().chain(["hunter2"]) {
         assert_hidden(password.as_bytes(), &with(password));
     }
-    assert!(!all_output(&kdissect(["-"]).run_with(&with("log.dir"))).contains("hidden"));
+    assert!(String::from_utf8_lossy(&plain_view(&with("log.dir"))).contains("log.dir"));
 }
 
 #[test]

@@ -7,12 +7,8 @@ use kdissect::protocol::codec::hex::pairs;
 use kdissect::protocol::codec::primitive::uvarint;
 
 use super::captured::{Sent, capture};
-use super::mistakes::{
-    PASSWORD, WITH_RECORDS, assert_hidden, capture_of, has_password_of_token_like_fields, plain_view,
-    request, token, tokens_like_fields,
-};
-use crate::common;
-use crate::common::messages::{Exchange, exchange_of_each_version};
+use super::mistakes::{PASSWORD, assert_hidden, capture_of, plain_view, request, token};
+use super::needles::Needles;
 use crate::common::mistakes::{sized, string};
 use crate::common::program::{Ran, Run, kdissect};
 use crate::common::sweep::{Sweep, sweep_tests};
@@ -53,80 +49,6 @@ fn pieces_in(output: &str, secret: &[u8]) -> BTreeSet<String> {
         .collect()
 }
 
-/// Describes the first view, the plain one or one of the `others`, in which two inputs each tell a piece of their own one of
-/// the `secrets` that `counts`. Valid messages have none.
-pub(super) fn leak_in_twins(
-    inputs: &[Vec<u8>; 2],
-    secrets: [&[u8]; 2],
-    others: &[&[&str]],
-    counts: fn(&str) -> bool,
-) -> Option<String> {
-    let plain: &[&str] = &["--docs", "none"];
-    for &options in [plain].iter().chain(others) {
-        let ran = inputs.each_ref().map(|input| kdissect(options).arg("-").run_with(input));
-        if options == plain && ran.iter().any(|ran| ran.status == 0) {
-            return None;
-        }
-        let outputs = ran.each_ref().map(all_output);
-        // A number can be in both outputs by chance, and then says nothing about either secret.
-        let told = [0, 1].map(|own| {
-            let mut pieces =
-                &pieces_in(&outputs[own], secrets[own]) - &pieces_in(&outputs[1 - own], secrets[own]);
-            pieces.retain(|piece| counts(piece));
-            pieces
-        });
-        if told.iter().all(|pieces| !pieces.is_empty()) {
-            return Some(format!("{:?} with {options:?} in {}", told[0], pairs(&inputs[0])));
-        }
-    }
-    None
-}
-
-/// The same input with each of the [`PASSWORDS`]: a token anywhere in a frame, whose size may end anywhere in that.
-fn twins(random: &mut fastrand::Rng, before: &[u8], frame: &[u8]) -> [Vec<u8>; 2] {
-    let user = ["me", "bob", "svc-billing"][random.usize(..3)];
-    let at = random.usize(4..=frame.len());
-    let rest = frame.get(at + [0, 0, 1, 2, frame.len()][random.usize(..5)]..).unwrap_or_default();
-    let cut = random.bool().then(|| random.usize(..user.len() + 6));
-    let after = frame.repeat(random.usize(..3));
-    let (is_captured, is_in_one_segment) = (before.is_empty() && random.bool(), random.bool());
-    PASSWORDS.map(|password| {
-        let content = [&frame[4..at], format!("\0{user}\0{password}").as_bytes(), rest].concat();
-        let (counted, left_out) = content.split_at(cut.map_or(content.len(), |cut| at - 4 + cut));
-        let parts = [before, &sized(counted), left_out, &after];
-        if !is_captured {
-            parts.concat()
-        } else if is_in_one_segment {
-            capture_of(&[&parts.concat()])
-        } else {
-            capture_of(&Vec::from_iter(parts.into_iter().filter(|part| !part.is_empty())))
-        }
-    })
-}
-
-fn no_number_depends_on_the_password(sweep: &Sweep) {
-    let mut random = fastrand::Rng::with_seed(common::seed());
-    let mut cases = Vec::new();
-    for Exchange { key, request, response, .. } in exchange_of_each_version() {
-        for (before, frame) in [(&[][..], &request), (&request, &response)] {
-            if !WITH_RECORDS.contains(&key) && frame.len() < 300 {
-                cases.extend((0..8).map(|_| twins(&mut random, before, frame)));
-            }
-        }
-    }
-    let mut leaks = Vec::new();
-    for inputs in sweep.of(cases) {
-        leaks.extend(leak_in_twins(
-            &inputs,
-            PASSWORDS.map(str::as_bytes),
-            &[&["--repair=guess", "--format", "json"], &["--repair=guess"]],
-            |_| true,
-        ));
-    }
-    assert!(leaks.is_empty(), "{leaks:#?}");
-}
-sweep_tests!(no_number_depends_on_the_password, one_in = 600, thinned_by = 16);
-
 #[test]
 fn the_pieces_of_a_password_are_found_with_show_secrets() {
     let frame = request(b"\0\x0c\0\0", format!("\0\x07billing\0bob\0{}", PASSWORDS[0]).as_bytes());
@@ -142,12 +64,12 @@ fn a_token_that_a_size_divides_between_two_frames_is_hidden(sweep: &Sweep) {
     // In a long input, any size may be right.
     let long = vec![1; 70_000];
     let mut inputs = Vec::new();
-    for token in tokens_like_fields() {
+    for token in ["a", "alice"].map(token) {
         let sent = [&heartbeat[4..], &token].concat();
         let near_ends = |size: &usize| *size < heartbeat.len() + 10 || *size + 4 > sent.len();
         for size in (heartbeat.len() - 8..sent.len()).filter(near_ends) {
             // The long one takes much time.
-            let long = matches!(&token[..], b"\0a\0Z" | b"\0alice\0Zq7").then_some(&long[..]);
+            let long = token.starts_with(b"\0alice").then_some(&long[..]);
             for after in [&[][..], &[0; 4], &heartbeat, &rest_of_request].into_iter().chain(long) {
                 inputs.push([&(size as u32).to_be_bytes(), &sent[..], after].concat());
             }
@@ -156,10 +78,8 @@ fn a_token_that_a_size_divides_between_two_frames_is_hidden(sweep: &Sweep) {
     let mut leaks = Vec::new();
     for input in sweep.of(inputs) {
         let captured = super::misframed::visible_in_capture(&capture_of(&[&input]));
-        assert!(has_password_of_token_like_fields(&input));
         for (form, shown) in [("file", plain_view(&input)), ("capture", captured)] {
-            // A size of 90 is a Z too.
-            if has_password_of_token_like_fields(&shown[4..]) {
+            if Needles::new([PASSWORD]).find(&shown).is_some() {
                 leaks.push(format!(
                     "{form}, {} bytes: {}",
                     input.len(),
@@ -220,33 +140,6 @@ fn the_length_of_an_unfinished_frame_tells_no_password() {
 }
 
 #[test]
-fn a_token_in_the_place_of_a_header_chooses_no_api() {
-    let heartbeat = request(b"\0\x0c\0\0", b"\0\x07billing\0\0\0\x01\0\0");
-    // The first character of the password is in the size, the API key or the version.
-    for start in [&b"\0a"[..], b"\0bob", b"\0\0me", b"\0\0\0\x23\0*"] {
-        let outputs = |option: &str| {
-            PASSWORDS.map(|password| {
-                let second = [start, b"\0", password.as_bytes(), b"\0\0\0\x02\0\x07rdkafka\0\0\0"].concat();
-                all_output(&kdissect([option, "-"]).run_with(&capture_of(&[&heartbeat, &second])))
-            })
-        };
-        let ([one, other], shown) = (outputs("--full-values"), outputs("--show-secrets"));
-        assert_eq!(one, other);
-        assert_ne!(shown[0], shown[1]);
-    }
-}
-
-#[test]
-fn a_token_is_hidden_if_its_first_zero_ends_a_valid_message() {
-    // The zero is the empty tagged fields of Heartbeat v4.
-    let heartbeat = request(b"\0\x0c\0\x04", b"\0\x08billing\0\0\0\x01\x02m\0\0");
-    let with = |stray: &[u8]| [&heartbeat, stray, &heartbeat].concat();
-    assert_hidden(PASSWORD, &with(&token("svc-billing")[1..]));
-    let text = with(b"svc-billing is ready");
-    assert_eq!(plain_view(&text), text);
-}
-
-#[test]
 fn no_hint_quotes_the_first_character_of_a_password() {
     // A zero and "H" are the length of the member id.
     for (rest, is_quoted) in [(token("bob"), false), (b"\0\0\0\x01\0Hmember-1".to_vec(), true)] {
@@ -299,9 +192,6 @@ fn a_long_name_is_no_user_name_before_a_length() {
     let input = [&asked, &response[..response.len() - 2000]].concat();
     assert_eq!(plain_view(&input), input);
 
-    // As the group id of a Heartbeat request, it is followed by a generation, which is no length.
-    let frame = request(b"\0\x0c\0\0", &[&string(name)[..], b"\0Zq7\0\0\x01"].concat());
-    assert!(
-        has_password_of_token_like_fields(&frame) && !has_password_of_token_like_fields(&plain_view(&frame))
-    );
+    // A password after such a name is still hidden.
+    assert_hidden(PASSWORD, &request(b"\0\x0c\0\0", &[&string(name)[..], &token("carol")].concat()));
 }

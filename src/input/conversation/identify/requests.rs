@@ -3,7 +3,7 @@
 use super::Identifier;
 use crate::inspect::matching::ranking::{Flaw, Ranking};
 use crate::inspect::matching::{Grade, names_client, request};
-use crate::protocol::api_keys::PRODUCE;
+use crate::protocol::api_keys::{METADATA, PRODUCE};
 use crate::protocol::decode::{Frame, Heading};
 use crate::protocol::layout::{Catalogue, Kind};
 use crate::protocol::schema::Direction;
@@ -60,11 +60,12 @@ impl Identifier<'_> {
 /// Whether a request is the likeliest interpretation of a frame.
 pub(super) fn ranks_as_request(heading: &Heading, frame: Frame<'_>, ranking: &Ranking) -> bool {
     // Few correlation ids are the key and a version of an API other than Produce.
-    let has_null_client = heading.header_version.is_some()
+    let has_header = heading.header_version.is_some()
         && heading.api_key != Some(PRODUCE)
-        && frame.content().get(8..10) == Some(&[0xff; 2]);
-    ranking.best().is_some_and(|best| {
-        best.direction() == Some(Direction::Request) || has_null_client && best.flaw != Flaw::None
+        && (frame.content().get(8..10) == Some(&[0xff; 2])
+            || heading.api_key > Some(METADATA) && names_client(frame));
+    ranking.best().map_or(has_header && names_client(frame), |best| {
+        best.direction() == Some(Direction::Request) || has_header && best.flaw != Flaw::None
     })
 }
 

@@ -8,7 +8,7 @@ use std::borrow::Cow;
 
 use super::reading::{EntryStart, Flaw, LENGTH, Reading, SizeField, Subject};
 use crate::inspect::mask::runs::keys;
-use crate::inspect::mask::signs::Signs;
+use crate::inspect::mask::signs::{Signs, secrets_of_others};
 use crate::inspect::matching::evidence::{BIT, Fit, entries_fit};
 use crate::protocol::codec::primitive::int32;
 use crate::protocol::codec::record_batch::{
@@ -115,17 +115,20 @@ pub(super) fn readings(catalogue: &Catalogue, input: &[u8], starts: &[EntryStart
         }
     }
     found.retain(|reading| {
-        reading.fit.is_verified || !reading.is_credible || !is_frame_with_secret(reading, input)
+        reading.fit.is_verified || !reading.is_credible || !is_frame_with_secret(catalogue, reading, input)
     });
     found
 }
 
 /// A frame with a wrong header can pass for an entry without its beginning. A config, a token or a key speaks against that.
-fn is_frame_with_secret(reading: &Reading, input: &[u8]) -> bool {
+fn is_frame_with_secret(catalogue: &Catalogue, reading: &Reading, input: &[u8]) -> bool {
     let Subject::Entries(start @ EntryStart::Before(_)) = reading.subject else { return false };
     let signs = Signs::of(input, &[0..input.len()]);
-    let has_any =
-        || signs.first_certain.or(signs.first_likely).is_some() || !keys(input, 0..input.len()).is_empty();
+    let has_any = || {
+        signs.first_certain.or(signs.first_likely).is_some()
+            || !keys(input, 0..input.len()).is_empty()
+            || !secrets_of_others(catalogue, input).is_empty()
+    };
     match start.entries(input)[MAGIC_OFFSET..] {
         // The magic byte and the attributes are those of a small correlation id, or an error code of 0.
         [0, 0, ..] => has_any(),

@@ -34,15 +34,15 @@ impl Repaired {
         (merged(secrets), first)
     }
 
-    /// Hides in each of the two messages what the other one hides. `written` are the bytes that it replaces. Returns their
-    /// hidden ranges, and the first section of its tree.
+    /// Hides in each of the two messages what the other one hides. `written` are the bytes that it replaces. Returns
+    /// the first section of its tree.
     pub(crate) fn carry_mask(
         &mut self,
         decoder: &mut Decoder<'_>,
         faulty: &Suspect<'_>,
         written: &[u8],
         is_sure: bool,
-    ) -> (Vec<Range<usize>>, Tree) {
+    ) -> Tree {
         let (own, mut tree) = self.own_secrets(decoder);
         // A confident repair without secrets explains the bytes beyond the frame.
         let mask = faulty.hidden(if is_sure && own.is_empty() { 0 } else { written.len() });
@@ -51,10 +51,10 @@ impl Repaired {
         edits.push(Difference::on_wire(written.len()..written.len(), end..end, Cause::Recalculated));
         let forward = Vec::from_iter(edits.iter().map(|edit| [edit.written.range(), edit.meant.range()]));
         let backward = Vec::from_iter(edits.iter().map(|edit| [edit.meant.range(), edit.written.range()]));
-        let in_written = merged(carried(&own, &backward).into_iter().chain(mask.iter().cloned()));
+        self.hidden_written = merged(carried(&own, &backward).into_iter().chain(mask.iter().cloned()));
         self.hidden = merged(carried(&mask, &forward).into_iter().chain(own));
         tree.hide(&self.bytes, &self.hidden);
-        (in_written, tree)
+        tree
     }
 }
 

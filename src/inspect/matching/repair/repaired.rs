@@ -28,6 +28,8 @@ pub struct Repaired {
     read_as: ReadAs,
     /// The ranges of its bytes that are hidden, in ascending order.
     pub(crate) hidden: Vec<Range<usize>>,
+    /// The same for the bytes that it replaces.
+    pub(crate) hidden_written: Vec<Range<usize>>,
 }
 
 impl Repaired {
@@ -54,6 +56,7 @@ impl Repaired {
             marks: output.marks,
             read_as,
             hidden: Vec::new(),
+            hidden_written: Vec::new(),
         }
     }
 
@@ -68,6 +71,7 @@ impl Repaired {
             marks: Vec::new(),
             read_as: tree.read_as.clone(),
             hidden: Vec::new(),
+            hidden_written: Vec::new(),
         };
         unchanged.with_size()
     }
@@ -93,6 +97,7 @@ impl Repaired {
             marks: output.marks,
             read_as,
             hidden: Vec::new(),
+            hidden_written: Vec::new(),
         }
     }
 
@@ -127,7 +132,7 @@ impl Repaired {
     /// hides stays hidden.
     pub fn show(&self, decoder: &mut Decoder<'_>, shows_secrets: bool, tree: &mut Tree) -> Heading {
         let mut heading = self.decode(decoder, tree);
-        let hides_bytes = !shows_secrets && !self.hidden.is_empty();
+        let hides_bytes = !shows_secrets && !(self.hidden.is_empty() && self.hidden_written.is_empty());
         if hides_bytes {
             tree.hide(&self.bytes, &self.hidden);
             heading.forget_hidden(self.frame(), tree);

@@ -36,8 +36,6 @@ pub struct Repair {
     pub consequence: Option<String>,
     /// The changes that turn `written` into the corrected message, in order and without overlaps.
     pub edits: Vec<WireEdit>,
-    /// The ranges of `written` that are hidden, in ascending order.
-    hidden: Vec<Range<usize>>,
     other_version: Option<OtherVersion>,
     /// What its mistakes have in common with the same ones in another message.
     pub(super) signature: Option<Signature>,
@@ -136,7 +134,7 @@ impl Patient<'_> {
         let written = input.get(..repaired.replaces).unwrap_or(frame.bytes).to_vec();
         let mut decoder = Decoder::for_judging(self.catalogue);
         decoder.topic = self.suspect.topic;
-        let (hidden, tree) = repaired.carry_mask(&mut decoder, self.suspect, &written, is_sure);
+        let tree = repaired.carry_mask(&mut decoder, self.suspect, &written, is_sure);
         for (causes, fault) in &mut faults {
             fault.occurrences = occurrences(&repaired.differences, causes);
             // Extra bytes belong to no field, and another version to all.
@@ -181,7 +179,6 @@ impl Patient<'_> {
             other_causes: Vec::new(),
             consequence: None,
             edits,
-            hidden,
             other_version: None,
             signature: None,
         };
@@ -236,7 +233,7 @@ impl Repair {
 
     /// The hidden ranges of `written`, and those of the corrected message.
     pub fn hidden(&self, shows_secrets: bool) -> [&[Range<usize>]; 2] {
-        if shows_secrets { [&[], &[]] } else { [&self.hidden, &self.repaired.hidden] }
+        if shows_secrets { [&[], &[]] } else { [&self.repaired.hidden_written, &self.repaired.hidden] }
     }
 
     /// The bytes that an edit puts in. `None` if they may be secret.
