@@ -119,6 +119,10 @@ pub fn outputs() -> Vec<Output> {
                 Some("text") => all.extend(output.with_each("--view")),
                 _ => all.extend(output.with_each("--tables")),
             }
+            // A diagram has only messages.
+            if output.arguments.contains(&"mermaid") {
+                continue;
+            }
             all.extend(output.accepts("--record-format").then(|| output.with(&["--records"])));
             if output.accepts("--partitions") && !has_tables {
                 all.push(output.with(&["--partitions"]));
