@@ -1,0 +1,254 @@
+//! The reasons for which a doubtful message shows a run, and their exceptions.
+
+use std::ops::Range;
+
+use super::fields::{Fields, only_ends_early, truncated_value};
+use super::runs::{MIN_BINARY, MIN_CHARACTERS, keys, leading_text, runs};
+use super::signs::{Signs, plain_passwords, secrets_of_others};
+use super::{Exposed, Seam};
+use crate::inspect::matching::repair::Repairer;
+use crate::inspect::matching::{Candidate, names_client};
+use crate::protocol::api_keys::{METADATA, SASL_AUTHENTICATE};
+use crate::protocol::decode::fragment::entry_runs;
+use crate::protocol::decode::{Decoder, Heading, Rival};
+use crate::protocol::layout::{Catalogue, builtin};
+use crate::protocol::schema::{Bindings, Form, Rules};
+use crate::protocol::tree::{ReadAs, Tree};
+use crate::support::ranges::{merged, within, without};
+
+type Ranges = Vec<Range<usize>>;
+
+/// A message that may need a mask.
+pub(super) struct Doubtful<'d> {
+    pub catalogue: &'d Catalogue,
+    pub message: &'d Exposed<'d>,
+    pub heading: &'d Heading,
+    pub tree: &'d Tree,
+    /// Whether its type or its extent is not certain.
+    pub is_guess: bool,
+    pub seam: Seam,
+}
+
+impl Doubtful<'_> {
+    /// The ranges to hide, in ascending order. `None` if the marks of the decoder suffice. `work` counts the steps of
+    /// searches for a repair.
+    #[cold]
+    pub fn mask(&self, work: &mut usize) -> Option<Ranges> {
+        let fields = Fields::of(self.message.frame.bytes, self.tree, self.is_guess);
+        if !self.needs_mask(&fields) {
+            return None;
+        }
+        let all = 0..self.message.len;
+        let all = std::slice::from_ref(&all);
+        let mut hidden = fields.marked.clone();
+
+        // Reason 4: records, and Kafka's configs.
+        let open = without(all, &fields.records);
+        let batches = merged(open.iter().flat_map(|range| entries_in(self.bytes(), range)));
+        let has_sign = |batch: &Range<usize>| {
+            Bindings::get().shapes().may_have_secret_in_records(&self.bytes()[batch.clone()])
+        };
+        hidden.extend(batches.iter().cloned().filter(has_sign));
+        let open = without(&open, &batches);
+        let signs = Signs::of(self.bytes(), &open);
+        // The length of a truncated value is a number, even if random bytes follow it.
+        let last_length = truncated_value(self.message.frame.bytes, self.tree).filter(|_| self.is_named());
+        let public = merged(signs.public.iter().cloned().chain(last_length.map(|value| value.length)));
+        let open = without(&open, &public);
+        hidden.extend(self.short_secrets(&public));
+        if self.runs_in(&open).is_empty() {
+            return Some(merged(hidden));
+        }
+
+        let suspected = self.suspected(&fields, &signs, &open);
+        let runs_beside = |shown: &[Range<usize>]| self.runs_in(&without(&open, &without(shown, &suspected)));
+        // Reason 2: names and ids.
+        let beside_names = runs_beside(&self.names(fields));
+        // Reasons 1 and 3 hold for the whole message.
+        let only_suspected = runs_beside(all);
+        let is_cleared =
+            beside_names == only_suspected || self.is_settled() || self.has_harmless_repair(work);
+        hidden.extend(if is_cleared { only_suspected } else { beside_names });
+        Some(merged(hidden))
+    }
+
+    fn bytes(&self) -> &[u8] {
+        &self.message.following[..self.message.len]
+    }
+
+    fn is_valid(&self) -> bool {
+        self.tree.is_sound() && self.message.len == self.message.frame.bytes.len()
+    }
+
+    /// Whether it is malformed or guessed. A valid guess of a type with secrets has marked them.
+    fn needs_mask(&self, fields: &Fields) -> bool {
+        if !self.is_valid() {
+            true
+        } else if self.is_harmless() {
+            self.is_guess
+        } else {
+            // One byte too many moves the flag that marks a config as sensitive.
+            self.tree.is_doubted()
+                || fields.has_odd_value
+                || self.heading.placement.rival == Some(Rival::Boundary)
+        }
+    }
+
+    /// The secrets that are hidden however short they are: one in which the input ends, and passwords in SASL messages.
+    fn short_secrets(&self, public: &[Range<usize>]) -> Ranges {
+        let frame = self.message.frame.bytes;
+        let last = truncated_value(frame, self.tree).filter(|value| value.is_secret);
+        let mut found = without(last.map(|value| value.length.end..frame.len()).as_slice(), public);
+        if !self.is_valid()
+            && let Some(body_at) = self.sasl_body()
+        {
+            found.extend(plain_passwords(self.bytes(), body_at));
+        }
+        found
+    }
+
+    /// The bytes for which reasons 1 to 3 do not hold.
+    fn suspected(&self, fields: &Fields, signs: &Signs, open: &[Range<usize>]) -> Ranges {
+        let random = merged(open.iter().flat_map(|range| keys(self.bytes(), range.clone())));
+        let mut found = without(&random, &fields.names);
+        let mut starts = vec![signs.first_certain, fields.first_config];
+        // Captures are full of truncated messages. Each of their fields is what it seems to be.
+        if !(self.is_named() && self.is_cut()) {
+            starts.push(signs.first_likely);
+            if fields.records.is_empty() {
+                found.extend(secrets_of_others(self.catalogue, self.bytes()));
+            }
+        }
+        found.extend(starts.into_iter().flatten().map(|start| start..self.message.len));
+        merged(found)
+    }
+
+    /// The client id, and the names and ids before the first error and any place for a secret.
+    fn names(&self, fields: Fields) -> Ranges {
+        let mut names = [fields.names, fields.ids].concat();
+        if self.is_named() || self.is_valid() {
+            names.extend(fields.others);
+        }
+        merged(names.into_iter().chain(self.header()))
+    }
+
+    /// Whether its header, its request or the user names a type without secrets.
+    fn is_named(&self) -> bool {
+        self.message.guess.is_none() && self.is_harmless() && self.has_credible_header()
+    }
+
+    /// Whether it is valid as far as its input goes, and that ends before its frame does.
+    fn is_cut(&self) -> bool {
+        self.message.frame.sized && !self.message.frame.is_whole() && only_ends_early(self.tree)
+    }
+
+    /// Whether reason 1 holds.
+    fn is_settled(&self) -> bool {
+        self.is_named() && (self.is_cut() || self.has_right_size()) && !(self.message.awaits_secret)()
+    }
+
+    /// The runs in some ranges of the message. The bytes around it can complete one.
+    fn runs_in(&self, ranges: &[Range<usize>]) -> Vec<Range<usize>> {
+        let Exposed { len, following, .. } = *self.message;
+        let mut found = Vec::new();
+        for range in ranges {
+            let first = leading_text(&following[range.start..range.end.min(range.start + MIN_CHARACTERS)]);
+            if range.start == 0 && usize::from(self.seam.0) + first.len() >= MIN_CHARACTERS {
+                found.push(0..first.len());
+            }
+            let end = if range.end == len { following.len().min(len + MIN_BINARY) } else { range.end };
+            found.extend(within(&runs(following, range.start..end), range.clone()));
+        }
+        merged(found)
+    }
+
+    /// Whether the type that it was decoded as has no place for a secret.
+    fn is_harmless(&self) -> bool {
+        match &self.tree.read_as {
+            ReadAs::Other => false,
+            ReadAs::Payload(payload) => {
+                payload.form != Form::SaslToken
+                    && !self.tree.root_layout().is_some_and(|root| root.is_sensitive)
+            }
+            _ => self.heading.api_key.is_some_and(|key| {
+                self.catalogue.api(key).is_some()
+                    && !self.catalogue.can_carry_secret(self.heading.direction, key, self.heading.api_version)
+            }),
+        }
+    }
+
+    /// The offset after the header, if it is a SASL message.
+    fn sasl_body(&self) -> Option<usize> {
+        let header_at = self.message.frame.header_at();
+        if self.tree.nodes.first()?.is_builtin(builtin::SASL_TOKEN) {
+            return Some(header_at);
+        }
+        let key = self.heading.api_key?;
+        let header_end = match self.tree.read_as {
+            ReadAs::Request => self.heading.client_id.as_ref().map_or(header_at + 8, |id| id.end),
+            ReadAs::Response { .. } => header_at + 4,
+            _ => 0,
+        };
+        (key == SASL_AUTHENTICATE || Rules::get().is_handshake(key)).then_some(header_end)
+    }
+
+    /// Any small numbers pass for the header of Produce, Fetch, ListOffsets or Metadata. A client id confirms it.
+    fn has_credible_header(&self) -> bool {
+        self.tree.read_as != ReadAs::Request
+            || self.heading.api_key.is_some_and(|key| key > METADATA)
+            || names_client(self.message.frame)
+            || self.heading.client_id.is_none() && !self.tree.is_doubted()
+    }
+
+    /// The header of a request up to the end of its client id, if that is text.
+    fn header(&self) -> Option<Range<usize>> {
+        let id = self.heading.client_id.clone()?;
+        let frame = self.message.frame;
+        (!id.is_empty() && leading_text(&frame.bytes[id.clone()]).len() == id.len())
+            .then(|| frame.header_at()..id.end)
+    }
+
+    fn has_right_size(&self) -> bool {
+        let Exposed { frame, len, is_delimited, .. } = *self.message;
+        let is_whole = !frame.sized || frame.is_whole() && len == frame.bytes.len() && is_delimited;
+        is_whole && self.heading.placement.rival.is_none()
+    }
+
+    /// Whether a confident repair gives a message without secrets, and no other type that it may have has any.
+    fn has_harmless_repair(&self, work: &mut usize) -> bool {
+        let Exposed { frame, len, following, is_delimited, guess, .. } = *self.message;
+        let has_secrets =
+            |found: &Candidate| self.catalogue.can_carry_secret(found.direction, found.api_key, None);
+        let Some((key, version)) = self.heading.api_key.zip(self.heading.api_version) else { return false };
+        if self.is_valid() || guess.unwrap_or_default().iter().any(has_secrets) {
+            return false;
+        }
+        let mut repairer = Repairer::new(self.catalogue);
+        repairer.is_guess = guess.is_some();
+        repairer.is_delimited = self.heading.placement.is_delimited;
+        repairer.work = *work;
+        let verdict = match self.tree.read_as {
+            ReadAs::Request | ReadAs::Response { .. } => {
+                let input = if is_delimited { &following[..len] } else { following };
+                repairer.frame(input, frame, (self.heading.direction, key, version))
+            }
+            ReadAs::Body(direction, ..) => repairer.body(frame.bytes, (direction, key, version)),
+            ReadAs::Payload(_) | ReadAs::Other => return false,
+        };
+        let best = verdict.explanations.first().filter(|_| verdict.is_sure);
+        // A sender repeats a wrong size in thousands of messages, and that takes no search.
+        if best.is_none_or(|best| best.count() > 0) {
+            *work = repairer.work;
+        }
+        let Some(best) = best else { return false };
+        let (secrets, tree) = best.repaired.own_secrets(&mut Decoder::for_judging(self.catalogue));
+        let keeps_api = tree.root_layout().is_some_and(|root| root.api_key == Some(key));
+        secrets.is_empty() && (keeps_api || self.is_harmless())
+    }
+}
+
+/// The batches in undecoded bytes that their checksums reveal.
+fn entries_in(bytes: &[u8], range: &Range<usize>) -> impl Iterator<Item = Range<usize>> + use<> {
+    let start = range.start;
+    entry_runs(&bytes[range.clone()]).into_iter().map(move |run| start + run.start..start + run.end)
+}
