@@ -193,7 +193,8 @@ fn diff_reports_stray_bytes_but_not_further_frames() {
             ran.text()
         );
     }
-    let text = diff(&frame, &frame.repeat(2), &[]).ok();
+    assert!(diff(&frame, &frame.repeat(2), &[]).text().contains("1 frame only in b"));
+    let text = diff(&frame, &frame.repeat(2), &["--frame", "1"]).ok();
     assert!(text.contains("all bytes are equal") && text.contains("2 frames"), "{text}");
 }
 

@@ -50,7 +50,7 @@ fn diff_ignores_only_what_a_path_names() {
         assert_eq!((ran.status, &*ran.errors), (1, ""), "{other}");
     }
     assert_eq!(ignoring("PartitionResponses[0]").status, 0);
-    assert!(run("diff --frame 1,3 --ignore records.crc").errors.contains("compared as bytes"));
+    assert_eq!(run("diff --frame 1,3 --ignore records.crc").errors, "");
     let ran = ignoring("ErorCode");
     assert!(ran.status == 1 && ran.errors.contains("did you mean ErrorCode"), "{}", ran.errors);
     assert_eq!(run("--at topics.partitions.erorCode").status, 2);

@@ -1,5 +1,10 @@
 //! Tests of `kdissect diff`, with its complete output.
 
+mod conversations;
+mod laws;
+mod records;
+
+use crate::common::program::{Ran, Run};
 use crate::common::sweep::{Sweep, sweep_tests};
 use crate::common::{self, program};
 
@@ -34,6 +39,14 @@ fn diff(folder: &Path, arguments: &[&str]) -> (String, String, i32) {
     let output = program::kdissect(["diff"]).current_dir(folder).args(arguments).output().unwrap();
     let utf8 = |bytes: Vec<u8>| String::from_utf8(bytes).unwrap();
     (utf8(output.stdout), utf8(output.stderr), output.status.code().unwrap())
+}
+
+/// Compares two inputs, which are named `a` and `b`.
+fn run(a: &[u8], b: &[u8], options: &[&str]) -> Ran {
+    let folder = tempfile::tempdir().unwrap();
+    fs::write(folder.path().join("a"), a).unwrap();
+    fs::write(folder.path().join("b"), b).unwrap();
+    program::kdissect(["diff", "a", "b"]).args(options).current_dir(folder.path()).run()
 }
 
 /// Compares two frames and checks the complete output.
@@ -109,6 +122,8 @@ a: a.bin, MetadataResponse v9, response header v1, 188 bytes on the wire
 b: b.bin, MetadataResponse v9, response header v1, 188 bytes on the wire
 
 ~ Topics[\"payments\"].Partitions[partition 0].LeaderId = 2 -> 3 [0x008e, 4B] / [0x008e, 4B]
+    a 008e  00 00 00 02
+    b 008e  00 00 00 03
 
 42 fields equal, 1 changed
 ";
@@ -125,8 +140,13 @@ a: a.bin, MetadataResponse v9, response header v1, 109 bytes on the wire
 b: b.bin, MetadataResponse v12, response header v1, 121 bytes on the wire
 
 ~ correlation_id              = 7 -> 8                     [0x0004, 4B] / [0x0004, 4B] unique to each request
+    a 0004  00 00 00 07
+    b 0004  00 00 00 08
 + Topics[\"orders\"].TopicId    = BwcHBwcHBwcHBwcHBwcHBw     - / [0x0037, 16B] not a field of v9
+    b 0037  07 07 07 07 07 07 07 07 07 07 07 07 07 07 07 07
 - ClusterAuthorizedOperations = -2147483648 (not provided) [0x0068, 4B] / - not a field of v12
+    a 0068  80 00 00 00
+  so these differ too: size
 
 22 fields equal, 1 changed, 1 only in a, 1 only in b
 ";
@@ -142,8 +162,13 @@ a: a.bin, MetadataResponse v9, response header v1, 187 bytes on the wire
 b: b.bin, MetadataResponse v9, response header v1, 266 bytes on the wire
 
 + Brokers[broker 2]  = struct - / [0x0021, 19B]
+    b 0021  00 00 00 02 09 62 72 6f 6b 65 72 2d 32 00 00 23 …
 + Topics[\"payments\"] = struct - / [0x008e, 60B]
+    b 008e  00 00 09 70 61 79 6d 65 6e 74 73 00 02 00 00 00 …
 ~ Topics[\"refunds\"].Partitions[partition 0].LeaderId = 1 -> 3 [0x008d, 4B] / [0x00dc, 4B]
+    a 008d  00 00 00 01
+    b 00dc  00 00 00 03
+  so these differ too: size, Brokers.length, Topics.length
 
 42 fields equal, 1 changed, 2 only in b
 ";
@@ -157,6 +182,8 @@ a: a.bin, FetchResponse v16, response header v1, 21 bytes on the wire
 b: b.bin, FetchResponse v16, response header v1, 58 bytes on the wire
 
 + NodeEndpoints = 2 elements - / [0x0017, 35B] tag omitted in a
+    b 0017  03|00 00 00 01 07 62 72 6f 6b 65 72 00 00 23 84 00 …
+  so these differ too: size, tagged_fields
 
 5 fields equal, 1 only in b
 ";
@@ -172,6 +199,8 @@ a: a.bin, MetadataResponse v9, response header v1, 109 bytes on the wire
 b: b.bin, MetadataResponse v9, response header v1, 109 bytes on the wire
 
 ~ Topics[\"orders\"].Partitions[partition 0].LeaderId = 1 -> 2 [0x003f, 4B] / [0x003f, 4B]
+    a 003f  00 00 00 01
+    b 003f  00 00 00 02
 
 23 fields equal, 1 changed
 ";
@@ -186,7 +215,9 @@ fn elements_in_another_order() {
 a: a.bin, MetadataResponse v9, response header v1, 128 bytes on the wire
 b: b.bin, MetadataResponse v9, response header v1, 128 bytes on the wire
 
-~ Brokers = different order [0x000d, 39B] / [0x000d, 39B]
+~ Brokers = different order [0x000d, 39B] / [0x000d, 39B] reordered: [0] in a is [1] in b
+    a 000d  03|00 00 00 01 09 62 72 6f 6b 65 72 2d 31 00 00 23 …
+    b 000d  03|00 00 00 02 09 62 72 6f 6b 65 72 2d 32 00 00 23 …
 
 28 fields equal, 1 changed
 ";
@@ -207,8 +238,13 @@ fn bytes_say_where_they_begin_to_differ() {
 a: a.bin, SaslAuthenticateResponse v0, response header v0, 21 bytes on the wire
 b: b.bin, SaslAuthenticateResponse v0, response header v0, 20 bytes on the wire
 
-~ ErrorMessage = \"no\" (int16 len=2) -> null (int16 len=-1) [0x000a, 4B] / [0x000a, 2B]
-~ AuthBytes    = 3 bytes 01 02 03 -> 4 bytes 01 ff 03 04   [0x000e, 7B] / [0x000c, 8B] first differing byte at 0x0013 / 0x0011: 02 / ff
+~ ErrorMessage    = \"no\" (int16 len=2) -> null (int16 len=-1) [0x000a, 4B] / [0x000a, 2B]
+    a 000a  00 02|6e 6f
+    b 000a  ff ff
+~ AuthBytes.token = 3 bytes 01 02 03 -> 4 bytes 01 ff 03 04   [0x0012, 3B] / [0x0010, 4B] first differing byte at 0x0013 / 0x0011: 02 / ff
+    a 0012  01 02 03
+    b 0010  01 ff 03 04
+  so these differ too: size, AuthBytes.length
 
 2 fields equal, 2 changed
 ";
@@ -378,13 +414,12 @@ fn an_overlong_varint_in_a_record_is_named() {
 
 #[test]
 fn a_malformed_frame_gets_the_cause_that_the_program_gives_it() {
-    use crate::common::program::Run;
     let good = "00000019 0012 0003 00000001 0004 74657374 00 05 6a617661 04 312e30 00";
     let bad = "00000018 0012 0003 00000001 0004 74657374 05 6a617661 04 312e30 00";
     let alone = program::kdissect(["--hex", bad]).run();
     let cause = alone.text().lines().next().unwrap().strip_prefix("error: ").unwrap();
     let (printed, errors, status) = diff(&samples(), &["--hex", good, "--hex", bad]);
-    assert!(status == 1 && errors.matches(cause).count() == 1, "{errors}");
+    assert!(status == 1 && errors.is_empty() && printed.matches(cause).count() == 1, "{printed}{errors}");
     assert!(!printed.contains("encoding:") && !printed.contains("not a field"), "{printed}");
 }
 
@@ -426,6 +461,9 @@ fn json_has_all_that_the_text_has() {
         "notes": [],
         "equal": 22, "changed": 1, "onlyInA": 1, "onlyInB": 1, "ignored": 0,
         "firstDifferingOffset": 3,
+        "consequences": [
+            { "path": "size", "a": { "value": "105", "offset": 0, "length": 4 }, "b": { "value": "117", "offset": 0, "length": 4 } },
+        ],
         "differences": [
             { "path": "correlation_id", "change": "changed", "remark": "unique to each request",
               "a": { "value": "7", "offset": 4, "length": 4 }, "b": { "value": "8", "offset": 4, "length": 4 } },
@@ -470,15 +508,14 @@ fn records_are_compared_by_field_if_there_are_schemas() {
     };
     let schema = ["--value-schema", "order.avsc"];
     let expected = [
-        "Records[0].value.currency: \"EUR\" (varint len=3) / \"USD\" (varint len=3)",
-        "Records[1]: record (key = \"k\") / -",
+        "Records.RecordBatch.Record[0].value.currency: \"EUR\" (varint len=3) / \"USD\" (varint len=3)",
+        "Records.RecordBatch.Record[1]: record (key = \"k\") / -",
     ];
     assert_eq!(differences(["a.bin", "b.bin"], &schema), expected);
-    // Without schemas, or with other differences than those of records, they are bytes.
-    for (files, schema) in [(["a.bin", "b.bin"], &[][..]), (["b.bin", "c.bin"], &schema)] {
-        let found = differences(files, schema);
-        assert!(found.len() == 1 && found[0].starts_with("Records: "), "{found:?}");
-    }
+    // Without a schema, the value is the deepest field.
+    assert!(differences(["a.bin", "b.bin"], &[])[0].starts_with("Records.RecordBatch.Record[0].value: "));
+    let codec = "Records.RecordBatch.attributes.compression: 3 (lz4) / 0 (none)";
+    assert_eq!(differences(["b.bin", "c.bin"], &schema), [codec]);
 }
 
 #[test]
@@ -498,7 +535,7 @@ fn what_cannot_be_compared_is_refused() {
         (vec![&*request, "empty.bin"], "empty.bin: empty input"),
         (vec![&*request, "absent.bin"], "absent.bin"),
         (vec!["--frame", "2", &*request, &*request], "no frame 2: the input has 1 frame"),
-        (vec!["--frame", "0", &*request, &*request], "expected a frame number"),
+        (vec!["--frame", "0", &*request, &*request], "expected a number"),
         (vec!["--api-version-b", "3", &*request, &*request], "--api-version"),
     ] {
         let (printed, complaints, code) = diff(&folder, &arguments);
@@ -515,9 +552,12 @@ fn a_broken_frame_is_compared_as_far_as_it_goes() {
     let (printed, complaints, code) =
         diff(&folder("broken"), &[whole.to_str().unwrap(), broken.to_str().unwrap()]);
     assert_eq!(code, 1);
-    assert!(printed.contains("\n~ Topics    = 1 element -> 100 elements "), "{printed}");
-    assert!(printed.contains("\n42 fields equal, 1 changed, 1 only in b\n"), "{printed}");
-    assert!(complaints.contains("MetadataResponse v12: Topics at 0x0065: count 100 needs"), "{complaints}");
+    assert!(printed.contains("\n~ Topics = 1 element -> 100 elements "), "{printed}");
+    assert!(printed.contains(" fields equal, 1 changed") && !printed.contains("only in"), "{printed}");
+    assert!(
+        printed.lines().next().unwrap().contains("Topics at 0x0065") && complaints.is_empty(),
+        "{printed}"
+    );
 }
 
 /// Every message is equal to itself, and the differences between two messages are symmetric.
@@ -614,7 +654,7 @@ fn messages_of_captures() {
     assert_eq!((status, diff(&folder, &["--message", "12", file, file]).2), (1, 0));
     for (arguments, error) in [
         (&[file][..], "--message N,M"),
-        (&[file, file], "--message N,M"),
+        (&[file, file], "--connection N,M"),
         (&["--message", "1", file], "two different numbers"),
         (&["--message", "1,143", file], "no message 143: the capture has 142"),
     ] {

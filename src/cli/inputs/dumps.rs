@@ -92,5 +92,7 @@ impl NamedDump {
 }
 
 fn needs_numbers(name: &str) -> Error {
-    Error(format!("{name}: is a packet capture; select two of its messages with --message N,M"))
+    Error(format!(
+        "{name}: is a packet capture; select messages with --message N,M, or connections with --connection N,M"
+    ))
 }

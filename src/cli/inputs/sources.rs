@@ -172,6 +172,11 @@ pub fn captures(files: &[PathBuf], account: &RunAccount) -> Result<Vec<CaptureIn
     Ok(captures)
 }
 
+/// Whether a regular file is a capture, or a text with packets. Other inputs cannot be read twice.
+pub fn is_capture_file(path: &Path) -> bool {
+    path.is_file() && matches!(capture(path, false, &RunAccount::default()), Ok(Recognized::Capture(_)))
+}
+
 /// Refuses a pipe among several captures. They are read ahead for the packets that they share, which would otherwise
 /// count twice and look like retransmissions.
 pub(super) fn refuse_pipe_among(captures: &[CaptureInput]) -> Result<(), Error> {

@@ -3,7 +3,7 @@
 use std::collections::{HashMap, VecDeque};
 use std::hash::Hash;
 
-use similar::Algorithm;
+use similar::{Algorithm, DiffTag};
 
 /// A position in one or both lists.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -22,19 +22,83 @@ pub fn by_key<K: Eq + Hash>(a: &[K], b: &[K]) -> Vec<Aligned> {
     interleaved(a.len(), b.len(), &pairs(a, b))
 }
 
-/// Pairs equal elements without changing the order of either list. Elements between two such pairs are paired
-/// in order.
-pub fn by_order<K: Eq + Hash + Ord>(a: &[K], b: &[K]) -> Vec<Aligned> {
-    let mut all = Vec::with_capacity(a.len().max(b.len()));
-    // The time of this algorithm is almost linear, regardless of how much the lists have in common.
-    for change in similar::capture_diff_slices(Algorithm::Histogram, a, b) {
-        let (a, b) = (change.old_range(), change.new_range());
-        let both = a.len().min(b.len());
-        all.extend(a.clone().zip(b.clone()).map(|(a, b)| Aligned::Both(a, b)));
-        all.extend(a.skip(both).map(Aligned::OnlyA));
-        all.extend(b.skip(both).map(Aligned::OnlyB));
+/// The pairs of two lists so far. Each step pairs some of the elements that the earlier ones have left.
+pub struct Pairing {
+    /// The partner of each element of the first list.
+    partners: Vec<Option<usize>>,
+    /// Whether each element of the second list has a partner.
+    is_taken: Vec<bool>,
+}
+
+impl Pairing {
+    /// Pairs equal elements, with as few moves as possible.
+    pub fn of_equal<K: Eq + Hash + Ord>(a: &[K], b: &[K]) -> Pairing {
+        let mut pairing = Pairing { partners: vec![None; a.len()], is_taken: vec![false; b.len()] };
+        let in_place = Vec::from_iter((0..a.len().min(b.len())).filter(|index| a[*index] == b[*index]));
+        // If an element is changed to the value of its neighbor, nothing has been inserted or removed.
+        if a.len() == b.len() && (in_place.len() == a.len() || in_place.len() == pairs(a, b).len()) {
+            in_place.into_iter().for_each(|index| pairing.add(index, index));
+            return pairing;
+        }
+        // The time of this algorithm is almost linear, regardless of how much the lists have in common.
+        for change in similar::capture_diff_slices(Algorithm::Histogram, a, b) {
+            if change.tag() == DiffTag::Equal {
+                change.old_range().zip(change.new_range()).for_each(|(a, b)| pairing.add(a, b));
+            }
+        }
+        pairing.add_by_key(a, b);
+        pairing
     }
-    all
+
+    /// Whether both lists have elements without a partner.
+    pub fn has_candidates(&self) -> bool {
+        self.partners.contains(&None) && self.is_taken.contains(&false)
+    }
+
+    /// Pairs elements with equal keys, wherever they are.
+    pub fn add_by_key<K: Eq + Hash>(&mut self, a: &[K], b: &[K]) {
+        let a_left = Vec::from_iter((0..a.len()).filter(|index| self.partners[*index].is_none()));
+        let b_left = Vec::from_iter((0..b.len()).filter(|index| !self.is_taken[*index]));
+        let a_keys = Vec::from_iter(a_left.iter().map(|index| &a[*index]));
+        let b_keys = Vec::from_iter(b_left.iter().map(|index| &b[*index]));
+        for (a, b) in pairs(&a_keys, &b_keys) {
+            self.add(a_left[a], b_left[b]);
+        }
+    }
+
+    /// Pairs elements that follow a pair or begin their lists, if they `fit`.
+    pub fn add_by_place(&mut self, fit: impl Fn(usize, usize) -> bool) {
+        let mut next = 0;
+        for a in 0..self.partners.len() {
+            if self.partners[a].is_none() && self.is_taken.get(next) == Some(&false) && fit(a, next) {
+                self.add(a, next);
+            }
+            if let Some(b) = self.partners[a] {
+                next = b + 1;
+            }
+        }
+    }
+
+    /// All elements in the order of the first list.
+    pub fn aligned(&self) -> Vec<Aligned> {
+        let pairs = self.partners.iter().enumerate().filter_map(|(a, b)| Some((a, (*b)?)));
+        interleaved(self.partners.len(), self.is_taken.len(), &Vec::from_iter(pairs))
+    }
+
+    fn add(&mut self, a: usize, b: usize) {
+        self.partners[a] = Some(b);
+        self.is_taken[b] = true;
+    }
+}
+
+impl Aligned {
+    /// The two positions, if it is a pair.
+    pub fn pair(&self) -> Option<(usize, usize)> {
+        match *self {
+            Aligned::Both(a, b) => Some((a, b)),
+            Aligned::OnlyA(_) | Aligned::OnlyB(_) => None,
+        }
+    }
 }
 
 /// Returns the indices of equal keys, ordered by the index in `a`.
@@ -76,6 +140,12 @@ fn interleaved(a_len: usize, b_len: usize, pairs: &[(usize, usize)]) -> Vec<Alig
 mod tests {
     use super::*;
 
+    fn by_order<K: Eq + Hash + Ord>(a: &[K], b: &[K]) -> Vec<Aligned> {
+        let mut pairing = Pairing::of_equal(a, b);
+        pairing.add_by_place(|_, _| true);
+        pairing.aligned()
+    }
+
     /// Formats a pair as `=02`, and elements that are only in one list as `-1` and `+1`.
     fn notation(aligned: &[Aligned]) -> String {
         let texts: Vec<String> = aligned
@@ -113,7 +183,9 @@ mod tests {
             ("abc", "axc", "=00 =11 =22"),
             ("abc", "ac", "=00 -1 =21"),
             ("ac", "abc", "=00 +1 =12"),
-            ("abc", "bca", "-0 =10 =21 +2"),
+            ("abc", "bca", "=02 =10 =21"),
+            ("abc", "bbc", "=00 =11 =22"),
+            ("abc", "bcd", "-0 =10 =21 +2"),
             ("abcd", "xbyd", "=00 =11 =22 =33"),
             ("abcde", "xyzce", "=00 =11 +2 =23 -3 =44"),
             ("ab", "xyz", "=00 =11 +2"),
@@ -134,9 +206,8 @@ mod tests {
             by_order(&a, &others),
             (0..a.len()).map(|index| Aligned::Both(index, index)).collect::<Vec<_>>()
         );
-        // In a reversed list, only a single pair is possible.
         let paired = |aligned: &&Aligned| matches!(aligned, Aligned::Both(..));
-        assert_eq!(by_order(&a, &backwards).iter().filter(paired).count(), 1);
+        assert_eq!(by_order(&a, &backwards).iter().filter(paired).count(), a.len());
         assert_eq!(by_key(&a, &backwards).iter().filter(paired).count(), a.len());
     }
 }

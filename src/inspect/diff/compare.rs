@@ -1,16 +1,28 @@
 //! Compares two messages by traversing their trees side by side.
 
-use super::align::{Aligned, by_key, by_order};
-use super::content::{MapKeys, content, digest, map_keys, plain};
+use super::content::{content, plain};
+use super::damage::Mistakes;
 use super::encoding::{self, Encoding, EncodingDifference, Which};
-use super::fields::{Field, elements, fields, wrong_length};
+use super::fields::{elements, fields, is_compressed, length_child, wrong_length};
+use super::half::Half;
 use super::ignored::Ignored;
-use super::records::{record_digest, records, root};
-use super::shared::Shared;
-use super::{Change, Comparison, Difference, NotComparable, Note, Side};
-use crate::protocol::layout::{Kind, Node};
-use crate::protocol::schema::Role;
-use crate::protocol::tree::{FieldPath, Tree};
+use super::records::schema_value;
+use super::{Change, Comparison, Consequence, Difference, NotComparable, Note, Side};
+use crate::protocol::layout::{Kind, builtin};
+use crate::protocol::tree::FieldPath;
+
+/// How two messages are compared.
+#[derive(Clone, Copy)]
+pub struct Rules<'r> {
+    /// The names and paths of fields that are skipped, including their content. Paths can have labels.
+    pub ignored: &'r [String],
+    /// Returns the label of an element, given its nodes in one message or both.
+    pub label: &'r dyn Fn(Change) -> Option<String>,
+    /// What is known about the mistakes in each message.
+    pub mistakes: [Mistakes<'r>; 2],
+    /// Whether correlation ids are skipped.
+    pub skips_correlation_ids: bool,
+}
 
 /// Compares two messages. Fields whose names or paths are in `ignored` are skipped, including their content.
 ///
@@ -31,28 +43,44 @@ pub fn compare_labeled(
     ignored: &[String],
     label: &dyn Fn(Change) -> Option<String>,
 ) -> Result<Comparison, NotComparable> {
+    compare_with(a, b, Rules { ignored, label, mistakes: Default::default(), skips_correlation_ids: false })
+}
+
+/// Compares two messages by some rules.
+///
+/// # Errors
+/// Returns an error if the messages differ in API or direction.
+pub fn compare_with(a: Side<'_>, b: Side<'_>, rules: Rules<'_>) -> Result<Comparison, NotComparable> {
     let are_payloads = a.tree.payload().is_some() && a.tree.payload() == b.tree.payload();
-    if !are_payloads {
+    let is_token =
+        |side: Side<'_>| side.tree.nodes.first().is_some_and(|root| root.is_builtin(builtin::SASL_TOKEN));
+    let are_tokens = is_token(a) && is_token(b);
+    if !(are_payloads || are_tokens) {
         check_api(a, b)?;
     }
     if let Some(side) = [a, b].iter().find(|side| side.tree.folded_fields().is_some()) {
         return Err(NotComparable::TooLarge(side.tree.limits.nodes));
     }
     let mut comparer = Comparer {
-        a: Half::new(a, b),
-        b: Half::new(b, a),
-        ignored: ignored.iter().map(|text| Ignored::new(text, [a.tree, b.tree])).collect(),
+        a: Half::new(a, b, rules.mistakes[0]),
+        b: Half::new(b, a, rules.mistakes[1]),
+        ignored: rules.ignored.iter().map(|text| Ignored::new(text, [a.tree, b.tree])).collect(),
         is_malformed: !a.tree.is_sound() || !b.tree.is_sound(),
-        label,
+        rules,
         path: FieldPath::new(),
         labeled_path: FieldPath::new(),
+        explained: 0,
         found: Comparison::default(),
     };
-    comparer.tags_of_part(Kind::Header);
-    comparer.structures(0, 0);
-    comparer.tags_of_part(Kind::Body);
-    let unmatched = comparer.ignored.iter().filter(|ignored| !ignored.has_matched);
-    Ok(Comparison { unmatched: unmatched.map(|ignored| ignored.text.to_owned()).collect(), ..comparer.found })
+    comparer.messages();
+    let Comparer { ignored, mut found, .. } = comparer;
+    let unmatched = ignored.iter().filter(|ignored| !ignored.has_matched);
+    found.unmatched = unmatched.map(|ignored| ignored.text.to_owned()).collect();
+    // Otherwise they follow from ignored fields, or from the encoding.
+    if found.is_equal() {
+        found.consequences.clear();
+    }
+    Ok(found)
 }
 
 fn check_api(a: Side<'_>, b: Side<'_>) -> Result<(), NotComparable> {
@@ -68,76 +96,65 @@ fn check_api(a: Side<'_>, b: Side<'_>) -> Result<(), NotComparable> {
     Ok(())
 }
 
-/// One of the messages, and which of its fields also exist in the version of the other.
-struct Half<'s> {
-    side: Side<'s>,
-    shared: Shared,
-}
-
-impl<'s> Half<'s> {
-    fn new(side: Side<'s>, other: Side<'_>) -> Half<'s> {
-        let part = |tree: &Tree, kind| tree.children(0).find(|child| tree.nodes[*child].kind() == kind);
-        let mut shared = Shared::default();
-        for kind in [Kind::Header, Kind::Body] {
-            if let Some(mine) = part(side.tree, kind) {
-                let theirs = part(other.tree, kind);
-                let layout = theirs.and_then(|theirs| other.tree.layout(other.tree.nodes[theirs].layout()));
-                shared.add(side.tree, side.tree.nodes[mine].layout(), layout);
-            }
-        }
-        Half { side, shared }
-    }
-
-    fn node(&self, index: usize) -> &'s Node {
-        &self.side.tree.nodes[index]
-    }
-
-    /// Returns the map keys of elements, or `None` if one of them has none.
-    fn keys(&self, elements: &[usize]) -> Option<Vec<MapKeys<'s>>> {
-        let keys = elements.iter().map(|element| map_keys(self.side, &self.shared, *element));
-        keys.map(|keys| (!keys.is_empty()).then_some(keys)).collect()
-    }
-
-    fn digests(&self, elements: &[usize]) -> Vec<u64> {
-        elements.iter().map(|element| digest(self.side, &self.shared, *element)).collect()
-    }
-
-    fn is_correlation_id(&self, index: usize) -> bool {
-        let node = self.node(index);
-        self.side.tree.field_of(node).role == Some(Role::CorrelationId)
-    }
-
-    /// The first child of a node that is of a kind.
-    fn child(&self, parent: usize, kind: Kind) -> Option<usize> {
-        self.side.tree.children(parent).find(|child| self.node(*child).kind() == kind)
-    }
-
-    fn is_text_or_bytes(&self, index: usize) -> bool {
-        let kind = self.node(index).kind();
-        matches!(
-            kind,
-            Kind::String | Kind::Bytes | Kind::Records | Kind::Payload | Kind::Raw | Kind::UnknownTag
-        )
-    }
-}
-
-struct Comparer<'c> {
-    a: Half<'c>,
-    b: Half<'c>,
+/// The state of a comparison. Its methods compare the field at `path`.
+pub(super) struct Comparer<'c> {
+    pub a: Half<'c>,
+    pub b: Half<'c>,
+    pub rules: Rules<'c>,
     ignored: Vec<Ignored<'c>>,
     /// Whether one of the messages is.
-    is_malformed: bool,
-    label: &'c dyn Fn(Change) -> Option<String>,
+    pub is_malformed: bool,
     path: FieldPath,
     labeled_path: FieldPath,
-    found: Comparison,
+    /// The number of reasons for different bytes that have been found, including those that are not reported.
+    explained: usize,
+    pub found: Comparison,
 }
 
 impl Comparer<'_> {
-    /// Compares the fields of two structures.
-    fn structures(&mut self, a: usize, b: usize) {
+    fn messages(&mut self) {
+        if let (Some(a), Some(b)) = (self.a.size(), self.b.size())
+            && plain(self.a.side, a) != plain(self.b.side, b)
+        {
+            self.in_field("size", |this| this.field(Change::Value(a, b), [0, 0]));
+        }
+        self.tags_of_part(Kind::Header);
+        if self.a.child(0, Kind::Batch).is_some() && self.b.child(0, Kind::Batch).is_some() {
+            self.record_sets(0, 0);
+        } else {
+            self.structures(0, 0);
+        }
+        self.tags_of_part(Kind::Body);
+    }
+
+    /// Runs `compare` with the name of a field added to the path.
+    pub fn in_field(&mut self, name: &str, compare: impl FnOnce(&mut Self)) {
+        let (here, labeled_here) = (self.path.len(), self.labeled_path.len());
+        self.path.name(name);
+        self.labeled_path.name(name);
+        compare(self);
+        self.path.back_to(here);
+        self.labeled_path.back_to(labeled_here);
+    }
+
+    /// Runs `compare` with the position of an element added to the path.
+    pub fn in_element(&mut self, place: &str, label: Option<&str>, compare: impl FnOnce(&mut Self)) {
+        let (here, labeled_here) = (self.path.len(), self.labeled_path.len());
+        self.path.element(place);
+        self.labeled_path.element(label.unwrap_or(place));
+        compare(self);
+        self.path.back_to(here);
+        self.labeled_path.back_to(labeled_here);
+    }
+
+    /// Compares the fields of two structures, and the records of batches.
+    pub fn structures(&mut self, a: usize, b: usize) {
         let (a_side, b_side) = (self.a.side, self.b.side);
-        self.fields(&fields(a_side.tree, a_side.data, a), &fields(b_side.tree, b_side.data, b));
+        self.fields(&fields(a_side.tree, a_side.data, a), &fields(b_side.tree, b_side.data, b), [a, b]);
+        if matches!(self.a.node(a).kind(), Kind::Batch | Kind::Message) {
+            let (a_records, b_records) = (elements(a_side.tree, a), elements(b_side.tree, b));
+            self.in_field("Record", |this| this.list(&a_records, &b_records, [a, b]));
+        }
         self.tags(a, b, "tagged_fields");
     }
 
@@ -152,24 +169,24 @@ impl Comparer<'_> {
     /// Compares how the tagged fields of two structures are encoded. They have this name in a path.
     fn tags(&mut self, a: usize, b: usize, name: &str) {
         let tags = [self.a.child(a, Kind::TaggedFields), self.b.child(b, Kind::TaggedFields)];
-        let (here, labeled_here) = (self.path.len(), self.labeled_path.len());
-        self.path.name(name);
-        self.labeled_path.name(name);
-        for (encoding, which) in encoding::of_tags([self.a.side, self.b.side], tags) {
-            self.encoded(encoding, which, tags, Self::paths);
+        if tags == [None, None] {
+            return;
         }
-        self.path.back_to(here);
-        self.labeled_path.back_to(labeled_here);
+        self.in_field(name, |this| {
+            for (encoding, which) in encoding::of_tags([this.a.side, this.b.side], tags) {
+                this.encoded(encoding, which, tags);
+            }
+            if let [Some(a), Some(b)] = tags
+                && this.a.node(a).uvarint(this.a.side.data) != this.b.node(b).uvarint(this.b.side.data)
+            {
+                this.follows(Change::Value(a, b));
+            }
+        });
     }
 
-    /// Counts a field that is encoded differently. Only the first of each kind needs its [`paths`](Self::paths).
-    fn encoded(
-        &mut self,
-        encoding: Encoding,
-        which: Which,
-        nodes: [Option<usize>; 2],
-        paths: impl FnOnce(&Self) -> [String; 2],
-    ) {
+    /// Counts a field that is encoded differently.
+    fn encoded(&mut self, encoding: Encoding, which: Which, nodes: [Option<usize>; 2]) {
+        self.explained += 1;
         if self.is_malformed {
             return;
         }
@@ -180,225 +197,212 @@ impl Comparer<'_> {
         {
             Ok(place) => self.found.encodings[place].count += 1,
             Err(place) => {
-                let [path, labeled_path] = paths(self);
+                let [path, labeled_path] = self.paths();
                 let first = EncodingDifference { encoding, which, count: 1, path, labeled_path, nodes };
                 self.found.encodings.insert(place, first);
             }
         }
     }
 
-    /// Compares how a field is encoded.
-    fn encodings(&mut self, a: usize, b: usize) {
-        let sides = [self.a.side, self.b.side];
-        for (encoding, which) in encoding::of_field(sides, [a, b]) {
-            self.encoded(encoding, which, [Some(a), Some(b)], Self::paths);
+    /// Compares a field or element that both messages have, or adds a difference if only one has it. `parents` are
+    /// the nodes that contain it, or would.
+    pub fn field(&mut self, change: Change, parents: [usize; 2]) {
+        if self.skips(change) {
+            return;
         }
-    }
-
-    /// Finds the overlong varints that make records or embedded data differ.
-    fn encodings_within(&mut self, a: usize, b: usize) {
-        for (which, nodes) in encoding::within([self.a.side, self.b.side], [a, b]) {
-            let paths = |this: &Self| {
-                let [outer, whole] = [a, nodes[0]].map(|node| this.a.side.tree.path_of(node));
-                this.paths().map(|path| path + &whole.as_str()[outer.len()..])
-            };
-            self.encoded(Encoding::OverlongVarint, which, nodes.map(Some), paths);
-        }
-    }
-
-    fn fields(&mut self, a_fields: &[Field<'_>], b_fields: &[Field<'_>]) {
-        let names = |fields: &[Field<'_>]| -> Vec<String> {
-            fields.iter().map(|field| field.name.to_string()).collect()
+        let (has_it, lacks_it, node, parent) = match change {
+            Change::Value(a, b) | Change::Order(a, b) => return self.values(a, b, parents),
+            Change::OnlyA(a) => (&self.a, &self.b, a, parents[1]),
+            Change::OnlyB(b) => (&self.b, &self.a, b, parents[0]),
         };
-        let (a_names, b_names) = (names(a_fields), names(b_fields));
-        for aligned in by_key(&a_names, &b_names) {
-            let (name, change) = match aligned {
-                Aligned::Both(a, b) => (&a_names[a], Change::Value(a_fields[a].node, b_fields[b].node)),
-                Aligned::OnlyA(a) => (&a_names[a], Change::OnlyA(a_fields[a].node)),
-                Aligned::OnlyB(b) => (&b_names[b], Change::OnlyB(b_fields[b].node)),
-            };
-            let (here, labeled_here) = (self.path.len(), self.labeled_path.len());
-            self.path.name(name);
-            self.labeled_path.name(name);
-            self.field(change);
-            self.path.back_to(here);
-            self.labeled_path.back_to(labeled_here);
+        // A message of the same version lacks it because decoding stopped.
+        let version = lacks_it.side.heading.api_version;
+        if let Some(version) = version
+            && Some(version) != has_it.side.heading.api_version
+            && !has_it.shared.has(has_it.node(node))
+        {
+            return self.differ(change, Some(Note::NotInVersion(version)));
+        }
+        if is_compressed(has_it.side.tree, node) {
+            self.follows(change);
+        } else if lacks_it.damage.may_lack_fields(parent) && !has_it.damage.is_wrong(node) {
+            self.leave_out();
+        } else if encoding::is_tagged(has_it.side, node) {
+            self.differ(change, Some(Note::TagLeftOut));
+        } else {
+            self.differ(change, None);
         }
     }
 
-    /// Compares the elements of two arrays.
-    fn arrays(&mut self, a: usize, b: usize) {
-        let a_elements = elements(self.a.side.tree, a);
-        let b_elements = elements(self.b.side.tree, b);
-        if self.has_other_count(a, b) {
-            self.differ(Change::Value(a, b), None);
-        } else if a_elements.is_empty() && b_elements.is_empty() {
-            self.found.equal += 1;
-        }
-        let a_keys = self.a.keys(&a_elements);
-        let b_keys = self.b.keys(&b_elements);
-        let aligned = match (a_keys, b_keys) {
-            (Some(a_keys), Some(b_keys)) => by_key(&a_keys, &b_keys),
-            _ => by_order(&self.a.digests(&a_elements), &self.b.digests(&b_elements)),
-        };
-        let partners = aligned.iter().filter_map(|aligned| match aligned {
-            Aligned::Both(_, b) => Some(b),
-            _ => None,
-        });
-        if !partners.is_sorted() {
-            self.differ(Change::Order(a, b), None);
-        }
-        self.elements(&aligned, &a_elements, &b_elements);
-        // Bytes that could not be decoded.
-        self.structures(a, b);
-    }
-
-    /// Whether two arrays or fields of records state different counts or lengths, and this may be why one of the
-    /// messages is malformed. Otherwise the difference is that of their content.
-    fn has_other_count(&self, a: usize, b: usize) -> bool {
-        let (a_side, b_side) = (self.a.side, self.b.side);
-        self.is_malformed && a_side.tree.count(a, a_side.data) != b_side.tree.count(b, b_side.data)
-    }
-
-    /// Compares elements that have been paired.
-    fn elements(&mut self, aligned: &[Aligned], a_elements: &[usize], b_elements: &[usize]) {
-        for aligned in aligned {
-            let (place, change) = match *aligned {
-                Aligned::Both(a, b) => {
-                    let place = if a == b { a.to_string() } else { format!("{a}/{b}") };
-                    (place, Change::Value(a_elements[a], b_elements[b]))
-                }
-                Aligned::OnlyA(a) => (a.to_string(), Change::OnlyA(a_elements[a])),
-                Aligned::OnlyB(b) => (b.to_string(), Change::OnlyB(b_elements[b])),
-            };
-            let (here, labeled_here) = (self.path.len(), self.labeled_path.len());
-            self.path.element(&place);
-            self.labeled_path.element((self.label)(change).unwrap_or(place));
-            self.field(change);
-            self.path.back_to(here);
-            self.labeled_path.back_to(labeled_here);
-        }
-    }
-
-    /// Compares a field or element that both messages have, or adds a difference if only one has it.
-    fn field(&mut self, change: Change) {
+    /// Whether a field is not to be compared.
+    pub fn skips(&mut self, change: Change) -> bool {
         let mut is_ignored = false;
         for ignored in &mut self.ignored {
             is_ignored |= ignored.matches(change, [self.path.as_str(), self.labeled_path.as_str()]);
         }
-        if is_ignored {
-            self.found.ignored += 1;
+        let [a, b] = change.nodes();
+        let is_id = self.rules.skips_correlation_ids && a.is_some_and(|a| self.a.is_correlation_id(a));
+        if !is_ignored && !is_id {
+            return false;
+        }
+        if a.map(|a| self.a.bytes(a)) != b.map(|b| self.b.bytes(b)) {
+            self.explained += 1;
+        }
+        self.found.ignored += usize::from(is_ignored);
+        true
+    }
+
+    fn values(&mut self, a: usize, b: usize, parents: [usize; 2]) {
+        for (encoding, which) in encoding::of_field([self.a.side, self.b.side], [a, b]) {
+            self.encoded(encoding, which, [Some(a), Some(b)]);
+        }
+        self.lengths(a, b);
+        let (a_tree, b_tree) = (self.a.side.tree, self.b.side.tree);
+        match [self.a.node(a).kind(), self.b.node(b).kind()] {
+            [Kind::Array, Kind::Array] => self.arrays(a, b),
+            [Kind::Struct, Kind::Struct] | [Kind::Batch, Kind::Batch] | [Kind::Record, Kind::Record] => {
+                self.structures(a, b);
+            }
+            [Kind::Records, Kind::Records] => self.decoded_bytes(a, b, Self::record_sets),
+            [Kind::Payload, Kind::Payload] => self.decoded_bytes(a, b, Self::payloads),
+            [Kind::Raw, Kind::Raw] if is_compressed(a_tree, a) && is_compressed(b_tree, b) => {
+                self.compressed(a, b);
+            }
+            [Kind::Int, Kind::Int]
+                if self.a.child(a, Kind::Bits).is_some() && self.b.child(b, Kind::Bits).is_some() =>
+            {
+                self.attributes(a, b);
+            }
+            [Kind::Diagnostic, _] | [_, Kind::Diagnostic]
+                if wrong_length(a_tree, a) != wrong_length(b_tree, b) =>
+            {
+                self.differ(Change::Value(a, b), None);
+            }
+            _ => self.leaves(a, b, parents),
+        }
+    }
+
+    /// Compares two values as a whole. They may be of different kinds, since the versions can differ.
+    fn leaves(&mut self, a: usize, b: usize, parents: [usize; 2]) {
+        let value = plain(self.a.side, a);
+        if value.is_some() && value == plain(self.b.side, b) {
+            self.found.equal += 1;
+        } else if self.are_derived([a, b], parents) {
+            self.follows(Change::Value(a, b));
+        } else if self.a.is_correlation_id(a) {
+            self.differ(Change::Value(a, b), Some(Note::Expected));
+        } else if self.a.is_text_or_bytes(a) && self.b.is_text_or_bytes(b) {
+            self.differ_in_bytes(a, b);
+        } else {
+            self.differ(Change::Value(a, b), None);
+        }
+    }
+
+    /// Compares the lengths or counts at the start of two fields, and the sizes of their tags.
+    fn lengths(&mut self, a: usize, b: usize) {
+        let (a_side, b_side) = (self.a.side, self.b.side);
+        if encoding::is_tagged(a_side, a)
+            && encoding::is_tagged(b_side, b)
+            && plain(a_side, a - 1) != plain(b_side, b - 1)
+        {
+            self.in_field("size", |this| this.follows(Change::Value(a - 1, b - 1)));
+        }
+        let (Some(a_length), Some(b_length)) = (length_child(a_side.tree, a), length_child(b_side.tree, b))
+        else {
+            return;
+        };
+        // A field that is null on one side is reported as a whole.
+        if self.a.node(a).kind() != self.b.node(b).kind()
+            || a_side.tree.count(a, a_side.data) == b_side.tree.count(b, b_side.data)
+        {
             return;
         }
-        let (has_it, lacks_it, node) = match change {
-            Change::Value(a, b) | Change::Order(a, b) => return self.values(a, b),
-            Change::OnlyA(a) => (&self.a, &self.b, a),
-            Change::OnlyB(b) => (&self.b, &self.a, b),
-        };
-        let note = if !has_it.shared.has(has_it.node(node)) {
-            // A message of the same version lacks it because decoding stopped.
-            let version = lacks_it.side.heading.api_version;
-            version.filter(|_| version != has_it.side.heading.api_version).map(Note::NotInVersion)
+        if self.a.has_wrong_length(a) || self.b.has_wrong_length(b) {
+            self.differ(Change::Value(a, b), None);
         } else {
-            encoding::is_tagged(has_it.side, node).then_some(Note::TagLeftOut)
-        };
-        self.differ(change, note);
-    }
-
-    /// Compares two batches that are given alone, by their fields and their records.
-    fn batches(&mut self, a: usize, b: usize) {
-        self.structures(a, b);
-        let a_records = elements(self.a.side.tree, a);
-        let b_records = elements(self.b.side.tree, b);
-        let aligned = by_order(&self.a.digests(&a_records), &self.b.digests(&b_records));
-        self.elements(&aligned, &a_records, &b_records);
-    }
-
-    fn values(&mut self, a: usize, b: usize) {
-        if self.a.node(a).kind() == Kind::Batch && self.b.node(b).kind() == Kind::Batch {
-            return self.batches(a, b);
-        }
-        if let (Some(a_root), Some(b_root)) = (root(self.a.side.tree, a), root(self.b.side.tree, b)) {
-            return self.payloads((a, a_root), (b, b_root));
-        }
-        self.encodings(a, b);
-        let kinds = [self.a.node(a).kind(), self.b.node(b).kind()];
-        let has_other_length = match kinds {
-            [Kind::Records, Kind::Records] => self.has_other_count(a, b),
-            [Kind::Diagnostic, _] | [_, Kind::Diagnostic] => {
-                wrong_length(self.a.side.tree, a) != wrong_length(self.b.side.tree, b)
-            }
-            _ => false,
-        };
-        if has_other_length {
-            return self.differ(Change::Value(a, b), None);
-        }
-        match (plain(self.a.side, a), plain(self.b.side, b)) {
-            (None, None) => match (self.a.node(a).kind(), self.b.node(b).kind()) {
-                (Kind::Array, Kind::Array) => self.arrays(a, b),
-                // An array in one version may have been a structure in another.
-                (Kind::Array, _) | (_, Kind::Array) => self.differ(Change::Value(a, b), None),
-                _ => self.structures(a, b),
-            },
-            (Some(a_value), Some(b_value)) if a_value == b_value => self.found.equal += 1,
-            _ if self.records(a, b) => {}
-            _ => {
-                self.encodings_within(a, b);
-                let note = if self.a.is_correlation_id(a) {
-                    Some(Note::Expected)
-                } else if self.a.is_text_or_bytes(a) && self.b.is_text_or_bytes(b) {
-                    Some(Note::FirstByte(self.first_byte(a, b)))
-                } else {
-                    None
-                };
-                self.differ(Change::Value(a, b), note);
-            }
+            let name = &a_side.tree.field_of(self.a.node(a_length)).name;
+            self.in_field(name, |this| this.follows(Change::Value(a_length, b_length)));
         }
     }
 
-    /// Compares the records of two fields, if they were decoded with a schema. Returns `false` if that is not the
-    /// case or they have no differences, so that these are in the batches.
-    fn records(&mut self, a: usize, b: usize) -> bool {
-        let (Some(a), Some(b)) = (records(self.a.side, a), records(self.b.side, b)) else { return false };
-        let (equal, before) = (self.found.equal, self.found.differences.len());
-        let digests = |side: Side<'_>, records: &[usize]| -> Vec<u64> {
-            records.iter().map(|record| record_digest(side, *record)).collect()
-        };
-        let aligned = by_order(&digests(self.a.side, &a), &digests(self.b.side, &b));
-        self.elements(&aligned, &a, &b);
-        let has_differences = self.found.differences.len() > before;
-        if !has_differences {
-            self.found.equal = equal;
-        }
-        has_differences
-    }
-
-    /// Compares two keys or values that were decoded with a schema, each with the node of the decoded value.
-    fn payloads(&mut self, (a, a_root): (usize, usize), (b, b_root): (usize, usize)) {
+    fn arrays(&mut self, a: usize, b: usize) {
         let (a_side, b_side) = (self.a.side, self.b.side);
+        let (a_elements, b_elements) = (elements(a_side.tree, a), elements(b_side.tree, b));
+        let counts = [a_side.tree.count(a, a_side.data), b_side.tree.count(b, b_side.data)];
+        if counts == [Some(0), Some(0)] {
+            self.found.equal += 1;
+        }
+        self.list(&a_elements, &b_elements, [a, b]);
+        // Bytes that could not be decoded.
+        self.structures(a, b);
+    }
+
+    /// Compares records or embedded data by their fields. Not every byte of those is a part of a value, so they
+    /// differ as bytes if the fields do not explain it.
+    fn decoded_bytes(&mut self, a: usize, b: usize, compare: fn(&mut Self, usize, usize)) {
+        let before = self.explained;
+        compare(self, a, b);
+        if self.explained == before && plain(self.a.side, a) != plain(self.b.side, b) {
+            self.differ_in_bytes(a, b);
+        }
+    }
+
+    /// Compares embedded data. A value that was decoded with a user's schema has the path of its key or value.
+    fn payloads(&mut self, a: usize, b: usize) {
+        let (a_side, b_side) = (self.a.side, self.b.side);
+        let (Some(a_value), Some(b_value)) = (schema_value(a_side.tree, a), schema_value(b_side.tree, b))
+        else {
+            return self.structures(a, b);
+        };
         // The schema id, if there is one.
         let (mut a_fields, mut b_fields) =
             (fields(a_side.tree, a_side.data, a), fields(b_side.tree, b_side.data, b));
-        a_fields.retain(|field| field.node != a_root);
-        b_fields.retain(|field| field.node != b_root);
-        self.fields(&a_fields, &b_fields);
-        self.values(a_root, b_root);
-    }
-
-    fn first_byte(&self, a: usize, b: usize) -> usize {
-        let (a_side, b_side) = (self.a.side, self.b.side);
-        let a = content(a_side.tree, a_side.data, a);
-        let b = content(b_side.tree, b_side.data, b);
-        a.iter().zip(b).take_while(|(a, b)| a == b).count()
+        a_fields.retain(|field| field.node != a_value);
+        b_fields.retain(|field| field.node != b_value);
+        self.fields(&a_fields, &b_fields, [a, b]);
+        self.values(a_value, b_value, [a, b]);
     }
 
     /// The path of the current field, and that with labels.
-    fn paths(&self) -> [String; 2] {
+    pub fn paths(&self) -> [String; 2] {
         [&self.path, &self.labeled_path].map(|path| path.as_str().to_owned())
     }
 
-    fn differ(&mut self, change: Change, note: Option<Note>) {
+    pub fn differ_in_bytes(&mut self, a: usize, b: usize) {
+        let (a_side, b_side) = (self.a.side, self.b.side);
+        let (a_bytes, b_bytes) = (content(a_side.tree, a_side.data, a), content(b_side.tree, b_side.data, b));
+        let equal = a_bytes.iter().zip(b_bytes).take_while(|(a, b)| a == b).count();
+        self.differ(Change::Value(a, b), Some(Note::FirstByte(equal)));
+    }
+
+    pub fn differ(&mut self, change: Change, note: Option<Note>) {
+        if self.is_misread(change) {
+            return self.leave_out();
+        }
+        self.explained += 1;
         let [path, labeled_path] = self.paths();
         self.found.differences.push(Difference { path, labeled_path, change, note });
+    }
+
+    /// Adds a consequence.
+    pub fn follows(&mut self, change: Change) {
+        if !self.is_misread(change) {
+            self.found.consequences.push(Consequence { path: self.path.as_str().to_owned(), change });
+        }
+    }
+
+    fn is_misread(&self, change: Change) -> bool {
+        let [a, b] = change.nodes();
+        // The value of an array is its count, which can be right although its elements are not.
+        let is_misread = |half: &Half<'_>, node: usize| match (change, length_child(half.side.tree, node)) {
+            (Change::Value(..), Some(length)) => half.damage.is_misread(length),
+            _ => half.damage.is_misread(node),
+        };
+        a.is_some_and(|a| is_misread(&self.a, a)) || b.is_some_and(|b| is_misread(&self.b, b))
+    }
+
+    fn leave_out(&mut self) {
+        self.explained += 1;
+        self.found.has_misread_fields = true;
     }
 }

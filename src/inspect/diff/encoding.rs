@@ -3,10 +3,11 @@
 use std::cmp::Ordering;
 
 use super::Side;
+use super::fields::length_child;
 use crate::protocol::layout::{Flags, Kind, builtin};
 
 /// One of the two messages.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Which {
     /// The first.
     A,
@@ -15,7 +16,7 @@ pub enum Which {
 }
 
 /// What one message has in its encoding, and the other does not.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Encoding {
     /// A compact length instead of one with a fixed size.
     CompactLength,
@@ -75,20 +76,6 @@ pub fn of_tags(sides: [Side<'_>; 2], tags: [Option<usize>; 2]) -> impl Iterator<
     found.into_iter().filter_map(|(encoding, which)| Some((encoding, which?)))
 }
 
-/// The overlong varints in records or embedded data, which are otherwise compared as bytes. Their nodes can only be
-/// paired if both have the same shape.
-pub fn within(sides: [Side<'_>; 2], [a, b]: [usize; 2]) -> Vec<(Which, [usize; 2])> {
-    let inner = |side: Side<'_>, index: usize| index + 2..side.tree.end(index);
-    let (in_a, in_b) = (inner(sides[0], a), inner(sides[1], b));
-    let pairs = in_a.clone().zip(in_b.clone());
-    let is_alike = |(a, b): (usize, usize)| sides[0].tree.nodes[a].kind() == sides[1].tree.nodes[b].kind();
-    if in_a.len() != in_b.len() || !pairs.clone().all(is_alike) {
-        return Vec::new();
-    }
-    let longer = |(a, b)| Some((greater([Some(surplus(sides[0], a)), Some(surplus(sides[1], b))])?, [a, b]));
-    pairs.filter_map(longer).collect()
-}
-
 /// Whether a node is the value of a tagged field.
 pub fn is_tagged(side: Side<'_>, index: usize) -> bool {
     index > 0 && side.tree.nodes[index - 1].is_builtin(builtin::TAG_SIZE)
@@ -108,7 +95,7 @@ fn length_node(side: Side<'_>, index: usize) -> Option<usize> {
     let tree = side.tree;
     match tree.nodes[index].kind() {
         Kind::String | Kind::NullString | Kind::Bytes | Kind::NullBytes => Some(index),
-        _ => tree.children(index).next().filter(|child| tree.nodes[*child].kind() == Kind::Length),
+        _ => length_child(tree, index),
     }
 }
 

@@ -23,12 +23,11 @@ impl<'i> Ignored<'i> {
 
     /// Whether it names a field or an element, which has these nodes and is printed with these paths.
     pub fn matches(&mut self, change: Change, printed: [&str; 2]) -> bool {
-        let has = |side: usize, node: usize| self.aliased[side].binary_search(&node).is_ok();
-        let is_aliased = match change {
-            Change::Value(a, b) | Change::Order(a, b) => has(0, a) || has(1, b),
-            Change::OnlyA(a) => has(0, a),
-            Change::OnlyB(b) => has(1, b),
-        };
+        let is_aliased = change
+            .nodes()
+            .iter()
+            .zip(&self.aliased)
+            .any(|(node, aliased)| node.is_some_and(|node| aliased.binary_search(&node).is_ok()));
         // `Topics[0]` is an element, and not its array.
         let is_printed = |path: &&str| {
             self.path.fit(path) >= Some(Fit::End) && (path.ends_with(']') || !self.text.ends_with(']'))

@@ -1,29 +1,41 @@
 //! Compares two messages of the same API field by field.
 //!
 //! Fields are compared by name and value. The messages may therefore have different versions, and a different
-//! encoding of a length is not a difference. Array elements are paired by their map keys if the definition
-//! has any, otherwise by equality. Lengths, counts and the size of the frame follow from the other values, so
-//! lengths and counts are only compared if a message is malformed.
-//!
+//! encoding of a length is not a difference. The comparison enters whatever the trees have decoded, and names the
+//! deepest field that differs. Lengths and checksums that are right in both messages are listed as consequences.
 //! How the encodings differ is collected separately, by kind.
 //!
-//! Records are compared as bytes, unless a key or value was decoded with a user's schema.
+//! | File | Question |
+//! |---|---|
+//! | `compare` | Which fields of two structures differ? |
+//! | `lists`, `align` | Which elements correspond, and have they moved? |
+//! | `batches`, `records` | Are these the same records in other batches? |
+//! | `derived` | Does a value only follow from others? |
+//! | `damage` | Was a field misread because of a mistake before it? |
+//! | `fields`, `content`, `shared` | What are the fields and values of one message, apart from their encoding? |
 
 mod align;
+mod batches;
 mod compare;
 mod content;
+mod damage;
+mod derived;
 mod encoding;
 mod fields;
+mod half;
 mod ignored;
+mod lists;
 mod records;
 mod shared;
 
 use thiserror::Error;
 
-pub use compare::{compare, compare_labeled};
+pub use align::{Aligned, by_key};
+pub use compare::{Rules, compare, compare_labeled, compare_with};
 pub use content::content;
+pub use damage::Mistakes;
 pub use encoding::{Encoding, EncodingDifference, Which};
-pub use fields::wrong_length;
+pub use fields::{length_child, wrong_length};
 
 use crate::protocol::decode::Heading;
 use crate::protocol::schema::Direction;
@@ -46,6 +58,12 @@ pub struct Comparison {
     /// The differences in the order of the first message, with those that only the second message has in
     /// between.
     pub differences: Vec<Difference>,
+    /// The lengths, counts and checksums that only differ because of the differences.
+    pub consequences: Vec<Consequence>,
+    /// The fields whose records are equal, although their codec, format or batches are not.
+    pub equal_records: Vec<EqualRecords>,
+    /// Whether fields were left out, because a malformed message lacks them or they were misread.
+    pub has_misread_fields: bool,
     /// How the fields of both are encoded differently, in the order of [`Encoding`]. Empty if a message is
     /// malformed, since its fields may be misread.
     pub encodings: Vec<EncodingDifference>,
@@ -73,6 +91,26 @@ pub struct Difference {
     pub note: Option<Note>,
 }
 
+/// A value that is right in both messages, and follows from others that differ.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Consequence {
+    /// Its path.
+    pub path: String,
+    /// Its nodes.
+    pub change: Change,
+}
+
+/// A field with the same keys, values, headers and timestamps in both messages.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct EqualRecords {
+    /// Its path.
+    pub path: String,
+    /// That path with labels in place of indices.
+    pub labeled_path: String,
+    /// The number of records in each message.
+    pub count: usize,
+}
+
 /// The kind of difference. Nodes are identified by their indices in the trees of the first and the second
 /// message.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -87,6 +125,17 @@ pub enum Change {
     OnlyB(usize),
 }
 
+impl Change {
+    /// Its node in each message.
+    pub fn nodes(self) -> [Option<usize>; 2] {
+        match self {
+            Change::Value(a, b) | Change::Order(a, b) => [Some(a), Some(b)],
+            Change::OnlyA(a) => [Some(a), None],
+            Change::OnlyB(b) => [None, Some(b)],
+        }
+    }
+}
+
 /// Additional information about a difference.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Note {
@@ -98,6 +147,12 @@ pub enum Note {
     TagLeftOut,
     /// The position of the first differing byte in strings or bytes. This may be the end of the shorter one.
     FirstByte(usize),
+    /// The positions of the first element that has moved.
+    Moved(usize, usize),
+    /// The records are divided into batches in another way, or these have another format. The numbers of batches.
+    Batches(usize, usize),
+    /// The timestamps of two records whose deltas have different bases.
+    Timestamps(i64, i64),
 }
 
 /// The reason why two messages cannot be compared.

@@ -4,19 +4,22 @@ use std::io::{self, Write};
 
 use serde::Serialize;
 
-use super::text::{Side, first_difference, letter, note_text, value_text};
-use crate::inspect::diff::{Change, Comparison, Difference, Encoding, EncodingDifference};
+use super::bytes::Messages;
+use super::rows::note_text;
+use super::text::{Side, letter};
+use super::values::value_text;
+use crate::inspect::diff::{Change, Comparison, Difference, Encoding, EncodingDifference, Which};
 use crate::render::View;
 use crate::support::escape;
 
 /// The JSON object of a comparison.
-#[derive(Serialize)]
+#[derive(Serialize, Default)]
 #[serde(rename_all = "camelCase")]
 struct Json<'j> {
-    /// The first message.
-    a: Message<'j>,
-    /// The second message.
-    b: Message<'j>,
+    /// The first message; null if the second has no partner.
+    a: Option<Message<'j>>,
+    /// The second message; null if the first has no partner.
+    b: Option<Message<'j>>,
     /// Notes on how the two messages were selected.
     notes: &'j [String],
     /// The number of equal fields.
@@ -33,9 +36,26 @@ struct Json<'j> {
     first_differing_offset: Option<usize>,
     /// The differences.
     differences: Vec<JsonDifference<'j>>,
+    /// The lengths and checksums that follow from the differences; omitted if there are none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    consequences: Vec<JsonConsequence<'j>>,
+    /// The paths of records that are equal in spite of their codec or batches; omitted if there are none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    equal_records: Vec<&'j str>,
     /// The ways in which the encodings differ; omitted if there are none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     encodings: Vec<JsonEncoding<'j>>,
+}
+
+/// A value that follows from a difference.
+#[derive(Serialize)]
+struct JsonConsequence<'j> {
+    /// The path of the field.
+    path: &'j str,
+    /// The field in the first message; null if it does not have it.
+    a: Option<Place>,
+    /// The field in the second message; null if it does not have it.
+    b: Option<Place>,
 }
 
 /// A way in which the encodings differ.
@@ -117,21 +137,43 @@ pub fn write_diff(
     full_values: bool,
 ) -> io::Result<()> {
     let (changed, only_in_a, only_in_b) = comparison.counts();
-    let entry = |difference| entry(difference, a.view, b.view, full_values);
+    let messages = Messages::new([a.view, b.view], full_values);
+    let consequences = comparison.consequences.iter().map(|consequence| {
+        let [a, b] = places(consequence.change, &messages);
+        JsonConsequence { path: &consequence.path, a, b }
+    });
     let json = Json {
-        a: message(a),
-        b: message(b),
+        a: Some(message(a)),
+        b: Some(message(b)),
         notes,
         equal: comparison.equal,
         changed,
         only_in_a,
         only_in_b,
         ignored: comparison.ignored,
-        first_differing_offset: first_difference(a.view.frame.bytes, b.view.frame.bytes),
-        differences: comparison.differences.iter().map(entry).collect(),
+        first_differing_offset: messages.first_difference(),
+        differences: comparison.differences.iter().map(|difference| entry(difference, &messages)).collect(),
+        consequences: consequences.collect(),
+        equal_records: comparison.equal_records.iter().map(|equal| equal.path.as_str()).collect(),
         encodings: comparison.encodings.iter().map(encoding).collect(),
     };
-    escape::write_json(&mut *out, &json)?;
+    write_line(out, &json)
+}
+
+/// Writes a message of a conversation that the other side lacks, with the keys of a comparison.
+///
+/// # Errors
+/// If `out` cannot be written to.
+pub fn write_unpaired(out: &mut dyn Write, which: Which, side: Side<'_>, notes: &[String]) -> io::Result<()> {
+    let json = match which {
+        Which::A => Json { a: Some(message(side)), only_in_a: 1, notes, ..Json::default() },
+        Which::B => Json { b: Some(message(side)), only_in_b: 1, notes, ..Json::default() },
+    };
+    write_line(out, &json)
+}
+
+fn write_line(out: &mut dyn Write, json: &Json<'_>) -> io::Result<()> {
+    escape::write_json(&mut *out, json)?;
     out.write_all(b"\n")
 }
 
@@ -159,20 +201,25 @@ fn message(side: Side<'_>) -> Message<'_> {
     }
 }
 
-fn entry<'j>(difference: &'j Difference, a: View<'_>, b: View<'_>, full: bool) -> JsonDifference<'j> {
-    let place = |view: View<'_>, index: usize| {
+fn entry<'j>(difference: &'j Difference, messages: &Messages<'_>) -> JsonDifference<'j> {
+    let change = match difference.change {
+        Change::Value(..) => "changed",
+        Change::Order(..) => "order",
+        Change::OnlyA(_) => "onlyInA",
+        Change::OnlyB(_) => "onlyInB",
+    };
+    let [a, b] = places(difference.change, messages);
+    JsonDifference { path: &difference.path, change, a, b, note: note_text(difference, messages) }
+}
+
+fn places(change: Change, messages: &Messages<'_>) -> [Option<Place>; 2] {
+    [0, 1].map(|side| {
+        let (view, index) = (messages.views[side], change.nodes()[side]?);
         let node = &view.tree.nodes[index];
         let buffer = view.tree.buffer_at(node.start());
         let offset = buffer.map_or(node.start().into(), |buffer| buffer.place_of(node.start()).into());
         let compression = buffer.map(|buffer| buffer.codec);
-        Some(Place { value: value_text(view, index, full), compression, offset, length: node.len() })
-    };
-    let (change, a_place, b_place) = match difference.change {
-        Change::Value(x, y) => ("changed", place(a, x), place(b, y)),
-        Change::Order(x, y) => ("order", place(a, x), place(b, y)),
-        Change::OnlyA(x) => ("onlyInA", place(a, x), None),
-        Change::OnlyB(y) => ("onlyInB", None, place(b, y)),
-    };
-    let note = note_text(difference, a, b);
-    JsonDifference { path: &difference.path, change, a: a_place, b: b_place, note }
+        let value = value_text(view, index, messages.full_values);
+        Some(Place { value, compression, offset, length: node.len() })
+    })
 }

@@ -1,0 +1,176 @@
+//! A message of one side, and its comparison with a message of the other.
+
+use super::DiffArgs;
+use crate::cli::budget;
+use kdissect::capture::TopicNames;
+use kdissect::input::conversation::Reason;
+use kdissect::input::same_api::of_same_api;
+use kdissect::inspect::diff::{Comparison, Mistakes, NotComparable, Rules, Side, compare_with};
+use kdissect::inspect::matching::repair::Suspect;
+use kdissect::protocol::decode::{Decoder, Frame, Heading, Interpretation};
+use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::tree::Tree;
+use kdissect::render::View;
+use kdissect::render::diff::text::{Side as Shown, label};
+use kdissect::render::message::diagnostics::malformed_texts;
+use kdissect::render::message::repair::{Block, Diagnosis, Hints};
+
+pub const GUESS: &str = "the API of a response is a guess, and others match too; specify it with --response --api NAME --api-version N";
+
+pub struct Message {
+    pub name: String,
+    pub bytes: Vec<u8>,
+    pub is_sized: bool,
+    /// Its number in its input, from 1.
+    pub number: u64,
+    pub frames: usize,
+    pub tree: Tree,
+    /// How to decode it, if `tree` is still empty. The trees of a conversation would take far more memory than its bytes.
+    pub interpretation: Option<Interpretation>,
+    pub heading: Heading,
+    /// The names that a capture has for its topic ids.
+    pub names: TopicNames,
+    pub reason: Reason,
+    /// Says what the input was taken for, if that is not a frame.
+    pub note: Option<String>,
+    /// The cause of its flaw, if it has one.
+    pub diagnosis: Option<Box<Diagnosis>>,
+    /// Whether only bytes follow it that are not a complete frame. `frames` counts them, since `--frame` can select them.
+    pub has_tail: bool,
+    /// Says which bytes of its input belong to no message.
+    pub stray_bytes: Option<String>,
+}
+
+impl Message {
+    pub fn new(name: String, number: u64, frame: Frame<'_>, heading: Heading) -> Message {
+        Message {
+            name,
+            bytes: frame.bytes.to_vec(),
+            is_sized: frame.sized,
+            number,
+            frames: 1,
+            tree: Tree::new(),
+            interpretation: None,
+            heading,
+            names: TopicNames::default(),
+            reason: Reason::Certain,
+            note: None,
+            diagnosis: None,
+            has_tail: false,
+            stray_bytes: None,
+        }
+    }
+
+    /// The message with what it takes to decode it like `tree`.
+    pub fn undecoded(self, tree: &Tree) -> Message {
+        Message { interpretation: Some(Interpretation::of(&self.heading, tree)), ..self }
+    }
+
+    pub fn decode(&mut self, decoder: &mut Decoder<'_>) {
+        if let Some(interpretation) = self.interpretation.take() {
+            let frame = Frame { bytes: &self.bytes, sized: self.is_sized };
+            let heading = decoder.interpreted(frame, &interpretation, &mut self.tree);
+            let lacks_size = self.heading.placement.lacks_size;
+            self.heading = heading;
+            self.heading.placement.lacks_size = lacks_size;
+        }
+        self.tree.report_limits(budget::get());
+        self.tree.report_sections(budget::get());
+    }
+
+    pub fn view<'s>(&'s self, catalogue: &'s Catalogue, show_secrets: bool) -> View<'s> {
+        let frame = Frame { bytes: &self.bytes, sized: self.is_sized };
+        View::new(&self.tree, frame, &self.heading, catalogue)
+            .with_secrets(show_secrets)
+            .with_number(self.number)
+    }
+
+    pub fn shown<'s>(&'s self, catalogue: &'s Catalogue, show_secrets: bool) -> Shown<'s> {
+        Shown { name: &self.name, view: self.view(catalogue, show_secrets) }
+    }
+
+    /// Compares it with a message of the second side.
+    pub fn compare(
+        &self,
+        other: &Message,
+        args: &DiffArgs,
+        catalogue: &Catalogue,
+        skips_correlation_ids: bool,
+    ) -> Result<Comparison, NotComparable> {
+        // Labels have the names of topics. Values are shown as the message has them.
+        let [a, b] = [self, other].map(|one| one.view(catalogue, args.show_secrets).with_names(&one.names));
+        let rules = Rules {
+            ignored: &args.ignore,
+            label: &|change| label(change, a, b),
+            mistakes: [self.mistakes(), other.mistakes()],
+            skips_correlation_ids,
+        };
+        compare_with(self.side(), other.side(), rules)
+    }
+
+    fn side(&self) -> Side<'_> {
+        Side { tree: &self.tree, data: self.tree.data(&self.bytes), heading: &self.heading }
+    }
+
+    fn mistakes(&self) -> Mistakes<'_> {
+        match &self.diagnosis {
+            Some(diagnosis) => Mistakes { wrong: &diagnosis.marks.wrong, misread: &diagnosis.marks.misread },
+            None => Mistakes::default(),
+        }
+    }
+
+    /// Decodes two responses without their requests again, as the API that fits both.
+    pub fn agree_on_api(&mut self, other: &mut Message, decoder: &mut Decoder<'_>) {
+        if let Some([mine, theirs]) =
+            of_same_api((&self.heading, &self.reason), (&other.heading, &other.reason))
+        {
+            self.decode_again(decoder, mine);
+            other.decode_again(decoder, theirs);
+        }
+    }
+
+    fn decode_again(&mut self, decoder: &mut Decoder<'_>, (key, version): (i16, i16)) {
+        if (self.heading.api_key, self.heading.api_version) != (Some(key), Some(version)) {
+            let secrets = self.tree.secret_ranges(&self.bytes);
+            self.heading = decoder.response(
+                Frame { bytes: &self.bytes, sized: self.is_sized },
+                key,
+                version,
+                &mut self.tree,
+            );
+            let frame = Frame { bytes: &self.bytes, sized: self.is_sized };
+            kdissect::inspect::mask::conceal(decoder, frame, &mut self.heading, &mut self.tree);
+            self.tree.hide(&self.bytes, &secrets);
+            let suspect = Suspect::certain(frame, &self.heading, &self.tree);
+            self.diagnosis = Hints::default().diagnose(decoder.catalogue(), &suspect).map(Box::new);
+        }
+    }
+
+    pub fn is_guess(&self) -> bool {
+        self.reason.candidates().len() > 1
+    }
+
+    pub fn is_one_of_several(&self) -> bool {
+        self.frames - usize::from(self.has_tail) > 1
+    }
+
+    pub fn is_sound(&self) -> bool {
+        self.tree.is_sound() && !self.heading.placement.lacks_size
+    }
+
+    /// Its diagnosis, if that has found the mistake.
+    pub fn explanation(&self) -> Option<&Diagnosis> {
+        self.diagnosis.as_deref().filter(|diagnosis| diagnosis.is_explanation())
+    }
+
+    /// What is wrong with it. A mistake that explains the errors of the decoder stands for them.
+    pub fn causes(&self, catalogue: &Catalogue) -> Vec<String> {
+        if let Some(block) = Block::of(self.view(catalogue, false).with_diagnosis(self.explanation())) {
+            return vec![block.summary()];
+        }
+        let mut causes = malformed_texts(&self.tree);
+        causes
+            .extend(self.diagnosis.as_deref().and_then(Diagnosis::words).map(|hint| format!("hint: {hint}")));
+        causes
+    }
+}

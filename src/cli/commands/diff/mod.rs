@@ -1,0 +1,186 @@
+//! `kdissect diff`: compares two messages, or two conversations.
+
+mod captures;
+mod conversation;
+mod frames;
+mod message;
+mod output;
+mod pair;
+
+use std::path::PathBuf;
+
+use crate::cli::account::RunAccount;
+use crate::cli::arguments::options::{ColorArgs, InputArgs, PartArgs, RecordSchemaArgs, SchemaArgs};
+use crate::cli::arguments::settings;
+use crate::cli::budget;
+use crate::cli::exit::{Error, Outcome};
+use conversation::Conversation;
+use kdissect::protocol::decode::Decoder;
+use kdissect::support::budget::Budget;
+use kdissect::support::escape;
+use message::Message;
+use output::{DiffForm, DiffOutputArgs, DiffView};
+
+const EXAMPLES: &str = "\
+Fields are compared by name and value, so the API versions may differ. Differences in their encoding are summarized separately.
+Array elements are paired by their key, such as the name of a topic, or else by similarity. In the output, \
+Topics[1/2] is element 1 in a and element 2 in b.
+Inputs with several frames, and connections of captures, are conversations: their messages are paired by direction, API \
+and order.
+
+Examples:
+  kdissect diff before.bin after.bin
+  kdissect diff --ignore correlation_id before.bin after.bin
+  kdissect diff --view annotated v3.bin v4.bin
+  kdissect diff --frame 2,4 frames.bin
+  kdissect diff --message 12,362 capture.pcap
+  kdissect diff --connection 2,1 java.pcap mine.pcap
+  kdissect diff failure.txt    the output of a test, with an expected and an actual frame
+
+Exit status: 0 if all messages are equal, 1 if they differ, are malformed or incomplete, 2 on wrong usage or if two \
+messages cannot be compared.";
+
+/// Arguments of `kdissect diff`.
+#[derive(clap::Args, Debug)]
+#[command(after_help = EXAMPLES)]
+// The shared options also describe log files and filter captures, which `diff` does not do.
+#[command(mut_arg("input", |input| input.hide(true)), mut_arg("topic", |topic| topic.hide(true)))]
+#[command(mut_arg("topic_names", |names| names.hide(true)))]
+#[command(mut_arg("request", |request| request.help("Treat both frames as requests")))]
+#[command(mut_arg("response", |response| response.help("Treat both frames as responses")))]
+#[command(mut_arg("api", |api| api.help("API of the responses, by name or key")))]
+#[command(mut_arg("api_version", |version| version.help("API version of the responses")))]
+pub struct DiffArgs {
+    /// Two files, a and b, with frames (binary or hex dump) or captures, or one file with both; - for standard input
+    #[arg(value_name = "FILE")]
+    pub files: Vec<PathBuf>,
+
+    #[command(flatten)]
+    pub input: InputArgs,
+
+    #[command(flatten)]
+    pub part: PartArgs,
+
+    /// API version of b, if it differs from that of a
+    #[arg(long, value_name = "N", requires = "api_version", help_heading = "Input")]
+    pub api_version_b: Option<i16>,
+
+    /// Compare only this frame of inputs with several; N,M for frame N of a and frame M of b
+    #[arg(long, value_name = "N[,M]", value_parser = frame_numbers, help_heading = "Input")]
+    pub frame: Option<FrameNumbers>,
+
+    /// Compare messages N and M, as numbered by list; with two captures, N is in the first and M in the second
+    #[arg(long, value_name = "N[,M]", value_parser = frame_numbers, help_heading = "Captures")]
+    #[arg(conflicts_with_all = ["frame", "hex", "base64", "body", "payload", "api", "no_size"])]
+    pub message: Option<FrameNumbers>,
+
+    /// Compare connections N and M, as numbered by list; not needed if each of two captures has one
+    #[arg(long, value_name = "N[,M]", value_parser = frame_numbers, help_heading = "Captures")]
+    #[arg(conflicts_with_all = ["message", "frame", "hex", "base64", "body", "payload", "api", "no_size"])]
+    pub connection: Option<FrameNumbers>,
+
+    /// Treat this TCP port as a broker port
+    #[arg(long, value_name = "PORT", value_delimiter = ',', help_heading = "Captures")]
+    #[arg(conflicts_with_all = ["frame", "hex", "base64", "body", "payload", "api", "no_size"])]
+    pub port: Vec<u16>,
+
+    /// Decrypt TLS with this key log
+    #[arg(long, value_name = "FILE", help_heading = "Captures")]
+    #[arg(conflicts_with_all = ["frame", "hex", "base64", "body", "payload", "api", "no_size"])]
+    pub keylog: Vec<PathBuf>,
+
+    /// Ignore fields with these names or paths, as in --where, including their content
+    #[arg(long, value_name = "NAME", value_delimiter = ',', help_heading = "Output")]
+    pub ignore: Vec<String>,
+
+    /// Show long strings and bytes in full
+    #[arg(long, help_heading = "Output")]
+    pub full_values: bool,
+
+    /// Show secrets (passwords, tokens), which are hidden by default
+    #[arg(long, help_heading = "Output")]
+    pub show_secrets: bool,
+
+    #[command(flatten)]
+    pub out: DiffOutputArgs,
+
+    #[command(flatten)]
+    pub color: ColorArgs,
+
+    #[command(flatten)]
+    pub schemas: SchemaArgs,
+
+    #[command(flatten)]
+    pub values: RecordSchemaArgs,
+}
+
+/// The number of the frame, the message or the connection in each input, counted from 1.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct FrameNumbers {
+    a: usize,
+    b: usize,
+}
+
+fn frame_numbers(text: &str) -> Result<FrameNumbers, String> {
+    let number = |text: &str| {
+        let number = text.parse().ok().filter(|number| *number > 0);
+        number.ok_or_else(|| format!("expected a number of 1 or more, not {}", escape::quoted(text)))
+    };
+    match text.split_once(',') {
+        Some((a, b)) => Ok(FrameNumbers { a: number(a)?, b: number(b)? }),
+        None => number(text).map(|both| FrameNumbers { a: both, b: both }),
+    }
+}
+
+/// What is compared.
+enum Sides {
+    Pair(Box<[Message; 2]>),
+    Conversations(Box<[Conversation; 2]>),
+}
+
+/// Runs `kdissect diff`.
+///
+/// # Errors
+/// If there are not two inputs, one cannot be read, or they cannot be compared.
+pub fn run(args: &DiffArgs, account: &RunAccount) -> Result<Outcome, Error> {
+    if !args.input.topic.is_empty() && args.part.payload.is_none() {
+        return Err(Error(
+            "--topic: diff has no filters; select messages with --frame, --message or --connection"
+                .to_owned(),
+        ));
+    }
+    if args.out.view == DiffView::Annotated && args.form() == DiffForm::Json {
+        return Err(Error("--view annotated: can be written as text or as SVG, but not as JSON".to_owned()));
+    }
+    let catalogue = settings::catalogue_with_records(&args.schemas, &args.values, account)?;
+    let mut decoder = Decoder::new(catalogue);
+    decoder.limits.shows_secrets = args.show_secrets;
+    decoder.limits.decompressed = budget::decompressed();
+    // Both messages are in memory as a whole.
+    decoder.limits = decoder.limits.undivided(&Budget::new(budget::get().bytes() / 2));
+    let sides = if captures::are_given(args) {
+        captures::read_sides(args, &decoder, account)?
+    } else {
+        frames::read_sides(args, &decoder, account)?
+    };
+    // The other messages of a capture do not change the status.
+    account.flaws_are_shown();
+    match sides {
+        Sides::Pair(messages) => pair::run(args, *messages, &mut decoder),
+        Sides::Conversations(sides) => conversation::run(args, *sides, &mut decoder),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn frames_are_counted_from_one() {
+        assert_eq!(frame_numbers("3"), Ok(FrameNumbers { a: 3, b: 3 }));
+        assert_eq!(frame_numbers("2,4"), Ok(FrameNumbers { a: 2, b: 4 }));
+        for text in ["0", "", "1,", ",1", "1,2,3", "-1", "x"] {
+            assert!(frame_numbers(text).is_err(), "{text}");
+        }
+    }
+}
