@@ -66,8 +66,13 @@ fn a_damaged_batch_is_a_batch_for_every_command(sweep: &Sweep) {
     for start in sweep.of([0, 8, 12]) {
         let text = hex(&batch[start..]);
         let diff = kdissect(["diff"]).arg(&path).arg("-").run_with(&text);
-        assert!(diff.text().contains("recordCount"), "{start}: {diff:?}");
-        for ran in [run("--view tree", &text), run("check", &text), run("list", &text), diff] {
+        // It names the mistake, and not the checksum that only reveals it.
+        let all = diff.text().to_owned() + &diff.errors;
+        assert!(
+            diff.status == 1 && all.contains("recordCount") && !all.contains("Response"),
+            "{start}: {all}"
+        );
+        for ran in [run("--view tree", &text), run("check", &text), run("list", &text)] {
             let all = String::from_utf8_lossy(&ran.bytes).into_owned() + &ran.errors;
             assert!(
                 ran.status == 1 && all.contains("checksum") && !all.contains("Response"),

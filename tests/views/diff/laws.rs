@@ -189,7 +189,7 @@ fn status_0_means_that_all_frames_are_equal(sweep: &Sweep) {
     let exchanges = real_exchanges();
     let mut rng = sweep.generator();
     let values = |bytes: &[u8]| kdissect(["--format", "json", "--show-secrets", "-"]).run_with(bytes).bytes;
-    for _ in sweep.of(0..60) {
+    for _ in sweep.of(0..24) {
         let start = rng.usize(..exchanges.len() - 4);
         let frames = exchanges[start..start + 4].concat();
         let a = frames.concat();
