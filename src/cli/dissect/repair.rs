@@ -5,6 +5,7 @@ use std::io::{self, IsTerminal};
 
 use super::Presenter;
 use crate::cli::arguments::options::RepairArg;
+use crate::cli::output::output_files;
 use kdissect::inspect::matching::repair::{Repaired, Suspect};
 use kdissect::protocol::tree::Tree;
 use kdissect::render::View;
@@ -68,6 +69,7 @@ impl Presenter<'_> {
             }
             Err(reason) => return self.without_repair(Some(diagnosis), &reason),
         };
+        output_files::has_repaired();
         let defaults =
             if repaired.has_defaults() { "; missing fields have their default values" } else { "" };
         let hint = if is_sure { description } else { format!("a guess: {description}") };

@@ -34,6 +34,7 @@ static OUTPUT_IDS: OnceLock<Vec<FileId>> = OnceLock::new();
 static PENDING: Mutex<Vec<PendingFile>> = Mutex::new(Vec::new());
 static KEEPS_EXISTING: AtomicBool = AtomicBool::new(false);
 static HAS_READ: AtomicBool = AtomicBool::new(false);
+static HAS_REPAIRED: AtomicBool = AtomicBool::new(false);
 static IS_PRIVATE: AtomicBool = AtomicBool::new(false);
 
 /// Collects the inputs of the run.
@@ -134,6 +135,11 @@ pub fn replace_existing() {
     HAS_READ.store(true, Relaxed);
 }
 
+/// Records that a repair was applied, without which the output is no repaired segment.
+pub fn has_repaired() {
+    HAS_REPAIRED.store(true, Relaxed);
+}
+
 /// Who may read the outputs.
 pub fn access() -> Access {
     if IS_PRIVATE.load(Relaxed) { Access::Private } else { Access::Usual }
@@ -162,7 +168,8 @@ pub fn finish(result: Result<Outcome, Error>) -> Result<Outcome, Error> {
         };
         let name = escape::file_name(file.target());
         if !has_failed {
-            if replacement::is_segment(file.target()) && !replacement::is_segment(file.path()) {
+            let is_repaired_segment = || HAS_REPAIRED.load(Relaxed) && replacement::is_segment(file.path());
+            if replacement::is_segment(file.target()) && !is_repaired_segment() {
                 replacement::check(file.target(), NewContent::Other)?;
             }
             file.commit(access()).map_err(|error| Error(format!("{name}: {error}")))?;

@@ -8,10 +8,11 @@ use std::path::Path;
 use crate::cli::exit::Error;
 use crate::cli::inputs::rows::{has_records, log_file};
 use kdissect::capture::file::{application, recognize};
+use kdissect::input::packed_files::PackedFile;
 use kdissect::learn::tour::TOURS;
 use kdissect::support::escape;
 
-/// The number of bytes of a capture that are searched for its application.
+/// The number of bytes of a file that are read to identify it.
 const HEAD: u64 = 1 << 20;
 
 /// What is written to a file.
@@ -40,6 +41,7 @@ pub fn check(path: &Path, new: NewContent<'_>) -> Result<(), Error> {
             _ => "a packet capture that this command did not write",
         },
         None if is_segment(path) && new != NewContent::RepairedSegment => "a log segment",
+        None if is_packed(path) => "a file that may contain a capture or a log segment",
         None => return Ok(()),
     };
     Err(Error(format!(
@@ -51,6 +53,14 @@ pub fn check(path: &Path, new: NewContent<'_>) -> Result<(), Error> {
 /// Whether a file exists and is a log segment.
 pub fn is_segment(path: &Path) -> bool {
     path.is_file() && log_file(path).is_some_and(|file| has_records(&file))
+}
+
+/// Whether a file is compressed, an archive, or a capture in a format that needs converting.
+fn is_packed(path: &Path) -> bool {
+    let mut head = Vec::new();
+    path.is_file()
+        && File::open(path).and_then(|file| file.take(HEAD).read_to_end(&mut head)).is_ok()
+        && PackedFile::of(&head).is_some()
 }
 
 /// The first bytes of a file, if it is a capture.

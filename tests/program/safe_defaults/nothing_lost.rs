@@ -18,7 +18,8 @@ fn no_command_replaces_a_foreign_capture_or_a_segment() {
     runs.retain(|arguments| arguments[0] != "export");
     runs.extend([vec!["sample", "Fetch"], vec!["page", "Fetch"], vec!["encode", "in.pcap"], vec!["tour"]]);
     for arguments in runs {
-        for (name, content) in [("old", original.clone()), ("old.bin", segment(&[&value]))] {
+        let xz = b"\xfd7zXZ\0\0\x04".to_vec();
+        for (name, content) in [("old", original.clone()), ("old.bin", segment(&[&value])), ("old.xz", xz)] {
             place.write(name, &content);
             let ran = place.run(&[&arguments[..], &["-o", name]].concat());
             assert!(ran.status == 2 && place.read(name) == content, "{arguments:?}: {}", ran.errors);
@@ -29,6 +30,23 @@ fn no_command_replaces_a_foreign_capture_or_a_segment() {
         let write = |writer| place.run(&[writer, "in.pcap", "-o", command]).status;
         assert_eq!([write(command), write(command), write(other)], [0, 0, 2]);
         assert!(contains(&place.read(command), &format!("kdissect {command}")));
+    }
+}
+
+#[test]
+fn a_segment_is_replaced_only_if_something_was_repaired() {
+    let mut place = Workplace::new();
+    let [old, new] = [(); 2].map(|()| segment(&[&place.word()]));
+    let mut damaged = new.clone();
+    // The checksum.
+    damaged[17..21].fill(0);
+    for (input, status, expected) in [(&new, 2, &old), (&damaged, 0, &new)] {
+        place.write("in/00000000000000000000.log", input);
+        place.write("other.log", &old);
+        let arguments =
+            ["--repair=guess", "--format", "raw", "in/00000000000000000000.log", "-o", "other.log"];
+        let ran = place.run(&arguments);
+        assert!(ran.status == status && place.read("other.log") == *expected, "{ran:?}");
     }
 }
 
