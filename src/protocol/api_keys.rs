@@ -34,6 +34,7 @@ pub(crate) const ALTER_PARTITION_REASSIGNMENTS: i16 = 45;
 pub(crate) const LIST_PARTITION_REASSIGNMENTS: i16 = 46;
 pub(crate) const OFFSET_DELETE: i16 = 47;
 pub(crate) const ALTER_PARTITION: i16 = 56;
+pub(crate) const ENVELOPE: i16 = 58;
 pub(crate) const DESCRIBE_CLUSTER: i16 = 60;
 pub(crate) const DESCRIBE_PRODUCERS: i16 = 61;
 pub(crate) const BROKER_REGISTRATION: i16 = 62;

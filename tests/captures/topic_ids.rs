@@ -121,11 +121,13 @@ fn a_pipe_with_too_many_unnamed_ids_is_incomplete() {
     for (count, is_incomplete) in [(10_000, false), (10_001, true)] {
         let ran = list().arg("-").run_with(&capture(count));
         assert_eq!(ran.errors.contains("incomplete: --topic"), is_incomplete, "{}", ran.errors);
-        assert_eq!(ran.status, i32::from(is_incomplete));
+        // Any id without a name may be that of the topic.
+        assert_eq!(ran.status, 1);
     }
     let file = tempfile::NamedTempFile::new().unwrap();
     fs::write(&file, capture(10_001)).unwrap();
-    assert_eq!(list().arg(file.path()).run().status, 0);
+    let ran = list().arg(file.path()).run();
+    assert!(ran.status == 1 && !ran.errors.contains("incomplete: --topic"), "{}", ran.errors);
 }
 
 #[test]

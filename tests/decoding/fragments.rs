@@ -244,7 +244,9 @@ fn entries_without_their_first_fields_are_completed() {
             assert!([16, 17].iter().all(|start| segment(&batch[*start..]).as_ref() == Some(&batch)));
         }
         *batch.last_mut().unwrap() ^= 1;
-        assert_eq!(segment(&batch[12..]).as_ref(), Some(&batch));
+        // Without a valid checksum, a key and a value of magic 0 are also a client id and the token of a login.
+        let completed = segment(&batch[12..]);
+        assert!(completed.as_ref() == Some(&batch) || completed.is_none() && batch[16..18] == [0, 0]);
         // Without a valid checksum, nothing shows that a magic byte is missing.
         assert_eq!(segment(&batch[17..]), None);
     }

@@ -72,7 +72,6 @@ struct Taken {
     /// Whether there is neither an error nor a note.
     is_confident: bool,
     is_unknown: bool,
-    has_secret: bool,
 }
 
 impl Taken {
@@ -109,7 +108,6 @@ fn take(bytes: &[u8]) -> Taken {
         size: found.frame.size(),
         is_confident: tree.is_sound() && !found.is_unsized && found.notes(catalogue()).is_empty(),
         is_unknown: found.reason == Reason::Nothing,
-        has_secret: tree.holds_secret(0),
     }
 }
 
@@ -300,9 +298,9 @@ fn a_size_field_that_no_frame_has_is_shown_only_before_an_unmistakable_message(s
             continue;
         }
         let half = take(&[&size[..], &real.content[..real.content.len() / 2]].concat());
-        // The header of a request that can carry a secret keeps it hidden.
-        let is_sensitive = half.has_secret && matches!(real.truth, Truth::Request(_));
-        assert!(!is_absurd(&half) || is_sensitive, "{:?}: {half:?}", real.truth);
+        // An API key and a client id are unmistakable.
+        let is_named = matches!(real.truth, Truth::Request(_)) && half.named == [real.truth];
+        assert!(!is_absurd(&half) || is_named, "{:?}: {half:?}", real.truth);
     }
     let frame = fs::read(common::samples().join("metadata_response_v12.bin")).unwrap();
     for size in [[0; 4], [0xff; 4], [frame[3], 0, 0, 0], *b"size"] {

@@ -35,6 +35,8 @@ fn counts_are_exact(divisor: usize, small_memory: &str) {
     check_list("all");
     check_export("all");
     for command in ["cut", "cut --messages", "scrub"] {
+        // No command replaces the capture of another.
+        _ = fs::remove_file(folder.path().join("copy"));
         let ran = run(&format!("{command} all -o copy"));
         assert_eq!((ran.status, &*ran.errors), (0, ""), "{command}");
         assert!(fs::metadata(folder.path().join("copy")).unwrap().len() > counts.bytes as u64);

@@ -433,7 +433,11 @@ impl Conversation {
         let catalogue = decoder.catalogue();
         let frame = extent.frame(window);
         let len = extent.len.unwrap_or(extent.frame_len);
+        let is_stated = matches!(self.wanted, Wanted::ResponsesOf(key)
+            if !catalogue.can_carry_secret(Direction::Response, key, None));
         let guess = match &identity {
+            // Only the version is a guess, and none has secrets.
+            Identity::Guess(_) if is_stated => None,
             Identity::Request | Identity::Specified | Identity::Answer(_) | Identity::Token => None,
             Identity::InTurn(_) => Some(&[][..]),
             Identity::Guess(candidates) | Identity::Unknown(candidates) => Some(&candidates[..]),

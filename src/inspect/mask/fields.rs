@@ -3,6 +3,7 @@
 use std::ops::Range;
 
 use super::runs::leading_text;
+use crate::protocol::api_keys::ENVELOPE;
 use crate::protocol::layout::{Flags, Kind, Node, builtin};
 use crate::protocol::schema::Secrecy;
 use crate::protocol::schema::configs::is_in_names;
@@ -37,6 +38,7 @@ impl Fields {
         let mut doubt = errors.map(|error| error.offset).min().unwrap_or(u32::MAX);
         let mut fields = Fields::default();
         let mut records_end = 0;
+        let is_envelope = tree.root_layout().is_some_and(|root| root.api_key == Some(ENVELOPE));
         for (index, node) in tree.nodes.iter().enumerate() {
             let range = node.start() as usize..node.stop() as usize;
             if index < records_end || !node.is_in_frame() {
@@ -47,8 +49,12 @@ impl Fields {
                 records_end = tree.end(index);
                 continue;
             }
-            let is_odd = is_odd(frame, node) || is_guess && node.kind() == Kind::UnknownTag;
-            fields.has_odd_value |= is_odd && !node.is_secret();
+            let follows_secret = fields.marked.last().is_some_and(|secret| secret.end == range.start);
+            let is_odd = is_odd(frame, node)
+                || follows_secret && is_large_number(frame, node)
+                || is_guess && node.kind() == Kind::UnknownTag;
+            // The message within an envelope can be malformed while the envelope is valid.
+            fields.has_odd_value |= if node.is_secret() { is_envelope && is_undecoded(node) } else { is_odd };
             if is_odd || is_place_for_secret(tree, index) {
                 doubt = doubt.min(node.start());
             }
@@ -70,7 +76,7 @@ impl Fields {
     fn add_secret(&mut self, frame: &[u8], node: &Node) {
         let content = node.secret_content(frame);
         let is_small_numbers = frame[content.clone()].iter().all(|byte| matches!(byte, ..b' ' | 0xff));
-        if !is_small_numbers && !UNDECODED.iter().any(|field| node.is_builtin(*field)) {
+        if !is_small_numbers && !is_undecoded(node) {
             self.marked.push(content);
         }
     }
@@ -85,6 +91,15 @@ impl Fields {
             _ => self.others.push(range),
         }
     }
+}
+
+fn is_undecoded(node: &Node) -> bool {
+    UNDECODED.iter().any(|field| node.is_builtin(*field))
+}
+
+/// Whether a number is too large for what follows a secret: a flag, a source or a time. It may be the secret's end.
+fn is_large_number(frame: &[u8], node: &Node) -> bool {
+    node.kind() == Kind::Int && !matches!(node.bytes(frame), [..b' '] | [0 | 0xff, ..] | [0x7f, 0xff, ..])
 }
 
 /// Whether the fields after a diagnostic may be misread. A wrong size field moves none of them.
@@ -113,7 +128,7 @@ pub(super) fn truncated_value(frame: &[u8], tree: &Tree) -> Option<TruncatedValu
     // A length that exceeds the whole frame was misread.
     (stated < size.into()).then(|| TruncatedValue {
         length: bytes_of_number(frame, end.offset as usize, stated as i64),
-        is_secret: !matches!(secrecy, Secrecy::None | Secrecy::IfNoConfigName),
+        is_secret: secrecy.is_for_secrets(),
     })
 }
 
@@ -147,7 +162,7 @@ fn is_odd(frame: &[u8], node: &Node) -> bool {
         // One random id in fifty is four characters, so an int32 counts only as a part of a longer text.
         Kind::Int if node.len() >= 4 && !node.flags().contains(Flags::HEADER) => {
             let around = &frame[start.saturating_sub(1)..frame.len().min(stop + 1)];
-            is_text(&frame[start..stop]) && around.windows(5).any(is_text)
+            is_text(&frame[start..start + 4]) && around.windows(5).any(is_text)
         }
         _ => false,
     }

@@ -45,10 +45,10 @@ impl Doubtful<'_> {
         // Reason 4: records, and Kafka's configs.
         let open = without(all, &fields.records);
         let batches = merged(open.iter().flat_map(|range| entries_in(self.bytes(), range)));
-        let has_sign = |batch: &Range<usize>| {
-            Bindings::get().shapes().may_have_secret_in_records(&self.bytes()[batch.clone()])
+        let has_sign = |batch: &&Range<usize>| {
+            Bindings::get().shapes().may_have_secret_in_records(&self.bytes()[batch.start..batch.end])
         };
-        hidden.extend(batches.iter().cloned().filter(has_sign));
+        hidden.extend(batches.iter().filter(has_sign).cloned());
         let open = without(&open, &batches);
         let signs = Signs::of(self.bytes(), &open);
         // The length of a truncated value is a number, even if random bytes follow it.
@@ -134,7 +134,9 @@ impl Doubtful<'_> {
 
     /// Whether its header, its request or the user names a type without secrets.
     fn is_named(&self) -> bool {
-        self.message.guess.is_none() && self.is_harmless() && self.has_credible_header()
+        let Exposed { frame, guess, .. } = *self.message;
+        let begins_with_text = frame.sized && leading_text(frame.bytes).len() >= MIN_CHARACTERS;
+        guess.is_none() && !begins_with_text && self.is_harmless() && self.has_credible_header()
     }
 
     /// Whether it is valid as far as its input goes, and that ends before its frame does.
@@ -214,13 +216,15 @@ impl Doubtful<'_> {
         is_whole && self.heading.placement.rival.is_none()
     }
 
-    /// Whether a confident repair gives a message without secrets, and no other type that it may have has any.
+    /// Whether a confident repair gives a message without secrets, and no type that it is guessed to have has any.
     fn has_harmless_repair(&self, work: &mut usize) -> bool {
         let Exposed { frame, len, following, is_delimited, guess, .. } = *self.message;
         let has_secrets =
             |found: &Candidate| self.catalogue.can_carry_secret(found.direction, found.api_key, None);
         let Some((key, version)) = self.heading.api_key.zip(self.heading.api_version) else { return false };
-        if self.is_valid() || guess.unwrap_or_default().iter().any(has_secrets) {
+        if self.is_valid()
+            || guess.is_some_and(|others| !self.is_harmless() || others.iter().any(has_secrets))
+        {
             return false;
         }
         let mut repairer = Repairer::new(self.catalogue);

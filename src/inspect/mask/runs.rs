@@ -6,7 +6,7 @@ use crate::protocol::schema::configs::is_in_names;
 use crate::support::ranges::merged;
 
 pub(super) const MIN_CHARACTERS: usize = 4;
-pub(super) const MIN_BINARY: usize = 8;
+pub(crate) const MIN_BINARY: usize = 8;
 /// A key has at least this many bytes, apart from a few at its ends that look like small numbers.
 const MIN_KEY: usize = 30;
 
@@ -123,7 +123,7 @@ mod tests {
             b"\0\0\x01\x8b\xcf\xe5\x68\0\x02\x01\x03\x02\x01\x04\x05\x06",
             b"",
         ] {
-            assert_eq!(hidden(bytes), [b""; 0], "{bytes:02x?}");
+            assert!(hidden(bytes).is_empty(), "{bytes:02x?}");
         }
     }
 
@@ -133,6 +133,6 @@ mod tests {
         let key = Vec::from_iter(std::iter::repeat_with(|| random.u8(1..255)).take(64));
         assert_eq!(keys(&key, 0..key.len()).len(), 1);
         let topic = [&b"orders.shipped.europe"[..], &key[..16]].concat();
-        assert_eq!(keys(&topic, 0..topic.len()), []);
+        assert!(keys(&topic, 0..topic.len()).is_empty());
     }
 }

@@ -14,7 +14,7 @@ use crate::protocol::decode::frame::Frame;
 use crate::protocol::decode::receiver::Receiver;
 use crate::protocol::decode::records;
 use crate::protocol::layout::{Catalogue, Field, Flags, Kind, Layout, LayoutId, Node, NodeType, builtin};
-use crate::protocol::schema::{Direction, Meaning, MeaningKind, Role, Secrecy};
+use crate::protocol::schema::{Direction, Meaning, MeaningKind, Role};
 use crate::protocol::tree::{Diagnostic, DiagnosticKind, Limit, Severity, Tree};
 
 /// How completely bytes can be decoded with a layout. Higher is better.
@@ -477,7 +477,7 @@ pub(super) fn text_weight(field: &Field, bytes: &[u8], counted: usize) -> i64 {
 /// Returns the weight of bytes that are not decoded further, in quarters of a bit. Tokens are text; most other
 /// data contains integers that start with zeros.
 pub(super) fn bytes_weight(field: &Field, bytes: &[u8]) -> i64 {
-    let is_token = field.secrecy != Secrecy::None;
+    let is_token = field.secrecy.is_for_secrets();
     let weight = |byte: &u8| match byte {
         b' '..=b'~' if is_token => letter(*byte),
         b' '..=b'~' => 3,

@@ -18,7 +18,7 @@ pub(crate) use records::is_filler;
 use crate::protocol::codec::protobuf::{Head, Wire};
 use crate::protocol::decode::payload::sasl_part;
 use crate::protocol::layout::{Field, Flags, Kind, Node, builtin};
-use crate::protocol::schema::{Role, Secrecy};
+use crate::protocol::schema::Role;
 use crate::protocol::tree::{Data, DiagnosticKind, Limit, Tree};
 use crate::support::budget::Budget;
 
@@ -237,5 +237,5 @@ fn truncated_field(frame: &[u8], tree: &Tree, out: &mut [u8]) {
 
 /// Whether a field has other text than a name.
 fn is_text(field: &Field) -> bool {
-    field.secrecy != Secrecy::None || field.role == Some(Role::ErrorMessage)
+    field.secrecy.is_for_secrets() || field.role == Some(Role::ErrorMessage)
 }

@@ -174,6 +174,13 @@ pub(crate) enum Secrecy {
     IfUndecoded,
 }
 
+impl Secrecy {
+    /// Whether the field is meant for secrets. A name has one only by mistake.
+    pub fn is_for_secrets(self) -> bool {
+        !matches!(self, Secrecy::None | Secrecy::IfNoConfigName)
+    }
+}
+
 impl Bindings {
     /// Returns the embedded bindings.
     pub fn get() -> &'static Bindings {

@@ -56,10 +56,14 @@ impl Tree {
             let is_leaf_secret = || self.leaf_with(at).is_some_and(|leaf| self.nodes[leaf].is_secret());
             let is_hidden = match &self.diagnostics[place].kind {
                 DiagnosticKind::Violation(_) => is_leaf_secret(),
-                DiagnosticKind::BadSize { .. } | DiagnosticKind::RegistryValue { .. } => overlaps(mask, 0..4),
+                DiagnosticKind::BadSize { .. } => overlaps(mask, 0..4),
+                // The last two bytes of a large id can join the run of its value.
+                DiagnosticKind::RegistryValue { .. } => overlaps(mask, 0..3),
                 DiagnosticKind::UnknownApi { .. } | DiagnosticKind::UnknownVersion { .. } => {
                     overlaps(mask, header_at..header_at + 4)
                 }
+                // It also quotes the tag before.
+                DiagnosticKind::TagOrder { .. } => overlaps(mask, 0..at as usize + 1),
                 kind => {
                     let is_masked = |number| overlaps(mask, bytes_of_number(frame, at as usize, number));
                     kind.quoted_number().is_some_and(is_masked) || hides_size && kind.quotes_size()
@@ -98,7 +102,7 @@ impl DiagnosticKind {
             NegativeLength { value } => Some(value),
             Presence { value, .. } => Some(value.into()),
             BoolByte { value } => Some(value.into()),
-            TagOrder { tag, .. } | TagRest { tag, .. } | ForeignTag { tag, .. } => Some(tag.into()),
+            TagRest { tag, .. } | ForeignTag { tag, .. } => Some(tag.into()),
             UnknownPayload { version, .. } => Some(version.into()),
             UnfitVersion { version, .. } => Some(version.into()),
             _ => None,

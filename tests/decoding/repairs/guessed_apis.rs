@@ -76,7 +76,8 @@ fn a_repair_stays_sure_if_the_values_leave_no_doubt() {
 fn a_response_may_begin_after_its_correlation_id() {
     for (key, version, name) in [(3, 12, "Metadata"), (11, 7, "JoinGroup"), (15, 5, "DescribeGroups")] {
         let valid = valid_frame((Response, key, version), 0, "", 0);
-        let ran = kdissect(["--repair=guess", "--format", "raw", "-"]).run_with(&valid[8..]);
+        let ran =
+            kdissect(["--repair=guess", "--format", "raw", "--show-secrets", "-"]).run_with(&valid[8..]);
         assert!(
             ran.errors.contains("after the correlation id") && ran.errors.contains(name),
             "{}",

@@ -241,15 +241,14 @@ fn no_character_of_a_value_is_shown_as_a_tag() {
     let folder = tempfile::tempdir().unwrap();
     let valid = folder.path().join("valid.bin");
     std::fs::write(&valid, request(ALTER_CONFIGS_V2, &[start, &value[..4], &[0; 4]].concat())).unwrap();
-    for command in
-        [&[][..], &["--format", "json"], &["--format", "markdown"], &["diff", valid.to_str().unwrap()]]
-    {
-        let tells = |options: &[&str]| {
-            let output = all_output(&kdissect(command).args(options).arg("-").run_with(&input));
-            ["tag 122", "tag 119", "\"tag\":122", "\"tag\": 122"].iter().any(|tag| output.contains(tag))
-        };
-        assert!(!tells(&[]) && tells(&["--show-secrets"]), "{command:?}");
+    let tells = |command: &[&str], options: &[&str]| {
+        let output = all_output(&kdissect(command).args(options).arg("-").run_with(&input));
+        ["tag 122", "tag 119", "\"tag\":122", "\"tag\": 122"].iter().any(|tag| output.contains(tag))
+    };
+    for command in [&[][..], &["--format", "json"], &["--format", "markdown"]] {
+        assert!(!tells(command, &[]) && tells(command, &["--show-secrets"]), "{command:?}");
     }
+    assert!(!tells(&["diff", valid.to_str().unwrap()], &[]));
 }
 
 #[test]

@@ -123,7 +123,7 @@ pub(super) fn readings(catalogue: &Catalogue, input: &[u8], starts: &[EntryStart
 /// A frame with a wrong header can pass for an entry without its beginning. A config, a token or a key speaks against that.
 fn is_frame_with_secret(catalogue: &Catalogue, reading: &Reading, input: &[u8]) -> bool {
     let Subject::Entries(start @ EntryStart::Before(_)) = reading.subject else { return false };
-    let signs = Signs::of(input, &[0..input.len()]);
+    let signs = Signs::of(input, std::slice::from_ref(&(0..input.len())));
     let has_any = || {
         signs.first_certain.or(signs.first_likely).is_some()
             || !keys(input, 0..input.len()).is_empty()

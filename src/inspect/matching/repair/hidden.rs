@@ -5,7 +5,7 @@ use std::ops::Range;
 use super::difference::{Cause, Difference, replacements};
 use super::repaired::Repaired;
 use super::suspect::Suspect;
-use crate::inspect::mask::runs::runs;
+use crate::inspect::mask::runs::{MIN_BINARY, runs};
 use crate::protocol::decode::Decoder;
 use crate::protocol::tree::Tree;
 use crate::support::ranges::{merged, overlaps, within};
@@ -14,7 +14,10 @@ impl Suspect<'_> {
     /// The hidden ranges among the first `len` bytes of its input. Beyond the frame, no run has a reason to be shown.
     pub(crate) fn hidden(&self, len: usize) -> Vec<Range<usize>> {
         let end = len.min(self.input.len());
-        let beyond = runs(self.input, self.frame.bytes.len().min(end)..end);
+        let start = self.frame.bytes.len().min(end);
+        // The size field can divide a run.
+        let found = runs(self.input, start.saturating_sub(MIN_BINARY)..end);
+        let beyond = within(&found, start..end);
         merged(self.tree.secret_ranges(self.frame.bytes).into_iter().chain(beyond))
     }
 }

@@ -132,7 +132,8 @@ impl Repaired {
     /// hides stays hidden.
     pub fn show(&self, decoder: &mut Decoder<'_>, shows_secrets: bool, tree: &mut Tree) -> Heading {
         let mut heading = self.decode(decoder, tree);
-        let hides_bytes = !shows_secrets && !(self.hidden.is_empty() && self.hidden_written.is_empty());
+        let hides_bytes =
+            !shows_secrets && [&self.hidden, &self.hidden_written].iter().any(|ranges| !ranges.is_empty());
         if hides_bytes {
             tree.hide(&self.bytes, &self.hidden);
             heading.forget_hidden(self.frame(), tree);

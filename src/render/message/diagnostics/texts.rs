@@ -209,7 +209,6 @@ fn shortage(wanted: u64, found: u64, limit: Limit) -> String {
     format!("{}, only {found} left in {}", bytes_counted(wanted), limit_text(limit))
 }
 
-/// The range of bytes that a field must not exceed, with its size.
 /// The text of a diagnostic whose numbers may be bytes of a secret.
 fn without_numbers(kind: &DiagnosticKind) -> Clauses {
     use DiagnosticKind as Kind;
@@ -220,14 +219,17 @@ fn without_numbers(kind: &DiagnosticKind) -> Clauses {
         }
         Kind::BadSize { .. } | Kind::Cut { .. } | Kind::Uncounted { .. } => "invalid frame size",
         Kind::UnknownApi { .. } | Kind::UnknownVersion { .. } => "unknown API key or version",
-        Kind::Short { .. } | Kind::Length { .. } | Kind::Count { .. } => {
-            "more bytes are needed than are left"
-        }
+        Kind::Short { limit, .. } | Kind::Length { limit, .. } | Kind::Count { limit, .. } => match limit {
+            Limit::Cut { .. } => "more bytes are needed, but the input ends inside the frame",
+            _ => "more bytes are needed than are left",
+        },
+        Kind::TagOrder { .. } => "tags should be in ascending order",
         _ => "invalid value",
     };
     clauses!["{text}", "the number is hidden because it may be part of a secret"]
 }
 
+/// The range of bytes that a field must not exceed, with its size.
 fn limit_text(limit: Limit) -> String {
     match limit {
         Limit::Frame { size } => format!("the frame (size {size})"),
