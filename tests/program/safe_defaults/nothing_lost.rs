@@ -41,10 +41,9 @@ fn a_segment_is_replaced_only_if_something_was_repaired() {
     // The checksum.
     damaged[17..21].fill(0);
     for (input, status, expected) in [(&new, 2, &old), (&damaged, 0, &new)] {
-        place.write("in/00000000000000000000.log", input);
+        place.write("mine.bin", input);
         place.write("other.log", &old);
-        let arguments =
-            ["--repair=guess", "--format", "raw", "in/00000000000000000000.log", "-o", "other.log"];
+        let arguments = ["--repair=guess", "--format", "raw", "mine.bin", "-o", "other.log"];
         let ran = place.run(&arguments);
         assert!(ran.status == status && place.read("other.log") == *expected, "{ran:?}");
     }
