@@ -101,8 +101,13 @@ impl Masker {
         let doubtful =
             Doubtful { catalogue: decoder.catalogue(), message, heading, tree, is_guess, seam: before };
         if let Some(mask) = doubtful.mask(&mut self.work) {
-            let last = message.following[..message.len].iter().rev().take(MIN_CHARACTERS);
-            *seam = Seam(last.take_while(|byte| !byte.is_ascii_control()).count() as u8);
+            let characters_before = |end: usize| {
+                let last = message.following[..end].iter().rev().take(MIN_CHARACTERS);
+                last.take_while(|byte| !byte.is_ascii_control()).count() as u8
+            };
+            // After a repair, reading can go on where the size field says.
+            let stated_end = message.frame.bytes.len().min(message.len);
+            *seam = Seam(characters_before(message.len).max(characters_before(stated_end)));
             tree.set_mask(message.frame.bytes, mask);
             heading.forget_hidden(message.frame, tree);
         }
