@@ -62,7 +62,7 @@ fn counts_are_exact(divisor: usize, small_memory: &str) {
     assert_eq!(rows("partitions").len(), counts.partitions);
 
     for command in
-        ["list", "stats", "export -o small-tables", "cut -o copy", "cut --messages -o copy", "scrub -o copy"]
+        ["list", "stats", "export -o small-tables", "cut -o cut", "cut --messages -o cut", "scrub -o copy"]
     {
         let ran = run(&format!("{command} all --max-memory {small_memory}"));
         let is_reported = ran.errors.contains("incomplete") && ran.errors.contains("--max-memory");
