@@ -112,8 +112,12 @@ impl<'a> Piece<'a> {
 
     /// Returns the lines, without their line breaks.
     pub(super) fn lines(self) -> impl Iterator<Item = Piece<'a>> {
-        self.parts(|c| c == '\n')
-            .map(|line| Piece { at: line.at, text: line.text.strip_suffix('\r').unwrap_or(line.text) })
+        let mut next = self.at;
+        self.text.split('\n').map(move |line| {
+            let at = next;
+            next += line.len() + 1;
+            Piece { at, text: line.strip_suffix('\r').unwrap_or(line) }
+        })
     }
 
     /// Returns the parts separated by white space.

@@ -1,5 +1,6 @@
 //! The cells of a row, in each notation that dumps have.
 
+use crate::input::text::lex::hex;
 use crate::input::text::place::Piece;
 
 /// The notation of the cells of a dump.
@@ -35,28 +36,54 @@ impl Notation {
     /// The cells at the start of a text, up to the first thing that is none.
     pub fn cells<'a>(self, mut rest: Piece<'a>) -> impl Iterator<Item = Cell<'a>> {
         std::iter::from_fn(move || {
-            let (value, after) = match self {
-                Notation::Hex => group(rest).map(|(digits, after)| (CellValue::HexDigits(digits), after))?,
-                Notation::Bits => {
-                    group(rest).and_then(|(digits, after)| Some((one(bits(digits)?), after)))?
-                }
-                Notation::Tabbed => {
-                    let cell = rest.between(|c| c == '\t').next()?;
-                    (one(tabbed(cell.text)?), rest.skip(cell.end() - rest.at))
-                }
-                Notation::Octal(size) | Notation::Decimal(size) => {
-                    let word = rest.words().next()?;
-                    let is_octal = self == Notation::Octal(size);
-                    let value = if is_octal { octal(word.text, size)? } else { decimal(word.text, size)? };
-                    (CellValue::Number { value, size }, rest.skip(word.end() - rest.at))
-                }
-                Notation::Characters => {
-                    (one(character(rest.text.get(..CHARACTER_WIDTH)?)?), rest.skip(CHARACTER_WIDTH))
-                }
-            };
-            rest = after.skip(usize::from(self == Notation::Hex && after.text.starts_with(',')));
-            Some(Cell { value, end: after.at })
+            let Some(cell) = self.plain_cell(rest) else { return self.take_cell(&mut rest) };
+            rest = rest.skip(cell.end - rest.at);
+            Some(cell)
         })
+    }
+
+    /// A number between spaces, as nearly all cells are. The benchmark `text` measures this shortcut.
+    #[inline]
+    fn plain_cell(self, rest: Piece<'_>) -> Option<Cell<'_>> {
+        let bytes = rest.text.as_bytes();
+        let start = bytes.iter().position(|byte| *byte != b' ')?;
+        let width = bytes[start..].iter().take_while(|byte| hex::digit(**byte).is_some()).count();
+        let end = start + width;
+        if width == 0 || bytes.get(end).is_some_and(|byte| *byte != b' ') {
+            return None;
+        }
+        let digits = &rest.text[start..end];
+        let value = match self {
+            Notation::Hex if width % 2 == 0 => CellValue::HexDigits(digits),
+            Notation::Octal(size) => CellValue::Number { value: octal(digits, size)?, size },
+            Notation::Decimal(size) => CellValue::Number { value: decimal(digits, size)?, size },
+            _ => return None,
+        };
+        Some(Cell { value, end: rest.at + end })
+    }
+
+    /// Takes any cell off the start of a text.
+    fn take_cell<'a>(self, text: &mut Piece<'a>) -> Option<Cell<'a>> {
+        let rest = *text;
+        let (value, after) = match self {
+            Notation::Hex => group(rest).map(|(digits, after)| (CellValue::HexDigits(digits), after))?,
+            Notation::Bits => group(rest).and_then(|(digits, after)| Some((one(bits(digits)?), after)))?,
+            Notation::Tabbed => {
+                let cell = rest.between(|c| c == '\t').next()?;
+                (one(tabbed(cell.text)?), rest.skip(cell.end() - rest.at))
+            }
+            Notation::Octal(size) | Notation::Decimal(size) => {
+                let word = rest.words().next()?;
+                let is_octal = self == Notation::Octal(size);
+                let value = if is_octal { octal(word.text, size)? } else { decimal(word.text, size)? };
+                (CellValue::Number { value, size }, rest.skip(word.end() - rest.at))
+            }
+            Notation::Characters => {
+                (one(character(rest.text.get(..CHARACTER_WIDTH)?)?), rest.skip(CHARACTER_WIDTH))
+            }
+        };
+        *text = after.skip(usize::from(self == Notation::Hex && after.text.starts_with(',')));
+        Some(Cell { value, end: after.at })
     }
 }
 
@@ -72,12 +99,7 @@ impl Cell<'_> {
     /// Appends its bytes in big-endian order.
     pub fn push(&self, bytes: &mut Vec<u8>) {
         match self.value {
-            CellValue::HexDigits(digits) => {
-                let digit = |byte: u8| char::from(byte).to_digit(16).map_or(0, |value| value as u8);
-                bytes.extend(
-                    digits.as_bytes().chunks_exact(2).map(|pair| digit(pair[0]) << 4 | digit(pair[1])),
-                );
-            }
+            CellValue::HexDigits(digits) => hex::push_digits(digits, bytes),
             CellValue::Number { value, size } => bytes.extend(&value.to_be_bytes()[4 - size..]),
         }
     }

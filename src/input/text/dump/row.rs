@@ -25,6 +25,8 @@ pub(super) struct Row<'a> {
     pub(super) body: Piece<'a>,
     /// The maximum number of bytes in the row, apart from spaces at the end of a row of characters.
     pub(super) most: usize,
+    /// The column at which its last cell ends.
+    cells_end: usize,
 }
 
 /// The characters used as vertical lines in tables.
@@ -41,7 +43,7 @@ impl<'a> Row<'a> {
         let Margin { is_prefixed, is_marked, rest, .. } = margin;
         let body = rest.trim_start();
         if body.text.chars().all(|c| c == ' ' || BARS.contains(&c)) {
-            return margin.may_be_final.then_some(Row { margin, notation: Notation::Hex, body, most: 0 });
+            return margin.may_be_final.then_some(Row::empty(margin, Notation::Hex, body));
         }
         let gap = body.at - rest.at;
         if gap == 0 {
@@ -68,7 +70,7 @@ impl<'a> Row<'a> {
     pub(super) fn in_notation(margin: Margin<'a>, notation: Notation) -> Option<Row<'a>> {
         let rest = margin.rest;
         if rest.text.trim().is_empty() {
-            return Some(Row { margin, notation, body: rest, most: 0 });
+            return Some(Row { most: 0, ..Row::new(margin, notation, rest) });
         }
         if !rest.text.starts_with(char::is_whitespace) {
             return None;
@@ -76,9 +78,8 @@ impl<'a> Row<'a> {
         let row = match notation {
             // The cells have their places, since a space is a byte too.
             Notation::Characters => {
-                let end = Row::new(margin, notation, rest).after_cells().at - rest.at;
-                let most = rest.text[..end].trim_end_matches(' ').len() / CHARACTER_WIDTH;
-                Row { margin, notation, body: rest, most }
+                let row = Row::new(margin, notation, rest);
+                Row { most: rest.text[..row.cells_end].trim_end_matches(' ').len() / CHARACTER_WIDTH, ..row }
             }
             _ => Row::new(margin, notation, rest.trim_start()),
         };
@@ -97,7 +98,13 @@ impl<'a> Row<'a> {
     }
 
     fn new(margin: Margin<'a>, notation: Notation, body: Piece<'a>) -> Row<'a> {
-        Row { margin, notation, body, most: notation.cells(body).map(|cell| cell.size()).sum() }
+        let mut row = Row::empty(margin, notation, body);
+        (row.most, row.cells_end) = row.ends().last().unwrap_or_default();
+        row
+    }
+
+    fn empty(margin: Margin<'a>, notation: Notation, body: Piece<'a>) -> Row<'a> {
+        Row { margin, notation, body, most: 0, cells_end: 0 }
     }
 
     fn cells(&self) -> impl Iterator<Item = Cell<'a>> + use<'a> {
@@ -105,7 +112,7 @@ impl<'a> Row<'a> {
     }
 
     fn after_cells(&self) -> Piece<'a> {
-        self.after(self.ends().last().map_or(0, |(_, end)| end))
+        self.after(self.cells_end)
     }
 
     pub(super) fn shape(&self) -> Shape {
@@ -161,9 +168,17 @@ impl<'a> Row<'a> {
         })
     }
 
+    /// Returns the first of the [ends](Row::ends) with at least `count` bytes.
+    pub(super) fn end_at(&self, count: usize) -> Option<(usize, usize)> {
+        if count > 0 && count == self.most && self.notation != Notation::Characters {
+            return Some((count, self.cells_end));
+        }
+        self.ends().find(|(found, _)| *found >= count)
+    }
+
     /// Returns the column where its cells end, if it can have `count` bytes before the `next` row.
     pub(super) fn end_before(&self, next: &Row<'_>, count: usize) -> Option<usize> {
-        let (found, end) = self.ends().find(|(found, _)| *found >= count)?;
+        let (found, end) = self.end_at(count)?;
         if found > count {
             return (next.most == 0 && self.is_padded(count)).then_some(end);
         }
@@ -208,11 +223,12 @@ impl<'a> Row<'a> {
     /// Appends the first `count` bytes. `turned` says that cells are in little-endian order.
     pub(super) fn push(&self, count: usize, turned: bool, bytes: &mut Vec<u8>) {
         let end = bytes.len() + count;
-        for cell in self.cells() {
+        bytes.reserve(count);
+        let mut cells = self.cells();
+        while bytes.len() < end
+            && let Some(cell) = cells.next()
+        {
             let start = bytes.len();
-            if start >= end {
-                break;
-            }
             cell.push(bytes);
             if turned {
                 bytes[start..].reverse();

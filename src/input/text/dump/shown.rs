@@ -85,11 +85,9 @@ pub(super) fn stranger(row: &Row<'_>, count: usize) -> Option<usize> {
 
 /// Compares the characters of a row with its bytes. Returns 1 if they match the bytes as written, -1 if they
 /// match the bytes with each group reversed, and 0 if they match both or neither.
-pub(super) fn order(row: &Row<'_>, count: usize, bytes: &[u8]) -> isize {
-    let end = row.ends().find(|(found, _)| *found >= count).map_or(0, |(_, end)| end);
+pub(super) fn order(row: &Row<'_>, bytes: &[u8], turned: &[u8]) -> isize {
+    let end = row.end_at(bytes.len()).map_or(0, |(_, end)| end);
     let shown = row.after(end).text.trim_start();
-    let mut turned = Vec::new();
-    row.push(count, true, &mut turned);
     if shown.is_empty() {
         return 0;
     }
@@ -99,7 +97,7 @@ pub(super) fn order(row: &Row<'_>, count: usize, bytes: &[u8]) -> isize {
             || pictures(shown.trim_start_matches(BARS), bytes)
             || shown.strip_prefix('>').is_some_and(|shown| pictures(shown, bytes))
     };
-    isize::from(shows(bytes)) - isize::from(shows(&turned))
+    isize::from(shows(bytes)) - isize::from(shows(turned))
 }
 
 /// Whether characters represent bytes: printable bytes as themselves, others as a dot or another symbol.
@@ -109,9 +107,9 @@ fn pictures(shown: &str, bytes: &[u8]) -> bool {
         _ => matches!(c, '.' | ' ') || !c.is_ascii(),
     };
     // Wireshark puts a space in the middle of the column.
-    let middle = bytes.len() > 8 && shown.chars().nth(8) == Some(' ');
+    let middle = || bytes.len() > 8 && shown.chars().nth(8) == Some(' ');
     let without = shown.chars().enumerate().filter(|(at, _)| *at != 8).map(|(_, c)| c);
-    shown.chars().zip(bytes).all(is_picture) || (middle && without.zip(bytes).all(is_picture))
+    shown.chars().zip(bytes).all(is_picture) || (middle() && without.zip(bytes).all(is_picture))
 }
 
 #[cfg(test)]
@@ -151,9 +149,10 @@ mod tests {
             ("0000: 00000001  ....", 0),
             ("0000: 00000001", 0),
         ] {
-            let (row, mut bytes) = (row(line), Vec::new());
+            let (row, mut bytes, mut turned) = (row(line), Vec::new(), Vec::new());
             row.push(4, false, &mut bytes);
-            assert_eq!(order(&row, 4, &bytes), found, "{line}");
+            row.push(4, true, &mut turned);
+            assert_eq!(order(&row, &bytes, &turned), found, "{line}");
         }
     }
 }

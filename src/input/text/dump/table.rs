@@ -178,7 +178,8 @@ struct Reader<'a> {
 impl<'a> Reader<'a> {
     /// Reads a line. `below` is the text after it.
     fn line(&mut self, line: Piece<'a>, below: Piece<'a>) -> Result<(), PlacedError> {
-        let evident = if self.streams.is_empty() { None } else { Row::of(line) };
+        let has_evident_rows = self.streams.iter().any(|stream| stream.format.notation.is_none());
+        let evident = if has_evident_rows { Row::of(line) } else { None };
         let row_of = |(index, stream): (usize, &Stream<'a>)| Some((index, stream.row_in(line, evident)?));
         // The newest dump comes first, since the end of its row can look like the row of an older one.
         let mut rows = self.streams.iter().enumerate().rev().filter_map(row_of);
@@ -464,7 +465,7 @@ impl<'a> Reader<'a> {
         }
         if let Some(words) = &mut section.words {
             stream.row.push(count, true, &mut words.turned);
-            words.order += order(&stream.row, count, &section.bytes[before..]);
+            words.order += order(&stream.row, &section.bytes[before..], &words.turned[before..]);
         }
         self.table.chunks[stream.chunk].length += count;
         let Some(end) = end else { return };

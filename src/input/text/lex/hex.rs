@@ -35,16 +35,39 @@ pub fn plain(text: &str) -> Option<Vec<u8>> {
 
 /// Appends the bytes of a group of hex digits.
 pub fn push_group(group: Piece<'_>, bytes: &mut Vec<u8>) -> Result<(), PlacedError> {
-    if let Some(bad) = group.text.bytes().position(|byte| !byte.is_ascii_hexdigit()) {
+    if let Some(bad) = group.text.bytes().position(|byte| digit(byte).is_none()) {
         let found = group.skip(bad);
         return Err(PlacedError::new(found.at, format!("expected a hex digit, found {}", found.first())));
     }
     if group.text.len() % 2 == 1 {
         return Err(odd(group));
     }
-    let digit = |byte: u8| char::from(byte).to_digit(16).map_or(0, |value| value as u8);
-    bytes.extend(group.text.as_bytes().chunks_exact(2).map(|pair| digit(pair[0]) << 4 | digit(pair[1])));
+    push_digits(group.text, bytes);
     Ok(())
+}
+
+/// Appends the bytes of digits that have been checked.
+#[inline]
+pub fn push_digits(digits: &str, bytes: &mut Vec<u8>) {
+    for pair in digits.as_bytes().chunks_exact(2) {
+        bytes.push(digit(pair[0]).unwrap_or(0) << 4 | digit(pair[1]).unwrap_or(0));
+    }
+}
+
+/// The value of a hex digit. Letters and numerals alternate at random, which makes a table faster than comparisons.
+#[inline]
+pub fn digit(byte: u8) -> Option<u8> {
+    static VALUES: [Option<u8>; 256] = {
+        let mut values = [None; 256];
+        let mut value = 0;
+        while value < 16 {
+            values[b"0123456789abcdef"[value] as usize] = Some(value as u8);
+            values[b"0123456789ABCDEF"[value] as usize] = Some(value as u8);
+            value += 1;
+        }
+        values
+    };
+    VALUES[usize::from(byte)]
 }
 
 /// The error for a group with an odd number of digits.

@@ -194,6 +194,9 @@ impl<'a> Tokens<'a> {
                 starts_line = true;
                 is_opened = false;
                 gap = 0;
+            } else if c == ' ' {
+                length = self.rest.text.bytes().take_while(|byte| *byte == b' ').count();
+                gap += length;
             } else if c.is_whitespace() {
                 gap += if c == '\t' { 4 } else { 1 };
             } else if c.is_ascii_digit() {
