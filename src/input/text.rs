@@ -6,7 +6,7 @@
 //!
 //! [`read`] takes off the comments of source code and what was put around the text, reads the columns of a log and
 //! the rows that have offsets, and lexes the rest. Whatever could be a byte, in or between the runs that are read, is
-//! used or gets a note.
+//! used or gets a note. The start of a long text chooses one of these readers (`long`).
 //!
 //! # Interpretation
 //!
@@ -28,6 +28,7 @@ pub mod language;
 mod lex;
 mod limits;
 mod logs;
+mod long;
 mod packets;
 mod place;
 mod plain;
@@ -194,12 +195,7 @@ pub fn empty_capture() -> Vec<u8> {
 ///
 /// The same as for [`read`].
 pub fn read_packets(input: &[u8], budget: &Budget) -> Result<Option<Decoded>, TextError> {
-    let Some(text) = plain::text(input).map(with_line_feeds) else { return Ok(None) };
-    let limits = TextLimits::of(budget);
-    match logs::read(&text, limits) {
-        Some(log) => reading::of_log(&text, &log).map(Some),
-        None => reading::read(&text, limits).map(Some),
-    }
+    read_with(input, budget, reading::read_packets)
 }
 
 /// Converts line breaks that are only carriage returns. Positions in the text do not change.

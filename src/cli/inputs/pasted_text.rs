@@ -25,6 +25,8 @@ fn remember_reading(name: &str, dump: &Dump, account: &RunAccount) {
 #[derive(Clone, Copy)]
 pub enum TextContent {
     Anything,
+    /// Packets if possible, so even a few lines of a log are a capture.
+    Packets,
     /// Frames, so a few lines of a log are no capture.
     Frames,
     /// Frames without their size fields.
@@ -50,6 +52,7 @@ pub fn read_text(
 ) -> Option<Result<Decoded, TextError>> {
     let read = match content {
         TextContent::Anything => text::read_within,
+        TextContent::Packets => text::read_packets,
         TextContent::Frames => text::read_bytes,
         TextContent::UnsizedFrames => text::read_unsized,
     };
@@ -103,8 +106,7 @@ pub fn shows_packets(head: &[u8]) -> bool {
         || matches!(text::read(whole_lines), Ok(Some(Decoded { content: Content::Capture(_), .. })))
 }
 
-/// Converts the packets in a text to a capture. An error is only reported if the capture `is_needed`, since
-/// the text is otherwise read again.
+/// Converts the packets in a text to a capture. An error is only reported if the capture `is_needed`.
 pub fn packets_of_text(
     name: &str,
     text: &[u8],

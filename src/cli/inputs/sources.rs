@@ -138,8 +138,10 @@ pub(super) fn sources_by_origin(
     args: &InputArgs,
     account: &RunAccount,
 ) -> Result<Vec<InputOrigin>, Error> {
-    let of_path =
-        |path: &Path| source(path, args, account).map(|sources| InputOrigin { name: name(path), sources });
+    let of_path = |path: &Path| {
+        source(path, args, TextContent::of(args), account)
+            .map(|sources| InputOrigin { name: name(path), sources })
+    };
     let mut origins = Vec::new();
     for path in files {
         origins.push(of_path(path)?);
@@ -161,11 +163,9 @@ pub(super) fn sources_by_origin(
 /// # Errors
 /// If one cannot be read, or is not a capture.
 pub fn captures(files: &[PathBuf], account: &RunAccount) -> Result<Vec<CaptureInput>, Error> {
-    let only_capture = |path| match capture(path, true, account)? {
-        Recognized::Capture(capture) => Ok(capture),
-        Recognized::Other(..) => {
-            Err(Error(format!("{}: not a packet capture (expected pcap or pcapng)", name(path))))
-        }
+    let only_capture = |path| {
+        let other = || Error(format!("{}: not a packet capture (expected pcap or pcapng)", name(path)));
+        capture(path, true, account)?.ok_or_else(other)
     };
     let captures = paths(files)?.into_iter().map(only_capture).collect::<Result<Vec<_>, _>>()?;
     refuse_pipe_among(&captures)?;
@@ -174,7 +174,7 @@ pub fn captures(files: &[PathBuf], account: &RunAccount) -> Result<Vec<CaptureIn
 
 /// Whether a regular file is a capture, or a text with packets. Other inputs cannot be read twice.
 pub fn is_capture_file(path: &Path) -> bool {
-    path.is_file() && matches!(capture(path, false, &RunAccount::default()), Ok(Recognized::Capture(_)))
+    path.is_file() && matches!(capture(path, false, &RunAccount::default()), Ok(Some(_)))
 }
 
 /// Refuses a pipe among several captures. They are read ahead for the packets that they share, which would otherwise
@@ -204,11 +204,7 @@ pub(super) fn captures_or_others(
     }
     let mut sources = Vec::new();
     for path in paths(files)? {
-        match (!path.is_dir()).then(|| capture(path, false, account)).transpose()? {
-            Some(Recognized::Capture(capture)) => sources.push(Source::Capture(capture)),
-            Some(Recognized::Other(open, size)) => sources.extend(detect(path, open, size, args, account)?),
-            None => sources.extend(folder(path, args, account)?),
-        }
+        sources.extend(source(path, args, TextContent::Packets, account)?);
     }
     Ok(sources)
 }
@@ -221,16 +217,9 @@ fn paths(files: &[PathBuf]) -> Result<Vec<&Path>, Error> {
     })
 }
 
-/// What an input turned out to be when it was opened as a capture.
-enum Recognized {
-    Capture(CaptureInput),
-    /// Something else, from its start, and its size if it is a file.
-    Other(Box<dyn Read + Send>, Option<u64>),
-}
-
 /// Opens a capture, or a text with packets. Of other inputs only the start is read, since they may be
 /// endless. If a capture `is_needed`, an error in a text is reported.
-fn capture(path: &Path, is_needed: bool, account: &RunAccount) -> Result<Recognized, Error> {
+fn capture(path: &Path, is_needed: bool, account: &RunAccount) -> Result<Option<CaptureInput>, Error> {
     let (open, size) = open(path)?;
     let name = name(path);
     let unreadable = |error| Error(format!("{name}: {error}"));
@@ -248,16 +237,14 @@ fn capture(path: &Path, is_needed: bool, account: &RunAccount) -> Result<Recogni
         }
         if packed.is_none() && mishap.is_none() && shows_packets(&text) {
             read_whole(path, &mut bytes, &mut text)?;
-            if let Some(input) = packets_of_text(&name, &text, is_needed, account) {
-                return Ok(Recognized::Capture(input));
-            }
+            return Ok(packets_of_text(&name, &text, is_needed, account));
         }
         if is_needed && text.is_empty() {
             return Err(Error(format!("{name}: {EMPTY}")));
         }
-        return Ok(Recognized::Other(Box::new(Cursor::new(text).chain(bytes)), size));
+        return Ok(None);
     }
-    Ok(Recognized::Capture(recognized(path, size, Box::new(bytes))))
+    Ok(Some(recognized(path, size, Box::new(bytes))))
 }
 
 /// A capture that has been recognized. A file is closed until it is read, since there may be thousands.
@@ -410,22 +397,16 @@ fn specified(args: &InputArgs) -> Specified {
 }
 
 /// Detects the type of a file by its name, or else by its first bytes.
-fn source(path: &Path, args: &InputArgs, account: &RunAccount) -> Result<Vec<Source>, Error> {
+fn source(
+    path: &Path,
+    args: &InputArgs,
+    content: TextContent,
+    account: &RunAccount,
+) -> Result<Vec<Source>, Error> {
     if path.is_dir() {
         return folder(path, args, account);
     }
-    let (open, size) = open(path)?;
-    detect(path, open, size, args, account)
-}
-
-/// Detects the type of a file that has been opened.
-fn detect(
-    path: &Path,
-    mut open: Box<dyn Read + Send>,
-    size: Option<u64>,
-    args: &InputArgs,
-    account: &RunAccount,
-) -> Result<Vec<Source>, Error> {
+    let (mut open, size) = open(path)?;
     let log = |kind, bytes| {
         let file = LogFile { kind, ..named(path, kind) };
         Ok(vec![Source::Other(Input::Log(LogInput {
@@ -486,7 +467,7 @@ fn detect(
         bytes.truncate(len);
         return Ok(vec![Source::of_frames(FrameInput::new(name(path), bytes))]);
     }
-    Ok(match read_text(&name(path), &bytes, TextContent::of(args), account) {
+    Ok(match read_text(&name(path), &bytes, content, account) {
         Some(decoded) if matches!(specified, Specified::Nothing) || args.reads_titles => {
             with_titles(text_sources(name(path), decoded, path, args, account), titles(&bytes))
         }
@@ -549,7 +530,7 @@ fn folder(path: &Path, args: &InputArgs, account: &RunAccount) -> Result<Vec<Sou
     }
     let mut sources = Vec::with_capacity(files.len());
     for file in files {
-        sources.extend(source(&file, args, account)?);
+        sources.extend(source(&file, args, TextContent::of(args), account)?);
     }
     Ok(sources)
 }

@@ -82,6 +82,11 @@ impl Operand {
     }
 }
 
+/// Whether a text has any sign of an assertion or a diff. Their values may have been taken out of it.
+pub(super) fn may_be_in(text: &str) -> bool {
+    labels::may_be_in(text) || ["assert ", "AssertionError: ", "@@ "].iter().any(|sign| text.contains(sign))
+}
+
 /// Finds the first assertion about bytes.
 ///
 /// # Errors

@@ -30,6 +30,8 @@ pub(super) mod table;
 #[cfg(test)]
 mod tests;
 
+use std::ops::Range;
+
 use self::cells::Notation;
 use self::margin::Margin;
 use self::row::Row;
@@ -49,6 +51,8 @@ pub(super) struct Dumps {
     pub found: Vec<Found>,
     /// The text with spaces in place of the dumps. Empty if nothing else in it can matter.
     pub rest: String,
+    /// The text before, between and after the dumps.
+    pub other_lines: String,
     /// Whether they are only a few lines in a long text, such as examples in a manual.
     pub are_few: bool,
 }
@@ -59,11 +63,13 @@ pub(super) struct Dumps {
 /// If a row is damaged or missing.
 pub(super) fn read(text: &str, limits: TextLimits) -> Result<Option<Dumps>, PlacedError> {
     let Some(table) = table::read(text, limits)? else { return Ok(None) };
+    let places = places(&table);
+    let other_lines = outside(text, &places);
     // The text around packets describes them.
     if table.sections.iter().any(|section| link_type(&section.bytes).is_some()) {
-        return Ok(Some(Dumps { found: sections(table), ..Dumps::default() }));
+        return Ok(Some(Dumps { found: sections(table), other_lines, ..Dumps::default() }));
     }
-    let rest = without_rows(text, &table);
+    let rest = without_rows(text, &places);
     let are_few = table.covered * 16 < text.len();
     let restored = restored_spaces(&table);
     let mut found =
@@ -71,7 +77,7 @@ pub(super) fn read(text: &str, limits: TextLimits) -> Result<Option<Dumps>, Plac
     if let Some(first) = found.first_mut() {
         first.remarks.extend(restored);
     }
-    Ok(Some(Dumps { found, rest, are_few }))
+    Ok(Some(Dumps { found, rest, other_lines, are_few }))
 }
 
 /// Whether a short text has a dump, sound or damaged.
@@ -104,28 +110,9 @@ pub(super) fn offsets(text: &str, limits: TextLimits) -> Offsets {
     }
 }
 
-/// Whether nearly all of a text is the rows of dumps.
-pub(super) fn fills(text: &str, limits: TextLimits) -> bool {
-    has_rows_throughout(text)
-        && matches!(table::read(text, limits), Ok(Some(table)) if table.covered >= text.len() / 8 * 7)
-}
-
-/// Whether there are rows in many of a few excerpts. Trying each line of a long prose as a row would take many seconds.
-fn has_rows_throughout(text: &str) -> bool {
-    const EXCERPTS: usize = 16;
-    const LINES: usize = 16;
-    let has_row = |index: &usize| {
-        let start = text.len() / EXCERPTS * index;
-        let Some(line_end) = text.as_bytes()[start..].iter().position(|byte| *byte == b'\n') else {
-            return false;
-        };
-        let lines = Piece::whole(text).skip(start + line_end + 1).lines();
-        lines.take(LINES).any(|line| {
-            let below = text[line.end()..].find('\n').map_or(text.len(), |end| line.end() + end + 1);
-            format::first_row(line, Piece::whole(text).skip(below)).is_some()
-        })
-    };
-    (0..EXCERPTS).filter(has_row).count() >= EXCERPTS / 4
+/// Whether the start of a text consists of dumps with their titles, such as those of short packets.
+pub(super) fn fills(start: &str) -> bool {
+    table::continued(start) * 4 >= start.len()
 }
 
 /// Whether a line is a row that shows its bytes as characters, among which quotes and backslashes mean nothing.
@@ -186,18 +173,37 @@ fn interleaved(text: &str, table: &Table) -> Vec<Found> {
     Found::of_directions(text, &directions)
 }
 
-/// Replaces the dumps of a text with spaces, so that all positions remain the same.
-fn without_rows(text: &str, table: &Table) -> String {
-    let mut rest = String::with_capacity(text.len());
+/// The places of the dumps in their text. They ascend and do not overlap.
+fn places(table: &Table) -> Vec<Range<usize>> {
+    let mut places: Vec<Range<usize>> = Vec::new();
     let is_dump = |section: &&Section| section.is_usable() || section.beginning == Beginning::AfterOmission;
     for section in table.sections.iter().filter(is_dump) {
-        let start = section.at.max(rest.len());
-        rest.push_str(&text[rest.len()..start]);
+        let start = section.at.max(places.last().map_or(0, |last| last.end));
         if section.end > start {
-            // The sign keeps the text before the dump apart from the text after it.
-            rest.push('!');
-            rest.extend(std::iter::repeat_n(' ', section.end - start - 1));
+            places.push(start..section.end);
         }
+    }
+    places
+}
+
+fn outside(text: &str, places: &[Range<usize>]) -> String {
+    let mut outside = String::new();
+    let mut end = 0;
+    for place in places {
+        outside.push_str(&text[end..place.start]);
+        end = place.end;
+    }
+    outside + &text[end..]
+}
+
+/// Replaces the dumps of a text with spaces, so that all positions remain the same.
+fn without_rows(text: &str, places: &[Range<usize>]) -> String {
+    let mut rest = String::with_capacity(text.len());
+    for place in places {
+        rest.push_str(&text[rest.len()..place.start]);
+        // The sign keeps the text before the dump apart from the text after it.
+        rest.push('!');
+        rest.push_str(&" ".repeat(place.len() - 1));
     }
     rest.push_str(&text[rest.len()..]);
     rest

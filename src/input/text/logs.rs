@@ -17,7 +17,7 @@ mod without_bytes;
 pub(super) use self::exchange::{CATALOGUE, is_sound};
 pub use self::strace::NO_SOCKETS;
 pub(super) use self::traffic::Traffic;
-pub(super) use self::without_bytes::{KnownLog, is_like_log, without_bytes};
+pub(super) use self::without_bytes::{KnownLog, is_like_log, is_of_tls, without_bytes};
 use super::limits::TextLimits;
 use super::unwrap::{Line, unwrap};
 
@@ -39,6 +39,11 @@ const FORMATS: [Format; 4] = [
 /// Whether a text may be a log whose bytes are strings or lists of a programming language.
 pub(super) fn may_have_literals(text: &str) -> bool {
     python::is_possible(text) || kafkajs::is_possible(text)
+}
+
+/// Whether a text may be the log of one of the libraries, which name themselves. strace does not.
+pub(super) fn has_marks_of_library(text: &str) -> bool {
+    may_have_literals(text) || java::is_possible(text)
 }
 
 /// Reads a log. Returns `None` for other text, and for one that exceeds the limits, which the reader of other

@@ -4,14 +4,14 @@ use super::assertion::changes::{self, Side};
 use super::assertion::{self, Assertion, Operand};
 use super::columns::{self, Origin};
 use super::decoded::{Content, Decoded, Dump, Found};
-use super::dump::{self, listing, table};
+use super::dump::{self, Dumps, listing, table};
 use super::limits::{TextLimits, is_limit};
 use super::logs::{self, Traffic, without_bytes};
 use super::packets::{Packet, capture, link_type, split};
 use super::place::{Piece, PlacedError, Places, TextErrorKind};
 use super::unwrap::unwrap;
 use super::wholeness::{frames, is_whole};
-use super::{TextError, directions, exports, lex, quotes, unsized_lines};
+use super::{TextError, directions, exports, lex, long, quotes, unsized_lines};
 use crate::inspect::matching::ranking::is_payload;
 
 /// The error for a text without bytes.
@@ -20,6 +20,19 @@ pub(super) const NO_BYTES: &str = "no bytes found: expected hex (such as 0000000
 
 /// Reads a text.
 pub(super) fn read(text: &str, limits: TextLimits) -> Result<Decoded, TextError> {
+    read_with(text, limits, of_log_or_excerpt)
+}
+
+/// Reads a text, in which even an excerpt of a log becomes a capture.
+pub(super) fn read_packets(text: &str, limits: TextLimits) -> Result<Decoded, TextError> {
+    read_with(text, limits, of_log)
+}
+
+fn read_with(
+    text: &str,
+    limits: TextLimits,
+    of_log: fn(&str, &Traffic) -> Result<Decoded, TextError>,
+) -> Result<Decoded, TextError> {
     let placed = |error| TextError::new(text.as_bytes(), error);
     if let Some(found) = listing::read(text, limits).map_err(placed)? {
         return Ok(decoded(text, found));
@@ -27,23 +40,15 @@ pub(super) fn read(text: &str, limits: TextLimits) -> Result<Decoded, TextError>
     if let Some(packets) = exports::read(text, limits).map_err(placed)? {
         return Ok(decoded(text, packets));
     }
+    if let Some(found) = long::read(text, limits).map_err(placed)? {
+        return Ok(decoded(text, found));
+    }
     let bare = &*lex::without_comments_of_code(text, limits);
     // Hex and lists of numbers, which can be long, need not be searched for the words of logs and tests.
     if !bare.bytes().any(|byte| matches!(byte.to_ascii_lowercase(), b'g'..=b'w')) {
         return Ok(decoded(text, find(bare, Origin::of(bare), limits).map_err(placed)?));
     }
     if let Some(log) = logs::read(bare, limits) {
-        if let Some((directions, cut)) = &log.excerpt {
-            let mut found = Found::of_directions(text, directions);
-            if let Some(last) = found.last_mut() {
-                last.cut = *cut;
-                let mut decoded = decoded(text, found);
-                if log.is_incomplete {
-                    decoded.notes.extend(log.notes.iter().cloned().map(placed));
-                }
-                return Ok(decoded);
-            }
-        }
         return of_log(text, &log);
     }
     Ok(decoded(text, unwrapped(bare, limits).map_err(placed)?))
@@ -54,7 +59,7 @@ fn unwrapped(text: &str, limits: TextLimits) -> Result<Vec<Found>, PlacedError> 
     let unwrapped = match unwrap(text, limits) {
         Ok(unwrapped) => unwrapped,
         // Dumps are read without keeping their lines.
-        Err(_) if dump::fills(text, limits) => return find(text, Origin::Unknown, limits),
+        Err(_) if long::is_dump(text) => return find_in(text, limits),
         Err(limit) => return Err(limit),
     };
     let joined = unwrapped.joined();
@@ -136,8 +141,21 @@ pub(super) fn read_unsized(text: &str, limits: TextLimits) -> Result<Decoded, Te
     Ok(decoded)
 }
 
+/// The frames in a few lines that say nothing about connections, or else the capture of a log.
+fn of_log_or_excerpt(text: &str, log: &Traffic) -> Result<Decoded, TextError> {
+    let Some((directions, cut)) = &log.excerpt else { return of_log(text, log) };
+    let mut found = Found::of_directions(text, directions);
+    let Some(last) = found.last_mut() else { return of_log(text, log) };
+    last.cut = *cut;
+    let mut decoded = decoded(text, found);
+    if log.is_incomplete {
+        decoded.notes.extend(log.notes.iter().map(|note| TextError::new(text.as_bytes(), note.clone())));
+    }
+    Ok(decoded)
+}
+
 /// Converts the sockets in a log to a capture.
-pub(super) fn of_log(text: &str, log: &Traffic) -> Result<Decoded, TextError> {
+fn of_log(text: &str, log: &Traffic) -> Result<Decoded, TextError> {
     let placed = |error| TextError::new(text.as_bytes(), error);
     let capture = capture(&log.packets()).ok_or_else(|| placed(PlacedError::new(0, log.if_empty)))?;
     let notes = log.notes.iter().map(|note| TextError { is_loss: log.is_incomplete, ..placed(note.clone()) });
@@ -150,8 +168,6 @@ pub(super) fn of_log(text: &str, log: &Traffic) -> Result<Decoded, TextError> {
 fn is_confirmed(text: &str, found: &Result<Vec<Found>, PlacedError>, limits: TextLimits) -> bool {
     const FEW_LINES: usize = 3;
     const SHORTEST_REQUEST: usize = 14;
-    // The dumps of the TLS library are certificates and encrypted records.
-    let is_of_tls = text.contains("javax.net.ssl|") || text.contains(": TLSv1");
     let has_rows = || matches!(table::read(text, limits), Ok(Some(_)));
     let is_message = |found: &Found| {
         (is_whole(&found.bytes) && found.bytes.len() >= SHORTEST_REQUEST) || link_type(&found.bytes).is_some()
@@ -163,7 +179,7 @@ fn is_confirmed(text: &str, found: &Result<Vec<Found>, PlacedError>, limits: Tex
     };
     match found {
         Ok(_) if text.lines().nth(FEW_LINES).is_none() => true,
-        _ if is_of_tls => false,
+        _ if logs::is_of_tls(text) => false,
         Ok(found) => found.iter().any(is_message) || is_much(found) || has_rows(),
         Err(_) => table::read(text, limits).is_err(),
     }
@@ -218,7 +234,8 @@ fn of_assertion(text: &str, assertion: Assertion, mut all: Vec<Found>, limits: T
     vec![one, other]
 }
 
-fn find(text: &str, origin: Origin, limits: TextLimits) -> Result<Vec<Found>, PlacedError> {
+/// Finds the bytes in the sides of a diff, in the columns of a log, or anywhere else.
+pub(super) fn find(text: &str, origin: Origin, limits: TextLimits) -> Result<Vec<Found>, PlacedError> {
     let Some(sides) = changes::sides(text) else {
         return columns::read(text, origin, limits)?.map_or_else(|| find_in(text, limits), Ok);
     };
@@ -250,16 +267,25 @@ pub(super) fn find_in(text: &str, limits: TextLimits) -> Result<Vec<Found>, Plac
     if let Some(directions) = directions::read(text)? {
         return Ok(Found::of_directions(text, &directions));
     }
-    let mut found = match dump::read(text, limits)? {
+    let found = match dump::read(text, limits)? {
         None => lex::read(text, limits)?,
-        Some(dumps) if dumps.are_few && lex::read(&dumps.rest, limits)?.is_empty() => Vec::new(),
-        Some(dumps) => lex::read_beside(&dumps.rest, dumps.found, limits)?,
+        Some(dumps) => with_other_bytes(dumps, limits)?,
     };
-    found.retain(|found| !found.bytes.is_empty());
     if found.is_empty() { Err(nothing(text)) } else { Ok(found) }
 }
 
-fn nothing(text: &str) -> PlacedError {
+/// The dumps of a text, and the runs of bytes in the rest of it. There are none if the dumps are only examples.
+pub(super) fn with_other_bytes(dumps: Dumps, limits: TextLimits) -> Result<Vec<Found>, PlacedError> {
+    if dumps.are_few && lex::read(&dumps.rest, limits)?.is_empty() {
+        return Ok(Vec::new());
+    }
+    let mut found = lex::read_beside(&dumps.rest, dumps.found, limits)?;
+    found.retain(|found| !found.bytes.is_empty());
+    Ok(found)
+}
+
+/// The error for a text in which nothing resembles bytes.
+pub(super) fn nothing(text: &str) -> PlacedError {
     let first = Piece::whole(text).trim();
     let line = first.lines().next().unwrap_or(first);
     if line.text.is_empty() {

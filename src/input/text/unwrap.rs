@@ -36,6 +36,8 @@ const MAX_LAYERS: usize = 8;
 pub(super) struct Unwrapped<'a> {
     original: &'a str,
     is_changed: bool,
+    /// Whether more was removed or changed than the times and levels of a logger.
+    pub has_layers: bool,
     /// The lines, oldest first.
     pub lines: Vec<Line<'a>>,
     /// Notes on what the wrapping has lost, with positions in the original text.
@@ -107,8 +109,9 @@ pub(super) fn unwrap(text: &str, limits: TextLimits) -> Result<Unwrapped<'_>, Pl
         join_parts(&mut lines);
     }
     is_changed |= order::by_program(&mut lines);
+    let has_layers = is_changed;
     is_changed |= prefix::remove_levels(&mut lines);
-    Ok(Unwrapped { original: text, is_changed, lines, notes })
+    Ok(Unwrapped { original: text, is_changed, has_layers, lines, notes })
 }
 
 /// The part of a line that can be prefixes.

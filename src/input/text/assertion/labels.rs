@@ -75,6 +75,13 @@ fn is_verb(label: &str) -> bool {
     label.starts_with("to ")
 }
 
+/// Whether a text has a word of which each pair of labels has one.
+pub(super) fn may_be_in(text: &str) -> bool {
+    ["xpect", "XPECT", "want", "Want", "WANT", " exp ", "exp:", "left", "Left", "LEFT"]
+        .iter()
+        .any(|word| text.contains(word))
+}
+
 fn labels(text: &str) -> Vec<Labelled<'_>> {
     static LABEL: LazyLock<Regex> = LazyLock::new(|| {
         let word = "expected|expecting|actual|left|right|wanted|want|but got|got|but:? was|but found|\
@@ -87,8 +94,7 @@ fn labels(text: &str) -> Vec<Labelled<'_>> {
         Regex::new(&label).expect("the expression is valid")
     });
     // Compiling the expression takes longer than reading a frame.
-    let has = |words: &[&str]| words.iter().any(|word| text.contains(word));
-    if !has(&["xpect", "XPECT", "want", "Want", "WANT", " exp ", "exp:", "left", "Left", "LEFT"]) {
+    if !may_be_in(text) {
         return Vec::new();
     }
     let mut labels: Vec<Labelled<'_>> = Vec::new();

@@ -51,8 +51,7 @@ pub fn read(text: &str, limits: TextLimits) -> Result<Option<Table>, PlacedError
     let mut reader = Reader::default();
     let whole = Piece::whole(text);
     for line in whole.lines() {
-        let below = text[line.end()..].find('\n').map_or(text.len(), |end| line.end() + end + 1);
-        reader.line(line, whole.skip(below))?;
+        reader.line(line, below(line, whole))?;
         limits.check_values(reader.table.sections.len(), line.at)?;
     }
     while !reader.streams.is_empty() {
@@ -65,6 +64,20 @@ pub fn read(text: &str, limits: TextLimits) -> Result<Option<Table>, PlacedError
     }
     choose_byte_orders(&mut table.sections)?;
     Ok(table.sections.iter().any(Section::is_usable).then_some(table))
+}
+
+/// The number of bytes in the rows that continue another one, up to the first error. The text may end anywhere.
+pub fn continued(text: &str) -> usize {
+    let mut reader = Reader::default();
+    let whole = Piece::whole(text);
+    _ = whole.lines().try_for_each(|line| reader.line(line, below(line, whole)));
+    reader.continued
+}
+
+/// The text after a line.
+fn below<'a>(line: Piece<'a>, whole: Piece<'a>) -> Piece<'a> {
+    let rest = whole.skip(line.end());
+    rest.skip(rest.text.bytes().position(|byte| byte == b'\n').map_or(rest.text.len(), |end| end + 1))
 }
 
 /// The maximum number of interleaved dumps, which differ in their indentation. A further one ends the oldest.
@@ -168,6 +181,8 @@ struct NextOffset {
 struct Reader<'a> {
     /// The number of bytes added by `*` lines.
     repeated: u64,
+    /// The number of bytes of the text in rows that continue another one.
+    continued: usize,
     /// The style of the last dump whose first row is unmistakable.
     style: Option<RowStyle>,
     table: Table,
@@ -191,6 +206,7 @@ impl<'a> Reader<'a> {
             && self.joins(index, &next.row, next.offset)?
         {
             self.table.covered += line.text.len();
+            self.continued += line.text.len();
             self.gap = Gap::default();
             return Ok(());
         }

@@ -142,6 +142,11 @@ pub(in crate::input::text) fn without_bytes(text: &str) -> Option<PlacedError> {
     })
 }
 
+/// Whether a text has lines of Java's TLS library, whose dumps are mostly certificates and encrypted records.
+pub(in crate::input::text) fn is_of_tls(text: &str) -> bool {
+    text.contains("javax.net.ssl|") || text.contains(": TLSv1")
+}
+
 /// Whether many lines have a log level, so that the lines of a client may follow.
 pub(in crate::input::text) fn is_like_log(text: &str) -> bool {
     let has_level =
