@@ -1,4 +1,10 @@
-//! Wireshark's exports that have whole packets, but no hex dump: JSON with `-x`, and K12 text.
+//! Wireshark's exports that have whole packets, but no hex dump: JSON with `-x`, and K12 text. Also what a display
+//! filter has left out of any export.
+
+use std::collections::HashSet;
+use std::net::SocketAddr;
+
+use etherparse::{LaxNetSlice, LaxSlicedPacket, TransportSlice};
 
 use super::decoded::Found;
 use super::lex;
@@ -17,7 +23,7 @@ const TIME_KEY: &str = "time_epoch\"";
 
 /// Reads the packets of an export. Returns `None` for other text.
 pub(super) fn read(text: &str, limits: TextLimits) -> Result<Option<Vec<Found>>, PlacedError> {
-    let packets = if text.contains(RAW_KEY) && text.contains("\"layers\"") {
+    let packets = if is_json(text) {
         json(Piece::whole(text), limits)?
     } else if text.contains(K12_RULE) {
         k12(Piece::whole(text), limits)?
@@ -25,6 +31,68 @@ pub(super) fn read(text: &str, limits: TextLimits) -> Result<Option<Vec<Found>>,
         return Ok(None);
     };
     Ok(packets.iter().any(|packet| link_type(&packet.bytes).is_some()).then_some(packets))
+}
+
+/// Whether a text is JSON with the bytes of packets.
+pub(super) fn is_json(text: &str) -> bool {
+    text.contains(RAW_KEY) && text.contains("\"layers\"")
+}
+
+/// The note for the first packet that completes a message whose earlier packets are missing. Wireshark has
+/// reassembled that message, so its capture had them.
+pub(super) fn filtered_out(text: &str, packets: &[Found]) -> Option<PlacedError> {
+    /// What comes after such a packet in text, in `json` and in `ek`.
+    const REASSEMBLED: [&str; 3] = ["Reassembled TCP (", "\"tcp.reassembled.data", "_tcp_reassembled_data"];
+    let mark = REASSEMBLED.into_iter().find(|mark| text.contains(mark))?;
+    let segments = Vec::from_iter(packets.iter().filter_map(DataSegment::of));
+    let ends = HashSet::<_>::from_iter(segments.iter().map(|segment| (segment.endpoints, segment.end)));
+    let mut last_segments = text
+        .match_indices(mark)
+        .filter_map(|(at, _)| segments[..segments.partition_point(|segment| segment.at < at)].last());
+    let alone = last_segments.find(|segment| !ends.contains(&(segment.endpoints, segment.start)))?;
+    let message = "a display filter such as `-Y kafka` has kept only the last packet of long messages, starting \
+                   here; use the capture file itself, or export whole connections, as with `-Y 'tcp.port == 9092'`";
+    Some(PlacedError::new(alone.at, message))
+}
+
+/// A TCP segment with data.
+struct DataSegment {
+    /// Its position in the text.
+    at: usize,
+    /// The source and the destination.
+    endpoints: [SocketAddr; 2],
+    /// The sequence number of its first byte.
+    start: u32,
+    /// The sequence number after its last byte.
+    end: u32,
+}
+
+impl DataSegment {
+    fn of(found: &Found) -> Option<DataSegment> {
+        let packet = LaxSlicedPacket::from_ip(packets::ip_packet(&found.bytes)?).ok()?;
+        let TransportSlice::Tcp(tcp) = packet.transport? else { return None };
+        let (source, destination) = match packet.net? {
+            LaxNetSlice::Ipv4(ip) => {
+                (ip.header().source_addr().into(), ip.header().destination_addr().into())
+            }
+            LaxNetSlice::Ipv6(ip) => {
+                (ip.header().source_addr().into(), ip.header().destination_addr().into())
+            }
+            LaxNetSlice::Arp(_) => return None,
+        };
+        if tcp.payload().is_empty() {
+            return None;
+        }
+        Some(DataSegment {
+            at: found.at,
+            endpoints: [
+                SocketAddr::new(source, tcp.source_port()),
+                SocketAddr::new(destination, tcp.destination_port()),
+            ],
+            start: tcp.sequence_number(),
+            end: tcp.sequence_number().wrapping_add(tcp.payload().len() as u32),
+        })
+    }
 }
 
 /// The text is searched rather than parsed, since it can be an excerpt, and is a hundred times as large as its packets.

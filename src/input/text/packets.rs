@@ -27,16 +27,17 @@ pub(super) struct Packet {
 pub(super) fn link_type(bytes: &[u8]) -> Option<u16> {
     let ip_at = |at: usize| bytes.get(at..).is_some_and(|ip| ip_length(ip).is_some());
     let ethertype = |at: usize| match bytes.get(at..at + 2) {
-        Some([0x08, 0x00] | [0x86, 0xdd]) => ip_at(at + 2),
-        Some([0x81, 0x00] | [0x88, 0xa8] | [0x91, 0x00]) => true,
+        Some([0x08, 0x00]) => ip_at(at + 2),
+        Some([0x86, 0xdd]) => ipv6_length(&bytes[at + 2..]).is_some(),
+        Some([0x81, 0x00] | [0x88, 0xa8] | [0x91, 0x00]) => at == 12 && tagged_ip(bytes),
         _ => false,
     };
     let family = |bytes: &[u8]| matches!(bytes, [2 | 24 | 28 | 30, 0, 0, 0] | [0, 0, 0, 2 | 24 | 28 | 30]);
     if ip_at(0) {
         Some(RAW_IP)
-    } else if ethertype(12) && (ip_at(14) || tagged_ip(bytes)) {
+    } else if ethertype(12) {
         Some(ETHERNET)
-    } else if ethertype(14) && ip_at(16) {
+    } else if ethertype(14) {
         Some(LINUX_COOKED)
     } else if ethertype_is_ip(bytes) && ip_at(20) {
         Some(LINUX_COOKED_2)
@@ -56,32 +57,72 @@ fn tagged_ip(bytes: &[u8]) -> bool {
     [18, 22].into_iter().any(|at| bytes.get(at..).is_some_and(|ip| ip_length(ip).is_some()))
 }
 
-/// Returns the length of the IP packet at the start of `bytes`, if its header is valid.
+/// Returns the length of the IP packet at the start of `bytes`, if its header is valid. A snap length may have
+/// truncated the bytes.
 fn ip_length(bytes: &[u8]) -> Option<usize> {
-    let word = |at: usize| Some(usize::from(u16::from_be_bytes([*bytes.get(at)?, *bytes.get(at + 1)?])));
-    let carries = |protocol: u8| matches!(protocol, 0 | 4 | TCP | 17 | 41 | 43 | 44 | 47 | 60);
-    match bytes.first()? >> 4 {
-        4 => {
-            let header = usize::from(bytes[0] & 0xf) * 4;
-            let length = word(2)?;
-            let fits = header >= 20 && bytes.len() >= header && carries(bytes[9]);
-            // With offloading, the length is 0 and the checksum is not set. The packet then extends to the
-            // end of the bytes. A little-endian size field also has zeros there.
-            let is_offloaded =
-                fits && length == 0 && bytes[0] == 0x45 && bytes[9] == TCP && !has_little_endian_size(bytes);
-            let length = if is_offloaded { bytes.len() } else { length };
-            (fits && length >= header && (length == bytes.len() || has_checksum(&bytes[..header])))
-                .then_some(length)
-        }
-        6 => {
-            let length = word(4)? + 40;
-            // A request with a little-endian size has a zero there too, so hop-by-hop options must lead to TCP.
-            let is_carried =
-                if bytes.get(6)? == &0 { bytes.get(40) == Some(&TCP) } else { carries(bytes[6]) };
-            (bytes.len() >= 40 && is_carried && length <= bytes.len()).then_some(length)
-        }
-        _ => None,
+    if let Some(length) = ipv6_length(bytes) {
+        return (length <= bytes.len() || has_tcp_header(bytes[6], &bytes[40..])).then_some(length);
     }
+    let header = ipv4_header(bytes).filter(|header| may_lead_to_tcp(header[9]))?;
+    let length = usize::from(u16::from_be_bytes([header[2], header[3]]));
+    // With offloading, the length is 0 and the checksum is not set. The packet then extends to the
+    // end of the bytes. A little-endian size field also has zeros there.
+    if length == 0 && header[0] == 0x45 && header[9] == TCP && !has_little_endian_size(bytes) {
+        return Some(bytes.len());
+    }
+    let is_confirmed =
+        length == bytes.len() || has_checksum(header) || has_tcp_header(header[9], &bytes[header.len()..]);
+    (length >= header.len() && is_confirmed).then_some(length)
+}
+
+fn ipv4_header(bytes: &[u8]) -> Option<&[u8]> {
+    let first = bytes.first().filter(|first| (0x45..=0x4f).contains(*first))?;
+    bytes.get(..usize::from(first & 0xf) * 4)
+}
+
+/// The length that an IPv6 header states, which has no checksum.
+fn ipv6_length(bytes: &[u8]) -> Option<usize> {
+    let header = bytes.get(..40).filter(|header| header[0] >> 4 == 6)?;
+    // A request with a little-endian size has a zero there too, so hop-by-hop options must lead to TCP.
+    let is_carried = if header[6] == 0 { bytes.get(40) == Some(&TCP) } else { may_lead_to_tcp(header[6]) };
+    is_carried.then(|| usize::from(u16::from_be_bytes([header[4], header[5]])) + 40)
+}
+
+/// Whether an IP protocol is TCP, an extension header or a tunnel.
+fn may_lead_to_tcp(protocol: u8) -> bool {
+    matches!(protocol, 0 | 4 | TCP | 17 | 41 | 43 | 44 | 47 | 60)
+}
+
+/// Whether the payload of an IP packet has the header length and the reserved bits of TCP.
+fn has_tcp_header(protocol: u8, payload: &[u8]) -> bool {
+    protocol == TCP && payload.get(12).is_some_and(|byte| byte >> 4 >= 5 && byte & 0xe == 0)
+}
+
+/// The position of the IP header in a packet of any link type.
+fn ip_start(bytes: &[u8]) -> Option<usize> {
+    /// No link header is longer, except that of NFLOG with many attributes.
+    const FARTHEST: usize = 256;
+    // An ICMP packet must be found too, or the header that it quotes would be.
+    let is_ip = |ip: &[u8]| match ip {
+        [0x60..=0x6f, _, _, _, high, low, next, ..] if ip.len() >= 40 => {
+            usize::from(u16::from_be_bytes([*high, *low])) + 40 == ip.len()
+                || has_tcp_header(*next, &ip[40..])
+        }
+        _ => ipv4_header(ip).is_some_and(|header| has_checksum(header) || ip_length(ip).is_some()),
+    };
+    match link_type(bytes) {
+        Some(RAW_IP) => Some(0),
+        Some(LOOPBACK) => Some(4),
+        Some(ETHERNET) if matches!(bytes[12], 0x08 | 0x86) => Some(14),
+        Some(LINUX_COOKED) => Some(16),
+        Some(LINUX_COOKED_2) => Some(20),
+        _ => (0..bytes.len().min(FARTHEST)).find(|at| is_ip(&bytes[*at..])),
+    }
+}
+
+/// A packet without its link header.
+pub(super) fn ip_packet(bytes: &[u8]) -> Option<&[u8]> {
+    Some(&bytes[ip_start(bytes)?..])
 }
 
 /// Whether bytes are a frame whose size field is little-endian.
@@ -99,7 +140,7 @@ pub(super) fn split(bytes: &[u8]) -> Vec<Vec<u8>> {
     let (mut packets, mut rest) = (Vec::new(), bytes);
     while let Some(length) = packet_length(rest).filter(|length| *length < rest.len()) {
         let (packet, next) = rest.split_at(length);
-        if link_type(next) != link_type(packet) {
+        if link_type(next).is_none() {
             break;
         }
         packets.push(packet.to_vec());
@@ -111,41 +152,60 @@ pub(super) fn split(bytes: &[u8]) -> Vec<Vec<u8>> {
 
 /// Returns the length of a packet including its link header.
 fn packet_length(bytes: &[u8]) -> Option<usize> {
-    let header = match link_type(bytes)? {
-        RAW_IP => 0,
-        LOOPBACK => 4,
-        ETHERNET => 14,
-        LINUX_COOKED => 16,
-        _ => 20,
-    };
-    Some(header + ip_length(bytes.get(header..)?)?)
+    let header = ip_start(bytes)?;
+    let ip = &bytes[header..];
+    Some(header + ip_length(ip).or_else(|| ipv6_length(ip))?)
 }
 
-/// Returns a pcapng file with these packets. Packets whose link type differs from that of the first one are
-/// left out.
+/// Returns a pcapng file with those of these packets that have an IP header. If their link types differ, the link
+/// headers are removed, since a packet without a time cannot name its interface.
 ///
 /// If any packet has no time, all are written without one: an invented time would show as a latency.
 pub(super) fn capture(packets: &[Packet]) -> Option<Vec<u8>> {
-    let link = packets.iter().find_map(|packet| link_type(&packet.bytes))?;
-    let chosen = || packets.iter().filter(|packet| link_type(&packet.bytes) == Some(link));
-    let timed = chosen().all(|packet| packet.time.is_some());
+    let first_link = packets.iter().find_map(|packet| link_type(&packet.bytes))?;
+    let packets = Vec::from_iter(packets.iter().filter(|packet| ip_start(&packet.bytes).is_some()));
+    let has_one_link = packets.iter().all(|packet| link_type(&packet.bytes) == Some(first_link));
+    let link = if has_one_link { first_link } else { RAW_IP };
+    let times = Option::from_iter(packets.iter().map(|packet| packet.time)).map(across_midnight);
     let mut file = empty_capture();
     block(&mut file, 1, &[&link.to_le_bytes()[..], &[0; 6]].concat());
-    for packet in chosen() {
-        let length = (packet.bytes.len() as u32).to_le_bytes();
-        let mut body = Vec::with_capacity(packet.bytes.len() + 24);
-        if timed {
-            let time = packet.time.unwrap_or_default();
-            body.extend([0; 4]);
-            body.extend(((time >> 32) as u32).to_le_bytes());
-            body.extend((time as u32).to_le_bytes());
-            body.extend(length);
+    for (index, packet) in packets.into_iter().enumerate() {
+        let bytes = if has_one_link { &packet.bytes } else { ip_packet(&packet.bytes)? };
+        let mut body = Vec::with_capacity(bytes.len() + 24);
+        match &times {
+            Some(times) => {
+                let on_wire = packet_length(bytes).unwrap_or(0).max(bytes.len());
+                let time = times[index];
+                for field in [0, (time >> 32) as u32, time as u32, bytes.len() as u32, on_wire as u32] {
+                    body.extend(field.to_le_bytes());
+                }
+            }
+            None => body.extend((bytes.len() as u32).to_le_bytes()),
         }
-        body.extend(length);
-        body.extend(&packet.bytes);
-        block(&mut file, if timed { 6 } else { 3 }, &body);
+        body.extend(bytes);
+        block(&mut file, if times.is_some() { 6 } else { 3 }, &body);
     }
     Some(file)
+}
+
+/// Continues times of day into the next day. Packets can be slightly out of order, also around midnight.
+fn across_midnight(mut times: Vec<u64>) -> Vec<u64> {
+    const HOUR: u64 = 3_600_000_000;
+    const DAY: u64 = 24 * HOUR;
+    if times.iter().any(|time| *time >= DAY) {
+        return times;
+    }
+    let mut previous = 0;
+    for time in &mut times {
+        *time += previous / DAY * DAY;
+        if *time + DAY / 2 < previous {
+            *time += DAY;
+        } else if *time >= DAY && *time > previous + DAY - HOUR {
+            *time -= DAY;
+        }
+        previous = *time;
+    }
+    times
 }
 
 /// Returns the start of a pcapng file.
@@ -295,6 +355,18 @@ mod tests {
         assert_eq!(link_type(&offloaded), Some(RAW_IP));
         offloaded.truncate(0x45 + 4);
         assert_eq!(link_type(&offloaded), None);
+    }
+
+    #[test]
+    fn times_of_day_pass_midnight() {
+        let minutes = |times: &[u64]| Vec::from_iter(times.iter().map(|minutes| minutes * 60_000_000));
+        for (times, expected) in [
+            (&[1439, 0, 1439, 1, 900, 1439, 2][..], &[1439, 1440, 1439, 1441, 2340, 2879, 2882][..]),
+            (&[0, 1439, 800], &[0, 1439, 800]),
+            (&[3000, 10], &[3000, 10]),
+        ] {
+            assert_eq!(across_midnight(minutes(times)), minutes(expected));
+        }
     }
 
     #[test]

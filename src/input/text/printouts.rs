@@ -3,6 +3,7 @@
 
 use super::TextError;
 use super::decoded::{Content, Decoded};
+use super::exports;
 use super::place::{Piece, PlacedError, TextErrorKind};
 
 const DISSECTION: &str = "this is Wireshark's dissection of packets, without a hex dump; use the capture file \
@@ -19,7 +20,11 @@ pub(super) fn name(text: &str, result: Result<Decoded, TextError>) -> Result<Dec
     let Some((at, message)) = Piece::whole(text).lines().take(FIRST_LINES).find_map(named) else {
         return result;
     };
-    if result.as_ref().is_ok_and(is_clear) || text.lines().any(is_row_of_bytes) {
+    let has_packets =
+        |decoded: &Decoded| matches!(decoded.content, Content::Capture(_)) && exports::is_json(text);
+    if result.as_ref().is_ok_and(|decoded| is_clear(decoded) || has_packets(decoded))
+        || text.lines().any(is_row_of_bytes)
+    {
         return result;
     }
     let kind = if result.is_ok() { TextErrorKind::LikeBytes } else { TextErrorKind::Other };

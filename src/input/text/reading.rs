@@ -312,6 +312,7 @@ fn decoded(text: &str, mut found: Vec<Found>) -> Decoded {
             packets.extend(split(&found.bytes).into_iter().map(|bytes| Packet { time: found.time, bytes }));
         }
         if let Some(capture) = capture(&packets) {
+            notes.extend(placed_notes(text, Vec::from_iter(exports::filtered_out(text, &found))));
             return Decoded { content: Content::Capture(capture), notes, is_log: false };
         }
     }
