@@ -29,6 +29,7 @@ mod lex;
 mod limits;
 mod logs;
 mod long;
+mod markers;
 mod packets;
 mod place;
 mod plain;

@@ -56,6 +56,11 @@ fn comment(line: &str) -> Option<&str> {
 }
 
 impl Title {
+    /// The title of a payload that states its own version, given its name for `--payload`.
+    pub fn of_payload(name: &str) -> Title {
+        Title { name: name.to_owned(), version: Some(0), extent: Extent::Payload }
+    }
+
     fn parse(text: &str) -> Option<Title> {
         let (subject, rest) = text.split_once(", ")?;
         let (name, version) = match subject.split_once(" v") {

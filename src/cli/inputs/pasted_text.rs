@@ -9,6 +9,7 @@ use crate::cli::arguments::options::{InputArg, InputArgs};
 use crate::cli::budget;
 use crate::cli::terminal::streams::say;
 use kdissect::input::text::{self, Content, Decoded, Dump, TextError, join};
+use kdissect::input::titles::Title;
 use kdissect::protocol::decode::frame::{MIN_RESPONSE_SIZE, bad_size};
 use kdissect::query::frames::FrameInput;
 
@@ -198,7 +199,8 @@ pub(super) fn text_sources(
             None => format!("{name}, line {line}"),
         };
         remember_reading(&name, &dump, account);
-        let frames = FrameInput { line_ends: dump.line_ends, ..FrameInput::new(name, dump.bytes) };
+        let titles = Vec::from_iter(dump.payload.map(Title::of_payload));
+        let frames = FrameInput { line_ends: dump.line_ends, titles, ..FrameInput::new(name, dump.bytes) };
         by_content(frames, path, args)
     };
     dumps.into_iter().map(input).collect()

@@ -64,6 +64,8 @@ pub struct Dump {
     pub is_cut: bool,
     /// Its role in a failed assertion, such as `expected` or `actual`.
     pub label: Option<&'static str>,
+    /// The name of its format as for `--payload`, if the text shows it.
+    pub payload: Option<&'static str>,
     /// Whether it may be a part of a stream, as a dump may. A constant is a message of its own.
     pub may_continue: bool,
 }
@@ -99,6 +101,7 @@ impl Dump {
         self.is_cut = next.is_cut;
         self.may_continue = next.may_continue;
         self.label = None;
+        self.payload = None;
     }
 }
 
@@ -122,6 +125,8 @@ pub(super) struct Found {
     pub time: Option<u64>,
     /// Its role in a failed assertion.
     pub label: Option<&'static str>,
+    /// See [`Dump::payload`].
+    pub payload: Option<&'static str>,
     /// See [`Dump::may_continue`].
     pub may_continue: bool,
     /// Whatever could be bytes in or around it, but is left out.

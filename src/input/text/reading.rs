@@ -11,7 +11,7 @@ use super::packets::{Packet, capture, link_type, split};
 use super::place::{Piece, PlacedError, Places, TextErrorKind};
 use super::unwrap::unwrap;
 use super::wholeness::{frames, is_whole};
-use super::{TextError, directions, exports, lex, long, quotes, unsized_lines};
+use super::{TextError, directions, exports, lex, long, markers, quotes, unsized_lines};
 use crate::inspect::matching::ranking::is_payload;
 
 /// The error for a text without bytes.
@@ -296,6 +296,7 @@ pub(super) fn nothing(text: &str) -> PlacedError {
 }
 
 fn decoded(text: &str, mut found: Vec<Found>) -> Decoded {
+    markers::name(text, &mut found);
     let mut notes = Vec::new();
     let mut remarks = Vec::new();
     for found in &mut found {
@@ -351,6 +352,7 @@ fn dumps(text: &str, found: Vec<Found>) -> Content {
         line_ends: found.line_ends,
         is_cut: found.cut.is_some(),
         label: found.label,
+        payload: found.payload,
         may_continue: found.may_continue,
     };
     Content::Dumps(found.into_iter().map(dump).collect())
