@@ -24,6 +24,11 @@ pub fn is_segment(head: &[u8]) -> bool {
     is_no_frame && facts.magic == 2 || has_valid_checksum(head) == Some(true)
 }
 
+/// The size of the batch or message at the start of `head`, if Kafka could have written its fixed fields.
+pub(crate) fn entry_size(head: &[u8]) -> Option<usize> {
+    plausible_entry(head).map(|(_, size)| size)
+}
+
 /// The fixed fields and the size of the entry at the start of `head`, if Kafka could have written these fields.
 pub(super) fn plausible_entry(head: &[u8]) -> Option<(EntryFacts, usize)> {
     let (_, (offset, length)) = entry_start(head).ok()?;

@@ -2,6 +2,7 @@
 //!
 //! A size field that matches the number of bytes after it is unlikely to occur by accident.
 
+use crate::input::log::content::{entry_size, is_segment};
 use crate::protocol::codec::frame;
 
 /// The result of splitting bytes into frames by their size fields.
@@ -59,22 +60,37 @@ pub(super) fn has_request_header(bytes: &[u8]) -> bool {
 }
 
 /// Divides pieces into groups, and returns the number of pieces in each. A piece is grouped with the next ones if
-/// these have exactly the bytes that its last frame lacks.
+/// these have exactly the bytes that its last frame or its batches lack.
 pub(super) fn groups(pieces: &[&[u8]]) -> Vec<usize> {
     let mut ends = Vec::with_capacity(pieces.len());
     for piece in pieces {
         ends.push(ends.last().unwrap_or(&0) + piece.len());
     }
+    let all = if pieces.len() > 1 { pieces.concat() } else { Vec::new() };
     let mut counts = Vec::new();
     let mut first = 0;
     while first < pieces.len() {
-        let missing = frames(pieces[first]).missing;
-        let last =
-            missing.and_then(|missing| ends.binary_search(&(ends[first] + missing)).ok()).unwrap_or(first);
+        let start = ends[first] - pieces[first].len();
+        let piece_ending_at = |end: usize| ends.binary_search(&end).ok();
+        let of_frame =
+            frames(pieces[first]).missing.and_then(|missing| piece_ending_at(ends[first] + missing));
+        let of_batches = || {
+            let last = batch_ends(&all, start).find_map(piece_ending_at)?;
+            is_segment(&all[start..ends[last]]).then_some(last)
+        };
+        let last = of_frame.or_else(of_batches).unwrap_or(first);
         counts.push(last + 1 - first);
         first = last + 1;
     }
     counts
+}
+
+/// The offsets at which the batches or old messages end that follow each other from `start` on.
+fn batch_ends(bytes: &[u8], start: usize) -> impl Iterator<Item = usize> {
+    /// Following all batches from each piece would take quadratic time.
+    const MOST: usize = 64;
+    let end_of_batch = |start: &usize| Some(start + entry_size(bytes.get(*start..)?)?);
+    std::iter::successors(Some(start), end_of_batch).skip(1).take(MOST)
 }
 
 #[cfg(test)]
