@@ -3,23 +3,26 @@
 //! | The start | Its reader | The other readers get |
 //! |---|---|---|
 //! | rows of a dump | `dump` | the lines that are not rows |
+//! | plain hex | `hex`, if that gives complete frames | nothing |
 //! | entries of a log | a search for zero bytes, which all messages have | the lines around those |
 //!
-//! If those lines show that the start was misleading, the text is read like a short one. The benchmark `text` measures
-//! both readers.
+//! If those lines show that the start was misleading, the text is read like a short one. `benches/text.sh` measures
+//! all three.
 
 use std::sync::LazyLock;
 
 use regex::bytes::Regex;
 
 use super::columns::Origin;
-use super::decoded::Found;
+use super::decoded::{Found, HEX};
+use super::lex::hex;
 use super::limits::TextLimits;
 use super::logs::{self, without_bytes};
 use super::place::PlacedError;
 use super::reading::{find, nothing, with_other_bytes};
 use super::unwrap::unwrap;
-use super::{assertion, dump, quotes};
+use super::wholeness::is_whole;
+use super::{assertion, directions, dump, quotes};
 
 /// A shorter text is not worth the choice, in bytes.
 const LONG: usize = 16 << 10;
@@ -27,11 +30,18 @@ const LONG: usize = 16 << 10;
 /// The length of the start, in bytes, without the rest of its last line.
 const START: usize = 4 << 10;
 
-/// Reads a long dump, or rejects a long log without bytes. Returns `None` for any other text.
+/// Reads a long dump or long hex, or rejects a long log without bytes. Returns `None` for any other text.
 pub(super) fn read(text: &str, limits: TextLimits) -> Result<Option<Vec<Found>>, PlacedError> {
     let Some(start) = start(text) else { return Ok(None) };
     if dump::fills(start) {
         return read_dump(text, start, limits);
+    }
+    // Indentation can tell two directions apart.
+    if hex::plain(start).is_some()
+        && matches!(directions::read(text), Ok(None))
+        && let Some(bytes) = hex::plain(text).filter(|bytes| is_whole(bytes))
+    {
+        return Ok(Some(vec![Found::of_text(text, HEX, bytes)]));
     }
     let known_log = without_bytes(start);
     if (known_log.is_some() || Origin::of(start) == Origin::Log) && lacks_bytes(text, start, limits) {

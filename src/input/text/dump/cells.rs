@@ -42,7 +42,7 @@ impl Notation {
         })
     }
 
-    /// A number between spaces, as nearly all cells are. The benchmark `text` measures this shortcut.
+    /// A number between spaces, as nearly all cells are. `benches/text.sh` measures this shortcut.
     #[inline]
     fn plain_cell(self, rest: Piece<'_>) -> Option<Cell<'_>> {
         let bytes = rest.text.as_bytes();
