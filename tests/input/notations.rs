@@ -7,7 +7,7 @@ mod code;
 use crate::common;
 use crate::common::sweep::{Sweep, scored_sweep_tests, sweep_tests};
 mod debuggers;
-mod dumps;
+pub mod dumps;
 mod pasted;
 
 use kdissect::input::text::{self, Content, join};

@@ -69,7 +69,7 @@ fn commented(bytes: &[u8], sign: &str) -> String {
     rows(bytes, 5, |at, row| format!("{:<14}  {sign} part {at}, of \"{}\" bytes", hex(row, " "), row.len()))
 }
 
-fn xxd(bytes: &[u8]) -> String {
+pub fn xxd(bytes: &[u8]) -> String {
     rows(bytes, 16, |at, row| {
         let groups: Vec<String> = row.chunks(2).map(|group| hex(group, "")).collect();
         format!("{at:08x}: {:<39}  {}", groups.join(" "), characters(row))
