@@ -4,6 +4,7 @@ use std::net::SocketAddr;
 
 use super::measure::{Case, case};
 use super::messages::{array, frame, request, string, uvarint};
+use super::records::{batch, bytes, small_records};
 use crate::capture_files::{Captured, Order, Pcap, pcap};
 use crate::packets::{Layer, TcpSegment, fragments, wrap};
 
@@ -219,9 +220,28 @@ fn large_responses(ids: &[usize], partitions: usize, size: fn(u32) -> u32) -> Ve
     capture(packets)
 }
 
+/// Creates a Produce request v3 with a batch without a producer id for each partition, and its response.
+fn wide_produce(partitions: usize) -> Vec<u8> {
+    let int32 = |value: usize| (value as u32).to_be_bytes().to_vec();
+    let topic = |partitions: Vec<u8>| [int32(1), string("orders"), partitions].concat();
+    let records = bytes([batch(0, 0, small_records(1))]);
+    let sent = array(partitions, |index| [int32(index), int32(records.len()), records.clone()].concat());
+    let request = request(0, 3, 7, false, &[vec![0xff, 0xff, 0, 1, 0, 0, 0, 9], topic(sent)].concat());
+    let stored = array(partitions, |index| [int32(index), vec![0; 10], vec![0xff; 8]].concat());
+    let response = frame(&[int32(7), topic(stored), int32(0)].concat());
+
+    let mut connection = Connection::new(0);
+    let mut packets = vec![connection.open()];
+    for (end, message) in [(End::Client, request), (End::Broker, response)] {
+        packets.extend(message.chunks(1400).map(|chunk| connection.packet(end, chunk)));
+    }
+    capture(packets)
+}
+
 pub fn large_messages() -> Vec<Case> {
     use std::convert::identity;
     vec![
+        case!("partitions without a producer id", ["stats"], "a.pcap", wide_produce),
         case!("large responses with id 0", ["list"], "a.pcap", |n| large_responses(&[0], n, identity)),
         case!("large responses with id 1", ["list"], "a.pcap", |n| large_responses(&[1], n, identity)),
         case!("large responses with id 2", ["list"], "a.pcap", |n| large_responses(&[2], n, identity)),

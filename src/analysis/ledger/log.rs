@@ -132,9 +132,11 @@ impl Ledger {
             }
             Details::Produce(produce) => {
                 let needs_no_response = exchange.outcome == Outcome::NotExpected && !exchange.lacks_outcome();
+                // This looks at all partitions, so it is not asked for each of them.
+                let is_idempotent = exchange.details.producer().is_some();
                 for row in produce.partitions.iter().filter(|row| row.sent.records > 0) {
                     if row.status == Status::Succeeded || needs_no_response {
-                        self.add_write(exchange, row, cluster);
+                        self.add_write(exchange, row, is_idempotent, cluster);
                     } else if exchange.is_selected()
                         && let Some(records) =
                             self.unconfirmed.get_or_default(&(row.partition.topic, exchange.client))
@@ -147,7 +149,7 @@ impl Ledger {
         }
     }
 
-    fn add_write(&mut self, exchange: &Exchange, row: &Produced, cluster: &Cluster) {
+    fn add_write(&mut self, exchange: &Exchange, row: &Produced, is_idempotent: bool, cluster: &Cluster) {
         let (partition, client, records) = (row.partition, exchange.client, row.sent.records);
         let Some(index) = self.open_log(partition, cluster) else { return };
         let log = self.logs.at_mut(index);
@@ -157,10 +159,7 @@ impl Ledger {
             // The offsets of a deposed leader say nothing about the log that consumers read.
             Some(_) if is_lost => {}
             // The retry of an idempotent producer is answered with the offset of the first attempt.
-            Some(offsets)
-                if exchange.details.producer().is_some()
-                    && log.written.count_within(offsets.clone()) == records =>
-            {
+            Some(offsets) if is_idempotent && log.written.count_within(offsets.clone()) == records => {
                 return;
             }
             Some(offsets) => {
