@@ -4,15 +4,19 @@ use serde::{Deserialize, Serialize};
 
 use super::Identity;
 use super::names::Names;
+use crate::inspect::point::Point;
 use crate::inspect::topic_names::{TopicId, TopicNames, topic_id_text};
 use crate::inspect::walk::{Found, Place, Places, Walk};
 
 use crate::inspect::error_meaning::Meaning;
-use crate::protocol::codec::record_batch::{MAGIC_OFFSET, entry};
+use crate::protocol::codec::record_batch::{
+    ATTRIBUTES_OFFSET, CONTROL_FLAG_MASK, MAGIC_OFFSET, TRANSACTIONAL_FLAG_MASK, entry,
+};
 use crate::protocol::decode::records::messages_in;
 use crate::protocol::error_codes::OPERATION_NOT_ATTEMPTED;
 use crate::protocol::layout::{Kind, Marks, builtin};
 use crate::protocol::tree::{Data, Tree};
+use crate::support::text::string;
 
 /// The summary of a message.
 #[derive(Clone, PartialEq, Eq, Default, Debug, Serialize, Deserialize)]
@@ -31,6 +35,10 @@ pub struct Summary {
     pub more_groups: bool,
     /// The number of records.
     pub records: u64,
+    /// The number of transaction markers among them.
+    pub markers: u64,
+    /// The number of other control records among them.
+    pub control_records: u64,
     /// The number of compressed message sets whose records were not counted.
     pub sets: u64,
     /// The size of the record batches, in bytes.
@@ -54,6 +62,8 @@ pub struct FirstError {
     pub topic: Option<String>,
     pub partition: Option<i64>,
     pub group: Option<String>,
+    /// What else it is for, such as a user, or the words before its topic. It is safe to print.
+    pub subject: Option<String>,
 }
 
 impl Summary {
@@ -79,6 +89,8 @@ impl Summary {
                 groups,
                 more_groups: false,
                 records: 0,
+                markers: _,
+                control_records: _,
                 sets: 0,
                 record_bytes: 0,
                 error: None,
@@ -115,6 +127,8 @@ impl Summary {
             groups,
             more_groups,
             records,
+            markers,
+            control_records,
             sets,
             record_bytes,
             error,
@@ -126,6 +140,7 @@ impl Summary {
         groups.clear();
         (*more_topics, *more_groups) = (false, false);
         (*records, *sets, *record_bytes) = (0, 0, 0);
+        (*markers, *control_records) = (0, 0);
         *error = None;
         *throttle_ms = 0;
     }
@@ -248,6 +263,16 @@ impl Summary {
             None if is_decoded() => Some(0),
             None => messages_in(bytes),
         };
+        if let Some(count) = count
+            && let Some(attributes) = bytes.get(ATTRIBUTES_OFFSET..).and_then(<[u8]>::first_chunk)
+        {
+            let attributes = i16::from_be_bytes(*attributes);
+            match (attributes & CONTROL_FLAG_MASK != 0, attributes & TRANSACTIONAL_FLAG_MASK != 0) {
+                (true, true) => self.markers += count,
+                (true, false) => self.control_records += count,
+                (false, _) => {}
+            }
+        }
         self.sets += u64::from(records.is_none());
         self.records += records.unwrap_or(0);
         self.record_bytes += u64::from(node.len());
@@ -266,7 +291,12 @@ impl FirstError {
     pub(crate) fn at(tree: &Tree, data: Data<'_>, index: usize, path: &str, place: &Place<'_>) -> FirstError {
         let node = &tree.nodes[index];
         let code = node.int(data);
+        let names = &TopicNames::default();
+        let is_whole = tree.is_sound() && !tree.hides_on_suspicion();
+        let point = Point { tree, data, names, records: &[], is_whole, has_error: false };
+        let subject = string(|out| point.write_subject(out, place.structure, index));
         FirstError {
+            subject: if subject.is_empty() { None } else { Some(subject) },
             code,
             name: tree.field_of(node).meaning.and_then(|meaning| meaning.name(code)).map(str::to_owned),
             path: path.to_owned(),
@@ -278,7 +308,8 @@ impl FirstError {
 
     /// The memory that its texts take, in bytes.
     fn memory(&self) -> usize {
-        let texts = [&self.name, &self.topic, &self.group].into_iter().flatten().chain([&self.path]);
+        let texts =
+            [&self.name, &self.topic, &self.group, &self.subject].into_iter().flatten().chain([&self.path]);
         texts.map(|text| text.capacity() + 16).sum()
     }
 }

@@ -25,8 +25,8 @@ pub(crate) const UNASKED: &str = "no request with this correlation id";
 pub(crate) const UNFINISHED: &str = "unfinished at the end of the capture";
 /// The note on a Produce request with acks=0.
 pub(crate) const ONE_WAY: &str = "no response expected";
-/// The path of the error code that applies to a whole message.
-const TOP_LEVEL_CODE: &str = "ErrorCode";
+/// The room for the usual text about records, which saves growing it.
+const RECORDS_TEXT: usize = 128;
 /// A message with too many nodes is decoded again within one in this many bytes of the budget.
 const BUDGET_SHARE: usize = 8;
 
@@ -156,7 +156,8 @@ struct Source<'s> {
 impl Source<'_> {
     fn point(&self) -> String {
         let Source { tree, summary, .. } = self;
-        let records = records_text(summary);
+        let mut records = Vec::with_capacity(if summary.record_bytes > 0 { RECORDS_TEXT } else { 0 });
+        write_records(&mut records, summary);
         let point = Point {
             tree,
             data: tree.data(self.bytes),
@@ -202,25 +203,30 @@ fn write_contents(list: &mut CommaList<'_>, summary: &Summary, records: &[u8]) {
     }
 }
 
-/// `3 records in 342 bytes`; empty without any.
-fn records_text(summary: &Summary) -> Vec<u8> {
-    let mut out = Vec::new();
+/// Writes `3 records in 342 bytes`, or nothing without any.
+fn write_records(out: &mut Vec<u8>, summary: &Summary) {
     if summary.record_bytes == 0 {
-        return out;
+        return;
     }
-    if summary.records > 0 || summary.sets == 0 {
-        count(&mut out, summary.records, "record");
+    let parts = [
+        (summary.records.saturating_sub(summary.markers + summary.control_records), "record"),
+        (summary.markers, "transaction marker"),
+        (summary.control_records, "control record"),
+        (summary.sets, "compressed message set"),
+    ];
+    let begin = out.len();
+    for (number, noun) in parts.into_iter().filter(|(number, _)| *number > 0) {
+        if out.len() > begin {
+            out.extend_from_slice(b" and ");
+        }
+        count(out, number, noun);
     }
-    if summary.records > 0 && summary.sets > 0 {
-        out.extend_from_slice(b" and ");
-    }
-    if summary.sets > 0 {
-        count(&mut out, summary.sets, "compressed message set");
+    if out.len() == begin {
+        count(out, 0, "record");
     }
     out.extend_from_slice(b" in ");
-    decimal(&mut out, summary.record_bytes);
+    decimal(out, summary.record_bytes);
     out.extend_from_slice(b" bytes");
-    out
 }
 
 fn throttling(summary: &Summary) -> Option<String> {
@@ -228,7 +234,10 @@ fn throttling(summary: &Summary) -> Option<String> {
 }
 
 fn remarks(message: &Message<'_>) -> String {
-    let mut remarks = Vec::from_iter(throttling(message.summary));
+    let mut remarks = Vec::new();
+    if let Some(throttling) = throttling(message.summary) {
+        remarks.push(throttling);
+    }
     if let Some(reason) = message.other_half.and_then(OtherHalf::unanswered) {
         remarks.push(format!("no response: {}", reason.text()));
     }
@@ -238,8 +247,8 @@ fn remarks(message: &Message<'_>) -> String {
     if message.is_unsolicited {
         remarks.push(UNASKED.to_owned());
     }
-    remarks.extend(missing_bytes(message));
-    joined(remarks)
+    remarks.append(&mut missing_bytes(message));
+    if remarks.is_empty() { String::new() } else { remarks.join(", ") }
 }
 
 /// The notes on the bytes of a message that are not there.
@@ -261,7 +270,10 @@ pub(crate) fn missing_bytes(message: &Message<'_>) -> Vec<String> {
 }
 
 fn fault(error: Option<String>, flaw: Option<&str>) -> String {
-    joined(error.as_deref().into_iter().chain(flaw))
+    match flaw {
+        Some(flaw) => joined([error.as_deref().unwrap_or_default(), flaw]),
+        None => error.unwrap_or_default(),
+    }
 }
 
 /// The first error that matches a filter itself, or else the first of all, and the number of others.
@@ -293,15 +305,20 @@ fn counted_error(error: &FirstError, errors: usize) -> String {
 }
 
 /// The name of an error and what it applies to, as in `INVALID_RECORD for payments-14`. An error in an element that names
-/// no topic or group has its path instead.
+/// nothing has its path instead.
 pub(crate) fn error_text(error: &FirstError) -> String {
     let name = error.name.clone().unwrap_or_else(|| format!("error {}", error.code));
-    match (&error.topic, error.partition, &error.group) {
-        (Some(topic), Some(partition), _) => format!("{name} for {}-{partition}", plain(topic)),
-        (Some(topic), None, _) => format!("{name} for {}", plain(topic)),
-        (None, _, Some(group)) => format!("{name} for group {}", plain(group)),
-        (None, _, None) if error.path == TOP_LEVEL_CODE => name,
-        (None, _, None) => format!("{name} at {}", error.path),
+    let place = match (&error.topic, error.partition, &error.group) {
+        (Some(topic), Some(partition), _) => Some(format!("{}-{partition}", plain(topic))),
+        (Some(topic), None, _) => Some(plain(topic)),
+        (None, _, Some(group)) => Some(format!("group {}", plain(group))),
+        (None, _, None) => None,
+    };
+    match (&error.subject, &place) {
+        (Some(part), Some(place)) => format!("{name} for {part} {place}"),
+        (Some(only), None) | (None, Some(only)) => format!("{name} for {only}"),
+        (None, None) if error.path.contains('[') => format!("{name} at {}", error.path),
+        (None, None) => name,
     }
 }
 

@@ -121,11 +121,22 @@ impl CommaList<'_> {
     }
 
     /// Begins the next text, which the caller appends.
+    #[inline]
     pub fn item(&mut self) -> &mut Vec<u8> {
         if !std::mem::take(&mut self.is_empty) {
             self.out.extend_from_slice(b", ");
         }
         self.out
+    }
+
+    /// Lets `write` append the next text, and takes that back if it returns `false`.
+    #[inline]
+    pub fn item_if(&mut self, write: impl FnOnce(&mut Vec<u8>) -> bool) {
+        let (end, was_empty) = (self.out.len(), self.is_empty);
+        if !write(self.item()) {
+            self.out.truncate(end);
+            self.is_empty = was_empty;
+        }
     }
 
     /// The length of the buffer so far.

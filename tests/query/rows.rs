@@ -221,7 +221,7 @@ fn an_error_names_its_place_and_a_throttled_response_its_time() {
         " UNKNOWN_TOPIC_OR_PARTITION for typo",
         "NON_EMPTY_GROUP for group \"a b\"",
         " REBALANCE_IN_PROGRESS",
-        " CLUSTER_AUTHORIZATION_FAILED at Results[1].ErrorCode",
+        " CLUSTER_AUTHORIZATION_FAILED for ACL 2 of 2",
     ];
     assert_eq!(text.lines().count(), 1 + endings.len());
     for (line, ending) in text.lines().skip(1).zip(endings) {

@@ -8,11 +8,12 @@ mod words;
 
 use foldhash::HashSet;
 
+use words::write_ranges;
 pub(crate) use words::{ranges, write_name, write_names};
 
 use super::topic_names::TopicNames;
 use crate::protocol::decode::payload::{SaslPart, sasl_part};
-use crate::protocol::layout::line::{Condition, Fact, Line, Piece, Selector, Style};
+use crate::protocol::layout::line::{Each, Fact, Line, Member, Piece, Selector, Style};
 use crate::protocol::layout::value::Value;
 use crate::protocol::layout::{Kind, Layout, LayoutId, Marks};
 use crate::protocol::tree::{Data, Tree};
@@ -40,15 +41,34 @@ pub(crate) struct Point<'t> {
     pub has_error: bool,
 }
 
+/// What a line has named before a count.
+#[derive(Clone, Copy, PartialEq, Eq, Default)]
+enum Names {
+    /// One topic, or a sum of them.
+    #[default]
+    Single,
+    /// A count that follows would read as that of the last one.
+    SeveralTopics,
+}
+
 impl Point<'_> {
+    /// Writes what the error code at a node in a structure is for, if the line of its message says that.
+    pub fn write_subject(&self, out: &mut Vec<u8>, structure: usize, error: usize) {
+        let node = &self.tree.nodes[error];
+        let Some(line) = self.tree.layout(node.layout()).and_then(Layout::line) else { return };
+        if let Some(subject) = line.subjects.iter().find(|subject| subject.error == node.field()) {
+            self.write_facts(&mut CommaList::new(out), structure, &subject.facts, false);
+        }
+    }
+
     /// Writes the facts of the message. Returns `false` if its definition has no line.
-    pub fn write(self, list: &mut CommaList<'_>) -> bool {
+    pub fn write(&self, list: &mut CommaList<'_>) -> bool {
         !self.tree.nodes.is_empty() && self.write_content(list, 0)
     }
 
     /// Writes the first numbers and flags at the top level that differ from their defaults. Strings are left out, since
     /// nothing marks the secrets of a user's own API.
-    pub fn write_numbers(self, list: &mut CommaList<'_>) {
+    pub fn write_numbers(&self, list: &mut CommaList<'_>) {
         let Some((body, _)) = self.tree.nodes.first().and_then(|_| self.content(0)) else { return };
         let fields = self.tree.members(body).map(|(_, node)| node).filter(|node| {
             let default = match self.tree.field_of(node).default {
@@ -81,19 +101,19 @@ impl Point<'_> {
         Some((if node.kind() == Kind::Body { first } else { container }, self.tree.layout(node.layout())?))
     }
 
-    fn write_content(self, list: &mut CommaList<'_>, container: usize) -> bool {
+    fn write_content(&self, list: &mut CommaList<'_>, container: usize) -> bool {
         let Some((structure, layout)) = self.content(container) else { return false };
         if let Some(line) = layout.line() {
             // The error code of a message can be its last field, which a truncated one lacks.
             let has_failed = self.has_succeeded(structure, line.error) == Some(false);
-            self.write_line(list, structure, line, has_failed);
+            self.write_facts(list, structure, &line.facts, has_failed);
             return true;
         }
         layout.bodies.is_empty() && self.write_token(list, container)
     }
 
     /// Writes the type of a SASL token and its user. Tokens have no definition.
-    fn write_token(self, list: &mut CommaList<'_>, container: usize) -> bool {
+    fn write_token(&self, list: &mut CommaList<'_>, container: usize) -> bool {
         let nodes = self.tree.nodes[container..self.tree.end(container)].iter();
         let mut parts =
             nodes.filter_map(|node| Some((node, sasl_part(self.tree.layout(node.layout())?, node.field())?)));
@@ -111,106 +131,78 @@ impl Point<'_> {
         true
     }
 
-    fn write_line(self, list: &mut CommaList<'_>, structure: usize, line: &Line, has_failed: bool) {
-        let mut text = Vec::new();
-        for fact in &line.facts {
-            text.clear();
-            let is_wanted = !has_failed || matches!(fact, Fact::Text { despite_error: true, .. });
-            if is_wanted && self.write_fact(&mut text, structure, fact) {
-                list.item().extend_from_slice(&text);
-            }
-        }
-    }
-
-    /// The facts of an element. One that has failed, or may have, has none.
-    fn element_text(self, element: usize, line: &Line) -> Vec<u8> {
-        let mut text = Vec::new();
-        let has_failed = self.has_succeeded(element, line.error) != Some(true);
-        self.write_line(&mut CommaList::new(&mut text), element, line, has_failed);
-        text
-    }
-
-    /// Returns whether there is something to say. If not, `out` has to be discarded.
-    fn write_fact(self, out: &mut Vec<u8>, structure: usize, fact: &Fact) -> bool {
-        match fact {
-            Fact::Text { conditions, pieces, .. } => {
-                conditions
-                    .iter()
-                    .all(|condition| self.holds(structure, condition) == Some(condition.is_required))
-                    && self.write_pieces(out, structure, pieces)
-            }
-            Fact::Only { elements, having, line } => {
-                let mut found = Vec::new();
-                self.visit(structure, &elements.hops, &mut |element| {
-                    if having.as_ref().is_none_or(|having| self.first(element, having).is_some()) {
-                        found.push(element);
+    fn write_facts(&self, list: &mut CommaList<'_>, structure: usize, facts: &[Fact], has_failed: bool) {
+        let mut names = Names::default();
+        for fact in facts {
+            match fact {
+                Fact::Text { conditions, pieces, despite_error } => {
+                    if (!has_failed || *despite_error) && self.fulfills(structure, conditions) {
+                        list.item_if(|out| self.write_pieces(out, structure, pieces, &mut names));
                     }
-                    found.len() < 2
-                });
-                if let [element] = found[..] {
-                    *out = self.element_text(element, line);
                 }
-                !out.is_empty()
-            }
-            Fact::Each { elements, key, line } => {
-                self.write_each(out, &self.all(structure, elements), key.as_deref(), line);
-                !out.is_empty()
+                _ if has_failed => {}
+                Fact::Only { elements, having, line } => {
+                    if let Some(element) = self.only(structure, elements, having.as_ref()) {
+                        self.write_element(list, element, line);
+                    }
+                }
+                Fact::Each(each) => list.item_if(|out| self.write_each(out, structure, each)),
             }
         }
     }
 
-    fn write_each(self, out: &mut Vec<u8>, elements: &[usize], key: Option<&[Piece]>, line: &Line) {
-        let texts = elements.iter().map(|element| (*element, self.element_text(*element, line)));
-        let mut texts = texts.filter(|(_, text)| !text.is_empty());
-        for (element, text) in texts.by_ref().take(SPELLED) {
-            if !out.is_empty() {
-                out.extend_from_slice(b"; ");
+    /// Writes the facts of an element. One that has failed, or may have, has none.
+    fn write_element(&self, list: &mut CommaList<'_>, element: usize, line: &Line) {
+        let has_failed = self.has_succeeded(element, line.error) != Some(true);
+        self.write_facts(list, element, &line.facts, has_failed);
+    }
+
+    /// The only element, or the only one that has a value.
+    fn only(&self, structure: usize, elements: &Selector, having: Option<&Selector>) -> Option<usize> {
+        let mut found = None;
+        let is_alone = self.visit(structure, &elements.hops, &mut |element| {
+            having.is_some_and(|having| self.first(element, having).is_none())
+                || found.replace(element).is_none()
+        });
+        if is_alone { found } else { None }
+    }
+
+    /// Returns whether there is something to say. If not, what it has appended has to be discarded.
+    fn write_each(&self, out: &mut Vec<u8>, structure: usize, each: &Each) -> bool {
+        let elements = self.all(structure, &each.elements);
+        let mut said = 0;
+        for element in &elements {
+            let begin = out.len();
+            out.extend_from_slice(if said == 0 { each.before } else { each.between }.as_bytes());
+            if let Some(key) = &each.key
+                && elements.len() > 1
+            {
+                let before_key = out.len();
+                if self.write_pieces(out, *element, key, &mut Names::default()) {
+                    out.extend_from_slice(b": ");
+                } else {
+                    out.truncate(before_key);
+                }
             }
-            let mut key_text = Vec::new();
-            if elements.len() > 1 && key.is_some_and(|key| self.write_pieces(&mut key_text, element, key)) {
-                out.extend_from_slice(&key_text);
-                out.extend_from_slice(b": ");
+            let before_facts = out.len();
+            self.write_element(&mut CommaList::new(out), *element, &each.line);
+            let has_facts = out.len() > before_facts;
+            said += usize::from(has_facts);
+            if !has_facts || said > SPELLED {
+                out.truncate(begin);
             }
-            out.extend_from_slice(&text);
         }
-        if let more @ 1.. = texts.count() {
-            out.extend_from_slice(b"; and ");
+        if let more @ 1.. = said.saturating_sub(SPELLED) {
+            out.extend_from_slice(if each.between == "; " { b"; and " } else { b" and " });
             self.write_bound(out);
             decimal(out, more);
             out.extend_from_slice(b" more");
         }
+        said > 0
     }
 
-    /// Whether a condition holds. `None` if that is unknown.
-    fn holds(self, structure: usize, condition: &Condition) -> Option<bool> {
-        let Condition { selector, accepted, is_required } = condition;
-        let greatest = accepted.iter().copied().max().unwrap_or(0);
-        let (mut values, mut is_accepted) = (0, false);
-        self.visit(structure, &selector.hops, &mut |index| {
-            values += 1;
-            if selector.is_counted {
-                return values <= greatest;
-            }
-            is_accepted = accepted.contains(&self.tree.nodes[index].int(self.data));
-            !is_accepted
-        });
-        // Damage or an error can be the reason why something is absent.
-        if values == 0 && (!self.is_whole || *is_required && self.has_error) {
-            return None;
-        }
-        // In a filter or a quota, null means any or the default. An empty name is neither that nor a name.
-        if let [hop] = selector.hops[..]
-            && values == 0
-            && let Some(node) = self.field(structure, hop.field).map(|index| &self.tree.nodes[index])
-            && node.kind() == Kind::String
-            && self.tree.field_of(node).type_name == "nullable_string"
-        {
-            return None;
-        }
-        Some(if selector.is_counted { accepted.contains(&values) } else { is_accepted })
-    }
-
-    fn write_pieces(self, out: &mut Vec<u8>, structure: usize, pieces: &[Piece]) -> bool {
+    /// Returns whether there is something to say. If not, what it has appended has to be discarded.
+    fn write_pieces(&self, out: &mut Vec<u8>, structure: usize, pieces: &[Piece], names: &mut Names) -> bool {
         let (mut plural, mut has_several) = (None, false);
         for piece in pieces {
             let begin = out.len();
@@ -221,19 +213,22 @@ impl Point<'_> {
                     continue;
                 }
                 Piece::Values(selector, style) => {
-                    let values = self.distinct(structure, selector);
-                    has_several |= values.len() > 1;
-                    write_names(out, &values, self.may_have_more(&values), |out, index| {
-                        self.write_value(out, *index, *style)
-                    });
+                    has_several |= self.write_values(out, structure, selector, *style)
                 }
                 Piece::Count(selector, noun) => self.write_count(out, structure, selector, noun),
                 Piece::Ids(selector, noun) => self.write_ids(out, structure, selector, noun),
-                Piece::Topics(topics) => self.write_topics(out, structure, topics),
+                Piece::Topics(topics) => *names = self.write_topics(out, structure, topics),
                 Piece::Absent(field) => {
-                    out.extend(self.absence(structure, *field).unwrap_or_default().bytes())
+                    out.extend_from_slice(self.absence(structure, *field).unwrap_or_default().as_bytes())
                 }
-                Piece::Records => out.extend_from_slice(self.records),
+                Piece::Place => self.write_place(out, structure),
+                Piece::Records if self.records.is_empty() => {}
+                Piece::Records => {
+                    if *names == Names::SeveralTopics {
+                        out.extend_from_slice(b"a total of ");
+                    }
+                    out.extend_from_slice(self.records);
+                }
                 Piece::Payload(selector) => self.write_payload(out, structure, selector),
             }
             if out.len() == begin {
@@ -248,21 +243,51 @@ impl Point<'_> {
         true
     }
 
-    /// The values that have something to say, without duplicates.
-    fn distinct(self, structure: usize, selector: &Selector) -> Vec<usize> {
-        let mut values = self.all(structure, selector);
-        values.retain(|index| {
-            let node = &self.tree.nodes[*index];
-            node.kind() != Kind::Int || node.int(self.data) != -1
+    /// Returns whether there are several.
+    fn write_values(&self, out: &mut Vec<u8>, structure: usize, selector: &Selector, style: Style) -> bool {
+        // Most fields have one value, which needs no list.
+        let mut first = None;
+        if self.visit(structure, &selector.hops, &mut |index| first.replace(index).is_none()) {
+            if let Some(index) = first.filter(|index| !self.is_unset(*index)) {
+                self.write_value(out, index, style);
+            }
+            return false;
+        }
+        let values = self.distinct(structure, selector);
+        write_names(out, &values, self.may_have_more(&values), |out, index| {
+            self.write_value(out, *index, style)
         });
+        values.len() > 1
+    }
+
+    fn is_unset(&self, index: usize) -> bool {
+        let node = &self.tree.nodes[index];
+        node.kind() == Kind::Int && node.int(self.data) == -1
+    }
+
+    /// Writes the place of an element in its array, counted from 1.
+    fn write_place(&self, out: &mut Vec<u8>, element: usize) {
+        let Some(array) = self.tree.ancestors(element).next() else { return };
+        let Some(all) = self.tree.count(array, self.data) else { return };
+        let earlier = self.tree.children(array).take_while(|child| *child < element);
+        decimal(out, earlier.map(|child| self.tree.elements_at(child)).sum::<usize>() + 1);
+        out.extend_from_slice(b" of ");
+        decimal(out, all);
+    }
+
+    /// The values that have something to say, without duplicates.
+    fn distinct(&self, structure: usize, selector: &Selector) -> Vec<usize> {
+        let mut values = self.all(structure, selector);
+        values.retain(|index| !self.is_unset(*index));
         self.dedup(&mut values);
         values
     }
 
     /// Removes the nodes whose value has occurred before, and those beyond [`MAX_DISTINCT`].
-    fn dedup(self, nodes: &mut Vec<usize>) {
+    fn dedup(&self, nodes: &mut Vec<usize>) {
         if nodes.len() > 1 {
-            let mut seen = HashSet::default();
+            let mut seen =
+                HashSet::with_capacity_and_hasher(nodes.len().min(MAX_DISTINCT), Default::default());
             nodes.retain(|index| {
                 seen.len() < MAX_DISTINCT && seen.insert(self.tree.nodes[*index].bytes(self.data))
             });
@@ -270,11 +295,11 @@ impl Point<'_> {
     }
 
     /// Whether the message can have more values than these, which are without duplicates.
-    fn may_have_more(self, distinct: &[usize]) -> bool {
+    fn may_have_more(&self, distinct: &[usize]) -> bool {
         !self.is_whole || distinct.len() == MAX_DISTINCT
     }
 
-    fn write_value(self, out: &mut Vec<u8>, index: usize, style: Style) {
+    fn write_value(&self, out: &mut Vec<u8>, index: usize, style: Style) {
         let node = &self.tree.nodes[index];
         match node.kind() {
             Kind::String => {
@@ -300,40 +325,47 @@ impl Point<'_> {
         }
     }
 
-    fn write_count(self, out: &mut Vec<u8>, structure: usize, selector: &Selector, noun: &str) {
-        let values = self.all(structure, selector);
+    fn write_count(&self, out: &mut Vec<u8>, structure: usize, selector: &Selector, noun: &str) {
         if !selector.is_counted {
-            let number = values.first().map(|index| self.tree.nodes[*index].int(self.data));
+            let number = self.first(structure, selector).map(|index| self.tree.nodes[index].int(self.data));
             if let Some(number @ 0..) = number {
                 count(out, number as u64, noun);
             }
-        } else if !values.is_empty() {
+            return;
+        }
+        let mut values = 0;
+        self.visit(structure, &selector.hops, &mut |_| {
+            values += 1;
+            true
+        });
+        if values > 0 {
             self.write_bound(out);
-            count(out, values.len() as u64, noun);
+            count(out, values, noun);
         } else if self.is_whole && !self.has_error {
             out.extend(format!("no {noun}s").bytes());
         }
     }
 
-    fn write_ids(self, out: &mut Vec<u8>, structure: usize, selector: &Selector, noun: &str) {
+    fn write_ids(&self, out: &mut Vec<u8>, structure: usize, selector: &Selector, noun: &str) {
         let values = self.distinct(structure, selector);
         let mut ids = Vec::from_iter(values.iter().map(|index| self.tree.nodes[*index].int(self.data)));
         ids.sort_unstable();
         match ids.len() {
             0 => {}
-            1 => out.extend(format!("{noun} {}", ids[0]).bytes()),
-            2..=IN_RANGES => {
-                out.extend(format!("{noun}s {}", Vec::from_iter(ranges(&ids)).join(",")).bytes())
+            1..=IN_RANGES => {
+                out.extend_from_slice(noun.as_bytes());
+                out.extend_from_slice(if ids.len() == 1 { b" " } else { b"s " });
+                write_ranges(out, &ids);
             }
             many => {
-                Point { is_whole: !self.may_have_more(&values), ..self }.write_bound(out);
+                Point { is_whole: !self.may_have_more(&values), ..*self }.write_bound(out);
                 count(out, many as u64, noun);
             }
         }
     }
 
     /// The meaning of an array that is null or empty.
-    fn absence(self, structure: usize, field: u16) -> Option<&'static str> {
+    fn absence(&self, structure: usize, field: Member) -> Option<&'static str> {
         let index = self.field(structure, field)?;
         let absence = self.tree.field_of(&self.tree.nodes[index]).absence?;
         match self.tree.count(index, self.data) {
@@ -344,16 +376,16 @@ impl Point<'_> {
         }
     }
 
-    fn write_payload(self, out: &mut Vec<u8>, structure: usize, selector: &Selector) {
+    fn write_payload(&self, out: &mut Vec<u8>, structure: usize, selector: &Selector) {
         let Some(payload) = self.first(structure, selector) else { return };
         // A fault in a payload is only a note about its message.
         let nodes = &self.tree.nodes[payload..self.tree.end(payload)];
         let is_whole = self.is_whole && nodes.iter().all(|node| node.kind() != Kind::Diagnostic);
-        Point { is_whole, ..self }.write_content(&mut CommaList::new(out), payload);
+        Point { is_whole, ..*self }.write_content(&mut CommaList::new(out), payload);
     }
 
     /// Marks the count that follows as a lower bound, if it is one.
-    fn write_bound(self, out: &mut Vec<u8>) {
+    fn write_bound(&self, out: &mut Vec<u8>) {
         if !self.is_whole {
             out.extend_from_slice(b"at least ");
         }

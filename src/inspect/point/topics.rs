@@ -1,6 +1,6 @@
 //! Lists of partitions: spelled out with their offsets, as ranges, or counted.
 
-use super::{IN_RANGES, MAX_DISTINCT, Point, SPELLED, ranges, write_names};
+use super::{IN_RANGES, MAX_DISTINCT, Names, Point, SPELLED, write_names, write_ranges};
 use crate::protocol::codec::record_batch::{COMPRESSION_CODEC_MASK, MAGIC_OFFSET};
 use crate::protocol::layout::line::{Style, Topics};
 use crate::protocol::layout::{Kind, builtin};
@@ -16,6 +16,7 @@ enum Position {
     Named(&'static str),
 }
 
+#[derive(Clone, Copy, Default)]
 struct Partition {
     /// The node with the name or the id of its topic.
     topic: usize,
@@ -26,11 +27,11 @@ struct Partition {
 /// The partitions of a list. There can be thousands, so only the first are kept.
 #[derive(Default)]
 struct Collected {
-    first: Vec<Partition>,
-    count: u64,
+    first: [Partition; IN_RANGES],
+    count: usize,
     /// Whether one lacks the position of the first.
     have_other_positions: bool,
-    /// The nodes of their topics. A topic can occur several times.
+    /// The nodes of their topics, if there are several partitions. A topic can occur several times.
     topics: Vec<usize>,
     /// The topics without partitions.
     bare_topics: Vec<usize>,
@@ -38,40 +39,46 @@ struct Collected {
 
 impl Collected {
     fn add(&mut self, partition: Partition) {
+        if let Some(place) = self.first.get_mut(self.count) {
+            *place = partition;
+        }
         self.count += 1;
-        self.have_other_positions |=
-            self.first.first().is_some_and(|first| first.position != partition.position);
-        if self.topics.last() != Some(&partition.topic) {
+        self.have_other_positions |= self.first[0].position != partition.position;
+        if self.count == 2 {
+            self.topics.push(self.first[0].topic);
+        }
+        if self.topics.last().is_some_and(|last| *last != partition.topic) {
             self.topics.push(partition.topic);
         }
-        if self.first.len() < IN_RANGES {
-            self.first.push(partition);
-        }
+    }
+
+    fn first(&self) -> &[Partition] {
+        &self.first[..self.count.min(IN_RANGES)]
     }
 }
 
 impl Point<'_> {
-    pub(super) fn write_topics(self, out: &mut Vec<u8>, structure: usize, topics: &Topics) {
-        let mut all = self.collect(structure, topics);
+    pub(super) fn write_topics(&self, out: &mut Vec<u8>, structure: usize, topics: &Topics) -> Names {
+        let mut all = Collected::default();
+        self.collect(structure, topics, &mut all);
         if all.count == 0 {
-            if topics.names_bare_topics {
-                self.dedup(&mut all.bare_topics);
-                write_names(out, &all.bare_topics, self.may_have_more(&all.bare_topics), |out, topic| {
-                    self.write_topic(out, *topic)
-                });
-            }
-            return;
-        }
-        if topics.offset.is_some() && all.count <= SPELLED as u64 {
-            return write_names(out, &all.first, false, |out, partition| {
-                self.write_partition(out, partition)
+            self.dedup(&mut all.bare_topics);
+            write_names(out, &all.bare_topics, self.may_have_more(&all.bare_topics), |out, topic| {
+                self.write_topic(out, *topic)
             });
+            return Names::Single;
         }
         self.dedup(&mut all.topics);
-        if all.count <= IN_RANGES as u64 && all.topics.len() <= SPELLED {
+        let mut names = if all.topics.len() > 1 { Names::SeveralTopics } else { Names::Single };
+        if all.count == 1 || topics.offset.is_some() && all.count <= SPELLED {
+            write_names(out, all.first(), false, |out, partition| self.write_partition(out, partition));
+            return names;
+        }
+        if all.count <= IN_RANGES && all.topics.len() <= SPELLED {
             self.write_ranges(out, &all);
         } else {
             self.write_counted(out, &all);
+            names = Names::Single;
         }
         if let Some(position) = all.first[0].position
             && !all.have_other_positions
@@ -80,10 +87,10 @@ impl Point<'_> {
             out.extend_from_slice(b", all at ");
             write_position(out, position);
         }
+        names
     }
 
-    fn collect(self, structure: usize, topics: &Topics) -> Collected {
-        let mut all = Collected::default();
+    fn collect(&self, structure: usize, topics: &Topics, all: &mut Collected) {
         self.visit(structure, &topics.topics.hops, &mut |element| {
             let Some(topic) = self.value(element, topics.name).or_else(|| self.value(element, topics.id))
             else {
@@ -107,11 +114,13 @@ impl Point<'_> {
             }
             true
         });
-        all
     }
 
-    /// Reads a partition. `None` if its index is missing, or if it lacks the records that the list is about.
+    /// Reads a partition. `None` if its index is missing, or if the list is not about it.
     fn partition(&self, topic: usize, partition: usize, topics: &Topics) -> Option<Partition> {
+        if !self.fulfills(partition, &topics.conditions) {
+            return None;
+        }
         let position = match topics.offset.as_ref().map(|offset| self.first(partition, offset)) {
             Some(None) if topics.needs_records => return None,
             Some(Some(value)) => self.position(value),
@@ -151,12 +160,12 @@ impl Point<'_> {
         (is_first && offset.kind() == Kind::Int && !offset.is_secret()).then(|| offset.int(self.data))
     }
 
-    fn write_topic(self, out: &mut Vec<u8>, topic: usize) {
+    fn write_topic(&self, out: &mut Vec<u8>, topic: usize) {
         self.write_value(out, topic, Style::Plain);
     }
 
     /// Writes `orders-0@41`.
-    fn write_partition(self, out: &mut Vec<u8>, partition: &Partition) {
+    fn write_partition(&self, out: &mut Vec<u8>, partition: &Partition) {
         self.write_topic(out, partition.topic);
         out.push(b'-');
         decimal(out, partition.index);
@@ -167,10 +176,10 @@ impl Point<'_> {
     }
 
     /// Writes `orders 0,2-4, stock-1`.
-    fn write_ranges(self, out: &mut Vec<u8>, all: &Collected) {
+    fn write_ranges(&self, out: &mut Vec<u8>, all: &Collected) {
         let bytes = |topic: usize| self.tree.nodes[topic].bytes(self.data);
         for (place, topic) in all.topics.iter().enumerate() {
-            let own = all.first.iter().filter(|partition| bytes(partition.topic) == bytes(*topic));
+            let own = all.first().iter().filter(|partition| bytes(partition.topic) == bytes(*topic));
             let mut indexes = Vec::from_iter(own.map(|partition| partition.index));
             indexes.sort_unstable();
             indexes.dedup();
@@ -179,21 +188,24 @@ impl Point<'_> {
             }
             self.write_topic(out, *topic);
             out.push(if indexes.len() == 1 { b'-' } else { b' ' });
-            out.extend(Vec::from_iter(ranges(&indexes)).join(",").bytes());
+            write_ranges(out, &indexes);
         }
     }
 
-    /// Writes `60 partitions of orders and 2 more topics`.
-    fn write_counted(self, out: &mut Vec<u8>, all: &Collected) {
+    /// Writes `20 partitions of orders`, or `60 partitions in 3 topics (orders, …)`.
+    fn write_counted(&self, out: &mut Vec<u8>, all: &Collected) {
         self.write_bound(out);
-        count(out, all.count, "partition");
-        out.extend_from_slice(b" of ");
-        self.write_topic(out, all.topics[0]);
-        if let more @ 1.. = all.topics.len() - 1 {
-            out.extend_from_slice(b" and ");
-            Point { is_whole: !self.may_have_more(&all.topics), ..self }.write_bound(out);
-            count(out, more as u64, "more topic");
+        count(out, all.count as u64, "partition");
+        if let [only] = all.topics[..] {
+            out.extend_from_slice(b" of ");
+            return self.write_topic(out, only);
         }
+        out.extend_from_slice(b" in ");
+        Point { is_whole: !self.may_have_more(&all.topics), ..*self }.write_bound(out);
+        count(out, all.topics.len() as u64, "topic");
+        out.extend_from_slice(b" (");
+        self.write_topic(out, all.topics[0]);
+        out.extend_from_slice(", …)".as_bytes());
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::SPELLED;
 use crate::support::quoted::quoted;
-use crate::support::text::decimal;
+use crate::support::text::{decimal, string};
 
 /// Writes a name, quoted only if necessary.
 pub(crate) fn write_name(out: &mut Vec<u8>, name: &[u8]) {
@@ -35,8 +35,23 @@ pub(crate) fn write_names<N>(
 
 /// Sorted numbers as ranges, such as `0-4` and `7`.
 pub(crate) fn ranges(numbers: &[i64]) -> impl Iterator<Item = String> {
-    numbers.chunk_by(|a, b| b.saturating_sub(*a) == 1).map(|run| match run {
-        [first, .., last] => format!("{first}-{last}"),
-        _ => run[0].to_string(),
-    })
+    runs(numbers).map(|run| string(|out| write_ranges(out, run)))
+}
+
+/// Writes sorted numbers as `0-4,7`.
+pub(super) fn write_ranges(out: &mut Vec<u8>, numbers: &[i64]) {
+    for (place, run) in runs(numbers).enumerate() {
+        if place > 0 {
+            out.push(b',');
+        }
+        decimal(out, run[0]);
+        if let [_, .., last] = run {
+            out.push(b'-');
+            decimal(out, *last);
+        }
+    }
+}
+
+fn runs(numbers: &[i64]) -> impl Iterator<Item = &[i64]> {
+    numbers.chunk_by(|a, b| b.saturating_sub(*a) == 1)
 }

@@ -3,27 +3,45 @@
 use super::compiled::{Op, Step};
 use super::{Layout, Marks};
 use crate::protocol::schema::MessageKind;
-use crate::protocol::schema::lines::{self, Conditions};
+use crate::protocol::schema::lines::{self, Accepted, Conditions};
 
 /// The facts about a message or about one of its structures.
 #[derive(Debug)]
 pub(crate) struct Line {
     /// The structure's own error code.
-    pub error: Option<u16>,
+    pub error: Option<Member>,
+    pub facts: Vec<Fact>,
+    pub subjects: Vec<Subject>,
+}
+
+/// The facts that say what an error code is for.
+#[derive(Debug)]
+pub(crate) struct Subject {
+    /// The field of the error code.
+    pub error: u16,
     pub facts: Vec<Fact>,
 }
 
 #[derive(Debug)]
 pub(crate) enum Fact {
     Text { conditions: Vec<Condition>, pieces: Vec<Piece>, despite_error: bool },
-    Each { elements: Selector, key: Option<Vec<Piece>>, line: Line },
+    Each(Each),
     Only { elements: Selector, having: Option<Selector>, line: Line },
+}
+
+#[derive(Debug)]
+pub(crate) struct Each {
+    pub elements: Selector,
+    pub key: Option<Vec<Piece>>,
+    pub before: &'static str,
+    pub between: &'static str,
+    pub line: Line,
 }
 
 #[derive(Debug)]
 pub(crate) struct Condition {
     pub selector: Selector,
-    pub accepted: &'static [i64],
+    pub accepted: Vec<Accepted>,
     /// Whether it must hold, or must not.
     pub is_required: bool,
 }
@@ -37,7 +55,8 @@ pub(crate) enum Piece {
     Count(Selector, &'static str),
     Ids(Selector, &'static str),
     Topics(Box<Topics>),
-    Absent(u16),
+    Absent(Member),
+    Place,
     Records,
     Payload(Selector),
 }
@@ -62,21 +81,31 @@ pub(crate) struct Selector {
 /// A field on that way.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Hop {
-    pub field: u16,
+    pub field: Member,
     /// The error code of its structure, or of each of its elements.
-    pub error: Option<u16>,
+    pub error: Option<Member>,
+}
+
+/// A field of a structure.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Member {
+    pub field: u16,
+    /// The number of fields at the start of the structure that precede it and usually take one node each.
+    pub after: u16,
 }
 
 /// An array of topics. The fields are relative to a topic, or to one of its partitions.
 #[derive(Debug)]
 pub(crate) struct Topics {
     pub topics: Selector,
-    pub name: Option<u16>,
-    pub id: Option<u16>,
+    pub name: Option<Member>,
+    pub id: Option<Member>,
     /// The way to its partitions. It is empty if each element has a topic and one partition.
     pub partitions: Option<Vec<Hop>>,
     /// The index of a partition, unless the partitions are plain numbers.
-    pub index: Option<u16>,
+    pub index: Option<Member>,
+    /// What a partition must fulfill to be listed.
+    pub conditions: Vec<Condition>,
     pub offset: Option<Selector>,
     /// Whether the offset is that of records, so that only partitions with records are listed.
     pub needs_records: bool,
@@ -121,7 +150,15 @@ impl<'l> Structure<'l> {
         Line {
             error: self.marked(Marks::ERROR_CODE),
             facts: facts.iter().filter_map(|fact| self.fact(fact)).collect(),
+            subjects: facts.iter().filter_map(|fact| self.subject(fact)).collect(),
         }
+    }
+
+    fn subject(self, fact: &'static lines::Fact) -> Option<Subject> {
+        let lines::Fact::Error { error, subject } = fact else { return None };
+        let (elements, code) = error.rsplit_once('.')?;
+        let (_, element) = self.elements(elements)?;
+        Some(Subject { error: element.named(code)?.field, facts: element.line(subject).facts })
     }
 
     fn fact(self, fact: &'static lines::Fact) -> Option<Fact> {
@@ -134,11 +171,13 @@ impl<'l> Structure<'l> {
                 pieces: self.pieces(say)?,
                 despite_error: *despite_error,
             },
-            lines::Fact::Each { each, key, say } => {
+            lines::Fact::Each { each, key, before, between, say } => {
                 let (elements, element) = self.elements(each)?;
                 let key = key.as_deref().and_then(|key| element.pieces(key));
-                Fact::Each { elements, key, line: element.line(say) }
+                let between = between.as_deref().unwrap_or("; ");
+                Fact::Each(Each { elements, key, before, between, line: element.line(say) })
             }
+            lines::Fact::Error { .. } => return None,
             lines::Fact::Only { only, having, say } => {
                 let (elements, element) = self.elements(only)?;
                 let having = match having {
@@ -158,15 +197,19 @@ impl<'l> Structure<'l> {
         Some((path.selector(), element))
     }
 
-    fn conditions(self, when: &'static Conditions, unless: &'static Conditions) -> Option<Vec<Condition>> {
+    fn conditions(self, when: &Conditions, unless: &Conditions) -> Option<Vec<Condition>> {
         let mut conditions = Vec::new();
         for (path, accepted) in when {
-            conditions.push(Condition { selector: self.selector(path)?, accepted, is_required: true });
+            conditions.push(Condition {
+                selector: self.selector(path)?,
+                accepted: accepted.clone(),
+                is_required: true,
+            });
         }
         for (path, accepted) in unless {
             conditions.extend(self.selector(path).map(|selector| Condition {
                 selector,
-                accepted,
+                accepted: accepted.clone(),
                 is_required: false,
             }));
         }
@@ -190,21 +233,34 @@ impl<'l> Structure<'l> {
         Some(match Vec::from_iter(text.splitn(3, ' '))[..] {
             ["s"] => Piece::Plural,
             ["records"] => Piece::Records,
+            ["place"] => Piece::Place,
             [path] => Piece::Values(self.selector(path)?, Style::Plain),
             ["label", path] => Piece::Values(self.selector(path)?, Style::Label),
             ["word", path] => Piece::Values(self.selector(path)?, Style::Word),
             ["host", path] => Piece::Values(self.selector(path)?, Style::Host),
             ["count", path, noun] => Piece::Count(self.selector(path)?, noun),
             ["ids", path, noun] => Piece::Ids(self.selector(path)?, noun),
-            ["topics", path] => Piece::Topics(self.topics(path, None)?),
-            ["topics", path, at] => Piece::Topics(self.topics(path, Some(at.strip_prefix("at ")?))?),
-            ["absent", name] => Piece::Absent(self.named(name)?.field),
+            ["topics", path] => Piece::Topics(self.topics(path, "")?),
+            ["topics", path, options] => Piece::Topics(self.topics(path, options)?),
+            ["absent", name] => Piece::Absent(self.member(self.named(name)?)),
             ["payload", path] => Piece::Payload(self.selector(path)?),
             _ => return None,
         })
     }
 
-    fn topics(self, paths: &str, offset: Option<&str>) -> Option<Box<Topics>> {
+    fn topics(self, paths: &str, options: &str) -> Option<Box<Topics>> {
+        let (mut offset, mut when, mut unless) = (None, Conditions::new(), Conditions::new());
+        let mut words = options.split_whitespace();
+        while let Some(keyword) = words.next() {
+            let word = words.next()?;
+            if keyword == "at" {
+                offset = Some(word);
+                continue;
+            }
+            let (path, number) = word.split_once('=')?;
+            let conditions = if keyword == "if" { &mut when } else { &mut unless };
+            conditions.insert(path.to_owned(), vec![Accepted::Number(number.parse().ok()?)]);
+        }
         let path = self.path(paths)?;
         let topic = self.within(path.last)?;
         let has_partitions = |step: &Step| {
@@ -217,10 +273,13 @@ impl<'l> Structure<'l> {
         };
         let offset = partition.zip(offset).and_then(|(partition, offset)| partition.path(offset));
         Some(Box::new(Topics {
+            conditions: partition.unwrap_or(topic).conditions(&when, &unless)?,
             topics: path.selector(),
             name: topic.marked(Marks::TOPIC),
             id: topic.marked(Marks::TOPIC_ID),
-            names_bare_topics: partitions.is_none() || self.layout.kind == MessageKind::Request,
+            names_bare_topics: when.is_empty()
+                && unless.is_empty()
+                && (partitions.is_none() || self.layout.kind == MessageKind::Request),
             partitions,
             index: partition.and_then(|partition| partition.marked(Marks::PARTITION)),
             needs_records: offset.as_ref().is_some_and(|offset| offset.last.op == Op::Records),
@@ -238,7 +297,7 @@ impl<'l> Structure<'l> {
             let (mut hops, mut last, mut structure) = (Vec::new(), None, Some(self));
             for name in path.split('.') {
                 let step = structure?.named(name)?;
-                hops.push(self.hop(step));
+                hops.push(structure?.hop(step));
                 (last, structure) = (Some(step), self.within(step));
             }
             Some(Path { hops, last: last? })
@@ -247,9 +306,16 @@ impl<'l> Structure<'l> {
 
     fn hop(self, step: Step) -> Hop {
         Hop {
-            field: step.field,
+            field: self.member(step),
             error: self.within(step).and_then(|structure| structure.marked(Marks::ERROR_CODE)),
         }
+    }
+
+    fn member(self, step: Step) -> Member {
+        let is_plain = |earlier: &Step| {
+            !matches!(earlier.op, Op::Array | Op::Struct | Op::Records) && earlier.field != step.field
+        };
+        Member { field: step.field, after: self.steps().take_while(is_plain).count() as u16 }
     }
 
     /// The structure that a step reads, once or for each element.
@@ -263,9 +329,9 @@ impl<'l> Structure<'l> {
     }
 
     /// Its first plain value with a mark.
-    fn marked(self, mark: Marks) -> Option<u16> {
+    fn marked(self, mark: Marks) -> Option<Member> {
         let is_it = |step: &Step| !matches!(step.op, Op::Array | Op::Struct) && self.marks(step) == mark;
-        Some(self.steps().find(is_it)?.field)
+        Some(self.member(self.steps().find(is_it)?))
     }
 
     fn marks(self, step: &Step) -> Marks {

@@ -49,16 +49,23 @@ impl<'d> Scope<'d> {
     fn check_text(self, text: &str, wrong: &mut Vec<String>) {
         for placeholder in text.split(['{', '}']).skip(1).step_by(2) {
             match Vec::from_iter(placeholder.split(' '))[..] {
-                ["s" | "records"] => {}
-                ["topics", path, "at", offset] => {
+                ["s" | "records" | "place"] => {}
+                ["topics", path, ref options @ ..] if !options.is_empty() => {
                     for topic in self.follow(path, wrong) {
-                        let fields = topic.fields.as_array().unwrap().iter();
-                        let mut partitions = fields.filter_map(|field| topic.child(field["name"].as_str()?));
-                        let has_offset = |partition: Scope<'_>| {
-                            partition.follow(offset, &mut Vec::new()).len() == offset.split('|').count()
-                        };
-                        if !partitions.any(has_offset) {
-                            wrong.push(format!("no field {offset}"));
+                        for option in options.chunks(2) {
+                            let ["at" | "if" | "unless", word] = option else {
+                                wrong.push(format!("no option {}", option.join(" ")));
+                                continue;
+                            };
+                            let field = word.split('=').next().unwrap();
+                            let fields = topic.fields.as_array().unwrap().iter();
+                            let partitions = fields.filter_map(|field| topic.child(field["name"].as_str()?));
+                            let has_it = |partition: Scope<'_>| {
+                                partition.follow(field, &mut Vec::new()).len() == field.split('|').count()
+                            };
+                            if !partitions.chain([topic]).any(has_it) {
+                                wrong.push(format!("no field {field}"));
+                            }
                         }
                     }
                 }
@@ -84,6 +91,13 @@ impl<'d> Scope<'d> {
                 self.check_text(text, wrong);
                 for conditions in [&fact["if"], &fact["unless"]].into_iter().filter_map(Value::as_object) {
                     conditions.keys().for_each(|path| _ = self.follow(path, wrong));
+                }
+                continue;
+            }
+            if let Some(error) = fact["error"].as_str() {
+                self.follow(error, wrong);
+                for element in self.follow(error.rsplit_once('.').unwrap().0, wrong) {
+                    element.check(&fact["for"], wrong);
                 }
                 continue;
             }
@@ -119,6 +133,46 @@ fn each_message_has_an_entry_that_names_its_fields() {
         }
     }
     assert!(entries.is_empty(), "no such definitions: {:?}", entries.keys());
+}
+
+/// The paths of the error codes that an error could only name by their path, or that are about a detail.
+fn unnamed_errors(scope: Scope<'_>, path: &str, is_named: bool, found: &mut Vec<String>) {
+    let fields = || scope.fields.as_array().into_iter().flatten();
+    let names_it = |field: &Value| {
+        let name = field["name"].as_str().unwrap();
+        let is_entity = field["entityType"] == "topicName" || field["entityType"] == "groupId";
+        !field["type"].as_str().unwrap().starts_with("[]") && (is_entity || name == "TopicId")
+    };
+    let is_named = is_named || fields().any(names_it);
+    for name in fields().map(|field| field["name"].as_str().unwrap()) {
+        if !name.ends_with("ErrorCode") {
+            unnamed_errors(scope.child(name).unwrap(), &format!("{path}{name}."), is_named, found);
+        } else if !path.is_empty() && (!is_named || !["ErrorCode", "PartitionErrorCode"].contains(&name)) {
+            found.push(format!("{path}{name}"));
+        }
+    }
+}
+
+#[test]
+fn each_error_in_an_array_says_what_it_is_for() {
+    let (entries, mut count) = (entries(), 0);
+    for definition in files_below(&Path::new(SCHEMA).join("messages/api")).iter().map(|file| read(file)) {
+        let (name, mut paths) = (definition["name"].as_str().unwrap(), Vec::new());
+        unnamed_errors(
+            Scope { definition: &definition, fields: &definition["fields"] },
+            "",
+            false,
+            &mut paths,
+        );
+        for path in paths {
+            count += 1;
+            assert!(
+                entries[name].as_array().unwrap().iter().any(|fact| fact["error"] == path),
+                "{name} {path}"
+            );
+        }
+    }
+    assert!(count > 10, "{count}");
 }
 
 #[test]

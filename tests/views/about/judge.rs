@@ -17,7 +17,7 @@ static WORDS: LazyLock<BTreeSet<String>> = LazyLock::new(|| {
     let data = json!(super::data::entries().into_values().collect::<Vec<_>>()).to_string();
     let meanings = super::data::read(Path::new("src/protocol/schema/meanings.json"));
     let data = format!("{data} {}", meanings["absences"]);
-    let more = "and more at least all no none topic topics partition partitions timestamp carries user expected response";
+    let more = "and more at least all no none topic topics partition partitions timestamp carries user expected response a total of in";
     let words =
         data.split(|letter: char| !letter.is_ascii_alphabetic() && letter != '_').chain(more.split(' '));
     words.flat_map(|word| [word.to_owned(), format!("{word}s")]).collect()
@@ -33,8 +33,8 @@ static NOT_VALUES: LazyLock<Regex> = LazyLock::new(|| {
     regex(concat!(
         r"(^|, )(throttled|no response:|outcome unknown|no request with|truncated|unfinished|malformed|last \d+ byte",
         r"|\d+ bytes? missing|[A-Z]+_[A-Z_]+( for | at | and |, |$)|error -?\d+).*$",
-        r"|^carries \w+ v\d+|\d+ (records?|compressed message sets?)( and| in \d+ bytes)",
-        r"|(^| )\d+ (more|partition|member|API|ACL|broker|node|config|token|metric|active|standby|offline)\w*",
+        r"|^carries \w+ v\d+|\d+ (records?|transaction markers?|control records?|compressed message sets?)( and| in \d+ bytes)",
+        r"|(^| )\d+ (more|partition|member|API|ACL|broker|node|config|token|metric|active|standby|warmup|offline|topic)\w*",
     ))
 });
 static OFFSETS: LazyLock<Regex> = LazyLock::new(|| regex(r"-(\d+)@(\d+)"));
@@ -105,10 +105,12 @@ impl Held {
         names.retain(|name| !name.is_empty() && name.parse::<i64>().is_err() && line.contains(*name));
         names.sort_by_key(|name| std::cmp::Reverse(name.len()));
         for name in names {
-            let whole = regex(&format!(r#"(^|[ "\[@]){}($|[-" ,;:\]])"#, regex::escape(name)));
+            let whole = regex(&format!(r#"(^|[ "\[@(]){}($|[-" ,;:\]])"#, regex::escape(name)));
             line = whole.replace_all(&line, "  ").into_owned();
         }
-        for word in line.split([' ', ',', ';', ':', '@', '=', '"']).filter(|word| !word.is_empty()) {
+        for word in
+            line.split([' ', ',', ';', ':', '@', '=', '"', '(', ')', '…']).filter(|word| !word.is_empty())
+        {
             let is_known = match (word.parse(), RANGES.captures(word)) {
                 (Ok(number), _) => self.has(number) || self.texts.contains(word),
                 (_, Some(range)) => {

@@ -2,6 +2,7 @@
 
 mod data;
 mod judge;
+mod kinds;
 
 use std::collections::BTreeMap;
 
@@ -50,7 +51,7 @@ fn real_conversations_can_be_retold() {
                 (29, "commit, transactional id payments, producer 17 epoch 0"),
                 (41, "abort, transactional id payments, producer 17 epoch 1"),
                 (53, "orders-0@2, read_committed"),
-                (54, "orders-0@2, 3 records in 342 bytes, high watermark 5"),
+                (54, "orders-0@2, 1 record and 2 transaction markers in 342 bytes, high watermark 5"),
                 (56, "closes its session"),
                 (57, "no records"),
             ],
@@ -103,7 +104,7 @@ fn partitions_are_spelled_out_then_joined_to_ranges_then_counted() {
     assert_eq!(line(1, &[2, 0, 1], i64::from), "t0-2@2 t0-0@0 t0-1@1");
     assert_eq!(line(1, &[4, 0, 2, 3], i64::from), "t0 0,2-4");
     assert_eq!(line(3, &[0, 1, 2, 3], |_| 0), "t0 0-3, t1 0-3, t2 0-3, all at 0");
-    assert_eq!(line(4, &[7], |_| 5), "4 partitions of t0 and 3 more topics, all at 5");
+    assert_eq!(line(4, &[7], |_| 5), "4 partitions in 4 topics (t0, …), all at 5");
     assert_eq!(line(1, &Vec::from_iter(0..13), i64::from), "13 partitions of t0");
 }
 
@@ -147,7 +148,7 @@ fn a_batch_names_its_keys_only_if_there_are_several() {
     );
     assert_eq!(
         line(json!([found("a", 15), found("c", 0)])),
-        "c: broker 3 at [::1]:9092, COORDINATOR_NOT_AVAILABLE at Coordinators[0].ErrorCode"
+        "c: broker 3 at [::1]:9092, COORDINATOR_NOT_AVAILABLE for key a"
     );
 }
 
@@ -155,7 +156,7 @@ fn a_batch_names_its_keys_only_if_there_are_several() {
 #[ignore = "slow"]
 fn a_message_that_is_decoded_in_sections_is_counted_as_a_whole() {
     let body = produced(3, &Vec::from_iter(0..9000), |_| 0);
-    assert_eq!(response("Produce", 9, body, 0), "27000 partitions of t0 and 2 more topics, all at 0");
+    assert_eq!(response("Produce", 9, body, 0), "27000 partitions in 3 topics (t0, …), all at 0");
 }
 
 #[test]
@@ -179,30 +180,5 @@ fn the_line_is_the_same_in_text_json_and_fields() {
         assert!(row.ends_with(line), "{row}");
         let field: Value = serde_json::from_str(field).unwrap();
         assert_eq!(field["about"].as_str().unwrap_or_default(), line);
-    }
-}
-
-#[test]
-fn special_values_of_requests_are_not_misread() {
-    let filter = |name: Value| json!({"resourceTypeFilter": 2, "resourceNameFilter": name, "patternTypeFilter": 1, "operation": 1, "permissionType": 1});
-    let deleted = |offset: i64| json!({"topics": [{"name": "t", "partitions": [{"offset": offset}]}]});
-    let stopped = |flags: [bool; 2]| {
-        let partitions =
-            [0, 1].map(|index| json!({"partitionIndex": index, "deletePartition": flags[index]}));
-        json!({"controllerId": 1, "topicStates": [{"topicName": "t", "partitionStates": partitions}]})
-    };
-    let requests = [
-        ("DescribeAcls", 1, filter(Value::Null), "any topic"),
-        ("DescribeAcls", 1, filter(json!("")), ""),
-        ("DeleteRecords", 1, deleted(7), "t-0@7"),
-        ("DeleteRecords", 1, deleted(-1), "t-0, all records"),
-        ("StopReplica", 3, stopped([true, true]), "delete, t 0-1, controller 1 epoch 0"),
-        ("StopReplica", 3, stopped([true, false]), "t 0-1, controller 1 epoch 0"),
-    ];
-    for (api, version, body, expected) in requests {
-        let message = json!({"direction": "request", "apiName": api, "apiVersion": version, "correlationId": 1,
-            "clientId": "admin", "body": body});
-        let frame = Dissector::default().encode(&message.to_string()).unwrap();
-        assert_eq!(kdissect(["list", "--format", "json", "-"]).run_with(&frame).json()["about"], expected);
     }
 }
