@@ -14,7 +14,8 @@ const INDENT: &str = "    ";
 
 /// The number of columns that a plain text takes.
 pub fn columns(text: &[u8]) -> usize {
-    if text.iter().all(|byte| (b' '..=b'~').contains(byte)) {
+    // Without an early exit, the compiler checks many bytes at once.
+    if text.iter().fold(true, |is_plain, byte| is_plain & (b' '..=b'~').contains(byte)) {
         return text.len();
     }
     String::from_utf8_lossy(text).chars().filter_map(UnicodeWidthChar::width).sum()

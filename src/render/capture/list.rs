@@ -1,6 +1,6 @@
 //! The list of a capture's messages: one line per message, in columns.
 
-use super::clock::{Clock, duration};
+use super::clock::{Clock, write_duration};
 use super::heading::{arrow, client_name, write_endpoint};
 use crate::capture::{CaptureFile, Identity, Message};
 use crate::protocol::layout::Catalogue;
@@ -12,7 +12,7 @@ use crate::render::fit::{self, columns};
 use crate::render::lists::Chosen;
 use crate::render::message::value_roles::excerpt;
 use crate::render::shortened;
-use crate::render::text::{MAX_DIGITS, compose, decimal, string};
+use crate::render::text::{MAX_DIGITS, compose, decimal, put_decimal, string};
 use crate::render::theme::{Role, Text, Theme};
 use crate::support::escape;
 
@@ -137,6 +137,8 @@ pub struct List<'l> {
     file_width: Option<usize>,
     /// The last API and version with each of the lowest bits of the API key, as text.
     apis: [ApiText; 32],
+    /// A buffer for the latency of a message.
+    latency_text: Vec<u8>,
     /// The filter that has selected the messages. It decides which of several errors is shown.
     filter: Filter,
 }
@@ -164,6 +166,7 @@ impl List<'_> {
             has_packets: true,
             file_width: None,
             apis: Default::default(),
+            latency_text: Vec::new(),
             filter: Filter::default(),
             added: None,
         }
@@ -338,9 +341,12 @@ impl List<'_> {
     pub fn message(&mut self, out: &mut Vec<u8>, row: &Row<'_>) {
         let Some(message) = row.message else { return };
         let about = AboutLine::matching(row, &self.filter);
-        let latency = self.latency(row).map(duration).unwrap_or_default();
+        self.latency_text.clear();
+        if let Some(latency) = self.latency(row) {
+            write_duration(&mut self.latency_text, latency);
+        }
         let shortens_client = self.narrow.is_some() || self.is_client_unasked;
-        let List { catalogue, clock, theme, columns, narrow, apis, added, .. } = self;
+        let List { catalogue, clock, theme, columns, narrow, apis, added, latency_text: latency, .. } = self;
         let location = Some(Role::Location);
         let name = (message.direction == Direction::Request).then_some(Role::Heading);
         theme.append(out, |out| {
@@ -357,7 +363,7 @@ impl List<'_> {
                         });
                     }
                     Column::Time => {
-                        cell(out, align, location, theme, |out| clock.write(out, message.first.time))
+                        ascii_cell(out, align, location, theme, |out| clock.write(out, message.first.time))
                     }
                     Column::Packet => match message.numbered_packets() {
                         Some([_, last]) => number(out, align, location, theme, last.number),
@@ -375,9 +381,10 @@ impl List<'_> {
                     Column::ClientAddress | Column::Broker => cell(out, align, location, theme, |out| {
                         write_endpoint(out, &message.ends()[usize::from(column == Column::Broker)]);
                     }),
-                    Column::Direction => cell(out, align, None, theme, |out| {
-                        out.extend_from_slice(arrow(message.direction).as_bytes())
-                    }),
+                    Column::Direction => {
+                        out.extend_from_slice(arrow(message.direction).as_bytes());
+                        out.push(b' ');
+                    }
                     Column::Api => cell(out, align, name, theme, |out| {
                         let begin = out.len();
                         write_known_api(out, message, catalogue, apis);
@@ -397,9 +404,9 @@ impl List<'_> {
                         None => cell(out, align, None, theme, |out| out.push(b'-')),
                     },
                     Column::Size => number(out, align, None, theme, message.size),
-                    Column::Latency => {
-                        cell(out, Right(width - excess), None, theme, |out| out.extend(latency.bytes()))
-                    }
+                    Column::Latency => ascii_cell(out, Right(width - excess), None, theme, |out| {
+                        out.extend_from_slice(latency)
+                    }),
                     Column::Added(place) => cell(out, align, None, theme, |out| {
                         if let Some(added) = added {
                             added.cell(out, place, row);
@@ -521,12 +528,36 @@ fn trim(out: &mut Vec<u8>) {
 /// Writes a cell, padded to its width, and a space.
 #[inline]
 fn cell(out: &mut Text, align: Align, role: Option<Role>, theme: &Theme, write: impl FnOnce(&mut Vec<u8>)) {
+    measured_cell(out, align, role, theme, write, columns);
+}
+
+/// The same for a text with one column for each byte, which is faster.
+#[inline]
+fn ascii_cell(
+    out: &mut Text,
+    align: Align,
+    role: Option<Role>,
+    theme: &Theme,
+    write: impl FnOnce(&mut Vec<u8>),
+) {
+    measured_cell(out, align, role, theme, write, <[u8]>::len);
+}
+
+#[inline]
+fn measured_cell(
+    out: &mut Text,
+    align: Align,
+    role: Option<Role>,
+    theme: &Theme,
+    write: impl FnOnce(&mut Vec<u8>),
+    measure: impl FnOnce(&[u8]) -> usize,
+) {
     if let Some(role) = role {
         theme.begin(out, role);
     }
     let begin = out.len();
     write(out);
-    let used = columns(&out[begin..]);
+    let used = measure(&out[begin..]);
     let (Left(width) | Right(width)) = align;
     if let missing @ 1.. = width.saturating_sub(used) {
         let end = out.len();
@@ -549,16 +580,13 @@ const SPACES: [u8; 40] = [b' '; 40];
 #[inline]
 fn number(out: &mut Text, align: Align, role: Option<Role>, theme: &Theme, number: u64) {
     let (Left(width) | Right(width)) = align;
-    let mut buffer = itoa::Buffer::new();
-    let digits = buffer.format(number).as_bytes();
     if let Some(role) = role {
         theme.begin(out, role);
     }
     compose::<MAX_DIGITS>(out, |text| {
         *text = [b' '; MAX_DIGITS];
-        let end = width.min(MAX_DIGITS).max(digits.len());
-        text[end - digits.len()..end].copy_from_slice(digits);
-        end
+        let digits = number.checked_ilog10().map_or(1, |log| log as usize + 1);
+        put_decimal(text, width.min(MAX_DIGITS).saturating_sub(digits), number)
     });
     if let Some(role) = role {
         theme.end(out, role);
