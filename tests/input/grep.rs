@@ -236,3 +236,14 @@ fn a_match_is_marked_even_where_a_value_is_cut(sweep: &Sweep) {
     assert_eq!(marks(&["--grep", "customer-9"], &segment), ["customer-9"]);
 }
 sweep_tests!(a_match_is_marked_even_where_a_value_is_cut, one_in = 8);
+
+#[test]
+fn the_type_of_a_metadata_record_is_found_as_it_is_listed() {
+    let list = |options: &[&str]| {
+        kdissect(["list", "--records", "tests/kafka/recorded/__cluster_metadata-0"]).args(options).run().ok()
+    };
+    let all = list(&[]);
+    let topics = Vec::from_iter(all.lines().filter(|line| line.contains("TopicRecord{")));
+    assert!(!topics.is_empty() && topics.len() < all.lines().count(), "{all}");
+    assert_eq!(Vec::from_iter(list(&["--grep", "TopicRecord"]).lines()), topics);
+}

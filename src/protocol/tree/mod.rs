@@ -479,6 +479,15 @@ impl Tree {
         self.root_layout().is_none_or(|layout| layout.may_name_groups)
     }
 
+    /// Returns the layout of the definition that the payload at `index` was decoded with.
+    pub(crate) fn payload_layout(&self, index: usize, data: Data<'_>) -> Option<&Layout> {
+        let defined = self.children(index).find_map(|child| self.layout(self.nodes[child].layout()));
+        // Builtin layouts, which only have names, are not definitions.
+        defined
+            .or_else(|| self.record_layout(index, data))
+            .filter(|layout| layout.kind != MessageKind::Header && !layout.bodies.is_empty())
+    }
+
     /// Returns the layout of the metadata record in the payload at `index`, based on the type and version
     /// before its fields. The record may have no fields.
     pub(crate) fn record_layout<'d>(&self, index: usize, data: impl Into<Data<'d>>) -> Option<&Layout> {

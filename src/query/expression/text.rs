@@ -324,7 +324,11 @@ pub(crate) fn any_in_node(
         // As for `record.value`, a text can span several fields of a decoded value.
         Kind::Payload if is_one_of(&[builtin::KEY, builtin::VALUE, builtin::HEADER_VALUE]) => {
             let is_open = tree.nodes[index..tree.end(index)].iter().all(|node| node.kind() != Kind::Folded);
-            is_open && !tree.holds_secret(index) && tree.content(index, data).is_some_and(accept)
+            if is_open && !tree.holds_secret(index) && tree.content(index, data).is_some_and(&mut *accept) {
+                return true;
+            }
+            // Lists show the records of internal topics with the names of their types.
+            tree.payload_layout(index, data).is_some_and(|layout| accept(layout.name.as_bytes()))
         }
         _ if node.is_framing() => false,
         Kind::String | Kind::Bytes | Kind::VarintBytes => accept(data.slice(node.content(data))),

@@ -3,8 +3,8 @@
 use super::TreeWriter;
 use crate::protocol::compression::Codec;
 use crate::protocol::decode::records::SetBase;
-use crate::protocol::layout::{Field, Kind, LayoutId, Node, builtin};
-use crate::protocol::schema::{MessageKind, Role};
+use crate::protocol::layout::{Field, Kind, Node, builtin};
+use crate::protocol::schema::Role;
 use crate::protocol::tree::DiagnosticKind;
 use crate::protocol::tree::ReadAs;
 use crate::render::RecordsDepth;
@@ -100,15 +100,7 @@ impl TreeWriter<'_> {
 
     /// Appends the definition and version of a payload.
     fn carried(&mut self, index: usize) {
-        let tree = self.view.tree;
-        let is_defined = |child: &usize| tree.nodes[*child].layout() != LayoutId::BUILTIN;
-        let layout =
-            tree.children(index).find(is_defined).and_then(|child| tree.layout(tree.nodes[child].layout()));
-        let layout = layout.or_else(|| tree.record_layout(index, self.data));
-        // Builtin layouts, which only have names, are not definitions.
-        if let Some(layout) =
-            layout.filter(|layout| layout.kind != MessageKind::Header && !layout.bodies.is_empty())
-        {
+        if let Some(layout) = self.view.tree.payload_layout(index, self.data) {
             self.line.extend_from_slice(b" (");
             self.line.extend_from_slice(layout.name.as_bytes());
             self.line.extend_from_slice(b" v");
