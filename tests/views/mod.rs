@@ -3,6 +3,7 @@
 mod about;
 mod annotated;
 mod apis;
+mod assigned_offsets;
 mod broker_tour;
 mod compact;
 mod conversions;

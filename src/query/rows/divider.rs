@@ -12,9 +12,9 @@ use super::selection::{RowCounts, RowSelection};
 use super::table::Table;
 use crate::capture::Message;
 use crate::inspect::walk::subjects;
-use crate::protocol::layout::Marks;
+use crate::protocol::layout::{Kind, Marks};
 use crate::protocol::tree::Tree;
-use crate::query::expression::row::{RowPlace, SharedValues};
+use crate::query::expression::row::{Outcome, RowPlace, SharedValues};
 use crate::query::expression::{Basis, Query, Row};
 
 /// Receives rows, until it fails.
@@ -148,6 +148,7 @@ impl<'c> Divider<'c> {
         let json = selection.json_of_records(whole.context);
         // Conditions for the parts of records always apply to each of them.
         let query = if selection.is_strict { None } else { selection.filter.query.as_ref() };
+        let mut numbering = Numbering::default();
         sections.each(message, true, |tree| {
             each_place(whole, tree, Grain::Records, &mut |place| {
                 let mut place = place;
@@ -155,6 +156,10 @@ impl<'c> Divider<'c> {
                 place.json = Some(&json);
                 let written = counts.written;
                 each_record(&whole.at(&place), &mut |record| {
+                    if let Outcome::StoredFrom(first) = place.outcome {
+                        let earlier = numbering.next(&place, record);
+                        place.assigned_offset.set(earlier.and_then(|earlier| first.checked_add(earlier)));
+                    }
                     if query.is_some_and(|query| !query.shows(record)) {
                         counts.rejected += 1;
                     } else if counts.admit(selection, record, filter.wants(record)) {
@@ -175,6 +180,36 @@ impl<'c> Divider<'c> {
             counts.damaged += 1;
         }
         Ok(())
+    }
+}
+
+/// Counts the records of each partition, across its batches and the sections of its message. The broker numbers them
+/// in this way, whatever offsets the producer has written.
+#[derive(Default)]
+struct Numbering {
+    /// The offsets in the frame of the last record's field and of its batch.
+    field: u32,
+    batch: Option<u32>,
+    /// `None` if some of the records so far may not have been decoded.
+    records: Option<i64>,
+}
+
+impl Numbering {
+    /// The number of records before the next one in its partition.
+    fn next(&mut self, place: &RowPlace<'_>, record: &Row<'_>) -> Option<i64> {
+        let (tree, batch) = (place.tree, record.batch?);
+        let field = tree.nodes[place.node].start();
+        let is_complete = || tree.is_sound() && !tree.is_limited();
+        if std::mem::replace(&mut self.field, field) != field {
+            let first = tree.children(place.node).find(|child| tree.nodes[*child].kind() == Kind::Batch);
+            self.records = if first == Some(batch.node) || is_complete() { Some(0) } else { None };
+        } else if self.batch != Some(batch.start()) && !is_complete() {
+            self.records = None;
+        }
+        self.batch = Some(batch.start());
+        let earlier = self.records?;
+        self.records = Some(earlier + 1);
+        Some(earlier)
     }
 }
 

@@ -1,38 +1,27 @@
 //! What the broker has made of the records of a Produce request.
 
-use std::collections::HashMap;
+use foldhash::HashMap;
 
-use crate::capture::{Message, TopicNames};
-use crate::inspect::walk::{Place, Places, Walk};
+use crate::capture::Message;
+use crate::inspect::walk::Place;
 use crate::protocol::layout::Marks;
 use crate::protocol::schema::Direction;
-use crate::protocol::tree::{Data, Tree};
 use crate::query::expression::row::{Outcome, Row};
 
 /// The outcomes for all partitions of a message.
 pub(crate) struct Outcomes {
-    errors: HashMap<PartitionKey, i16>,
-    /// The outcome for the partitions without an error.
+    /// By the topic as a request and its response name it, and by the index of the partition.
+    topics: HashMap<Vec<u8>, Partitions>,
+    /// The outcome for the other partitions.
     others: Outcome,
 }
 
-/// A partition as a request and its response name it.
-#[derive(PartialEq, Eq, Hash)]
-struct PartitionKey {
-    topic: Vec<u8>,
-    index: Option<i64>,
-}
-
-impl PartitionKey {
-    fn of(place: &Place<'_>) -> PartitionKey {
-        PartitionKey { topic: place.topic_key().unwrap_or_default().to_vec(), index: place.partition }
-    }
-}
+type Partitions = HashMap<Option<i64>, Outcome>;
 
 impl Outcomes {
     /// The same outcome for all partitions.
     pub fn all(outcome: Outcome) -> Outcomes {
-        Outcomes { errors: HashMap::new(), others: outcome }
+        Outcomes { topics: HashMap::default(), others: outcome }
     }
 
     /// The outcomes as far as a message itself shows them.
@@ -45,34 +34,47 @@ impl Outcomes {
     }
 
     /// What a Produce response says about the records of its request.
-    pub fn in_response(response: &Row<'_>) -> Outcomes {
+    pub fn in_response(response: &Row<'_>, needs_offsets: bool) -> Outcomes {
         let Some(message) = response.message else { return Outcomes::all(Outcome::Unknown) };
         let mut outcomes =
             Outcomes::all(if message.is_intact() { Outcome::Stored } else { Outcome::Unknown });
+        let has_offsets = needs_offsets && message.is_intact();
         // The error codes of a malformed response can be any bytes.
-        if message.summary.error.is_some() && !message.is_malformed() {
-            response.any_section(false, &mut |tree, data| {
-                outcomes.add_errors(tree, data, response.context.names);
-                false
-            });
+        if message.is_malformed() || message.summary.error.is_none() && !has_offsets {
+            return outcomes;
         }
+        response.any_place(Marks::PARTITION, &mut |row| {
+            let Some(at) = row.place else { return false };
+            match (at.partition().error, at.partition().offset) {
+                (Some(code), _) if code != 0 => outcomes.add(&at.place, Outcome::Failed(code as i16)),
+                (_, Some(offset @ 0..)) if has_offsets => {
+                    outcomes.add(&at.place, Outcome::StoredFrom(offset))
+                }
+                _ => {}
+            }
+            false
+        });
         outcomes
     }
 
-    /// Adds the error codes in a Produce response, or in a section of one.
-    fn add_errors(&mut self, tree: &Tree, data: Data<'_>, names: &TopicNames) {
-        let mut places = Places::new(tree, data, names);
-        for error in Walk::new(tree, data, Marks::ERROR_CODE) {
-            let key = PartitionKey::of(&places.of(&error));
-            self.errors.insert(key, places.int(&error) as i16);
-        }
+    fn add(&mut self, place: &Place<'_>, outcome: Outcome) {
+        let topic = place.topic_key().unwrap_or_default();
+        self.topics.entry(topic.to_vec()).or_default().insert(place.partition, outcome);
     }
 
     /// The outcome for the records at a place of the request.
     pub fn at(&self, place: &Place<'_>) -> Outcome {
-        if self.errors.is_empty() {
-            return self.others;
-        }
-        self.errors.get(&PartitionKey::of(place)).map_or(self.others, |code| Outcome::Failed(*code))
+        let partitions = self.topics.get(place.topic_key().unwrap_or_default());
+        partitions.and_then(|all| all.get(&place.partition)).copied().unwrap_or(self.others)
+    }
+
+    /// An upper estimate of its memory on the heap, in bytes.
+    pub fn memory(&self) -> usize {
+        let of_topic = |(name, partitions): (&Vec<u8>, &Partitions)| {
+            size_of::<(Vec<u8>, Partitions)>()
+                + name.len()
+                + partitions.capacity() * size_of::<(Option<i64>, Outcome)>()
+        };
+        2 * self.topics.iter().map(of_topic).sum::<usize>()
     }
 }

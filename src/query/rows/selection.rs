@@ -22,6 +22,8 @@ pub struct RowSelection {
     pub skips_aborted: bool,
     /// Whether the receiver reads the records of a partition from its row.
     pub has_records_in_partitions: bool,
+    /// Whether the receiver reads the offsets that responses have given to written records.
+    pub needs_assigned_offsets: bool,
     /// Whether keys and values as JSON can have secrets.
     pub shows_secrets: bool,
     /// Without it, records have no values as JSON.

@@ -141,10 +141,13 @@ impl<'c> Rows<'c> {
         if let Some(request) = message.response_to
             && self.waiting.as_ref().is_some_and(|waiting| waiting.awaits(message.connection, request))
         {
-            let outcomes = Outcomes::in_response(&Row::of(message, self.basis.with(names)));
+            let response = Row::of(message, self.basis.with(names));
+            let outcomes = Outcomes::in_response(&response, self.divider.selection.needs_assigned_offsets);
             if let Some(waiting) = &mut self.waiting {
                 waiting.decide(message.connection, request, outcomes);
             }
+            self.release(message.last.time, out)?;
+            return self.make_room(self.basis.budget.limit(Share::Buffers), out);
         }
         self.release(message.last.time, out)
     }

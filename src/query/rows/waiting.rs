@@ -89,7 +89,10 @@ impl Waiting {
     pub fn decide(&mut self, connection: u64, number: u64, outcomes: Outcomes) {
         self.unanswered.remove(&Request { connection, number });
         if let Ok(index) = self.messages.binary_search_by_key(&number, |waiting| waiting.held.facts.number) {
-            self.messages[index].outcomes = Some(outcomes);
+            let (waiting, memory) = (&mut self.messages[index], outcomes.memory());
+            self.memory += memory;
+            waiting.memory += memory;
+            waiting.outcomes = Some(outcomes);
         }
     }
 

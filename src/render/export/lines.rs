@@ -270,13 +270,14 @@ impl RecordLines {
     }
 
     /// The line of a record, which is empty if it has none. The default format has cells, and `added` are further ones.
-    /// It also says if the batch `is_damaged`.
+    /// It also says if the batch `is_damaged`, and has the `assigned_offset` of a written record.
     pub(super) fn record(
         &mut self,
         common: &[Cell<'_>],
         own: &[Cell<'_>],
         added: &[u8],
         is_damaged: bool,
+        assigned_offset: Option<i64>,
     ) -> &[u8] {
         let get = |index: usize| common.iter().chain(own).nth(index).copied().unwrap_or(Cell::Null);
         let [is_control, key_size, value_size, key_json, value_json] = self.columns.map(get);
@@ -319,6 +320,9 @@ impl RecordLines {
                         _ => self.cell(letter, cell),
                     }
                 }
+                Part::Column('o', index) if self.is_default => {
+                    self.cell('o', assigned_offset.map_or_else(|| get(index), Cell::Int))
+                }
                 Part::Column('e', index) => self.refusal(get(index), get),
                 Part::Column(letter, index) => self.cell(letter, get(index)),
             }
@@ -343,7 +347,7 @@ mod tests {
                     (Cell::Bytes(value), Cell::Int(value.len() as i64));
             }
             RecordLines::new(Some(format.parse().unwrap()), is_terminal)
-                .record(&cells, &[], &[], false)
+                .record(&cells, &[], &[], false, None)
                 .to_vec()
         };
         assert_eq!(written("%R%s", Some(b"ab"), false), b"\0\0\0\x02ab");

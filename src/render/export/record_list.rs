@@ -80,7 +80,8 @@ impl<W: Write> CellReceiver for RecordList<W> {
                 self.added.clear();
                 added.cells(&mut self.added, row);
                 let is_damaged = row.batch.is_some_and(|batch| batch.is_damaged());
-                line.extend_from_slice(lines.record(common, own, &self.added, is_damaged));
+                let assigned_offset = row.place.and_then(|place| place.assigned_offset.get());
+                line.extend_from_slice(lines.record(common, own, &self.added, is_damaged, assigned_offset));
                 Ok(())
             }
             RecordForm::Json { has_schemas, added } => {

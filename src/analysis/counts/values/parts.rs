@@ -104,7 +104,7 @@ impl<'c> PartCounter<'c> {
         let has_records = message.summary.record_bytes > 0;
         let outcomes = match other {
             Some(response) if has_records && message.direction == Direction::Request => {
-                Outcomes::in_response(response)
+                Outcomes::in_response(response, false)
             }
             _ => Outcomes::without_response(message),
         };

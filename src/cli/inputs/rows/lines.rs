@@ -121,6 +121,7 @@ impl RecordListArgs {
             is_strict: true,
             skips_aborted: self.skip_aborted,
             has_records_in_partitions: layout.columns().iter().any(Column::is_in_batches),
+            needs_assigned_offsets: is_default,
             shows_secrets: self.show_secrets,
             to_json: Some(record_as_json),
         };

@@ -1,6 +1,6 @@
 //! A partition, an error code or a field with batches, and what its structure says about it.
 
-use std::cell::OnceCell;
+use std::cell::{Cell, OnceCell};
 use std::ops::Range;
 
 use crate::inspect::values::Datum;
@@ -27,6 +27,8 @@ pub(crate) struct RowPlace<'p> {
     pub aborts: Aborts,
     /// What the broker has made of the records.
     pub outcome: Outcome,
+    /// The offset that it has given to the record that is being visited, if that is in a request.
+    pub assigned_offset: Cell<Option<i64>>,
     /// Gives the key and the value of a record as JSON. Only tables with schemas have it.
     pub json: Option<ToJson<'p>>,
     /// The offset from which the bytes of the message are missing, if any are.
@@ -51,6 +53,8 @@ pub(crate) enum Aborts {
 pub(crate) enum Outcome {
     /// They were acknowledged, fetched, or read from a log.
     Stored,
+    /// The same, and the response has this offset for the first of them.
+    StoredFrom(i64),
     /// The response has this error code for them.
     Failed(i16),
     /// There is no response, or the part about them cannot be read.
@@ -85,6 +89,7 @@ impl<'p> RowPlace<'p> {
             direction,
             aborts: Aborts::InMessage,
             outcome: if direction == Direction::Request { Outcome::Unknown } else { Outcome::Stored },
+            assigned_offset: Cell::new(None),
             json: None,
             cut_at: None,
             partition: OnceCell::new(),
@@ -274,7 +279,7 @@ impl Outcome {
     /// Whether the broker has refused the records, if that is known.
     pub fn is_refused(self) -> Option<bool> {
         match self {
-            Outcome::Stored => Some(false),
+            Outcome::Stored | Outcome::StoredFrom(_) => Some(false),
             Outcome::Failed(code) if Appended::despite(code) == Appended::Never => Some(true),
             Outcome::Failed(_) | Outcome::Unknown => None,
         }
