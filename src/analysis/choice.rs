@@ -10,6 +10,7 @@ use super::rows::{Counts, RowLimit};
 use super::{Row, Table, TableKind};
 use crate::protocol::layout::Catalogue;
 use crate::protocol::schema::spelling::bare;
+use crate::query::Filter;
 use crate::query::rows::Grouping;
 use crate::support::sort::IndexSort;
 
@@ -58,11 +59,16 @@ impl TableChoice {
     }
 
     /// The headings that the tables can have, without duplicates.
-    pub fn headings(&self, catalogue: &Catalogue) -> Vec<Cow<'static, str>> {
+    pub fn headings(&self, catalogue: &Catalogue, filter: &Filter) -> Vec<Cow<'static, str>> {
         let of_values =
             self.groupings.iter().map(|grouping| Table::Values(ValueTable::new(grouping, blank())));
+        let mut tables = Vec::new();
+        if !filter.groups.is_empty() && self.kinds.contains(&TableKind::Partition) {
+            tables.push(Table::Commits(blank()));
+        }
+        tables.extend(self.kinds.iter().map(|kind| blank_table(*kind)).chain(of_values));
         let mut headings = Vec::new();
-        for table in self.kinds.iter().map(|kind| blank_table(*kind)).chain(of_values) {
+        for table in tables {
             for title in Described::of(&table, catalogue).rows.flat_map(|row| row.sortable_titles()) {
                 if !headings.contains(&title) {
                     headings.push(title);
@@ -100,6 +106,7 @@ impl TableChoice {
             Table::Brokers(rows) => keep(rows, &places, top),
             Table::Topics(rows) => keep(rows, &places, top),
             Table::Partitions(rows) => keep(rows, &places, top),
+            Table::Commits(rows) => keep(rows, &places, top),
             Table::Groups(rows) => keep(rows, &places, top),
             Table::TransactionalIds(rows) => keep(rows, &places, top),
             Table::ProducerIds(rows) => keep(rows, &places, top),

@@ -3,6 +3,7 @@
 mod api;
 mod broker;
 mod client;
+mod commits;
 mod connection;
 mod failure;
 mod group;
@@ -23,6 +24,7 @@ pub(super) use api::merge_error_codes;
 pub use api::{ApiCounts, ErrorCount};
 pub use broker::BrokerCounts;
 pub use client::ClientCounts;
+pub use commits::{CommitCounts, GroupPartition};
 pub use connection::ConnectionCounts;
 pub use failure::FailedConnection;
 pub use group::{CommittedOffset, GroupCounts};
@@ -91,6 +93,9 @@ impl<'c> Tables<'c> {
                 TableKind::Profile => Box::new(profile::ProfileRows::new(budget)),
                 TableKind::Broker => Box::new(broker::BrokerRows::new(budget)),
                 TableKind::Topic => Box::new(TrafficCounter::<topic::TopicRow>::new(filter, budget)),
+                TableKind::Partition if !filter.groups.is_empty() => {
+                    Box::new(commits::Commits::new(filter, budget))
+                }
                 TableKind::Partition => {
                     Box::new(TrafficCounter::<partition::PartitionRow>::new(filter, budget))
                 }

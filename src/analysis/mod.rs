@@ -52,6 +52,7 @@ pub use counts::{
     ErrorCount, FailedConnection, GroupCounts, KeySpread, Partition, PartitionCounts, ProducerCounts,
     RecordCounts, Tables, TopicCounts, TransactionCounts,
 };
+pub use counts::{CommitCounts, GroupPartition};
 pub use counts::{FlowCounts, LedgerCounts, Reading, RecordFlow};
 pub use counts::{FollowerCounts, LeaderCounts, Replica};
 pub use events::ClientCertificate;

@@ -6,7 +6,10 @@ use super::counts::{
     ApiCounts, BrokerCounts, ClientCounts, ClientProfile, ConnectionCounts, FailedConnection, GroupCounts,
     Partition, PartitionCounts, ProducerCounts, TopicCounts, TransactionCounts,
 };
-use super::{Api, Client, FlowCounts, FollowerCounts, LeaderCounts, LedgerCounts, Reading, RecordFlow};
+use super::{
+    Api, Client, CommitCounts, FlowCounts, FollowerCounts, GroupPartition, LeaderCounts, LedgerCounts,
+    Reading, RecordFlow,
+};
 
 /// A kind of table.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -60,6 +63,8 @@ pub enum Table {
     Topics(Vec<Row<String, TopicCounts>>),
     /// By partition.
     Partitions(Vec<Row<Partition, PartitionCounts>>),
+    /// By group and partition. It takes the place of [`Table::Partitions`] if the filter names groups, except share groups.
+    Commits(Vec<Row<GroupPartition, CommitCounts>>),
     /// By group.
     Groups(Vec<Row<String, GroupCounts>>),
     /// By transactional id.
@@ -97,6 +102,7 @@ impl Table {
             Table::Followers(rows) => rows.is_empty(),
             Table::Topics(rows) => rows.is_empty(),
             Table::Partitions(rows) => rows.is_empty(),
+            Table::Commits(rows) => rows.is_empty(),
             Table::Groups(rows) => rows.is_empty(),
             Table::TransactionalIds(rows) => rows.is_empty(),
             Table::ProducerIds(rows) => rows.is_empty(),

@@ -8,6 +8,7 @@ mod relays;
 mod sentences;
 mod states;
 mod stats;
+mod stats_commits;
 mod stats_groups;
 mod stats_producers;
 mod stats_records;

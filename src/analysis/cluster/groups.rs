@@ -1,5 +1,7 @@
 //! Groups: whom their coordinators list, their committed offsets and their lag.
 
+use std::collections::BTreeSet;
+
 use foldhash::HashSet;
 
 use super::{
@@ -77,6 +79,19 @@ pub struct Lag {
     pub partitions: u32,
     /// The number of other partitions of their topics, unless they are known to be empty.
     pub uncovered: u32,
+}
+
+impl Lag {
+    /// The lag of the partitions of both.
+    pub(in crate::analysis) fn plus(self, other: Lag) -> Lag {
+        Lag {
+            records: self.records.saturating_add(other.records),
+            age: self.age.max(other.age),
+            is_old: self.is_old || other.is_old,
+            partitions: self.partitions + other.partitions,
+            uncovered: self.uncovered + other.uncovered,
+        }
+    }
 }
 
 fn list_memory<T>(list: &Option<Vec<T>>) -> usize {
@@ -234,30 +249,29 @@ impl Cluster {
     /// The lag of a group in some topics, or in all if none is given. `None` if no partition has both a committed offset
     /// and a high watermark.
     pub fn lag(&self, group: GroupKey, topics: &[String]) -> Option<Lag> {
-        let commits = self.group(group)?.commits.iter();
-        let commits = commits.filter(|(partition, _)| self.is_topic_selected(topics, partition.topic));
-        let mut lags = commits.clone().map(|(partition, offset)| self.lag_at(*partition, offset.value));
-        let sum = lags.clone().flatten().reduce(|sum, lag| Lag {
-            records: sum.records.saturating_add(lag.records),
-            age: sum.age.max(lag.age),
-            is_old: sum.is_old || lag.is_old,
-            partitions: sum.partitions + 1,
-            uncovered: 0,
-        })?;
-        let known = &self.group(group)?.commits;
-        let is_uncovered = |key: &PartitionKey| {
-            self.high_watermark(*key).is_none_or(|end| end.value > 0 && known.get(key).is_none())
-        };
-        let topics: HashSet<TopicKey> =
-            commits.map(|(partition, _)| self.canonical(partition.topic)).collect();
+        let group = self.group(group)?;
+        let commits =
+            group.commits.iter().filter(|(partition, _)| self.is_topic_selected(topics, partition.topic));
+        let mut lags = commits.map(|(partition, offset)| self.lag_at(*partition, offset.value));
+        let sum = lags.clone().flatten().reduce(Lag::plus)?;
+        let uncovered = self.uncovered(group, topics).count() as u32;
+        Some(Lag { uncovered, is_old: sum.is_old || lags.any(|lag| lag.is_none()), ..sum })
+    }
+
+    /// The partitions that such a lag leaves out although it has their topics, unless they are known to be empty.
+    pub fn uncovered(&self, group: &Group, topics: &[String]) -> impl Iterator<Item = PartitionKey> {
+        let commits =
+            group.commits.iter().filter(|(partition, _)| self.is_topic_selected(topics, partition.topic));
+        let topics = BTreeSet::from_iter(commits.map(|(partition, _)| self.canonical(partition.topic)));
         let partitions = topics.into_iter().flat_map(|topic| {
             let count = self.topic(topic).map_or(0, |known| {
                 known.partition_count.unwrap_or(0).max(known.used_partitions.min(MAX_INDEX))
             });
             (0..count as i32).map(move |index| PartitionKey { topic, index })
         });
-        let uncovered = partitions.filter(is_uncovered).count() as u32;
-        Some(Lag { uncovered, is_old: sum.is_old || lags.any(|lag| lag.is_none()), ..sum })
+        partitions.filter(|key| {
+            self.high_watermark(*key).is_none_or(|end| end.value > 0 && group.commits.get(key).is_none())
+        })
     }
 
     /// The lag of an offset in a partition.

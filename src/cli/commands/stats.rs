@@ -45,6 +45,7 @@ Examples:
   kdissect stats capture.pcap
   kdissect stats --by client,connection --top 5 capture.pcap
   kdissect stats --by partition --topic orders capture.pcap
+  kdissect stats --by partition --group billing capture.pcap
   kdissect stats --by acks,compression --api Produce capture.pcap
   kdissect stats --records --api Produce --by client_id+topic --format csv capture.pcap
   kdissect stats --by key /var/lib/kafka/orders-0

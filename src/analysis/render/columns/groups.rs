@@ -3,8 +3,9 @@
 use serde_json::Value;
 
 use super::Columns;
-use super::datum::{count, elapsed, lag_members, nonzero, object, short};
-use crate::analysis::{CommittedOffset, GroupCounts, Protocol};
+use super::datum::{count, elapsed, known, lag_cell, lag_members, name, nonzero, object, short};
+use super::records::partition_name;
+use crate::analysis::{CommitCounts, CommittedOffset, GroupCounts, GroupPartition, Protocol};
 
 pub(super) fn group(row: &mut Columns, group: Option<&String>, counts: &GroupCounts) {
     let rebalances = &counts.rebalances;
@@ -28,6 +29,22 @@ pub(super) fn group(row: &mut Columns, group: Option<&String>, counts: &GroupCou
     row.add("messages", "messages", count(counts.messages));
     row.add("errors", "errors", nonzero(counts.errors));
     row.cluster(counts.cluster.as_deref());
+}
+
+pub(super) fn commit(row: &mut Columns, key: Option<&GroupPartition>, counts: &CommitCounts) {
+    partition_name(row, key.map(|key| &key.partition));
+    row.single("group", "group", name(key.map(|key| key.group.as_str())));
+    row.single("committed", "committedOffset", known(counts.committed));
+    row.single("log end", "highWatermark", known(counts.high_watermark));
+    // The sum of the others has a lag too, so that all rows add up to that of the group.
+    row.shown("lag", known(counts.lag.map(|lag| lag.records)).shown_as(lag_cell(counts.lag)));
+    for (key, value) in lag_members(counts.lag) {
+        row.json(key, value);
+    }
+    row.single_text("consumer", name(counts.consumer.as_deref().or(counts.member_id.as_deref())).cell);
+    row.single_json("consumer", counts.consumer.as_deref());
+    row.single_json("memberId", counts.member_id.as_deref());
+    row.cluster(key.and_then(|key| key.cluster.as_deref()));
 }
 
 fn committed_offset(committed: &CommittedOffset) -> Value {

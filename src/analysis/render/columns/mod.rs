@@ -69,6 +69,12 @@ impl<'t> Described<'t> {
             Statistics::Brokers(rows) => Self::new("By broker", "brokers", rows, traffic::broker),
             Statistics::Topics(rows) => Self::new("By topic", "topics", rows, records::topic),
             Statistics::Partitions(rows) => Self::new("By partition", "partitions", rows, records::partition),
+            Statistics::Commits(rows) => Self::new(
+                "By partition (lag counts from the committed offset)",
+                "partitions",
+                rows,
+                groups::commit,
+            ),
             Statistics::Ledger(rows) => {
                 Self::new("Offsets by partition and consumer", "ledger", rows, ledger::reading)
             }

@@ -29,7 +29,7 @@ pub(super) enum TableArg {
     Broker,
     /// Topics of produce and fetch requests
     Topic,
-    /// Partitions of produce and fetch requests
+    /// Partitions of produce and fetch requests; with --group, their committed offsets and lag
     Partition,
     /// Leaders, replicas, the ISR and lost records of each partition over time
     Leader,
@@ -72,7 +72,7 @@ pub fn tables_with_heading(heading: &str) -> Vec<String> {
     let catalogue = Catalogue::embedded();
     let has_it = |table: &&TableArg| {
         TableChoice::new(&[table.kind()], MAX_ROWS)
-            .headings(&catalogue)
+            .headings(&catalogue, &Filter::default())
             .iter()
             .any(|own| bare(own) == bare(heading))
     };
@@ -168,17 +168,47 @@ impl StatsArgs {
             ));
         }
         if let Some(heading) = &self.sort {
-            let known = choice.headings(names.catalogue());
+            let known = choice.headings(names.catalogue(), filter);
             if !known.iter().any(|known| bare(known) == bare(heading)) {
                 let known = if known.is_empty() {
                     "there is no table".to_owned()
                 } else {
                     format!("the tables have {}", known.join(", "))
                 };
-                return Err(Error(format!("--sort {}: no such heading; {known}", escape::line(heading))));
+                let other = self.table_to_sort(heading, names, list, filter);
+                let advice =
+                    other.map(|table| format!("use --by {}; ", escape::line(&table))).unwrap_or_default();
+                return Err(Error(format!(
+                    "--sort {}: no such heading; {advice}{known}",
+                    escape::line(heading)
+                )));
             }
         }
         Ok(TableChoice { sort: self.sort.clone(), ..choice })
+    }
+
+    /// The nearest table that has a heading. Latencies are only comparable within an API, since a Fetch request waits on
+    /// purpose.
+    fn table_to_sort(
+        &self,
+        heading: &str,
+        names: Names<'_>,
+        list: Option<Table>,
+        filter: &Filter,
+    ) -> Option<String> {
+        if list.is_some() {
+            return None;
+        }
+        let has_it = |table: &String| {
+            let keys = keys_in(table).map(|key| names.column(key, &mut Vec::new()).ok());
+            let Some(keys) = keys.collect::<Option<Vec<_>>>() else { return false };
+            let groupings = vec![Grouping::new(table, &keys, None, filter)];
+            let headings =
+                TableChoice { groupings, ..TableChoice::default() }.headings(names.catalogue(), filter);
+            headings.iter().any(|own| bare(own) == bare(heading))
+        };
+        let by_api = self.by.iter().map(|table| format!("{}+api", table.trim())).find(has_it);
+        by_api.or_else(|| tables_with_heading(heading).into_iter().next())
     }
 }
 
