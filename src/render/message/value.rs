@@ -149,10 +149,13 @@ fn bytes_field<const N: usize>(out: &mut Vec<u8>, node: &Node, fixed: &[u8; N], 
 
 /// Splits the text of a value before the note on its length prefix, such as ` (int16 len=6)`, if it has one.
 pub(crate) fn split_encoding(text: &str) -> (&str, &str) {
-    let is_prefix =
-        |note: &str| note.ends_with(')') && (note.contains(" len=") || note.contains("compact, "));
-    match text.rsplit_once(" (") {
-        Some((value, note)) if is_prefix(note) => text.split_at(value.len()),
+    if !text.ends_with(')') {
+        return (text, "");
+    }
+    match text.as_bytes().windows(2).rposition(|pair| pair == b" (") {
+        Some(at) if text[at + 2..].contains(" len=") || text[at + 2..].contains("compact, ") => {
+            text.split_at(at)
+        }
         _ => (text, ""),
     }
 }

@@ -96,7 +96,11 @@ impl Text {
     }
 
     /// Appends a part of another text, with its roles.
+    #[inline]
     pub fn copy(&mut self, other: &Text, part: Range<usize>) {
+        if other.spans.is_empty() {
+            return self.bytes.extend_from_slice(&other.bytes[part]);
+        }
         for (role, run) in other.runs(part) {
             let at = self.bytes.len();
             self.spans.extend(role.map(|role| (at..at + run.len(), role)));

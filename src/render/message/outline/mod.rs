@@ -21,21 +21,23 @@ mod selection;
 
 use std::collections::HashSet;
 use std::io::{self, Write};
+use std::ops::Range;
 
 pub use selection::Selection;
 
-use super::element_key::ElementKey;
-use super::tree::parts::{Line, Lines};
-use super::tree::{Piece, offset};
+use super::element_key::{key_fields, write_key};
+use super::tree::parts::{NamedValue, each_named_value};
+use super::tree::{FLUSH_AT, Piece, offset};
+use crate::protocol::codec::text::utf8_lossy;
 use crate::protocol::layout::{Flags, Kind, builtin};
 use crate::protocol::tree::{Diagnostic, DiagnosticKind, Severity};
 use crate::render::fit::{columns, wrap};
 use crate::render::message::region::Region;
 use crate::render::message::value::split_encoding;
 use crate::render::quoted::STRING_WHOLE;
-use crate::render::text::string;
 use crate::render::theme::{Role, Text};
 use crate::render::{Options, Theme, View};
+use crate::support::escape;
 use batch_summary::batch_summary;
 use rows::{Reason, Row, rows};
 
@@ -43,6 +45,8 @@ use rows::{Reason, Row, rows};
 const ELEMENTS: usize = 12;
 /// The indent of a row for each row around it.
 const LEVEL: usize = 2;
+/// The room for the name and the value of a field, which saves growing the buffer.
+const USUAL_TEXT: usize = 32;
 
 /// What to show of each message.
 #[derive(Clone, Debug)]
@@ -66,40 +70,47 @@ impl Outline {
         options: &Options,
         theme: &Theme,
     ) -> io::Result<()> {
-        let mut write = |mut text: Text| {
-            text.push(b'\n');
-            theme.write(out, &text)
-        };
-        let painted = |role: Role, line: &str| {
-            let mut text = Text::new();
-            theme.paint(&mut text, role, line);
-            text
-        };
+        let mut text = Text::new();
         let rows = rows(view, &self.selection);
+        // The pieces of a file have no headings.
+        if rows.is_empty() && piece.is_none() {
+            theme.paint(&mut text, Role::Doc, "  (none of these fields)");
+            text.push(b'\n');
+        }
         if rows.is_empty() {
-            // The pieces of a file have no headings.
-            return if piece.is_none() {
-                write(painted(Role::Doc, "  (none of these fields)"))
-            } else {
-                Ok(())
-            };
+            return theme.write(out, &text);
         }
         let texts = Texts::new(view, &rows[..rows.len().min(self.max_lines)], options, theme, piece);
-        let is_compact = self.selection.is_compact;
-        let offset_width = rows.iter().map(|row| texts.offset(row).len()).max().unwrap_or(0);
+        let mut parts = RowParts::default();
+        let mut offset_width = 0;
+        for row in &rows {
+            parts.clear();
+            texts.write_offset(&mut parts.margin, row);
+            offset_width = offset_width.max(parts.margin.len());
+        }
         let mut room = self.max_lines;
         for (place, row) in rows.iter().enumerate() {
-            let parts = if is_compact { texts.compact_parts(row, offset_width) } else { texts.parts(row) };
-            for line in texts.lines(parts) {
-                if room == 0 {
-                    let more = format!("  ... {} more (--max-lines)", rows.len() - place);
-                    return write(painted(Role::Doc, &more));
-                }
-                room -= 1;
-                write(line)?;
+            parts.clear();
+            if self.selection.is_compact {
+                texts.compact_parts(&mut parts, row, offset_width);
+            } else {
+                texts.parts(&mut parts, row);
+            }
+            if !texts.write_lines(&mut text, &parts, &mut room) {
+                theme.paint(
+                    &mut text,
+                    Role::Doc,
+                    &format!("  ... {} more (--max-lines)", rows.len() - place),
+                );
+                text.push(b'\n');
+                break;
+            }
+            if text.len() >= FLUSH_AT {
+                theme.write(out, &text)?;
+                text.clear();
             }
         }
-        Ok(())
+        theme.write(out, &text)
     }
 }
 
@@ -120,6 +131,10 @@ struct Texts<'t> {
     theme: &'t Theme,
     /// In the order of their nodes.
     nodes: Vec<NodeText>,
+    /// The place among them for each node of the tree.
+    places: Vec<u32>,
+    /// All of their names and values.
+    text: String,
     /// The offsets of the batches of aborted transactions.
     aborted: HashSet<u32>,
 }
@@ -127,17 +142,34 @@ struct Texts<'t> {
 struct NodeText {
     node: usize,
     region: Region,
-    name: Box<str>,
-    value: Box<str>,
+    name: Range<usize>,
+    value: Range<usize>,
 }
 
-/// A row before it is broken into lines.
+/// A row before it is broken into lines. All rows use the same buffers.
+#[derive(Default)]
 struct RowParts {
     /// The text before its name.
     margin: Text,
     /// Empty for the message itself.
     name: Text,
-    fields: Vec<Text>,
+    /// The texts of all fields, and the end of each.
+    fields: Text,
+    ends: Vec<usize>,
+    /// The nodes that identify an element, and their text.
+    key_fields: Vec<usize>,
+    key: Vec<u8>,
+}
+
+impl RowParts {
+    fn clear(&mut self) {
+        self.margin.clear();
+        self.name.clear();
+        self.fields.clear();
+        self.ends.clear();
+        self.key_fields.clear();
+        self.key.clear();
+    }
 }
 
 impl<'t> Texts<'t> {
@@ -151,23 +183,52 @@ impl<'t> Texts<'t> {
         let aborted =
             view.tree.diagnostics.iter().filter(|note| matches!(note.kind, DiagnosticKind::Aborted));
         let aborted = aborted.map(|note| note.offset).collect();
-        let mut texts = Texts { view, options, theme, nodes: Vec::new(), aborted };
-        let mut is_needed = vec![false; view.tree.nodes.len()];
+        let places = vec![u32::MAX; view.tree.nodes.len()];
+        let mut texts =
+            Texts { view, options, theme, nodes: Vec::new(), places, text: String::new(), aborted };
+        let mut needed = Vec::with_capacity(rows.iter().map(|row| row.fields.len() + 1).sum());
         for row in rows {
-            is_needed[row.node] = true;
+            needed.push(row.node);
             for (field, _) in &row.fields {
-                let parts = texts.elements(*field).chain([*field, texts.value_node(*field)]);
-                parts.for_each(|node| is_needed[node] = true);
+                needed.push(*field);
+                if view.tree.nodes[*field].span() > 1 {
+                    needed.extend(texts.elements(*field).chain([texts.value_node(*field)]));
+                }
             }
         }
-        let last = is_needed.iter().rposition(|is_needed| *is_needed);
-        let lines = Lines::new(view, options, piece).for_text().take_while(|line| Some(line.node) <= last);
-        texts.nodes.extend(lines.filter(|line| is_needed[line.node]).map(|line| NodeText::of(view, &line)));
+        needed.sort_unstable();
+        texts.nodes.reserve(needed.len());
+        texts.text.reserve(needed.len() * USUAL_TEXT);
+        each_named_value(view, options, piece, &needed, |found| texts.add(&found));
         texts
     }
 
+    /// Adds the texts of a node without the type and the length prefix, which are about the encoding.
+    fn add(&mut self, found: &NamedValue<'_>) {
+        let (mut value, _) = split_encoding(found.value);
+        if value.starts_with(['"', '{', '[']) && value.trim_end_matches('"').ends_with('…') {
+            // Only the prefix says how long a truncated text is.
+            value = found.value;
+        }
+        let node = &self.view.tree.nodes[found.node];
+        let name = match node.kind() {
+            Kind::Diagnostic | Kind::Folded | Kind::UnknownTag => found.name,
+            // Names such as `trailing bytes` have several words.
+            Kind::Raw => &*self.view.tree.field_of(node).name,
+            _ => {
+                found.name.bytes().position(|byte| byte == b' ').map_or(found.name, |end| &found.name[..end])
+            }
+        };
+        let [name, value] = [name, value].map(|text| {
+            self.text.push_str(text);
+            self.text.len() - text.len()..self.text.len()
+        });
+        self.places[found.node] = self.nodes.len() as u32;
+        self.nodes.push(NodeText { node: found.node, region: found.region, name, value });
+    }
+
     fn get(&self, node: usize) -> Option<&NodeText> {
-        self.nodes.binary_search_by_key(&node, |text| text.node).ok().map(|place| &self.nodes[place])
+        self.nodes.get(self.places[node] as usize)
     }
 
     /// The elements of an array that are not structures.
@@ -189,94 +250,100 @@ impl<'t> Texts<'t> {
         tree.children(field).find(|child| tree.nodes[*child].is_builtin(builtin::TAG_VALUE)).unwrap_or(field)
     }
 
-    fn name(&self, out: &mut Text, node: &NodeText) {
-        let role = match self.view.tree.diagnostic(node.node).map(Diagnostic::severity) {
+    fn write_name(&self, out: &mut Text, node: &NodeText) {
+        let tree = self.view.tree;
+        let diagnostic = if tree.diagnostics.is_empty() { None } else { tree.diagnostic(node.node) };
+        let role = match diagnostic.map(Diagnostic::severity) {
             Some(Severity::Note) => Role::Note,
             Some(_) => Role::Diagnostic,
             None => Role::Region(node.region),
         };
-        self.theme.paint(out, role, &node.name);
+        self.theme.paint(out, role, &self.text[node.name.clone()]);
     }
 
-    fn field(&self, index: usize) -> Option<Text> {
-        let node = self.get(index)?;
-        let mut text = Text::new();
-        self.name(&mut text, node);
-        let elements = Vec::from_iter(self.elements(index).filter_map(|element| self.get(element)));
-        if elements.is_empty() {
-            let NodeText { node, value, .. } = self.get(self.value_node(index))?;
-            if !value.is_empty() {
-                text.extend_from_slice(b" = ");
-                self.theme.paint_value(&mut text, self.view, *node, value);
-            }
-            return Some(text);
-        }
+    fn write_value(&self, out: &mut Text, node: &NodeText) {
+        self.theme.paint_value(out, self.view, node.node, &self.text[node.value.clone()]);
+    }
+
+    fn add_field(&self, parts: &mut RowParts, index: usize) {
+        let (Some(node), Some(value)) = (self.get(index), self.get(self.value_node(index))) else { return };
+        let text = &mut parts.fields;
+        self.write_name(text, node);
         let limit = if self.options.full_values { usize::MAX } else { ELEMENTS };
-        for (place, element) in elements.iter().take(limit).enumerate() {
-            text.extend_from_slice(if place == 0 { b" = [" } else { b", " });
-            self.theme.paint_value(&mut text, self.view, element.node, &element.value);
+        let mut elements = 0;
+        for element in self.elements(index).filter_map(|element| self.get(element)) {
+            if elements < limit {
+                text.extend_from_slice(if elements == 0 { b" = [" } else { b", " });
+                self.write_value(text, element);
+            }
+            elements += 1;
         }
-        if elements.len() > limit {
-            text.extend_from_slice(format!(" and {} more", elements.len() - limit).as_bytes());
+        if elements > limit {
+            text.extend_from_slice(format!(" and {} more", elements - limit).as_bytes());
         }
-        text.push(b']');
-        Some(text)
+        if elements > 0 {
+            text.push(b']');
+        } else if !value.value.is_empty() {
+            text.extend_from_slice(b" = ");
+            self.write_value(text, value);
+        }
+        parts.ends.push(text.len());
     }
 
-    fn parts(&self, row: &Row) -> RowParts {
-        let mut margin = Text::new();
-        margin.resize(LEVEL * (row.depth + 1), b' ');
-        let mut name = Text::new();
+    fn parts(&self, parts: &mut RowParts, row: &Row) {
+        parts.margin.resize(LEVEL * (row.depth + 1), b' ');
         if let Some(structure) = self.get(row.node).filter(|_| row.node > 0) {
-            self.name(&mut name, structure);
+            self.write_name(&mut parts.name, structure);
         }
-        RowParts {
-            margin,
-            name,
-            fields: row.fields.iter().filter_map(|(node, _)| self.field(*node)).collect(),
+        for (field, _) in &row.fields {
+            self.add_field(parts, *field);
         }
     }
 
     /// The parts of a row of the compact view, whose offsets are padded to `offset_width`.
-    fn compact_parts(&self, row: &Row, offset_width: usize) -> RowParts {
+    fn compact_parts(&self, parts: &mut RowParts, row: &Row, offset_width: usize) {
         let tree = self.view.tree;
         let node = &tree.nodes[row.node];
-        let mut margin = Text::new();
-        self.theme.paint(&mut margin, Role::Location, &self.offset(row));
-        margin.resize(offset_width + 1 + LEVEL * row.depth, b' ');
+        self.theme.begin(&mut parts.margin, Role::Location);
+        self.write_offset(&mut parts.margin, row);
+        self.theme.end(&mut parts.margin, Role::Location);
+        parts.margin.resize(offset_width + 1 + LEVEL * row.depth, b' ');
 
         let is_element = node.kind() == Kind::Struct && tree.nodes[row.parent].kind() == Kind::Array;
-        let key = if is_element { ElementKey::of(self.view, row.node) } else { None };
-        let mut name = Text::new();
         match self.get(row.node) {
             Some(element) if is_element => {
-                let array = &tree.field_of(&tree.nodes[row.parent]).name;
-                // The name of an element in the tree ends with its position.
-                let position = element.name.rsplit('[').next().unwrap_or_default().trim_end_matches(']');
-                let label = key.as_ref().map_or(position, |key| &key.text);
-                self.theme.paint(&mut name, Role::Region(element.region), &format!("{array}["));
-                self.theme.paint(&mut name, Role::Value, label);
-                self.theme.paint(&mut name, Role::Region(element.region), "]");
+                key_fields(self.view, row.node, &mut parts.key_fields);
+                write_key(&mut parts.key, self.view, &parts.key_fields);
+                let label = if parts.key_fields.is_empty() {
+                    // The name of an element in the tree ends with its position.
+                    let name = &self.text[element.name.clone()];
+                    name.rsplit('[').next().unwrap_or_default().trim_end_matches(']').into()
+                } else {
+                    utf8_lossy(&parts.key)
+                };
+                let (name, region) = (&mut parts.name, Role::Region(element.region));
+                self.theme.begin(name, region);
+                name.extend_from_slice(escape::line(&tree.field_of(&tree.nodes[row.parent]).name).as_bytes());
+                name.push(b'[');
+                self.theme.end(name, region);
+                self.theme.paint(name, Role::Value, &label);
+                self.theme.paint(name, region, "]");
             }
-            Some(structure) if row.node > 0 => self.name(&mut name, structure),
+            Some(structure) if row.node > 0 => self.write_name(&mut parts.name, structure),
             _ => {}
         }
 
-        let mut fields = Vec::new();
         if node.kind() == Kind::Batch {
             for fact in batch_summary(self.view, row.node, self.aborted.contains(&node.start())) {
-                let mut text = Text::new();
-                self.theme.paint(&mut text, Role::Value, &fact);
-                fields.push(text);
+                self.theme.paint(&mut parts.fields, Role::Value, &fact);
+                parts.ends.push(parts.fields.len());
             }
         }
         for (field, reason) in &row.fields {
-            let is_key = key.as_ref().is_some_and(|key| key.fields.contains(field));
-            if !is_key || self.adds_to_label(*field, *reason) {
-                fields.extend(self.field(*field));
+            if !parts.key_fields.contains(field) || self.adds_to_label(*field, *reason) {
+                self.add_field(parts, *field);
             }
         }
-        RowParts { margin, name, fields }
     }
 
     /// Whether the field of a key has more to show than the label of its element.
@@ -292,61 +359,59 @@ impl<'t> Texts<'t> {
         is_marked || is_named_id || is_long
     }
 
-    /// The offset of a row's structure; empty for a diagnostic.
-    fn offset(&self, row: &Row) -> String {
+    /// Writes the offset of a row's structure, unless it is a diagnostic.
+    fn write_offset(&self, out: &mut Vec<u8>, row: &Row) {
         let node = &self.view.tree.nodes[row.node];
-        if node.kind() == Kind::Diagnostic {
-            return String::new();
+        if node.kind() != Kind::Diagnostic {
+            offset(out, self.view.tree, node.start());
         }
-        string(|out| offset(out, self.view.tree, node.start()))
     }
 
-    /// The lines of a row, which is broken between fields.
-    fn lines(&self, RowParts { margin, name, fields }: RowParts) -> Vec<Text> {
-        let mut indent = Text::new();
-        indent.resize(margin.len() + 2 * LEVEL, b' ');
-        let mut lines = Vec::new();
-        let mut line = margin;
-        line.copy(&name, 0..name.len());
-        for (place, field) in fields.iter().enumerate() {
-            let is_first = place == 0;
+    /// Appends the lines of a row, which is broken between fields. Returns `false` if there is no `room` for all.
+    fn write_lines(&self, out: &mut Text, parts: &RowParts, room: &mut usize) -> bool {
+        let RowParts { margin, name, fields, ends, .. } = parts;
+        let indent = margin.len() + 2 * LEVEL;
+        let end_line = |out: &mut Text, begin: usize| {
+            // A single field can be wider than a terminal.
+            if let Some(width) = self.theme.width() {
+                let mut spaces = Text::new();
+                spaces.resize(indent, b' ');
+                wrap(out, begin, width, &spaces);
+            }
+            out.push(b'\n');
+        };
+        if *room == 0 {
+            return false;
+        }
+        *room -= 1;
+        let mut begin = out.len();
+        out.copy(margin, 0..margin.len());
+        out.copy(name, 0..name.len());
+        let (mut used, mut start) = (columns(&out[begin..]), 0);
+        for (place, &end) in ends.iter().enumerate() {
+            let (is_first, width) = (place == 0, columns(&fields[start..end]));
             if !is_first || !name.is_empty() {
-                line.push(if is_first { b':' } else { b',' });
+                out.push(if is_first { b':' } else { b',' });
                 // The comma after the field must fit too.
-                let fits = columns(&line) + columns(field) + " ,".len() <= self.options.width;
+                let fits = used + width + ", ,".len() <= self.options.width;
                 let stays_with_name = is_first && self.theme.width().is_none();
                 if fits || stays_with_name {
-                    line.push(b' ');
+                    out.push(b' ');
+                    used += ", ".len();
                 } else {
-                    lines.push(std::mem::replace(&mut line, indent.clone()));
+                    end_line(out, begin);
+                    if *room == 0 {
+                        return false;
+                    }
+                    *room -= 1;
+                    (begin, used) = (out.len(), indent);
+                    out.resize(begin + indent, b' ');
                 }
             }
-            line.copy(field, 0..field.len());
+            out.copy(fields, start..end);
+            (used, start) = (used + width, end);
         }
-        lines.push(line);
-        // A single field can be wider than a terminal.
-        if let Some(width) = self.theme.width() {
-            lines.iter_mut().for_each(|line| wrap(line, 0, width, &indent));
-        }
-        lines
-    }
-}
-
-impl NodeText {
-    /// The texts of a line without the type and the length prefix, which are about the encoding.
-    fn of(view: View<'_>, line: &Line) -> NodeText {
-        let (mut value, _) = split_encoding(&line.value);
-        if value.starts_with(['"', '{', '[']) && value.trim_end_matches('"').ends_with('…') {
-            // Only the prefix says how long a truncated text is.
-            value = &line.value;
-        }
-        let node = &view.tree.nodes[line.node];
-        let name = match node.kind() {
-            Kind::Diagnostic | Kind::Folded | Kind::UnknownTag => &line.name,
-            // Names such as `trailing bytes` have several words.
-            Kind::Raw => &*view.tree.field_of(node).name,
-            _ => line.bare_name(),
-        };
-        NodeText { node: line.node, region: line.region, name: name.into(), value: value.into() }
+        end_line(out, begin);
+        true
     }
 }

@@ -13,6 +13,9 @@ use crate::render::View;
 /// The fields that say what others are about.
 const CONTEXT: Marks = Marks::TOPIC.union(Marks::TOPIC_ID).union(Marks::PARTITION).union(Marks::GROUP);
 
+/// The room for the fields of a structure, which saves growing their list.
+const USUAL_FIELDS: usize = 8;
+
 /// A structure with the fields to show, or a diagnostic.
 pub(super) struct Row {
     /// The number of rows around it.
@@ -45,19 +48,13 @@ pub(super) fn rows(view: View<'_>, selection: &Selection) -> Vec<Row> {
     let mut rows = Vec::new();
     if !view.tree.nodes.is_empty() {
         let wanted = CONTEXT | Marks::LISTED_PARTITION | Marks::ERROR_CODE | Marks::ERROR_MESSAGE;
-        let marked =
-            Walk::new(view.tree, view.data(), wanted).with_records().map(|found| (found.index, found.mark));
+        let mut marked = vec![Marks::empty(); view.tree.nodes.len()];
+        for found in Walk::new(view.tree, view.data(), wanted).with_records() {
+            marked[found.index] = found.mark;
+        }
         let no_names = TopicNames::default();
         let names = view.names.unwrap_or(&no_names);
-        Search {
-            view,
-            selection,
-            subjects: Subjects::of(view.tree),
-            records,
-            marked: marked.collect(),
-            names,
-        }
-        .structure(
+        Search { view, selection, subjects: Subjects::of(view.tree), records, marked, names }.structure(
             Nested { node: 0, parent: 0, rank: selection.is_compact.then_some(0) },
             0,
             &mut rows,
@@ -72,8 +69,8 @@ struct Search<'s> {
     subjects: Subjects,
     /// The nodes of the only records to show.
     records: Option<Vec<usize>>,
-    /// The nodes that are topics, partitions, groups or errors, in order.
-    marked: Vec<(usize, Marks)>,
+    /// For each node, whether it is a topic, a partition, a group or an error.
+    marked: Vec<Marks>,
     names: &'s TopicNames,
 }
 
@@ -107,7 +104,7 @@ impl Search<'_> {
             Kind::Batch | Kind::Record if self.records.as_ref().is_some_and(lacks) => return,
             _ => {}
         }
-        let mut members = Members::default();
+        let mut members = Members { fields: Vec::with_capacity(USUAL_FIELDS), ..Members::default() };
         self.gather(node, rank, &mut members);
         let Members { fields, nested, is_excluded: false } = members else { return };
         let is_summarized = self.selection.is_compact && tree.nodes[node].kind() == Kind::Batch;
@@ -138,7 +135,8 @@ impl Search<'_> {
             |index| tree.diagnostic(index).is_some_and(|note| matches!(note.kind, DiagnosticKind::Aborted));
         for index in tree.children(parent) {
             let node = &tree.nodes[index];
-            let own_rank = self.selection.rank(tree.field_of(node), self.marks(index));
+            let own_rank =
+                if is_compact { None } else { self.selection.rank(tree.field_of(node), self.marks(index)) };
             // The number and the size of a tag, for example, are not among the fields of a structure.
             let is_encoding = node.is_framing() && !node.kind().is_container();
             let rank = if is_encoding { own_rank } else { own_rank.or(inherited) };
@@ -150,6 +148,7 @@ impl Search<'_> {
                 Kind::Header | Kind::Body if is_compact => {
                     members.nested.push(Nested { node: index, parent, rank })
                 }
+                Kind::Record if is_compact && rank.is_none() && self.is_unremarkable(index) => {}
                 Kind::Struct | Kind::Batch | Kind::Record | Kind::Diagnostic | Kind::Folded => {
                     members.nested.push(Nested { node: index, parent, rank });
                 }
@@ -158,16 +157,26 @@ impl Search<'_> {
                     self.gather(index, rank, members)
                 }
                 kind => {
-                    members.is_excluded |= self.excludes(index);
+                    members.is_excluded |= self.selection.has_conditions() && self.excludes(index);
                     members.fields.extend(self.reason(index, rank).map(|reason| (index, reason)));
                     // Records would bury everything else, so their fields have to be named. An unknown tag is shown
                     // with its bytes.
                     let passed_on =
                         if matches!(kind, Kind::Records | Kind::UnknownTag) { None } else { rank };
-                    self.gather(index, passed_on, members);
+                    if node.span() > 1 {
+                        self.gather(index, passed_on, members);
+                    }
                 }
             }
         }
+    }
+
+    /// Whether nothing in a record can be shown without being named. Most nodes of a message are in such records.
+    fn is_unremarkable(&self, record: usize) -> bool {
+        let tree = self.view.tree;
+        tree.diagnostics.is_empty()
+            && tree.folds().is_empty()
+            && self.marked[record..tree.end(record)].iter().all(Marks::is_empty)
     }
 
     /// The marks of a node. An array has those of its plain elements, with which it is shown.
@@ -179,8 +188,7 @@ impl Search<'_> {
         } else {
             None
         };
-        let place = self.marked.binary_search_by_key(&element.unwrap_or(index), |(node, _)| *node);
-        place.map_or(Marks::empty(), |place| self.marked[place].1)
+        self.marked[element.unwrap_or(index)]
     }
 
     fn reason(&self, index: usize, rank: Option<usize>) -> Option<Reason> {

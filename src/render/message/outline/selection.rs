@@ -62,6 +62,11 @@ impl Selection {
         first
     }
 
+    /// Whether it leaves out some topics or partitions.
+    pub(super) fn has_conditions(&self) -> bool {
+        !self.topics.is_empty() || !self.partitions.is_empty()
+    }
+
     /// The position of the name that stands for all fields outside of records.
     pub(super) fn rank_of_body(&self) -> Option<usize> {
         self.names.iter().position(|name| name.is(BODY))

@@ -6,7 +6,8 @@ use std::ops::Range;
 use super::doc::shows_field_doc;
 use super::name::has_value;
 use super::{Fitting, Piece, Place, TreeWriter};
-use crate::protocol::layout::Kind;
+use crate::protocol::codec::text::utf8_lossy;
+use crate::protocol::layout::{Flags, Kind, Node};
 use crate::protocol::schema::ErrorAdvice;
 use crate::render::message::region::Region;
 use crate::render::message::remarks::{about_value, error_advice};
@@ -147,11 +148,50 @@ impl<'l> Lines<'l> {
         }
         Lines { writer, next: usize::from(piece.is_some()) }
     }
+}
 
-    /// Writes values as the text of a tree does, which differs on a terminal.
-    pub(crate) fn for_text(mut self) -> Lines<'l> {
-        self.writer.fitting = Fitting::of_text(self.writer.options);
-        self
+/// The name and the value of a node as the text of a tree has them.
+pub(crate) struct NamedValue<'n> {
+    pub node: usize,
+    pub region: Region,
+    /// With its type.
+    pub name: &'n str,
+    pub value: &'n str,
+}
+
+/// Passes the names and values of some nodes to `take`, in their order. It skips what [`Lines`] has besides, and the
+/// subtrees without such nodes, which is many times as fast.
+pub(crate) fn each_named_value(
+    view: View<'_>,
+    options: &Options,
+    piece: Option<Piece>,
+    nodes: &[usize],
+    mut take: impl FnMut(NamedValue<'_>),
+) {
+    let Lines { mut writer, next: mut index } = Lines::new(view, options, piece);
+    writer.fitting = Fitting::of_text(options);
+    let tree = view.tree;
+    for &wanted in nodes {
+        while index <= wanted {
+            let (node, end) = (tree.nodes[index], tree.end(index).max(index + 1));
+            writer.leave(index, node);
+            let region = Region::of(&node, writer.surroundings(end).1);
+            let mut next = if end > wanted { index + 1 } else { end };
+            if index == wanted {
+                let name_len = writer.name_and_value(index, node, region, &mut next);
+                let (name, value) = writer.line.split_at(name_len);
+                let (name, value) = (utf8_lossy(name.trim_ascii()), utf8_lossy(value.trim_ascii()));
+                take(NamedValue { node: index, region, name: &name, value: &value });
+                writer.line.clear();
+            } else if let Some(parent) = writer.parents.last_mut() {
+                parent.next_element += usize::from(node.flags().contains(Flags::ELEMENT));
+            }
+            if next < end {
+                writer.enter(index, node.kind(), region, false);
+                writer.line.clear();
+            }
+            index = next;
+        }
     }
 }
 
@@ -237,6 +277,24 @@ impl TreeWriter<'_> {
         }
         line.leaf = tree.is_leaf(index);
         (line, index + 1)
+    }
+
+    /// Writes the name and then the value of a node, and returns the length of the name. If the line stands for further
+    /// nodes, `next` becomes the index after them.
+    fn name_and_value(&mut self, index: usize, node: Node, region: Region, next: &mut usize) -> usize {
+        if matches!(node.kind(), Kind::Diagnostic | Kind::Folded) {
+            let (line, after) = self.parts(index, false);
+            *next = after.max(index + 1);
+            self.line.extend_from_slice(line.name.as_bytes());
+            return self.line.len();
+        }
+        let field = self.view.tree.field_of(&node);
+        self.name(index, node, field, region);
+        let name_len = self.line.len();
+        if has_value(node.kind()) {
+            self.value(index, node, field);
+        }
+        name_len
     }
 
     /// Returns the written text, trimmed, and clears it.
