@@ -32,7 +32,7 @@ def main(program: str, file: str) -> None:
         if only and name not in only.split(","):
             continue
         now = count([program, *arguments, file])
-        line = f"{name:6} {now / 1e6:9.1f}"
+        line = f"{name:7} {now / 1e6:9.1f}"
         if before:
             earlier = count([before, *arguments, file])
             line += f"  before: {earlier / 1e6:9.1f}  {now / earlier - 1:+6.1%}"

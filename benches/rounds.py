@@ -13,6 +13,7 @@ COMMANDS: dict[str, tuple[list[str], str]] = {
     "check": (["check"], "tcpdump"),
     "scrub": (["scrub"], "tcpdump"),
     "tree": (["--view", "tree"], "tshark-tree"),
+    "compact": (["--view", "compact"], "tshark-tree"),
     "json": (["--format", "json"], "tshark-json"),
 }
 
