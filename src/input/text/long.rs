@@ -107,7 +107,7 @@ const SIGNS: [&str; 9] = [
     r"\b00?(?:\s*[,;]\s*|\s+)00?\b",
     // A time of day has only three groups.
     r"00[:-]00[:-][[:xdigit:]]{2}[:-]",
-    r"\b0[xXb]0|byte\W{0,2}0\b",
+    r"\b0[xX]00|0x0[, ]\s*0x0|0b0{8}|byte\W{0,2}0\b",
     r"\\(?:x00|0|u0000)",
     // Base64. Only zeros are the id of an unknown topic.
     "AA[B-Za-z0-9+/_-]|[B-Za-z0-9+/]AA",
