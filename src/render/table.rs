@@ -1,6 +1,7 @@
 //! Tables as text, in aligned columns.
 
 use std::borrow::Cow;
+use std::cmp::Reverse;
 
 use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
 
@@ -89,22 +90,39 @@ impl Cell {
     }
 }
 
-/// A text without its middle if it is wider than `width`. Names often differ at their ends only.
+/// A text without its middle if it is wider than `width`. Names often differ at their ends or in their numbers only.
 pub fn shortened(text: &str, width: usize) -> Cow<'_, str> {
     if text.width() <= width {
         return text.into();
     }
-    let mut letters: Vec<char> = text.chars().collect();
-    if letters.len() > 4 * width {
-        letters.drain(2 * width..letters.len() - 2 * width);
-    }
-    let columns = |letters: &[char]| letters.iter().filter_map(|letter| letter.width()).sum::<usize>();
+    shortenings(text, width).swap_remove(0).into()
+}
+
+/// The ways to leave out one part of a text that is wider than `width`. Those that keep the most digits are first, and
+/// of those the ones whose part is nearest to the middle. There is at least one.
+pub(crate) fn shortenings(text: &str, width: usize) -> Vec<String> {
     // The ellipsis takes a column.
-    while columns(&letters) >= width.max(1) {
-        letters.remove(letters.len() / 2);
+    let room = width.saturating_sub(1);
+    let mut found = Vec::new();
+    // Both ends stay recognizable.
+    for head_room in room.div_ceil(4)..=room - room / 4 {
+        let head = String::from_iter(fitting(text.chars(), head_room));
+        let tail = String::from_iter(fitting(text.chars().rev(), room - head.width().min(room)).iter().rev());
+        found.push((head_room.abs_diff(room.div_ceil(2)), format!("{head}…{tail}")));
     }
-    letters.insert(letters.len().div_ceil(2), '…');
-    letters.into_iter().collect()
+    let digits = |text: &str| text.bytes().filter(u8::is_ascii_digit).count();
+    found.sort_by_key(|(distance, text)| (Reverse(digits(text)), *distance));
+    found.into_iter().map(|(_, text)| text).collect()
+}
+
+/// The first letters that fit into some columns. Those without a width are limited too.
+fn fitting(letters: impl Iterator<Item = char>, room: usize) -> Vec<char> {
+    let mut used = 0;
+    let fits = |letter: &char| {
+        used += letter.width().unwrap_or(0);
+        used <= room
+    };
+    letters.take(2 * room).take_while(fits).collect()
 }
 
 impl Table {

@@ -1,5 +1,6 @@
 //! The list of a capture's messages: one line per message, in columns.
 
+use super::client_labels::ClientLabels;
 use super::clock::{Clock, write_duration};
 use super::heading::{arrow, client_name, write_endpoint};
 use crate::capture::{CaptureFile, Identity, Message};
@@ -127,6 +128,7 @@ pub struct List<'l> {
     date: Option<String>,
     /// Whether the column for the client is there only because the terminal has room.
     is_client_unasked: bool,
+    client_labels: ClientLabels,
     /// The column that the rows are sorted by.
     sorted: Option<Column>,
     /// The latency, if they are sorted by it. A list of requests then has that of their responses.
@@ -161,6 +163,7 @@ impl List<'_> {
             narrow: None,
             date: None,
             is_client_unasked: false,
+            client_labels: ClientLabels::default(),
             sorted: None,
             sorted_latency: None,
             has_packets: true,
@@ -346,7 +349,18 @@ impl List<'_> {
             write_duration(&mut self.latency_text, latency);
         }
         let shortens_client = self.narrow.is_some() || self.is_client_unasked;
-        let List { catalogue, clock, theme, columns, narrow, apis, added, latency_text: latency, .. } = self;
+        let List {
+            catalogue,
+            clock,
+            theme,
+            columns,
+            narrow,
+            apis,
+            added,
+            latency_text: latency,
+            client_labels,
+            ..
+        } = self;
         let location = Some(Role::Location);
         let name = (message.direction == Direction::Request).then_some(Role::Heading);
         theme.append(out, |out| {
@@ -376,7 +390,7 @@ impl List<'_> {
                     Column::Connection => number(out, align, location, theme, message.connection),
                     Column::Client => cell(out, align, None, theme, |out| {
                         let most = if shortens_client { width } else { usize::MAX };
-                        out.extend(shortened(&plain(&client_name(message)), most).bytes());
+                        out.extend(client_labels.label(&plain(&client_name(message)), most).bytes());
                     }),
                     Column::ClientAddress | Column::Broker => cell(out, align, location, theme, |out| {
                         write_endpoint(out, &message.ends()[usize::from(column == Column::Broker)]);
