@@ -22,6 +22,8 @@ pub struct RequestInfo {
     pub client_id: Option<Arc<str>>,
     /// The summary, if it is one of the [`KeptSummaries`](super::KeptSummaries).
     pub summary: Option<Arc<Summary>>,
+    /// The MaxWaitMs of a Fetch or ShareFetch request.
+    pub(super) max_wait_ms: Option<i32>,
     /// The topics and partitions that the response must have, if any.
     pub(super) partitions: Box<[u8]>,
     /// The values in `partitions`, once a search for a mistake in the response has needed them.

@@ -77,7 +77,7 @@ pub use message::{Latency, Message, RequestInfo};
 pub use missing::Missing;
 pub use names::Names;
 pub use note::CaptureNote;
-pub(crate) use note::{CaptureNoteKind, ConnectionEnd, ConnectionNote, TlsNote};
+pub(crate) use note::{CaptureNoteKind, ConnectionEnd, ConnectionNote, LONG_POLL_GRACE, TlsNote};
 pub(crate) use other_half::KeptColumn;
 pub use other_half::{OtherHalf, Unanswered};
 pub use packet_numbers::{CaptureFile, InFile, NumberedPacket};

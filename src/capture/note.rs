@@ -10,9 +10,12 @@ use super::layers::{LayerNote, LayerNoteKind};
 use super::tcp::{CloseReason, EndFlag, PacketRef, TcpNote};
 use super::tls::{Alert, Hello, KeyLogNote, Parameters, Reason};
 use super::{
-    ConnectFailure, ConversationRule, Endpoint, FailedHandshake, ForeignResponse, PendingRequest, PointsNote,
-    Preamble, RefusedTunnel, RequestInfo, Side, Time, Violation, duration,
+    ConnectFailure, ConversationRule, Duration, Endpoint, FailedHandshake, ForeignResponse, PendingRequest,
+    PointsNote, Preamble, RefusedTunnel, RequestInfo, Side, Time, Violation, duration,
 };
+
+/// The time that the response to a long poll may take beyond the wait that its request allows.
+pub(crate) const LONG_POLL_GRACE: Duration = Duration::from_secs(1);
 
 /// The first end of a connection.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -158,6 +161,8 @@ pub enum CaptureNote {
         is_out_of_order: bool,
         /// The end of the captures that have the connection, if others went on for longer.
         watched_until: Option<Time>,
+        /// Whether it is a Fetch request that was still within its MaxWaitMs when the capture ended.
+        is_held: bool,
     },
     /// The response to a Kafka request belongs to another protocol.
     ForeignResponse {

@@ -2,6 +2,9 @@
 
 #![cfg(target_os = "linux")]
 
+use serde_json::json;
+
+use crate::common::conversation::{Conversation, frame};
 use crate::common::program::{Run, kdissect};
 use crate::common::terminal::Terminal;
 
@@ -73,16 +76,32 @@ fn text_has_no_hex_digits_unless_a_character_is_invisible() {
 }
 
 #[test]
-fn fetch_requests_in_flight_share_one_note_after_the_rows() {
-    let file = "samples/walkthroughs/unclean_election.pcap.zst";
-    let unanswered = kdissect(["list", file, "--where", "unanswered && api == Fetch"]).run();
-    let is_in_flight = |line: &&str| line.contains("→") && line.contains("capture ended");
-    let count = unanswered.text().lines().filter(is_in_flight).count();
-    let shown = crate::common::folded(&on_terminal(&format!("list --partitions --api Fetch {file}")));
-    let (rows, note) =
-        shown.split_once(&format!("note: {count} Fetch requests were in flight")).expect(&shown);
-    assert!(rows.contains(" response Fetch ") && !note.contains(" response Fetch "), "{shown}");
-    assert_eq!(shown.matches("capture ended").count(), 1, "{shown}");
+fn fetch_requests_in_flight_share_one_note_if_they_are_overdue() {
+    let notes_after = |milliseconds| {
+        let mut talk = Conversation::default();
+        for (port, max_wait_ms) in [(50000, 500), (50001, 500), (50002, 60_000)] {
+            talk.connect(port);
+            talk.send(port, &frame("request", "Fetch", 1, json!({"maxWaitMs": max_wait_ms})));
+        }
+        talk.now += milliseconds;
+        talk.connect(50003);
+        let ran = kdissect(["list", "-"]).run_with(&talk.file());
+        ran.text().lines().skip(4).collect::<String>()
+    };
+    assert_eq!(notes_after(400), "");
+    let expected = "note: 2 Fetch requests had no response when the capture ended; the oldest is #1";
+    assert_eq!(notes_after(9000), expected);
+}
+
+#[test]
+fn connections_with_tls_share_one_note() {
+    let notes = |options: &[&str]| {
+        let ran = kdissect(["list", "samples/captures/kafka_python_tls.pcap"]).args(options).run();
+        format!("{}{}", ran.text(), ran.errors).matches(" -> ").count()
+    };
+    let keys = ["--keylog", "samples/captures/kafka_python_tls.keys"];
+    assert_eq!([notes(&[]), notes(&keys)], [1, 1]);
+    assert_eq!(notes(&[&keys[..], &["--connection", "1,2"]].concat()), 4);
 }
 
 #[test]
@@ -131,8 +150,8 @@ fn only_the_docs_of_the_documentation_page_are_truncated() {
 #[test]
 fn encrypted_connections_are_counted_once_and_are_not_malformed() {
     let errors = kdissect(["stats", "samples/captures/java_tls_suites.pcap"]).run().errors;
-    let note = errors.lines().find(|line| line.contains("not decrypted")).unwrap();
-    assert!(note.contains("the first of 10 ") && !errors.contains("malformed"), "{errors}");
+    assert_eq!(errors.matches("; not decrypted").count(), 1, "{errors}");
+    assert!(errors.contains("for all such connections") && !errors.contains("malformed"), "{errors}");
 }
 
 #[test]

@@ -40,6 +40,7 @@ impl RequestInfos {
             client_id: self.last_client_id.clone(),
             summary,
             partitions,
+            max_wait_ms: None,
             asked: OnceLock::new(),
             memory,
         }

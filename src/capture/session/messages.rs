@@ -8,6 +8,9 @@ use crate::capture::exchange::Question;
 use crate::capture::tcp::Flow;
 use crate::capture::{Identity, Latency, Message, PendingRequest, Side};
 use crate::input::made_up::TlsMark;
+use crate::protocol::api_keys::{FETCH, SHARE_FETCH};
+use crate::protocol::layout::{Kind, Node};
+use crate::protocol::tree::Tree;
 
 impl SessionState<'_> {
     /// Decodes a frame and passes it to the output. `bytes` are those up to its first gap.
@@ -188,8 +191,18 @@ impl SessionState<'_> {
             return conn.exchange.remember_unwanted(request);
         }
         let summary = keeps_summary.then_some(&self.current.summary);
-        let info = conn.request_infos.create(client_id, summary, self.rules.partitions.asked());
+        let mut info = conn.request_infos.create(client_id, summary, self.rules.partitions.asked());
+        if matches!(request.api_key, FETCH | SHARE_FETCH) {
+            info.max_wait_ms = max_wait_ms(&self.current.tree, message.frame.bytes);
+        }
         conn.exchange.remember(request.with(info));
         self.limit_requests(conn, output);
     }
+}
+
+/// It is among the first fields of the body, so the search is short.
+fn max_wait_ms(tree: &Tree, frame: &[u8]) -> Option<i32> {
+    let is_it = |node: &&Node| node.kind() == Kind::Int && &*tree.field_of(node).name == "MaxWaitMs";
+    let node = tree.nodes.iter().find(is_it)?;
+    node.int(frame).try_into().ok()
 }

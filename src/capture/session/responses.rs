@@ -5,7 +5,10 @@ use super::{SessionSink, SessionState};
 use crate::capture::connection::{MAX_RESPONSE_WAIT, RESPONSE_WAIT, ReleaseCondition, SessionConnection};
 use crate::capture::missing::Lack;
 use crate::capture::tcp::{CloseReason, ConnectionId};
-use crate::capture::{CaptureNote, ConnectionEnd, GapKind, PendingRequest, Period, RequestInfo};
+use crate::capture::{
+    CaptureNote, ConnectionEnd, Duration, GapKind, LONG_POLL_GRACE, PendingRequest, Period, RequestInfo,
+    elapsed,
+};
 
 impl SessionState<'_> {
     /// The condition for releasing responses whose requests have not arrived.
@@ -76,6 +79,10 @@ impl SessionState<'_> {
         ended: Option<ConnectionEnd>,
     ) -> CaptureNote {
         let (from, to) = conn.endpoints(conn.client_flow());
+        let watched_until = self.flaws.early_ends.get(&[from, to]).copied();
+        let waited = elapsed(request.end, watched_until.or(self.progress.time));
+        let allowed =
+            request.info.max_wait_ms.map(|time| Duration::from_millis(time.into()) + LONG_POLL_GRACE);
         CaptureNote::Unanswered {
             connection: conn.number,
             from,
@@ -86,7 +93,8 @@ impl SessionState<'_> {
             ended,
             may_be_missing: conn.may_lack_response(),
             is_out_of_order: conn.doubts.is_out_of_order,
-            watched_until: self.flaws.early_ends.get(&[from, to]).copied(),
+            watched_until,
+            is_held: waited.zip(allowed).is_some_and(|(waited, allowed)| waited <= allowed),
         }
     }
 }

@@ -3,6 +3,7 @@
 mod legs;
 mod naming;
 mod open_fetches;
+mod tls_notes;
 mod waiting;
 
 use std::collections::BTreeSet;
@@ -23,6 +24,7 @@ use crate::query::Filter;
 use crate::query::expression::{Basis, Column, Query, Row};
 use legs::{Arrival, Legs};
 use open_fetches::{OpenFetches, is_about_end};
+use tls_notes::{Folding, TlsNotes};
 
 /// The number of notes of one kind that are passed on as text. A capture may cause one for each packet. The others
 /// are counted in a last note, and [`Sink::see_note`] gets all of them.
@@ -80,6 +82,7 @@ pub(in crate::query) struct Selection<'c> {
     given_advice: Vec<&'static str>,
     counts: Vec<NoteCount>,
     open_fetches: OpenFetches,
+    tls_notes: TlsNotes,
     /// The number of notes that the session dropped.
     omitted: u64,
 }
@@ -129,6 +132,7 @@ impl<'c> Selection<'c> {
             given_advice: Vec::new(),
             counts: Vec::new(),
             open_fetches: OpenFetches::default(),
+            tls_notes: TlsNotes::default(),
             omitted: 0,
         }
     }
@@ -316,6 +320,9 @@ impl Selected<'_, '_> {
         if let Some(note) = std::mem::take(&mut self.state.open_fetches).finish() {
             self.sink.note(&note)?;
         }
+        if let Some(note) = std::mem::take(&mut self.state.tls_notes).finish() {
+            self.sink.note(&note)?;
+        }
         if self.state.omitted > 0 {
             self.sink.note(&Note::new(format!("{} more notes were left out", self.state.omitted)))?;
         }
@@ -436,13 +443,19 @@ impl Selected<'_, '_> {
         if state.scope.as_mut().is_some_and(|scope| !scope.admits(note)) {
             return;
         }
+        // Whoever selects connections wants the details of each.
+        let folding =
+            if state.filter.connections.is_empty() { state.tls_notes.add(note) } else { Folding::Alone };
         if let Some(more) = note.omitted() {
             state.omitted += more;
-        } else if !state.open_fetches.add(note) && state.is_shown(note) {
+        } else if folding != Folding::Hidden && !state.open_fetches.add(note) && state.is_shown(note) {
             let mut described = describe(note);
             if let Some(advice) = note.advice().filter(|advice| !state.given_advice.contains(advice)) {
                 state.given_advice.push(advice);
                 described.text = format!("{described}: {advice}");
+            }
+            if folding == Folding::ForAll {
+                described.text += "; one note for all such connections";
             }
             self.tell(&described);
         }
@@ -469,7 +482,7 @@ impl Selected<'_, '_> {
 
     fn pass_closed(&mut self, connection: &ClosedConnection) {
         if let Some(scope) = &mut self.state.scope {
-            scope.close(connection.number);
+            scope.close(connection, &self.state.filter);
         }
         while let Some(request) =
             self.state.of_interest.range(RequestId::all_of(connection.number)).next().copied()

@@ -1,4 +1,5 @@
-//! Consumers and followers always have a Fetch request in flight, so these share one note at the end of a capture.
+//! Consumers and followers always have a Fetch request in flight. At the end of a capture, these get no note unless they
+//! are overdue, and then they share one.
 
 use crate::capture::tcp::CloseReason;
 use crate::capture::{CaptureNote, Note};
@@ -14,9 +15,14 @@ pub(super) struct OpenFetches {
 impl OpenFetches {
     /// Returns whether the note is about such a request.
     pub fn add(&mut self, note: &CaptureNote) -> bool {
-        let CaptureNote::Unanswered { request, may_be_missing: false, .. } = note else { return false };
+        let CaptureNote::Unanswered { request, may_be_missing: false, is_held, .. } = note else {
+            return false;
+        };
         if !is_about_end(note) || !matches!(request.api_key, FETCH | SHARE_FETCH) {
             return false;
+        }
+        if *is_held {
+            return true;
         }
         self.count += 1;
         if self.oldest.as_ref().is_none_or(|(oldest, _)| request.number < *oldest) {
@@ -31,7 +37,7 @@ impl OpenFetches {
             return Some(note);
         }
         let text = format!(
-            "{} Fetch requests were in flight when the capture ended; the oldest is #{oldest}",
+            "{} Fetch requests had no response when the capture ended; the oldest is #{oldest}",
             self.count
         );
         Some(Note { is_about_end: true, ..Note::new(text) })
