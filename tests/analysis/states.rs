@@ -137,3 +137,45 @@ fn an_isr_dates_from_the_message_that_lists_it() {
     let found = rows.map(|row| (row["message"].as_u64().unwrap(), row["replicas"].as_array().unwrap().len()));
     assert_eq!(Vec::from_iter(found), [(2, 0), (4, 2)]);
 }
+
+#[test]
+fn a_transaction_with_abort_markers_is_not_open() {
+    let counts = |order: &[&str]| {
+        let mut talk = Conversation::default();
+        let producer = json!({"transactionalId": "till", "producerId": 7});
+        for api in ["InitProducerId", "AddOffsetsToTxn"].iter().chain(order) {
+            let (request, response) = match *api {
+                "WriteTxnMarkers" => (json!({"markers": [{"producerId": 7}]}), json!({})),
+                "AddOffsetsToTxn" => (producer.clone(), json!({})),
+                _ => (json!({"transactionalId": "till"}), json!({"producerId": 7})),
+            };
+            talk.exchange((50000, "till"), (api, 1), request, response);
+        }
+        let row = &stats(&talk, "transactional-id")["transactionalIds"][0];
+        ["aborted", "open"].map(|key| row[key].as_u64().unwrap())
+    };
+    assert_eq!(counts(&["InitProducerId"]), [0, 1]);
+    assert_eq!(counts(&["WriteTxnMarkers", "InitProducerId"]), [1, 0]);
+    assert_eq!(counts(&["InitProducerId", "WriteTxnMarkers"]), [1, 0]);
+}
+
+#[test]
+fn the_end_of_an_established_tls_connection_is_no_failure_to_connect() {
+    let mut talk = Conversation::default();
+    talk.connect(50000);
+    talk.send(50000, &[&[23, 3, 3, 0, 80][..], &[0xa7; 80]].concat());
+    talk.close(50000);
+    // The capture begins after the handshakes of TCP and TLS.
+    talk.packets.drain(..3);
+    let keys = ["--keylog", "samples/captures/kafka_python_tls.keys"];
+    let lines = timeline(&talk, &[&keys[..], &["--connection", "1"]].concat());
+    assert!(lines.is_empty(), "{lines:?}");
+
+    let mut talk = Conversation::default();
+    talk.connect(50000);
+    let hello = [&[3, 3][..], &[7; 32], &[0, 0, 2, 0x13, 1, 1, 0]].concat();
+    talk.send(50000, &[&[22, 3, 1, 0, 45, 1, 0, 0, 41][..], &hello].concat());
+    talk.close(50000);
+    let lines = timeline(&talk, &["--connection", "1"]);
+    assert!(lines[0].ends_with("closed after the TLS ClientHello"), "{lines:?}");
+}

@@ -338,11 +338,7 @@ impl Cluster {
         let is_abandoned = (exchange.api == INIT_PRODUCER_ID || state.is_restarting && is_abort_marker)
             && !state.is_ending
             && is_observed(state.last_write.and_then(|write| write.time));
-        let is_commit = if has_timed_out {
-            Some(false)
-        } else {
-            is_commit.filter(|_| !(state.is_restarting && is_abort_marker))
-        };
+        let is_commit = if has_timed_out { Some(false) } else { is_commit };
         let has_duration =
             fate.is_none() && !state.is_ending && state.open.is_some_and(|open| is_observed(open.time));
         let Some(state) = self.transactions.get_mut(key.0) else { return };

@@ -251,10 +251,10 @@ impl<'e> ConnectionHistory<'e> {
                 || login.progress == Progress::Unknown
                     && self.unanswered.is_none()
                     && login.last_raw_token.is_none();
-            self.login_phase = phase(login.start, done, Some(login.at_broker)).map(|phase| Phase {
-                has_failed: login.is_rejected || phase.has_failed && !may_have_succeeded,
-                ..phase
-            });
+            // A client that leaves has not been rejected.
+            let has_failed = login.is_rejected || self.is_ended_by(Side::Broker) && !may_have_succeeded;
+            self.login_phase =
+                phase(login.start, done, Some(login.at_broker)).map(|phase| Phase { has_failed, ..phase });
         }
         self.work = phase(open.work, end, None);
     }

@@ -3,7 +3,7 @@
 use super::Counter;
 use crate::analysis::Table;
 use crate::analysis::cluster::{Cluster, Fate, TransactionKey};
-use crate::analysis::events::{Details, Event};
+use crate::analysis::events::{Details, Event, Exchange, TransactionAction};
 use crate::analysis::ledger::Ledger;
 use crate::analysis::rows::{Counts, RowLimit, Rows};
 use crate::capture::Duration;
@@ -22,9 +22,10 @@ pub struct TransactionCounts {
     pub starts: u64,
     /// The number of committed transactions.
     pub committed: u64,
-    /// The number of transactions that were aborted, by their producer or after their timeout.
+    /// The number of transactions that were aborted, by their producer or by the coordinator.
     pub aborted: u64,
-    /// The number of transactions that were still open when the producer started again, or at the end.
+    /// The number of transactions that were still open at the end, or when the producer started again if no abort marker
+    /// follows.
     pub open: u64,
     /// The number of transactions whose outcome the capture does not show.
     pub unknown: u64,
@@ -68,11 +69,37 @@ impl Transactions {
     pub fn new(budget: &Budget) -> Transactions {
         Transactions(Rows::new(budget))
     }
+
+    /// The coordinator aborts what a producer has left open when it starts again. A consumer gets the marker later.
+    fn add_late_markers(&mut self, exchange: &Exchange, cluster: &Cluster) {
+        let mut producers = Vec::new();
+        match &exchange.details {
+            Details::Fetch(fetch) => {
+                let markers = fetch.partitions.iter().flat_map(|row| &row.markers);
+                producers.extend(markers.filter(|marker| !marker.is_commit).map(|marker| marker.producer_id));
+            }
+            Details::Transaction(steps) => {
+                let aborts =
+                    steps.iter().filter(|step| step.action == TransactionAction::Marks && !step.is_commit);
+                producers.extend(aborts.filter_map(|step| step.producer).map(|producer| producer.id));
+            }
+            _ => {}
+        }
+        for key in producers.into_iter().filter_map(|id| cluster.transaction_of(exchange.cluster, id)) {
+            if let Some(counts) = self.0.table.get_mut(&key)
+                && counts.open > 0
+            {
+                counts.open -= 1;
+                counts.aborted += 1;
+            }
+        }
+    }
 }
 
 impl Counter for Transactions {
     fn event(&mut self, event: &Event<'_>, cluster: &Cluster) {
         let (Event::Completed(exchange, _) | Event::Unmatched(exchange, _)) = event else { return };
+        self.add_late_markers(exchange, cluster);
         let key = exchange.transactional_id.filter(|_| exchange.is_selected());
         for ended in cluster
             .ended()

@@ -8,7 +8,7 @@ use crate::analysis::Api;
 use crate::analysis::keys::{ClientKey, ClusterKey, GroupKey, TopicKey, TransactionKey};
 use crate::capture::{
     CaptureNote, ClosedConnection, ConnectFailure, ConnectionEnd, Duration, Endpoint, FailedHandshake,
-    FirstLeg, Latency, Period, Segment, Side, Time, elapsed,
+    FirstLeg, LONG_POLL_GRACE, Latency, Period, Segment, Side, Time, elapsed,
 };
 use crate::protocol::schema::{Direction, Meanings};
 
@@ -286,12 +286,11 @@ impl Exchange {
         waited >= Some(patience)
     }
 
-    /// Whether it is a request that brokers hold on purpose, and the capture ended before it was overdue.
-    pub fn is_waiting(&self, capture: Option<Period>) -> bool {
-        /// The time for the response itself, and the default of `max.poll.interval.ms`.
-        const GRACE: Duration = Duration::from_secs(1);
+    /// The time for which a broker may hold it on purpose, if it is a long poll.
+    pub fn longest_hold(&self) -> Option<Duration> {
+        /// The default of `max.poll.interval.ms`.
         const REBALANCE_TIMEOUT_MS: i32 = 300_000;
-        let limit = match &self.details {
+        let milliseconds = match &self.details {
             Details::Fetch(fetch) => fetch.max_wait_ms,
             Details::Membership(member)
                 if self.api == crate::protocol::api_keys::JOIN_GROUP
@@ -299,11 +298,16 @@ impl Exchange {
             {
                 member.rebalance_timeout_ms.or(member.session_timeout_ms).unwrap_or(REBALANCE_TIMEOUT_MS)
             }
-            _ => return false,
+            _ => return None,
         };
+        Some(Duration::from_millis(milliseconds.into()))
+    }
+
+    /// Whether it is a request that brokers hold on purpose, and the capture ended before it was overdue.
+    pub fn is_waiting(&self, capture: Option<Period>) -> bool {
+        let Some(hold) = self.longest_hold() else { return false };
         let waited = elapsed(self.request.time, self.watched_until.or(capture.map(|capture| capture.end)));
-        let limit = Duration::from_millis(limit.into()) + GRACE;
-        self.outcome == Outcome::Pending && waited.is_none_or(|waited| waited <= limit)
+        self.outcome == Outcome::Pending && waited.is_none_or(|waited| waited <= hold + LONG_POLL_GRACE)
     }
 
     /// Whether the capture lacks the response or a part of it, so that an operation may have been refused, or
@@ -395,6 +399,9 @@ impl Closed<'_> {
             return Some(format!("TLS alert of the {} ({alert})", handshake.by.word()));
         }
         let is_dropped = !connection.has_data[1] && connection.end.is_some_and(|end| end.by == Side::Broker);
+        // A connection that was joined midstream, or has carried a request, was established.
+        let has_hello = connection.has_handshake || self.greeting.is_hello_unanswered;
+        let is_in_handshake = self.tls.is_some() && has_hello && !connection.is_kafka;
         let reason = match connection.failure {
             _ if !connection.is_kafka_port && !is_broker => return None,
             Some(ConnectFailure::Refused) => "refused",
@@ -402,7 +409,7 @@ impl Closed<'_> {
             None if self.ends_at_expired_certificate() => "closed after an expired certificate",
             None if connection.proxy_refusal.is_some() => "tunnel refused by the proxy",
             None if is_dropped && connection.has_proxy_header => "closed after a PROXY header",
-            None if is_dropped && self.tls.is_some() => "closed after the TLS ClientHello",
+            None if is_dropped && is_in_handshake => "closed after the TLS ClientHello",
             None => return None,
         };
         Some(reason.to_owned())

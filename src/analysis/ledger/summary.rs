@@ -239,6 +239,8 @@ fn read(
     let commits = accounts.iter().any(|one| one.committed.is_some() || one.commits > 0);
     let uncommitted = |one: &ReaderAccount| match one.stored_offset() {
         Some(committed) => one.given()?.saturating_sub(committed).try_into().ok(),
+        // Deleted offsets had been committed, and no further commit is to come.
+        None if one.is_commit_erased && one.committed.is_some() => None,
         // The partitions that a group leaves out of its commits must not look finished.
         None => (commits && cluster.coverage().is_whole(one.client)).then(|| one.passed.count()),
     };

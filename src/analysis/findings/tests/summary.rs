@@ -2,6 +2,7 @@
 
 use crate::analysis::findings::testing::*;
 use crate::analysis::profiles::tests::batch;
+use crate::protocol::layout::value::Value;
 
 #[test]
 fn the_summary_counts_partitions_without_any_commit() {
@@ -77,4 +78,18 @@ fn missing_responses_are_not_summarized_as_no_records() {
     talk.fetch(0, 0, 0, &[]);
     let summary = talk.finish().findings().summary;
     assert!(summary[0].contains("no producer") && summary[1].contains("received 0 records"), "{summary:?}");
+}
+
+#[test]
+fn the_offsets_of_a_deleted_group_are_not_called_uncommitted() {
+    let mut talk = checked();
+    talk.heartbeat(0);
+    talk.fetch(0, 5, 5, &[]);
+    talk.commit(5);
+    let request = [("GroupsNames", Value::Array(vec![Value::from("billing")]))];
+    let response = [text("Results.GroupId", "billing")];
+    talk.exchange(50200, ("DeleteGroups", 2), 1, &request, &response);
+    let summary = talk.finish().findings().summary;
+    assert!(summary[1].contains("group billing received 5 records"), "{summary:?}");
+    assert!(!summary[1].contains("not committed"), "{summary:?}");
 }
