@@ -40,7 +40,9 @@ mod terms;
 #[cfg(test)]
 mod testing;
 pub mod timeline;
+mod trouble;
 mod users;
+mod waits;
 
 pub use api_versions::UsedVersions;
 pub use choice::{ArrangedTable, TableChoice};

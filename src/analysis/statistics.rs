@@ -8,6 +8,7 @@ use super::ledger::Ledger;
 use super::omissions::Omissions;
 use super::pipeline::{EventReceiver, EventSink, Patience};
 use super::timeline::{OverTime, Timeline};
+use super::trouble::{Trouble, Troubles};
 use super::{ArrangedTable, Table, TableChoice, TableKind, Tables};
 use crate::capture::{CaptureNote, Message, Note, Period, SessionSink, Sink, TopicNames};
 use crate::protocol::layout::Catalogue;
@@ -34,6 +35,8 @@ pub struct StatisticsReport {
     pub over_time: Option<OverTime>,
     /// Whether messages were missed, truncated or not decrypted.
     pub is_lower_bound: bool,
+    /// The trouble without an error code, if it is wanted.
+    pub trouble: Trouble,
 }
 
 /// The number, size and times of messages.
@@ -49,6 +52,7 @@ struct Collected<'d> {
     tables: Tables<'d>,
     timeline: Option<Timeline>,
     omissions: Option<Omissions>,
+    troubles: Option<Troubles>,
     /// The filter without its earliest time.
     filter: Filter,
     basis: Basis<'d>,
@@ -70,6 +74,9 @@ impl EventReceiver for Collected<'_> {
         }
         if let Some(omissions) = &mut self.omissions {
             omissions.event(event, cluster);
+        }
+        if let Some(troubles) = &mut self.troubles {
+            troubles.event(event, cluster);
         }
     }
 
@@ -106,7 +113,8 @@ impl EventReceiver for Collected<'_> {
     }
 
     fn needs_segments(&self) -> bool {
-        self.tables.needs_segments()
+        // A capture can go on long after its last message.
+        self.tables.needs_segments() || self.troubles.is_some()
     }
 }
 
@@ -135,6 +143,7 @@ impl<'d> Statistics<'d> {
             tables,
             timeline: None,
             omissions,
+            troubles: None,
             filter: Filter { from: None, ..filter.clone() },
             basis: Basis::new(catalogue, budget),
             on_note: Box::new(|_| {}),
@@ -153,6 +162,13 @@ impl<'d> Statistics<'d> {
     #[doc(hidden)]
     pub fn timeline(mut self, timeline: Option<Timeline>) -> Self {
         self.sink.receiver.timeline = timeline;
+        self
+    }
+
+    /// Also collects the trouble that has no error code.
+    #[doc(hidden)]
+    pub fn with_trouble(mut self, budget: &Budget) -> Self {
+        self.sink.receiver.troubles = Some(Troubles::new(budget));
         self
     }
 
@@ -177,7 +193,7 @@ impl<'d> Statistics<'d> {
     pub fn report(mut self) -> StatisticsReport {
         let is_lower_bound = self.is_lower_bound();
         self.sink.finish();
-        let Collected { totals, tables, timeline, omissions, filter, basis, mut on_note } =
+        let Collected { totals, tables, timeline, omissions, troubles, filter, basis, mut on_note } =
             self.sink.receiver;
         let cluster = self.sink.events.cluster();
         for text in omissions.iter().flat_map(|omissions| omissions.notes(&filter.topics, cluster)) {
@@ -197,6 +213,7 @@ impl<'d> Statistics<'d> {
             tables: tables.finish(cluster, self.sink.events.ledger(), basis.catalogue),
             over_time: timeline.map(|timeline| timeline.finish(self.top)),
             is_lower_bound,
+            trouble: troubles.map(Troubles::finish).unwrap_or_default(),
         }
     }
 }

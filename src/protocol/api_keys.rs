@@ -40,6 +40,7 @@ pub(crate) const DESCRIBE_PRODUCERS: i16 = 61;
 pub(crate) const BROKER_REGISTRATION: i16 = 62;
 pub(crate) const CONSUMER_GROUP_HEARTBEAT: i16 = 68;
 pub(crate) const CONSUMER_GROUP_DESCRIBE: i16 = 69;
+pub(crate) const BROKER_HEARTBEAT: i16 = 63;
 pub(crate) const GET_TELEMETRY_SUBSCRIPTIONS: i16 = 71;
 pub(crate) const PUSH_TELEMETRY: i16 = 72;
 pub(crate) const DESCRIBE_TOPIC_PARTITIONS: i16 = 75;
@@ -96,6 +97,7 @@ mod tests {
             (super::BROKER_REGISTRATION, "BrokerRegistration"),
             (super::CONSUMER_GROUP_HEARTBEAT, "ConsumerGroupHeartbeat"),
             (super::CONSUMER_GROUP_DESCRIBE, "ConsumerGroupDescribe"),
+            (super::BROKER_HEARTBEAT, "BrokerHeartbeat"),
             (super::GET_TELEMETRY_SUBSCRIPTIONS, "GetTelemetrySubscriptions"),
             (super::PUSH_TELEMETRY, "PushTelemetry"),
             (super::DESCRIBE_TOPIC_PARTITIONS, "DescribeTopicPartitions"),

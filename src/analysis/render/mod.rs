@@ -10,6 +10,7 @@ pub mod separated;
 pub mod story;
 pub mod text;
 pub mod timeline;
+mod trouble;
 
 use std::net::{IpAddr, SocketAddr};
 

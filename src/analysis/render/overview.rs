@@ -4,9 +4,11 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::io::{self, Write};
 
+use super::trouble;
 use crate::analysis::counts::merge_error_codes;
 use crate::analysis::names::counted;
 use crate::analysis::{Api, ApiCounts, Client, Row, StatisticsReport, Table, TableKind};
+use crate::inspect::error_meaning::Meaning;
 use crate::protocol::layout::Catalogue;
 use crate::query::about::plain;
 use crate::render::fit::columns;
@@ -25,10 +27,12 @@ const ITEMS: usize = 5;
 pub struct Overview<'o> {
     /// The names of the files.
     pub name: String,
-    /// Statistics with [`TABLES`], and all of their rows.
+    /// Statistics with [`TABLES`], all of their rows, and the trouble.
     pub report: StatisticsReport,
     /// Whether they cover only the beginning of the capture.
     pub is_beginning: bool,
+    /// What the figures lack because a limit was reached.
+    pub incomplete: Vec<String>,
     /// The commands to try next, each with its purpose.
     pub next: Vec<(String, &'o str)>,
 }
@@ -37,6 +41,11 @@ impl Overview<'_> {
     /// The number of messages that it covers.
     pub fn messages(&self) -> u64 {
         self.report.totals.messages
+    }
+
+    /// Whether it shows trouble that has no error code.
+    pub fn has_trouble(&self) -> bool {
+        !trouble::sentences(&self.report).is_empty()
     }
 
     /// Writes it, followed by an empty line.
@@ -70,6 +79,8 @@ impl Overview<'_> {
         for (label, items) in lines.iter().filter(|(_, items)| !items.is_empty()) {
             write_line(&mut text, label, &fitted(items, room), theme);
         }
+        write_sentences(&mut text, "trouble", &trouble::sentences(&self.report), room, theme);
+        write_sentences(&mut text, "limits", &self.incomplete, room, theme);
         let width = self.next.iter().map(|(command, _)| columns(command.as_bytes())).max().unwrap_or(0);
         let has_room = self.next.iter().all(|(_, purpose)| width + 3 + purpose.len() <= room);
         for (place, (command, purpose)) in self.next.iter().enumerate() {
@@ -98,6 +109,17 @@ fn write_line(text: &mut Text, label: &str, content: &str, theme: &Theme) {
     theme.paint(text, Role::Location, &format!("  {label:width$}", width = LABEL - 2));
     text.extend(content.bytes());
     text.push(b'\n');
+}
+
+/// Writes each sentence on a line of its own, or on several if it has no room.
+fn write_sentences(text: &mut Text, mut label: &str, sentences: &[String], room: usize, theme: &Theme) {
+    let options = textwrap::Options::new(room)
+        .subsequent_indent("  ")
+        .word_splitter(textwrap::WordSplitter::NoHyphenation)
+        .word_separator(textwrap::WordSeparator::AsciiSpace);
+    for row in sentences.iter().flat_map(|sentence| textwrap::wrap(sentence, &options)) {
+        write_line(text, std::mem::take(&mut label), &row, theme);
+    }
 }
 
 /// As many items as fit, but at least one, and the number of the others.
@@ -138,9 +160,12 @@ fn apis(rows: &[Row<Api, ApiCounts>], catalogue: &Catalogue) -> Vec<String> {
     messages.iter().map(|(name, count)| format!("{name} {count}")).collect()
 }
 
-/// The number of messages with each error code, the most frequent first.
+/// The number of messages with each error code, the most frequent first. Codes of normal operation are left out.
 fn errors(rows: &[Row<Api, ApiCounts>]) -> Vec<String> {
-    let mut codes = Vec::from_iter(rows.iter().flat_map(|row| row.counts.error_codes.iter().cloned()));
+    let mut codes = Vec::new();
+    for row in rows {
+        codes.extend(row.counts.error_codes.iter().filter(|error| is_failure(row.key, error.code)).cloned());
+    }
     merge_error_codes(&mut codes);
     let mut texts = Vec::from_iter(codes.iter().map(|error| match &error.name {
         Some(name) => format!("{name} {}", error.count),
@@ -150,4 +175,13 @@ fn errors(rows: &[Row<Api, ApiCounts>]) -> Vec<String> {
         text.push_str(&format!(" (first in message {})", error.first_message));
     }
     texts
+}
+
+fn is_failure(api: Option<Api>, code: i64) -> bool {
+    match (api, i16::try_from(code)) {
+        (Some(Api::Known { key, .. } | Api::Identified { key, .. }), Ok(code)) => {
+            matches!(Meaning::of_response(key, code), Meaning::Retriable | Meaning::Final)
+        }
+        _ => true,
+    }
 }

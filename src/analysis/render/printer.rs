@@ -20,7 +20,7 @@ impl Printer<'_> {
     }
 
     fn statistics_as_text(&self, out: &mut dyn Write, report: &StatisticsReport) -> io::Result<()> {
-        let StatisticsReport { totals, tables, over_time, is_lower_bound } = report;
+        let StatisticsReport { totals, tables, over_time, is_lower_bound, .. } = report;
         // Programs read what does not go to a terminal.
         let (width, sizes) = if self.options.fit {
             (self.options.width, Sizes::WithUnits)

@@ -21,7 +21,7 @@ pub(super) struct KnownTopic {
 }
 
 /// A digest that does not depend on the order of the items.
-fn digest(items: impl Iterator<Item = impl Hash>) -> u64 {
+pub(super) fn digest(items: impl Iterator<Item = impl Hash>) -> u64 {
     items.fold(0, |sum, item| {
         let mut hasher = DefaultHasher::new();
         item.hash(&mut hasher);

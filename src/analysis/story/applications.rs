@@ -44,7 +44,7 @@ fn steps_of_work(sentences: &Sentences<'_>) -> Vec<Step> {
         Details::Transaction(all) if exchange.succeeded() => {
             match all.first().map(|step| (step.action, step.is_commit)) {
                 Some((TransactionAction::Ends, true)) => {
-                    vec![routine(Routine::Other("committed a transaction"), String::new())]
+                    vec![routine(Routine::Transaction, String::new())]
                 }
                 Some((TransactionAction::Ends | TransactionAction::Initializes, _)) => sentences.steps(),
                 _ => Vec::new(),

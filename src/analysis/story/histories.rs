@@ -19,6 +19,7 @@ impl Teller<'_> {
             let is_own = self.selection.topics.is_empty() && self.selection.wants(exchange, cluster);
             let text = match change {
                 Change::Replicas if is_followed => replicas(history),
+                Change::Listed if is_followed => listing(history),
                 Change::Reassignment if is_followed => reassignment(history),
                 Change::Truncated(_) if is_followed || is_own => truncation(history, exchange),
                 _ => None,
@@ -34,7 +35,7 @@ impl Teller<'_> {
 
 /// How the last period differs from the one before.
 fn replicas(history: &PartitionHistory) -> Option<String> {
-    let [.., old, new] = history.periods() else { return None };
+    let [.., old, new] = history.periods() else { return listing(history) };
     let mut parts = Vec::new();
     let epoch = new.replicas.leader_epoch.map(|epoch| format!(" in epoch {epoch}")).unwrap_or_default();
     match new.replicas.leader {
@@ -49,13 +50,26 @@ fn replicas(history: &PartitionHistory) -> Option<String> {
         }
         Some(_) => {}
     }
-    let before = history.listings().nth_back(1).map(|period| &period.replicas);
-    if new.is_listed && before.is_none_or(|before| before.all != new.replicas.all) {
-        parts.push(format!("had the replicas {}", listed(&new.replicas.all)));
+    parts.extend(listing(history));
+    (!parts.is_empty()).then(|| parts.join(", and "))
+}
+
+/// The replicas and the ISR of the last period, if they are news.
+fn listing(history: &PartitionHistory) -> Option<String> {
+    let periods = history.periods();
+    let new = &periods.last().filter(|period| period.is_listed)?.replicas;
+    if periods.len() == 1 && new.in_sync.len() >= new.all.len() {
+        return None;
     }
-    if new.is_listed && before.is_none_or(|before| before.in_sync != new.replicas.in_sync) {
-        let in_sync =
-            if new.replicas.in_sync.is_empty() { "none".to_owned() } else { listed(&new.replicas.in_sync) };
+    let before = history.listings().nth_back(1).map(|period| &period.replicas);
+    let mut parts = Vec::new();
+    if before.is_none_or(|before| before.all != new.all) {
+        parts.push(format!("had the replicas {}", listed(&new.all)));
+    }
+    // While only the leader was known, the ISR can have been any.
+    let was_unknown = matches!(periods, [.., old, last] if !old.is_listed || last.late_listing.is_some());
+    if was_unknown || before.is_none_or(|before| before.in_sync != new.in_sync) {
+        let in_sync = if new.in_sync.is_empty() { "none".to_owned() } else { listed(&new.in_sync) };
         parts.push(format!("had {in_sync} in sync"));
     }
     (!parts.is_empty()).then(|| parts.join(", and "))

@@ -1,14 +1,15 @@
 //! Stories: what happened to a connection, a group, a topic or a client, in sentences.
 //!
-//! [`Story`] takes the messages one by one, and passes on [`Event`]s in the order in which they ended. A
-//! request and its response are one event. What clients do all the time, such as heartbeats, is folded until
-//! something else happens.
+//! [`Story`] takes the messages one by one, and passes on [`Event`]s in time order. A request and its response are
+//! one event. What clients do all the time, such as heartbeats, is folded.
 
 mod answers;
 mod applications;
 mod event;
 mod histories;
 mod names;
+mod narrator;
+mod outages;
 mod partitions;
 mod selection;
 mod sentences;
@@ -28,6 +29,7 @@ use super::events::{self, Details, Exchange, Outcome, Stamp};
 use super::ledger::{Ledger, LedgerEntry, Move};
 use super::omissions::Omissions;
 use super::pipeline::{EventReceiver, EventSink, Patience};
+use super::waits::{Wait, Waits};
 use crate::capture::tcp::Opening;
 use crate::capture::{
     CaptureNote, ClosedConnection, Duration, Endpoint, Message, Note, Period, Reach, SessionSink, Side, Sink,
@@ -41,10 +43,15 @@ use crate::query::expression::Basis;
 use crate::support::budget::{Budget, HeapSize, Table};
 use answers::KnownTopic;
 pub use event::Event;
-use event::{Narrator, Step};
+use event::{Routine, Step};
 use names::{Name, Names};
+use narrator::Narrator;
+use outages::FailedAttempt;
 pub use selection::Selection;
-use sentences::{Sentences, plain};
+use sentences::{Sentences, plain, routine};
+
+/// The time from which a wait is unusually long, beyond what a long poll or a quota explains.
+const LONG_WAIT: Duration = Duration::from_secs(1);
 
 /// Tells what happened in a capture.
 pub struct Story<'c, A> {
@@ -91,6 +98,7 @@ struct Teller<'c> {
     generations: Table<Option<GroupKey>, i32>,
     omissions: Omissions,
     histories: ConnectionHistories,
+    waits: Waits,
     known_topics: Table<(ClientKey, TopicKey), KnownTopic>,
     /// The topics that clients read for the selected groups.
     subscriptions: Table<(ClientKey, TopicKey), ()>,
@@ -132,6 +140,7 @@ impl<'c, A: Audience> Story<'c, A> {
             generations: table(budget),
             omissions: Omissions::new(budget),
             histories: ConnectionHistories::new(budget),
+            waits: Waits::new(budget),
             known_topics: table(budget),
             subscriptions: table(budget),
             members: table(budget),
@@ -164,8 +173,7 @@ impl<'c, A: Audience> Story<'c, A> {
     /// Passes on the remaining events, and returns the audience.
     pub fn finish(self) -> (A, io::Result<()>) {
         let Telling { mut teller, mut audience, start, .. } = self.sink.receiver;
-        teller.narrator.finish();
-        let mut events = teller.narrator.told.into_iter().map(Event::with_attempts);
+        let mut events = std::iter::from_fn(|| teller.narrator.take_first());
         let result = events.try_for_each(|event| audience.event(&event, start));
         (audience, result)
     }
@@ -191,7 +199,10 @@ impl<A: Audience> Sink for Story<'_, A> {
 
 impl<A: Audience> Telling<'_, A> {
     fn pass_on(&mut self) -> io::Result<()> {
-        self.teller.narrator.take().try_for_each(|event| self.audience.event(&event, self.start))
+        while let Some(event) = self.teller.narrator.take() {
+            self.audience.event(&event, self.start)?;
+        }
+        Ok(())
     }
 }
 
@@ -268,7 +279,9 @@ impl Teller<'_> {
         {
             self.closed(&history, cluster);
         }
+        let wait = self.waits.event(event, cluster.last_packet());
         match event {
+            Sent(sent) if sent.direction == Direction::Response => self.narrator.add_response(sent),
             Closed(closed) | Skipped(closed) => _ = self.opened.remove(&closed.connection.number),
             Sent(sent)
                 if (sent.api, sent.direction) == (Api::Token, Direction::Request)
@@ -290,7 +303,13 @@ impl Teller<'_> {
             Completed(exchange, _) if self.selection.wants(exchange, cluster) => {
                 self.subscribe(exchange, cluster);
                 let name = self.name(exchange, cluster);
-                self.completed(exchange, &self.names.text(name, cluster), cluster);
+                let client = self.names.text(name, cluster);
+                if let Some(wait) =
+                    wait.filter(|wait| wait.excess >= LONG_WAIT && exchange.response.is_some())
+                {
+                    self.waited(wait, exchange, &client, cluster);
+                }
+                self.completed(exchange, &client, cluster);
             }
             Completed(exchange, _) if self.lacks_group => {
                 self.answered_member(exchange, cluster);
@@ -398,7 +417,7 @@ impl Teller<'_> {
         if self.connections.insert(number, name) && self.selection.connections {
             let client = self.names.text(name, cluster);
             if let Some(opened) = self.opened.remove(&number) {
-                self.narrator.add_late(Step::of(
+                self.narrator.add(Step::of(
                     &client,
                     format!("opened connection {number} from {from} to {to}"),
                     opened,
@@ -432,6 +451,17 @@ impl Teller<'_> {
         step
     }
 
+    fn waited(&mut self, wait: Wait, exchange: &Exchange, client: &str, cluster: &Cluster) {
+        let broker = match cluster.node_at(exchange.broker) {
+            Some(node) => format!("broker {node}"),
+            None => exchange.broker.to_string(),
+        };
+        let messages = [exchange.request, exchange.last()];
+        let mut step = self.placed(routine(Routine::Wait, broker), client, exchange.api, messages);
+        step.event.times = Some(wait.period);
+        self.narrator.add(step);
+    }
+
     fn completed(&mut self, exchange: &Exchange, client: &str, cluster: &Cluster) {
         let (api, mut last) = (self.catalogue.api_name(exchange.api), exchange.last());
         let text = match exchange.outcome {
@@ -462,7 +492,7 @@ impl Teller<'_> {
                 format!("got no response to {api}: {ended}")
             }
         };
-        self.narrator.add_late(self.placed(plain(text), client, exchange.api, [last; 2]));
+        self.narrator.add(self.placed(plain(text), client, exchange.api, [last; 2]));
     }
 
     fn answered(&mut self, exchange: &Exchange, api: &str, cluster: &Cluster) -> Vec<Step> {
@@ -501,9 +531,15 @@ impl Teller<'_> {
         if (self.selection.all_failures || self.hosts.get(&from.address).is_some())
             && let Some(reason) = closed.failure(cluster.is_broker(broker))
         {
-            let node = cluster.node_at(broker).map(|id| format!("broker {id} at ")).unwrap_or_default();
-            let text = format!("could not connect to {node}{broker}: {reason}");
-            self.narrator.add_late(Step::of(&format!("a client at {}", from.address), text, first.time));
+            self.narrator.add_failure(FailedAttempt {
+                connection: number,
+                host: from.address,
+                broker,
+                node: cluster.node_key_at(broker),
+                reason,
+                is_unreachable: closed.connection.failure.is_some(),
+                time: first.time,
+            });
         }
         if let Some(name) = self.connections.remove(&number)
             && self.selection.connections
@@ -519,7 +555,7 @@ impl Teller<'_> {
             };
             let text = start + &histories::connection(history);
             let time = closed.time().or(cluster.last_packet());
-            self.narrator.add_late(Step::of(&self.names.text(name, cluster), text, time));
+            self.narrator.add(Step::of(&self.names.text(name, cluster), text, time));
         }
     }
 }

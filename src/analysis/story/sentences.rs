@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Selection;
+use super::answers::digest;
 use super::event::{MAX_TOPICS, Routine, Step};
 use super::partitions::{limited, offsets, partitions};
 use super::subjects::{SHARE_KEY, TRANSACTION_KEY};
@@ -14,11 +15,14 @@ use crate::analysis::events::{
 };
 use crate::analysis::names::short;
 use crate::capture::Duration;
-use crate::protocol::api_keys::{API_VERSIONS, METADATA, SASL_AUTHENTICATE, SHARE_ACKNOWLEDGE};
+use crate::protocol::api_keys::{
+    API_VERSIONS, BROKER_HEARTBEAT, METADATA, PUSH_TELEMETRY, SASL_AUTHENTICATE, SHARE_ACKNOWLEDGE,
+};
 use crate::protocol::error_codes::{
     INCONSISTENT_GROUP_PROTOCOL, MEMBER_ID_REQUIRED, REBALANCE_IN_PROGRESS, UNKNOWN_MEMBER_ID,
     UNSUPPORTED_VERSION,
 };
+use crate::protocol::schema::Effect;
 
 /// Waiting for less than this is not worth a word.
 const WAITED: Duration = Duration::from_millis(100);
@@ -38,6 +42,11 @@ pub(super) fn plain(text: impl Into<String>) -> Step {
 
 pub(super) fn routine(routine: Routine, text: String) -> Step {
     Step { routine: Some(routine), ..plain(text) }
+}
+
+/// A request that changes nothing, and whose sentence has no answer that can change.
+fn lookup(text: String) -> Step {
+    routine(Routine::Lookup { subject: digest([&text].into_iter()) }, text)
 }
 
 impl Sentences<'_> {
@@ -66,13 +75,11 @@ impl Sentences<'_> {
                 return self.removals(facts);
             }
             _ if !refusals.is_empty() => None,
-            Details::Versions(versions) => Some(plain(match &*versions.software_name {
+            Details::Versions(versions) => Some(lookup(match &*versions.software_name {
                 "" => "asked for the API versions".to_owned(),
                 name => format!("introduced itself as {} {}", short(name), short(&versions.software_version)),
             })),
-            Details::Metadata(_) if exchange.api == METADATA => {
-                Some(routine(Routine::Other("asked for metadata"), String::new()))
-            }
+            Details::Metadata(_) if exchange.api == METADATA => Some(lookup("asked for metadata".to_owned())),
             _ if !exchange.last().is_whole || !exchange.request.is_whole => Some(self.other([])),
             Details::Handshake(handshake) => {
                 Some(plain(format!("selected the SASL mechanism {}", short(&handshake.mechanism))))
@@ -193,12 +200,13 @@ impl Sentences<'_> {
     fn coordinator(&self, found: &Coordinator) -> Step {
         let of = self.key(found).unwrap_or_else(|| "the group".to_owned());
         let node = &found.node;
-        plain(format!(
+        let text = format!(
             "found the coordinator of {of}: broker {} at {}:{}",
             node.id,
             short(&node.host),
             node.port
-        ))
+        );
+        routine(Routine::Lookup { subject: digest([of].into_iter()) }, text)
     }
 
     fn membership(&self, member: &Membership) -> Step {
@@ -298,7 +306,10 @@ impl Sentences<'_> {
         if self.exchange.names_groups && !self.exchange.groups.is_empty() {
             text.push_str(&format!(" for {}", self.group()));
         }
-        plain(text)
+        let api = self.exchange.api;
+        let changes_nothing =
+            Effect::of_key(api) == Effect::Reads || matches!(api, BROKER_HEARTBEAT | PUSH_TELEMETRY);
+        if changes_nothing { lookup(text) } else { plain(text) }
     }
 
     /// One sentence for each error code and subject.

@@ -1,7 +1,7 @@
 //! Stories of made-up conversations. `tests/cli/follow.md` has those of recorded ones.
 
 use super::{Audience, Event, Selection, Story};
-use crate::analysis::testing::{CATALOGUE, Conversation, records};
+use crate::analysis::testing::{CATALOGUE, Conversation, Set, records};
 use crate::capture::Time;
 use crate::protocol::layout::value::Value;
 use crate::query::Filter;
@@ -157,7 +157,7 @@ fn a_client_has_one_name_on_all_of_its_connections() {
         heartbeat(talk, 50005, "b");
         talk.exchange(50006, ("Fetch", 11), 1, &[], &[]);
     });
-    assert_eq!(found.len(), 7, "{found:?}");
+    assert_eq!(found.len(), 5, "{found:?}");
     assert!(found.iter().all(|name| name == "order-service"), "{found:?}");
 }
 
@@ -187,6 +187,57 @@ fn failed_connections_of_the_hosts_in_the_story_are_told() {
         talk.refused(50004);
     });
     assert_eq!(found[1..], ["a client at 10.0.0.1 could not connect to 10.0.0.3:9092: refused, 3 times"]);
+}
+
+#[test]
+fn an_outage_is_one_line_until_the_broker_is_back() {
+    let outages = |is_back_between: bool| {
+        let found = told(Selection::default(), |talk| {
+            for round in 0..4 {
+                talk.broker.0 = 2;
+                heartbeat(talk, 50000, "a");
+                talk.broker.0 = 3;
+                talk.refused(50010 + round);
+                talk.wait(1000);
+                if is_back_between && round == 1 {
+                    // A refused connection is closed after some segments.
+                    (0..200).for_each(|_| talk.acknowledge(50000, true, 512));
+                    talk.exchange(50020, ("Metadata", 9), 1, &[], &[]);
+                }
+            }
+        });
+        Vec::from_iter(found.iter().filter_map(|line| Some(line.split_once(": refused, ")?.1.to_owned())))
+    };
+    assert_eq!(outages(false), ["4 times"]);
+    assert_eq!(outages(true), ["2 times", "2 times"]);
+}
+
+#[test]
+fn a_wait_is_told_unless_it_is_short_or_asked_for() {
+    let waits = |api, request: Set<'_>, milliseconds| {
+        let mut found =
+            told(Selection::default(), |talk| talk.exchange(50000, api, milliseconds, request, &[]));
+        found.retain(|line| line.contains("waited"));
+        found
+    };
+    let expected = ["order-service waited 12.00 s for a response from 10.0.0.2:9092"];
+    let (write, poll) = ([("Acks", Value::Int(-1))], [("MaxWaitMs", Value::Int(10_000))]);
+    assert_eq!(waits(("Produce", 9), &write, 12_000), expected);
+    assert_eq!(waits(("Fetch", 11), &poll, 12_000), expected);
+    assert!(waits(("Produce", 9), &write, 900).is_empty());
+    assert!(waits(("Fetch", 11), &poll, 10_100).is_empty());
+}
+
+#[test]
+fn a_client_that_leaves_during_its_login_has_not_failed() {
+    let has_failed = |from_client| {
+        let found = told(Selection { connections: true, ..Selection::default() }, |talk| {
+            talk.exchange(50000, ("SaslHandshake", 1), 1, &[("Mechanism", Value::from("PLAIN"))], &[]);
+            talk.close(50000, from_client);
+        });
+        found.last().unwrap().contains("authentication failed")
+    };
+    assert_eq!([true, false].map(has_failed), [false, true]);
 }
 
 #[test]

@@ -23,7 +23,7 @@ const EXAMPLES: &str = "\
 Select what to follow with --connection, --group, --client-id, --topic, --transactional-id or --producer-id.
 
 Each line has the time since the first message (see --time), and the numbers of the messages as in `kdissect list`.
-Repeated events, such as heartbeats, are combined into one line until something else happens.
+Repeated events, such as heartbeats or the failed connections of one outage, are combined into one line.
 
 Examples:
   kdissect follow --group billing capture.pcap

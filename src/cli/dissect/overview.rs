@@ -29,7 +29,8 @@ const NEXT: [(&str, &str); 3] = [
     ("explore", "browse messages and bytes"),
 ];
 
-/// The overview of captures. `None` if they are small or can be read only once, or if the user has chosen a view.
+/// The overview of captures. `None` if they are small and have no trouble, if they can be read only once, or if the user
+/// has chosen a view.
 pub(super) fn overview(
     args: &Args,
     inputs: &[CaptureInput],
@@ -53,14 +54,15 @@ pub(super) fn overview(
     }
     let is_cut = beginning.len() < inputs.len() || inputs.iter().any(|input| input.size > Some(MAX_BYTES));
 
-    // The run reports the faults and the limits of its own reading, so those of this one go nowhere.
+    // The run reports the faults and the limits of its own reading, so this one has a budget of its own.
     let budget = Budget::new(budget::get().bytes());
     let mut statistics = Statistics::with_catalogue(
         catalogue,
         &Filter::default(),
         &TableChoice::new(&TABLES, usize::MAX),
         &budget,
-    );
+    )
+    .with_trouble(&budget);
     let reader = reader(catalogue, &args.filter, account).ok()?.budget(&budget);
     let outcome = reader.without_records().first(Some(MAX_MESSAGES)).read(beginning, &mut statistics).ok()?;
 
@@ -77,6 +79,8 @@ pub(super) fn overview(
         _ => format!("{} files", inputs.len()),
     };
     let is_beginning = is_cut || outcome.matched == MAX_MESSAGES;
-    let overview = Overview { name, report: statistics.report(), is_beginning, next };
-    (overview.messages() > FEW_MESSAGES && budget.incomplete().is_empty()).then_some(overview)
+    let report = statistics.report();
+    let incomplete = Vec::from_iter(budget.incomplete().iter().map(ToString::to_string));
+    let overview = Overview { name, report, is_beginning, incomplete, next };
+    (overview.messages() > FEW_MESSAGES || overview.has_trouble()).then_some(overview)
 }

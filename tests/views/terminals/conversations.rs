@@ -108,3 +108,22 @@ fn filters_views_small_captures_and_pipes_get_no_overview() {
     assert!(first(&["many.pcap", "--api", "OffsetCommit"]).starts_with("-- #1 "));
     assert!(kdissect([folder.path().join("many.pcap")]).run().text().starts_with("-- #1 "));
 }
+
+#[test]
+#[ignore = "needs script"]
+fn a_short_capture_with_trouble_gets_an_overview_without_routine_codes() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut talk = Conversation::default();
+    for code in [79, 16] {
+        talk.exchange((50_000, "till"), ("JoinGroup", 5), json!({}), json!({"errorCode": code}));
+    }
+    talk.send(50_000, &frame("request", "OffsetCommit", 9, json!({"groupId": "g"})));
+    talk.close(50_000);
+    fs::write(folder.path().join("short.pcap"), talk.file()).unwrap();
+    let screen = shown(folder.path(), 120, &["short.pcap"]);
+    assert_eq!(screen[4], "  errors   NOT_COORDINATOR 1 (first in message 4)");
+    assert!(
+        screen[5].starts_with("  trouble  1 request to ") && screen[5].ends_with("(message 5)"),
+        "{screen:?}"
+    );
+}

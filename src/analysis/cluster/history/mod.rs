@@ -65,6 +65,8 @@ struct Traffic {
 pub enum Change {
     /// It has a new period.
     Replicas,
+    /// Its current period, of which only the leader was known, has got its replicas and its ISR.
+    Listed,
     /// A reassignment has begun, or a message has said that it is over.
     Reassignment,
     /// These offsets have other records from now on, if any.
@@ -191,6 +193,9 @@ impl HistoryEditor<'_> {
     fn add_period(&mut self, replicas: &Replicas, is_listed: bool, exchange: &Exchange) {
         if self.history.leaders.observe(replicas, is_listed, exchange.last(), self.account) {
             self.changes.push((self.partition, Change::Replicas));
+        } else if self.history.periods().last().is_some_and(|last| last.late_listing == Some(exchange.last()))
+        {
+            self.changes.push((self.partition, Change::Listed));
         }
     }
 
