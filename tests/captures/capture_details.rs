@@ -209,7 +209,7 @@ fn configs_of_topics_name_topics_and_configs_of_brokers_do_not() {
         ),
     ];
     let listed = requests(&catalogue, &queries, Filter::default());
-    assert_eq!(listed.details, ["broker 1; orders", "orders", "reset all configs, orders", "broker 1"]);
+    assert_eq!(listed.details, ["broker 1; orders", "orders", "orders, reset all configs", "broker 1"]);
     let filter = |topic: &str| Filter { topics: vec![topic.to_owned()], ..Filter::default() };
     assert_eq!(requests(&catalogue, &queries, filter("orders")).details.len(), 3);
     assert!(requests(&catalogue, &queries, filter("1")).details.is_empty());
