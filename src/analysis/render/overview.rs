@@ -99,6 +99,10 @@ impl Overview<'_> {
             Some(times) => format!("{:.1} s, ", times.duration().as_secs_f64()),
             None => String::new(),
         };
+        // Connections without messages are counted as trouble.
+        if self.messages() == 0 {
+            return format!("{}{part}: no readable messages", self.name);
+        }
         let (messages, connections) =
             (counted(self.messages(), "message"), counted(connections, "connection"));
         format!("{}{part}: {duration}{messages} on {connections}", self.name)
