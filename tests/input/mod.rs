@@ -16,6 +16,7 @@ mod packet_exports;
 mod parts;
 mod pasted_reports;
 mod pasted_texts;
+mod payload_names;
 mod printed;
 mod queries;
 mod record_pieces;

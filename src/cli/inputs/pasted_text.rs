@@ -32,6 +32,8 @@ pub enum TextContent {
     Frames,
     /// Frames without their size fields.
     UnsizedFrames,
+    /// A payload of a specified format.
+    Payload,
 }
 
 impl TextContent {
@@ -39,6 +41,7 @@ impl TextContent {
         match args.input {
             _ if args.no_size => TextContent::UnsizedFrames,
             InputArg::Frames => TextContent::Frames,
+            _ if args.payload.is_some() => TextContent::Payload,
             _ => TextContent::Anything,
         }
     }
@@ -52,7 +55,7 @@ pub fn read_text(
     account: &RunAccount,
 ) -> Option<Result<Decoded, TextError>> {
     let read = match content {
-        TextContent::Anything => text::read_within,
+        TextContent::Anything | TextContent::Payload => text::read_within,
         TextContent::Packets => text::read_packets,
         TextContent::Frames => text::read_bytes,
         TextContent::UnsizedFrames => text::read_unsized,
@@ -61,6 +64,12 @@ pub fn read_text(
         // Text of another protocol, such as `HTTP/1.1 400 Bad Request`, is decoded as a frame: the diagnostic
         // then names the protocol.
         Err(_) if bad_size(bytes, MIN_RESPONSE_SIZE).flatten().is_some() => None,
+        // Metrics begin with a line feed and have long names, like a text with a few stray bytes.
+        Err(error)
+            if matches!(content, TextContent::Payload) && error.is_without_bytes() && bytes.contains(&0) =>
+        {
+            None
+        }
         Err(error) => {
             if error.is_without_bytes() && is_text_protocol(bytes) {
                 account.say_once(format!("{name}: note: it looks like a text protocol, not like Kafka"));
