@@ -151,7 +151,15 @@ impl<T: Default> Exchange<T> {
     /// Whether a frame of the broker answers a pending request or a token.
     #[inline]
     pub fn awaits(&self, response: Frame<'_>) -> bool {
-        self.has_unanswered_token() || response_id(response).is_some_and(|id| self.expects(id))
+        self.has_unanswered_token() || self.answered_id(response).is_some_and(|id| self.expects(id))
+    }
+
+    /// The correlation id of a response. It follows a second size field if only then a request waits for it.
+    #[inline]
+    fn answered_id(&self, response: Frame<'_>) -> Option<i32> {
+        let id = response_id(response)?;
+        let inner = response.inner().and_then(response_id);
+        inner.filter(|inner| self.expects(*inner) && !self.expects(id)).or(Some(id))
     }
 
     /// The pending request with this correlation id.
@@ -232,7 +240,7 @@ impl<T: Default> Exchange<T> {
         tree: &mut Tree,
     ) -> (Heading, Identity<T>) {
         self.is_new = false;
-        let id = response_id(frame);
+        let id = self.answered_id(frame);
         let request = id.and_then(|id| self.pending.take(id));
         if request.is_none() && (self.raw_tokens && self.pending.is_empty() || self.unanswered_tokens > 0) {
             self.unanswered_tokens = self.unanswered_tokens.saturating_sub(1);

@@ -5,6 +5,8 @@
 //!
 //! The maxima here are those of evidence, not of what is decoded.
 
+use std::cmp::max_by_key;
+
 use crate::capture::framing::{Plausibility, boundary};
 use crate::inspect::matching::{self, Candidate, Fit, Grade};
 use crate::protocol::api_keys::FETCH;
@@ -104,6 +106,15 @@ fn beginning(frame: Frame<'_>, length: usize) -> Frame<'_> {
 
 /// The weight of a frame or its beginning as a request.
 pub(super) fn as_request(decoder: &mut Decoder<'_>, frame: Frame<'_>) -> (i32, Option<OpenRequest>) {
+    let as_it_is = as_stated_request(decoder, frame);
+    // The size field may be written twice. Any protocol can have two lengths, so only a client id counts after them.
+    match frame.inner().filter(|inner| matching::names_client(*inner)) {
+        Some(inner) => max_by_key(as_stated_request(decoder, inner), as_it_is, |(weight, _)| *weight),
+        None => as_it_is,
+    }
+}
+
+fn as_stated_request(decoder: &mut Decoder<'_>, frame: Frame<'_>) -> (i32, Option<OpenRequest>) {
     let plausibility = boundary::request(decoder.catalogue(), None, frame.bytes);
     let Some(Candidate { api_key, version, is_known, fit, .. }) =
         matching::request(decoder.catalogue(), beginning(frame, MAX_EXAMINED))

@@ -10,7 +10,9 @@ use serde::{Deserialize, Serialize};
 use super::cursor::{Cursor, Scope, Stopped};
 use super::fields::{FieldDecoder, Route};
 use super::frame::{Frame, MIN_REQUEST_SIZE, MIN_RESPONSE_SIZE, bad_size};
-use super::message::{framed, known_body, known_header, layout_id, layout_ids, size_field, whole};
+use super::message::{
+    fills, framed, known_body, known_header, layout_id, layout_ids, second_size, size_field, whole,
+};
 use super::payload::schema_registry;
 use super::placement::Placement;
 use super::receiver::Receiver;
@@ -330,7 +332,7 @@ impl<'c> Decoder<'c> {
         tree.start(&self.limits);
         tree.read_as = ReadAs::Request;
         let mut heading = Heading::new(Direction::Request);
-        let content = frame.content();
+        let content = self.content_of(frame, None);
         if let Ok((_, header)) = request_header(content) {
             heading.api_key = Some(header.api_key);
             heading.api_version = Some(header.api_version);
@@ -339,7 +341,7 @@ impl<'c> Decoder<'c> {
             heading.api_key = Some(key);
             heading.api_version = primitive::int16(rest).ok().map(|(_, version)| version);
         }
-        self.message(frame, &mut heading, None, tree);
+        self.message(frame, content, &mut heading, None, tree);
         heading
     }
 
@@ -365,7 +367,7 @@ impl<'c> Decoder<'c> {
         }
         tree.start(&self.limits);
         tree.read_as = ReadAs::Response { asked: (api_key, asked), enveloped };
-        let content = frame.content();
+        let content = self.content_of(frame, Some((api_key, asked)));
         let mut heading = Heading {
             api_key: Some(api_key),
             api_version: Some(asked),
@@ -384,7 +386,7 @@ impl<'c> Decoder<'c> {
             heading.api_version = Some(rule.version);
             report = Some(DiagnosticKind::Downgraded { asked, got: rule.version, reason: &rule.reason });
         }
-        self.message(frame, &mut heading, report, tree);
+        self.message(frame, content, &mut heading, report, tree);
         heading
     }
 
@@ -397,17 +399,41 @@ impl<'c> Decoder<'c> {
             api_version: Some(asked.1),
             ..Heading::new(Direction::Response)
         };
-        self.message(frame, &mut heading, None, tree);
+        self.message(frame, frame.content(), &mut heading, None, tree);
     }
 
+    /// The header and the body of a request, or of the `response` of an API and a version. They follow a second size field
+    /// if only then they fit the frame, as after a relay that has framed a frame.
+    #[inline]
+    fn content_of<'f>(&mut self, frame: Frame<'f>, response: Option<(i16, i16)>) -> &'f [u8] {
+        match frame.inner() {
+            Some(inner) if self.is_filled(inner, response) && !self.is_filled(frame, response) => {
+                inner.content()
+            }
+            _ => frame.content(),
+        }
+    }
+
+    #[cold]
+    fn is_filled(&mut self, frame: Frame<'_>, response: Option<(i16, i16)>) -> bool {
+        let layout = match (response, request_header(frame.content())) {
+            (Some((key, version)), _) => self.layout(Direction::Response, key, version),
+            (None, Ok((_, header))) => self.layout(Direction::Request, header.api_key, header.api_version),
+            (None, Err(_)) => None,
+        };
+        layout.is_some_and(|layout| fills(layout, frame))
+    }
+
+    /// Decodes a frame whose header begins with `content`.
     fn message(
         &mut self,
         frame: Frame<'_>,
+        content: &[u8],
         heading: &mut Heading,
         report: Option<DiagnosticKind>,
         tree: &mut Tree,
     ) {
-        if self.read_message(frame, heading, report, tree) {
+        if self.read_message(frame, content, heading, report, tree) {
             tree.conceal_flagged(frame.bytes);
         }
         self.validate(frame, heading, tree);
@@ -429,6 +455,7 @@ impl<'c> Decoder<'c> {
     fn read_message(
         &mut self,
         frame: Frame<'_>,
+        content: &[u8],
         heading: &mut Heading,
         report: Option<DiagnosticKind>,
         tree: &mut Tree,
@@ -446,6 +473,9 @@ impl<'c> Decoder<'c> {
         let title = NodeType::new(Kind::Message, Flags::empty(), 0).in_layout(ids.1);
         framed(frame, direction, title, &scope, tree, |fields| {
             fields.cursor.is_sensitive = is_sensitive;
+            if fields.cursor.left() > content.len() {
+                second_size(fields);
+            }
             known_header(fields, frame, heading, layout, ids.0)?;
             if is_for_names && !layout.body.names_topics && !is_sensitive {
                 // Nobody sees these bytes, so they are not searched for secrets as other raw bytes are.

@@ -50,6 +50,14 @@ impl<'f> Frame<'f> {
         len >= MIN_RESPONSE_SIZE as usize && self.size().is_some_and(|size| usize::try_from(size) == Ok(len))
     }
 
+    /// The frame that its content is, if the size field may be written twice. The first field of a header can have the same
+    /// value by chance.
+    #[inline]
+    pub(crate) fn inner(&self) -> Option<Frame<'f>> {
+        let inner = Frame { bytes: self.content(), sized: true };
+        (inner.is_whole() && self.is_whole()).then_some(inner)
+    }
+
     /// Whether it is whole, or at least has a size that text cannot be mistaken for.
     pub(crate) fn has_plausible_size(&self) -> bool {
         self.is_whole() || self.size().is_some_and(|size| (0..1 << 20).contains(&size))

@@ -6,7 +6,7 @@ use super::cursor::{Cursor, Scope, Stopped};
 use super::decoder::{Heading, MessageLayout};
 use super::fields::{FieldDecoder, Route};
 use super::frame::{Frame, MIN_REQUEST_SIZE, MIN_RESPONSE_SIZE, bad_size};
-use super::receiver::Receiver;
+use super::receiver::{Probe, Receiver};
 use crate::protocol::codec;
 use crate::protocol::layout::{Flags, Kind, Layout, LayoutId, Node, NodeType, builtin};
 use crate::protocol::schema::{Direction, HeaderVersion, Rules, Unanswered};
@@ -67,6 +67,26 @@ pub(super) fn report_uncounted(frame: Frame<'_>, tree: &mut Tree) {
     {
         tree.diagnostic(Diagnostic::new(builtin::SIZE, 0, DiagnosticKind::Uncounted { size, found }));
     }
+}
+
+/// Decodes a second size field.
+pub(super) fn second_size(fields: &mut FieldDecoder<'_, Tree>) {
+    let cursor = &mut fields.cursor;
+    let start = cursor.pos();
+    let mark = cursor.receiver.open(NodeType::new(Kind::Frame, Flags::empty(), builtin::FRAME), start);
+    cursor.leaf(NodeType::new(Kind::Int, Flags::empty(), builtin::SIZE), 4);
+    cursor.report(builtin::SIZE, start, DiagnosticKind::SizeTwice);
+    cursor.receiver.close(mark, cursor.pos());
+}
+
+/// Whether the last field of a message ends with the last byte of a frame. Only lengths are read.
+pub(super) fn fills(layout: &MessageLayout<'_>, frame: Frame<'_>) -> bool {
+    let (scope, mut probe) = (Scope { records: false, ..Scope::FIELDS }, Probe::default());
+    let mut fields = FieldDecoder::new(Cursor::new(frame.content(), 0, &scope, &mut probe));
+    let fits = [layout.header, layout.body]
+        .into_iter()
+        .all(|layout| fields.message(&Route { layout, id: LayoutId::FIRST, flags: Flags::empty() }).is_ok());
+    fits && fields.cursor.left() == 0
 }
 
 /// Decodes the header.

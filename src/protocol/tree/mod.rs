@@ -538,6 +538,11 @@ impl Tree {
         self.severity() != Some(Severity::Malformed)
     }
 
+    /// Whether its frame has a second size field, after which the header and the body fit.
+    pub(crate) fn has_size_twice(&self) -> bool {
+        self.diagnostics.iter().any(|found| found.kind == DiagnosticKind::SizeTwice)
+    }
+
     /// The number of bytes after the body, which brokers ignore, if nothing else is malformed: 0 if the tree is sound.
     /// What is malformed inside nodes of the kinds `ignored` does not count.
     pub fn only_trailing(&self, ignored: &[Kind]) -> Option<u64> {

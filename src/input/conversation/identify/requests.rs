@@ -18,6 +18,9 @@ impl Identifier<'_> {
         let is_distinct = || heading.api_key != Some(PRODUCE) || has_batch(tree);
         // A request with correlation id 1 also looks like a response with one name, and a few more bytes can complete that.
         let is_padded = || tree.only_trailing(&[]).is_some_and(|bytes| bytes <= 8);
+        if let Some(inner) = frame.inner().filter(|_| tree.has_size_twice()) {
+            return self.has_client(inner) && is_distinct();
+        }
         heading.header_version.is_some()
             && self.has_client(frame)
             && (tree.is_sound() || is_padded())

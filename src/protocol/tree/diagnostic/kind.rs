@@ -108,6 +108,8 @@ pub enum DiagnosticKind {
         /// The number of bytes that follow it.
         found: u64,
     },
+    /// A second size field precedes the header.
+    SizeTwice,
     /// Bytes follow the body.
     Trailing {
         /// The number of bytes.

@@ -57,6 +57,7 @@ pub(super) fn text_of(tree: &Tree, diagnostic: &Diagnostic) -> Clauses {
         Kind::Cut { size, found } => {
             format!("frame size is {size}, but the input has only {}", bytes_counted(found)).into()
         }
+        Kind::SizeTwice => "the size field is written twice".into(),
         Kind::Uncounted { size, found } => {
             format!("frame size is {size}, but the message has {}", bytes_counted(found)).into()
         }
@@ -217,7 +218,9 @@ fn without_numbers(kind: &DiagnosticKind) -> Clauses {
         Kind::BadSize { instead: Some(other), .. } => {
             return clauses!["not a Kafka frame: the bytes look like {other}"];
         }
-        Kind::BadSize { .. } | Kind::Cut { .. } | Kind::Uncounted { .. } => "invalid frame size",
+        Kind::BadSize { .. } | Kind::Cut { .. } | Kind::Uncounted { .. } | Kind::SizeTwice => {
+            "invalid frame size"
+        }
         Kind::UnknownApi { .. } | Kind::UnknownVersion { .. } => "unknown API key or version",
         Kind::Short { limit, .. } | Kind::Length { limit, .. } | Kind::Count { limit, .. } => match limit {
             Limit::Cut { .. } => "more bytes are needed, but the input ends inside the frame",
