@@ -44,8 +44,6 @@ pub const LOST: &str = "the start of the next frame is unknown; the rest of the 
 /// Identifies frames in order. A response can be in another input than its request.
 pub struct Frames {
     conversation: Conversation,
-    /// Whether a stream can also be a part of a message.
-    takes_parts: bool,
     /// The part of a message that each stream is, if the user says so.
     part: Option<Part>,
     /// Whether the user says that each stream is one message without its size field.
@@ -119,7 +117,6 @@ impl Frames {
     pub fn of(Stated { wanted, likely_response, part, no_size, are_frames }: Stated) -> Frames {
         let frames = Frames {
             conversation: Conversation::new(wanted).preferring(likely_response),
-            takes_parts: false,
             has_sized_request: false,
             part,
             no_size,
@@ -134,7 +131,7 @@ impl Frames {
 
     /// Also [reads](Frames::read) streams that are a part of a message, and takes more time for malformed frames.
     pub fn with_parts(self) -> Frames {
-        Frames { conversation: self.conversation.thorough(), takes_parts: true, ..self }
+        Frames { conversation: self.conversation.thorough(), ..self }
     }
 
     /// Decodes the next frame of a stream into `tree`. Returns it with its place, or `None` at the end.
@@ -155,7 +152,8 @@ impl Frames {
         let catalogue = decoder.catalogue();
         let title = stream.titles.pop_front();
         let titled_part = title.as_ref().and_then(|title| title.part(catalogue));
-        let titled_part = titled_part.filter(|part| self.takes_parts || matches!(part, Part::Body(..)));
+        let titled_part =
+            titled_part.filter(|part| self.conversation.takes_parts || matches!(part, Part::Body(..)));
         let title = title.filter(|title| matches!(title.extent, Extent::Frame | Extent::Unsized));
         let message = title.as_ref().and_then(|title| title.message(catalogue));
         let part = self.part.clone().or(titled_part);
@@ -189,13 +187,7 @@ impl Frames {
                 let frame = self.conversation.split(window.bytes).0;
                 return Ok(self.conversation.titled(decoder, frame, response, tree));
             }
-            let scope = if !is_whole {
-                Scope::Frame
-            } else if self.takes_parts {
-                Scope::Anything(window.bytes)
-            } else {
-                Scope::Message(window.bytes)
-            };
+            let scope = if is_whole { self.conversation.scope_of(window.bytes) } else { Scope::Frame };
             self.conversation.next(decoder, window, scope, tree)
         })?;
         stream.take(decoded.extent);
@@ -325,6 +317,7 @@ impl<'f> Identified<'f> {
         Suspect {
             input: self.following,
             is_guess,
+            has_guessed_api: is_guess && !self.has_stated_api && tree.payload().is_none(),
             asked,
             ..Suspect::certain(self.frame, &self.heading, tree)
         }

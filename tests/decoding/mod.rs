@@ -67,4 +67,5 @@ mod reports;
 mod round_trip;
 mod sections;
 mod segments;
+mod valid_readings;
 mod verdicts;

@@ -1,35 +1,85 @@
 //! Bytes that no other message explains. Only the ranking of their interpretations can say what they are.
 
-use super::identify::{Delimited, Identity};
-use super::split::{Body, Split, Window, WindowEnd};
+use super::identify::{Delimited, Identity, MIN_NUMBERS_LEN};
+use super::split::{Body, Split, Window, WindowEnd, sizes_agree};
 use super::{Conversation, Decoded, Extent, Framing, Reason, Wanted};
 use crate::inspect::mask::Exposed;
 use crate::inspect::matching::missing_start::MissingStart;
-use crate::inspect::matching::ranking::{Flaw, Ranking, Scope, SizeField, Subject};
+use crate::inspect::matching::ranking::{Flaw, Ranking, Reading, Scope, SizeField, Subject, is_payload};
 use crate::inspect::matching::{Candidate, Part};
+use crate::protocol::decode::fragment::records_after_length;
 use crate::protocol::decode::payload::schema_registry;
 use crate::protocol::decode::{Decoder, Frame, Placement, Rival};
 use crate::protocol::layout::Catalogue;
 use crate::protocol::tree::Tree;
 
 impl Conversation {
-    /// Decodes the start of a window. It may lack its size field, or be only a part of a message.
+    /// Decodes the first line of a window if that is clearly valid by itself, although it is no frame. Its neighbors would
+    /// only spoil it.
+    pub(super) fn valid_line(
+        &mut self,
+        decoder: &mut Decoder<'_>,
+        window: Window<'_>,
+        tree: &mut Tree,
+    ) -> Option<Decoded> {
+        let catalogue = decoder.catalogue();
+        let stated = self.split(window.bytes).0.bytes;
+        // A ranking takes long, and nearly all bytes that begin with their length are frames.
+        let is_text = !window.breaks.is_empty();
+        let is_field = records_after_length(stated).is_some() || is_text && is_payload(catalogue, stated);
+        let line =
+            if is_field { stated } else { window.line().filter(|line| !sizes_agree(line, usize::MAX))? };
+        if window.offset == 0 && line.len() == window.bytes.len() {
+            return None;
+        }
+        let ranking = self.rank_line(decoder, line)?;
+        let best = ranking.best()?;
+        // The first piece of a longer message fits some layout by chance, but the next one hardly does too.
+        let is_clear =
+            best.is_confirmed(line.len()) || line.len() >= MIN_NUMBERS_LEN && best.fit.is_significant();
+        let rest =
+            Window { bytes: &window.bytes[line.len()..], offset: window.offset + line.len(), ..window };
+        let is_valid = |next| sizes_agree(next, usize::MAX) || self.rank_line(decoder, next).is_some();
+        if !is_clear && !rest.bytes.is_empty() && !rest.line().is_some_and(is_valid) {
+            return None;
+        }
+        let (alone, scope) = (Window::new(line, WindowEnd::Input), self.scope_of(line));
+        let mut decoded = self.alone(decoder, alone, None, scope, Some(ranking), tree);
+        decoded.extent.len.get_or_insert(decoded.extent.frame_len);
+        Some(decoded)
+    }
+
+    /// Ranks the interpretations of a line, if the best one is valid without a size field.
+    fn rank_line(&mut self, decoder: &Decoder<'_>, line: &[u8]) -> Option<Ranking> {
+        let ranking = self.rank_window(decoder, Window::new(line, WindowEnd::Input), self.scope_of(line));
+        ranking.filter(|ranking| is_valid_whole(Some(ranking)))
+    }
+
+    /// Ranks the interpretations of the start of a window, unless it can only be a frame.
+    pub(super) fn rank_window(
+        &mut self,
+        decoder: &Decoder<'_>,
+        window: Window<'_>,
+        scope: Scope<'_>,
+    ) -> Option<Ranking> {
+        let stated = self.split(window.bytes).0;
+        let is_last = scope.bytes().is_none() && window.end == WindowEnd::Input;
+        let widest = if is_last { Scope::Message(stated.bytes) } else { scope };
+        self.identifier().rank_alone(decoder, stated, widest)
+    }
+
+    /// Decodes the start of a window as its `ranking` says. It may lack its size field, or be only a part of a message.
     pub(super) fn alone(
         &mut self,
         decoder: &mut Decoder<'_>,
         window: Window<'_>,
         split: Option<Split>,
         scope: Scope<'_>,
+        ranking: Option<Ranking>,
         tree: &mut Tree,
     ) -> Decoded {
         let stated = self.split(window.bytes).0;
         let bare = Frame::unsized_bytes(scope.bytes().unwrap_or(stated.bytes));
-        let widest = if scope.bytes().is_some() || window.end != WindowEnd::Input {
-            scope
-        } else {
-            Scope::Message(bare.bytes)
-        };
-        let ranking = self.identifier().rank_alone(decoder, stated, widest);
         let frame = if lacks_size(ranking.as_ref()) { bare } else { stated };
         if let (Some(input), Some(ranking)) = (scope.bytes(), &ranking) {
             if self.is_record_value(input, stated, ranking) {
@@ -158,6 +208,11 @@ pub(super) fn is_fragment(catalogue: &Catalogue, split: Split, scope: Scope<'_>)
     let Some(input) = scope.bytes() else { return false };
     split.body != Body::Complete
         && MissingStart::of(catalogue, input).is_some_and(|found| found.len == input.len())
+}
+
+/// Whether the best interpretation of some bytes is a valid message without a size field, or a valid part of one.
+pub(super) fn is_valid_whole(ranking: Option<&Ranking>) -> bool {
+    ranking.and_then(Ranking::best).is_some_and(Reading::is_valid_without_size)
 }
 
 /// Whether the best interpretation of some bytes does not begin with the size field of a frame.

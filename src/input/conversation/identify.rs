@@ -14,6 +14,7 @@ mod content;
 mod rankings;
 mod requests;
 
+pub(super) use answers::MIN_NUMBERS_LEN;
 pub(super) use rankings::Allowance;
 
 use super::pair::Pairing;
@@ -79,7 +80,7 @@ pub(super) struct Identifier<'i> {
 }
 
 impl Identifier<'_> {
-    /// Decodes a frame that is a valid request or the valid response to one, as most are.
+    /// Decodes a frame that is a valid request or the valid response to one, as most are. Its size field may be written twice.
     pub fn valid(
         &self,
         decoder: &mut Decoder<'_>,
@@ -96,7 +97,7 @@ impl Identifier<'_> {
                 if let Some(answer) = self.valid_answer(decoder, frame, tree) {
                     return Some(answer);
                 }
-                if !self.has_client(frame) {
+                if !self.has_client(frame) && !frame.inner().is_some_and(|inner| self.has_client(inner)) {
                     return None;
                 }
                 let heading = decoder.request(frame, tree);
@@ -106,7 +107,7 @@ impl Identifier<'_> {
                 (heading, Identity::Request)
             }
         };
-        tree.is_sound().then_some(decoded)
+        (tree.is_sound() || tree.has_size_twice()).then_some(decoded)
     }
 
     fn valid_answer(
@@ -116,7 +117,10 @@ impl Identifier<'_> {
         tree: &mut Tree,
     ) -> Option<(Heading, Identity)> {
         let catalogue = decoder.catalogue();
-        let request = self.pairing.expected(catalogue, frame)?;
+        let Some(request) = self.pairing.expected(catalogue, frame) else {
+            let decoded = answer(self.pairing.expected(catalogue, frame.inner()?)?, decoder, frame, tree);
+            return tree.has_size_twice().then_some(decoded);
+        };
         // The key and version of a request can equal a pending correlation id. Decoding it as a malformed response would
         // search it for secrets, which takes far longer than finding that it does not fit.
         let is_misfit = |fit: Fit| matches!(fit.end, End::Error | End::Short(_));

@@ -29,7 +29,7 @@ use crate::protocol::schema::Direction;
 use crate::protocol::tree::Tree;
 use crate::support::budget::Budget;
 use crate::support::ranges::within;
-use alone::{is_fragment, lacks_size};
+use alone::{is_fragment, is_valid_whole, lacks_size};
 use identify::{Allowance, Delimited, Identifier, Identity};
 use pair::Pairing;
 pub use split::Framing;
@@ -120,6 +120,8 @@ pub(crate) struct Needed(pub usize);
 /// Decodes frames in order and remembers the requests.
 pub struct Conversation {
     pub(super) wanted: Wanted,
+    /// Whether an input or a line can also be a part of a message.
+    pub(super) takes_parts: bool,
     likely_response: Option<(i16, i16)>,
     budget: Budget,
     splitter: Splitter,
@@ -149,6 +151,7 @@ impl Conversation {
     pub fn new(wanted: Wanted) -> Conversation {
         Conversation {
             wanted,
+            takes_parts: false,
             likely_response: None,
             budget: Budget::default(),
             splitter: Splitter::default(),
@@ -174,10 +177,15 @@ impl Conversation {
         Conversation { likely_response, ..self }
     }
 
-    /// Takes more time to identify malformed responses.
+    /// Also identifies parts of messages, and takes more time for malformed responses.
     #[must_use]
     pub(crate) fn thorough(self) -> Conversation {
-        Conversation { allowance: Allowance::THOROUGH, ..self }
+        Conversation { takes_parts: true, allowance: Allowance::THOROUGH, ..self }
+    }
+
+    /// What some bytes that belong together may be, other than frames.
+    pub(super) fn scope_of<'f>(&self, bytes: &'f [u8]) -> Scope<'f> {
+        if self.takes_parts { Scope::Anything(bytes) } else { Scope::Message(bytes) }
     }
 
     /// Counts a part of a message, which has a number like a frame.
@@ -289,6 +297,9 @@ impl Conversation {
             self.require_frame(window)?;
             return Ok(self.titled(decoder, stated, None, tree));
         }
+        if let Some(decoded) = self.valid_line(decoder, window, tree) {
+            return Ok(decoded);
+        }
         let split = match self.find_end(catalogue, window) {
             Outcome::Message(split) => Some(split),
             Outcome::Unfinished if window.end == WindowEnd::Buffer => {
@@ -299,11 +310,20 @@ impl Conversation {
                 None
             }
         };
-        Ok(match split {
-            Some(split) if split.support > Support::None && !is_fragment(catalogue, split, scope) => {
+        let supported =
+            split.filter(|split| split.support > Support::None && !is_fragment(catalogue, *split, scope));
+        if let Some(split) = supported
+            && (scope.bytes().is_none() || split.body == Body::Complete && split.len == window.bytes.len())
+        {
+            return Ok(self.as_split(decoder, window.bytes, split, None, tree));
+        }
+        let ranking = self.rank_window(decoder, window, scope);
+        Ok(match supported {
+            // The values of one valid message can look like several.
+            Some(split) if !is_valid_whole(ranking.as_ref()) => {
                 self.as_split(decoder, window.bytes, split, None, tree)
             }
-            _ => self.alone(decoder, window, split, scope, tree),
+            _ => self.alone(decoder, window, split, scope, ranking, tree),
         })
     }
 

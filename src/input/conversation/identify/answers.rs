@@ -10,7 +10,7 @@ use crate::protocol::schema::Direction;
 use crate::protocol::tree::Tree;
 
 /// Shorter responses without text are a few small numbers, which some layout matches by chance.
-const MIN_NUMBERS_LEN: usize = 32;
+pub const MIN_NUMBERS_LEN: usize = 32;
 
 impl Identifier<'_> {
     /// Decodes a frame that is no request as the response to an open one, unless it is clearly something else.

@@ -4,9 +4,13 @@ use super::answers::is_clear;
 use super::{Delimited, Identifier};
 use crate::input::conversation::Pending;
 use crate::input::conversation::split::sizes_agree;
-use crate::inspect::matching::ranking::{Choices, Clues, Effort, Flaw, Ranking, Scope, SizeField, rank};
+use crate::inspect::matching::Part;
+use crate::inspect::matching::ranking::{
+    Choices, Clues, Effort, Flaw, Ranking, Reading, Scope, SizeField, Subject, rank,
+};
 use crate::protocol::decode::{Decoder, Frame};
 use crate::protocol::layout::Catalogue;
+use crate::protocol::schema::Direction;
 
 /// The numbers of slow rankings that an input has left.
 #[derive(Clone, Copy)]
@@ -47,14 +51,23 @@ impl Identifier<'_> {
     ) -> Option<Ranking> {
         let bare = Frame::unsized_bytes(scope.bytes()?);
         let may_be_part = matches!(scope, Scope::Anything(_)) && bare.bytes.len() == frame.bytes.len();
-        if sizes_agree(bare.bytes, usize::MAX) && !may_be_part {
+        let are_frames = sizes_agree(bare.bytes, usize::MAX) && !may_be_part;
+        // A correlation id and the length of a last field can pass for the sizes of two frames.
+        let are_two = Frame { bytes: &bare.bytes[frame.bytes.len()..], sized: true }.is_whole();
+        if are_frames && !are_two {
             return None;
         }
         let ranking = self.rank(decoder.catalogue(), Choices { frame, scope });
+        if are_frames {
+            let is_one = |best: &Reading| best.is_valid_without_size() && best.is_confirmed(bare.bytes.len());
+            return ranking.best().is_some_and(is_one).then_some(ranking);
+        }
         // A wrong size before an awaited correlation id is more likely than a doubtful message without a size.
         if let Some(best) = ranking.best()
             && best.size == SizeField::Missing
-            && self.pairing.addressed(decoder.catalogue(), frame).is_some()
+            && let Some(request) = self.pairing.addressed(decoder.catalogue(), frame)
+            && best.subject
+                != Subject::Part(Part::Body(Direction::Response, request.api_key, request.api().1))
             && !is_clear(best, bare)
             && !self.is_plain_request(decoder.catalogue(), bare)
         {
@@ -75,8 +88,12 @@ impl Identifier<'_> {
         let request_of =
             |frame: Frame<'_>| self.pairing.expected(catalogue, frame).as_ref().map(Pending::api);
         let effort = self.allowance.effort();
-        let ranking =
-            rank(catalogue, choices, &Clues { wanted: self.wanted, request_of: &request_of, effort });
+        let in_turn = self.pairing.in_turn().as_ref().map(Pending::api);
+        let ranking = rank(
+            catalogue,
+            choices,
+            &Clues { wanted: self.wanted, request_of: &request_of, in_turn, effort },
+        );
         *self.allowance = self.allowance.after(ranking.effort);
         if effort == Effort::Brief && ranking.best().is_none_or(|best| best.flaw != Flaw::None) {
             self.budget.report_limit(

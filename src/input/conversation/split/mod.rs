@@ -55,6 +55,18 @@ impl<'w> Window<'w> {
     pub fn new(bytes: &'w [u8], end: WindowEnd) -> Window<'w> {
         Window { bytes, offset: 0, breaks: &[], end }
     }
+
+    /// The line that it begins with, if its text has several that may each be a message.
+    pub(super) fn line(&self) -> Option<&'w [u8]> {
+        let next = self.breaks.partition_point(|end| *end <= self.offset);
+        if self.breaks.is_empty() || self.offset > 0 && self.breaks[..next].last() != Some(&self.offset) {
+            return None;
+        }
+        match self.breaks.get(next) {
+            Some(end) => self.bytes.get(..end - self.offset),
+            None => (self.end == WindowEnd::Input).then_some(self.bytes),
+        }
+    }
 }
 
 /// What a window begins with.

@@ -1,6 +1,7 @@
 //! The readings of a frame as a request or a response.
 
 use super::reading::{Flaw, Reading, SizeField, Subject};
+use super::valid::with_payloads;
 use super::{Clues, Wanted};
 use crate::inspect::matching::evidence::{BIT, End, Fit, Grade, fit};
 use crate::inspect::matching::judge::rarity;
@@ -15,13 +16,14 @@ use crate::protocol::layout::Catalogue;
 use crate::protocol::layout::compiled::Op;
 use crate::protocol::layout::responses::Responses;
 use crate::protocol::schema::{Direction, Rules};
+use crate::protocol::tree::ReadAs;
 
 /// The APIs with which clients begin. Their correlation id is often 0.
 const FIRST_APIS: [i16; 2] = [METADATA, API_VERSIONS];
 /// The evidence against the correlation id 0 in other responses. Most bodies begin with a throttle time of 0.
 const ID_ZERO: i32 = 12 * BIT;
 /// The evidence from a correlation id that a request is waiting for.
-const AWAITED: i32 = 24 * BIT;
+pub(super) const AWAITED: i32 = 24 * BIT;
 /// The evidence from a well-formed request that has nothing but its API key and version.
 const ONLY_HEADER: i32 = 64 * BIT;
 /// The evidence without zeros with which a body agrees with its header. It is that of a topic name.
@@ -246,7 +248,10 @@ impl<'f> Extent<'f> {
         };
         let mut found = Vec::new();
         for responses in layouts.into_iter().filter(|responses| wanted.allows(responses.api_key)) {
+            let read_as =
+                ReadAs::Response { asked: (responses.api_key, *responses.versions.end()), enveloped: None };
             let as_it_is = fit(frame, &responses.header, Some(&responses.body));
+            let as_it_is = with_payloads(catalogue, frame.content(), &read_as, as_it_is);
             found.push(self.response(responses, Flaw::of(as_it_is, self.size), as_it_is));
             // Many brokers confuse the two versions of the header.
             if as_it_is.end != End::Exact

@@ -10,6 +10,8 @@
 //! - Small numbers, known error codes and readable names support an interpretation. A valid checksum outweighs
 //!   any layout that merely fits. A name counts even if it is truncated. An undocumented error code or a broken
 //!   rule about values counts against a body without a header.
+//! - A [valid](valid) reading beats a damaged one with a lower score, however little evidence it has. A size field that
+//!   counts the bytes after it keeps its diagnosis, unless names or a checksum confirm the valid reading.
 //! - An interpretation with a flaw needs more evidence, whether the flaw is in a message, a payload or a batch. A
 //!   truncated body is recognized only if it contains a valid checksum.
 //! - A size that is negative or above 100 MiB is accepted as a size field only if a complete and unmistakable
@@ -26,6 +28,7 @@ mod notes;
 mod parts;
 mod reading;
 mod rivals;
+mod valid;
 
 use std::cmp::Reverse;
 
@@ -91,13 +94,15 @@ pub(crate) struct Clues<'c> {
     pub wanted: Wanted,
     /// Returns the API key and version of the request that waits for the correlation id of a frame.
     pub request_of: &'c dyn Fn(Frame<'_>) -> Option<(i16, i16)>,
+    /// The API key and version of the request whose response is due.
+    pub in_turn: Option<(i16, i16)>,
     /// The most that the ranking may do.
     pub effort: Effort,
 }
 
 impl Clues<'_> {
     const NONE: Clues<'static> =
-        Clues { wanted: Wanted::Any, request_of: &|_| None, effort: Effort::AllLayouts };
+        Clues { wanted: Wanted::Any, request_of: &|_| None, in_turn: None, effort: Effort::AllLayouts };
 }
 
 /// The stages of a ranking. Each takes much longer than the one before.
@@ -156,10 +161,11 @@ impl<'f> Choices<'f> {
         let size = SizeField::of(self.frame, rest.is_empty());
         let following = if clues.effort == Effort::Brief { 0 } else { frames_evidence(catalogue, rest) };
         let mut extents = vec![Extent { frame: self.frame, size, following }];
-        // A number that counts all bytes after it is a size, not a field that has this value by chance.
+        if let Some(inner) = self.frame.inner() {
+            extents.push(Extent { frame: inner, size: SizeField::Twice, following });
+        }
         // Some layout matches the start of any batch, but its checksum shows that it is no message.
         if let Some(whole) = self.scope.bytes()
-            && size != SizeField::Exact
             && !begins_with_batch(whole)
         {
             extents.push(Extent {
@@ -243,18 +249,30 @@ pub(crate) fn rank(catalogue: &Catalogue, choices: Choices<'_>, clues: &Clues<'_
         return ranking;
     }
     let extents = choices.extents(catalogue, clues);
+    let len = choices.scope.bytes().unwrap_or(choices.frame.bytes).len();
+    let readings = |search| {
+        let mut found = Vec::from_iter(extents.iter().flat_map(|one| one.readings(catalogue, clues, search)));
+        // A number that counts all bytes after it is hardly a field that has this value by chance, so only a valid reading
+        // may take it for one.
+        let size = extents[0].size;
+        found.retain(|reading| {
+            reading.size == size
+                || reading.flaw == Flaw::None
+                || size != SizeField::Exact && reading.size != SizeField::Twice
+        });
+        found
+    };
     if clues.effort == Effort::Brief {
-        for extent in &extents {
-            ranking.add(extent.readings(catalogue, clues, Search::Filling));
-        }
+        ranking.add(readings(Search::Filling));
+        ranking.weigh_valid_readings(len, clues.wanted);
         return ranking;
     }
-    let has_header = || extents.iter().any(|one| one.has_plain_header(catalogue, clues));
     let part = match choices.scope {
-        Scope::Anything(input) if input.len() <= MAX_LEN && !has_header() => Some(input),
+        Scope::Anything(input) if input.len() <= MAX_LEN => Some(input),
         _ => None,
     };
-    let starts = part.map(entries::starts).unwrap_or_default();
+    let has_header = part.is_some() && extents.iter().any(|one| one.has_plain_header(catalogue, clues));
+    let starts = part.filter(|_| !has_header).map(entries::starts).unwrap_or_default();
     if extents[0].size.delimits() {
         ranking.add(extents[0].readings(catalogue, clues, Search::Filling));
         if ranking.best().is_some_and(|best| is_convincing(best, &extents[0], &starts)) {
@@ -263,11 +281,16 @@ pub(crate) fn rank(catalogue: &Catalogue, choices: Choices<'_>, clues: &Clues<'_
         ranking.readings.clear();
     }
     ranking.effort = Effort::AllLayouts;
-    for extent in &extents {
-        ranking.add(extent.readings(catalogue, clues, Search::All));
-    }
+    ranking.add(readings(Search::All));
     if let Some(input) = part {
-        ranking.add_parts(catalogue, input, &extents, &starts);
+        if !has_header {
+            ranking.add_parts(catalogue, input, &extents, &starts, clues);
+        } else if extents[0].size != SizeField::Exact && input.len() <= MAX_WITHOUT_BATCH {
+            // The first fields of a body can look like a header.
+            let mut parts = parts::readings(catalogue, input, None, clues.in_turn);
+            parts.retain(Reading::is_valid_without_size);
+            ranking.add(parts);
+        }
         // What the user has specified is not overruled.
         for reading in &mut ranking.readings {
             reading.is_credible &= clues.wanted == Wanted::Any || reading.direction().is_some();
@@ -285,6 +308,7 @@ pub(crate) fn rank(catalogue: &Catalogue, choices: Choices<'_>, clues: &Clues<'_
     {
         ranking.readings.retain(|reading| !reading.is_malformed_response());
     }
+    ranking.weigh_valid_readings(len, clues.wanted);
     ranking
 }
 
@@ -377,11 +401,12 @@ impl Ranking {
         input: &[u8],
         extents: &[Extent<'_>],
         starts: &[EntryStart],
+        clues: &Clues<'_>,
     ) {
         let mut found = entries::readings(catalogue, input, starts);
         if input.len() <= MAX_WITHOUT_BATCH || !found.is_empty() {
             let after_size = (extents[0].size == SizeField::Exact).then(|| extents[0].frame.content());
-            found.extend(parts::readings(catalogue, input, after_size));
+            found.extend(parts::readings(catalogue, input, after_size, clues.in_turn));
         }
         let mut verified = found.iter().filter(|part| part.fit.is_verified);
         if let (Some(only), None) = (verified.next(), verified.next())
@@ -407,6 +432,7 @@ impl Ranking {
 
     /// Adds the messages that the bytes would be after one correction, unless they are explained without that.
     fn add_repaired(&mut self, catalogue: &Catalogue, extents: &[Extent<'_>], wanted: Wanted) {
+        let extents = if extents[0].size == SizeField::Exact { &extents[..1] } else { extents };
         if !wanted.is_responses() && self.best().is_some_and(Reading::is_among_other_bytes) {
             self.effort = Effort::Repairs;
             self.add(extents.iter().filter_map(|extent| extent.repaired_request(catalogue)).collect());
@@ -424,10 +450,15 @@ impl Ranking {
         let is_response = |reading: &&Reading| {
             matches!(reading.subject, Subject::Message { direction: Direction::Response, .. })
         };
-        let response = self.readings.iter().find(is_response)?;
+        let has_extent = |reading: &&Reading| extents.iter().any(|extent| extent.size == reading.size);
+        let response = self.readings.iter().filter(has_extent).find(is_response)?;
         let extent = extents.iter().find(|extent| extent.size == response.size)?;
         let is_settled = self.best().is_some_and(|best| {
-            let is_good = best.flaw.keeps_layout() && !best.fit.is_weak(extent.frame.content().len());
+            let doubts_size = extent.size == SizeField::Exact
+                && best.size == SizeField::Missing
+                && best.direction().is_some();
+            let is_good =
+                best.flaw.keeps_layout() && !best.fit.is_weak(extent.frame.content().len()) && !doubts_size;
             // A sound request stays a request. Only the header of Produce says too little for that.
             let is_request = best.flaw == Flaw::None
                 && best.size.delimits()

@@ -11,7 +11,7 @@ use crate::protocol::schema::{Direction, Form, Payload};
 /// Readings whose scores differ by less are all possible.
 const MARGIN: i32 = 6 * BIT;
 /// A part with less evidence is not worth a hint.
-const MIN_EVIDENCE: i32 = 24 * BIT;
+pub(super) const MIN_EVIDENCE: i32 = 24 * BIT;
 /// The maximum number of weak guesses that are worth a hint.
 const MAX_WEAK: usize = 6;
 /// Names with at most this many other bytes around them match many layouts.
@@ -79,8 +79,36 @@ impl Ranking {
         parts
     }
 
-    /// Says what `input` was taken for if that is a part of a message, or which part it can be.
+    /// Says what `input` was taken for if that is a part of a message, or what else it can be.
     pub fn text(&self, catalogue: &Catalogue, input: &[u8]) -> Option<String> {
+        let texts =
+            Vec::from_iter(self.about_parts(catalogue, input).into_iter().chain(self.about_loser(catalogue)));
+        (!texts.is_empty()).then(|| texts.join("; "))
+    }
+
+    /// Names the damaged message that a valid reading has narrowly beaten, or the valid one that has lost.
+    fn about_loser(&self, catalogue: &Catalogue) -> Option<String> {
+        let shown = self.best()?;
+        let is_loser = |other: &&Reading| {
+            let is_close = other.score + 2 * MARGIN > shown.score;
+            match (shown.is_valid_without_size(), other.is_valid_without_size()) {
+                (true, false) => is_close && other.is_credible && other.flaw != Flaw::None,
+                (false, true) => shown.flaw != Flaw::None && (is_close || other.fit.is_significant()),
+                _ => false,
+            }
+        };
+        let others = self.readings.iter().filter(|other| other.api_key() != shown.api_key());
+        let loser = others.filter(|other| other.direction().is_some()).find(is_loser)?;
+        let Subject::Message { direction, api_key, ref versions } = loser.subject else { return None };
+        let (name, version, direction) = (catalogue.api_name(api_key), versions.end(), direction.word());
+        Some(if loser.flaw == Flaw::None {
+            format!("without a size field, the bytes are also valid as a {direction} of {name} v{version}")
+        } else {
+            format!("the bytes may also be a damaged {direction} of {name} v{version}")
+        })
+    }
+
+    fn about_parts(&self, catalogue: &Catalogue, input: &[u8]) -> Option<String> {
         let parts = self.parts();
         let (first, others) = parts.split_first()?;
         let is_shown = self.best().is_some_and(|best| best.direction().is_none());

@@ -1,6 +1,8 @@
 //! The readings of bytes as a body or a payload.
 
+use super::messages::AWAITED;
 use super::reading::{Flaw, LENGTH, Reading, SizeField, Subject};
+use super::valid::with_payloads;
 use crate::inspect::matching::Part;
 use crate::inspect::matching::evidence::{BIT, End, Fit, Grade, body_fit, tree_fit};
 use crate::inspect::matching::judge::rarity;
@@ -10,7 +12,7 @@ use crate::protocol::decode::{Decoder, Frame};
 use crate::protocol::layout::compiled::Op;
 use crate::protocol::layout::{Catalogue, Kind, builtin};
 use crate::protocol::schema::{Api, Direction, Exchange, Form, payload_names};
-use crate::protocol::tree::{DiagnosticKind, Limits, Tree};
+use crate::protocol::tree::{DiagnosticKind, Limits, ReadAs, Tree};
 use crate::protocol::validate::Validator;
 
 /// The evidence against a part, since most inputs are frames.
@@ -30,10 +32,18 @@ const TINY: usize = 12;
 const MAX_EXTRA: u64 = 8;
 
 /// Returns the readings of bytes as a part. If they begin with a size that counts all others, `after_size` has these.
-pub(super) fn readings(catalogue: &Catalogue, bytes: &[u8], after_size: Option<&[u8]>) -> Vec<Reading> {
+/// The response of the API and version `in_turn` is due.
+pub(super) fn readings(
+    catalogue: &Catalogue,
+    bytes: &[u8],
+    after_size: Option<&[u8]>,
+    in_turn: Option<(i16, i16)>,
+) -> Vec<Reading> {
     let mut found = payloads(catalogue, bytes, after_size.is_some());
     let content = after_size.unwrap_or(bytes);
     for (part, mut fit) in bodies(catalogue, catalogue.apis(), content) {
+        let Part::Body(direction, key, version) = part else { continue };
+        fit = with_payloads(catalogue, content, &ReadAs::Body(direction, key, version), fit);
         if fit.has_error_code && has_foreign_error(catalogue, &part, content) {
             fit.evidence = fit.evidence.saturating_sub(FOREIGN_ERROR);
         }
@@ -52,6 +62,8 @@ pub(super) fn readings(catalogue: &Catalogue, bytes: &[u8], after_size: Option<&
             let is_credible = reading.is_credible;
             reading =
                 Reading { is_credible, ..Reading::new(Subject::Headless(part), SizeField::Exact, flaw, fit) };
+        } else if flaw == Flaw::None && direction == Direction::Response && in_turn == Some((key, version)) {
+            reading = Reading { is_credible: true, ..reading.plus(AWAITED) };
         } else if reading.is_credible && !fit.is_verified && breaks_rule(catalogue, &part, content) {
             reading.score -= BROKEN_RULE;
         }

@@ -86,6 +86,8 @@ pub enum SizeField {
     Missing,
     /// The input or the next frame begins where it says.
     Exact,
+    /// It is exact, and so is a second one after it.
+    Twice,
     /// Other bytes follow where it says that the frame ends.
     Smaller(i32),
     /// The input ends before the frame.
@@ -125,13 +127,14 @@ impl SizeField {
 
     /// Whether something other than the values says where the message begins and ends.
     pub(super) fn delimits(self) -> bool {
-        matches!(self, SizeField::Absent | SizeField::Exact | SizeField::Smaller(_))
+        matches!(self, SizeField::Absent | SizeField::Exact | SizeField::Twice | SizeField::Smaller(_))
     }
 
     fn evidence(self) -> i32 {
         match self {
             SizeField::Absent | SizeField::Missing | SizeField::Miswritten => 0,
-            SizeField::Exact => 4 * LENGTH,
+            // The evidence from a second one makes up for the mistake.
+            SizeField::Exact | SizeField::Twice => 4 * LENGTH,
             // Any small number can be a size. It weighs as much as a correlation id in its place would.
             SizeField::Smaller(size) | SizeField::Larger(size) => length_bits(size.into(), 4) * BIT,
             SizeField::Absurd => -32 * BIT,

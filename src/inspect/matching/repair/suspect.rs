@@ -24,6 +24,8 @@ pub struct Suspect<'s> {
     pub tree: &'s Tree,
     /// Whether only its bytes say what it is. The guess may then be what is wrong.
     pub is_guess: bool,
+    /// Whether that guess is of its API, and not only of its version or of a payload. No repair is then sure.
+    pub has_guessed_api: bool,
     /// The topic of its records, if it names none.
     pub topic: Option<Topic>,
     /// What its request has asked for, if it is a response to a known one.
@@ -41,6 +43,7 @@ impl<'s> Suspect<'s> {
             heading,
             tree,
             is_guess: false,
+            has_guessed_api: false,
             topic: None,
             asked: None,
             is_stored: false,
@@ -66,6 +69,7 @@ pub struct Circumstances {
     following: Vec<u8>,
     asked: Option<Asked>,
     is_guess: bool,
+    has_guessed_api: bool,
     lacks_size: bool,
 }
 
@@ -80,6 +84,7 @@ impl Circumstances {
             following: following[..following.len().min(MAX_FOLLOWING)].to_vec(),
             asked: suspect.asked.cloned(),
             is_guess: suspect.is_guess,
+            has_guessed_api: suspect.has_guessed_api,
             lacks_size,
         }))
     }
@@ -87,10 +92,8 @@ impl Circumstances {
     /// Adds them to a message again. `search` also gets whether that lacks its size field.
     pub fn restore<T>(&self, alone: Suspect<'_>, search: impl FnOnce(&Suspect<'_>, bool) -> T) -> T {
         let input = &[alone.frame.bytes, &self.following].concat();
-        search(
-            &Suspect { input, asked: self.asked.as_ref(), is_guess: self.is_guess, ..alone },
-            self.lacks_size,
-        )
+        let Circumstances { is_guess, has_guessed_api, lacks_size, .. } = *self;
+        search(&Suspect { input, asked: self.asked.as_ref(), is_guess, has_guessed_api, ..alone }, lacks_size)
     }
 }
 
