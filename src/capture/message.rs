@@ -182,6 +182,7 @@ impl Message<'_> {
         self.shows_own_faults().then(|| Suspect {
             input: self.input,
             is_guess,
+            has_guessed_api: is_guess,
             asked: self.asked(),
             ..Suspect::certain(self.frame, self.heading, self.tree)
         })

@@ -62,10 +62,13 @@ impl Presenter<'_> {
         let Repair { repaired, description, is_sure, .. } = match diagnosis.repair {
             Ok(repair) if repair.is_sure || wanted == RepairArg::Guess => repair,
             Ok(_) => {
-                return self.without_repair(
-                    Some(diagnosis),
-                    &"the correction is a guess; --repair=guess applies it",
-                );
+                let reason = if suspect.has_guessed_api {
+                    "the API is a guess, so the correction is too; --repair=guess applies it, or specify the API with \
+                     --api NAME"
+                } else {
+                    "the correction is a guess; --repair=guess applies it"
+                };
+                return self.without_repair(Some(diagnosis), &reason);
             }
             Err(reason) => return self.without_repair(Some(diagnosis), &reason),
         };

@@ -12,7 +12,7 @@ use crate::decoding::conversations::script::valid_frame;
 const APIS: [(i16, i16); 10] =
     [(0, 9), (1, 16), (2, 4), (3, 1), (3, 12), (10, 2), (12, 4), (18, 3), (22, 4), (75, 0)];
 
-fn sure_repairs_of_lone_responses_are_right(sweep: &Sweep) {
+fn sure_repairs_of_a_named_api_are_right(sweep: &Sweep) {
     let mut rng = fastrand::Rng::with_seed(common::seed());
     let cases = sweep.of((0..200).map(|_| rng.u64(..)));
     let mut right = 0;
@@ -24,7 +24,11 @@ fn sure_repairs_of_lone_responses_are_right(sweep: &Sweep) {
         let values = Values::of((Response, key, version), &valid).unwrap();
         let bugs = Vec::from_iter((0..rng.usize(1..=3)).map(|_| Bug::random(rng, values.layout)));
         let faulty = values.frame(&bugs);
-        let ran = kdissect(["--repair", "--show-secrets", "--format", "raw", "-"]).run_with(&faulty);
+        let repair = ["--repair", "--show-secrets", "--format", "raw", "-"];
+        let guessed = kdissect(repair).run_with(&faulty);
+        assert!(guessed.status != 0 || guessed.bytes == faulty, "API {key} v{version}: {}", guessed.errors);
+        let api = ["--response", "--api", &common::catalogue().api_name(key)];
+        let ran = kdissect([&repair[..], &api].concat()).run_with(&faulty);
         // Some bugs give a valid message, and a field that was left out only gets its default.
         if ran.status != 0 || ran.bytes == faulty || ran.errors.contains("default values") {
             continue;
@@ -43,17 +47,17 @@ fn sure_repairs_of_lone_responses_are_right(sweep: &Sweep) {
     assert!(wrong.len() <= 4, "{wrong:#?}");
     assert!(!sweep.is_whole() || right >= 20, "{right}");
 }
-scored_sweep_tests!(sure_repairs_of_lone_responses_are_right, one_in = 200);
+scored_sweep_tests!(sure_repairs_of_a_named_api_are_right, one_in = 200);
 
 #[test]
 #[ignore = "slow"]
-fn a_repair_is_a_guess_if_another_api_comes_close_and_sure_with_the_request() {
+fn a_repair_is_a_guess_without_the_request_and_sure_with_it() {
     // ApiVersions v4 responses whose count is n instead of n+1. With one byte less, zeros fit other APIs as well.
-    for (api, is_guess) in [("0003 0000 000c", false), ("0000 0000 0000", true)] {
+    for api in ["0003 0000 000c", "0000 0000 0000"] {
         let response = format!("00000013 00000009 0000 01 {api} 00 00000000 00");
         let alone = kdissect(["--hex", &response]).run().errors;
-        assert!(alone.contains("a guess") == is_guess && alone.contains("ApiVersions"), "{alone}");
-        assert!(is_guess || alone.contains("ApiKeys at 0x000a seems to be n instead of compact"), "{alone}");
+        assert!(alone.contains("a guess") && alone.contains("ApiVersions"), "{alone}");
+        assert!(!alone.contains("was requested"), "{alone}");
         let request = digits(&valid_frame((Request, 18, 4), 9, "shop", 0));
         let paired = kdissect(["--hex", &format!("{request} {response}")]).run();
         assert!(paired.errors.contains("--repair applies"), "{}", paired.errors);
@@ -62,13 +66,23 @@ fn a_repair_is_a_guess_if_another_api_comes_close_and_sure_with_the_request() {
 
 #[test]
 #[ignore = "slow"]
-fn a_repair_stays_sure_if_the_values_leave_no_doubt() {
-    let mut response = valid_frame((Response, 3, 12), 9, "", 0);
+fn plain_repair_declines_a_guessed_api_and_names_both_ways_on() {
+    let valid = valid_frame((Response, 3, 12), 9, "", 0);
     // The tagged fields of the header are missing.
-    response.remove(8);
-    response[3] -= 1;
-    let ran = kdissect(["--repair", "--format", "raw", "-"]).run_with(&response);
-    assert_eq!(ran.bytes, valid_frame((Response, 3, 12), 9, "", 0), "{}", ran.errors);
+    let mut faulty = valid.clone();
+    faulty.remove(8);
+    faulty[3] -= 1;
+    for bytes in [&faulty[..], &valid[4..]] {
+        let run = |options: &[&str]| kdissect([options, &["--format", "raw", "-"]].concat()).run_with(bytes);
+        let declined = run(&["--repair"]);
+        assert_eq!((declined.status, declined.bytes.len()), (1, 0));
+        assert!(
+            declined.errors.contains("--repair=guess") && declined.errors.contains("--api"),
+            "{declined:?}"
+        );
+        assert_eq!(run(&["--repair=guess"]).bytes, valid);
+        assert_eq!(run(&["--repair", "--response", "--api", "Metadata"]).bytes, valid);
+    }
 }
 
 #[test]

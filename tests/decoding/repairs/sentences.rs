@@ -120,3 +120,31 @@ fn batches_are_no_guessed_secrets() {
     let text = shown(&["--payload", "records"], &message);
     assert!(text.contains("magic int8 = 0") && text.contains(QUINCE), "{text}");
 }
+
+#[test]
+fn no_correction_changes_what_the_sender_has_clearly_said() {
+    let said = |options: &[&str]| {
+        let ran = kdissect(options).run();
+        format!("{}{}", ran.text(), ran.errors)
+    };
+    // librdkafka asks for all topics with four zeros.
+    let all =
+        said(&["--repair=guess", "--hex", "00000016 0003 000c 00000009 000473686f70 00 00000000 01 00 00"]);
+    assert!(all.contains("null (all topics)") && !all.contains("no topics"), "{all}");
+    // UserData follows each topic.
+    let topic = "0006 6f7264657273 00000002 00000003 00000004 ffffffff";
+    let moved = said(&["--payload", "assignment", "--hex", &format!("0001 00000002 {topic} {topic}")]);
+    assert!(moved.contains("!!") && !moved.contains("count of Partitions"), "{moved}");
+}
+
+#[test]
+fn a_placeholder_for_a_checksum_does_not_hide_a_wrong_size() {
+    let mut frame = std::fs::read("samples/clients/java_produce_none.bin").unwrap();
+    let size = u32::from_be_bytes(*frame.first_chunk().unwrap());
+    frame.truncate(4 + size as usize);
+    frame[0x40 + 17..][..4].copy_from_slice(&[0x12, 0x34, 0x56, 0x78]);
+    assert!(!kdissect(["-"]).run_with(&frame).errors.contains("size field"));
+    frame[..4].copy_from_slice(&(size - 9).to_be_bytes());
+    let errors = kdissect(["-"]).run_with(&frame).errors;
+    assert!(errors.contains(&format!("size field is {}, expected {size}", size - 9)), "{errors}");
+}

@@ -505,6 +505,11 @@ impl<'l> Changes<'_, 'l, '_> {
             }
         }
         if site.op() == Some(Op::Array) {
+            // librdkafka writes the null for all topics like this. A broker reads it as null, so no repair may make it empty.
+            let has_special_null = site.definition().absence.is_some_and(|absence| absence.null.is_some());
+            if usual == Encoding::Compact && has_special_null && self.bytes.starts_with(&[0; 4]) {
+                self.add(Change::Null(&[0; 4]), WITHOUT_ONE);
+            }
             self.add(Change::CountInBytes, SLIP + bits(1));
             if self.walk.is_enclosed() {
                 self.add(Change::Uncounted, if site.code == Code::Payload { RARE } else { SLIP + bits(1) });

@@ -22,10 +22,11 @@ use crate::capture::file::is_capture;
 use crate::input::conversation::Framing;
 use crate::input::log::content::is_of_redpanda;
 use crate::inspect::matching::Part;
+use crate::inspect::matching::evidence::{End, fit};
 use crate::inspect::matching::instead::instead;
 use crate::inspect::matching::missing_start::MissingStart;
 use crate::inspect::matching::repair::{
-    Circumstances, Explanation, Repairer, Suspect, Verdict, is_flawed, is_near_id,
+    Circumstances, Explanation, Message, Repairer, Suspect, Verdict, is_flawed, is_near_id, size_hint,
 };
 use crate::protocol::decode::frame::BYTE_ORDER_MARK;
 use crate::protocol::decode::{Decoder, Frame, Heading, Rival};
@@ -429,6 +430,7 @@ fn in_frame(repairer: &mut Repairer<'_>, patient: &Patient<'_>) -> Diagnosis {
     let expected = match heading.direction {
         _ if is_refusal => format!("but {REFUSAL}"),
         Direction::Request => format!("but its header says v{version}"),
+        Direction::Response if patient.suspect.is_guess => format!("not as v{version}"),
         Direction::Response => format!("but v{version} was requested"),
     };
     let rival_api = verdict.rival_api;
@@ -439,6 +441,9 @@ fn in_frame(repairer: &mut Repairer<'_>, patient: &Patient<'_>) -> Diagnosis {
         }
         _ => diagnosis.add_rival(rival),
     }
+    if diagnosis.hint.is_none() && !tree.hides_size() {
+        diagnosis.hint = message.and_then(|message| wrong_size(patient, message));
+    }
     match &mut diagnosis.hint {
         Some(hint) if is_refusal && !hint.contains(REFUSAL) => {
             hint.push(REFUSAL);
@@ -448,6 +453,17 @@ fn in_frame(repairer: &mut Repairer<'_>, patient: &Patient<'_>) -> Diagnosis {
         _ => {}
     }
     diagnosis
+}
+
+/// The hint for a size field that misses the end of the last field, if that ends with the input. A flaw within the fields,
+/// such as a placeholder for a checksum, leaves no repair, but does not make the size right.
+fn wrong_size(patient: &Patient<'_>, (direction, key, version): Message) -> Option<Clauses> {
+    let whole = Frame { bytes: patient.suspect.input, ..patient.suspect.frame };
+    let says = whole.size().filter(|_| !whole.is_whole())?;
+    let (header, body) = patient.catalogue.message_layout(direction, key, version)?;
+    let fit = fit(Frame::unsized_bytes(whole.content()), header, Some(body));
+    let should = i32::try_from(whole.content().len()).ok()?;
+    (fit.end == End::Exact && fit.is_significant()).then(|| size_hint(says, should))
 }
 
 /// Makes a correction a guess unless it also beats the other interpretations of its message. Returns the one to name.

@@ -76,11 +76,16 @@ pub(super) struct Patient<'p> {
 }
 
 impl Patient<'_> {
+    /// Whether a repair is sure, given whether it `is_best` by far for the layout that the message was decoded with.
+    fn is_sure(&self, is_best: bool) -> bool {
+        is_best && !self.suspect.has_guessed_api
+    }
+
     /// The repair of a frame that lacks nothing but its size field.
-    pub fn with_size_alone(&self, is_sure: bool) -> (Repair, ByteMarks) {
+    pub fn with_size_alone(&self, is_best: bool) -> (Repair, ByteMarks) {
         let repaired = Repaired::of_unsized(self.suspect.frame.bytes, self.suspect.tree);
-        let faults = vec![(vec![Cause::Size], wording::no_size(is_sure))];
-        let (repair, marks) = self.completed(repaired, NO_SIZE.to_owned(), is_sure, faults);
+        let faults = vec![(vec![Cause::Size], wording::no_size(self.is_sure(is_best)))];
+        let (repair, marks) = self.completed(repaired, NO_SIZE.to_owned(), is_best, faults);
         (Repair { signature: Some(Signature::of_mistakes(self.suspect, None)), ..repair }, marks)
     }
 
@@ -95,25 +100,20 @@ impl Patient<'_> {
     pub fn repair(
         &self,
         same: &[&Explanation<'_>],
-        is_sure: bool,
+        is_best: bool,
         setting: &Setting<'_>,
     ) -> (Repair, ByteMarks) {
         let mut repaired = same[0].repaired.clone();
         let mut description = wording::explanations(same, setting).to_string();
         // The bytes can be sure although their cause is not.
-        let mut faults = wording::faults(same[0], is_sure && same.len() == 1, setting);
+        let mut faults = wording::faults(same[0], self.is_sure(is_best) && same.len() == 1, setting);
         if self.lacks_size {
             repaired = repaired.with_size();
             description = format!("{NO_SIZE}; also, {description}");
-            faults.insert(
-                0,
-                (
-                    vec![Cause::Size],
-                    wording::no_size(is_sure || self.suspect.heading.placement.rival.is_none()),
-                ),
-            );
+            let is_unrivaled = is_best || self.suspect.heading.placement.rival.is_none();
+            faults.insert(0, (vec![Cause::Size], wording::no_size(self.is_sure(is_unrivaled))));
         }
-        let (mut repair, marks) = self.completed(repaired, description, is_sure, faults);
+        let (mut repair, marks) = self.completed(repaired, description, is_best, faults);
         repair.other_version = same.iter().find_map(|found| found.version.clone());
         repair.signature = Some(Signature::of_mistakes(self.suspect, Some(same[0])));
         let others = same[1..].iter().flat_map(|other| wording::faults(other, false, setting));
@@ -127,14 +127,14 @@ impl Patient<'_> {
         &self,
         mut repaired: Repaired,
         description: String,
-        is_sure: bool,
+        is_best: bool,
         mut faults: Vec<(Vec<Cause>, Fault)>,
     ) -> (Repair, ByteMarks) {
         let Suspect { input, frame, .. } = *self.suspect;
         let written = input.get(..repaired.replaces).unwrap_or(frame.bytes).to_vec();
         let mut decoder = Decoder::for_judging(self.catalogue);
         decoder.topic = self.suspect.topic;
-        let tree = repaired.carry_mask(&mut decoder, self.suspect, &written, is_sure);
+        let tree = repaired.carry_mask(&mut decoder, self.suspect, &written, is_best);
         for (causes, fault) in &mut faults {
             fault.occurrences = occurrences(&repaired.differences, causes);
             // Extra bytes belong to no field, and another version to all.
@@ -174,7 +174,7 @@ impl Patient<'_> {
             repaired,
             written,
             description,
-            is_sure,
+            is_sure: self.is_sure(is_best),
             faults,
             other_causes: Vec::new(),
             consequence: None,

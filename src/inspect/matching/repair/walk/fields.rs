@@ -74,6 +74,13 @@ impl<'l, 'b> Walk<'l, 'b> {
                 _ => {}
             }
         }
+        // No list has a negative partition, so an edit has made this one of other bytes, such as a null after the list.
+        if read.number().is_some_and(i64::is_negative)
+            && !self.edits().is_empty()
+            && is_listed_partition(&site)
+        {
+            return Err(Stop::Misfit);
+        }
         if let Some(slot) = site.definition().slot {
             self.context.set(slot, Some(read.content));
         }
@@ -302,4 +309,15 @@ impl<'l, 'b> Walk<'l, 'b> {
         self.enter_layouts(None, layout, Code::Payload, site.depth);
         Ok(read)
     }
+}
+
+/// Whether a site is an element of a list of partition numbers in a payload, such as an assignment.
+fn is_listed_partition(site: &Site<'_>) -> bool {
+    let layout = site.layout;
+    let is_list = |step: &Step| {
+        step.op == Op::Array
+            && layout.arrays[usize::from(step.target)].element.field == site.field
+            && layout.fields[usize::from(step.field)].role == Some(Role::Partitions)
+    };
+    site.code == Code::Payload && layout.steps.iter().any(is_list)
 }
