@@ -41,7 +41,7 @@ impl TextContent {
         match args.input {
             _ if args.no_size => TextContent::UnsizedFrames,
             InputArg::Frames => TextContent::Frames,
-            _ if args.payload.is_some() => TextContent::Payload,
+            _ if args.takes_tokens => TextContent::Payload,
             _ => TextContent::Anything,
         }
     }
