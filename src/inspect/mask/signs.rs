@@ -7,7 +7,7 @@ use crate::protocol::api_keys::{PRODUCE, SASL_AUTHENTICATE};
 use crate::protocol::codec::frame::client_id;
 use crate::protocol::codec::primitive::{uint32, uvarint};
 use crate::protocol::decode::payload::token_sender;
-use crate::protocol::decode::{Decoder, Frame};
+use crate::protocol::decode::{Decoder, Frame, fills};
 use crate::protocol::layout::{Catalogue, Kind, Layout};
 use crate::protocol::schema::configs::{ConfigValue, is_defined, is_in_names};
 use crate::protocol::schema::{Bindings, Direction};
@@ -118,7 +118,9 @@ pub(crate) fn secrets_of_others(catalogue: &Catalogue, bytes: &[u8]) -> Vec<Rang
                 if !body.has_secret_field() {
                     continue;
                 }
-                for start in body_starts(bytes, direction, body) {
+                for start in
+                    body_starts(bytes, direction, body).filter(|start| fills(&[body], &bytes[*start..]))
+                {
                     decoder.body(&bytes[start..], direction, (api.key, version), &mut tree);
                     if tree.is_sound() && has_plausible_numbers(&bytes[start..], &tree) {
                         let secrets = tree.secret_ranges(&bytes[start..]).into_iter();

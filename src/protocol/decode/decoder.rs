@@ -421,7 +421,7 @@ impl<'c> Decoder<'c> {
             (None, Ok((_, header))) => self.layout(Direction::Request, header.api_key, header.api_version),
             (None, Err(_)) => None,
         };
-        layout.is_some_and(|layout| fills(layout, frame))
+        layout.is_some_and(|layout| fills(&[layout.header, layout.body], frame.content()))
     }
 
     /// Decodes a frame whose header begins with `content`.

@@ -79,14 +79,14 @@ pub(super) fn second_size(fields: &mut FieldDecoder<'_, Tree>) {
     cursor.receiver.close(mark, cursor.pos());
 }
 
-/// Whether the last field of a message ends with the last byte of a frame. Only lengths are read.
-pub(super) fn fills(layout: &MessageLayout<'_>, frame: Frame<'_>) -> bool {
+/// Whether the last field of some consecutive layouts ends with the last byte. Only lengths are read.
+pub(crate) fn fills(layouts: &[&Layout], bytes: &[u8]) -> bool {
     let (scope, mut probe) = (Scope { records: false, ..Scope::FIELDS }, Probe::default());
-    let mut fields = FieldDecoder::new(Cursor::new(frame.content(), 0, &scope, &mut probe));
-    let fits = [layout.header, layout.body]
-        .into_iter()
-        .all(|layout| fields.message(&Route { layout, id: LayoutId::FIRST, flags: Flags::empty() }).is_ok());
-    fits && fields.cursor.left() == 0
+    let mut fields = FieldDecoder::new(Cursor::new(bytes, 0, &scope, &mut probe));
+    let fits = |layout: &&Layout| {
+        fields.message(&Route { layout, id: LayoutId::FIRST, flags: Flags::empty() }).is_ok()
+    };
+    layouts.iter().all(fits) && fields.cursor.left() == 0
 }
 
 /// Decodes the header.

@@ -12,8 +12,8 @@
 //! 6. `protocol/layout/node.rs`, `protocol/tree/mod.rs` and `values.rs`: the nodes, and how their values are read.
 //! 7. `render/message/tree/mod.rs`: the printed line of a node.
 //!
-//! The rest can wait. `fast/` gives the same nodes sooner, `payload/` decodes the formats inside bytes fields, and
-//! `conceal/` hides secrets in malformed frames. `docs/architecture.md` says where nom is used, and where it is not.
+//! The rest can wait. `fast/` gives the same nodes sooner, and `payload/` decodes the formats inside bytes fields.
+//! `docs/architecture.md` says where nom is used, and where it is not.
 
 pub mod cursor;
 pub mod decoder;
@@ -34,4 +34,5 @@ pub use decoder::{Decoder, Heading};
 pub use frame::Frame;
 pub(crate) use interpretation::FrameKind;
 pub use interpretation::Interpretation;
+pub(crate) use message::fills;
 pub use placement::{Placement, Rival};
