@@ -56,6 +56,9 @@ for tool in "${tools[@]}"; do
     command -v "$program" >/dev/null || apt_install "$package" || unavailable+=("$word")
 done
 
+# The recipe for a key log is compiled against OpenSSL.
+[ -f /usr/include/openssl/ssl.h ] || apt_install libssl-dev || unavailable+=(OpenSSL)
+
 # Capturing takes a permission too.
 tcpdump -i any -L >/dev/null 2>&1 || unavailable+=(tcpdump)
 

@@ -2,5 +2,7 @@
 
 mod analysis_layers;
 mod docs;
+#[cfg(target_os = "linux")]
+mod key_log_recipe;
 mod layers;
 mod samples;
