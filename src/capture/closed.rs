@@ -1,7 +1,7 @@
 //! Connections that have ended.
 
 use super::tcp::PacketRef;
-use super::tls::HostNames;
+use super::tls::Certificate;
 use super::{ConnectFailure, ConnectionEnd, Endpoint, FailedHandshake, ProxyRefusal, Time};
 
 /// A connection at its end, or at the end of the capture.
@@ -51,8 +51,8 @@ pub struct ClosedConnection {
     pub failed_handshake: Option<FailedHandshake>,
     /// The end of the validity of the broker's certificate, if that could be read.
     pub certificate_expiry: Option<Time>,
-    /// The names in that certificate, if the handshake failed.
-    pub certificate_names: Option<Box<HostNames>>,
+    /// That certificate, if the handshake failed.
+    pub certificate: Option<Box<Certificate>>,
 }
 
 impl ClosedConnection {

@@ -7,7 +7,7 @@ use super::tcp::Flow;
 use super::tls::certificate::first_certificate;
 use super::tls::content_type::{ALERT, APPLICATION_DATA, CHANGE_CIPHER_SPEC, HANDSHAKE};
 use super::tls::handshake::{self, CERTIFICATE, Messages};
-use super::tls::{Alert, Certificate, Hello, HostNames, TlsConnection, record};
+use super::tls::{Alert, Certificate, Hello, TlsConnection, record};
 use super::{Side, Time};
 
 /// A TLS handshake that one side aborted.
@@ -56,7 +56,7 @@ pub(super) struct Handshake {
     pub may_have_data: bool,
     /// The end of the validity of the broker's certificate.
     pub certificate_expiry: Option<Time>,
-    pub certificate_names: Option<HostNames>,
+    pub certificate: Option<Box<Certificate>>,
 }
 
 /// The records of one side.
@@ -84,14 +84,15 @@ impl Handshake {
             awaits_finished: false,
             may_have_data: false,
             certificate_expiry: None,
-            certificate_names: None,
+            certificate: None,
         }
     }
 
     /// The memory that it takes, in bytes.
     pub fn memory(&self) -> usize {
-        let names = self.certificate_names.as_ref().map_or(0, HostNames::memory);
-        size_of::<Handshake>() + self.messages.memory() + self.hello.capacity() + names
+        let certificate =
+            self.certificate.as_ref().map_or(0, |known| size_of::<Certificate>() + known.memory());
+        size_of::<Handshake>() + self.messages.memory() + self.hello.capacity() + certificate
     }
 
     /// Whether there will be nothing to report.
@@ -207,7 +208,7 @@ impl Handshake {
             {
                 let certificate = Certificate::parse(der, None);
                 self.certificate_expiry = certificate.as_ref().and_then(expiry);
-                self.certificate_names = certificate.map(|certificate| certificate.names);
+                self.certificate = certificate.map(Box::new);
             }
         }
     }

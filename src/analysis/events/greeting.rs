@@ -21,6 +21,7 @@ pub struct Greeting {
     pub server_name: Option<String>,
     /// `None` if the handshake does not show it: it is encrypted, or resumes a session.
     pub certificate: Option<ClientCertificate>,
+    pub certificate_issuer: Option<String>,
     /// The user name of PLAIN or SCRAM.
     pub user: Option<String>,
     pub wrong_nonce: Option<WrongNonce>,

@@ -43,6 +43,8 @@ impl Events<'_> {
                 greeting.offered_version = parameters.offered_version;
                 greeting.server_name = parameters.server_name.as_deref().map(short);
                 greeting.certificate = client_certificate(parameters);
+                greeting.certificate_issuer =
+                    parameters.client_certificate.as_ref().map(|shown| short(&shown.issuer));
                 if unreadable.is_none() && parameters.client_hello.is_some() {
                     greeting.secured = parameters.last_message;
                 }

@@ -78,10 +78,7 @@ impl SessionConnection {
             has_proxy_header: self.proxy.is_header(),
             proxied_client: self.proxy.real_client(),
             failed_handshake,
-            certificate_names: failed_handshake
-                .and(self.encryption.certificate_names())
-                .cloned()
-                .map(Box::new),
+            certificate: failed_handshake.and(self.encryption.certificate()).cloned().map(Box::new),
             certificate_expiry: self.encryption.certificate_expiry,
             has_server_name: self.encryption.has_server_name,
             proxy_refusal: self.proxy_refusal(),

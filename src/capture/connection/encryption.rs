@@ -7,7 +7,7 @@ use crate::capture::handshake::{ALERT_LENGTHS, FailedHandshake, Handshake};
 use crate::capture::tcp::{Flow, PacketRef};
 use crate::capture::tls::content_type::{ALERT, APPLICATION_DATA, HANDSHAKE};
 use crate::capture::tls::handshake::CLIENT_HELLO;
-use crate::capture::tls::{self, Hello, HostNames, TlsConnection};
+use crate::capture::tls::{self, Certificate, Hello, TlsConnection};
 
 /// The length of the header of a TLS record, in bytes.
 const RECORD_HEADER: usize = 5;
@@ -125,9 +125,9 @@ impl Encryption {
         self.handshake.as_ref()?.failure(self.tls.as_deref(), has_ended)
     }
 
-    /// The names in the certificate of the broker, if they could be read and the handshake has not succeeded.
-    pub(super) fn certificate_names(&self) -> Option<&HostNames> {
-        self.handshake.as_ref()?.certificate_names.as_ref().or_else(|| self.tls.as_ref()?.server_names())
+    /// The certificate of the broker, if it could be read and the handshake has not succeeded.
+    pub(super) fn certificate(&self) -> Option<&Certificate> {
+        self.handshake.as_ref()?.certificate.as_deref().or_else(|| self.tls.as_ref()?.server_certificate())
     }
 
     /// The memory that it takes, in bytes.

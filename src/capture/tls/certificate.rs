@@ -13,12 +13,16 @@ use crate::support::escape;
 const EXTENSIONS: u8 = 0xa3;
 
 /// A certificate of a connection.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Certificate {
     /// The distinguished name of the subject (RFC 4514).
     pub subject: String,
+    /// The distinguished name of the CA that has signed it.
+    pub issuer: String,
     /// The hosts that it is for.
     pub names: HostNames,
+    /// The start of the validity period.
+    pub not_before: Timestamp,
     /// The end of the validity period.
     pub not_after: Timestamp,
     /// Whether it had expired when it was sent.
@@ -33,16 +37,22 @@ impl Certificate {
         // The version and the serial number come first, and are not sequences. Version 1 has no version.
         let mut sequences = der::elements(to_be_signed).filter_map(|field| field.content_if(SEQUENCE));
         let _signature_algorithm = sequences.next()?;
-        let _issuer = sequences.next()?;
+        let issuer = der::distinguished_name(sequences.next()?)?;
         let validity = sequences.next()?;
         let subject = sequences.next()?;
         let extensions = der::elements(to_be_signed)
             .find_map(|field| der::elements(field.content_if(EXTENSIONS)?).next()?.content_if(SEQUENCE));
         let names = HostNames::read(subject, extensions.unwrap_or_default());
         let subject = der::distinguished_name(subject)?;
+        let not_before = der::elements(validity).next()?.time()?;
         let not_after = der::elements(validity).nth(1)?.time()?;
         let is_expired = sent.is_some_and(|sent| i128::from(sent.0) > not_after.as_nanosecond());
-        Some(Certificate { subject, names, not_after, is_expired })
+        Some(Certificate { subject, issuer, names, not_before, not_after, is_expired })
+    }
+
+    /// The memory that it owns, in bytes.
+    pub fn memory(&self) -> usize {
+        self.subject.len() + self.issuer.len() + self.names.memory()
     }
 }
 

@@ -1,6 +1,6 @@
 //! A TLS connection: from the streams of both directions to decrypted data.
 
-use super::HostNames;
+use super::Certificate;
 use super::alert::Alert;
 use super::content_type::{ALERT, APPLICATION_DATA, CHANGE_CIPHER_SPEC, HANDSHAKE};
 use super::identify::Attempt;
@@ -160,17 +160,17 @@ impl TlsConnection {
     pub fn memory(&self) -> usize {
         let early = self.early.iter().map(|(bytes, _)| bytes.capacity()).sum::<usize>();
         let waiting = self.waiting.iter().flatten().map(|waiting| waiting.bytes.capacity()).sum::<usize>();
-        let names = self.server_names().map_or(0, HostNames::memory);
+        let certificate = self.server_certificate().map_or(0, Certificate::memory);
         size_of::<TlsConnection>()
             + self.sides.iter().map(Side::memory).sum::<usize>()
             + early
             + waiting
-            + names
+            + certificate
     }
 
-    /// The names in the certificate of the server, if that could be read.
-    pub fn server_names(&self) -> Option<&HostNames> {
-        Some(&self.parameters.certificate.as_ref()?.names)
+    /// The certificate of the server, if that could be read.
+    pub fn server_certificate(&self) -> Option<&Certificate> {
+        self.parameters.certificate.as_ref()
     }
 
     /// The direction of the client, once it is known.

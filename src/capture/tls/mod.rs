@@ -37,7 +37,7 @@ mod suites;
 mod tests;
 
 pub(crate) use alert::Alert;
-pub(crate) use certificate::Certificate;
+pub use certificate::Certificate;
 pub use connection::{Decryption, Event, TlsConnection};
 pub(crate) use hello::Hello;
 pub use host_names::HostNames;

@@ -85,18 +85,28 @@ pub(super) fn report(report: &mut Report<'_>) {
         let reason = if by_client && expired.is_some() { Some("certificate_expired") } else { alert };
         let has_other_cause =
             expired.is_some() || matches!(alert, Some("unknown_ca" | "certificate_expired"));
-        let names = if by_client { CertifiedNames::of(&found.cohorts, cluster) } else { None };
+        let names = if by_client { BrokerCertificate::of(&found.cohorts, cluster) } else { None };
         // With a key log, the handshake shows which certificate the broker rejects.
         let subject = found.cohorts[0].0.identity.subject();
+        let issuer = found.cohorts[0]
+            .1
+            .client_issuer
+            .as_deref()
+            .map_or(String::new(), |name| format!(", issued by {name}"));
         let from_certificate = if let Some(names) = &names {
-            names.describe(finding);
-            if has_other_cause { None } else { names.advice() }
+            names.describe(finding, expired.is_some());
+            if reason == Some("certificate_expired") {
+                None
+            } else {
+                Some(names.advice(alert == Some("unknown_ca")))
+            }
         } else if !by_client && found.all(|identity| identity.certificate == Some(ClientCertificate::Missing))
         {
             finding.and("The broker requested a client certificate, but the client sent none.");
             Some((
                 "The client has no certificate, or withholds it because the broker does not list its CA as \
-                 trusted.",
+                 trusted."
+                    .to_owned(),
                 "Set ssl.keystore.location on the client. If that is already set, check that the broker \
                  trusts the certificate's CA.",
             ))
@@ -104,24 +114,26 @@ pub(super) fn report(report: &mut Report<'_>) {
             && !by_client
             && found.all(|identity| matches!(identity.certificate, Some(ClientCertificate::Expired(_))))
         {
-            finding.and(format!("The client certificate {subject} had expired."));
+            finding.and(format!("The client presented the expired certificate {subject}{issuer}."));
             Some((
-                "The broker rejects the expired client certificate.",
+                "The broker rejects the expired client certificate.".to_owned(),
                 "Renew the client certificate. If it is already renewed, restart the client to load it.",
             ))
         } else if let Some(subject) = subject
             && !by_client
         {
-            finding.and(format!("The client presented the certificate {subject}."));
+            finding.and(format!("The client presented the certificate {subject}{issuer}."));
             Some((
-                "The broker rejects the client certificate.",
-                "Check that the client certificate has not expired, that its key usage allows clientAuth, \
-                 and that its CA is in the broker's ssl.truststore.location.",
+                "The broker rejects the client certificate.".to_owned(),
+                "Check that the issuer of the client certificate is in the broker's ssl.truststore.location, and \
+                 that its key usage allows clientAuth.",
             ))
         } else {
             None
         };
-        if let Some((cause, remedy)) = from_certificate.or_else(|| advice(by_client, reason)) {
+        if let Some((cause, remedy)) = from_certificate {
+            finding.because(cause, remedy);
+        } else if let Some((cause, remedy)) = advice(by_client, reason) {
             finding.because(cause, remedy);
         }
         if let Some(names) = &names {
@@ -133,7 +145,11 @@ pub(super) fn report(report: &mut Report<'_>) {
                 false
             }
             Some("unrecognized_name" | "handshake_failure" | "internal_error" | "access_denied") => true,
-            _ => by_client && expired.is_none(),
+            _ => {
+                by_client
+                    && expired.is_none()
+                    && names.as_ref().is_none_or(|names| names.wanted.is_covered != Some(true))
+            }
         };
         if name_matters && subject.is_none() && found.lacks_server_name() {
             finding.and("The ClientHello had no server name (SNI).").action +=
@@ -154,12 +170,17 @@ pub(super) fn report(report: &mut Report<'_>) {
     }
 }
 
+const TRUST_CA: &str = "If you trust the CA, add it to ssl.truststore.location. Make sure that the broker sends the \
+                        full certificate chain.";
 const NAME_REMEDY: &str = "Use a host name from the certificate in bootstrap.servers and advertised.listeners, or \
                            reissue the certificate with the missing subject alternative name (SAN).";
 
-/// The names in the certificate of a broker, beside the one that a client wanted.
-struct CertifiedNames {
+/// The certificate of a broker, beside the name that a client wanted.
+struct BrokerCertificate {
     certified: Vec<String>,
+    issuer: String,
+    /// The start of its validity, if a client rejected it before that.
+    valid_from: Option<jiff::Timestamp>,
     wanted: WantedName,
 }
 
@@ -180,11 +201,12 @@ enum NameSource {
     Address,
 }
 
-impl CertifiedNames {
+impl BrokerCertificate {
     /// Prefers connections whose name the certificate lacks.
-    fn of(cohorts: &[(&Traits, &Cohort)], cluster: &Cluster) -> Option<CertifiedNames> {
-        let all = cohorts.iter().filter_map(|(traits, _)| {
-            let names = traits.certificate_names.as_deref()?;
+    fn of(cohorts: &[(&Traits, &Cohort)], cluster: &Cluster) -> Option<BrokerCertificate> {
+        let all = cohorts.iter().filter_map(|(traits, cohort)| {
+            let certificate = traits.certificate.as_deref()?;
+            let names = &certificate.names;
             let broker = traits.route.1;
             let sent = traits.identity.server_name.clone().filter(|name| !name.is_empty());
             let (source, host) = match (sent, advertised_host(broker, cluster)) {
@@ -193,13 +215,22 @@ impl CertifiedNames {
                 (None, None) => (NameSource::Address, broker.address.to_string()),
             };
             let wanted = WantedName { is_covered: names.covers(&host), source, host };
-            Some(CertifiedNames { certified: names.iter().map(str::to_owned).collect(), wanted })
+            let is_early = cohort
+                .evidence
+                .last()
+                .is_some_and(|time| time.as_secs() < certificate.not_before.as_second());
+            Some(BrokerCertificate {
+                certified: names.iter().map(str::to_owned).collect(),
+                issuer: short(&certificate.issuer),
+                valid_from: is_early.then_some(certificate.not_before),
+                wanted,
+            })
         });
         all.min_by_key(|names| names.wanted.is_covered != Some(false))
     }
 
-    /// Adds the names to the evidence.
-    fn describe(&self, finding: &mut Finding) {
+    /// Adds the names, the issuer and the validity to the evidence.
+    fn describe(&self, finding: &mut Finding, is_expired: bool) {
         finding.fact("certificateNames", self.certified.clone());
         let WantedName { host, source, is_covered } = &self.wanted;
         finding.fact("hostName", short(host));
@@ -215,21 +246,49 @@ impl CertifiedNames {
             let only = if *is_covered == Some(false) { " only" } else { "" };
             finding.and(format!("The broker's certificate covers{only} {}.", listed(&self.certified)));
         }
+        let validity = match self.valid_from {
+            Some(start) => format!(", and is not valid before {start}"),
+            None if is_expired => String::new(),
+            None => ", and was within its validity period".to_owned(),
+        };
+        finding
+            .and(format!("The certificate was issued by {}{validity}.", self.issuer))
+            .fact("certificateIssuer", &*self.issuer);
     }
 
-    /// The likely cause that the names suggest if there is no other one, and its remedy.
-    fn advice(&self) -> Option<(&'static str, &'static str)> {
+    /// The likely cause and its remedy, if the certificate has not expired. `is_untrusted` is whether the alert says
+    /// that the CA is unknown.
+    fn advice(&self, is_untrusted: bool) -> (String, &'static str) {
+        let issuer = &self.issuer;
         match (self.wanted.is_covered, self.wanted.source) {
-            (Some(false), NameSource::Hello | NameSource::Metadata) => {
-                Some(("Host name verification fails on the client.", NAME_REMEDY))
+            _ if is_untrusted => {
+                (format!("The client does not trust the CA of the broker's certificate, {issuer}."), TRUST_CA)
             }
-            // A client without a server name can have used another one, from its bootstrap servers.
-            (Some(true), NameSource::Hello) => Some((
-                "The host name matches, so the client may not trust the certificate's CA.",
+            (Some(false), NameSource::Hello | NameSource::Metadata) => {
+                ("Host name verification fails on the client.".to_owned(), NAME_REMEDY)
+            }
+            _ if self.valid_from.is_some() => (
+                "The broker's certificate is not valid yet.".to_owned(),
+                "Check the clocks of the client and the CA, or use a certificate that is already valid.",
+            ),
+            (Some(true), NameSource::Hello) => (
+                format!("The host name matches, so the client probably does not trust the issuer, {issuer}."),
                 "Check that the CA is in ssl.truststore.location and that the broker sends the full \
                  chain. The client log has the exact reason.",
-            )),
-            _ => None,
+            ),
+            // A client without a server name can have used another one, from its bootstrap servers.
+            (Some(true), _) => (
+                format!(
+                    "The certificate covers this address, so the client probably does not trust the issuer, {issuer}."
+                ),
+                "Check that the CA is in ssl.truststore.location and that the broker sends the full chain. If \
+                 the client connects by another host name, the certificate must cover that too.",
+            ),
+            _ => (
+                format!("The client does not trust the issuer, {issuer}, or expects another host name."),
+                "Find the reason in the client log. Check that the certificate covers the host name, and that \
+                 its CA is in ssl.truststore.location.",
+            ),
         }
     }
 
@@ -262,11 +321,9 @@ fn advice(by_client: bool, alert: Option<&str>) -> Option<(&'static str, &'stati
             "The broker's certificate has expired, according to the client's clock.",
             "Renew the broker's certificate, or correct the client's clock if it is wrong.",
         ),
-        (true, Some("unknown_ca")) => (
-            "The client does not trust the CA of the broker's certificate.",
-            "If you trust the CA, add it to ssl.truststore.location. Make sure that the broker sends the \
-             full certificate chain.",
-        ),
+        (true, Some("unknown_ca")) => {
+            ("The client does not trust the CA of the broker's certificate.", TRUST_CA)
+        }
         (_, Some("protocol_version" | "insufficient_security")) => (
             "The client and the broker have no TLS version or cipher suite in common.",
             "Compare the client's TLS versions with the broker's ssl.enabled.protocols. Upgrade the older \
@@ -410,7 +467,12 @@ mod tests {
 
     /// The detail and the action if a client answers the certificate with an alert.
     fn rejected(name: &str, alert: u8) -> (String, String) {
+        rejected_after(5, name, alert)
+    }
+
+    fn rejected_after(years: i64, name: &str, alert: u8) -> (String, String) {
         let mut talk = checked();
+        talk.wait(years * 365 * 86_400_000);
         talk.metadata(50001, "10.0.0.2", &[]);
         certify(&mut talk, 50000, name);
         talk.send(50000, true, &[0x15, 3, 3, 0, 2, 2, alert]);
@@ -439,5 +501,17 @@ mod tests {
                 .0
                 .contains("advertised as 10.0.0.2. The broker's certificate covers only")
         );
+    }
+
+    #[test]
+    fn only_causes_that_the_certificate_allows_are_offered() {
+        const BAD_CERTIFICATE: u8 = 42;
+        let detail = |years| rejected_after(years, "b1.kafka.example", BAD_CERTIFICATE).0;
+        let current = detail(5);
+        assert!(
+            current.contains("does not trust the issuer, CN=") && !current.contains("expir"),
+            "{current}"
+        );
+        assert!(detail(0).contains("not valid yet") && detail(150).contains("has expired"));
     }
 }

@@ -7,7 +7,7 @@ use crate::analysis::findings::Evidence;
 use crate::analysis::findings::report::Route;
 use crate::analysis::findings::tools::rows::Rows;
 use crate::analysis::intervals::Periods;
-use crate::capture::tls::HostNames;
+use crate::capture::tls::Certificate;
 use crate::capture::{Duration, Endpoint, Side, Time};
 use crate::support::budget::{Budget, HeapSize, Table};
 
@@ -29,8 +29,8 @@ pub struct Traits {
     pub client: Option<ClientKey>,
     pub identity: ConnectionIdentity,
     pub fate: Fate,
-    /// The names in the certificate of the broker, if the handshake failed.
-    pub certificate_names: Option<Box<HostNames>>,
+    /// The certificate of the broker, if the handshake failed.
+    pub certificate: Option<Box<Certificate>>,
     /// Whether the filter selects them. Others only serve for comparison.
     pub is_selected: bool,
 }
@@ -53,6 +53,8 @@ pub struct Cohort {
     pub offered: String,
     /// The time at which the certificate of the broker expires.
     pub expiry: Option<Time>,
+    /// The issuer of the client's certificate, if the handshake failed.
+    pub client_issuer: Option<String>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
@@ -79,7 +81,7 @@ pub struct SlowPhases {
 
 impl HeapSize for Traits {
     fn heap_size(&self) -> usize {
-        self.identity.heap_size() + self.certificate_names.as_deref().map_or(0, HostNames::memory)
+        self.identity.heap_size() + self.certificate.as_deref().map_or(0, Certificate::memory)
     }
 }
 
@@ -113,7 +115,7 @@ impl Cohorts {
             client: history.closed.client,
             identity: identity.clone(),
             fate: history.fate,
-            certificate_names: connection.certificate_names.clone(),
+            certificate: connection.certificate.clone(),
             is_selected,
         };
         match history.fate {
@@ -217,6 +219,9 @@ impl Cohort {
                 self.needs_no_login |=
                     connection.has_handshake && matches!(history.fate, Fate::Worked | Fate::Denied)
             }
+        }
+        if matches!(history.fate, Fate::HandshakeFailed { .. }) {
+            self.client_issuer.clone_from(&history.closed.greeting.certificate_issuer);
         }
         self.expiry = connection.certificate_expiry.or(self.expiry);
     }
