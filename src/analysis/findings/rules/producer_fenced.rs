@@ -261,7 +261,15 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                 } else {
                     // An outage can make a producer start again, but it does not start a second one.
                     finding.with_role(Role::Independent);
-                    format!("Client {}", cluster.client_name(start.client))
+                    let host = cluster.client(start.client).address;
+                    let own_host = cluster.client(failure.client).address;
+                    let name = cluster.client_name(start.client);
+                    if name == cluster.client_name(failure.client) {
+                        finding.and(format!("The fenced producer ran on host {own_host}."));
+                        format!("Another client {name}, on host {host},")
+                    } else {
+                        format!("Client {name}")
+                    }
                 };
                 finding
                     .and(format!("{other} initialized the same transactional id."))
@@ -455,5 +463,38 @@ mod tests {
         };
         assert!(is_suspected(1000, 7));
         assert!(!is_suspected(1000, 6) && !is_suspected(61_000, 7));
+    }
+
+    #[test]
+    fn two_producers_with_one_client_id_are_named_by_their_hosts() {
+        let detail = |second: &'static str| {
+            let mut talk = checked();
+            let id = text("TransactionalId", "payments-1");
+            for (host, client_id) in [(8, "ledger"), (9, second)] {
+                talk.client_host = host;
+                talk.client_id = client_id;
+                let started = [int("ProducerId", 7), int("ProducerEpoch", host.into())];
+                talk.exchange(
+                    50000 + u16::from(host),
+                    ("InitProducerId", 3),
+                    1,
+                    &[id.clone(), int("ProducerId", -1)],
+                    &started,
+                );
+            }
+            talk.client_id = "ledger";
+            talk.exchange(
+                50008,
+                ("EndTxn", 3),
+                1,
+                &[id, int("ProducerId", 7), int("ProducerEpoch", 8)],
+                &[int("ErrorCode", 90)],
+            );
+            talk.details().remove(0).1
+        };
+        assert!(
+            detail("ledger").contains("host 10.0.0.8. Another client ledger, on host 10.0.0.9, initialized")
+        );
+        assert!(detail("audit").contains("Client audit initialized"));
     }
 }

@@ -72,7 +72,7 @@ impl<'f> Block<'f> {
     /// Names all findings but the worst: "2 more, for clients a and b".
     pub fn others(&self) -> Option<String> {
         let others = self.findings.get(1..).filter(|others| !others.is_empty())?;
-        let mut text = format!("{} more, for {}", others.len(), subjects(others));
+        let mut text = format!("{} more, for {}", others.len(), subjects_among(others, &self.findings));
         // The subject alone does not tell the findings of one client or broker apart.
         for (name, noun) in [
             ("follower", "follower"),
@@ -108,7 +108,24 @@ impl<'f> Block<'f> {
 
 /// The subjects of findings: "clients a and b".
 pub(super) fn subjects(findings: &[&Finding]) -> String {
-    let all = Vec::from_iter(findings.iter().map(|finding| subject_name(&finding.subject)));
+    subjects_among(findings, findings)
+}
+
+/// Names the host of a client too if one of the `context` has the same client id on another host.
+fn subjects_among(findings: &[&Finding], context: &[&Finding]) -> String {
+    let mut namesakes: HashMap<_, HashSet<&Subject>> = HashMap::default();
+    for finding in context {
+        namesakes.entry(subject_name(&finding.subject)).or_default().insert(&finding.subject);
+    }
+    let all = Vec::from_iter(findings.iter().map(|finding| {
+        let name = subject_name(&finding.subject);
+        match &finding.subject {
+            Subject::Client { address, .. } if name.0 == "client" && namesakes[&name].len() > 1 => {
+                (name.0, format!("{} at {address}", name.1))
+            }
+            _ => name,
+        }
+    }));
     let lists = distinct(all.iter().map(|(noun, _)| *noun)).into_iter().map(|noun| {
         let names = all.iter().filter(|(own, _)| *own == noun).map(|(_, name)| name.clone());
         named(noun, &distinct(names))
