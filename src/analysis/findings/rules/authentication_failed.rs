@@ -59,11 +59,13 @@ fn report_refusals(logins: &Logins<'_>, report: &mut Report<'_>) {
         if failure.success.take().is_some() {
             failure.ending = Ending::Open;
         }
-        let may_be_older = report.may_lack_earlier(failure.client, &failure.evidence);
+        let may_be_older =
+            failure.earlier_success.is_none() && report.may_lack_earlier(failure.client, &failure.evidence);
         let finding = report.add_failure(&KIND, &failure).contrasted();
         let broker = failure.broker;
         let failed = refused.get(&(failure.client, broker, failure.code)).copied().unwrap_or_default();
-        add_outcome(finding, failed, logins.get(&(failure.client, broker.port)), may_be_older);
+        let own_logins = logins.get(&(failure.client, broker.port));
+        add_outcome(finding, failed, own_logins, may_be_older);
         let Some((traits, cohort)) = failed.first() else { continue };
         if let Fate::LoginRefused { wrong_nonce: Some(nonce), .. } = traits.fate {
             explain_nonce(finding, nonce);
@@ -99,6 +101,36 @@ fn report_refusals(logins: &Logins<'_>, report: &mut Report<'_>) {
                 .advise(advice(asked)),
         };
         finding.fact("mechanism", &**asked);
+        if let Some(success) = failure.earlier_success
+            && finding.severity == Error
+            && !has_other_credentials(traits, own_logins)
+        {
+            finding.worked_until("The client had authenticated earlier, and worked at least", success);
+            explain_change(finding, asked);
+        }
+    }
+}
+
+/// Whether a connection with the same client id was served as another user, or with another mechanism.
+fn has_other_credentials(failed: &Traits, logins: Option<&Vec<(&Traits, &Cohort)>>) -> bool {
+    let mut served = logins.into_iter().flatten().filter(|(_, cohort)| cohort.served.last().is_some());
+    served.any(|(other, _)| {
+        other.identity.user != failed.identity.user || other.identity.mechanism != failed.identity.mechanism
+    })
+}
+
+fn explain_change(finding: &mut Finding, mechanism: &str) {
+    if mechanism == "PLAIN" || mechanism.starts_with("SCRAM-") {
+        finding.because(
+            "The password was changed, or the user was removed.",
+            "Find out who changed the user's credentials, on the brokers or in the client. If the password was \
+             rotated, put the new one in sasl.jaas.config and restart the client.",
+        );
+    } else {
+        finding.because(
+            "The credentials have expired, or were changed or revoked.",
+            format!("Find out what changed at that time. {}", advice(mechanism)),
+        );
     }
 }
 
@@ -327,5 +359,30 @@ mod tests {
             talk.findings().iter().find(|found| found.kind.id == "authentication-failed").unwrap().severity
         };
         assert_eq!([None, Some(1500), Some(30_000)].map(severity), [Error, Info, Warning]);
+    }
+
+    #[test]
+    fn a_password_that_has_worked_was_changed() {
+        let detail = |earlier_user: Option<&str>| {
+            let mut talk = checked();
+            let log_in = |talk: &mut Talk, port, user: &str, error| {
+                let token = [("AuthBytes", Value::Bytes(format!("\0{user}\0secret").into()))];
+                talk.exchange(port, ("SaslHandshake", 1), 1, &[text("Mechanism", "PLAIN")], &[]);
+                talk.exchange(port, ("SaslAuthenticate", 1), 1, &token, &[int("ErrorCode", error)]);
+            };
+            if let Some(user) = earlier_user {
+                log_in(&mut talk, 50000, user, 0);
+                talk.produce(50000, 1, 0);
+            }
+            talk.wait(3000);
+            log_in(&mut talk, 50001, "ada", 58);
+            talk.findings().remove(0).detail
+        };
+        let changed = detail(Some("ada"));
+        assert!(
+            changed.contains("until 3.00 s before") && changed.contains("password was changed"),
+            "{changed}"
+        );
+        assert!(!detail(Some("bob")).contains("changed") && !detail(None).contains("changed"));
     }
 }

@@ -28,6 +28,8 @@ pub(super) static KIND: Kind = Kind {
     proof: Proof::EXCHANGE,
 };
 
+const REVOKED: &str = "Access was revoked: an ACL was removed or changed, or one that denies it was added.";
+
 pub(super) fn report(report: &mut Report<'_>) {
     let Report { cluster, catalogue, .. } = *report;
     let denied = report.cohorts.gather(|traits| match traits.fate {
@@ -45,6 +47,16 @@ pub(super) fn report(report: &mut Report<'_>) {
             .contrasted()
             .and(format!("The denied request was {api}{user}."))
             .known("principal", principal);
+        if let Some(success) = failure.earlier_success {
+            finding.worked_until("This client's access worked", success);
+        }
+        if failure.success.is_some() && failure.earlier_success.is_some() {
+            finding.because(
+                "Access was revoked for a while, as when an ACL is deleted and added again.",
+                "Find out who changed the ACLs at that time. Check that the application retried the rejected requests.",
+            );
+            continue;
+        }
         if failure.success.is_some() {
             finding.because(
                 "Access was granted only after the client had started.",
@@ -53,7 +65,7 @@ pub(super) fn report(report: &mut Report<'_>) {
             );
             continue;
         }
-        if may_be_older {
+        if may_be_older && failure.earlier_success.is_none() {
             finding.standing();
         }
         let anonymous =
@@ -79,6 +91,9 @@ pub(super) fn report(report: &mut Report<'_>) {
                         "Use a listener that authenticates clients, with SASL or TLS.",
                     )
                 };
+            if failure.earlier_success.is_some() {
+                finding.infer(REVOKED);
+            }
             finding
                 .and(lack)
                 .infer("The client is not authenticated, so its principal is ANONYMOUS.")
@@ -86,6 +101,15 @@ pub(super) fn report(report: &mut Report<'_>) {
                     "{action} Do not add an ACL for ANONYMOUS, which would give everyone access."
                 ))
                 .fact("principal", "ANONYMOUS");
+        } else if failure.earlier_success.is_some() {
+            let access = needed(failure, &api).unwrap_or("this operation");
+            finding.because(
+                REVOKED,
+                format!(
+                    "Find out who changed the ACLs (kafka-acls.sh --list). If the client should still have access, \
+                     restore its ACL for {access}."
+                ),
+            );
         } else if let Some(access) = needed(failure, &api) {
             finding.advise(format!(
                 "If the resource name is correct and the client should have access, add an ACL for \
@@ -177,5 +201,25 @@ mod tests {
         };
         assert_eq!(causes(true), [("not-authorized", Error)]);
         assert_eq!(causes(false), [("not-authorized", Error), ("metadata-storm", Warning)]);
+    }
+
+    #[test]
+    fn access_was_revoked_only_if_the_same_operation_had_worked() {
+        let detail = |earlier: fn(&mut Talk)| {
+            let mut talk = checked();
+            talk.log_in(50000, "GSSAPI", &[]);
+            earlier(&mut talk);
+            talk.wait(2000);
+            talk.produce(50000, 1, 29);
+            talk.findings().remove(0).detail
+        };
+        let revoked = detail(|talk| talk.produce(50000, 1, 0));
+        assert!(
+            revoked.contains("worked until 2.00 s before") && revoked.contains("was revoked"),
+            "{revoked}"
+        );
+        assert!(!detail(|talk| talk.fetch(0, 1, 1, &[])).contains("revoked"));
+        assert!(!detail(|talk| talk.write_to(50000, "stock")).contains("revoked"));
+        assert!(!detail(|talk| talk.metadata(50000, "10.0.0.2", &[])).contains("revoked"));
     }
 }

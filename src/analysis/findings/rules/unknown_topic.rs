@@ -1,8 +1,9 @@
 //! Requests for a topic that does not exist.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use super::prelude::*;
+use crate::analysis::findings::views::failures::EarlierSuccess;
 
 pub(super) static KIND: Kind = Kind {
     id: "unknown-topic",
@@ -29,6 +30,8 @@ pub(super) static KIND: Kind = Kind {
 
 /// Clients ask for a new topic several times until it exists.
 const REPEATED: u64 = 10;
+const AFTER_DELETION: &str = "Find out who deleted the topic. If that was intended, stop its clients. Otherwise, \
+                              create it again, which does not bring back its records.";
 
 /// The topics that their last Metadata response calls unknown, with the time of that response.
 pub(super) struct State(Rows<TopicKey, Option<Time>, 0>);
@@ -50,20 +53,30 @@ impl Observer for State {
 }
 
 impl State {
-    /// The topics that were listed, written or read, but not since Metadata last called them unknown.
-    fn deleted(&self, report: &Report<'_>) -> BTreeSet<TopicKey> {
+    /// The topics that were listed, written or read, but not since Metadata last called them unknown. Each has its last
+    /// write or read, if there was one.
+    fn deleted(&self, report: &Report<'_>) -> BTreeMap<TopicKey, Option<EarlierSuccess>> {
         let Report { cluster, ledger, .. } = *report;
-        let mut last_growth: BTreeMap<TopicKey, Option<Time>> = BTreeMap::new();
+        let mut last_use: BTreeMap<TopicKey, Option<EarlierSuccess>> = BTreeMap::new();
+        let mut add = |topic: TopicKey, success: Option<EarlierSuccess>| {
+            let last = last_use.entry(cluster.canonical(topic)).or_default();
+            *last = last.iter().copied().chain(success).max_by_key(|success| success.time);
+        };
         for (partition, log) in ledger.logs().filter(|(_, log)| log.end.is_some()) {
-            let last = last_growth.entry(cluster.canonical(partition.topic)).or_default();
-            *last = log.growth.and_then(|[_, last]| last.time).max(*last);
+            let time = log.growth.and_then(|[_, last]| last.time);
+            add(partition.topic, time.map(|time| EarlierSuccess { time, is_inferred: false }));
+        }
+        for failure in report.refused(&KIND).filter(|failure| failure.earlier_success.is_some()) {
+            if let Some(topic) = failure.topic {
+                add(topic, failure.earlier_success);
+            }
         }
         let unknown = self.0.iter().map(|(topic, time)| (cluster.canonical(topic), *time));
-        let deleted = unknown.filter(|(topic, time)| match last_growth.get(topic) {
-            Some(last) => last <= time,
+        let deleted = unknown.filter(|(topic, time)| match last_use.get(topic) {
+            Some(last) => last.map(|last| last.time) <= *time,
             None => cluster.topic(*topic).is_some_and(|known| known.partition_count.is_some()),
         });
-        deleted.map(|(topic, _)| topic).collect()
+        deleted.map(|(topic, _)| (topic, last_use.get(&topic).copied().flatten())).collect()
     }
 }
 
@@ -82,14 +95,30 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let is_missing =
             |index: &i32| count.is_some_and(|count| !(0..i64::from(count)).contains(&i64::from(*index)));
         let missing = listed(indexes().filter(is_missing));
-        if failure.success.is_some() {
+        let deletion = failure.topic.and_then(|topic| deleted.get(&cluster.canonical(topic)));
+        // A success says nothing about a partition that the topic does not have.
+        let earlier_success = if missing.is_empty() { failure.earlier_success } else { None };
+        if let Some(success) = earlier_success.or(deletion.copied().flatten())
+            && Some(success.time) <= failure.evidence.first()
+        {
+            finding.worked_until("Requests for the topic worked", success);
+        }
+        if failure.success.is_some() && earlier_success.is_some() {
+            finding.advise(
+                "Check whether the topic was deleted and created again, or whether a restart or a reassignment moved \
+                 its partitions.",
+            );
+        } else if failure.success.is_some() {
             finding
                 .advise("To avoid this delay, create topics and partitions before starting their clients.");
-        } else if failure.topic.is_some_and(|topic| deleted.contains(&cluster.canonical(topic))) {
-            finding.and("The topic existed earlier in the capture, but Metadata no longer lists it.").because(
-                "The topic was deleted.",
-                "Find out who deleted the topic. If that was intended, stop its clients. Otherwise, create it \
-                 again, which does not bring back its records.",
+        } else if deletion.is_some() {
+            finding
+                .and("The topic existed earlier in the capture, but Metadata no longer lists it.")
+                .because("The topic was deleted.", AFTER_DELETION);
+        } else if failure.code == UNKNOWN_TOPIC_ID && earlier_success.is_some() {
+            finding.because(
+                "The topic with this id was deleted.",
+                format!("If the topic was recreated, restart any clients that still use the old topic id. {AFTER_DELETION}"),
             );
         } else if failure.code == UNKNOWN_TOPIC_ID {
             finding.because(
@@ -116,6 +145,8 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                 "Check whether the topic was deleted or created during the capture, or whether \
                  this broker has stale metadata.",
             );
+        } else if earlier_success.is_some() {
+            finding.advise("Check with kafka-topics.sh --describe whether the topic was deleted or its partitions moved.");
         } else if failure.api != METADATA && !failure.partitions.is_empty() {
             finding.and(format!("The client asked for partition {}.", listed(indexes()))).advise(
                 "Check with kafka-topics.sh --describe that the topic exists and has this partition.",
@@ -187,5 +218,33 @@ mod tests {
         assert!(action(|talk| talk.fetch(5, 0, 5, &[])).starts_with("Find out who deleted"));
         assert!(action(|talk| talk.metadata(50000, "10.0.0.2", &[])).starts_with("Find out who deleted"));
         assert!(action(|talk| talk.write_to(50000, "stock")).starts_with("Create the topic"));
+    }
+
+    #[test]
+    fn a_name_that_fails_right_after_a_topic_id_was_deleted() {
+        let detail = |pause: i64, error: i64| {
+            let mut talk = checked();
+            let id = |path| (path, Value::Uuid([7; 16]));
+            for code in [0, error] {
+                let request = [int("Acks", -1), id("TopicData.TopicId"), (RECORDS, records(1, 10, |_| {}))];
+                talk.exchange(
+                    50000,
+                    ("Produce", 13),
+                    1,
+                    &request,
+                    &[id("Responses.TopicId"), int(PRODUCE_ERROR, code)],
+                );
+            }
+            talk.wait(pause);
+            let talk = talk
+                .repeat(10, 500, |talk, _| talk.metadata(50000, "10.0.0.2", &[int("Topics.ErrorCode", 3)]));
+            talk.details().into_iter().find(|(id, _)| *id == "unknown-topic").unwrap().1
+        };
+        let deleted = detail(1000, 100);
+        assert!(
+            deleted.contains("worked until 1.00 s before") && deleted.contains("was deleted"),
+            "{deleted}"
+        );
+        assert!(!detail(1000, 0).contains("deleted") && !detail(11_000, 100).contains("deleted"));
     }
 }

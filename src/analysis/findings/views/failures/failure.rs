@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::attempts::LONG;
 use super::meaning::Meaning;
+use super::successes::EarlierSuccess;
 use crate::analysis::Protocol;
 use crate::analysis::cluster::{ClientKey, ClusterKey, GroupKey, PartitionKey, TopicKey, TransactionKey};
 use crate::analysis::events::{Batches, Details, Exchange, Produced, Refusal, Stamp};
@@ -59,6 +60,8 @@ pub(in crate::analysis::findings) struct Failure {
     /// The most refusals in one episode.
     pub attempts: u64,
     pub ending: Ending,
+    /// The last success before the first refusal.
+    pub earlier_success: Option<EarlierSuccess>,
     /// The response that ended the last episode.
     pub success: Option<Stamp>,
     /// Whether an episode lasted for [`LONG`].
@@ -198,6 +201,7 @@ impl Failure {
             attempts: 0,
             records: 0,
             ending: Ending::Unknown,
+            earlier_success: None,
             success: None,
             is_long: false,
             responses: 0,

@@ -7,6 +7,7 @@ mod attempts;
 mod failure;
 mod meaning;
 mod reporting;
+mod successes;
 #[cfg(test)]
 mod tests;
 
@@ -16,6 +17,8 @@ use attempts::Attempts;
 pub(in crate::analysis::findings) use attempts::view_since;
 pub(in crate::analysis::findings) use failure::{Ending, Failure, MAX_MESSAGE, combined};
 pub(in crate::analysis::findings) use meaning::Meaning;
+pub(in crate::analysis::findings) use successes::EarlierSuccess;
+use successes::Successes;
 
 use crate::analysis::cluster::{
     ClientKey, Cluster, ClusterKey, GroupKey, PartitionKey, TopicKey, TransactionKey,
@@ -39,6 +42,7 @@ pub(in crate::analysis::findings) struct Failures {
     /// The clients that have such episodes. Successes of others need not be looked at.
     failing: Rows<ClientKey, Failing, 0>,
     ended: Ended,
+    successes: Successes,
     /// Charges the budget for each broker and partition that failures name.
     places: Rows<Place, (), 32>,
     /// The highest number of a connection so far.
@@ -86,6 +90,7 @@ impl Failures {
             open: Rows::new(budget),
             failing: Rows::new(budget),
             ended,
+            successes: Successes::new(budget),
             places: Rows::new(budget),
             newest: 0,
         }
@@ -110,6 +115,7 @@ impl Failures {
         if !exchange.errors.is_empty() && exchange.is_selected() {
             self.add_refusals(exchange, cluster);
         }
+        self.successes.completed(exchange);
     }
 
     /// The failures, in the order of their clients and codes.
@@ -141,6 +147,8 @@ impl Failures {
         }
 
         for error in &exchange.errors {
+            let earlier_success =
+                if is_admin { None } else { self.successes.refused(exchange, error, cluster) };
             let meaning = Meaning::of(exchange, error, is_admin);
             if meaning == Meaning::Answer {
                 continue;
@@ -160,7 +168,9 @@ impl Failures {
                     cluster.budget.report_fixed_limit("an operation has too many different errors to track");
                 }
                 episodes.reserve_exact(1);
-                episodes.push(Attempts::new(Failure::new(exchange, error, meaning, is_admin)));
+                let mut failure = Failure::new(exchange, error, meaning, is_admin);
+                failure.earlier_success = earlier_success;
+                episodes.push(Attempts::new(failure));
                 episodes.len() - 1
             });
             let attempts = &mut episodes[index];

@@ -2,7 +2,7 @@
 
 use super::Meaning;
 use super::failure::Explanation;
-use super::{Ending, Failure};
+use super::{EarlierSuccess, Ending, Failure};
 use crate::analysis::cluster::ClientKey;
 use crate::analysis::events::error_text;
 use crate::analysis::findings::Evidence;
@@ -89,6 +89,23 @@ impl<'r> Report<'r> {
             finding.and(outcome);
         }
         finding
+    }
+}
+
+impl Finding {
+    /// States until when something worked. `what` begins the sentence: "Access worked".
+    pub(in crate::analysis::findings) fn worked_until(
+        &mut self,
+        what: &str,
+        success: EarlierSuccess,
+    ) -> &mut Finding {
+        let lead = elapsed(success.time, self.evidence.first()).unwrap_or_default().max(Duration::ZERO);
+        self.and(format!("{what} until {lead} before the first error."))
+            .fact("lastSuccessBeforeMs", lead.as_millis());
+        if success.is_inferred {
+            self.and("Those requests had only a topic id, which failed just before this name did.");
+        }
+        self
     }
 }
 
