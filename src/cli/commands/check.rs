@@ -204,9 +204,9 @@ fn write(
         ListForm::Text => {
             let (width, theme) = (settings::width(), args.report.theme(&args.capture));
             text::write(out, &findings, &origin, width, &theme)?;
-            let has_summary =
-                findings.list.is_empty() || args.report.file().is_none() && terminal().is_some();
-            if has_summary { text::write_summary(out, &findings, width, &theme) } else { Ok(()) }
+            let ends_with_summary =
+                !findings.is_healthy() && args.report.file().is_none() && terminal().is_some();
+            if ends_with_summary { text::write_summary(out, &findings, width, &theme) } else { Ok(()) }
         }
     })?;
     Ok((findings, outcome))

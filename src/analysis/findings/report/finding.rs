@@ -4,7 +4,7 @@ use std::fmt;
 use std::net::{IpAddr, SocketAddr};
 
 use crate::analysis::findings::diagnosis::{Key, Span};
-use crate::analysis::findings::kind::Proof;
+use crate::analysis::findings::kind::{Harm, Proof};
 use crate::analysis::findings::{Evidence, Kind, Severity};
 use crate::capture::{Duration, Time};
 use crate::support::budget::Incomplete;
@@ -50,6 +50,14 @@ impl Findings {
     /// Whether a finding is a cause, or a consequence that does not end with its cause.
     pub(crate) fn has_own_action(&self, finding: &Finding) -> bool {
         finding.cause.is_none_or(|cause| finding.outlives(&self.list[cause]))
+    }
+
+    /// Whether nothing has gone wrong: all findings are info about a risk, or about traffic outside of the capture.
+    #[doc(hidden)]
+    pub fn is_healthy(&self) -> bool {
+        self.list.iter().all(|found| {
+            found.severity == Severity::Info && (found.is_aside || found.kind.harm == Harm::Risk)
+        })
     }
 
     /// Whether no message and no file was checked, so that a lack of findings says nothing.

@@ -17,7 +17,7 @@ pub(super) static KIND: Kind = Kind {
              duplicate and reorder records.",
     reference: "KIP-679",
     explains: &[],
-    harm: Harm::Own,
+    harm: Harm::Risk,
     role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::fields("Acks"),

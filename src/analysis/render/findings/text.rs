@@ -15,7 +15,7 @@ const MAX_SHOWN: usize = 5;
 const FEW: usize = 2;
 const AS_ABOVE: &str = "Same as above.";
 
-/// Writes findings as text. `width` is the width of text in columns.
+/// Writes findings as text. A healthy report opens with its verdict and the summary. `width` is the width of text in columns.
 ///
 /// # Errors
 /// If `out` cannot be written to.
@@ -28,9 +28,15 @@ pub fn write(
 ) -> io::Result<()> {
     let mut text = Text::new(width, theme);
     let (asides, blocks): (Vec<_>, Vec<_>) = blocks(findings).into_iter().partition(Block::is_aside);
-    let heading = |block: &Block<'_>| (block.worst().kind.id, block.worst().severity);
+    let heading =
+        |block: &Block<'_>| (block.worst().kind.id, block.worst().kind.title, block.worst().severity);
     let sections = || blocks.chunk_by(|a, b| heading(a) == heading(b));
-    if blocks.len() > FEW {
+    let is_healthy = findings.is_healthy();
+    if is_healthy {
+        text.line(&verdict(findings));
+        write_unchecked(&mut text, findings);
+        write_summary(&mut text.out, findings, width, theme)?;
+    } else if blocks.len() > FEW {
         let shown = Vec::from_iter(sections().flat_map(|section| section.iter().take(MAX_SHOWN)));
         overview::write(&mut text, &shown, findings, origin);
     }
@@ -40,18 +46,26 @@ pub fn write(
     for same in asides.chunk_by(|a, b| heading(a) == heading(b)) {
         write_aside(&mut text, same);
     }
-    if findings.list.is_empty() && findings.is_of_nothing() {
-        writeln!(text.out, "nothing was checked: 0 messages")?;
-    } else if findings.list.is_empty() {
-        let doubt = if findings.is_complete() { "" } else { ", but the check is incomplete" };
-        writeln!(text.out, "no findings in {}{doubt}", checked(findings))?;
-    } else if !findings.not_judged.is_empty() {
-        text.out.push(b'\n');
+    if !is_healthy && !findings.not_judged.is_empty() {
+        text.line("");
+        write_unchecked(&mut text, findings);
     }
+    out.write_all(&text.out)
+}
+
+fn verdict(findings: &Findings) -> String {
+    if findings.list.is_empty() && findings.is_of_nothing() {
+        return "nothing was checked: 0 messages".to_owned();
+    }
+    let info = if findings.list.is_empty() { "" } else { " apart from the info below" };
+    let doubt = if findings.is_complete() { "" } else { ", but the check is incomplete" };
+    format!("no findings in {}{info}{doubt}", checked(findings))
+}
+
+fn write_unchecked(text: &mut Text<'_>, findings: &Findings) {
     for part in &findings.not_judged {
         text.paragraph(&format!("not checked: {part}"), "");
     }
-    out.write_all(&text.out)
 }
 
 /// Writes one line for some blocks of one kind and severity.
@@ -309,10 +323,19 @@ mod tests {
     fn asides_take_one_line_and_are_not_in_the_overview() {
         let aside = |topic| Finding { is_aside: true, ..finding(topic, Some(topic)) };
         let text = report(Vec::from(["a", "b", "c"].map(aside)));
-        assert!(
-            text.starts_with("info: ") && text.ends_with(": topic a, and 2 more (hot-partition)\n"),
-            "{text}"
-        );
-        assert_eq!(text.lines().count(), 1);
+        assert!(text.starts_with("no findings in 1 message apart from the info below\n\ninfo: "), "{text}");
+        assert!(text.ends_with(": topic a, and 2 more (hot-partition)\n"), "{text}");
+        assert_eq!(text.lines().count(), 3);
+        assert!(!report(vec![finding("a", None), aside("b")]).contains("no findings"));
+    }
+
+    #[test]
+    fn clients_with_one_id_are_named_by_their_hosts() {
+        let of = |id: &str, host: u8| {
+            let subject = Subject::Client { id: Some(id.to_owned()), address: [10, 0, 0, host].into() };
+            Finding { subject, ..finding("a", None) }
+        };
+        let text = report(vec![of("ledger", 1), of("ledger", 2), of("audit", 3)]);
+        assert!(text.contains("2 more, for clients ledger at 10.0.0.2 and audit\n"), "{text}");
     }
 }
