@@ -8,6 +8,7 @@ use super::report::not_judged::NotJudged;
 use super::report::{Report, advice};
 use super::rules::{Observer, Rules};
 use super::tools::rows;
+use super::views::absences;
 use super::views::availability::Availability;
 use super::views::cohorts::Cohorts;
 use super::views::failures::Failures;
@@ -161,7 +162,9 @@ impl<'c, L: Listener> Check<'c, L> {
         let applications = Applications::find(Sources { ties: &ties, profiles: &profiles, ledger, cluster });
         let mut outages = outages::find(&silences, &drops, &availability, cluster);
         let cut_offs = outages::cut_offs::extract(&mut outages, &drops, &availability, cluster);
+        let absences = absences::find(&mut outages, &availability, cluster);
         let mut report = Report {
+            absences: &absences,
             applications: &applications,
             catalogue: self.catalogue,
             profiles: &profiles,

@@ -15,7 +15,7 @@ use crate::capture::{Duration, Period, SECOND, Time};
 /// The time after an outage in which leaders move back and clients catch up.
 const AFTERMATH: Duration = Duration::from_secs(10);
 /// The time after which a cluster works without a failed broker. By default, a follower leaves the ISR within 45 s.
-const SETTLED: Duration = Duration::from_secs(60);
+pub const SETTLED: Duration = Duration::from_secs(60);
 /// The time after a failover from which on a lag should shrink, and a transaction should have ended.
 const RECOVERY: Duration = Duration::from_secs(20);
 
@@ -47,6 +47,8 @@ pub enum Reach {
     Cluster,
     /// Only those that name the broker, because it still works for others or was gone long before.
     Broker,
+    /// Also new symptoms of its replicas, because the capture does not show when it failed.
+    Replicas,
 }
 
 /// How a symptom refers to a failed broker, from the weakest evidence to the strongest.
@@ -187,9 +189,16 @@ fn link(findings: &[Finding], involved: &[Involved], outage: usize, symptom: usi
     if is_harmless(cause) && !is_within && !lies_mostly_within(times, period) {
         return None;
     }
-    let period = if mention >= Mention::Listener {
+    let (is_direct, is_within_reach) = match broker.reach {
+        Reach::Cluster => (mention >= Mention::Listener, true),
+        Reach::Broker => (mention >= Mention::Listener, false),
+        Reach::Replicas => {
+            (mention == Mention::Listener, mention > Mention::None && !effect.span.was_always_so)
+        }
+    };
+    let period = if is_direct {
         period
-    } else if broker.reach == Reach::Cluster && can_be_remote(cause, effect, period) {
+    } else if is_within_reach && can_be_remote(cause, effect, period) {
         upheaval(cause, period, onset)
     } else {
         return None;

@@ -16,7 +16,7 @@ mod tests;
 use std::cmp::Reverse;
 
 use foldhash::HashMap;
-pub(super) use incidents::Reach;
+pub(super) use incidents::{Reach, SETTLED};
 pub(super) use links::{Key, Link};
 pub(super) use span::Span;
 

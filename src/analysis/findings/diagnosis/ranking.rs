@@ -51,7 +51,7 @@ pub(super) fn ranks(
             finding.kind.harm == Harm::Records && finding.severity > Severity::Info && is_shown(finding);
         let rank = Rank {
             urgency: urgency(cause, finding),
-            was_always_so: cause.span.was_always_so,
+            was_always_so: is_old(cause, finding),
             spares_records: !harms_records,
             place: place(cause, places),
             own_place: places[cause.kind.id],
@@ -98,11 +98,16 @@ fn urgency(cause: &Finding, outcome: &Finding) -> Urgency {
         Severity::Error => Urgency::Error,
         Severity::Warning if cause.span.was_always_so && cause.kind.harm == Harm::Risk => Urgency::Risk,
         Severity::Warning if cause.kind.harm == Harm::Risk => Urgency::NewRisk,
-        Severity::Warning if cause.span.was_always_so && !outcome.span.is_disruption => Urgency::OldWarning,
+        Severity::Warning if is_old(cause, outcome) && !outcome.span.is_disruption => Urgency::OldWarning,
         Severity::Warning => Urgency::Warning,
         Severity::Info if outcome.span.is_disruption && is_mishap(cause) => Urgency::Disruption,
         Severity::Info => Urgency::Info,
     }
+}
+
+/// Whether nothing shows that a cause began during the capture. The start of an outage can show in its consequences only.
+fn is_old(cause: &Finding, outcome: &Finding) -> bool {
+    cause.span.was_always_so && (outcome.span.was_always_so || !cause.is_outage())
 }
 
 /// Whether it began during the capture, and is of a kind that can be serious. Other info is about efficiency or intent.

@@ -18,6 +18,7 @@ use crate::analysis::cluster::{
     AddressSource, ClientKey, Cluster, GroupKey, NodeKey, PartitionKey, TopicKey, TransactionKey,
 };
 use crate::analysis::findings::diagnosis::Key;
+use crate::analysis::findings::views::absences::Absences;
 use crate::analysis::findings::views::availability::{Availability, ZooKeeperOutage, address};
 use crate::analysis::findings::views::cohorts::Cohorts;
 use crate::analysis::findings::views::failures::Failure;
@@ -47,6 +48,7 @@ pub struct Report<'r> {
     pub ledger: &'r Ledger,
     pub availability: &'r Availability,
     pub outages: &'r [Outage],
+    pub absences: &'r Absences,
     pub cut_offs: &'r [CutOff],
     pub drops: &'r Drops,
     pub zookeeper_outages: &'r [ZooKeeperOutage],

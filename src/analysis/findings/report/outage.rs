@@ -18,11 +18,21 @@ pub const FENCED: Duration = Duration::from_secs(18);
 /// The silence that is an error if it does not end.
 const ENDLESS: Duration = Duration::from_secs(10);
 
+/// The titles of an outage if the cluster's own view shows whether the broker is running.
+pub const MISSING_TITLE: &str = "Broker is missing from the cluster";
+pub const BLOCKED_TITLE: &str = "Broker is unreachable from this host";
+pub const MISSING_CAUSE: &str = "The broker is down, stalled or cut off from the cluster.";
+pub const CHECK_MISSING_BROKER: &str = "Check that the broker's host is up and reachable, and check the broker log. \
+                                        If the broker is gone for good, move its replicas with \
+                                        kafka-reassign-partitions.sh.";
+
 /// What the metadata said about a broker during its outage.
 #[derive(Clone, Copy, Default)]
 pub struct Leadership {
     /// The time for which it was still named as a leader.
     pub kept: Duration,
+    /// The time for which it was still among the brokers, as a leader or not.
+    listed: Duration,
     pub was_fenced: bool,
     mode: Option<ClusterMode>,
 }
@@ -32,17 +42,24 @@ impl Leadership {
         let Some((Period { start, end }, node)) = period.zip(node) else { return Leadership::default() };
         Leadership {
             kept: cluster.last_led(node, end).map_or(Duration::ZERO, |last| last - start),
+            listed: cluster.last_listed(node, end).map_or(Duration::ZERO, |last| last - start),
             was_fenced: cluster.has_left(node) || cluster.has_returned_since(node, start),
             mode: cluster.mode(node.cluster),
         }
     }
 
-    /// Whether it lasted longer than that of a dead broker does.
+    /// Whether the broker stayed in the metadata for longer than a dead one does.
     pub fn outlasts_session(self) -> bool {
-        self.kept >= FENCED && !self.was_fenced
+        self.listed >= FENCED && !self.was_fenced
     }
 
     pub fn state(self, finding: &mut Finding) {
+        if self.outlasts_session() && self.kept < FENCED {
+            finding
+                .and(format!("Metadata still listed the broker {} into the outage.", self.listed))
+                .fact("stillListedMs", self.listed.as_millis());
+            return;
+        }
         finding
             .and(format!("The broker was still listed as a leader {} into the outage.", self.kept))
             .fact("stillLeaderMs", self.kept.as_millis());
@@ -56,10 +73,11 @@ impl Leadership {
             None => "the broker's KRaft or ZooKeeper session timeout",
         };
         finding.because(
-            "Either the broker is running but unreachable for clients, or the controller has failed to fence it.",
+            "The broker is running but unreachable from this host, probably because of a firewall or a route. Less \
+             likely, it has failed, and the cluster has no active controller to fence it.",
             format!(
-                "If the broker is running, check its listener, and firewalls and routes to this address. If \
-                 it has crashed, check that there is an active controller, and check {timeout}."
+                "Check firewalls and routes to this address, and the broker's listener. If the broker is not \
+                 running, check that there is an active controller, and check {timeout}."
             ),
         );
     }
@@ -176,6 +194,12 @@ impl Finding {
             "A controlled shutdown or restart of a broker.",
             "Unless this was a planned restart, check the broker logs for what stopped the broker.",
         )
+    }
+
+    /// States that the silent broker is [missing from the cluster](crate::analysis::findings::views::absences).
+    pub(in crate::analysis::findings) fn blame_missing(&mut self, node: NodeKey) -> &mut Finding {
+        self.and(format!("Broker {} was missing from the broker list in later Metadata.", node.id))
+            .because(MISSING_CAUSE, CHECK_MISSING_BROKER)
     }
 
     /// Names the hosts that failed to connect. A firewall can drop the packets of some hosts only.

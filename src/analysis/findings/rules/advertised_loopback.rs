@@ -25,7 +25,10 @@ pub(super) static KIND: Kind = Kind {
     action: "Set the broker's advertised.listeners to an address that clients can reach.",
     reference: "Kafka documentation, advertised.listeners",
     explains: &[
-        (Link::Client, &[Id::MetadataStorm, Id::ConnectionChurn, Id::AdvertisedUnused]),
+        (
+            Link::Client,
+            &[Id::MetadataStorm, Id::ConnectionChurn, Id::AdvertisedUnused, Id::StableOffsetStuck],
+        ),
         (Link::Replica, &[Id::AdvertisedUnreachable]),
     ],
     harm: Harm::Own,

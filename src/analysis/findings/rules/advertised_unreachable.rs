@@ -21,7 +21,7 @@ pub(super) static KIND: Kind = Kind {
              check that the broker is running and no firewall blocks it.",
     reference: "Kafka documentation, advertised.listeners",
     explains: &[
-        (Link::Broker, &[Id::ReconnectLoop]),
+        (Link::Broker, &[Id::ReconnectLoop, Id::StableOffsetStuck]),
         (Link::Host, &[Id::MetadataStorm, Id::ConnectionChurn, Id::AdvertisedUnused]),
     ],
     harm: Harm::Own,

@@ -2,7 +2,7 @@
 
 use super::prelude::*;
 use crate::analysis::findings::Finding;
-use crate::analysis::findings::report::outage::{Leadership, Silent};
+use crate::analysis::findings::report::outage::{BLOCKED_TITLE, Leadership, MISSING_TITLE, Silent};
 use crate::analysis::findings::views::outages::cut_offs::CutOff;
 use crate::analysis::findings::views::outages::drops::DroppedData;
 use crate::analysis::findings::views::outages::{Outage, Symptom};
@@ -46,9 +46,18 @@ pub(super) static KIND: Kind = Kind {
     proof: Proof::fields("request_api_key").with("pair").examples(3),
 };
 
+static MISSING: Kind = Kind { title: MISSING_TITLE, ..KIND };
+static BLOCKED: Kind = Kind { title: BLOCKED_TITLE, ..KIND };
+
 /// The consequences that need more than a few lost connections.
-const OF_CUT_OFF_HOST: &[Id] =
-    &[Id::MetadataStorm, Id::LateHeartbeats, Id::SessionExpired, Id::RecordsLate, Id::ZeroWindow];
+const OF_CUT_OFF_HOST: &[Id] = &[
+    Id::MetadataStorm,
+    Id::LateHeartbeats,
+    Id::SessionExpired,
+    Id::RecordsLate,
+    Id::ZeroWindow,
+    Id::StableOffsetStuck,
+];
 
 pub(super) fn report(report: &mut Report<'_>) {
     for cut_off in report.cut_offs {
@@ -72,27 +81,57 @@ pub(super) fn report(report: &mut Report<'_>) {
 }
 
 fn describe(outage: &Outage, drops: &[&DroppedData], silent: Option<Silent>, report: &mut Report<'_>) {
-    let leadership = Leadership::during(outage.period(), outage.node, report.cluster);
+    let leadership = Leadership::during(time_without_contact(outage, report), outage.node, report.cluster);
+    let is_selective = drops.iter().any(|dropped| dropped.is_partial || dropped.may_be_mtu());
+    let is_blocked = leadership.outlasts_session() && !is_selective;
+    let is_inferred = outage.listeners.iter().all(|at| report.cluster.node_key_at(*at).is_none());
     let end = report.end();
     let finding = add_finding(drops, report)
         .affects(&outage.listeners)
         .involves(outage.hosts().into_iter().map(Key::Host));
-    if let Some(silent) = silent {
+    if silent.is_some() || outage.is_missing || is_blocked {
         finding
-            .and(silent.sentence("The broker"))
             .involves(outage.node.map(Key::Node))
             .may_begin_at(outage.period().map(|period| period.start - SECOND))
-            .lasts_until(silent.back.or(end))
             .outage_of(outage.keys(), Reach::Cluster)
-            .refutes(&[Id::SlowFollower])
-            .does_not_explain(&[]);
+            .does_not_explain(&[])
+            .disrupts();
+        // The stop of a follower is another sign of a missing broker, but does not explain one that is still listed.
+        if !outage.is_missing {
+            finding.refutes(&[Id::SlowFollower]);
+        }
+    }
+    if let Some(silent) = silent {
+        finding.and(silent.sentence("The broker")).lasts_until(silent.back.or(end));
         silent.add_context(finding);
         silent.add_outcome(finding);
     }
-    if !explain(finding, drops) && leadership.outlasts_session() {
+    if let Some(node) = outage.node
+        && outage.is_missing
+    {
+        finding.kind = &MISSING;
+        finding.blame_missing(node).lasts_until(end).fact("nodeId", node.id);
+        if is_inferred {
+            finding.infer(format!("Broker {} is probably at {}.", node.id, outage.listeners[0]));
+        }
+    } else if is_blocked {
+        finding.kind = &BLOCKED;
         leadership.state(finding);
         leadership.explain(finding);
+    } else {
+        explain(finding, drops);
     }
+}
+
+/// The period of an outage, with the time in which clients still waited after their last retransmissions.
+fn time_without_contact(outage: &Outage, report: &Report<'_>) -> Option<Period> {
+    let mut period = outage.period();
+    if outage.final_silence(report.availability).is_some() {
+        for dropped in outage.dropped_from(Side::Client) {
+            Period::extend(&mut period, dropped.lost.end.or(report.end()));
+        }
+    }
+    period
 }
 
 fn describe_cut_off(cut_off: &CutOff, report: &mut Report<'_>) {
@@ -180,8 +219,8 @@ fn smallest_if_large(drops: &[&DroppedData]) -> Option<u32> {
     drops.iter().try_fold(u32::MAX, |smallest, dropped| Some(smallest.min(dropped.large?)))
 }
 
-/// Adds the signs that the path drops only some packets. Returns whether there are any.
-fn explain(finding: &mut Finding, drops: &[&DroppedData]) -> bool {
+/// Adds the signs that the path drops only some packets.
+fn explain(finding: &mut Finding, drops: &[&DroppedData]) {
     let DroppedData { route, sender, is_partial, passes_small, ref connections, .. } = *drops[0];
     let large = smallest_if_large(drops);
     if let Some(smallest) = large {
@@ -212,7 +251,6 @@ fn explain(finding: &mut Finding, drops: &[&DroppedData]) -> bool {
             "Check firewalls, NAT gateways and routes along the path.",
         );
     }
-    large.is_some() || is_partial
 }
 
 #[cfg(test)]
@@ -408,5 +446,36 @@ mod tests {
             "{without:?}"
         );
         assert!(blocked(|talk, _| talk.ping(50001)).detail.contains("Established connections still worked"));
+    }
+
+    #[test]
+    fn the_metadata_tells_a_dead_broker_from_a_blocked_one() {
+        // Broker 3 stops acknowledging. Some seconds later, broker 1 lists it or another one.
+        let first = |seconds: u16, third: i64, in_sync: &[i64]| {
+            let mut talk = checked();
+            talk.broker = (4, 9092);
+            talk.produce(50000, 1, 0);
+            talk.send_records(50000, &[]);
+            talk.broker = (2, 9092);
+            let mut talk = talk.repeat(seconds, 1000, |talk, second| {
+                talk.ping(50100);
+                if (1..5).contains(&second) {
+                    talk.send_again(50000, true, 20);
+                }
+            });
+            let host = format!("10.0.0.{}", third + 1);
+            talk.replicas(
+                (1, 0),
+                &[1, 3],
+                in_sync,
+                &[int("Brokers.2.NodeId", third), text("Brokers.2.Host", &host)],
+            );
+            talk.findings().remove(0)
+        };
+        let dead = first(25, 7, &[1]);
+        assert_eq!(dead.kind.title, "Broker is missing from the cluster");
+        assert!(dead.detail.contains("Broker 3 is probably at 10.0.0.4:9092"), "{dead:?}");
+        assert_eq!(first(25, 3, &[1, 3]).kind.title, "Broker is unreachable from this host");
+        assert_eq!(first(12, 3, &[1, 3]).kind.title, "Packets are silently dropped");
     }
 }

@@ -2,7 +2,7 @@
 
 use super::prelude::*;
 use crate::analysis::findings::Finding;
-use crate::analysis::findings::report::outage::{FENCED, Leadership, Silent};
+use crate::analysis::findings::report::outage::{BLOCKED_TITLE, FENCED, Leadership, Silent};
 use crate::analysis::findings::views::availability::{FailedConnects, Uptime};
 use crate::analysis::findings::views::outages::Outage;
 
@@ -45,6 +45,8 @@ pub(super) static KIND: Kind = Kind {
     codes: Codes::NONE,
     proof: Proof::EXCHANGE,
 };
+
+static BLOCKED: Kind = Kind { title: BLOCKED_TITLE, ..KIND };
 
 /// The time without a leader that is more than a short disturbance.
 const OUTAGE: Duration = Duration::from_secs(3);
@@ -286,7 +288,7 @@ fn lacks_peers(down: &Down<'_>, has_answering_peers: bool, report: &Report<'_>) 
 fn explain_impact(finding: &mut Finding, down: &Down<'_>, impact: &Impact) {
     let Impact { leadership, is_controlled, has_unseen_peers, is_total, is_abrupt, .. } = *impact;
     let outage = down.outage;
-    if leadership.kept >= OUTAGE {
+    if leadership.kept >= OUTAGE || leadership.outlasts_session() {
         leadership.state(finding);
     }
     if is_abrupt {
@@ -300,6 +302,7 @@ fn explain_impact(finding: &mut Finding, down: &Down<'_>, impact: &Impact) {
         finding.fails_over_at(fenced.into_iter().chain(down.failed.back).min());
     }
     if leadership.outlasts_session() && !is_total {
+        finding.kind = &BLOCKED;
         leadership.explain(finding);
     } else if has_stalled {
         finding.lacks_cause(
@@ -319,6 +322,11 @@ fn explain_impact(finding: &mut Finding, down: &Down<'_>, impact: &Impact) {
             "If the broker is running, check firewalls and routes to this address. Otherwise, check the broker \
              log and host.",
         );
+    } else if let Some(node) = down.node
+        && outage.is_missing
+        && !is_controlled
+    {
+        finding.blame_missing(node);
     } else if outage.has_lost_packets() {
         finding.because(
             "The broker's host was down or unreachable.",
@@ -717,5 +725,22 @@ mod tests {
         assert!(stands_alone(35, 0));
         assert!(!stands_alone(25, 0));
         assert!(!stands_alone(35, 16));
+    }
+
+    #[test]
+    fn a_broker_that_stays_in_the_metadata_is_not_called_down() {
+        let title = |seconds, leader| {
+            let mut talk = checked();
+            talk.produce(50000, 1, 0);
+            let talk = talk.repeat(seconds, 1000, |talk, number| {
+                talk.broker = (2, 9092);
+                talk.syn(50001 + number);
+                talk.broker = (3, 9092);
+                talk.metadata(50100, "10.0.0.2", &[int("Topics.Partitions.LeaderId", leader)]);
+            });
+            talk.findings().iter().find(|found| found.kind.id == "broker-down").unwrap().kind.title
+        };
+        assert_eq!([title(20, 1), title(20, 2)], ["Broker is unreachable from this host"; 2]);
+        assert!(title(17, 1).contains("is down"));
     }
 }

@@ -205,6 +205,11 @@ fn explain(
     }
     if outage.has_lost_packets() && leadership.outlasts_session() {
         leadership.explain(finding);
+    } else if let Some(node) = outage.node
+        && outage.is_missing
+        && outage.has_lost_packets()
+    {
+        finding.blame_missing(node);
     } else if outage.has_lost_packets() {
         finding.because(
             "A network or host problem. A paused broker's host would still send TCP ACKs.",

@@ -11,8 +11,10 @@ pub(super) use unlisted::State;
 
 use super::prelude::*;
 use super::slow_follower::explain_by_network;
-use crate::analysis::cluster::{Behind, ClusterMode, Fetcher, Follower, PartitionHistory};
+use crate::analysis::cluster::{Behind, ClusterMode, Follower, PartitionHistory};
 use crate::analysis::findings::Finding;
+use crate::analysis::findings::report::outage::{MISSING_CAUSE, MISSING_TITLE};
+use crate::analysis::findings::views::absences::fetchers_of;
 use crate::support::sort::IndexSort;
 
 pub(super) static KIND: Kind = Kind {
@@ -60,6 +62,8 @@ pub(super) static KIND: Kind = Kind {
     codes: Codes::NONE,
     proof: Proof::tables("follower,leader").and_fields("HighWatermark,FetchOffset,IsrNodes"),
 };
+
+static MISSING: Kind = Kind { title: MISSING_TITLE, ..KIND };
 
 /// A follower that has restarted is behind for a moment.
 const LASTING: Duration = Duration::from_secs(5);
@@ -131,20 +135,18 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             }
         }
     }
-    let absences = absence::find(report);
-    for (node, absence) in &absences {
+    for (node, absence) in report.absences {
         absence::report_departure(*node, absence, report);
     }
     let mut failing = BTreeMap::new();
     for ((topic, node, cause), mut all) in found {
         all.index_sort_by_key(|one| one.partition.index);
-        let key @ NodeKey { cluster: scope, .. } = cluster.node_of(all[0].partition, node);
+        let scope = cluster.node_of(all[0].partition, node).cluster;
         let unlisted: &[Endpoint] = match cause {
             Cause::BrokerAbsent => failing.entry(scope).or_insert_with(|| state.failing(scope, report)),
             _ => &[],
         };
-        let missing_for = absences.get(&key).and_then(|absence| absence::long_capture(absence, cluster));
-        judge(report, topic, node, cause, &all, unlisted, missing_for);
+        judge(report, topic, node, cause, &all, unlisted);
     }
 }
 
@@ -195,8 +197,7 @@ fn time_left(behind: &Behind) -> Option<Duration> {
     Some(behind.duration().scaled(lag as f64 / gain as f64))
 }
 
-/// `unlisted` has the addresses at which an absent broker can be. `missing_for` is the length of the capture, if
-/// that is too long for a restart of the broker.
+/// `unlisted` has the addresses at which an absent broker can be.
 fn judge(
     report: &mut Report<'_>,
     topic: TopicKey,
@@ -204,7 +205,6 @@ fn judge(
     cause: Cause,
     all: &[Lagging],
     unlisted: &[Endpoint],
-    missing_for: Option<Duration>,
 ) {
     let cluster = report.cluster;
     // The figures are those of one partition, so the sentence names only that.
@@ -228,8 +228,10 @@ fn judge(
         Cause::OutOfSync => format!("was running, but out of the ISR of {names}"),
         _ => format!("lagged behind the leader of {name} for {time}"),
     };
+    let absence = report.absences.get(&node);
+    let kind = if cause == Cause::BrokerAbsent { &MISSING } else { &KIND };
     let finding = report
-        .add(&KIND, topic, &evidence, format!("{} {what}.", capitalized(node_name(cluster, node))))
+        .add(kind, topic, &evidence, format!("{} {what}.", capitalized(node_name(cluster, node))))
         .in_brief(format!("Broker {id} is a lagging replica"))
         .involves([Key::Node(node)])
         .involves(all.iter().map(|one| Key::Partition(one.partition)))
@@ -285,10 +287,11 @@ fn judge(
             );
         }
         None if cause == Cause::BrokerAbsent => {
+            let is_reassignment = finding.severity > Info;
             let is_replaced = super::no_leader::explain_replacement(finding, node, cluster);
             if !is_replaced {
                 finding.because(
-                    "The broker is down, stalled or cut off from the cluster.",
+                    MISSING_CAUSE,
                     "Start the broker. If it is already running, check its log for a stall or a lost session. If it \
                      is gone for good, move its replicas with kafka-reassign-partitions.sh.",
                 );
@@ -296,7 +299,7 @@ fn judge(
             if !unlisted.is_empty() {
                 unlisted::describe(finding, node, unlisted);
             }
-            if let Some(length) = missing_for
+            if let Some(length) = absence.and_then(|absence| absence::long_capture(absence, cluster))
                 && finding.severity == Info
             {
                 finding
@@ -305,6 +308,12 @@ fn judge(
                     .rate(Warning, true)
                     // Rejected writes have their own remedies, and say more about the harm.
                     .explains_nothing_by(Link::Partition);
+            }
+            if let Some(absence) = absence
+                && finding.severity > Info
+                && !is_reassignment
+            {
+                absence::explain_failover(finding, node, absence, unlisted);
             }
         }
         None if is_held_up_by_network(node, &evidence, cluster) => explain_by_network(finding),
@@ -393,13 +402,6 @@ pub(super) fn explain_lost_session(finding: &mut Finding, node: NodeKey, cluster
                  broker accepted meanwhile with acks=0 or acks=1 can be lost."
         ),
     );
-}
-
-fn fetchers_of(node: NodeKey, cluster: &Cluster) -> impl Iterator<Item = &Fetcher> {
-    let own = cluster.fetchers().filter(move |(key, _)| {
-        key.node == node.id && cluster.cluster_at(key.leader).is_none_or(|known| known == node.cluster)
-    });
-    own.map(|(_, fetcher)| fetcher)
 }
 
 /// The pause in a follower's fetches during which, or right after which, it was first listed outside of the ISR.

@@ -168,7 +168,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let name = report.catalogue.api_name(api).into_owned();
         let detail =
             format!("Closed the connection to {broker} after {waited} without a response to {name}.");
-        let replicas = asked.internal.map(|scope| internal_replicas(report.cluster, scope));
+        let replicas = asked.internal.map(|scope| internal_replicas(scope, report));
         let finding = report
             .add(&KIND, client, evidence, detail)
             .in_brief(format!("{name} request abandoned after {waited}"))

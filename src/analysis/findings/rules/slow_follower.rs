@@ -33,7 +33,7 @@ pub(super) static KIND: Kind = Kind {
     reference: "Kafka documentation, replica.lag.time.max.ms",
     explains: &[
         (Link::Partition, &[Id::SlowResponses, Id::RequestTimeout]),
-        (Link::Replica, &[Id::SlowResponses]),
+        (Link::Replica, &[Id::SlowResponses, Id::BlackHole]),
         (Link::Client, &[Id::ProducerWaits]),
         (Link::Topic, &[Id::KeepsFailing]),
         (Link::Route, OF_LOST_LINK),

@@ -1,5 +1,6 @@
 //! Slow responses.
 
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 
 use super::prelude::*;
@@ -283,6 +284,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             }
         };
         let clients = delays.clients.iter().copied();
+        let internal = delays.internal.map(|scope| internal_replicas(scope, report));
         let is_handover = report.is_brief_handover(evidence, longest);
         let finding = report
             .add(&KIND, broker, evidence, detail)
@@ -339,7 +341,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         // Only the time at the broker can be spent waiting for replicas.
         finding
             .involves(delays.replicated.iter().copied().map(Key::Partition))
-            .involves(delays.internal.into_iter().flat_map(|scope| internal_replicas(cluster, scope)))
+            .involves(internal.into_iter().flatten())
             .lacks_cause(KIND.action);
         if is_handover {
             finding.excuse_by_handover();
@@ -434,12 +436,11 @@ fn explain_by_network(finding: &mut Finding, delays: &Delays, late: u64) -> bool
 
 /// The replicas of the coordinators' topics. Clients do not look them up, but by default there are three, which in a
 /// small cluster are all brokers.
-pub(super) fn internal_replicas(cluster: &Cluster, scope: ClusterKey) -> Vec<Key> {
+pub(super) fn internal_replicas(scope: ClusterKey, report: &Report<'_>) -> Vec<Key> {
     const REPLICATION_FACTOR: usize = 3;
-    let own = cluster.advertised().filter(|known| known.cluster == scope);
-    let mut nodes: Vec<_> = own.map(|known| Key::Node(known.key())).collect();
-    nodes.dedup();
-    if nodes.len() <= REPLICATION_FACTOR { nodes } else { Vec::new() }
+    let known = report.cluster.advertised().map(|known| known.key()).chain(report.absences.keys().copied());
+    let nodes = BTreeSet::from_iter(known.filter(|node| node.cluster == scope));
+    if nodes.len() <= REPLICATION_FACTOR { nodes.into_iter().map(Key::Node).collect() } else { Vec::new() }
 }
 
 #[cfg(test)]

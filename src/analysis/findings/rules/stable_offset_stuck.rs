@@ -1,5 +1,9 @@
 //! An open transaction blocks consumers.
 
+mod producers;
+
+use producers::{Conduct, Efforts, WRONG_ADDRESSES};
+
 use super::prelude::*;
 use crate::analysis::cluster::{Transaction, TransactionActivity};
 use crate::analysis::findings::Finding;
@@ -42,7 +46,10 @@ const COMMIT_SOONER: &str = "If the delay matters, commit transactions more ofte
                              transaction.timeout.ms instead: a timeout aborts the transaction and discards \
                              its records.";
 
-pub(super) struct State(Rows<PartitionKey, Episodes<Wait>, 640>);
+pub(super) struct State {
+    waits: Rows<PartitionKey, Episodes<Wait>, 640>,
+    efforts: Efforts,
+}
 
 #[derive(Default)]
 struct Wait {
@@ -56,7 +63,13 @@ struct Wait {
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State(Rows::new(budget))
+        State { waits: Rows::new(budget), efforts: Efforts::new(budget) }
+    }
+
+    fn completed(&mut self, exchange: &Exchange, turn: &Turn, _: &Cluster) {
+        if !self.waits.is_empty() {
+            self.efforts.completed(exchange, turn);
+        }
     }
 
     fn fetched(&mut self, exchange: &Exchange, fetch: &Fetch, _: &Cluster) {
@@ -69,7 +82,7 @@ impl Observer for State {
             let (Some(offset), Some(end)) = (fetched.last_stable_offset, fetched.high_watermark) else {
                 continue;
             };
-            if let Some(waits) = self.0.get_mut(fetched.partition)
+            if let Some(waits) = self.waits.get_mut(fetched.partition)
                 && let Some(wait) = waits.current_facts().filter(|wait| wait.offset != offset)
             {
                 if fetched.offset == Some(wait.offset) {
@@ -79,7 +92,7 @@ impl Observer for State {
             }
             if offset < end
                 && fetched.next_offset.or(fetched.offset).is_none_or(|position| position >= offset)
-                && let Some(waits) = self.0.at(fetched.partition)
+                && let Some(waits) = self.waits.at(fetched.partition)
             {
                 let wait = waits.add(response, &WAITING);
                 wait.client = exchange.client;
@@ -135,14 +148,73 @@ fn holders<'c>(report: &Report<'c>) -> foldhash::HashMap<PartitionKey, Vec<Holde
     holders
 }
 
-/// Names the producer of the blocking transaction. Returns whether the transaction hung.
+/// A transaction without a write for much longer than earlier ones took.
+struct Hang {
+    producer: ClientKey,
+    pause: Duration,
+    usual: Duration,
+    conduct: Conduct,
+    /// The keys of the outages that can have blocked the producer.
+    obstacles: Vec<Key>,
+}
+
+impl State {
+    fn find_hang(
+        &self,
+        holders: &[Holder<'_>],
+        wait: &Wait,
+        evidence: &Evidence,
+        report: &Report<'_>,
+    ) -> Option<Hang> {
+        let cluster = report.cluster;
+        let holder = holders.iter().rfind(|holder| holder.first_offset == wait.offset)?;
+        let TransactionActivity { last_write, pause, usual } = holder.activity?;
+        let usual = usual?;
+        let blocked = evidence.times?;
+        let producer = last_write.client;
+        let pause = pause.max(elapsed(last_write.time, blocked.end).unwrap_or_default());
+        if pause < HANGING.max(usual * UNUSUAL)
+            || !cluster.coverage().has_all_messages(producer, blocked.start, blocked.end)
+        {
+            return None;
+        }
+        let conduct =
+            self.efforts.conduct(producer, cluster.cluster_of_transaction(holder.id), blocked, report);
+        let obstacles = match conduct {
+            Conduct::Silent => Vec::new(),
+            Conduct::Running | Conduct::Unseen => {
+                producers::obstacles(cluster.client(producer).address, blocked, report)
+            }
+        };
+        Some(Hang { producer, pause, usual, conduct, obstacles })
+    }
+}
+
+impl Hang {
+    fn describe(&self, finding: &mut Finding, cluster: &Cluster) {
+        let Hang { producer, pause, usual, conduct, .. } = *self;
+        let client = cluster.client_name(producer);
+        finding
+            .and(format!("The capture has no write by client {client} in this transaction for {pause}."))
+            .and(format!("The producer's earlier transactions took at most {usual}."))
+            .involves(self.obstacles.iter().copied())
+            .disrupts()
+            .fact("idleMs", pause.as_millis());
+        if conduct == Conduct::Running {
+            finding.involves([Key::Client(producer)]).persists_despite(None);
+        }
+        conduct.explain(finding);
+    }
+}
+
+/// Names the producer of the blocking transaction.
 fn name_producer(
     finding: &mut Finding,
     partition: PartitionKey,
     wait: &Wait,
     holders: &[Holder<'_>],
     cluster: &Cluster,
-) -> bool {
+) {
     let partition = cluster.canonical_partition(partition);
     let holder = holders.iter().rfind(|holder| holder.first_offset == wait.offset);
     let by_producer = || cluster.transaction_of(cluster.cluster_of_topic(partition.topic), wait.producer?);
@@ -153,7 +225,7 @@ fn name_producer(
                 .and(format!("The open transaction has producer id {producer}."))
                 .fact("producerId", producer);
         }
-        return false;
+        return;
     };
     let name = cluster.transactional_id(id);
     let time = finding.evidence.duration();
@@ -168,31 +240,12 @@ fn name_producer(
     if let Some(timeout) = state.timeout_ms {
         finding.and(format!("The transaction timeout is {timeout} ms."));
     }
-    let Some(TransactionActivity { last_write, pause, usual: Some(usual) }) =
-        holder.and_then(|holder| holder.activity)
-    else {
-        return false;
-    };
-    let (first, last) = (finding.evidence.first(), finding.evidence.last());
-    let pause = pause.max(elapsed(last_write.time, last).unwrap_or_default());
-    let hangs = pause >= HANGING.max(usual * UNUSUAL)
-        && cluster.coverage().has_all_messages(last_write.client, first, last);
-    if hangs {
-        let client = cluster.client_name(last_write.client);
-        finding
-            .and(format!("The capture has no write by client {client} in this transaction for {pause}."))
-            .and(format!("The producer's earlier transactions took at most {usual}."))
-            .infer("A hanging transaction. The producer stalled or died before it could commit.")
-            .disrupts()
-            .fact("idleMs", pause.as_millis());
-    }
-    hangs
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
     let holders = holders(report);
-    for (partition, waits) in state.0.iter() {
+    for (partition, waits) in state.waits.iter() {
         let holders = holders.get(&report.named(partition)).map_or(&[][..], Vec::as_slice);
         let current = waits.current().map(|wait| (&wait.facts, confirmed(wait, partition, cluster)));
         if current.is_some() {
@@ -200,9 +253,10 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         }
         let Some((wait, evidence)) = current.filter(|(_, evidence)| evidence.duration() >= STUCK) else {
             if let Some(ended) = waits.ended() {
+                let hang = state.find_hang(holders, &ended.facts, &ended.evidence, report);
                 let finding = add(partition, &ended.facts, &ended.evidence, report);
-                let hangs = name_producer(finding, partition, &ended.facts, holders, cluster);
-                state_end(finding, hangs);
+                name_producer(finding, partition, &ended.facts, holders, cluster);
+                state_end(finding, hang, cluster);
             }
             continue;
         };
@@ -210,13 +264,15 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let holder = open.iter().find(|open| open.first_offset == wait.offset);
         let candidates = holder.map_or(&open[..], std::slice::from_ref);
         let success = holder.and_then(|holder| report.success_of(holder.state.last_write?.client, &evidence));
+        let hang = state.find_hang(holders, wait, &evidence, report);
         let finding = add(partition, wait, &evidence, report).persists_despite(success);
-        let hangs = name_producer(finding, partition, wait, holders, cluster);
+        name_producer(finding, partition, wait, holders, cluster);
         if cluster.last_stable_offset(partition).is_some_and(|stable| stable.value > wait.offset) {
-            state_end(finding, hangs);
+            state_end(finding, hang, cluster);
             continue;
         }
-        if hangs {
+        if let Some(hang) = hang {
+            hang.describe(finding, cluster);
             continue;
         }
         let is_usual = |earlier: &Episode<Wait>| {
@@ -230,17 +286,20 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             finding.infer("A long-running or hanging transaction.");
             continue;
         };
-        finding.and(outcome).rate(Info, true).advise(COMMIT_SOONER);
+        finding.and(outcome).rate(Info, true).refutes(WRONG_ADDRESSES).advise(COMMIT_SOONER);
     }
 }
 
-fn state_end(finding: &mut Finding, has_hung: bool) {
-    finding.and("The transaction ended later in the capture.");
-    if has_hung {
-        finding.advise("Check the producer's log for a crash or a blocked thread at that time.");
+fn state_end(finding: &mut Finding, hang: Option<Hang>, cluster: &Cluster) {
+    if let Some(hang) = hang {
+        hang.describe(finding, cluster);
+        if hang.conduct != Conduct::Running {
+            finding.advise("Check the producer's log for a crash or a blocked thread at that time.");
+        }
     } else {
-        finding.rate(Info, true).advise(COMMIT_SOONER);
+        finding.rate(Info, true).refutes(WRONG_ADDRESSES).advise(COMMIT_SOONER);
     }
+    finding.and("The transaction ended later in the capture.");
 }
 
 /// The evidence of a wait, with the time in which a fetch session has omitted the partition as unchanged.
@@ -346,5 +405,54 @@ mod tests {
             found.severity
         };
         assert_eq!([[1, 2, 25], [1, 2, 15], [1, 24, 25]].map(talk), [Warning, Info, Info]);
+    }
+
+    #[test]
+    fn a_wrong_address_blocks_only_a_producer_that_keeps_trying() {
+        let stuck = |is_running: bool| {
+            let mut talk = checked();
+            let id = text("TransactionalId", "payments-1");
+            let list =
+                |talk: &mut Talk| talk.replicas((1, 0), &[1], &[1], &[text("Brokers.2.Host", "localhost")]);
+            talk.exchange(
+                50000,
+                ("InitProducerId", 2),
+                1,
+                &[id.clone(), int("TransactionTimeoutMs", 60_000)],
+                &[],
+            );
+            for offset in [0, 2] {
+                let write = talk.send_records(50000, std::slice::from_ref(&id));
+                talk.confirm(50000, write, &[int("Responses.PartitionResponses.BaseOffset", offset)]);
+                if offset == 0 {
+                    talk.exchange(
+                        50000,
+                        ("EndTxn", 3),
+                        1,
+                        &[id.clone(), ("Committed", Value::Bool(true))],
+                        &[],
+                    );
+                }
+            }
+            list(&mut talk);
+            if !is_running {
+                talk.close(50000, true);
+                talk.close(50900, true);
+            }
+            let talk = talk.repeat(25, 1000, |talk, _| {
+                talk.client_id = "settlement";
+                talk.fetch(2, 0, 3, &[int("Responses.Partitions.LastStableOffset", 2)]);
+                if is_running {
+                    talk.client_id = "order-service";
+                    list(talk);
+                }
+            });
+            talk.findings().into_iter().find(|found| found.kind.id == "stable-offset-stuck").unwrap()
+        };
+        let blocked = stuck(true);
+        assert!(blocked.cause.is_some() && !blocked.detail.contains("died"), "{blocked:?}");
+        let dead = stuck(false);
+        assert!(dead.cause.is_none() && dead.detail.contains("stalled or died"), "{dead:?}");
+        assert!(dead.action.contains("restart it") && dead.action.contains("transaction.timeout.ms"));
     }
 }

@@ -2,6 +2,7 @@
 //!
 //! | Module | The question that it answers |
 //! |---|---|
+//! | `absences` | Which brokers are missing from the cluster? |
 //! | `availability` | When did an endpoint answer, and when could it not be reached? |
 //! | `cohorts` | Which connections showed the same identity, and how did they fare? |
 //! | `failures` | Which operations were refused, and what came of them? |
@@ -10,6 +11,7 @@
 //! | `timers` | At what age, and after what idle time, did connections end? |
 //! | `turns` | How much time did the broker have for a request? |
 
+pub mod absences;
 pub mod availability;
 pub mod cohorts;
 pub mod failures;

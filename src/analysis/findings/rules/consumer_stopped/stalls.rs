@@ -96,6 +96,8 @@ impl Stall<'_> {
         let partitions = listed(accounts.iter().map(|account| cluster.partition_name(account.partition)));
         let has_committed_all = accounts.iter().all(|account| account.committed >= account.position);
         let is_member = life.group.is_some() && life.last.time >= Some(period.start + length / 2);
+        let has_failed =
+            report.success_of(client, &evidence).is_none_or(|success| success.start > period.start);
         let finding = report
             .add(&KIND, client, &evidence, format!("Did not fetch in the last {length} of the capture."))
             .and(format!("Records kept arriving in {partitions}, and {left} offsets were not fetched yet."))
@@ -114,8 +116,8 @@ impl Stall<'_> {
         if !has_committed_all {
             finding.and("The capture does not show whether it was still processing earlier records.");
         }
-        // It can be retrying a commit that an outage holds up.
-        if life.was_refused {
+        // It can be retrying a commit, or waiting for a response, that an outage holds up.
+        if life.was_refused || has_failed {
             finding.with_role(Role::Symptom);
         }
     }

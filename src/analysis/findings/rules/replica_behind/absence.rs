@@ -1,99 +1,18 @@
 //! Brokers that the last Metadata response lacks. In one subnet, ARP fails before a SYN is sent, so a dead host can
 //! leave no failed connection.
 
-use std::collections::BTreeMap;
-
 use super::super::prelude::*;
-use super::KIND;
-use super::listings::is_out;
-use crate::analysis::findings::report::outage::FENCED;
-use crate::analysis::findings::views::availability::Uptime;
+use super::MISSING;
+use crate::analysis::findings::Finding;
+use crate::analysis::findings::diagnosis::SETTLED;
+use crate::analysis::findings::report::outage::{CHECK_MISSING_BROKER, FENCED};
+use crate::analysis::findings::views::absences::{Absence, possible_listeners};
 use crate::analysis::findings::views::outages::Symptom;
 
 /// The length of a capture that a quick restart does not fill.
 const LONG_CAPTURE: Duration = Duration::from_secs(20);
 /// The default of `metadata.max.age.ms`. A longer time without a listing says nothing about a broker.
 const METADATA_MAX_AGE: Duration = Duration::from_secs(300);
-/// A session takes longer to expire. A broker that is dropped this soon after a sign of life has asked for it.
-const HANDOVER: Duration = Duration::from_secs(2);
-
-/// A missing broker that shows neither a handover nor a later sign of life.
-pub(super) struct Absence {
-    /// The partitions that have lost its replica.
-    partitions: Vec<PartitionKey>,
-    /// The first listing that has it outside of an ISR for good, and the time of the last.
-    noticed: Stamp,
-    last: Option<Time>,
-    last_sign: Option<Time>,
-}
-
-pub(super) fn find(report: &Report<'_>) -> BTreeMap<NodeKey, Absence> {
-    let cluster = report.cluster;
-    let mut all: BTreeMap<NodeKey, Absence> = BTreeMap::new();
-    // A blackout can hide both the handover and the responses that list the broker.
-    if !cluster.coverage().blackouts().is_empty() {
-        return all;
-    }
-    for (partition, history) in cluster.histories().filter(|(partition, _)| report.is_selected(*partition)) {
-        let Some(last) = history.listings().next_back() else { continue };
-        for id in &last.replicas.all {
-            let Some(first) = history.listings().rev().take_while(|period| is_out(period, *id)).last() else {
-                continue;
-            };
-            let new =
-                || Absence { partitions: Vec::new(), noticed: first.first, last: None, last_sign: None };
-            let absence = all.entry(cluster.node_of(partition, *id)).or_insert_with(new);
-            absence.partitions.push(partition);
-            absence.last = absence.last.max(last.last.time);
-            if first.first.is_before(absence.noticed) {
-                absence.noticed = first.first;
-            }
-        }
-    }
-    all.retain(|node, absence| {
-        let Some(noticed) = absence.noticed.time else { return false };
-        if cluster.listed_nodes(node.cluster).any(|listed| listed == *node)
-            || !cluster.has_list_since(node.cluster, absence.noticed.number)
-        {
-            return false;
-        }
-        absence.last_sign = last_sign_of_life(*node, report);
-        absence.last_sign < Some(noticed - HANDOVER) && !may_have_handed_over(*node, noticed, report)
-    });
-    all
-}
-
-/// The last response of a broker, or its last fetch as a follower.
-fn last_sign_of_life(node: NodeKey, report: &Report<'_>) -> Option<Time> {
-    let responses = report.cluster.endpoints_of(node).filter_map(|at| report.availability.last_answer(at));
-    let fetches = super::fetchers_of(node, report.cluster).filter_map(|fetcher| fetcher.answered?.time);
-    responses.chain(fetches).max()
-}
-
-/// The endpoints with traffic that can be those of a broker. Unless one is known, that is any without a node.
-fn possible_listeners<'r>(node: NodeKey, report: &Report<'r>) -> Vec<(Endpoint, &'r Uptime)> {
-    let Report { cluster, availability, .. } = *report;
-    let known = Vec::from_iter(cluster.endpoints_of(node));
-    let may_be_own = |at: Endpoint| match cluster.node_key_at(at) {
-        Some(other) => other == node,
-        None => known.is_empty() || known.iter().any(|own| own.address == at.address),
-    };
-    availability.iter().filter(|(at, _)| may_be_own(*at)).collect()
-}
-
-fn may_have_handed_over(node: NodeKey, noticed: Time, report: &Report<'_>) -> bool {
-    let cluster = report.cluster;
-    let Some(capture) = cluster.times() else { return true };
-    // A broker that stops leaves the ISRs first.
-    if cluster.last_listed(node, capture.end) >= Some(noticed) {
-        return true;
-    }
-    possible_listeners(node, report).into_iter().any(|(at, uptime)| {
-        let Some(last) = uptime.answers.previous(noticed + HANDOVER) else { return false };
-        let is_observed = cluster.coverage().is_complete(at, capture.start.max(last - HANDOVER), last);
-        uptime.stops_at(last) || !is_observed
-    })
-}
 
 /// The length of the capture, if that shows the absence for long.
 pub(super) fn long_capture(absence: &Absence, cluster: &Cluster) -> Option<Duration> {
@@ -103,11 +22,32 @@ pub(super) fn long_capture(absence: &Absence, cluster: &Cluster) -> Option<Durat
     (capture.end - since >= LONG_CAPTURE).then_some(capture.duration())
 }
 
+/// Lets a broker that no Metadata response lists explain the symptoms of its failure. Clients ask for Metadata only
+/// when their requests time out, so that failure can be in the capture.
+pub(super) fn explain_failover(
+    finding: &mut Finding,
+    node: NodeKey,
+    absence: &Absence,
+    unlisted: &[Endpoint],
+) {
+    let Some(noticed) = absence.noticed.time else { return };
+    let (start, reach) = match absence.silent_since {
+        Some(start) => (start - SECOND, Reach::Cluster),
+        None => (noticed - SETTLED, Reach::Replicas),
+    };
+    finding
+        .outage_of(unlisted.iter().copied().map(Key::Broker).chain([Key::Node(node)]), reach)
+        .may_begin_at(start)
+        .fails_over_at(Some(noticed))
+        // These name the broker themselves, and say more about the harm.
+        .does_not_explain(&[Id::NotEnoughReplicas, Id::NoLeader, Id::SlowFollower, Id::ReplicaBehind]);
+}
+
 /// Adds a finding for a broker that has left during the capture, unless another rule names it as down or frozen.
 pub(super) fn report_departure(node: NodeKey, absence: &Absence, report: &mut Report<'_>) {
     let cluster = report.cluster;
     let Some(noticed) = absence.noticed.time else { return };
-    let listeners = Vec::from_iter(possible_listeners(node, report).into_iter().map(|(at, _)| at));
+    let listeners = Vec::from_iter(possible_listeners(node, report.availability, cluster).map(|(at, _)| at));
     let mut outages = report.outages.iter().filter(|outage| {
         outage.listeners.iter().any(|at| listeners.contains(at))
             && outage.period().is_some_and(|period| period.end >= noticed - FENCED)
@@ -117,7 +57,8 @@ pub(super) fn report_departure(node: NodeKey, absence: &Absence, report: &mut Re
         Symptom::Silence => outage.proven_silence(cluster).is_some(),
         Symptom::DroppedData => false,
     });
-    if !cluster.has_left(node) || has_own_rule {
+    let is_selected = absence.partitions.iter().any(|partition| report.is_selected(*partition));
+    if !cluster.has_left(node) || has_own_rule || !is_selected {
         return;
     }
     let id = node.id;
@@ -136,18 +77,22 @@ pub(super) fn report_departure(node: NodeKey, absence: &Absence, report: &mut Re
     };
     let detail = format!("{} disappeared from the broker list.", capitalized(node_name(cluster, node)));
     report
-        .add(&KIND, subject, &evidence, detail)
-        .and(format!("The broker dropped out of the ISR of {}.", counted(absence.partitions.len(), "partition")))
+        .add(&MISSING, subject, &evidence, detail)
+        .and(format!(
+            "The broker dropped out of the ISR of {}.",
+            counted(absence.partitions.len(), "partition")
+        ))
         .and("The capture shows no handover of its partitions.")
         .in_brief_with_subject(format!("Broker {id} is gone from the cluster"))
-        .because(
-            cause,
-            "Check that the broker's host is up and reachable, and check the broker log. If the broker is gone \
-             for good, move its replicas with kafka-reassign-partitions.sh.",
-        )
+        .because(cause, CHECK_MISSING_BROKER)
         .involves([Key::Node(node)])
         .involves(absence.partitions.iter().copied().map(Key::Partition))
-        .involves(listeners.into_iter().filter(|at| addresses.iter().any(|own| own.address == at.address)).map(Key::Broker))
+        .involves(
+            listeners
+                .into_iter()
+                .filter(|at| addresses.iter().any(|own| own.address == at.address))
+                .map(Key::Broker),
+        )
         .outage_of(addresses.iter().copied().map(Key::Broker).chain([Key::Node(node)]), Reach::Cluster)
         .local()
         .disrupts()
@@ -220,5 +165,26 @@ mod tests {
         let findings = talk.repeat(5, 1000, |talk, _| list_without_broker(talk)).found();
         let ids = Vec::from_iter(findings.into_iter().map(|(id, _)| id));
         assert!(ids.contains(&"broker-frozen") && !ids.contains(&"replica-behind"), "{ids:?}");
+    }
+
+    #[test]
+    fn a_broker_that_is_never_listed_explains_only_earlier_stalls_of_its_replicas() {
+        let causes = |is_stall_first: bool, replicas: &[i64]| {
+            let mut talk = checked().repeat(5, 1000, |talk, _| talk.produce(50000, 1, 0));
+            if is_stall_first {
+                talk.produce(50000, 9000, 0);
+            }
+            talk.replicas((1, 0), replicas, &[1], &[int("Brokers.2.NodeId", 4)]);
+            talk.replicas((1, 0), &[3, 1], &[1], &[int("Brokers.2.NodeId", 4), text("Topics.Name", "stock")]);
+            talk = talk.repeat(20, 1000, |talk, _| talk.produce(50000, 1, 0));
+            if !is_stall_first {
+                talk.produce(50000, 9000, 0);
+            }
+            let findings = talk.findings();
+            let slow = findings.iter().find(|found| found.kind.id == "slow-responses").unwrap();
+            slow.cause.map(|cause| findings[cause].kind.title)
+        };
+        assert_eq!(causes(true, &[1, 3]), Some("Broker is missing from the cluster"));
+        assert_eq!([causes(false, &[1, 3]), causes(true, &[1])], [None, None]);
     }
 }

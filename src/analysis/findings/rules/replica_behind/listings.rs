@@ -3,7 +3,7 @@
 use super::super::prelude::*;
 use super::{Cause, LASTING, Lagging, OUT_OF_SYNC};
 use crate::analysis::cluster::{LeaderPeriod, PartitionHistory};
-use crate::analysis::events::Replicas;
+use crate::analysis::findings::views::absences::is_out;
 
 /// A broker with a consumer or a follower responds more often than this.
 const SILENT: Duration = Duration::from_millis(1500);
@@ -45,13 +45,6 @@ pub(super) fn by_listings(
     } else {
         replica.find_flapping().or_else(|| replica.find_out_of_sync(report))
     }
-}
-
-/// Whether a period has a replica outside of its ISR.
-pub(super) fn is_out(period: &LeaderPeriod, id: i32) -> bool {
-    let Replicas { leader, all, in_sync, .. } = &period.replicas;
-    // An ISR without the leader is not from a real controller.
-    all.contains(&id) && !in_sync.contains(&id) && leader.is_some_and(|leader| in_sync.contains(&leader))
 }
 
 /// A replica that some listing of its partition has outside of the ISR.

@@ -10,10 +10,13 @@ use foldhash::HashMap;
 use super::super::prelude::*;
 use super::{KIND, explain_by_network, leader_name, may_be_deposed};
 use crate::analysis::cluster::{FetchSilence, FetcherKey, Follower};
+use crate::analysis::findings::report::outage::MISSING_TITLE;
 use crate::analysis::findings::views::outages::drops::DroppedData;
 use crate::analysis::intervals::Periods;
 use crate::protocol::schema::Topic;
 use crate::support::sort::IndexSort;
+
+static MISSING: Kind = Kind { title: MISSING_TITLE, ..KIND };
 
 /// The silence that is a stop if something has waited for the follower.
 const STOP: Duration = Duration::from_secs(3);
@@ -200,8 +203,10 @@ fn describe(stops: &[Stop], report: &mut Report<'_>) {
     let has_failed = own_listeners.clone().next().is_some();
     let detail =
         format!("Follower {id} stopped fetching from {} for {bound}{length}.", leader_name(leader, cluster));
+    let is_missing = !silence.has_ended
+        && report.absences.get(&node).is_some_and(|absence| absence.last >= Some(silence.period.start));
     let finding = report
-        .add(&KIND, (host, leader), &evidence, detail)
+        .add(if is_missing { &MISSING } else { &KIND }, (host, leader), &evidence, detail)
         .in_brief_with_subject(format!("Follower {id} stopped fetching for {bound}{length}"))
         .with_figure(length.as_nanos())
         .outage_of([Key::Node(node)], Reach::Cluster)
@@ -231,7 +236,12 @@ fn describe(stops: &[Stop], report: &mut Report<'_>) {
         finding.refutes(&[Id::BlackHole]);
     }
     if has_drops {
-        finding.and("TCP retransmitted data between the two brokers, and got no ACK.").because(
+        finding.and("TCP retransmitted data between the two brokers, and got no ACK.");
+    }
+    if is_missing {
+        finding.blame_missing(node);
+    } else if has_drops {
+        finding.because(
             "A network or host problem. A paused follower's host would still send TCP ACKs.",
             "Check that the follower's host is up, and check firewalls and routes between the two brokers.",
         );

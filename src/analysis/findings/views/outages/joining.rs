@@ -82,6 +82,7 @@ fn single_signs(
     let at = |listener| Outage {
         listeners: vec![listener],
         node: cluster.node_key_at(listener),
+        is_missing: false,
         silence: None,
         drops: Vec::new(),
         connects: Vec::new(),
@@ -169,7 +170,7 @@ impl Growing {
     fn add(&mut self, next: Growing) {
         self.signs = self.signs.hull(next.signs);
         self.quiet = self.quiet.intersection(next.quiet);
-        let Outage { listeners, node, silence, drops, connects } = next.outage;
+        let Outage { listeners, node, silence, drops, connects, .. } = next.outage;
         let own = &mut self.outage;
         if let Err(place) = own.listeners.binary_search(&listeners[0]) {
             own.listeners.insert(place, listeners[0]);

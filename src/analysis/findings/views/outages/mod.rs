@@ -25,12 +25,15 @@ use super::availability::{Availability, FailedConnects};
 use crate::analysis::cluster::{Cluster, NodeKey};
 use crate::analysis::coverage::View;
 use crate::analysis::findings::diagnosis::Key;
-use crate::capture::{Duration, Endpoint, Period, Side};
+use crate::capture::{Duration, Endpoint, Period, SECOND, Side, Time};
 
 pub struct Outage {
     /// The endpoints with signs, in ascending order. There is at least one.
     pub listeners: Vec<Endpoint>,
     pub node: Option<NodeKey>,
+    /// Whether its broker is [missing from the cluster](super::absences). If no Metadata response has the address of
+    /// that broker, `node` is inferred.
+    pub is_missing: bool,
     pub silence: Option<Silence>,
     pub drops: Vec<DroppedData>,
     pub connects: Vec<(Endpoint, FailedConnects)>,
@@ -67,6 +70,14 @@ impl Outage {
             self.silence.iter().filter(|silence| silence.is_overdue()).map(|silence| silence.period);
         let dropped = self.dropped_from(Side::Client).filter_map(|dropped| dropped.connections.times);
         overdue.chain(dropped).reduce(Period::hull)
+    }
+
+    /// Its start, if the broker had worked and never responded again.
+    pub fn final_silence(&self, availability: &Availability) -> Option<Time> {
+        let start = self.period()?.start;
+        // Responses can still be on their way when the first request is lost.
+        let is_final = self.listeners.iter().all(|at| availability.last_answer(*at) <= Some(start + SECOND));
+        (is_final && !self.is_partial() && self.has_worked(availability)).then_some(start)
     }
 
     /// The silence if it proves the outage by itself, with the length that the capture shows without a gap.

@@ -80,7 +80,7 @@ def has_shut_down(claim: Claim) -> None:
     claim.blame(events, "the broker had no controlled shutdown")
 
 
-never("broker-down", r"Either the broker is running but unreachable for clients, .*", "no running broker is blocked")
+never("broker-down", r"The broker is running but unreachable from this host, .*", "no running broker is blocked")
 never("broker-down", r"Check the broker's max.connections", "no broker has a limit on connections", ACTIONS)
 
 

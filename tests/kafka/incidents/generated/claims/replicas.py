@@ -334,6 +334,13 @@ def is_absent(claim: Claim) -> None:
     claim.blame(faults or pauses, "it was running")
 
 
+@says("broker-down broker-frozen black-hole slow-follower", r"Broker \d+ was missing from the broker list in later Metadata")
+@says("broker-down broker-frozen black-hole slow-follower", r"The broker is down, stalled or cut off from the cluster")
+def is_missing(claim: Claim) -> None:
+    node = claim.facts.get("nodeId", claim.facts.get("follower"))
+    claim.blame(claim.truth.events([*BROKER_FAULTS, Kind.PAUSE_BROKER], claim.around, node), "it was running")
+
+
 remark("replica-behind", r"The capture shows no handover of its partitions")
 
 
