@@ -740,7 +740,7 @@ mod tests {
             });
             talk.findings().iter().find(|found| found.kind.id == "broker-down").unwrap().kind.title
         };
-        assert_eq!([title(20, 1), title(20, 2)], ["Broker is unreachable from this host"; 2]);
+        assert_eq!([title(25, 1), title(25, 2)], ["Broker is unreachable from this host"; 2]);
         assert!(title(17, 1).contains("is down"));
     }
 }
