@@ -6,8 +6,9 @@ use std::fs;
 use std::path::Path;
 use std::process::Output;
 
-use serde_json::Value as Json;
+use serde_json::{Value as Json, json};
 
+use crate::common::conversation::Conversation;
 use crate::common::program::Run;
 use crate::common::{self, program};
 
@@ -76,6 +77,79 @@ fn a_report_has_the_tables_of_the_text() {
     let expected: Vec<String> =
         text.lines().skip(1).filter(|line| !line.is_empty() && !line.starts_with("By ")).map(words).collect();
     assert_eq!((found, tables.len()), (expected, 3));
+}
+
+/// The report of `stats` with up to two items of each kind.
+fn report_of(talk: &Conversation) -> String {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    fs::write(&file, talk.file()).unwrap();
+    report(&["stats", "--top", "2"], file.path())
+}
+
+fn section<'h>(html: &'h str, id: &str) -> &'h str {
+    between(html, &format!("<section id=\"{id}\""), "</section>")[0]
+}
+
+/// The texts of the cells in each row of a table's body.
+fn rows(html: &str) -> Vec<Vec<&str>> {
+    let rows = between(between(html, "<tbody>", "</tbody>")[0], "<tr", "</tr>");
+    let cells =
+        |row| between(row, "<td", "</td>").into_iter().map(|cell| cell.split_once('>').unwrap().1).collect();
+    rows.into_iter().map(cells).collect()
+}
+
+fn heartbeat(talk: &mut Conversation, client: (u16, &str), group: &str, code: i16) {
+    let request = json!({"GroupId": group, "GenerationId": 1, "MemberId": format!("{}-1", client.1)});
+    talk.exchange(client, ("Heartbeat", 3), request, json!({"ErrorCode": code}));
+}
+
+#[test]
+fn a_report_shows_all_connections_or_says_so() {
+    let mut talk = Conversation::default();
+    for (port, name) in (50000..).zip(["ash", "birch", "cedar", "elm", "fir"]) {
+        heartbeat(&mut talk, (port, name), name, 0);
+    }
+    let html = report_of(&talk);
+    let connections = section(&html, "connections");
+    assert_eq!((rows(connections).len(), connections.matches("<rect").count()), (5, 5));
+    assert!(!connections.contains("Only") && !html.contains("id=\"client-errors\""));
+    assert!(section(&html, "groups").contains("Only 2 of 5 groups are shown"));
+
+    (51000..51210).for_each(|port| heartbeat(&mut talk, (port, "ash"), "ash", 0));
+    assert!(section(&report_of(&talk), "connections").contains("Only 204 of 215 connections are shown"));
+}
+
+#[test]
+fn an_administrator_is_not_drawn_as_a_member() {
+    let mut talk = Conversation::default();
+    heartbeat(&mut talk, (50000, "kiln"), "ovens", 0);
+    let request = json!({"GroupId": "ovens", "Members": [{"MemberId": "", "GroupInstanceId": "kiln-a"}]});
+    talk.exchange((50001, "admin"), ("LeaveGroup", 3), request, json!({}));
+    let html = report_of(&talk);
+    let groups = section(&html, "groups");
+    assert_eq!(between(groups, "<div class=\"lane\"><span>", "<"), ["kiln"]);
+    assert!(groups.contains("admin (not a member)") && !groups.contains("then left"), "{groups}");
+}
+
+#[test]
+fn the_errors_of_each_client_have_their_first_and_last_time() {
+    let mut talk = Conversation::default();
+    for (client, code) in
+        [((50000, "kiln"), 27), ((50000, "kiln"), 0), ((50001, "loom"), 16), ((50000, "kiln"), 27)]
+    {
+        heartbeat(&mut talk, client, "ovens", code);
+        talk.now += 10_000;
+    }
+    let html = report_of(&talk);
+    let rows = rows(section(&html, "client-errors"));
+    // The times of day, without the date and fractions.
+    let found =
+        Vec::from_iter(rows.iter().map(|row| [row[0], row[2], row[4], &row[5][11..19], &row[6][11..19]]));
+    let expected = [
+        ["kiln", "REBALANCE_IN_PROGRESS", "2", "22:13:20", "22:13:50"],
+        ["loom", "NOT_COORDINATOR", "1", "22:13:40", "22:13:40"],
+    ];
+    assert_eq!(found, expected);
 }
 
 #[test]

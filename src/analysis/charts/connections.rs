@@ -47,14 +47,17 @@ pub(super) struct Connections {
     /// The number of connections, and the first ones.
     clients: Table<(ClientKey, Endpoint), (u64, Vec<Connection>)>,
     account: Account,
+    /// The number of all connections.
+    pub count: u64,
 }
 
 impl Connections {
     pub fn new(budget: &Budget) -> Connections {
-        Connections { clients: Table::new(super::account(budget)), account: super::account(budget) }
+        Connections { clients: Table::new(super::account(budget)), account: super::account(budget), count: 0 }
     }
 
     pub fn add(&mut self, Closed { connection: closed, client, .. }: &Closed<'_>, cluster: &Cluster) {
+        self.count += 1;
         let Some((client, start)) = client.zip(closed.first.time) else { return };
         let Some((count, connections)) = self.clients.get_or_default(&(client, closed.broker)) else {
             return;
@@ -72,13 +75,13 @@ impl Connections {
         }
     }
 
-    /// Returns the clients with the most connections.
-    pub fn finish(mut self, top: usize, cluster: &Cluster) -> Vec<Client> {
+    /// Returns the clients, those with the most connections first.
+    pub fn finish(mut self, cluster: &Cluster) -> Vec<Client> {
         let mut clients = self.clients.take();
         clients.index_sort_by_key(|(_, (count, connections))| {
             (Reverse(*count), connections.first().map(|first| first.number))
         });
-        let clients = clients.into_iter().take(top).map(|((key, broker), (count, connections))| {
+        let clients = clients.into_iter().map(|((key, broker), (count, connections))| {
             let client = cluster.client(key);
             let id = client.id.as_deref().map(short).unwrap_or_default();
             Client { id, address: client.address, broker, count, connections }

@@ -40,7 +40,7 @@ pub struct Group {
     recent: Vec<Exchange>,
 }
 
-/// A member of a group.
+/// A member of a group, or another client that changes the group.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Member {
     /// The client id, or an empty text.
@@ -51,6 +51,8 @@ pub struct Member {
     pub times: Period,
     /// Whether it has left.
     pub has_left: bool,
+    /// Whether it has only removed members, or committed offsets without being one.
+    pub is_outsider: bool,
 }
 
 /// A rebalance, from the first request that belongs to it until the last member has its assignment.
@@ -104,9 +106,12 @@ impl Groups {
     }
 
     pub fn add(&mut self, exchange: &events::Exchange, cluster: &Cluster) {
-        let facts = match &exchange.details {
-            Details::Membership(facts) => Some(facts),
-            Details::Commit(offsets) if offsets.producer.is_none() => None,
+        let (facts, is_member) = match &exchange.details {
+            Details::Membership(facts) => (Some(facts), !facts.is_removal),
+            Details::Commit(offsets) if offsets.producer.is_none() => {
+                // A truncated request can lack the member id.
+                (None, !offsets.member_id.is_empty() || !exchange.request.is_whole)
+            }
             _ => return,
         };
         let Some((times, key)) = exchange.times().zip(exchange.group()) else { return };
@@ -119,14 +124,16 @@ impl Groups {
         }
         group.memory = group.memory.max(memory);
         let member = group.member(exchange, times, cluster);
-        if member.is_none() && self.further.get(&exchange.connection) != Some(&key) {
+        if let Some(member) = member {
+            group.members[member].is_outsider &= !is_member;
+        } else if is_member && self.further.get(&exchange.connection) != Some(&key) {
             group.more_members += u64::from(self.further.insert(exchange.connection, key));
         }
         let Some(facts) = facts else { return };
         let begins = group.found.add(exchange, facts);
         group.update(begins);
         let Some(member) = member else { return };
-        group.members[member].has_left = facts.action == MemberAction::Leaves;
+        group.members[member].has_left = is_member && facts.action == MemberAction::Leaves;
         let error = exchange.status().code().map(error_text);
         if begins || facts.action != MemberAction::Heartbeat || error.is_some() || facts.assigned().is_some()
         {
@@ -135,13 +142,13 @@ impl Groups {
         }
     }
 
-    /// Returns the groups with the most rebalances and members.
-    pub fn finish(mut self, top: usize, cluster: &Cluster) -> Vec<Group> {
+    /// Returns the groups, those with the most rebalances and members first.
+    pub fn finish(mut self, cluster: &Cluster) -> Vec<Group> {
         let mut groups = self.groups.take();
         groups.index_sort_by_key(|(key, group)| {
             (Reverse((group.rebalances.len(), group.members.len())), cluster.group_name(*key))
         });
-        let groups = groups.into_iter().take(top).map(|(key, mut group)| {
+        let groups = groups.into_iter().map(|(key, mut group)| {
             group.keep_longest();
             Group { name: short(cluster.group_name(key)), ..group }
         });
@@ -161,7 +168,7 @@ impl Group {
             return None;
         }
         let client_id = cluster.client(exchange.client).id.as_deref().map(short).unwrap_or_default();
-        self.members.push(Member { client_id, connection, times, has_left: false });
+        self.members.push(Member { client_id, connection, times, has_left: false, is_outsider: true });
         Some(self.members.len() - 1)
     }
 
@@ -226,8 +233,8 @@ mod tests {
             EventSink::new(&CATALOGUE, Patience::None, &budget, Groups::new(&budget))
         }
 
-        fn groups(self, top: usize) -> Vec<Group> {
-            self.receiver.finish(top, self.events.cluster())
+        fn groups(self) -> Vec<Group> {
+            self.receiver.finish(self.events.cluster())
         }
     }
 
@@ -268,7 +275,7 @@ mod tests {
             send(&mut talk, 50000, ("Heartbeat", 3), 1, &[]);
         }
         send(&mut talk, 50001, ("LeaveGroup", 3), 1, &[]);
-        let [group] = &talk.finish().groups(10)[..] else { panic!("one group") };
+        let [group] = &talk.finish().groups()[..] else { panic!("one group") };
         assert_eq!(group.name, "billing");
         let milliseconds = |rebalance: &Rebalance| rebalance.duration().as_millis();
         let found: Vec<_> = group.rebalances.iter().map(|one| (one.generation, milliseconds(one))).collect();
@@ -290,7 +297,7 @@ mod tests {
             send(&mut talk, port, ("LeaveGroup", 3), 1, &[]);
             talk.wait(60_000);
         }
-        let groups = talk.finish().groups(10);
+        let groups = talk.finish().groups();
         let found = groups[0].rebalances.iter().map(|one| (one.generation, one.duration().as_millis()));
         assert_eq!(found.collect::<Vec<_>>(), [(1, 20), (2, 20)]);
     }

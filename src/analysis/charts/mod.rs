@@ -1,12 +1,14 @@
 //! What happened over time, for the charts of reports: messages, topics, offsets, groups and connections.
 
 mod connections;
+mod errors;
 mod flows;
 mod groups;
 mod offsets;
 mod topics;
 
 pub use connections::{Client, Connection};
+pub(crate) use errors::ClientError;
 pub(crate) use flows::{Flow, Party};
 pub use groups::Group;
 pub(crate) use groups::{Exchange, Member, Rebalance};
@@ -20,6 +22,7 @@ use super::timeline::{OverTime, Timeline, Track};
 use crate::capture::Period;
 use crate::support::budget::{Account, Budget, Share};
 use connections::Connections;
+use errors::Errors;
 use groups::Groups;
 use offsets::Offsets;
 use topics::Topics;
@@ -36,6 +39,7 @@ pub struct Charts {
     offsets: Offsets,
     groups: Groups,
     connections: Connections,
+    errors: Errors,
     times: Option<Period>,
 }
 
@@ -45,17 +49,21 @@ pub struct ChartData {
     pub times: Option<Period>,
     /// The messages, in total and by API.
     pub over_time: OverTime,
-    /// The topics with the most data.
+    /// All topics, those with the most data first.
     pub topics: Vec<(String, Track<Throughput>)>,
-    /// The groups with the most rebalances.
+    /// All groups, those with the most rebalances first.
     pub groups: Vec<Group>,
-    /// The clients with the most connections.
+    /// All clients, those with the most connections first.
     pub clients: Vec<Client>,
+    /// The number of connections, including those that no client lists.
+    pub(crate) connections: u64,
+    /// The error codes of all clients, the most frequent first.
+    pub(crate) errors: Vec<ClientError>,
     /// All topics with their producers and readers.
     pub(crate) flows: Vec<Flow>,
     /// All partitions. Those of findings are shown first, which are only known later.
     pub(crate) offsets: Vec<Progress>,
-    /// The maximum number of both to show.
+    /// The maximum number of items of each kind to show at once.
     pub(crate) top: usize,
 }
 
@@ -69,6 +77,7 @@ impl Charts {
             offsets: Offsets::new(interval, memory, budget),
             groups: Groups::new(budget),
             connections: Connections::new(budget),
+            errors: Errors::new(budget),
             times: None,
         }
     }
@@ -84,6 +93,7 @@ impl Charts {
             Event::Completed(exchange, _) | Event::Unmatched(exchange, _) if exchange.is_selected() => {
                 self.topics.add(exchange);
                 self.groups.add(exchange, cluster);
+                self.errors.add(exchange);
             }
             Event::Closed(closed) if closed.is_selected => {
                 self.groups.further.remove(&closed.connection.number);
@@ -102,18 +112,20 @@ impl Charts {
         }
     }
 
-    /// Returns at most `top` APIs, topics, groups and clients.
+    /// Returns the data for charts with up to `top` APIs, topics, groups and clients.
     pub fn finish(self, top: usize, cluster: &Cluster, ledger: &Ledger) -> ChartData {
-        let Charts { timeline, topics, offsets, groups, connections, times, .. } = self;
+        let Charts { timeline, topics, offsets, groups, connections, errors, times } = self;
         ChartData {
             times,
             top,
             flows: flows::flows(ledger, cluster),
             offsets: offsets.finish(ledger, cluster),
             over_time: timeline.finish(top),
-            topics: topics.finish(top, cluster),
-            groups: groups.finish(top, cluster),
-            clients: connections.finish(top, cluster),
+            topics: topics.finish(cluster),
+            groups: groups.finish(cluster),
+            connections: connections.count,
+            clients: connections.finish(cluster),
+            errors: errors.finish(cluster),
         }
     }
 }

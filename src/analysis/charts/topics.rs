@@ -69,7 +69,7 @@ impl Topics {
         }
     }
 
-    pub fn finish(mut self, top: usize, cluster: &Cluster) -> Vec<(String, Track<Throughput>)> {
+    pub fn finish(mut self, cluster: &Cluster) -> Vec<(String, Track<Throughput>)> {
         let mut named: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for (key, track) in self.series.take() {
             let topic = *self.keys.at(key as usize).0;
@@ -88,7 +88,6 @@ impl Topics {
             let all = track.all();
             Reverse(all.produced + all.fetched)
         });
-        topics.truncate(top);
         topics
     }
 }

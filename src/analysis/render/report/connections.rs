@@ -3,13 +3,18 @@
 use maud::{Markup, html};
 
 use super::chart::places;
+use super::folded;
 use super::groups::Lane;
 use super::table::{details, moment};
 use super::time_axis::TimeAxis;
 use crate::analysis::charts::{ChartData, Client, Connection};
+use crate::analysis::names::counted;
 use crate::analysis::render::findings::Timescale;
 use crate::capture::Side;
 use crate::render::table::{Cell, Table};
+
+/// The number of connections after which no further client is drawn, which keeps the page small.
+const MAX_DRAWN: usize = 5000;
 
 /// A lane for each client and broker.
 pub fn section(charts: &ChartData, time: &TimeAxis) -> Markup {
@@ -31,9 +36,25 @@ pub fn section(charts: &ChartData, time: &TimeAxis) -> Markup {
         let name = format!("{} ({})", name(client), client.count);
         Lane { name, label, bars: client.connections.iter().map(bar).collect() }.markup(time)
     };
+    let lanes = |clients: &[&Client]| html! { div.lanes { @for client in clients { (lane(client)) } (places(&time.ticks())) } };
+    let mut clients = Vec::new();
+    let mut drawn = 0;
+    for client in &charts.clients {
+        if drawn >= MAX_DRAWN && clients.len() >= charts.top {
+            break;
+        }
+        drawn += client.connections.len();
+        clients.push(client);
+    }
     html! {
-        div.lanes { @for client in &charts.clients { (lane(client)) } (places(&time.ticks())) }
-        (details("connections-data", "Data", &table(charts, time.clock)))
+        p.prose {
+            @if (drawn as u64) < charts.connections {
+                "Only " (drawn) " of " (charts.connections) " connections are shown; stats --by connection lists them all. "
+            } @else { (counted(charts.connections, "connection")) " in total. " }
+            "Each lane has those of one client to one broker."
+        }
+        (folded(&clients, charts.top, "Other lanes", lanes))
+        (details("connections-data", "Data", &table(&clients, time.clock)))
     }
 }
 
@@ -58,9 +79,9 @@ fn end(connection: &Connection) -> String {
     format!("{} by the {side}", if connection.is_reset { "reset" } else { "closed" })
 }
 
-fn table(charts: &ChartData, clock: Timescale) -> Table {
+fn table(clients: &[&Client], clock: Timescale) -> Table {
     let mut table = Table::new(["connection", "client id", "address", "broker", "start", "duration", "end"]);
-    for client in &charts.clients {
+    for client in clients {
         table.extend(client.connections.iter().map(|connection| {
             let nanoseconds = connection.times.duration().as_nanos().max(0);
             [

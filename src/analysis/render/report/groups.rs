@@ -1,11 +1,13 @@
 //! Groups on a timeline: their members and rebalances.
 
+use std::collections::BTreeSet;
+
 use maud::{Markup, html};
 
 use super::chart::places;
 use super::table::{details, moment};
 use super::time_axis::TimeAxis;
-use super::{Escaped, Messages, folded, rebalance};
+use super::{Escaped, Messages, folded, omitted, rebalance};
 use crate::analysis::charts::{ChartData, Group, Member, Rebalance};
 use crate::analysis::render::findings::Timescale;
 use crate::capture::Period;
@@ -53,7 +55,7 @@ impl Lane<'_> {
 
 /// The groups, and the sequence of the longest rebalance.
 pub fn section(charts: &ChartData, evidence: &Messages, time: &TimeAxis, catalogue: &Catalogue) -> Markup {
-    let numbered: Vec<_> = charts.groups.iter().enumerate().collect();
+    let numbered: Vec<_> = charts.groups.iter().take(charts.top).enumerate().collect();
     let groups = |groups: &[(usize, &Group)]| {
         html! {
             @for (number, group) in groups {
@@ -67,6 +69,7 @@ pub fn section(charts: &ChartData, evidence: &Messages, time: &TimeAxis, catalog
     };
     html! {
         (folded(&numbered, OPEN, "Other groups", groups))
+        (omitted(charts.groups.len(), charts.top, "groups"))
         @if let Some((group, longest)) = rebalance::longest(charts) {
             (rebalance::diagram(group, longest, evidence, catalogue))
         }
@@ -108,21 +111,25 @@ pub fn lanes(group: &Group, time: &TimeAxis) -> Markup {
             next = place + DISTANCE;
         }
     }
+    let (outsiders, members): (Vec<_>, Vec<_>) = group.members.iter().partition(|member| member.is_outsider);
+    let outsiders = BTreeSet::from_iter(outsiders.into_iter().map(member_name));
     html! {
-        @for member in &group.members { (lane(member)) }
+        @for member in members { (lane(member)) }
         @if group.more_members > 0 { p { "and " (group.more_members) " more members" } }
         @if !group.rebalances.is_empty() { (rebalances.markup(time)) }
         @if !labels.is_empty() { (places(&labels)) }
         (places(&time.ticks()))
+        @if !outsiders.is_empty() { p.when { "Changed the group from outside: " (Escaped(&Vec::from_iter(outsiders).join(", "))) "." } }
     }
 }
 
 /// The client id and the connection of a member.
 pub fn member_name(member: &Member) -> String {
-    match member.client_id.as_str() {
+    let name = match member.client_id.as_str() {
         "" => format!("connection {}", member.connection),
         id => id.to_owned(),
-    }
+    };
+    if member.is_outsider { name + " (not a member)" } else { name }
 }
 
 fn rebalances(group: &Group, clock: Timescale) -> Table {

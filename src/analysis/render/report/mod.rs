@@ -3,6 +3,7 @@
 
 mod chart;
 mod connections;
+mod errors;
 mod findings;
 mod groups;
 mod map;
@@ -159,6 +160,11 @@ pub(crate) fn write_report(
             html! { (map::section(charts)) (timed(&|time| offsets::section(report, time))) },
         ),
         ("statistics", "Statistics", statistics),
+        (
+            "client-errors",
+            "Errors by client",
+            errors::section(&charts.errors, report.origin.clock(findings.start)),
+        ),
         ("over-time", "Over time", timed(&|time| over_time::section(report, time, catalogue))),
         ("groups", "Groups", timed(&|time| groups::section(charts, evidence, time, catalogue))),
         ("connections", "Connections", timed(&|time| connections::section(charts, time))),
@@ -192,6 +198,11 @@ fn folded<T>(items: &[T], open: usize, summary: &str, markup: impl Fn(&[T]) -> M
         (markup(shown))
         @if !others.is_empty() { details { summary { (summary) " (" (others.len()) ")" } (markup(others)) } }
     }
+}
+
+/// Says so if only the first `top` of `count` items are shown.
+fn omitted(count: usize, top: usize, items: &str) -> Markup {
+    html! { @if count > top { p.when { "Only " (top) " of " (count) " " (items) " are shown. Raise the limit with stats --top." } } }
 }
 
 /// The number of messages and their times.

@@ -5,7 +5,7 @@ use maud::{Markup, html};
 use super::chart::{Bar, Chart, WHOLE};
 use super::table::details;
 use super::time_axis::TimeAxis;
-use super::{Escaped, Report, folded};
+use super::{Escaped, Report, folded, omitted};
 use crate::analysis::charts::ChartData;
 use crate::analysis::render::timeline::{columns_table, name};
 use crate::analysis::timeline::{Axis, Buckets, IntervalCounts, Track};
@@ -221,7 +221,7 @@ fn topics(charts: &ChartData, axis: &Axis, time: &TimeAxis) -> Markup {
     html! {
         h3 { "Throughput by topic" }
         div.multiples {
-            @for (topic, track) in &charts.topics {
+            @for (topic, track) in charts.topics.iter().take(charts.top) {
                 @let columns = track.columns(axis);
                 @let most = columns.iter().map(|data| data.produced.max(data.fetched)).max().unwrap_or(0);
                 @let produced = amounts(&columns, most, "requests", |data| data.produced);
@@ -232,5 +232,6 @@ fn topics(charts: &ChartData, axis: &Axis, time: &TimeAxis) -> Markup {
                 }
             }
         }
+        (omitted(charts.topics.len(), charts.top, "topics"))
     }
 }

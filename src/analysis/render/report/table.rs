@@ -29,7 +29,8 @@ pub fn scrolled(id: &str, content: Markup) -> Markup {
     html! { div.scroll tabindex="0" role="region" aria-labelledby=(id) { (content) } }
 }
 
-fn rows(id: &str, table: &Table) -> Markup {
+/// A table whose heading has this id.
+pub fn rows(id: &str, table: &Table) -> Markup {
     let (columns, first) = (table.columns(), table.rows().first());
     let markup = html! {
         table class="sortable" aria-labelledby=(id) {
