@@ -201,6 +201,12 @@ impl ErrorCode {
         ErrorCode::find(name).map(|error| error.code.into())
     }
 
+    /// Its Java exception if that is named differently, its former names, and those of other clients. They lack the
+    /// ending `Exception`.
+    pub(crate) fn other_names(&self) -> impl Iterator<Item = &'static str> {
+        EXCEPTIONS.iter().filter(|(_, name)| *name == self.name).map(|(other, _)| *other)
+    }
+
     /// Looks up a name or a class that has only lower-case letters.
     pub(crate) fn by_bare_name(name: &str) -> Option<&'static ErrorCode> {
         static BY_STEM: OnceLock<foldhash::HashMap<String, &ErrorCode>> = OnceLock::new();
@@ -210,9 +216,8 @@ impl ErrorCode {
         let by_stem = BY_STEM.get_or_init(|| {
             let mut by_stem = foldhash::HashMap::default();
             for error in ErrorCode::all() {
-                let others =
-                    EXCEPTIONS.iter().filter(|(_, name)| *name == error.name).map(|(other, _)| *other);
-                by_stem.extend(others.chain([error.name]).map(|name| (stem(&bare(name)).to_owned(), error)));
+                let names = error.other_names().chain([error.name]);
+                by_stem.extend(names.map(|name| (stem(&bare(name)).to_owned(), error)));
             }
             by_stem
         });

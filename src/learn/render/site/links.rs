@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, HashMap};
 
 use maud::{Markup, html};
 
-use super::ApiEntry;
+use super::{ApiEntry, kips};
 use crate::protocol::schema::ErrorCode;
 use crate::render::message::html::escape::Escaped;
 
@@ -68,7 +68,7 @@ impl Links {
 
     fn target(&self, word: &str, own: &str) -> Option<String> {
         if let Some(number) = word.strip_prefix("KIP-").and_then(|number| number.parse().ok()) {
-            return self.kips.contains_key(&number).then(|| format!("kips.html#kip-{number}"));
+            return kips::summaries().contains_key(&number).then(|| format!("kips.html#kip-{number}"));
         }
         if word.contains('_') {
             let error = ErrorCode::all().iter().find(|error| error.name == word)?;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::io;
 
-use super::{Page, Site, tagged};
+use super::{Page, Site, kips, tagged};
 use crate::learn::glossary::Term;
 use crate::learn::tour::{Part, Span, Step, TOURS};
 use crate::protocol::layout::Catalogue;
@@ -31,14 +31,20 @@ pub fn index(site: &Site<'_>) -> io::Result<String> {
         entries.push(entry(&api.api.name, &kind, &site.path(Page::Api(index)), about));
     }
     for error in ErrorCode::all() {
-        let (kind, text) = (format!("error {}", error.code), format!("{} {}", error.about, error.action));
+        let kind = format!("error {}", error.code);
+        let mut text = format!("{} {}", error.about, error.action);
+        let others = Vec::from_iter(error.other_names());
+        if !others.is_empty() {
+            // `site.js` matches these like the name.
+            text.push_str(&format!(" Other names: {}.", others.join(", ")));
+        }
         entries.push(entry(error.name, &kind, &format!("errors.html#{}", error.name), &text));
     }
     for (index, structure) in site.structures.iter().enumerate() {
         entries.push(entry(structure.name, "structure", &site.path(Page::Structure(index)), structure.about));
     }
-    for number in site.links.kips.keys() {
-        entries.push(entry(&format!("KIP-{number}"), "KIP", &format!("kips.html#kip-{number}"), ""));
+    for (number, summary) in kips::summaries() {
+        entries.push(entry(&format!("KIP-{number}"), "KIP", &format!("kips.html#kip-{number}"), summary));
     }
     entries.extend([versions(site), fields_of_apis(site), fields_of_structures(site)].concat());
     let line = |entry: &SearchEntry| escape::json(&serde_json::json!(entry).to_string()).into_owned();

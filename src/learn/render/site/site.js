@@ -18,6 +18,19 @@ const made = (tag, properties, ...children) => {
   /** A word without its ending, so that "idempotence" finds "idempotent", and "tombstones" finds "tombstone". */
   const stem = (word) => word.replace(/^(.{4,}?)(ations?|ions?|ences?|ency|ent|ness|ing|ed|es|e|s)$/, "$1");
 
+  /** An error's name without the ending that only its class has. */
+  const errorStem = (name) => plain(name).replace(/(error|exception)+$/, "");
+  const errorStems = (name, text) => [name, ...(/ Other names: (.*)\.$/.exec(text)?.[1].split(", ") ?? [])].map(errorStem);
+
+  /** A test for the entry that a query identifies: by its code or key, or by an exception anywhere in a pasted line. */
+  const identifies = (query) => {
+    const [, isApi, isError, number] = /^\s*(?:(api[ _]?(?:key)?|key)|(err(?:or)?[ _]?(?:code)?|code))?[\s:=#]*(-?\d+)\s*$/i.exec(query) ?? [];
+    if (number !== undefined) return ({ kind }) => (!isApi && kind === `error ${number}`) || (!isError && kind === `API ${number}`);
+    const names = (query.match(/\w+(Exception|Error)\b/gi) ?? []).map(errorStem);
+    return ({ group, name, text }) => group === "error"
+      && errorStems(name, text).some((stem, place) => names.includes(stem) || (place > 0 && stem === plain(query)));
+  };
+
   let entries;
   const load = () => entries ??= new Promise((resolve) => {
     const script = Object.assign(document.createElement("script"), { src: `${search.dataset.root}search.js` });
@@ -29,16 +42,16 @@ const made = (tag, properties, ...children) => {
   /** The entries that match: by name before by prose, and things before their many fields and versions. */
   const find = (all, query) => {
     // Of a question, only the subject counts.
-    const words = query.toLowerCase().replace(/^(what('s| is| are)|which) (an? |the )?(?=[a-z0-9])/, "").match(/[a-z0-9]+/g);
+    const words = query.toLowerCase().replace(/^(what('s| is| are)|which) (an? |the )?(?=[a-z0-9])/, "").match(/(?<![a-z0-9])-\d+|[a-z0-9]+/g);
+    const isIdentified = identifies(query);
     const bare = words.join(""), abbreviation = new RegExp(`\\b${bare.toUpperCase()}\\b`);
-    const beginning = (word) => new RegExp(`(?<![a-z0-9])${word}${/^\d+$/.test(word) ? "(?!\\d)" : ""}`, "i");
+    const beginning = (word) => new RegExp(`(?<![a-z0-9])${word}${/^-?\d+$/.test(word) ? "(?!\\d)" : ""}`, "i");
     const whole = words.map(beginning), stems = words.map(stem).map(beginning);
     const term = beginning(words.map(stem).join("[a-z]*[ -]"));
     const rank = (entry) => {
       const isDetail = entry.group === "field" || entry.group === "version";
+      if (isIdentified(entry)) return 0;
       if (entry.bare === bare) return isDetail ? 2 : 0;
-      // "error 35" is the error itself, not a text that mentions it.
-      if (entry.group === "error" && plain(entry.kind) === bare) return 0;
       if (/[a-z]/.test(bare)) {
         if (entry.group === "glossary" && (term.test(entry.name) || abbreviation.test(entry.text))) return 1;
         if (entry.bare.startsWith(bare)) return isDetail ? 6 : 3;
