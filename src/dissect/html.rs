@@ -21,6 +21,7 @@ use crate::render::capture::clock::{Clock, TimeForm};
 use crate::render::capture::html::entry;
 use crate::render::log::LogPrinter;
 use crate::render::log::text::HEADING;
+use crate::render::message::html::Document;
 use crate::render::message::repair::{Diagnosis, Hints};
 use crate::render::printer::{AboutFrame, Form, Printer};
 use crate::render::{Options, Theme};
@@ -46,10 +47,13 @@ pub fn to_html_with_findings(input: &[u8], name: &str) -> Result<String> {
     write_page(input, name, true)
 }
 
-fn write_page(input: &[u8], name: &str, has_findings: bool) -> Result<String> {
+fn write_page(input: &[u8], name: &str, is_in_site: bool) -> Result<String> {
     let catalogue = &*Definitions::embedded().catalogue;
-    let printer = Printer::new(catalogue, Form::Html, Options::default(), Theme::plain());
-    let mut page = Page { printer: &printer, name, has_findings, out: Vec::new() };
+    let mut printer = Printer::new(catalogue, Form::Html, Options::default(), Theme::plain());
+    if is_in_site {
+        printer.document = Document::in_site();
+    }
+    let mut page = Page { printer: &printer, name, is_in_site, out: Vec::new() };
     printer.begin(&mut page.out, name)?;
     match text::read(input).map_err(|error| Error::Text(error.to_string()))? {
         None => page.bytes(input, &[])?,
@@ -68,7 +72,7 @@ fn write_page(input: &[u8], name: &str, has_findings: bool) -> Result<String> {
 struct Page<'p> {
     printer: &'p Printer<'p>,
     name: &'p str,
-    has_findings: bool,
+    is_in_site: bool,
     out: Vec<u8>,
 }
 
@@ -96,7 +100,7 @@ impl Page<'_> {
         let stream = FrameStream::in_memory(bytes)
             .with_line_ends(line_ends.to_vec())
             .with_budget(&self.printer.budget);
-        let end = reader.read(stream, |NumberedFrame { mut found, tree, .. }| {
+        let end = reader.read(stream, |NumberedFrame { number, mut found, tree, .. }| {
             let diagnosis =
                 hints.diagnose_frame(self.printer.catalogue, &found.suspect(tree), found.is_unsized);
             let hint = diagnosis.as_ref().and_then(Diagnosis::words);
@@ -110,11 +114,15 @@ impl Page<'_> {
                 alternatives,
                 hints: hint.into_iter().chain(found.unmatched.clone()).collect(),
                 notes: found.notes(self.printer.catalogue),
+                response_to: found.response_to,
                 ..AboutFrame::default()
             };
             self.printer.frame(
                 &mut self.out,
-                self.printer.view(tree, found.frame, &found.heading).with_diagnosis(diagnosis.as_ref()),
+                self.printer
+                    .view(tree, found.frame, &found.heading)
+                    .with_number(number)
+                    .with_diagnosis(diagnosis.as_ref()),
                 &about,
             )?;
             io::Result::Ok(Next::Rest)
@@ -143,7 +151,7 @@ impl Page<'_> {
 
     fn capture(&mut self, bytes: &[u8]) -> io::Result<()> {
         let reader = || Reader::new(Definitions::embedded()).budget(&self.printer.budget);
-        if self.has_findings {
+        if self.is_in_site {
             let findings = reader().check_bytes(self.name, bytes)?;
             self.out.extend(html_findings::section(&findings).0.bytes());
         }

@@ -5,6 +5,7 @@ use maud::{Markup, html};
 use crate::analysis::findings::{Finding, Findings};
 use crate::analysis::render::findings::html::evidence_and_cause;
 use crate::render::message::html::escape::Escaped;
+use crate::render::message::html::without_options;
 
 /// The maximum number of findings of a kind to show. `kdissect check` has all.
 const SHOWN: usize = 5;
@@ -17,14 +18,14 @@ pub(super) fn section(findings: &Findings) -> Markup {
             @for (place, (causes, consequences)) in findings.diagnoses().enumerate() {
                 @let kind = causes[0].kind;
                 @let severity = causes[0].severity.name();
-                details open[place == 0] {
+                details id={ "finding-" (place) } open[place == 0] {
                     summary { b.(severity) { (severity) } " " (kind.title) " (" (kind.id) ")" }
                     (list(causes, findings))
                     @if !consequences.is_empty() { p { "It led to:" } (list(consequences, findings)) }
                     p { (kind.why) }
                 }
             }
-            @for part in &findings.not_judged { p.remark { "Not checked: " (Escaped(&part.to_string())) "." } }
+            @for part in &findings.not_judged { p.remark { "Not checked: " (Escaped(&without_options(&part.to_string()))) "." } }
         }
     }
 }

@@ -90,6 +90,8 @@ pub struct AboutFrame {
     pub alternatives: Vec<Alternative>,
     /// Hints, for a malformed message or a response without its request.
     pub hints: Vec<String>,
+    /// The number of its request, if it is a response.
+    pub response_to: Option<u64>,
 }
 
 impl<'p> Printer<'p> {

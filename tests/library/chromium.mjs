@@ -63,14 +63,15 @@ export async function browse() {
         await Promise.all([new Promise((resolve) => { loaded = resolve; }), send("Page.navigate", { url: address })]);
       }
     },
+    reload: () => Promise.all([new Promise((resolve) => { loaded = resolve; }), send("Page.reload")]),
     /** Waits until a function is true in the page. The limit only keeps a failure from hanging. */
-    async until(condition) {
+    async until(condition, ...values) {
       // After a click on a link, the old page can go away before it answers. The new one is asked next.
       const unlessNavigated = (error) => {
         if (!/target navigated|context was destroyed/.test(error.message)) throw error;
         return false;
       };
-      for (let tries = 0; !(await run(condition).catch(unlessNavigated)); tries += 1) {
+      for (let tries = 0; !(await run(condition, ...values).catch(unlessNavigated)); tries += 1) {
         if (tries > 3000) throw new Error(`never true: ${condition}`);
         await new Promise((resolve) => setTimeout(resolve, 100));
       }

@@ -63,6 +63,15 @@ try {
   await page.click("#sample-switch button", "Smallest");
   assert.deepEqual(await seen(".part h2"), ["Request"]);
 
+  // So does the selected field. A version that lacks it says so, and passes it on.
+  await open("api/Fetch-v12.html", "#request:MaxWaitMs");
+  await page.click("#request .line .name", "SessionEpoch");
+  for (const [version, selector] of [["v11", ".line.selected"], ["v4", ".missing"], ["v13", ".line.selected"]]) {
+    await page.click("#version-switch a", version);
+    await page.until((version) => document.title.startsWith(`Fetch ${version} `) && document.readyState === "complete", version);
+    assert.match((await seen(`#request ${selector}`)).join(), /SessionEpoch/, version);
+  }
+
   await open("api/Produce.html");
   assert.match((await seen(".refusal")).join(), /Kafka would reject it/);
 
@@ -86,6 +95,8 @@ try {
   });
   await page.until(() => document.getElementById("result").contentDocument.querySelector(".list .selected.error"));
   assert.equal(`#${await page.run(() => document.getElementById("result").contentDocument.querySelector(".list .selected .number").textContent)}`, number);
+  await page.run(() => document.getElementById("result").contentDocument.querySelector(".to-finding").click());
+  await page.until(() => document.getElementById("result").contentWindow.location.hash === "#finding-0");
 
   // The filter finds what --grep finds: ten messages, most of them compressed, have this key and the end of
   // this value.

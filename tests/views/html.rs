@@ -474,6 +474,52 @@ fn an_operator_browses_a_capture() {
     assert_eq!(Command::new("node").arg(steps).arg(file).run().ok(), "passed\n");
 }
 
+#[test]
+#[ignore = "needs Chromium and Node.js"]
+fn the_address_keeps_the_place_in_a_capture_and_in_a_report() {
+    let (folder, capture) = (tempfile::tempdir().unwrap(), "samples/captures/java_errors.pcap");
+    fs::write(folder.path().join("capture.html"), page(&[capture])).unwrap();
+    fs::write(folder.path().join("frames.html"), page(&["samples/conversation.bin"])).unwrap();
+    fs::write(folder.path().join("report.html"), kdissect(&["check", "--format", "html", capture]).stdout)
+        .unwrap();
+    let steps = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/views/address.mjs");
+    assert_eq!(Command::new("node").arg(steps).arg(folder.path()).run().ok(), "passed\n");
+}
+
+#[test]
+#[ignore = "needs Chromium and Node.js"]
+fn the_sequence_diagram_fits_on_paper_and_on_a_projector() {
+    let file = PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join("diagram.html");
+    fs::write(&file, page(&["samples/captures/java_errors.pcap"])).unwrap();
+    let steps = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/views/diagram.mjs");
+    assert_eq!(Command::new("node").arg(steps).arg(file).run().ok(), "passed\n");
+}
+
+#[test]
+fn a_malformed_frame_has_the_bytes_to_write_and_a_repaired_one_is_not_called_wrong() {
+    let facts = |arguments: &[&str]| entries(&page(arguments)).0.remove(0).facts;
+    let input = "samples/metadata_response_v12_wrong_count.bin";
+    let malformed = facts(&[input]);
+    let diagnosis = malformed["diagnosis"].as_str().unwrap();
+    let (wrong, right) = diagnosis.split_once("help: write 1").unwrap();
+    assert!(wrong.contains("00 01 65 00 00") && right.contains("00 01 02 00 00"), "{diagnosis}");
+    assert!(!diagnosis.contains("--repair") && diagnosis.contains("is a guess"), "{diagnosis}");
+    assert!(!malformed["notes"].to_string().contains("should probably"), "{malformed}");
+    let sure = facts(&["--hex", "0000001b 000c 0000 00000001 0001 63 0010 6f7264657273 00000007 0002 6d2d"]);
+    let diagnosis = sure["diagnosis"].as_str().unwrap();
+    assert!(diagnosis.contains("| 06 6f 72") && !diagnosis.contains("guess"), "{diagnosis}");
+
+    let repaired = facts(&["--repair=guess", input]);
+    let notes = repaired["notes"].to_string();
+    assert!(
+        notes.contains("repaired: ") && !notes.contains("should") && !notes.contains("note: no"),
+        "{notes}"
+    );
+    assert!(repaired["diagnosis"].is_null());
+    let sound = facts(&["--repair", "samples/metadata_response_v12.bin"]);
+    assert!(sound["diagnosis"].is_null() && !sound["notes"].to_string().contains("repair"), "{sound}");
+}
+
 /// The script of the page makes the same lines of the data as the functions above.
 #[test]
 #[ignore = "needs Chromium"]

@@ -178,6 +178,29 @@ fn with_a_module_each_frame_and_exercise_opens_in_the_playground() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn each_kip_that_the_site_names_has_a_sentence_and_no_page_offers_an_option() {
+    let files = files(&Site::new(common::catalogue()));
+    let entries = search_entries(&files["search.js"]);
+    let kip = regex::Regex::new("KIP-[0-9]+").unwrap();
+    let named: HashSet<&str> =
+        files.values().flat_map(|file| kip.find_iter(file)).map(|found| found.as_str()).collect();
+    assert!(named.len() > 120);
+    for name in named {
+        let [_, _, address, sentence] = entries.iter().find(|entry| entry[0] == name).expect(name);
+        let id = address.strip_prefix("kips.html#").unwrap();
+        let (_, entry) = files["kips.html"].split_once(&format!("<h2 id=\"{id}\">")).expect(name);
+        assert!(
+            sentence.ends_with('.') && text(entry.split_once("</p>").unwrap().0).contains(sentence),
+            "{name}"
+        );
+    }
+    for (page, html) in &files {
+        assert!(!html.contains("--show-secrets"), "{page}");
+    }
+}
+
+#[test]
 fn the_search_has_names_and_prose() {
     let entries = search_entries(&file(&Site::new(common::catalogue()), "search.js"));
     for name in [
@@ -244,6 +267,17 @@ fn a_browser_finds_what_a_student_types() {
         ("what+is+the+isr", Some("glossary.html#in-sync-replicas")),
         ("Tombstones", Some("glossary.html#tombstone")),
         ("error+35", Some("errors.html#UNSUPPORTED_VERSION")),
+        ("error+code+16", Some("errors.html#NOT_COORDINATOR")),
+        ("error+code+1", Some("errors.html#OFFSET_OUT_OF_RANGE")),
+        ("-1", Some("errors.html#UNKNOWN_SERVER_ERROR")),
+        ("api+key+65", Some("api/DescribeTransactions.html")),
+        ("NotLeaderOrFollowerException", Some("errors.html#NOT_LEADER_OR_FOLLOWER")),
+        (
+            "org.apache.kafka.common.errors.RecordTooLargeException:+1+MB",
+            Some("errors.html#MESSAGE_TOO_LARGE"),
+        ),
+        ("kip+893", Some("kips.html#kip-893")),
+        ("api+key+6500", None),
         ("nonce", Some("glossary.html#scram")),
         ("which+header+version%3F", Some("glossary.html#header-version")),
         ("CRC-32C", Some("glossary.html#crc")),

@@ -148,7 +148,13 @@ impl FramePrinter<'_, '_> {
         };
         let parts = found.about_parts(self.presenter.printer.catalogue);
         let hints = comments.hint.iter().chain(&found.unmatched).chain(&parts).cloned().collect();
-        let mut about = AboutFrame { notes, alternatives, hints, ..AboutFrame::default() };
+        let mut about = AboutFrame {
+            notes,
+            alternatives,
+            hints,
+            response_to: found.response_to,
+            ..AboutFrame::default()
+        };
         if comments.examined.diagnosis.is_some() {
             self.name.clone_into(&mut about.source);
         }

@@ -39,5 +39,7 @@ pub fn entry(
         error_name: message.summary.error.as_ref().and_then(|error| error.name.clone()),
         error: message.summary.error.is_some() || message.is_malformed(),
         routine: message.has_routine_error(),
+        response_to: message.response_to,
+        ..ListedMessage::default()
     }
 }

@@ -46,13 +46,6 @@ const adopt = (result) => {
   result.addEventListener("keydown", (event) => {
     if (event.key === "Escape" && !event.target.matches("input, select")) document.getElementById("opened-file").close();
   });
-  // Its links to fields are relative to the page around it, and would load that.
-  result.addEventListener("click", (event) => {
-    const link = event.target.closest('a[href^="#"]');
-    if (!link || event.defaultPrevented) return;
-    event.preventDefault();
-    result.location.hash = link.hash;
-  });
 };
 
 const acceptFiles = (target) => {

@@ -24,9 +24,9 @@ use std::ops::Range;
 use base64::engine::general_purpose::STANDARD;
 use base64::write::EncoderWriter;
 
-use super::class;
 use super::searched::Searched;
 use super::words::Words;
+use super::{class, without_options};
 use crate::inspect::explain::Explainer;
 use crate::protocol::layout::{Flags, Kind};
 use crate::protocol::tree::{BUFFERS_FROM, Severity, Tree};
@@ -259,7 +259,7 @@ fn write_explanation(
         return Ok(());
     }
     out.push(b'[');
-    write_json(&mut *out, &explanation.steps)?;
+    write_json(&mut *out, &Vec::from_iter(explanation.steps.iter().map(|step| without_options(step))))?;
     for reason in &explanation.reasons {
         let mut word = Vec::new();
         write_json_string(&mut word, reason)?;

@@ -5,12 +5,12 @@ use std::sync::{Mutex, PoisonError};
 
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 
-use super::class;
 use super::data::write_data;
 use super::entry::ListedMessage;
 use super::escape::Escaped;
 use super::pack::Pack;
 use super::words::Words;
+use super::{class, without_options};
 use crate::render::message::page::write_message;
 use crate::render::message::region::Region;
 use crate::render::message::tree::Piece;
@@ -25,6 +25,7 @@ pub const VIEWER_STYLE: &str = include_str!("viewer.css");
 /// The scripts for the panes of a message, in the order in which they use each other.
 pub const PANES_SCRIPT: &str = concat!(
     include_str!("viewer/elements.js"),
+    include_str!("viewer/history.js"),
     include_str!("viewer/message.js"),
     include_str!("viewer/grid.js"),
     include_str!("viewer/tree.js"),
@@ -32,11 +33,13 @@ pub const PANES_SCRIPT: &str = concat!(
     include_str!("viewer/panes.js"),
 );
 /// The viewer: the panes, and a list of messages to open in them.
-const SCRIPTS: [&str; 5] = [
+const SCRIPTS: [&str; 7] = [
     PANES_SCRIPT,
     include_str!("viewer/entries.js"),
     include_str!("viewer/order.js"),
     include_str!("viewer/list.js"),
+    include_str!("viewer/address.js"),
+    include_str!("viewer/opened.js"),
     include_str!("viewer/main.js"),
 ];
 
@@ -113,6 +116,8 @@ pub fn write_viewer(out: &mut dyn Write) -> io::Result<()> {
 #[derive(Default, Debug)]
 pub struct Document {
     state: Mutex<State>,
+    /// Whether the site shows it, where no option can be given.
+    is_in_site: bool,
 }
 
 #[derive(Default, Debug)]
@@ -131,6 +136,11 @@ struct State {
 }
 
 impl Document {
+    /// A file that the site shows. It gives no advice about options.
+    pub(crate) fn in_site() -> Document {
+        Document { is_in_site: true, ..Document::default() }
+    }
+
     /// Writes everything before the first message.
     ///
     /// # Errors
@@ -145,7 +155,7 @@ impl Document {
         let head =
             Head { title: &format!("{title} - kdissect"), description: "Kafka messages, byte by byte" };
         let body = html! {
-            body.viewer data-annotated[is_annotated] {
+            body.viewer data-annotated[is_annotated] data-in-site[self.is_in_site] {
                 header { h1 { (Escaped(title)) } (legend()) }
                 // The script comes after all messages, and removes this.
                 p.loading role="status" { "Loading the messages\u{2026}" }
@@ -179,6 +189,8 @@ impl Document {
         if entry.number == 0 {
             entry.number = state.messages;
         }
+        entry.add_diagnosis(view, self.is_in_site)?;
+        entry.notes = Vec::from_iter(entry.notes.iter().map(|note| self.for_reader(note)));
         let least = if entry.error { EXPLAINED_EACH } else { 0 };
         let (mut explanations, left) = (Vec::new(), EXPLAINED.saturating_sub(state.explained).max(least));
         write_data(
@@ -204,6 +216,7 @@ impl Document {
         } else if piece.is_none() {
             text.clear();
             entry.notes.iter().try_for_each(|note| writeln!(text, "{note}"))?;
+            entry.diagnosis.lines().try_for_each(|line| writeln!(text, "{line}"))?;
             let options = Options { docs: Docs::Full, ..*options };
             write_message(&mut text, view, &options, &Theme::plain())?;
         }
@@ -216,6 +229,7 @@ impl Document {
         if state.is_full() {
             return Ok(());
         }
+        let text = self.for_reader(text);
         state.add(out, &serde_json::json!({ "remark": text.trim_end() }), b"")?;
         if state.plain < PLAIN_TEXT { write_plain(out, text.as_bytes(), &mut state) } else { Ok(()) }
     }
@@ -224,7 +238,12 @@ impl Document {
     pub fn finish(&self, out: &mut dyn Write) -> io::Result<()> {
         let mut state = self.state();
         state.pack.end(out)?;
-        write!(out, "{}{}", incomplete(&state.budget.incomplete()).0, state.end.take().unwrap_or_default())
+        let notice = self.for_reader(&incomplete(&state.budget.incomplete()).0);
+        write!(out, "{notice}{}", state.end.take().unwrap_or_default())
+    }
+
+    fn for_reader(&self, text: &str) -> String {
+        if self.is_in_site { without_options(text) } else { text.to_owned() }
     }
 
     fn state(&self) -> std::sync::MutexGuard<'_, State> {

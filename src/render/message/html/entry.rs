@@ -1,13 +1,20 @@
 //! What the list of messages in an HTML file has about each of them.
 
+use std::io;
+
 use serde::Serialize;
 
+use super::without_options;
 use crate::capture::{Summary, TopicNames};
 use crate::protocol::schema::Direction;
 use crate::query::about::AboutLine;
-use crate::render::View;
 use crate::render::message::page::title;
+use crate::render::message::repair::{Block, Diagnosis};
 use crate::render::printer::AboutFrame;
+use crate::render::{Theme, View};
+
+/// The note on a message that `--repair` has changed.
+const REPAIRED: &str = "repaired: the highlighted bytes are the correction";
 
 /// A message in the list. Columns that no message has a value for are not shown.
 #[derive(Clone, PartialEq, Default, Serialize, Debug)]
@@ -22,6 +29,15 @@ pub struct ListedMessage {
     /// Further lines under the heading: notes and hints.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub notes: Vec<String>,
+    /// The mistake with its bytes and the bytes to write instead, as on a terminal.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub diagnosis: String,
+    /// The number of its request, as the input counts them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub response_to: Option<u64>,
+    /// The number of a frame in the input. A page counts only the frames that it has.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub number_in_input: Option<u64>,
     /// The name of the API, to filter by.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub api: String,
@@ -93,7 +109,9 @@ impl ListedMessage {
         ListedMessage {
             name: name.unwrap_or_else(|| title.split(", ").next().unwrap_or_default().to_owned()),
             title,
-            notes,
+            notes: if is_repaired(view) { notes_of_repaired(about) } else { notes },
+            response_to: about.response_to,
+            number_in_input: Some(view.number),
             response: api.is_some().then_some(heading.direction == Direction::Response),
             api: api.unwrap_or_default(),
             id: heading.correlation_id,
@@ -106,4 +124,52 @@ impl ListedMessage {
             ..ListedMessage::default()
         }
     }
+
+    /// Adds the diagnosis of a flawed message in place of its hint, or says that the message has been repaired.
+    pub(super) fn add_diagnosis(&mut self, view: View<'_>, is_in_site: bool) -> io::Result<()> {
+        if is_repaired(view) {
+            self.notes.push(REPAIRED.to_owned());
+        }
+        let Some(diagnosis) = view.diagnosis else { return Ok(()) };
+        let for_site = is_in_site.then(|| for_site(diagnosis));
+        let Some(block) = Block::of(view.with_diagnosis(for_site.as_ref().or(Some(diagnosis)))) else {
+            return Ok(());
+        };
+        let mut text = Vec::new();
+        block.write(&mut text, &Theme::plain())?;
+        String::from_utf8_lossy(&text).trim_end().clone_into(&mut self.diagnosis);
+        if diagnosis.is_explanation() && !diagnosis.is_confident() {
+            self.diagnosis.push_str("\n     = note: this correction is a guess");
+        }
+        if let Some(hint) = &diagnosis.hint {
+            let hint = format!("hint: {hint}");
+            self.notes.retain(|note| !note.starts_with(&hint));
+        }
+        Ok(())
+    }
+}
+
+fn is_repaired(view: View<'_>) -> bool {
+    !view.marks.changed.is_empty()
+}
+
+/// The notes and hints of a repaired frame are about the bytes that it replaces, and must not pass for its own.
+fn notes_of_repaired(about: &AboutFrame) -> Vec<String> {
+    let reworded = |note: &String| match note.strip_prefix("note: ") {
+        Some(text) => format!("note on the input before its repair: {text}"),
+        None => note.trim_start_matches("-- ").to_owned(),
+    };
+    let mut notes = Vec::from_iter(about.notes.iter().map(reworded));
+    if about.hints.iter().any(|hint| hint.starts_with("a guess")) {
+        notes.push("note: the repair is a guess".to_owned());
+    }
+    notes
+}
+
+/// The diagnosis without advice about options.
+fn for_site(diagnosis: &Diagnosis) -> Diagnosis {
+    let mut diagnosis = diagnosis.clone();
+    diagnosis.hint = diagnosis.hint.map(|hint| without_options(&hint.to_string()).into());
+    diagnosis.remarks = Vec::from_iter(diagnosis.remarks.iter().map(|remark| without_options(remark)));
+    diagnosis
 }

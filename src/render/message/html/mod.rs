@@ -7,6 +7,7 @@
 //! Tours and the pages of the site have the same panes within their prose: see `embedded`.
 //! The API page shares the colors, the layout and the head of the file.
 
+mod advice;
 mod data;
 mod document;
 pub(crate) mod embedded;
@@ -16,6 +17,7 @@ mod pack;
 mod searched;
 mod words;
 
+pub use advice::without_options;
 pub(crate) use data::write_data;
 pub(crate) use document::{
     Document, Head, PANES_SCRIPT, SHARED_STYLE, VIEWER_STYLE, shared_meta, write_viewer,

@@ -5,6 +5,7 @@ use maud::{Markup, html};
 use crate::learn::render::tour::excerpt::Row;
 use crate::render::message::html::class;
 use crate::render::message::html::escape::Escaped;
+use crate::render::message::html::without_options;
 
 /// Bytes per row.
 const ROW: usize = 8;
@@ -39,7 +40,7 @@ fn row(row: &Row, id: Option<String>) -> Markup {
                         span.name.(region) { (row.name) " " (row.type_name) } " = " span.value { (Escaped(&row.value)) }
                     }
                     @if !row.doc.is_empty() { p.about { (row.doc) } }
-                    @for step in &row.explanation.steps { p { (Escaped(step)) } }
+                    @for step in &row.explanation.steps { p { (Escaped(&without_options(step))) } }
                     @for reason in &row.explanation.reasons { p.about { (Escaped(reason)) } }
                 } }
             }

@@ -13,6 +13,12 @@ for (const place of document.querySelectorAll(".embedded")) {
   const show = () => {
     if (panes) return panes;
     panes = new Panes(new Message({ id }, [data, explanations], `${id}-`));
+    panes.onselect = () => {
+      const path = panes.message.path(panes.selected), hash = path ? linkTo(panes.message, path) : `#${id}`;
+      missing.remove();
+      writeAddress(hash);
+      place.dispatchEvent(new CustomEvent("address", { bubbles: true, detail: hash }));
+    };
     place.append(panes.element);
     panes.grid.rows.measure();
     return panes;
@@ -29,23 +35,32 @@ for (const place of document.querySelectorAll(".embedded")) {
   addEventListener("afterprint", () => panes?.grid.rows.render());
 }
 
+/** Says that no message has the field that the address names. */
+const missing = element("p.missing", { role: "status" });
+
 /** Selects the field that the address names, as in `#request:Topics[0].Name`. */
 const follow = () => {
   let id, path;
+  missing.remove();
   try {
     [, id, path] = /^#([^:]*):(.*)$/s.exec(decodeURI(location.hash)) ?? [];
   } catch {
     return;
   }
-  let panes = embedded.get(id)?.();
-  if (!panes) return;
-  // Some tagged fields only come with an error.
-  if (panes.message.find(path) < 0 && id === "realistic-response") panes = embedded.get("error-response")?.() ?? panes;
-  // A realistic sample lacks the fields of its empty arrays. The smallest one has an element in each.
-  if (panes.message.find(path) < 0) panes = embedded.get(id.replace("realistic-", ""))?.() ?? panes;
-  panes.element.scrollIntoView({ block: "center" });
-  const index = panes.message.find(path);
-  if (index >= 0) panes.selectLine(index);
+  if (!embedded.has(id)) return;
+  // Some tagged fields only come with an error. A realistic sample lacks the fields of its empty arrays, and the
+  // smallest one has an element in each.
+  const others = [id === "realistic-response" ? "error-response" : id, id.replace("realistic-", "")];
+  const found = [id, ...others].find((other) => embedded.get(other)?.().message.find(path) >= 0);
+  const panes = embedded.get(found ?? id)();
+  if (found) panes.selectLine(panes.message.find(path));
+  else {
+    missing.textContent = `This message has no field ${path}.`;
+    panes.element.before(missing);
+  }
+  (found ? panes.element : missing).scrollIntoView({ block: "center" });
 };
 follow();
 addEventListener("hashchange", follow);
+// The browser ignores a link to the address that it already has.
+document.addEventListener("click", ({ target }) => { if (target.closest("a")?.href === location.href) follow(); });

@@ -16,7 +16,7 @@ class Grid {
     let count = 0;
     this.spaces = message.spaces.map((space) => {
       const first = count;
-      count += Math.ceil(space.bytes.length / COLUMNS) + (space.codec ? 1 : 0);
+      count += this.rowsOf(space) + (space.codec ? 1 : 0);
       return { ...space, first, body: first + (space.codec ? 1 : 0) };
     });
     this.element.setAttribute("aria-rowcount", count + 1);
@@ -31,6 +31,8 @@ class Grid {
     });
     this.element.addEventListener("keydown", (event) => this.onkey(event, onenter));
   }
+
+  rowsOf(space) { return Math.ceil(space.bytes.length / COLUMNS); }
 
   row(index) {
     const space = this.spaces.findLast(({ first }) => first <= index);
@@ -107,12 +109,16 @@ class Grid {
     if (this.rowOf(end - 1) < first || this.rowOf(start) > last) this.rows.reveal(this.rowOf(start));
   }
 
+  get lastPosition() { return this.message.size - 1; }
+
   moveTo(position) {
-    this.cursor = Math.max(0, Math.min(this.message.size - 1, position));
+    this.cursor = Math.max(0, Math.min(this.lastPosition, position));
     this.rows.reveal(this.rowOf(this.cursor));
     this.onselect(this.cursor);
     this.paint();
   }
+
+  moveBy(distance) { this.moveTo(this.cursor + distance); }
 
   onkey(event, onenter) {
     const page = COLUMNS * Math.max(1, Math.floor(this.element.clientHeight / this.rows.height) - 2);
@@ -120,7 +126,7 @@ class Grid {
       Home: -this.message.size, End: this.message.size };
     if (event.ctrlKey || event.altKey || event.metaKey) return;
     if (event.key === "Enter") onenter();
-    else if (event.key in moves) this.moveTo(this.cursor + moves[event.key]);
+    else if (event.key in moves) this.moveBy(moves[event.key]);
     else return;
     event.preventDefault();
   }

@@ -20,8 +20,8 @@ const aboutOf = ({ about, urgent }) =>
 /** The columns that the style sheet hides in a narrow window. The heading of an opened message has them too. */
 const MINOR = new Set(["connection", "broker", "id"]);
 const NUMBERS = new Set(["number", "connection", "id", "size", "latency"]);
-/** The greatest width of a column of the sequence diagram, and the height of a row. */
-const LANE = 260, STEP = 26;
+/** The height of a row of the sequence diagram, and the number of columns whose names fit side by side on paper. */
+const STEP = 26, FEW_LANES = 8;
 /** The width of the longest latency. */
 const LONGEST = 60;
 
@@ -38,12 +38,12 @@ const svg = (name, attributes, ...children) => {
 };
 
 class List {
-  /** `onopen` is called with an entry. */
-  constructor(onopen) {
+  /** `onopen` is called with an entry, and `onchoose` after a change of the choices. Both get the cause. */
+  constructor(onopen, onchoose) {
     const messages = entries.filter((entry) => entry.remark === undefined);
     for (const entry of messages) [entry.client, entry.broker] = entry.ends ?? [];
     const has = (key) => messages.some((entry) => entry[key] !== undefined);
-    Object.assign(this, { onopen, messages, selected: -1, isSequence: false });
+    Object.assign(this, { onopen, onchoose, messages, menus: {}, selected: -1, isSequence: false });
     this.columns = LIST_COLUMNS.filter(([, key]) => has(key));
     // The date is left out if it is the same for all.
     const date = /^\d{4}-\d\d-\d\dT/.exec(messages[0].time)?.[0];
@@ -55,12 +55,14 @@ class List {
     this.status = element("output.status");
     this.order = new Order(() => this.reorder());
     this.advice = element("p.advice", { role: "status", hidden: true },
-      "This box searches for text, and does not evaluate expressions. For those, make the page with ",
-      element("code", {}, "kdissect --format html --where 'latency > 400ms'"), ".");
+      "This box searches for text, and does not evaluate expressions.");
+    if (!("inSite" in document.body.dataset)) {
+      this.advice.append(" For those, make the page with ", element("code", {}, "kdissect --format html --where 'latency > 400ms'"), ".");
+    }
     this.element = element("section.messages", { "aria-label": "messages" }, this.filters(has), this.advice, this.table);
     this.table.addEventListener("click", ({ target }) => {
       const row = target.closest("[data-row]");
-      if (row) this.select(Number(row.dataset.row));
+      if (row) this.select(Number(row.dataset.row), "click");
     });
     this.table.addEventListener("keydown", (event) => this.onkey(event));
     this.head = element("div.row.heading", { role: "row" });
@@ -95,27 +97,57 @@ class List {
       values.sort((a, b) => (typeof a === "number" ? a - b : a.localeCompare(b)));
       const select = element("select", {}, element("option", { value: "" }, "all"),
         ...values.map((value) => element("option", { value }, String(value))));
-      this[key] = select;
+      this.menus[key] = select;
       return element("label", {}, label, select);
     };
-    this.search = element("input", { type: "search", placeholder: "search for text", title: "Searches for text. For an expression, use --where." });
+    this.search = element("input", { type: "search", placeholder: "search for text" });
     this.errors = element("input", { type: "checkbox" });
     const form = element("form.filters", { role: "search" }, choice("API", "api"), choice("client", "client"),
       choice("connection", "connection"),
       element("label", {}, "text", this.search), element("label", {}, this.errors, "errors only"));
     if (has("ends")) {
-      const button = element("button", { type: "button", "aria-pressed": "false" }, "Sequence diagram");
-      button.addEventListener("click", () => {
+      this.diagramButton = element("button", { type: "button" }, "Sequence diagram");
+      this.diagramButton.addEventListener("click", () => {
         this.isSequence = !this.isSequence;
-        button.setAttribute("aria-pressed", String(this.isSequence));
         this.filter();
+        this.onchoose("click");
       });
-      form.append(button);
+      form.append(this.diagramButton);
     }
     form.append(this.status);
-    form.addEventListener("input", () => this.filter());
+    form.addEventListener("input", ({ target }) => {
+      this.filter();
+      this.onchoose(target === this.search ? "typing" : "click");
+    });
     form.addEventListener("submit", (event) => event.preventDefault());
     return form;
+  }
+
+  /** The filters, the view and the order, as the address has them. Defaults are empty. */
+  get choices() {
+    return {
+      ...Object.fromEntries(Object.entries(this.menus).map(([key, menu]) => [key, menu.value])),
+      text: this.search.value,
+      errors: this.errors.checked ? "only" : "",
+      view: this.isSequence ? "sequence" : "",
+      sort: this.order.text,
+    };
+  }
+
+  /** Applies choices. Returns the filters that it leaves off because no message has their value. */
+  choose(choices) {
+    const before = JSON.stringify(this.choices), unknown = [];
+    for (const key of ["api", "client", "connection"]) {
+      const value = choices[key] ?? "", isKnown = !value || this.messages.some((entry) => String(entry[key]) === value);
+      if (this.menus[key]) this.menus[key].value = isKnown ? value : "";
+      if (!isKnown) unknown.push(`${key} ${value}`);
+    }
+    this.search.value = choices.text ?? "";
+    this.errors.checked = Boolean(choices.errors);
+    this.isSequence = choices.view === "sequence" && Boolean(this.diagramButton);
+    this.order.text = choices.sort ?? "";
+    if (JSON.stringify(this.choices) !== before) this.filter();
+    return unknown;
   }
 
   /** The text of the filter, in lower case. */
@@ -143,24 +175,23 @@ class List {
 
   /** Shows the entries that match. */
   filter() {
-    const { text } = this, { value: api = "" } = this.api ?? {};
+    const { text } = this, { api, client, connection } = this.choices;
     if (this.inValues?.text !== text) this.searchValues(text);
-    const { value: connection = "" } = this.connection ?? {}, { value: client = "" } = this.client ?? {};
     const isAll = !text && !api && !client && !connection && !this.errors.checked;
     const matches = (entry) => entry.remark === undefined
       && (!api || entry.api === api) && (!connection || String(entry.connection) === connection)
       && (!client || entry.client === client) && (!this.errors.checked || entry.error)
       && (!text || this.inValues.found.has(entry)
         || `${entry.name} ${entry.about ?? ""} ${entry.title}`.toLowerCase().includes(text));
-    const current = this.shown?.[this.selected];
     this.shown = isAll ? entries : entries.filter(matches);
     // A sequence diagram makes sense only in the order of the capture.
     this.shown = this.isSequence ? this.shown.filter((entry) => entry.ends) : this.order.apply(this.shown);
-    this.selected = this.shown.indexOf(current);
+    this.selected = this.shown.indexOf(this.current);
     const count = isAll ? this.messages.length : this.shown.length;
     this.status.textContent = isAll ? counted(count, this.noun) : `${count} of ${counted(this.messages.length, this.noun)}`;
     if (!this.inValues.isDone) this.status.append(", searching \u2026");
     this.advice.hidden = !text || count > 0 || !(this.inValues.isDone || EXPRESSION.test(text));
+    this.diagramButton?.setAttribute("aria-pressed", String(this.isSequence));
     this.table.classList.toggle("sequence", this.isSequence);
     this.table.setAttribute("aria-rowcount", this.shown.length + 1);
     if (this.isSequence) {
@@ -184,21 +215,19 @@ class List {
     this.filter();
     this.rows.reveal(0);
     this.head.querySelector("[aria-sort] button").focus({ preventScroll: true });
+    this.onchoose("click");
   }
 
   /** Gives a column to each client and broker of the rows in view. Returns whether the columns have changed. */
   lanes(visible) {
     const names = ["client", "broker"].flatMap((end) =>
       [...new Set(visible.map((entry) => entry[end]))].sort().map((name) => [end, name]));
-    const isNarrow = this.table.clientWidth < 600, room = this.table.clientWidth - (isNarrow ? 104 : 244);
-    const layout = JSON.stringify([names, room]);
+    const layout = JSON.stringify(names);
     if (layout === this.layout) return false;
     this.layout = layout;
     this.lane = new Map(names.map(([end, name], index) => [`${end} ${name}`, index]));
-    this.heads = names.length;
-    this.width = Math.min(LANE, Math.floor(room / names.length));
-    this.table.style.setProperty("--lane", `${this.width}px`);
-    this.table.style.setProperty("--columns", `3.4rem ${room}px ${isNarrow ? 0 : "8.5rem"}`);
+    this.table.style.setProperty("--lanes", names.length);
+    this.table.classList.toggle("crowded", names.length > FEW_LANES);
     const heads = names.map(([end, name]) => element(`span.end.${end}`, { title: `${end} ${name}` }, name));
     this.head.replaceChildren(element("span.right", { role: "columnheader" }, "#"),
       element("span.ends", { role: "columnheader" }, ...heads), element("span", { role: "columnheader" }, "latency"));
@@ -225,20 +254,19 @@ class List {
   /** The cells of a message in the sequence diagram. */
   arrow(entry) {
     const [client, broker] = entry.ends;
-    // Rows just out of view may have no column.
-    const middle = (lane = 0) => (lane + 0.5) * this.width;
+    // Places are percentages, since a script cannot know the width of the paper. Rows just out of view may have no column.
+    const middle = (lane = 0) => (lane + 0.5) / Math.max(1, this.lane.size) * 100;
     const ends = [middle(this.lane.get(`client ${client}`)), middle(this.lane.get(`broker ${broker}`))];
     const [from, to] = entry.response ? ends.reverse() : ends;
-    const back = from < to ? -7 : 7;
-    const lines = Array.from({ length: this.heads }, (_, lane) =>
-      svg("line", { class: "life", x1: middle(lane), x2: middle(lane), y1: 0, y2: STEP }));
-    const picture = svg("svg", { width: this.heads * this.width, height: STEP, "aria-hidden": "true" }, ...lines,
-      svg("line", { class: "arrow", x1: from, x2: to + back, y1: 20, y2: 20 }),
-      svg("path", { class: "head", d: `M${to} 20l${back} -4v8z` }));
+    const lines = [...this.lane.values()].map((lane) =>
+      svg("line", { class: "life", x1: `${middle(lane)}%`, x2: `${middle(lane)}%`, y1: 0, y2: STEP }));
+    const picture = svg("svg", { width: "100%", height: STEP, "aria-hidden": "true" }, ...lines,
+      svg("line", { class: "arrow", x1: `${from}%`, x2: `${to}%`, y1: 20, y2: 20 }),
+      svg("svg", { x: `${to}%` }, svg("path", { class: "head", d: `M0 20l${from < to ? -7 : 7} -4v8z` })));
     // The indent gives way first, then the name of the API, and the name of an error never.
     const about = aboutOf(entry) ?? "", error = entry.error ? /^[^\s,;]*/.exec(about)[0] : "";
     const indent = element("span.indent");
-    indent.style.width = `${Math.min(from, to) + 8}px`;
+    indent.style.width = `calc(${Math.min(from, to)}% + 8px)`;
     const label = element("span.caption", { title: entry.about }, indent, element("span.api", {}, `${entry.name}  `),
       element("span.fault", {}, error), element("span.point", {}, about.slice(error.length)));
     const cells = [element("span.right", { role: "gridcell" }, String(entry.number)),
@@ -266,15 +294,17 @@ class List {
   }
 
   /** Selects a row, and opens its message. */
-  select(index) {
+  select(index, cause) {
     this.selected = index;
+    this.current = this.shown[index] ?? this.current;
     this.rows.reveal(index);
     this.mark();
-    if (this.shown[index] && this.shown[index].remark === undefined) this.onopen(this.shown[index]);
+    if (this.shown[index] && this.shown[index].remark === undefined) this.onopen(this.shown[index], cause);
   }
 
-  /** Selects the row of an entry that was opened in another way. */
+  /** Selects the row of an entry that was opened in another way. It stays the current one while a filter hides it. */
   follow(entry) {
+    this.current = entry;
     this.selected = this.shown.indexOf(entry);
     if (this.selected >= 0) this.rows.reveal(this.selected);
     this.mark();
@@ -286,7 +316,7 @@ class List {
     const moves = { ArrowUp: -1, ArrowDown: 1, PageUp: -page, PageDown: page, Home: -Infinity, End: Infinity };
     if (event.key === "Enter" && event.target === this.table) document.querySelector(".tree")?.focus();
     else if (event.key in moves) {
-      this.select(Math.max(0, Math.min(this.shown.length - 1, this.selected + moves[event.key])));
+      this.select(Math.max(0, Math.min(this.shown.length - 1, this.selected + moves[event.key])), "keys");
     } else return;
     event.preventDefault();
   }

@@ -1,35 +1,38 @@
-// Puts the list and the opened message together, and follows links.
+// Puts the list and the opened message together. The address has their state: each change is written to it, and
+// links, Back and a reload all read it from there.
 
 /** A message with more lines opens with its elements folded. */
 const MANY_LINES = 300;
 
 let messages;
 /** The number of a message is in its links if there are several. */
-const linkTo = (message, path) => `#${report || messages.length > 1 ? `${message.entry.number}:` : ""}${encodeURI(path)}`;
+const numberOf = (entry) => (report || messages.length > 1 ? entry?.number : undefined);
+const linkTo = (message, field) => addressOf({ number: numberOf(message.entry), field });
 
 /** The panes of the opened message, and the element around them. */
 let view, opened;
 let list;
 /** The entry that was asked for last. */
 let wanted;
+/** Says what the address names but the page lacks. */
+const missing = element("p.missing", { role: "status" });
+/** What made the last entry of the history. */
+let lastCause;
 
-/** Opens a message below the list. */
-const open = async (entry) => {
-  wanted = entry;
-  const data = await entry.load();
-  if (wanted !== entry || view?.message.entry === entry) return;
-  const message = new Message(entry, data);
-  const isAnnotated = view?.tree.isAnnotated ?? "annotated" in document.body.dataset;
-  view = new Panes(message, { isAnnotated, isFolded: message.lines.length > MANY_LINES, searchKey: "/" });
-  // The first hint of a message with marked bytes is its diagnosis.
-  const notes = entry.notes ?? [];
-  const correction = message.firstMark >= 0 ? notes.find((note) => note.startsWith("hint: ")) : undefined;
-  const made = element("article.opened", { "aria-labelledby": "opened" }, element("h2", { id: "opened" }, entry.title),
-    ...notes.map((note) => element(note === correction ? "p.correction" : "p.remark", {}, note)), view.element);
-  if (opened) opened.replaceWith(made);
-  else main.append(made);
-  opened = made;
-  view.grid.rows.measure();
+/**
+ * Writes the state to the address. Back takes back one "click", or a whole run of "keys" or of "typing". Without a
+ * cause, the present entry of the history is changed.
+ */
+const remember = (cause) => {
+  const hash = addressOf({ number: numberOf(view?.message.entry), field: view?.message.path(view.selected), choices: list?.choices });
+  writeAddress(hash, cause !== undefined && (cause === "click" || cause !== lastCause));
+  lastCause = cause ?? lastCause;
+  missing.replaceChildren();
+};
+
+/** Selects what a reader wants to see first in a message. */
+const selectStart = () => {
+  const { message } = view, { entry } = message;
   const match = list?.text ? message.firstWith(list.text) : -1;
   if (match >= 0) {
     view.search.value = list.text;
@@ -45,27 +48,80 @@ const open = async (entry) => {
   }
 };
 
-/** Opens the message and selects the field that the address names. */
-const follow = async () => {
-  let path;
-  try {
-    path = decodeURI(location.hash.slice(1));
-  } catch {
-    return;
+/** Opens a message below the list, or closes the one that is open. Returns `false` if another was asked for meanwhile. */
+const open = async (entry, field) => {
+  wanted = entry;
+  const data = await entry?.load();
+  if (wanted !== entry) return false;
+  if (!entry) {
+    opened?.remove();
+    view = opened = undefined;
+    return true;
   }
-  const [, number, field] = /^(?:(\d+)(?::|$))?(.*)$/s.exec(path) ?? [];
-  const entry = number === undefined ? messages[0] : messages.find((found) => found.number === Number(number));
-  // Other links lead to parts of the report.
-  if (!entry || (report ? number === undefined : !path && messages.length > 1 && view)) return;
-  await open(entry);
-  if (wanted !== entry) return;
-  list?.follow(entry);
-  if (report) {
-    opened.scrollIntoView();
-    view.tree.element.focus({ preventScroll: true });
+  // The folds stay if only the field changes.
+  if (view?.message.entry !== entry || !field) {
+    const message = new Message(entry, data);
+    const isAnnotated = view?.tree.isAnnotated ?? "annotated" in document.body.dataset;
+    view = new Panes(message, { isAnnotated, isFolded: message.lines.length > MANY_LINES, searchKey: "/" });
+    const made = articleOf(entry, view);
+    if (opened) opened.replaceWith(made);
+    else main.append(made);
+    opened = made;
+    view.grid.rows.measure();
   }
+  view.onselect = undefined;
   const index = field ? view.message.find(field) : -1;
   if (index >= 0) view.selectLine(index);
+  else selectStart();
+  if (field && index < 0) missing.append(`This message has no field ${field}. `);
+  view.onselect = () => remember();
+  return true;
+};
+
+/** The finding or the part of a report that a fragment names, if it is not a state of the viewer. */
+const partAt = (hash) => (report || hash.startsWith("#finding-") ? document.getElementById(hash.slice(1)) : null);
+
+/** Shows the state that the address has. After Back, the browser restores the scrolling itself, so `scrolls` is false. */
+const follow = async (scrolls) => {
+  const part = partAt(location.hash);
+  if (part) {
+    if (part.matches("details")) part.open = true;
+    if (scrolls) part.scrollIntoView();
+    if (report || view) return;
+  }
+  const { number, field, choices } = readAddress(part ? "" : location.hash);
+  lastCause = undefined;
+  missing.replaceChildren(...(list?.choose(choices) ?? []).map((choice) => `No message has ${choice}, so that filter is off. `));
+  let entry = messages.find((found) => found.number === number);
+  if (number !== undefined && !entry) missing.append(`This page has no message ${number}. `);
+  if (!list || (number === undefined && !report)) [entry] = messages;
+  if (!(await open(entry, field))) return;
+  list?.follow(entry);
+  if (!report || !scrolls || (number === undefined && Object.keys(choices).length === 0)) return;
+  (missing.hasChildNodes() || !opened ? main : opened).scrollIntoView();
+  view?.tree.element.focus({ preventScroll: true });
+};
+
+/** Follows a link within the page. The browser would ignore one to the address that it already has. */
+const followLink = (event) => {
+  const link = event.target.closest('a[href^="#"]');
+  if (!link || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey || (report && partAt(link.hash))) return;
+  event.preventDefault();
+  // The links of the opened message keep the filters. Others clear them, so that the list has their message.
+  const keepsChoices = opened?.contains(link) && !partAt(link.hash);
+  writeAddress(keepsChoices ? addressOf({ ...readAddress(link.hash), choices: list?.choices }) : link.hash, true);
+  follow(true);
+};
+
+const onopen = async (entry, cause) => {
+  if (entry === wanted && entry === view?.message.entry) return;
+  if (await open(entry)) remember(cause);
+};
+
+const onchoose = (cause) => {
+  remember(cause);
+  // The list may have taken room from the fields.
+  if (view?.selected >= 0) view.tree.reveal(view.selected);
 };
 
 const loading = document.querySelector(".loading");
@@ -76,14 +132,17 @@ readEntries().then(() => {
     main.append(element("pre.remark", {}, entries.map(({ remark }) => remark).join("\n") || "There are no messages."));
     return;
   }
+  pair(messages);
+  main.append(missing);
   if (report || entries.length > 1) {
-    list = new List(open);
+    list = new List(onopen, onchoose);
     main.append(list.element);
     // The widths of its columns depend on the font that it has in the page.
     list.filter();
   }
-  follow();
-  addEventListener("hashchange", follow);
+  follow(true);
+  addEventListener("hashchange", () => follow(history.state === null));
+  document.addEventListener("click", followLink);
 }, (error) => {
   loading?.replaceChildren(`The messages could not be loaded: ${error.message}`);
   throw error;

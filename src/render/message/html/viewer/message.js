@@ -150,7 +150,7 @@ class Message {
   explain(index) {
     this.explanations ??= JSON.parse(this.explained || "[]");
     if (index >= this.explanations.length) {
-      return { steps: [], reasons: ["This page has no explanation of this field; kdissect --at with its path prints one."] };
+      return { steps: [], reasons: ["The page has reached its size limit for explanations, and has none for this field."] };
     }
     const [steps, ...reasons] = this.explanations[index] || [[]];
     return { steps, reasons: reasons.map((reason) => (typeof reason === "number" ? words[reason] : reason)) };

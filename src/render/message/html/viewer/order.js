@@ -14,6 +14,15 @@ class Order {
     Object.assign(this, { onchange, key: "number", isDescending: false });
   }
 
+  /** The order as the address has it, such as `-size`. Empty for that of the capture. */
+  get text() { return this.key === "number" && !this.isDescending ? "" : `${this.isDescending ? "-" : ""}${this.key}`; }
+
+  set text(text) {
+    const key = text.replace(/^-/, ""), isKnown = Object.hasOwn(SORT_VALUES, key);
+    this.key = isKnown ? key : "number";
+    this.isDescending = isKnown && key !== text;
+  }
+
   /** The entries in this order. Those without a value come last, and remarks are among them. */
   apply(entries) {
     if (this.key === "number" && !this.isDescending) return entries;

@@ -1,12 +1,15 @@
 // The panes of one message: its object tree, its bytes, and the panel. Each follows the others.
 
 class Panes {
-  /** `searchKey` is the key that the page has for the search in the tree, if it has one. */
-  constructor(message, { isAnnotated = false, isFolded = false, searchKey } = {}) {
+  /** Called when a field is selected. */
+  onselect;
+
+  /** `searchKey` is the key that the page has for the search in the tree, if it has one. `Bytes` is a kind of `Grid`. */
+  constructor(message, { isAnnotated = false, isFolded = false, searchKey, Bytes = Grid } = {}) {
     Object.assign(this, { message, selected: -1 });
-    this.grid = new Grid(message, {
+    this.grid = new Bytes(message, {
       onpoint: (position) => {
-        const index = position < 0 ? -1 : message.owners[position];
+        const index = message.owners[position] ?? -1;
         this.point(index);
         if (index >= 0) this.tree.reveal(index);
       },
@@ -48,6 +51,7 @@ class Panes {
     // In a narrow window, the panel takes room from the tree.
     this.panel.show(index);
     this.tree.select(index);
+    this.onselect?.();
   }
 
   /** Selects a field, and brings its bytes into view. */
