@@ -12,6 +12,7 @@ tools=(
     "kcat kcat kcat"
     "tcpdump tcpdump tcpdump"
     "Chromium chromium chromium"
+    "Firefox firefox-esr firefox-esr"
     "Node.js node nodejs"
     "Mermaid npm npm"
     "Go go golang-go"

@@ -8,6 +8,7 @@ use crate::common;
 use crate::common::program::Run;
 use kdissect::learn::render::playground::answer;
 use kdissect::learn::render::site::{Page, Site};
+use kdissect::render::message::html::without_options;
 use kdissect::{to_html, to_html_with_findings};
 
 fn text(site: &Site<'_>, page: Page) -> String {
@@ -86,6 +87,35 @@ fn only_the_page_of_a_capture_has_findings() {
 }
 
 #[test]
+fn advice_about_options_is_removed_and_nothing_else() {
+    for (text, expected) in [
+        ("hidden (--show-secrets shows it)", "hidden"),
+        ("shown as a (--body --api A), also possible: b (v1)", "shown as a, also possible: b (v1)"),
+        ("it is 3 (a guess; --repair=guess applies this); then b", "it is 3; then b"),
+        ("the bytes may be a batch; try --payload records", "the bytes may be a batch"),
+        ("TLS 1.2; not decrypted: provide a key log (--keylog FILE)", "TLS 1.2; not decrypted"),
+    ] {
+        assert_eq!(without_options(text), expected);
+    }
+    for text in ["", "a: b; c (d; e)", "topic a--b at 10:30;", "Name is \"a; b (--c) --d\"", "é; (: -- "] {
+        assert_eq!(without_options(text), text);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn only_pages_outside_of_the_site_name_options() {
+    for (name, option) in [
+        ("metadata_response_v12_wrong_count.bin", "--api-version"),
+        ("captures/java_sasl_tls.pcap", "--keylog"),
+    ] {
+        let input = fs::read(common::samples().join(name)).unwrap();
+        assert!(to_html(&input, name).unwrap().contains(option), "{name}");
+        assert!(!to_html_with_findings(&input, name).unwrap().contains(option), "{name}");
+    }
+}
+
+#[test]
 fn the_module_encodes_what_is_typed() {
     let ask = |text: &str| {
         answer(serde_json::json!({ "ask": "encodings", "text": text }).to_string().as_bytes(), &[])
@@ -121,7 +151,7 @@ fn module() -> String {
     built.trim().to_owned()
 }
 
-/// Runs the steps of a script in Chromium, on the files of the site whose paths begin with one of `prefixes`.
+/// Runs the steps of a script in a browser, on the files of the site whose paths begin with one of `prefixes`.
 fn browse(script: &str, prefixes: &[&str]) {
     let site = Site::new(common::catalogue()).with_module(fs::read(module()).unwrap());
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("browse-{script}"));
@@ -158,6 +188,26 @@ fn a_student_sees_bytes_first_switches_the_version_and_drops_a_capture() {
             "api/DescribeTransactions.",
         ],
     );
+}
+
+#[test]
+#[ignore = "needs Chromium, Node.js and a Rust for WebAssembly"]
+fn the_playground_takes_edits_back_and_keeps_its_frame() {
+    browse("playground_edits", &["playground."]);
+}
+
+#[test]
+#[ignore = "needs Firefox, Node.js and a Rust for WebAssembly"]
+fn firefox_opens_a_frame_a_capture_and_the_playground() {
+    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("browse-firefox");
+    fs::create_dir_all(&folder).unwrap();
+    for (file, sample) in
+        [("frame.html", "metadata_response_v12.bin"), ("capture.html", "captures/java_errors.pcap")]
+    {
+        let input = fs::read(common::samples().join(sample)).unwrap();
+        fs::write(folder.join(file), to_html(&input, sample).unwrap()).unwrap();
+    }
+    browse("firefox", &["playground."]);
 }
 
 #[test]

@@ -40,11 +40,13 @@ class Editor {
   /**
    * @param {(edit: Edit, group?: string) => boolean} apply Consecutive edits of one group replace each other.
    * @param {() => void} endGroup
+   * @param {() => void} cancelGroup Takes back the edits of the group that has not ended yet.
    * @param {(path: string) => Form} formOf
    */
-  constructor(apply, endGroup, formOf) {
+  constructor(apply, endGroup, cancelGroup, formOf) {
     this.apply = apply;
     this.endGroup = endGroup;
+    this.cancelGroup = cancelGroup;
     this.formOf = formOf;
     /** @type {(id: string, edit: (text: string) => Edit) => void} */
     const typing = (id, edit) => {
@@ -56,16 +58,19 @@ class Editor {
       });
       input.addEventListener("focus", () => {
         // The focus may come from another input, which has kept its target.
-        if (this.panes) [this.path, this.at] = [this.panes.path, this.panes.grid.cursor];
+        if (this.panes) [this.path, this.at] = [this.panes.path, this.panes.grid.offset];
         if (id === "byte") input.select();
       });
       input.addEventListener("blur", () => {
+        // What is left of an unfinished value is not what was meant.
+        if (input.getAttribute("aria-invalid") === "true") cancelGroup();
         endGroup();
         input.removeAttribute("aria-invalid");
         // Not at once: the control that is being clicked must stay where it is.
         setTimeout(() => this.show());
       });
       input.addEventListener("keydown", ({ key }) => {
+        if (key === "Escape") cancelGroup();
         if (key === "Enter" || key === "Escape") this.panes?.[id === "byte" ? "grid" : "tree"].element.focus();
       });
     };
@@ -83,7 +88,7 @@ class Editor {
     on("add", "click", () => ({ kind: "add", path: this.path }));
     on("remove", "click", () => ({ kind: "remove", path: this.path }));
     on("insert", "click", () => this.splice(0, "00"));
-    on("delete", "click", () => this.splice(1, ""));
+    byId("delete").addEventListener("click", () => this.remove(this.at));
   }
 
   /** @param {MarkedPanes} panes */
@@ -108,7 +113,14 @@ class Editor {
 
   /** @param {number} count @param {string} hex @returns {Edit} */
   splice(count, hex) {
-    return { kind: "bytes", at: this.at, delete: this.bytes.length > 0 ? count : 0, hex };
+    return { kind: "bytes", at: this.at, delete: count, hex };
+  }
+
+  /** Deletes a byte, if there is one. The cursor stays on a byte, so that the next one can be deleted. @param {number} at */
+  remove(at) {
+    if (at < 0 || at >= this.bytes.length) return;
+    this.apply({ kind: "bytes", at, delete: 1, hex: "" });
+    this.panes?.grid.moveToOffset(Math.min(at, this.bytes.length - 1));
   }
 
   endByte() {
@@ -129,12 +141,14 @@ class Editor {
       [this.halfTyped, this.firstDigit] = [at, key];
       if (isSecond) {
         this.endByte();
-        this.panes?.grid.moveTo(Math.min(at + 1, this.bytes.length - 1));
+        this.panes?.grid.moveToOffset(at + 1);
       }
     } else {
+      if (key === "Escape" && isSecond) this.cancelGroup();
       this.endByte();
       if (key === "Insert" || key === "+") this.apply(this.splice(0, "00"));
-      else if (key === "Delete" || key === "Backspace") this.apply(this.splice(1, ""));
+      else if (key === "Backspace" && at === this.bytes.length) this.remove(at - 1);
+      else if (key === "Delete" || key === "Backspace") this.remove(at);
       else return;
     }
     event.preventDefault();
@@ -148,7 +162,7 @@ class Editor {
     const fill = (id, value) => { if (byId(id) !== document.activeElement) byId(id).value = value; };
     // While somebody types, the target stays, even if the frame no longer has it.
     const isTyping = ["text", "hex", "byte"].some((id) => byId(id) === document.activeElement);
-    const { path } = panes, at = panes.grid.cursor;
+    const { path } = panes, at = panes.grid.offset;
     if (!isTyping) [this.path, this.at] = [path, at];
     const form = path === undefined ? NO_FORM : this.formOf(path);
     const hasValue = form.text !== null || form.hex !== null;
@@ -173,9 +187,10 @@ class Editor {
     remark.textContent = form.isDerived ? "This follows from other fields. It can only be changed as bytes."
       : "Select a field with a value to change it (e), or a byte and type hex digits.";
 
-    const isInFrame = at < Math.max(1, this.bytes.length);
+    const isInFrame = at >= 0;
     byId("offset").textContent = isInFrame ? `byte 0x${inHex(at, 4)}` : "decompressed byte";
-    for (const id of ["byte", "insert", "delete"]) byId(id).disabled = !isInFrame;
-    fill("byte", at >= this.bytes.length ? "" : panes.message.hidden[at] === 1 ? "**" : inHex(this.bytes[at], 2));
+    for (const id of ["byte", "insert"]) byId(id).disabled = !isInFrame;
+    byId("delete").disabled = !isInFrame || panes.grid.isAtEnd;
+    fill("byte", byId("delete").disabled ? "" : panes.message.hidden[at] === 1 ? "**" : inHex(this.bytes[at], 2));
   }
 }

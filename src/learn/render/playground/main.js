@@ -4,7 +4,7 @@
 /**
  * @typedef {{bytes: number[], reading: {kind: string}}} Draft A `Draft` of `playground/draft.rs`.
  * @typedef {{id: string, tour: string, title: string, task: string, hint: string, lesson: string}} Exercise
- * @typedef {{draft: Draft, title: string, notes: string[], exercise: Exercise | null}} Opened
+ * @typedef {{draft: Draft, title: string, notes: string[], exercise: Exercise | null, overwritten?: number}} Opened
  * @typedef {{draft: Draft, notes: string[], typed?: [number, number]}} Step A draft, and the bytes typed for it.
  */
 
@@ -28,8 +28,8 @@ let current;
 let steps = [];
 /** The index of the step that is shown. */
 let shown = 0;
-/** @type {string | undefined} The group of the last edit, while the next one may replace it. */
-let lastGroup;
+/** @type {{name: string, steps: Step[], shown: number, keep: "field" | "byte"} | undefined} The edits that still replace each other, and the steps before them. */
+let group;
 /** @type {MarkedPanes | undefined} */
 let panes;
 /** @type {[string, Draft["reading"]][]} */
@@ -66,14 +66,14 @@ const nextStep = () => {
 };
 
 /** @param {View} view @param {string[]} notes */
-const showStatus = ({ verdict, problems, hint }, notes) => {
+const showStatus = ({ verdict, problems, hint, help }, notes) => {
   const lines = problems.map((problem) => element("p.error", {}, problem));
   if (verdict?.kind === "solved") {
     lines.push(element("p", {}, element("span.solved", {}, "Solved."), " ", ...nextStep()));
     lines.push(element("p", {}, current.exercise?.lesson));
   } else if (verdict) lines.unshift(element("p", {}, VERDICTS[verdict.kind], verdict.path));
   else if (problems.length === 0) lines.push(element("p", {}, "The frame is well-formed."));
-  byId("status").replaceChildren(...lines, ...[hint && `hint: ${hint}`, ...notes].filter(Boolean).map((note) => element("p", {}, note)));
+  byId("status").replaceChildren(...lines, ...[hint && `hint: ${hint}`, help && `help: ${help}`, ...notes].filter(Boolean).map((note) => element("p", {}, note)));
 };
 
 /** Shows the present step. @param {"field" | "byte" | "new"} keep What stays selected. */
@@ -96,7 +96,7 @@ const draw = (keep) => {
     made.grid.rows.measure();
   }
   panes = made;
-  if (keep === "byte") made.grid.moveTo(Math.min(cursor, draft.bytes.length - 1));
+  if (before && (keep === "byte" || before.grid.isAtEnd)) made.grid.moveToOffset(before.grid.offset);
   else if (keep === "field") {
     const line = wanted.map((path) => made.lineAt(path)).find((index) => index >= 0);
     made.grid.cursor = Math.min(cursor, Math.max(0, made.message.size - 1));
@@ -107,7 +107,11 @@ const draw = (keep) => {
     if (!made.selectMark() && error >= 0) made.tree.reveal(error);
   }
   editor.attach(made);
-  showStatus(view, notes);
+  const { fragment, hidden } = ask("share", { draft });
+  const isKept = keepFrame({
+    fragment, hidden: Math.max(hidden, current.overwritten ?? 0), notes: current.notes, exercise: current.exercise?.id, choice: byId("start").value,
+  });
+  showStatus(view, isKept ? notes : [...notes, "The browser does not store this frame, so a reload loses it."]);
 
   const version = selectById("version");
   version.replaceChildren(...view.versions.map((number) => new Option(`v${number}`, String(number))));
@@ -120,27 +124,54 @@ const draw = (keep) => {
   byId("redo").disabled = shown === steps.length - 1;
 };
 
-/** @param {Edit} edit @param {string} [group] @returns {boolean} Whether it was possible. */
-const apply = (edit, group) => {
-  const base = group !== undefined && group === lastGroup ? shown - 1 : shown;
+/** @param {Draft} one @param {Draft} other */
+const isSame = (one, other) => JSON.stringify(one) === JSON.stringify(other);
+
+const endGroup = () => { group = undefined; };
+
+const cancelGroup = () => {
+  if (!group) return;
+  const { keep } = group;
+  ({ steps, shown } = group);
+  endGroup();
+  draw(keep);
+};
+
+/**
+ * Edits of one group are one step, and each is applied to the draft before the first. So a value that is rejected
+ * leaves nothing of its first letters behind.
+ * @param {Edit} edit @param {string} [name] That of its group. @returns {boolean} Whether it was possible.
+ */
+const apply = (edit, name = "") => {
+  if (!name || group?.name !== name) group = { name, steps, shown, keep: edit.kind === "bytes" ? "byte" : "field" };
+  const before = group.steps.slice(0, group.shown + 1), { draft } = before[group.shown];
+  // A byte after the last one replaces none.
+  if (edit.kind === "bytes" && edit.at === draft.bytes.length) edit.delete = 0;
   try {
     /** @type {Step} */
-    const step = edit.kind === "repair" ? ask("repair", { draft: steps[base].draft }) : ask("edit", { draft: steps[base].draft, edit });
+    const step = edit.kind === "repair" ? ask("repair", { draft }) : ask("edit", { draft, edit });
     if (edit.kind === "bytes") {
       const at = Number(edit.at);
-      step.typed = [at, at + Number(edit.delete) + step.draft.bytes.length - steps[base].draft.bytes.length];
+      step.typed = [at, at + Number(edit.delete) + step.draft.bytes.length - draft.bytes.length];
     }
-    [steps, shown, lastGroup] = [[...steps.slice(0, base + 1), step], base + 1, group];
-    draw(edit.kind === "bytes" ? "byte" : "field");
+    if (isSame(step.draft, draft)) cancelGroup();
+    else {
+      [steps, shown] = [[...before, step], before.length];
+      draw(group.keep);
+    }
+    if (!name) endGroup();
     return true;
   } catch (error) {
-    byId("refusal")?.remove();
-    byId("status").prepend(element("p.error", { id: "refusal" }, `Not changed. ${reason(error)}`));
+    try {
+      cancelGroup();
+    } finally {
+      byId("status").prepend(element("p.error", { id: "refusal" }, `Not changed. ${reason(error)}`));
+    }
     return false;
   }
 };
 
-const editor = new Editor(apply, () => { lastGroup = undefined; },
+const editor = new Editor(apply, endGroup, cancelGroup,
   (path) => ask("field", { draft: steps[shown].draft, path, secrets: byId("secrets").checked }));
 
 /** @param {number} index */
@@ -161,8 +192,12 @@ const begin = (opened) => {
   // A link can open a frame while somebody types. An input with the focus would keep its field and its text.
   for (const id of ["text", "hex", "byte"]) byId(id).blur();
   byId("failure").hidden = true;
-  byId("notice").textContent = opened.notes.join(" ");
-  byId("notice").hidden = opened.notes.length === 0;
+  const notes = [...opened.notes];
+  if (opened.overwritten) {
+    notes.push(`Secrets are not kept across a reload: ${counted(opened.overwritten, "byte")} of this frame became the letter A.`);
+  }
+  byId("notice").textContent = notes.join(" ");
+  byId("notice").hidden = notes.length === 0;
   byId("secrets").checked = false;
   byId("exercise").hidden = !exercise;
   byId("exercise-help").removeAttribute("open");
@@ -210,8 +245,18 @@ const followLink = () => opening(() => {
   else openSample(FIRST_SAMPLE);
 });
 
+/** Opens the frame that the tab had before a reload. Reset still leads to the start of an exercise. @param {Kept} kept */
+const restore = ({ fragment, hidden, notes, exercise, choice }) => opening(() => {
+  /** @type {Opened[]} */
+  const [opened] = ask("link", { fragment }), [start] = exercise ? ask("link", { fragment: `exercise=${exercise}` }) : [opened];
+  openFrames([{ ...start, notes, overwritten: hidden }], choice);
+  if (isSame(start.draft, opened.draft)) return;
+  steps.push({ draft: opened.draft, notes: [] });
+  goTo(1);
+});
+
 /** @param {string} fragment */
-const setAddress = (fragment) => history.replaceState(null, "", location.href.split("#")[0] + fragment);
+const setAddress = (fragment) => history.replaceState(history.state, "", location.href.split("#")[0] + fragment);
 
 /** @param {string} id */
 const dialog = (id) => /** @type {HTMLDialogElement} */ (document.querySelector(`dialog#${id}`));
@@ -269,9 +314,11 @@ const listen = () => {
   });
   // Arrow keys go through the entries of a menu. Each is applied to the same draft, so that no values get lost.
   on("reading", "change", () => apply({ kind: "reading", reading: readings[selectById("reading").selectedIndex][1] }, "reading"));
-  on("version", "change", () => {
-    if (!apply({ kind: "version", version: Number(byId("version").value) }, "version")) byId("version").value = "";
-  });
+  on("version", "change", () => apply({ kind: "version", version: Number(byId("version").value) }, "version"));
+  for (const id of ["reading", "version"]) {
+    on(id, "blur", endGroup);
+    byId(id).addEventListener("keydown", ({ key }) => { if (key === "Escape") cancelGroup(); });
+  }
   on("secrets", "change", () => draw("field"));
   // The button goes away with the mistake, and cannot keep the focus.
   on("repair", "click", () => { if (apply({ kind: "repair" })) panes?.tree.element.focus(); });
@@ -309,7 +356,9 @@ const load = async () => {
     element("optgroup", { label: "Exercises" }, ...exercises.map(({ id, title }) => new Option(title, `#exercise=${id}`))),
     samples("Samples", false), samples("Frames of real clients", true));
   listen();
-  followLink();
+  const kept = keptFrame();
+  if (kept) restore(kept);
+  else followLink();
 };
 
 load().catch((error) => opening(() => { throw error; })).finally(() => byId("loading").remove());

@@ -13,6 +13,7 @@ const linkTo = () => undefined;
  * @property {number[]} changed The lines that the last edit has changed.
  * @property {string[]} problems
  * @property {string | null} hint
+ * @property {string | null} help The bytes to write.
  * @property {boolean} hasRepair
  * @property {number | null} firstProblem The offset of the first of the problems.
  * @property {boolean} hasSecrets
@@ -22,9 +23,6 @@ const linkTo = () => undefined;
  */
 
 class MarkedPanes extends Panes {
-  /** Called when a field or a byte is selected. */
-  onselect = () => {};
-
   /**
    * @param {View} view
    * @param {[number, number] | undefined} typed The changed bytes, if they are not those of the changed lines.
@@ -33,7 +31,7 @@ class MarkedPanes extends Panes {
   constructor(view, typed, before) {
     // @ts-ignore: the viewer has no types.
     words.splice(0, words.length, ...JSON.parse(view.words));
-    super(new Message({}, [view.data, view.explanations]), { isAnnotated: before?.tree.isAnnotated });
+    super(new Message({}, [view.data, view.explanations]), { isAnnotated: before?.tree.isAnnotated, Bytes: AppendingGrid });
     /** @type {any} */ this.message;
     /** @type {any} */ this.tree;
     /** @type {any} */ this.grid;
@@ -46,6 +44,14 @@ class MarkedPanes extends Panes {
       for (const cell of row.children) cell.classList.toggle("changed", isChanged[cell.position] === 1);
       return row;
     };
+    const selectByte = grid.onselect;
+    grid.onselect = (/** @type {number} */ position) => {
+      if (!grid.isAtEnd) return selectByte(position);
+      this.select(-1);
+      // Selecting no field has moved the cursor.
+      grid.cursor = position;
+      this.onselect?.();
+    };
     const changed = new Set(view.changed), line = tree.line.bind(tree);
     tree.line = (/** @type {number} */ index) => {
       const made = line(index);
@@ -53,12 +59,6 @@ class MarkedPanes extends Panes {
       return made;
     };
     tree.build();
-  }
-
-  /** @param {number} index */
-  select(index) {
-    super.select(index);
-    this.onselect();
   }
 
   /** The path of the selected field; `undefined` for none and for a diagnostic. */

@@ -15,17 +15,21 @@ use crate::learn::encodings::encodings;
 use crate::learn::playground::{
     Decoded, Draft, Edited, Exercise, Reading, Request, Samples, catalogue, frames, link,
 };
+use crate::protocol::codec::hex;
 use crate::protocol::schema::Direction;
 use crate::protocol::tree::{Diagnostic, DiagnosticKind, Severity, Tree};
 use crate::render::message::diagnostics::DiagnosticTexts;
-use crate::render::message::html::{Words, write_data};
+use crate::render::message::html::{Words, without_options, write_data};
 use crate::render::message::page::title;
-use crate::render::message::repair::{Diagnosis, Hints};
+use crate::render::message::repair::{Diagnosis, Hints, WireEdit};
+use crate::render::text::bytes_counted;
 use crate::render::{Options, View};
 use crate::support::sort::IndexSort;
 
 /// The maximum number of bytes of explanations for a frame. Only very large frames lack some.
 const EXPLAINED: usize = 1 << 20;
+/// The maximum number of edits, and of bytes in each, that a student is asked to type. The button does the others.
+const MAX_TYPED: usize = 8;
 
 /// Answers a [`Request`] in JSON.
 ///
@@ -132,13 +136,34 @@ fn view(
         "changed": before.map(Draft::decode).transpose()?.map_or_else(Vec::new, |before| decoded.changed_since(&before)),
         "problems": problems,
         "firstProblem": errors.first().map(|error| error.offset),
-        "hint": diagnosis.as_ref().and_then(Diagnosis::words),
+        "hint": diagnosis.as_ref().and_then(Diagnosis::words).map(|hint| without_options(&hint)),
+        "help": diagnosis.as_ref().and_then(|diagnosis| bytes_to_write(diagnosis, secrets)),
         "hasRepair": has_repair,
         "hasSecrets": has_secrets,
         "version": decoded.heading.api_version,
         "versions": decoded.versions(),
         "verdict": exercise.map(|exercise| exercise.check(decoded)).transpose()?,
     }))
+}
+
+/// The edits of a short repair, such as "write 02 at 0x0065". A hint has values, whose bytes can differ from them.
+fn bytes_to_write(diagnosis: &Diagnosis, secrets: bool) -> Option<String> {
+    let repair =
+        diagnosis.repair.as_ref().ok().filter(|repair| (1..=MAX_TYPED).contains(&repair.edits.len()))?;
+    let described = |edit: &WireEdit| {
+        let bytes = repair.replacement(edit, secrets).filter(|bytes| bytes.len() <= MAX_TYPED)?;
+        let (new, old) = (hex::pairs(bytes), bytes_counted(edit.written.len() as u64));
+        let action = match (edit.written.len(), bytes.len()) {
+            (0, _) => format!("insert {new}"),
+            (_, 0) => format!("delete {old}"),
+            (before, after) if before == after => format!("write {new}"),
+            _ => format!("replace {old} with {new}"),
+        };
+        Some(format!("{action} at 0x{:04x}", edit.written.start))
+    };
+    // From the end, so that no edit moves the bytes of the next one.
+    let edits: Option<Vec<String>> = repair.edits.iter().rev().map(described).collect();
+    Some(edits?.join(", then "))
 }
 
 /// The errors for the status. Any wrong byte in a batch also breaks its checksum, which would distract from an exercise.

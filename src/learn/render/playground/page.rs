@@ -10,8 +10,14 @@ const POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'; script-src 
                       base-uri 'none'; form-action 'none'";
 
 /// The panes of the viewer, then the playground's own scripts, in the order in which they use each other.
-const SCRIPTS: [&str; 4] =
-    [PANES_SCRIPT, include_str!("marks.js"), include_str!("editor.js"), include_str!("main.js")];
+const SCRIPTS: [&str; 6] = [
+    PANES_SCRIPT,
+    include_str!("grid.js"),
+    include_str!("marks.js"),
+    include_str!("editor.js"),
+    include_str!("storage.js"),
+    include_str!("main.js"),
+];
 
 /// Returns the page. It loads `module.js` and `playground.js`.
 pub fn page() -> String {
