@@ -29,7 +29,9 @@ impl Conversation {
         let is_field = records_after_length(stated).is_some() || is_text && is_payload(catalogue, stated);
         let line =
             if is_field { stated } else { window.line().filter(|line| !sizes_agree(line, usize::MAX))? };
-        if window.offset == 0 && line.len() == window.bytes.len() {
+        if window.offset == 0 && line.len() == window.bytes.len()
+            || self.is_miscounted_answer(catalogue, line)
+        {
             return None;
         }
         let ranking = self.rank_line(decoder, line)?;
@@ -47,6 +49,14 @@ impl Conversation {
         let mut decoded = self.alone(decoder, alone, None, scope, Some(ranking), tree);
         decoded.extent.len.get_or_insert(decoded.extent.frame_len);
         Some(decoded)
+    }
+
+    /// Whether bytes begin with nearly their size, and then have the correlation id of an open request. That settles what
+    /// they are, whatever else they are valid as.
+    pub(super) fn is_miscounted_answer(&self, catalogue: &Catalogue, bytes: &[u8]) -> bool {
+        let frame = Frame { bytes, sized: true };
+        matches!(Framing::of(frame), Framing::Off(-16..=16))
+            && self.pairing.expected(catalogue, frame).is_some()
     }
 
     /// Ranks the interpretations of a line, if the best one is valid without a size field.

@@ -313,7 +313,8 @@ impl Conversation {
         let supported =
             split.filter(|split| split.support > Support::None && !is_fragment(catalogue, *split, scope));
         if let Some(split) = supported
-            && (scope.bytes().is_none() || split.body == Body::Complete && split.len == window.bytes.len())
+            && (scope.bytes().is_none_or(|input| self.is_miscounted_answer(catalogue, input))
+                || split.body == Body::Complete && split.len == window.bytes.len())
         {
             return Ok(self.as_split(decoder, window.bytes, split, None, tree));
         }

@@ -407,14 +407,19 @@ impl<'c> Decoder<'c> {
     #[inline]
     fn content_of<'f>(&mut self, frame: Frame<'f>, response: Option<(i16, i16)>) -> &'f [u8] {
         match frame.inner() {
-            Some(inner) if self.is_filled(inner, response) && !self.is_filled(frame, response) => {
-                inner.content()
-            }
+            Some(inner) if self.has_size_twice(frame, inner, response) => inner.content(),
             _ => frame.content(),
         }
     }
 
     #[cold]
+    fn has_size_twice(&mut self, frame: Frame<'_>, inner: Frame<'_>, response: Option<(i16, i16)>) -> bool {
+        // With four more bytes after it, a response of zeros fits the inner frame too, under the correlation id 0.
+        let shorter = Frame { bytes: &frame.bytes[..inner.bytes.len()], ..frame };
+        let is_padded = inner.content().starts_with(&[0; 4]) && self.is_filled(shorter, response);
+        self.is_filled(inner, response) && !self.is_filled(frame, response) && !is_padded
+    }
+
     fn is_filled(&mut self, frame: Frame<'_>, response: Option<(i16, i16)>) -> bool {
         let layout = match (response, request_header(frame.content())) {
             (Some((key, version)), _) => self.layout(Direction::Response, key, version),
