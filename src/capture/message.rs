@@ -196,7 +196,9 @@ impl Message<'_> {
             return None;
         }
         let RequestInfo { partitions, asked, .. } = &request.info;
-        Some(asked.get_or_init(|| Box::new(asked_values(request.correlation_id, partitions))))
+        Some(
+            asked.get_or_init(|| Box::new(asked_values(request.api_key, request.correlation_id, partitions))),
+        )
     }
 
     /// Whether all of it was captured, kept and decoded, so that what its tree lacks was not sent.

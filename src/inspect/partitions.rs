@@ -24,6 +24,54 @@ use crate::support::escape;
 enum Repeated {
     Topics,
     Partitions,
+    /// Partitions too, but they do not guide a repair, which expects each topic once and in one array.
+    PartitionsOnlyCompared,
+}
+
+impl Repeated {
+    /// ShareFetch, DescribeLogDirs and ListPartitionReassignments answer only for some of the requested partitions.
+    fn of(api_key: i16) -> Option<Repeated> {
+        match api_key {
+            api::PRODUCE
+            | api::FETCH
+            | api::LIST_OFFSETS
+            | api::OFFSET_COMMIT
+            | api::DELETE_RECORDS
+            | api::OFFSET_FOR_LEADER_EPOCH
+            | api::TXN_OFFSET_COMMIT
+            | api::ALTER_PARTITION_REASSIGNMENTS
+            | api::OFFSET_DELETE
+            | api::DESCRIBE_PRODUCERS => Some(Repeated::Partitions),
+            api::OFFSET_FETCH
+            | api::ADD_PARTITIONS_TO_TXN
+            | api::WRITE_TXN_MARKERS
+            | api::LEADER_AND_ISR
+            | api::STOP_REPLICA
+            | api::ALTER_PARTITION
+            | api::SHARE_ACKNOWLEDGE
+            | api::DESCRIBE_SHARE_GROUP_OFFSETS
+            | api::ALTER_REPLICA_LOG_DIRS
+            | api::ELECT_LEADERS
+            | api::VOTE
+            | api::BEGIN_QUORUM_EPOCH
+            | api::END_QUORUM_EPOCH
+            | api::DESCRIBE_QUORUM
+            | api::FETCH_SNAPSHOT
+            | api::ASSIGN_REPLICAS_TO_DIRS
+            | api::INITIALIZE_SHARE_GROUP_STATE
+            | api::READ_SHARE_GROUP_STATE
+            | api::WRITE_SHARE_GROUP_STATE
+            | api::DELETE_SHARE_GROUP_STATE
+            | api::READ_SHARE_GROUP_STATE_SUMMARY
+            | api::ALTER_SHARE_GROUP_OFFSETS => Some(Repeated::PartitionsOnlyCompared),
+            api::METADATA
+            | api::CREATE_TOPICS
+            | api::DELETE_TOPICS
+            | api::CREATE_PARTITIONS
+            | api::DESCRIBE_TOPIC_PARTITIONS => Some(Repeated::Topics),
+            _ => None,
+        }
+    }
 }
 
 /// The kinds of entries.
@@ -40,7 +88,7 @@ pub struct Partitions {
     /// `None` if the message is not compared.
     repeated: Option<Repeated>,
     is_request: bool,
-    /// Whether a response can have nothing at all: a throttled Fetch, or one with an error for the whole request.
+    /// Whether a response can have nothing at all without an error, like that to a throttled Fetch.
     may_be_empty: bool,
     /// In the order of the message, each with its kind and its length. Most responses have the same bytes here as their
     /// requests.
@@ -63,32 +111,8 @@ impl Partitions {
     pub fn start(&mut self, heading: &Heading, is_wanted: bool) {
         self.entries.clear();
         self.is_request = heading.direction == Direction::Request;
-        self.may_be_empty = matches!(
-            heading.api_key,
-            Some(api::FETCH | api::ALTER_PARTITION_REASSIGNMENTS | api::OFFSET_DELETE)
-        );
-        self.repeated = match heading.api_key.filter(|_| is_wanted) {
-            Some(
-                api::PRODUCE
-                | api::FETCH
-                | api::LIST_OFFSETS
-                | api::OFFSET_COMMIT
-                | api::DELETE_RECORDS
-                | api::OFFSET_FOR_LEADER_EPOCH
-                | api::TXN_OFFSET_COMMIT
-                | api::ALTER_PARTITION_REASSIGNMENTS
-                | api::OFFSET_DELETE
-                | api::DESCRIBE_PRODUCERS,
-            ) => Some(Repeated::Partitions),
-            Some(
-                api::METADATA
-                | api::CREATE_TOPICS
-                | api::DELETE_TOPICS
-                | api::CREATE_PARTITIONS
-                | api::DESCRIBE_TOPIC_PARTITIONS,
-            ) => Some(Repeated::Topics),
-            _ => None,
-        };
+        self.may_be_empty = heading.api_key == Some(api::FETCH);
+        self.repeated = if is_wanted { heading.api_key.and_then(Repeated::of) } else { None };
     }
 
     /// Adds the section of the message that is in the tree.
@@ -100,19 +124,28 @@ impl Partitions {
     /// Returns `None` if the message turns out to be exempt.
     fn collect(&mut self, repeated: Repeated, tree: &Tree, data: Data<'_>) -> Option<Repeated> {
         let layout = tree.root_layout()?;
-        let has_partitions = repeated == Repeated::Partitions;
+        let has_partitions = repeated != Repeated::Topics;
         let partitions = match layout.api_key {
             Some(api::FETCH) if self.is_request && is_incremental(tree, data) => return None,
             Some(api::METADATA) if !self.is_request && has_top_level_error(tree, data) => return None,
             Some(api::DESCRIBE_TOPIC_PARTITIONS) if is_paged(tree, data) => return None,
-            // In other APIs, lists of numbers are not what is asked for: a Fetch request lists what to forget.
-            Some(api::DESCRIBE_PRODUCERS) => Marks::PARTITION | Marks::LISTED_PARTITION,
-            _ if has_partitions => Marks::PARTITION,
+            Some(api::OFFSET_FETCH | api::DESCRIBE_SHARE_GROUP_OFFSETS) if has_exempt_group(tree, data) => {
+                return None;
+            }
+            // Its lists of numbers are not what is asked for, but what to forget.
+            Some(api::FETCH) => Marks::PARTITION,
+            _ if has_partitions => Marks::PARTITION | Marks::LISTED_PARTITION,
             _ => Marks::empty(),
         };
+        // These responses add ids to the names that were asked for.
+        let adds_ids = matches!(
+            layout.api_key,
+            Some(api::DESCRIBE_SHARE_GROUP_OFFSETS | api::ALTER_SHARE_GROUP_OFFSETS)
+        );
         for found in Walk::new(tree, data, Marks::TOPIC | Marks::TOPIC_ID | Marks::HIDDEN | partitions) {
             match found.mark {
                 Marks::TOPIC => self.add(NAME, found.bytes)?,
+                Marks::TOPIC_ID if adds_ids => {}
                 Marks::TOPIC_ID if has_partitions => self.add(ID, found.bytes)?,
                 // The request asks for the name.
                 Marks::TOPIC_ID if self.is_request && !found.is_zero() => return None,
@@ -121,7 +154,8 @@ impl Partitions {
                 _ => {}
             }
         }
-        Some(repeated)
+        let is_refused = !self.is_request && self.entries.is_empty() && has_top_level_error(tree, data);
+        (!is_refused).then_some(repeated)
     }
 
     #[inline]
@@ -179,13 +213,16 @@ impl Asked {
         let mut partitions = Partitions::new(&Budget::default());
         partitions.start(heading, tree.is_sound() && !tree.has_next_section());
         partitions.add_section(tree, tree.data(frame.bytes));
-        asked_values(correlation_id, &partitions.asked())
+        asked_values(heading.api_key.unwrap_or_default(), correlation_id, &partitions.asked())
     }
 }
 
 /// The values in the entries that were [kept](Partitions::asked) of a request, each once.
-pub fn asked_values(correlation_id: i32, entries: &[u8]) -> Asked {
+pub fn asked_values(api_key: i16, correlation_id: i32, entries: &[u8]) -> Asked {
     let mut asked = Asked { correlation_id, ..Asked::default() };
+    if Repeated::of(api_key) == Some(Repeated::PartitionsOnlyCompared) {
+        return asked;
+    }
     let mut seen = BTreeSet::new();
     for (kind, bytes) in each_entry(entries).filter(|entry| seen.insert(*entry)) {
         match kind {
@@ -204,6 +241,16 @@ fn each_entry(entries: &[u8]) -> impl Iterator<Item = (i8, &[u8])> {
 
 fn has_top_level_error(tree: &Tree, data: Data<'_>) -> bool {
     tree.find("ErrorCode").is_some_and(|index| tree.nodes[index].int(data) != 0)
+}
+
+/// Whether a request asks for all topics of some group, or a response has an error for a whole group.
+fn has_exempt_group(tree: &Tree, data: Data<'_>) -> bool {
+    let groups = tree.find("Groups").into_iter().flat_map(|groups| tree.children(groups));
+    groups.flat_map(|group| tree.children(group)).any(|index| {
+        let node = &tree.nodes[index];
+        node.kind() == Kind::NullArray
+            || node.kind() == Kind::Int && tree.marks(node) == Some(Marks::ERROR_CODE) && node.int(data) != 0
+    })
 }
 
 /// Whether a Fetch request continues a session. It and its response then only have what changed.

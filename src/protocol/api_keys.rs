@@ -27,14 +27,21 @@ pub(crate) const ADD_OFFSETS_TO_TXN: i16 = 25;
 pub(crate) const END_TXN: i16 = 26;
 pub(crate) const WRITE_TXN_MARKERS: i16 = 27;
 pub(crate) const TXN_OFFSET_COMMIT: i16 = 28;
+pub(crate) const ALTER_REPLICA_LOG_DIRS: i16 = 34;
 pub(crate) const SASL_AUTHENTICATE: i16 = 36;
 pub(crate) const CREATE_PARTITIONS: i16 = 37;
 pub(crate) const DELETE_GROUPS: i16 = 42;
+pub(crate) const ELECT_LEADERS: i16 = 43;
 pub(crate) const ALTER_PARTITION_REASSIGNMENTS: i16 = 45;
 pub(crate) const LIST_PARTITION_REASSIGNMENTS: i16 = 46;
 pub(crate) const OFFSET_DELETE: i16 = 47;
+pub(crate) const VOTE: i16 = 52;
+pub(crate) const BEGIN_QUORUM_EPOCH: i16 = 53;
+pub(crate) const END_QUORUM_EPOCH: i16 = 54;
+pub(crate) const DESCRIBE_QUORUM: i16 = 55;
 pub(crate) const ALTER_PARTITION: i16 = 56;
 pub(crate) const ENVELOPE: i16 = 58;
+pub(crate) const FETCH_SNAPSHOT: i16 = 59;
 pub(crate) const DESCRIBE_CLUSTER: i16 = 60;
 pub(crate) const DESCRIBE_PRODUCERS: i16 = 61;
 pub(crate) const BROKER_REGISTRATION: i16 = 62;
@@ -43,12 +50,19 @@ pub(crate) const CONSUMER_GROUP_DESCRIBE: i16 = 69;
 pub(crate) const BROKER_HEARTBEAT: i16 = 63;
 pub(crate) const GET_TELEMETRY_SUBSCRIPTIONS: i16 = 71;
 pub(crate) const PUSH_TELEMETRY: i16 = 72;
+pub(crate) const ASSIGN_REPLICAS_TO_DIRS: i16 = 73;
 pub(crate) const DESCRIBE_TOPIC_PARTITIONS: i16 = 75;
 pub(crate) const SHARE_GROUP_HEARTBEAT: i16 = 76;
 pub(crate) const SHARE_FETCH: i16 = 78;
 pub(crate) const SHARE_ACKNOWLEDGE: i16 = 79;
+pub(crate) const INITIALIZE_SHARE_GROUP_STATE: i16 = 83;
+pub(crate) const READ_SHARE_GROUP_STATE: i16 = 84;
+pub(crate) const WRITE_SHARE_GROUP_STATE: i16 = 85;
+pub(crate) const DELETE_SHARE_GROUP_STATE: i16 = 86;
+pub(crate) const READ_SHARE_GROUP_STATE_SUMMARY: i16 = 87;
 pub(crate) const STREAMS_GROUP_HEARTBEAT: i16 = 88;
 pub(crate) const DESCRIBE_SHARE_GROUP_OFFSETS: i16 = 90;
+pub(crate) const ALTER_SHARE_GROUP_OFFSETS: i16 = 91;
 
 #[cfg(test)]
 mod tests {
@@ -106,6 +120,20 @@ mod tests {
             (super::SHARE_ACKNOWLEDGE, "ShareAcknowledge"),
             (super::STREAMS_GROUP_HEARTBEAT, "StreamsGroupHeartbeat"),
             (super::DESCRIBE_SHARE_GROUP_OFFSETS, "DescribeShareGroupOffsets"),
+            (super::ALTER_REPLICA_LOG_DIRS, "AlterReplicaLogDirs"),
+            (super::ELECT_LEADERS, "ElectLeaders"),
+            (super::VOTE, "Vote"),
+            (super::BEGIN_QUORUM_EPOCH, "BeginQuorumEpoch"),
+            (super::END_QUORUM_EPOCH, "EndQuorumEpoch"),
+            (super::DESCRIBE_QUORUM, "DescribeQuorum"),
+            (super::FETCH_SNAPSHOT, "FetchSnapshot"),
+            (super::ASSIGN_REPLICAS_TO_DIRS, "AssignReplicasToDirs"),
+            (super::INITIALIZE_SHARE_GROUP_STATE, "InitializeShareGroupState"),
+            (super::READ_SHARE_GROUP_STATE, "ReadShareGroupState"),
+            (super::WRITE_SHARE_GROUP_STATE, "WriteShareGroupState"),
+            (super::DELETE_SHARE_GROUP_STATE, "DeleteShareGroupState"),
+            (super::READ_SHARE_GROUP_STATE_SUMMARY, "ReadShareGroupStateSummary"),
+            (super::ALTER_SHARE_GROUP_OFFSETS, "AlterShareGroupOffsets"),
         ] {
             assert_eq!(catalogue.api_name(key), name);
         }

@@ -126,6 +126,53 @@ fn responses_have_the_partitions_of_their_requests() {
 }
 
 #[test]
+fn offset_fetch_answers_each_partition_unless_it_fails_or_asks_for_all() {
+    let exchange = |api, asked: Json, answered: Json| {
+        Wire::open().client(&request(api, 1, asked)).broker(&response(api, 1, answered))
+    };
+    let asked = json!([{"name": "orders", "partitionIndexes": [0, 1]}]);
+    let answered = |indexes: &[i32]| {
+        let partitions: Json = indexes.iter().map(|index| json!({"partitionIndex": index})).collect();
+        json!([{"name": "orders", "partitions": partitions}])
+    };
+    let lacks = [("partitions-differ", Broker, "lacks partition 1 of orders")];
+
+    let single =
+        |topics: &Json, answer: Json| exchange(("OffsetFetch", 5), json!({"topics": topics}), answer);
+    check(&single(&asked, json!({"topics": answered(&[1, 0])})), &[]);
+    check(&single(&asked, json!({"topics": answered(&[0])})), &lacks);
+    check(&single(&asked, json!({})), &[("partitions-differ", Broker, "lacks partition 0")]);
+    check(&single(&asked, json!({"errorCode": 16})), &[]);
+    check(&single(&Json::Null, json!({"topics": answered(&[0])})), &[]);
+
+    let groups = |second: Json, answer: Json| {
+        let groups = json!([{"groupId": "a", "topics": asked}, {"groupId": "b", "topics": second}]);
+        exchange(("OffsetFetch", 8), json!({"groups": groups}), json!({"groups": answer}))
+    };
+    check(&groups(json!([]), json!([{"groupId": "a", "topics": answered(&[0])}, {"groupId": "b"}])), &lacks);
+    check(&groups(json!([]), json!([{"groupId": "a", "errorCode": 16}, {"groupId": "b"}])), &[]);
+    let all =
+        json!([{"groupId": "a", "topics": answered(&[0, 1])}, {"groupId": "b", "topics": answered(&[7])}]);
+    check(&groups(Json::Null, all), &[]);
+}
+
+#[test]
+fn other_apis_answer_partition_by_partition_too() {
+    let elect = |index: i32| {
+        let api = ("ElectLeaders", 2);
+        let asked = json!({"topicPartitions": [{"topic": "orders", "partitions": [4]}]});
+        let results = json!([{"topic": "orders", "partitionResult": [{"partitionId": index}]}]);
+        Wire::open().client(&request(api, 1, asked)).broker(&response(
+            api,
+            1,
+            json!({"replicaElectionResults": results}),
+        ))
+    };
+    check(&elect(4), &[]);
+    check(&elect(5), &[("partitions-differ", Broker, "lacks partition 4 of orders")]);
+}
+
+#[test]
 fn responses_to_administrators_have_the_topics_of_their_requests() {
     let exchange = |api, asked: &Json, answered: Json| {
         Wire::open().client(&request(api, 1, asked.clone())).broker(&response(api, 1, answered))

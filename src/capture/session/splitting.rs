@@ -131,7 +131,7 @@ impl FrameHandler<'_, '_> {
         judge.searches += 1;
         let asked = self
             .request_of(frame)
-            .map(|request| asked_values(request.correlation_id, &request.info.partitions));
+            .map(|request| asked_values(request.api_key, request.correlation_id, &request.info.partitions));
         let mut repairer = Repairer::new(self.state.catalogue);
         repairer.asked = asked.as_ref();
         !repairer.frame(frame.bytes, frame, (direction, key, version)).explanations.is_empty()

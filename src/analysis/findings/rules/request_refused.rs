@@ -428,9 +428,12 @@ mod tests {
     #[test]
     fn stale_epochs_between_brokers_matter_only_if_they_last() {
         let causes = |path: &str, count: u16| {
+            let request = [text("TopicStates.TopicName", "orders")];
             let response = [text("PartitionErrors.TopicName", "orders"), int(path, 11)];
             checked()
-                .repeat(count, 1000, |talk, _| talk.exchange(50000, ("LeaderAndIsr", 4), 1, &[], &response))
+                .repeat(count, 1000, |talk, _| {
+                    talk.exchange(50000, ("LeaderAndIsr", 4), 1, &request, &response)
+                })
                 .causes()
         };
         assert_eq!(causes("PartitionErrors.ErrorCode", 6), []);

@@ -77,7 +77,7 @@ mod tests {
                 talk.group(
                     50000 + run,
                     ("OffsetFetch", 5),
-                    &[text("GroupId", groups[usize::from(run)])],
+                    &[text("GroupId", groups[usize::from(run)]), text("Topics.Name", "orders")],
                     &[text("Topics.Name", "orders")],
                 );
                 talk.fetch(0, 30, 30, &[]);
