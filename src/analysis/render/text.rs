@@ -55,7 +55,9 @@ pub(crate) fn write_tables(
         theme.paint(&mut title, Role::Note, &described.heading);
         out.write_all(&title)?;
         if arranged.table.is_empty() {
-            writeln!(out, ": {EMPTY}")?;
+            let is_lag = matches!(arranged.table, Statistics::Commits(_));
+            let reason = if is_lag { "the capture shows no successful commit of the group" } else { EMPTY };
+            writeln!(out, ": {reason}")?;
             continue;
         }
         let mut table = described.into_table(arranged.summed).with_sizes(sizes);

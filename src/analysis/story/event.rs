@@ -62,6 +62,10 @@ pub(super) enum Routine {
     },
     /// An unusually long wait for a response. The text of its event is the broker.
     Wait,
+    /// The same for a response that has not come by the end of the capture, with a digest of the broker.
+    Pending {
+        broker: u64,
+    },
 }
 
 impl Routine {
@@ -212,6 +216,15 @@ impl Fold {
             }
             Routine::Transaction => format!("committed a transaction{times}"),
             Routine::Lookup { .. } => return event.with_count(),
+            Routine::Pending { .. } => {
+                let (api, broker) = (&event.api, &event.text);
+                let (sent, time) = match count {
+                    1 => (api.clone(), format!(", {longest} later")),
+                    _ => (format!("{count} {api} requests to {broker}"), format!(", up to {longest} later")),
+                };
+                let time = if longest > Duration::ZERO { &time } else { "" };
+                format!("sent {sent}, and was still waiting at the end of the capture{time}")
+            }
             Routine::Wait if count == 1 => format!("waited {longest} for a response from {broker}"),
             Routine::Wait => {
                 format!("waited up to {longest} for {count} responses, the longest from {broker}")

@@ -33,7 +33,7 @@ use super::waits::{Wait, Waits};
 use crate::capture::tcp::Opening;
 use crate::capture::{
     CaptureNote, ClosedConnection, Duration, Endpoint, Message, Note, Period, Reach, SessionSink, Side, Sink,
-    Time, TopicNames, elapsed,
+    Time, TopicNames,
 };
 use crate::protocol::api_keys::{FETCH, JOIN_GROUP, SASL_AUTHENTICATE};
 use crate::protocol::layout::Catalogue;
@@ -41,7 +41,7 @@ use crate::protocol::schema::Direction;
 use crate::query::Filter;
 use crate::query::expression::Basis;
 use crate::support::budget::{Budget, HeapSize, Table};
-use answers::KnownTopic;
+use answers::{KnownTopic, digest};
 pub use event::Event;
 use event::{Routine, Step};
 use names::{Name, Names};
@@ -114,6 +114,13 @@ struct Teller<'c> {
 
 fn table<K: Hash + Eq + HeapSize, V>(budget: &Budget) -> Table<K, V> {
     budget.table("the timeline may omit connections or mix up clients")
+}
+
+fn broker_of(exchange: &Exchange, cluster: &Cluster) -> String {
+    match cluster.node_at(exchange.broker) {
+        Some(node) => format!("broker {node}"),
+        None => exchange.broker.to_string(),
+    }
 }
 
 fn has_whole_answer(exchange: &Exchange) -> bool {
@@ -452,12 +459,9 @@ impl Teller<'_> {
     }
 
     fn waited(&mut self, wait: Wait, exchange: &Exchange, client: &str, cluster: &Cluster) {
-        let broker = match cluster.node_at(exchange.broker) {
-            Some(node) => format!("broker {node}"),
-            None => exchange.broker.to_string(),
-        };
         let messages = [exchange.request, exchange.last()];
-        let mut step = self.placed(routine(Routine::Wait, broker), client, exchange.api, messages);
+        let mut step =
+            self.placed(routine(Routine::Wait, broker_of(exchange, cluster)), client, exchange.api, messages);
         step.event.times = Some(wait.period);
         self.narrator.add(step);
     }
@@ -477,13 +481,13 @@ impl Teller<'_> {
                 return;
             }
             Outcome::Pending => {
-                let waited = elapsed(last.time, exchange.watched_until.or(cluster.last_packet()));
-                let waited =
-                    waited.filter(|time| *time > Duration::ZERO).map(|time| format!(", {time} later"));
-                format!(
-                    "sent {api}, and was still waiting at the end of the capture{}",
-                    waited.unwrap_or_default()
-                )
+                let broker = broker_of(exchange, cluster);
+                let pending = Routine::Pending { broker: digest([&broker].into_iter()) };
+                let mut step = self.placed(routine(pending, broker), client, exchange.api, [last; 2]);
+                if step.event.times.is_some() {
+                    Period::extend(&mut step.event.times, exchange.watched_until.or(cluster.last_packet()));
+                }
+                return self.narrator.add(step);
             }
             Outcome::Unknown => format!("sent {api}, whose response is missing from the capture"),
             Outcome::Unanswered(None) => format!("got no response to {api}"),

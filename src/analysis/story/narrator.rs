@@ -6,6 +6,7 @@
 //! | heartbeats, and questions for offsets | something else happens to their client |
 //! | lookups | their client gets another answer or an error from that API |
 //! | long waits | there has been none for a while |
+//! | requests without a response at the end | the end, for each broker |
 //! | failed attempts to connect | the broker is back |
 
 use std::collections::BTreeMap;
@@ -130,7 +131,7 @@ impl Narrator {
         if let Some(folds) = self.background.get_mut(&event.client) {
             folds.retain(|(api, routine), _| match routine {
                 Routine::Lookup { .. } => *api != event.api,
-                Routine::Wait => true,
+                Routine::Wait | Routine::Pending { .. } => true,
                 _ => false,
             });
         }

@@ -213,6 +213,22 @@ fn an_outage_is_one_line_until_the_broker_is_back() {
 }
 
 #[test]
+fn requests_that_wait_for_one_broker_at_the_end_share_a_line() {
+    let found = told(Selection::default(), |talk| {
+        for (port, broker) in [(50000, 2), (50000, 2), (50001, 3)] {
+            talk.broker.0 = broker;
+            talk.request(port, "Produce", 9, &[("Acks", Value::Int(-1))]);
+            talk.wait(1000);
+        }
+    });
+    assert!(
+        found[0].contains("sent 2 Produce requests to 10.0.0.2:9092, and was still waiting"),
+        "{found:?}"
+    );
+    assert!(found.len() == 2 && found[1].contains("sent Produce, and was still waiting"), "{found:?}");
+}
+
+#[test]
 fn a_wait_is_told_unless_it_is_short_or_asked_for() {
     let waits = |api, request: Set<'_>, milliseconds| {
         let mut found =

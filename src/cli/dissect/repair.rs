@@ -64,7 +64,7 @@ impl Presenter<'_> {
             Ok(_) => {
                 let reason = if suspect.has_guessed_api {
                     "the API is a guess, so the correction is too; --repair=guess applies it, or specify the API with \
-                     --api NAME"
+                     --api NAME --api-version N"
                 } else {
                     "the correction is a guess; --repair=guess applies it"
                 };

@@ -64,6 +64,8 @@ impl StatsArgs {
             let of_errors = Question { needed_halves: &[Response], ..of_messages };
             questions.push(match kind {
                 TableKind::Api | TableKind::Client | TableKind::Broker | TableKind::Connection => of_messages,
+                // The table of a group has its offsets, and no records.
+                TableKind::Partition if !filter.groups.is_empty() => of_errors,
                 // In the default tables, records are only one figure among many.
                 TableKind::Topic | TableKind::Partition => {
                     Question { needs_records: !self.by.is_empty(), ..of_errors }
