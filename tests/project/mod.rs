@@ -6,3 +6,4 @@ mod docs;
 mod key_log_recipe;
 mod layers;
 mod samples;
+mod stats_keys;
