@@ -12,7 +12,6 @@ use crate::protocol::layout::Catalogue;
 use crate::protocol::schema::spelling::bare;
 use crate::query::Filter;
 use crate::query::rows::Grouping;
-use crate::support::sort::IndexSort;
 
 /// The tables of `kdissect stats`.
 #[derive(Clone, Default, Debug)]
@@ -129,7 +128,7 @@ impl TableChoice {
         if figures.iter().all(|(_, figure)| figure.is_none()) && self.is_reversed {
             figures.reverse();
         }
-        figures.index_sort_by(|(_, one), (_, other)| match (one, other) {
+        figures.sort_by(|(_, one), (_, other)| match (one, other) {
             (Some(Figure::Missing), Some(Figure::Missing)) | (None, _) | (_, None) => Ordering::Equal,
             (Some(Figure::Missing), _) => Ordering::Greater,
             (_, Some(Figure::Missing)) => Ordering::Less,

@@ -6,7 +6,6 @@ use std::ops::Range;
 
 use super::table::Row;
 use crate::support::budget::{Account, Budget, HeapSize, Share, Table};
-use crate::support::sort::IndexSort;
 
 /// Rows with errors can take one of this many rows of a table, regardless of their rank.
 const ROWS_PER_FAILING_ROW: usize = 4;
@@ -117,7 +116,7 @@ impl<K: Clone + Hash + Eq + HeapSize, C: Counts> Rows<K, C> {
                 None => others.get_or_insert_default().merge(counts),
             }
         }
-        order.index_sort_by(|a, b| (Reverse(a.1.rank()), &a.0).cmp(&(Reverse(b.1.rank()), &b.0)));
+        order.sort_by(|a, b| (Reverse(a.1.rank()), &a.0).cmp(&(Reverse(b.1.rank()), &b.0)));
         let failing = failing_places(&Vec::from_iter(order.iter().map(|(_, counts)| counts.errors())), top);
         let mut room = top - failing.len();
         let mut shown = Vec::new();
@@ -158,7 +157,7 @@ fn failing_places(errors: &[u64], top: usize) -> Vec<usize> {
     // The quotient is rounded so that a table of three has such a row, and smaller ones have none.
     let by_rank = top - top.saturating_add(1) / ROWS_PER_FAILING_ROW;
     let mut places = Vec::from_iter((by_rank..errors.len()).filter(|place| errors[*place] > 0));
-    places.index_sort_by_key(|place| Reverse(errors[*place]));
+    places.sort_by_key(|place| Reverse(errors[*place]));
     places.truncate(top - by_rank);
     places.sort_unstable();
     places
@@ -186,13 +185,13 @@ impl<'l, K: Ord, C: Counts> Top<'l, K, C> {
     /// The rows in the order of their keys.
     pub fn finish(mut self) -> Vec<Row<K, C>> {
         self.truncate();
-        self.rows.index_sort_by(|a, b| a.0.cmp(&b.0));
+        self.rows.sort_by(|a, b| a.0.cmp(&b.0));
         let rows = self.rows.into_iter().map(|(key, counts)| Row { key: Some(key), counts });
         rows.chain(self.others.map(|counts| Row { key: None, counts })).collect()
     }
 
     fn truncate(&mut self) {
-        self.rows.index_sort_by(|a, b| b.1.rank().cmp(&a.1.rank()));
+        self.rows.sort_by(|a, b| b.1.rank().cmp(&a.1.rank()));
         for (_, counts) in self.rows.drain(self.limit.kept.min(self.rows.len())..) {
             self.limit.add_summed(Some(1));
             self.others.get_or_insert_default().merge(&counts);

@@ -4,7 +4,6 @@
 //! - [`clauses`]: a text of several statements, for a line or for sentences.
 //! - [`escape`]: text from the input, made safe to print.
 //! - [`text`], [`quoted`]: numbers, strings and bytes as text.
-//! - [`sort`]: sorting that compiles quickly.
 //! - [`text_file`]: text files in any encoding.
 //! - `output_file`: files that are written completely or not at all.
 
@@ -15,7 +14,6 @@ pub mod escape;
 pub mod output_file;
 pub mod quoted;
 pub(crate) mod ranges;
-pub mod sort;
 #[cfg(test)]
 pub(crate) mod testing;
 pub mod text;

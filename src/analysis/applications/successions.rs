@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use crate::analysis::cluster::{ClientKey, GroupKey};
 use crate::analysis::profiles::{Profiles, RunOutline};
 use crate::capture::{Duration, elapsed};
-use crate::support::sort::IndexSort;
 
 /// Kubernetes waits up to five minutes before it restarts a container.
 const MAX_ABSENCE: Duration = Duration::from_secs(330);
@@ -36,7 +35,7 @@ pub(in crate::analysis) fn successions(profiles: &Profiles) -> Vec<(GroupKey, Ve
 /// A run continues the line of its own client if there is one, and otherwise the one that has ended last. A new
 /// process can have another client id and another address.
 fn lines_of(mut runs: Vec<Run>) -> Vec<Vec<Run>> {
-    runs.index_sort_by_key(|run| run.outline.first.number);
+    runs.sort_by_key(|run| run.outline.first.number);
     let last_runs: BTreeMap<ClientKey, usize> = runs.iter().map(|run| run.client).zip(0..).collect();
     let mut lines: Vec<Vec<Run>> = Vec::new();
     for (index, run) in runs.iter().enumerate() {

@@ -9,7 +9,6 @@ use crate::analysis::names::short;
 use crate::capture::tcp::EndFlag;
 use crate::capture::{Duration, Endpoint, Period, Side};
 use crate::support::budget::{Account, Budget, Table};
-use crate::support::sort::IndexSort;
 
 /// The maximum number of connections of a client that are drawn. Further ones are counted.
 const MAX_CONNECTIONS: usize = 200;
@@ -78,7 +77,7 @@ impl Connections {
     /// Returns the clients, those with the most connections first.
     pub fn finish(mut self, cluster: &Cluster) -> Vec<Client> {
         let mut clients = self.clients.take();
-        clients.index_sort_by_key(|(_, (count, connections))| {
+        clients.sort_by_key(|(_, (count, connections))| {
             (Reverse(*count), connections.first().map(|first| first.number))
         });
         let clients = clients.into_iter().map(|((key, broker), (count, connections))| {

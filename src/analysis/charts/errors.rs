@@ -9,7 +9,6 @@ use crate::analysis::events::Exchange;
 use crate::analysis::names::short;
 use crate::capture::Period;
 use crate::support::budget::{Budget, Table};
-use crate::support::sort::IndexSort;
 
 /// The responses to a client that have one error code.
 pub struct ClientError {
@@ -58,7 +57,7 @@ impl Errors {
             let client_id = client.id.as_deref().map(short).unwrap_or_default();
             ClientError { client_id, address: client.address, code, responses }
         }));
-        errors.index_sort_by_key(|error| Reverse(error.responses.count));
+        errors.sort_by_key(|error| Reverse(error.responses.count));
         errors
     }
 }

@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 
 use crate::analysis::cluster::{Cluster, TopicKey};
 use crate::analysis::ledger::Ledger;
-use crate::support::sort::IndexSort;
 
 /// A topic with its producers and readers, each with the most records first.
 #[derive(Default)]
@@ -44,7 +43,7 @@ pub(super) fn flows(ledger: &Ledger, cluster: &Cluster) -> Vec<Flow> {
         readers: merged(flow.readers),
     };
     let mut flows: Vec<Flow> = topics.into_iter().map(named).collect();
-    flows.index_sort_by_key(|flow| {
+    flows.sort_by_cached_key(|flow| {
         Reverse(flow.producers.iter().chain(&flow.readers).map(|party| party.records).max())
     });
     flows
@@ -57,6 +56,6 @@ fn merged(parties: Vec<Party>) -> Vec<Party> {
         *sum = sum.iter().copied().chain(records).reduce(u64::saturating_add);
     }
     let mut parties: Vec<Party> = sums.into_iter().map(|(name, records)| Party { name, records }).collect();
-    parties.index_sort_by_key(|party| Reverse(party.records));
+    parties.sort_by_cached_key(|party| Reverse(party.records));
     parties
 }

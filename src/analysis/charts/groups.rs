@@ -8,7 +8,6 @@ use crate::analysis::names::short;
 use crate::analysis::rebalances::{self, Rebalances};
 use crate::capture::{Duration, Period};
 use crate::support::budget::{Account, Budget, Table};
-use crate::support::sort::IndexSort;
 
 /// The maximum number of members of a group that are drawn. Further ones are counted.
 const MAX_MEMBERS: usize = 100;
@@ -145,7 +144,7 @@ impl Groups {
     /// Returns the groups, those with the most rebalances and members first.
     pub fn finish(mut self, cluster: &Cluster) -> Vec<Group> {
         let mut groups = self.groups.take();
-        groups.index_sort_by_key(|(key, group)| {
+        groups.sort_by_key(|(key, group)| {
             (Reverse((group.rebalances.len(), group.members.len())), cluster.group_name(*key))
         });
         let groups = groups.into_iter().map(|(key, mut group)| {

@@ -9,7 +9,6 @@ use crate::analysis::ledger::{AccountKey, Ledger, LedgerEntry};
 use crate::analysis::timeline::{Interval, Series};
 use crate::capture::Time;
 use crate::support::budget::{Budget, HeapSize, Table};
-use crate::support::sort::IndexSort;
 
 /// The values of an offset within an interval. The extremes keep a short seek visible.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -162,7 +161,7 @@ impl Offsets {
             }
         }
         all.retain(|progress| progress.bounds().is_some());
-        all.index_sort_by_key(|progress| {
+        all.sort_by_cached_key(|progress| {
             Reverse(progress.bounds().map(|[lowest, highest]| highest.abs_diff(lowest)))
         });
         all

@@ -7,7 +7,6 @@ use crate::analysis::cluster::{Cluster, TopicKey};
 use crate::analysis::events::{Details, Exchange, Stamp};
 use crate::analysis::timeline::{Interval, Series, Track};
 use crate::support::budget::{Budget, Table};
-use crate::support::sort::IndexSort;
 
 /// The size of the record batches of an interval, in bytes.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
@@ -84,7 +83,7 @@ impl Topics {
                 (cluster.qualified(name, scope), Track::sum(self.series.interval, tracks.iter()))
             })
             .collect();
-        topics.index_sort_by_key(|(_, track)| {
+        topics.sort_by_cached_key(|(_, track)| {
             let all = track.all();
             Reverse(all.produced + all.fetched)
         });

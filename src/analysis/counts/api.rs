@@ -12,7 +12,6 @@ use crate::analysis::{Api, ResponseLatencies, Table};
 use crate::protocol::schema::Direction;
 use crate::query::Filter;
 use crate::support::budget::{self, Account, Budget};
-use crate::support::sort::IndexSort;
 
 /// The counts of an API and version.
 #[derive(Default, Debug)]
@@ -153,7 +152,7 @@ impl Counter for Apis {
 
 /// Adds up the counts of each code, and puts the most frequent first.
 pub(in crate::analysis) fn merge_error_codes(codes: &mut Vec<ErrorCount>) {
-    codes.index_sort_by_key(|error| error.code);
+    codes.sort_by_key(|error| error.code);
     codes.dedup_by(|next, kept| {
         if next.code == kept.code {
             kept.count += next.count;
@@ -161,7 +160,7 @@ pub(in crate::analysis) fn merge_error_codes(codes: &mut Vec<ErrorCount>) {
         }
         next.code == kept.code
     });
-    codes.index_sort_by_key(|error| Reverse(error.count));
+    codes.sort_by_key(|error| Reverse(error.count));
 }
 
 #[cfg(test)]

@@ -10,7 +10,6 @@ use crate::protocol::api_keys::OFFSET_FETCH;
 use crate::protocol::layout::Marks;
 use crate::query::{Filter, expression};
 use crate::support::budget::{self, Budget};
-use crate::support::sort::IndexSort;
 
 /// The counts of a group.
 #[derive(Default, Debug)]
@@ -195,7 +194,7 @@ impl Counter for Groups {
                 offset: known.value,
                 lag: cluster.lag_at(*partition, known.value),
             }));
-            counts.offsets.index_sort_by(|a, b| a.partition.cmp(&b.partition));
+            counts.offsets.sort_by(|a, b| a.partition.cmp(&b.partition));
             Row { key: key.map(|(name, _)| name.to_owned()), counts }
         };
         Table::Groups(rows.into_iter().map(complete).collect())

@@ -16,7 +16,6 @@ use crate::analysis::settings::{ClientLibrary, KeyHash, Library};
 use crate::analysis::{Row, Software, Table};
 use crate::capture::{Duration, elapsed};
 use crate::support::budget::Budget;
-use crate::support::sort::IndexSort;
 
 /// A consumer that has not fetched for this time has stopped.
 const STOPPED: Duration = Duration::from_secs(5);
@@ -116,7 +115,7 @@ impl Counter for ProfileRows {
 
     fn finish(&mut self, top: &mut RowLimit, cluster: &Cluster, _: &Ledger) -> Table {
         let mut all: Vec<_> = self.0.iter().collect();
-        all.index_sort_by_key(|(client, profile)| (Reverse(profile.life.requests), cluster.client(*client)));
+        all.sort_by_key(|(client, profile)| (Reverse(profile.life.requests), cluster.client(*client)));
         let (shown, rest) = all.split_at(top.kept.min(all.len()));
         top.add_summed(Some(rest.len()));
         let places: HashMap<ClientKey, usize> = shown.iter().map(|(client, _)| *client).zip(0..).collect();

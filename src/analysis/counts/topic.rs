@@ -8,7 +8,6 @@ use crate::analysis::cluster::{Cluster, PartitionKey, TopicKey};
 use crate::analysis::events::{Fetch, Fetched, Produce, Produced};
 use crate::analysis::rows::{Counts, RowLimit, Rows};
 use crate::analysis::{Row, Table};
-use crate::support::sort::IndexSort;
 
 /// The counts of a topic.
 #[derive(Default, Debug)]
@@ -95,7 +94,7 @@ impl TrafficRow for TopicRow {
             (*key != TopicKey::OTHERS).then(|| cluster.topic_name(*key).to_owned())
         });
         // The rank also keeps topics that are only fetched from, but no column shows it.
-        rows[..top.for_errors.start].index_sort_by_key(|row| Reverse(row.counts.traffic.produced.bytes));
+        rows[..top.for_errors.start].sort_by_key(|row| Reverse(row.counts.traffic.produced.bytes));
         Table::Topics(
             rows.into_iter().map(|row| Row { key: row.key, counts: row.counts.into_counts() }).collect(),
         )

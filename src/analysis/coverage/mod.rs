@@ -18,7 +18,6 @@ use super::intervals::Gaps;
 use super::keys::ClientKey;
 use crate::capture::{ClosedConnection, ConnectionGap, Duration, Endpoint, Gap, GapKind, Period, Side, Time};
 use crate::support::budget::{Account, Budget, Share};
-use crate::support::sort::IndexSort;
 
 use view::Scope;
 
@@ -284,7 +283,7 @@ impl Coverage {
         let (mut from, to) = (period.start.max(start), period.end.min(end));
         let sets = self.message_gaps(view);
         let mut gaps: Vec<Period> = sets.flat_map(|set| set.within(period)).copied().collect();
-        gaps.index_sort_by_key(|gap| gap.start);
+        gaps.sort_by_key(|gap| gap.start);
         gaps.into_iter().chain([Period::at(to)]).map(move |gap| {
             let part = Period::new(from, gap.start.min(to));
             from = from.max(gap.end);

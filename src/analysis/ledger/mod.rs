@@ -46,7 +46,6 @@ use super::cluster::{ClientKey, Cluster, MemberKey, PartitionKey, TopicKey, Tran
 use super::events::{Closed, Details, Exchange, Fetch};
 use crate::capture::{Duration, Time};
 use crate::support::budget::{Account, Budget, HeapSize, Share, Table};
-use crate::support::sort::IndexSort;
 
 /// The accounts of all partitions.
 pub struct Ledger {
@@ -263,7 +262,7 @@ impl Ledger {
         for account in self.accounts() {
             readings.entry((account.partition.topic, self.reader_of(account))).or_default().push(account);
         }
-        readings.values_mut().for_each(|accounts| accounts.index_sort_by_key(|account| account.partition));
+        readings.values_mut().for_each(|accounts| accounts.sort_by_key(|account| account.partition));
         readings
     }
 

@@ -8,7 +8,6 @@ use crate::analysis::cluster::{ClientKey, Cluster, TopicKey};
 use crate::analysis::coverage::View;
 use crate::analysis::names::{counted, listed};
 use crate::capture::Duration;
-use crate::support::sort::IndexSort;
 
 /// With a heading, these are 15 lines.
 const MAX_LINES: usize = 14;
@@ -74,7 +73,7 @@ pub(in crate::analysis) fn lines(
     }
 
     let mut topics = Vec::from_iter(topics);
-    topics.index_sort_by_key(|(_, topic)| Reverse(topic.records));
+    topics.sort_by_key(|(_, topic)| Reverse(topic.records));
     let mut left = topics.len();
     for (key, topic) in topics {
         let own = topic.lines(key, cluster);

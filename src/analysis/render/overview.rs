@@ -14,7 +14,6 @@ use crate::query::about::plain;
 use crate::render::fit::columns;
 use crate::render::theme::{Role, Text, Theme};
 use crate::support::escape;
-use crate::support::sort::IndexSort;
 
 /// The tables that an overview is made of.
 pub const TABLES: [TableKind; 3] = [TableKind::Broker, TableKind::Client, TableKind::Api];
@@ -160,7 +159,7 @@ fn apis(rows: &[Row<Api, ApiCounts>], catalogue: &Catalogue) -> Vec<String> {
         *messages.entry(name).or_default() += row.counts.requests + row.counts.responses;
     }
     let mut messages = Vec::from_iter(messages);
-    messages.index_sort_by_key(|(_, count)| Reverse(*count));
+    messages.sort_by_key(|(_, count)| Reverse(*count));
     messages.iter().map(|(name, count)| format!("{name} {count}")).collect()
 }
 

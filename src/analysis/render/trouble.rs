@@ -6,7 +6,6 @@ use std::collections::BTreeMap;
 use crate::analysis::names::counted;
 use crate::analysis::trouble::{Occurrences, TroubleKind};
 use crate::analysis::{StatisticsReport, Table};
-use crate::support::sort::IndexSort;
 
 /// The maximum numbers of brokers in a sentence, and of sentences about attempts to connect.
 const MAX_BROKERS: usize = 3;
@@ -28,7 +27,7 @@ impl Spread {
     /// Such as `46 connections to 10.0.0.1:9092`. The broker with the most is first.
     fn subject(&self, noun: &str) -> String {
         let mut brokers = Vec::from_iter(&self.brokers);
-        brokers.index_sort_by_key(|(_, count)| Reverse(**count));
+        brokers.sort_by_key(|(_, count)| Reverse(**count));
         let names = Vec::from_iter(brokers.iter().take(MAX_BROKERS).map(|(name, _)| name.as_str()));
         let text = format!("{} to {}", counted(self.total.count, noun), names.join(", "));
         match brokers.len() - names.len() {
@@ -83,7 +82,7 @@ fn failed_connections(report: &StatisticsReport) -> Vec<String> {
         }
     }
     let mut reasons = Vec::from_iter(reasons);
-    reasons.index_sort_by_key(|(_, spread)| Reverse(spread.total.count));
+    reasons.sort_by_key(|(_, spread)| Reverse(spread.total.count));
     let others: u64 = reasons.iter().skip(MAX_REASONS).map(|(_, spread)| spread.total.count).sum();
     let mut sentences = Vec::new();
     for (reason, spread) in reasons.iter().take(MAX_REASONS) {

@@ -13,7 +13,6 @@ pub(super) use series::Series;
 use super::events::Event;
 use super::terms::Api;
 use crate::capture::{Period, Time};
-use crate::support::sort::IndexSort;
 
 /// The key of messages without a known API.
 const NO_API: u32 = u32::MAX;
@@ -104,7 +103,7 @@ impl Timeline {
         let mut apis: Vec<(u32, Vec<(i64, IntervalCounts)>)> = keys.into_iter().collect();
         let count =
             |intervals: &[(i64, IntervalCounts)]| intervals.iter().map(|(_, counts)| counts.messages).sum();
-        apis.index_sort_by_key(|(key, intervals)| (*key == NO_API, Reverse::<u64>(count(intervals)), *key));
+        apis.sort_by_cached_key(|(key, intervals)| (*key == NO_API, Reverse::<u64>(count(intervals)), *key));
         let known = apis.iter().take_while(|(key, _)| *key != NO_API).count();
         let others = apis.split_off(top.min(known));
         let mut apis: Vec<_> = apis

@@ -4,7 +4,6 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use super::{LogFile, LogFileKind};
-use crate::support::sort::IndexSort;
 
 /// The log files in a directory of a partition, or of a broker with all its partitions. Segments come first,
 /// since they are the most interesting.
@@ -57,7 +56,7 @@ impl Listing {
                 None => others.push(path),
             }
         }
-        files.index_sort_by(|(a_last, a), (b_last, b)| (a.parent(), a_last, a).cmp(&(b.parent(), b_last, b)));
+        files.sort_by(|(a_last, a), (b_last, b)| (a.parent(), a_last, a).cmp(&(b.parent(), b_last, b)));
         others.sort();
         Ok(Listing { files: files.into_iter().map(|(_, path)| path).collect(), others })
     }

@@ -7,7 +7,6 @@ use super::directory::next_segment;
 use super::{LogFile, RawPart, Segment};
 use crate::protocol::codec::record_batch::{CONTROL_FLAG_MASK, TRANSACTIONAL_FLAG_MASK, batch_header};
 use crate::support::budget::{Budget, Share, Table};
-use crate::support::sort::IndexSort;
 
 /// A transaction without a marker. Consumers of committed records cannot get past its first offset.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -74,6 +73,6 @@ impl<R: Read> Segment<R> {
             return;
         }
         self.summary.open_transactions.extend(transactions.open.iter().map(|(_, open)| *open));
-        self.summary.open_transactions.index_sort_by_key(|open| open.first_offset);
+        self.summary.open_transactions.sort_by_key(|open| open.first_offset);
     }
 }

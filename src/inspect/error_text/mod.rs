@@ -35,7 +35,6 @@ use std::collections::BTreeSet;
 use serde::Serialize;
 
 use crate::protocol::schema::Definitions;
-use crate::support::sort::IndexSort;
 use attribution::Attribution;
 use code::CodeEvidence;
 use disconnects::NodeEntry;
@@ -198,7 +197,7 @@ impl ErrorText {
             }
         }
         let ClueList { mut found, omitted } = list;
-        found.index_sort_by_key(|each| each.line);
+        found.sort_by_key(|each| each.line);
         let next_step = first_failure.next_step(!found.is_empty());
         let explain = |each: &CountedClue| each.explain(definitions);
         ErrorText {

@@ -15,7 +15,6 @@ use crate::protocol::decode::{Decoder, Frame};
 use crate::protocol::layout::{Catalogue, Flags, Kind, Node};
 use crate::protocol::schema::Direction;
 use crate::protocol::tree::Tree;
-use crate::support::sort::IndexSort;
 
 /// The APIs whose responses tell clients where to connect. Others with addresses are for controllers and people.
 const ROUTING: [i16; 7] =
@@ -134,7 +133,7 @@ impl<'r> Rewriter<'r> {
             return;
         }
         // Brokers list each other in any order. This one gives each the same port in the next run.
-        advertised.index_sort_by_key(|found| found.node_id);
+        advertised.sort_by_key(|found| found.node_id);
         let routes = self.router.route(&Vec::from_iter(advertised.iter().map(|found| found.address.clone())));
         let mut sizes = BTreeMap::new();
         for (Advertised { host, port, tag_size, .. }, route) in advertised.into_iter().zip(routes) {

@@ -9,7 +9,6 @@ use crate::protocol::layout::value::{Struct, TaggedValue, Value};
 use crate::protocol::layout::{Kind, Layout, default};
 use crate::protocol::schema::{MessageKind, Role};
 use crate::protocol::tree::Tree;
-use crate::support::sort::IndexSort;
 
 /// A message in another version.
 pub(crate) struct Converted {
@@ -116,7 +115,7 @@ impl Converter<'_> {
                 new.tagged.push((field.tag, TaggedValue::Known(self.value(known, &field.step, value))));
             }
         }
-        new.tagged.index_sort_by_key(|(tag, _)| *tag);
+        new.tagged.sort_by_key(|(tag, _)| *tag);
         self.losses.drops_error |= old.iter().any(|(step, value)| {
             let meaning = old_layout.fields[usize::from(step.field)].meaning;
             meaning.is_some_and(|meaning| meaning.is_error_code()) && *value != Value::Int(0)

@@ -7,7 +7,6 @@ use crate::protocol::schema::{
     Bindings, FieldDefinition, FieldType, Format, Meanings, Message, MessageKind, NameRule, Named, Secrecy,
     Slot,
 };
-use crate::support::sort::IndexSort;
 
 use super::compiled::{ArrayLayout, Body, Entity, Foreign, Op, Segment, SegmentKind, Step, Tagged};
 use super::value::Value;
@@ -100,7 +99,7 @@ impl Compiler<'_> {
         }
         self.name_topic_id(fields, &steps);
         self.mark_config_name(&steps);
-        tagged.index_sort_by_key(|definition| definition.tag);
+        tagged.sort_by_key(|definition| definition.tag);
         let size: u32 = steps.iter().map(|step| self.min_size(step)).fold(0, u32::saturating_add);
         let layout = &mut self.layout;
         let place =

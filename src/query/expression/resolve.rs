@@ -12,7 +12,6 @@ use super::{QueryError, is_null};
 use crate::inspect::paths::Path;
 use crate::inspect::values::{Type, Unit};
 use crate::query::rows::Table;
-use crate::support::sort::IndexSort;
 
 /// The names of both partitions and records: once with precedence for the former, and once for the latter.
 static NAMES_IN_ANY: LazyLock<[TableNames; 2]> = LazyLock::new(|| {
@@ -70,7 +69,7 @@ impl Resolver<'_> {
 
     fn all(self, parts: Vec<Expr<Test>>) -> Result<Vec<Condition>, QueryError> {
         let mut parts = parts.into_iter().map(|part| self.expr(part)).collect::<Result<Vec<_>, _>>()?;
-        parts.index_sort_by_key(Condition::cost);
+        parts.sort_by_key(Condition::cost);
         Ok(parts)
     }
 

@@ -12,7 +12,6 @@ use super::{FileFormat, stored};
 use crate::capture::TopicNames;
 use crate::query::rows::Table;
 use crate::support::output_file::{self, Access};
-use crate::support::sort::IndexSort;
 
 /// One addition to a data set.
 pub(super) struct Publication<'p> {
@@ -39,7 +38,7 @@ impl Publication<'_> {
         // Two exports at once would not see each other's files. Not every system can lock a folder.
         let _lock = File::open(self.folder).inspect(|folder| _ = folder.lock());
         let mut overlap = Overlap::default();
-        files.index_sort_by(|a, b| a.pending.target().cmp(b.pending.target()));
+        files.sort_by(|a, b| a.pending.target().cmp(b.pending.target()));
         for folder in files.chunk_by(|a, b| a.pending.target().parent() == b.pending.target().parent()) {
             self.comparison(folder).add_to(&mut overlap, |path| self.own.contains(path))?;
         }

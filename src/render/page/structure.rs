@@ -11,7 +11,6 @@ use crate::render::View;
 
 use crate::protocol::schema::{Definition, Direction, Form, MessageKind, Payload, Role, Versions};
 use crate::protocol::tree::Tree;
-use crate::support::sort::IndexSort;
 
 /// The formats of records, which have no definitions: name, first and last version, and purpose.
 const FORMATS: [(&str, [i16; 2], &str); 2] = [
@@ -177,7 +176,7 @@ impl<'c> Structure<'c> {
             let number = known.definition?.message().api_key?;
             Some(RecordType { number, name: known.name, about: known.about })
         }));
-        record_types.index_sort_by_key(|record| record.number);
+        record_types.sort_by_key(|record| record.number);
         let topic = all.iter().find(|known| known.name == "TopicRecord");
         let example = topic.and_then(|topic| topic.example(topic.versions.high()));
         StructurePage {

@@ -5,14 +5,13 @@ use std::cmp::Reverse;
 use foldhash::HashMap;
 
 use crate::analysis::findings::Finding;
-use crate::support::sort::IndexSort;
 
 /// Folds episodes that are alike. Returns for each finding the index of the one that stands for it.
 pub(super) fn fold(findings: &mut [Finding], roots: &mut [usize]) -> Vec<usize> {
     let mut kept: Vec<usize> = (0..findings.len()).collect();
     let mut order = kept.clone();
     // Causes come first, since the consequences of folded causes are folded too.
-    order.index_sort_by_key(|index| {
+    order.sort_by_key(|index| {
         let is_consequence = roots[*index] != *index;
         // The text has only the figure of a consequence.
         let figure = if is_consequence { findings[*index].figure } else { 0 };

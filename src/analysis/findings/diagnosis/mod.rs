@@ -22,7 +22,6 @@ pub(super) use span::Span;
 
 use super::kind::Harm;
 use super::{Finding, Kind, Severity};
-use crate::support::sort::IndexSort;
 
 /// Links consequences to their causes, and sorts the findings. An ignored cause still says how serious its
 /// consequences are, which then stand alone.
@@ -31,7 +30,7 @@ pub(super) fn diagnose(mut findings: Vec<Finding>, ignored: &[String]) -> Vec<Fi
     let rank = |finding: &Finding| (Reverse(finding.severity), places[finding.kind.id]);
     let is_shown = |finding: &Finding| ignored.iter().all(|id| id != finding.kind.id);
     findings
-        .index_sort_by_key(|found| (rank(found), Reverse(found.evidence.count), found.subject.to_string()));
+        .sort_by_cached_key(|found| (rank(found), Reverse(found.evidence.count), found.subject.to_string()));
     let links = causes::roots(&findings);
     let mut roots = Vec::from_iter(links.iter().map(|root| root.index));
     for (index, root) in roots.iter_mut().enumerate() {
@@ -53,7 +52,7 @@ pub(super) fn diagnose(mut findings: Vec<Finding>, ignored: &[String]) -> Vec<Fi
     let ranks = ranking::ranks(&findings, &roots, &places, is_shown);
     let all = findings.into_iter().enumerate();
     let mut sorted: Vec<_> = all.filter(|(index, found)| kept[*index] == *index && is_shown(found)).collect();
-    sorted.index_sort_by_key(|(index, found)| {
+    sorted.sort_by_cached_key(|(index, found)| {
         let is_consequence = roots[*index] != *index;
         // The first of its kind stands for the others in a report.
         let example = (

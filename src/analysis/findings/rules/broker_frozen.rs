@@ -8,7 +8,6 @@ use crate::analysis::findings::report::outage::{Leadership, Silent};
 use crate::analysis::findings::views::availability::Uptime;
 use crate::analysis::findings::views::outages::silences::{BRIEF, Silence, TOGETHER};
 use crate::analysis::findings::views::outages::{Outage, Symptom, may_be_one_broker};
-use crate::support::sort::IndexSort;
 
 pub(super) static KIND: Kind = Kind {
     id: "broker-frozen",
@@ -93,11 +92,11 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                 .not_judged(format!("a silence of {listener}, because {reason} the same without decryption"));
         }
     }
-    pauses.index_sort_by_key(|(outage, pause)| (outage.listeners[0], pause.period.start));
+    pauses.sort_by_key(|(outage, pause)| (outage.listeners[0], pause.period.start));
     let mut writes: Vec<&Write> = state.0.iter().map(|(_, write)| write).collect();
-    writes.index_sort_by_key(|write| write.times.end);
+    writes.sort_by_key(|write| write.times.end);
     let mut by_end: Vec<&Silence> = pauses.iter().map(|(_, pause)| *pause).collect();
-    by_end.index_sort_by_key(|pause| pause.period.end);
+    by_end.sort_by_key(|pause| pause.period.end);
     let series = pauses.chunk_by(|(one, earlier), (other, later)| {
         one.listeners[0] == other.listeners[0] && later.period.start - earlier.period.end < RECURRING
     });

@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use super::prelude::*;
 use crate::analysis::cluster::ClusterKey;
 use crate::analysis::findings::views::failures::{Failure, Meaning};
-use crate::support::sort::IndexSort;
 
 pub(super) static KIND: Kind = Kind {
     id: "error-burst",
@@ -98,7 +97,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         };
         let mut codes: Vec<(i16, u64)> =
             burst.facts.counts.iter().map(|(code, count)| (*code, *count)).collect();
-        codes.index_sort_by_key(|(_, count)| std::cmp::Reverse(*count));
+        codes.sort_by_key(|(_, count)| std::cmp::Reverse(*count));
         // If one of these lasts, its own rule reports it.
         let is_move = codes.iter().all(|(code, _)| OF_A_MOVE.contains(code));
         let failures: Vec<&Failure> = report

@@ -18,7 +18,6 @@ use super::prelude::*;
 use crate::analysis::cluster::Known;
 use crate::analysis::events::Listed;
 use crate::analysis::profiles::Skew;
-use crate::support::sort::IndexSort;
 
 pub(super) static KIND: Kind = Kind {
     id: "growing-lag",
@@ -301,7 +300,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
     // A partition can be known by its id and by its name. The longer history counts.
     let mut logs: Vec<_> = state.logs.iter().collect();
-    logs.index_sort_by_key(|(_, log)| (log.known_for(), log.end()));
+    logs.sort_by_key(|(_, log)| (log.known_for(), log.end()));
     let logs: BTreeMap<_, _> = logs.into_iter().map(|(key, log)| (report.named(key), log)).collect();
     let mut topics: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for ((key, measure), position) in state.positions.iter() {
@@ -328,7 +327,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let mut lagging_groups = Vec::new();
     for ((laggard, topic), mut all) in topics {
         report.too_short("growing lag", TREND);
-        all.index_sort_by_key(|read| read.partition);
+        all.sort_by_key(|read| read.partition);
         let lacks_end = |read: &Read<'_>| {
             let progress = &read.position.progress;
             read.log.known_for() < TREND / 4 && progress.has_moved() && progress.evidence.duration() >= TREND
@@ -401,7 +400,7 @@ struct Lagging<'s>(Vec<(Read<'s>, Trend)>);
 impl<'s> Lagging<'s> {
     fn worst_first(&self) -> Vec<&(Read<'s>, Trend)> {
         let mut sorted = Vec::from_iter(&self.0);
-        sorted.index_sort_by_key(|(_, trend)| Reverse(trend.behind.round() as i64));
+        sorted.sort_by_key(|(_, trend)| Reverse(trend.behind.round() as i64));
         sorted
     }
 

@@ -4,7 +4,6 @@ use super::prelude::*;
 pub(super) use crate::analysis::events::wakeup::IDLE;
 use crate::analysis::intervals::Periods;
 use crate::capture::tcp::EndFlag;
-use crate::support::sort::IndexSort;
 
 pub(super) static KIND: Kind = Kind {
     id: "idle-connection-dropped",
@@ -197,7 +196,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         .map(|(_, lost)| lost)
         .filter(|lost| lost.idle.is_some() && !lost.was_announced)
         .collect();
-    all.index_sort_by_key(|lost| (lost.route, lost.sent));
+    all.sort_by_key(|lost| (lost.route, lost.sent));
     for same in all.chunk_by(|a, b| a.route == b.route) {
         let route = same[0].route;
         let Some(uptime) = availability.at(route.1) else { continue };

@@ -11,7 +11,6 @@ use crate::analysis::Protocol;
 use crate::analysis::findings::tools::members::{advice_on_leaving, advice_on_timeout};
 use crate::analysis::processes::{EXIT, is_gone};
 use crate::analysis::settings::streams::StreamsId;
-use crate::support::sort::IndexSort;
 
 pub(super) static KIND: Kind = Kind {
     id: "member-vanished",
@@ -111,7 +110,7 @@ fn find_vanished<'s>(state: &'s State, report: &Report<'s>) -> Vec<Vanished<'s>>
             all.push(Vanished { key, member, time, transactions: Vec::new() });
         }
     }
-    all.index_sort_by_key(|one| (one.key.group, one.time));
+    all.sort_by_key(|one| (one.key.group, one.time));
     for transaction in state.transactions.abandoned() {
         if let Some(owner) = find_owner(transaction, &all, report) {
             all[owner].transactions.push(transaction);

@@ -9,7 +9,6 @@ use crate::analysis::findings::views::relays::Relays;
 use crate::analysis::findings::views::timers::{INSTANT, JointEnding};
 use crate::capture::ConnectionEnd;
 use crate::capture::tcp::EndFlag;
-use crate::support::sort::IndexSort;
 
 pub(super) static KIND: Kind = Kind {
     id: "no-response",
@@ -194,7 +193,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             }
         });
     let mut parts: Vec<_> = parts.collect();
-    parts.index_sort_by_key(|part| (part.route, part.facts.first_end));
+    parts.sort_by_key(|part| (part.route, part.facts.first_end));
     let is_within = |a: &Part<'_>, b: &Part<'_>, limit| {
         elapsed(a.facts.last_end, b.facts.first_end).is_none_or(|pause| pause <= limit)
     };
@@ -208,7 +207,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             closings.push(Closing { parts: episode.iter().collect(), is_once, joint });
         }
     }
-    closings.index_sort_by_key(|closing| closing.joint.map(|joint| (joint.address, joint.times.start)));
+    closings.sort_by_key(|closing| closing.joint.map(|joint| (joint.address, joint.times.start)));
     closings.dedup_by(|later, earlier| {
         let is_one_event = later.joint.is_some() && later.joint == earlier.joint;
         if is_one_event {
@@ -219,7 +218,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     });
     let unprompted = report.cohorts.closed_after_versions();
     for mut closing in closings {
-        closing.parts.index_sort_by_key(|part| part.evidence.first());
+        closing.parts.sort_by_key(|part| part.evidence.first());
         judge(report, &closing, &unprompted);
     }
 }

@@ -9,7 +9,6 @@ use crate::analysis::events::keys;
 use crate::analysis::processes::must_be_one;
 use crate::analysis::settings::{KeyHash, Library};
 use crate::inspect::scrub::is_filler;
-use crate::support::sort::IndexSort;
 
 pub(super) static KIND: Kind = Kind {
     id: "partitioner-mismatch",
@@ -267,11 +266,11 @@ fn conflicts<'p>(producers: &[&'p KeyedProducer], cluster: &Cluster) -> Vec<Conf
     let mut conflicts = Vec::<Conflict<'_>>::new();
     let mut sizes = BTreeMap::new();
     for mut all in by_key.into_values() {
-        all.index_sort_by_key(|(index, place)| (!producers[*index].is_certain(), place.request.number));
+        all.sort_by_key(|(index, place)| (!producers[*index].is_certain(), place.request.number));
         let of_key = conflicts.len();
         for other in all.iter().filter(|(_, place)| place.partition != all[0].1.partition) {
             let mut both = [all[0], *other];
-            both.index_sort_by_key(|(_, place)| place.request.number);
+            both.sort_by_key(|(_, place)| place.request.number);
             let pair = both.map(|(index, _)| producers[index]);
             let resized = *sizes.entry(both.map(|(index, _)| index)).or_insert_with(|| resized(pair));
             let is_counted = conflicts[of_key..].iter().any(|one| one.resized.is_some() == resized.is_some());
@@ -280,13 +279,13 @@ fn conflicts<'p>(producers: &[&'p KeyedProducer], cluster: &Cluster) -> Vec<Conf
             }
         }
     }
-    conflicts.index_sort_by_key(|conflict| conflict.places[1].request.number);
+    conflicts.sort_by_key(|conflict| conflict.places[1].request.number);
     conflicts
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let mut all: Vec<_> = state.placements.iter().collect();
-    all.index_sort_by_key(|(placement, _)| (placement.sender, placement.connection));
+    all.sort_by_key(|(placement, _)| (placement.sender, placement.connection));
     let mut by_topic = BTreeMap::new();
     for of_topic in all.chunk_by(|(one, _), (other, _)| one.sender.topic == other.sender.topic) {
         let senders = of_topic.chunk_by(|(one, _), (other, _)| one.sender == other.sender);

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::prelude::*;
 use crate::analysis::ledger::Log;
-use crate::support::sort::IndexSort;
 
 pub(super) static KIND: Kind = Kind {
     id: "records-unread",
@@ -81,7 +80,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         if records < RECORDS || began.is_none() {
             continue;
         }
-        unread.index_sort_by_key(|(partition, _)| *partition);
+        unread.sort_by_key(|(partition, _)| *partition);
         let indexes = Vec::from_iter(unread.iter().map(|(partition, _)| partition.index));
         let mut evidence = Evidence::default();
         for [first, last] in unread.iter().filter_map(|(_, log)| log.growth) {

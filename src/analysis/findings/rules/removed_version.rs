@@ -3,7 +3,6 @@
 use super::prelude::*;
 use crate::analysis::api_versions::is_removed;
 use crate::analysis::findings::tools::episode_log::note;
-use crate::support::sort::IndexSort;
 
 pub(super) static KIND: Kind = Kind {
     id: "removed-version",
@@ -82,7 +81,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let is_refused = |found: &Requests| !found.is_answered && !found.closed_by.is_empty();
     let mut all: Vec<_> =
         state.found.iter().filter(|((client, ..), _)| !report.cluster.is_peer(*client)).collect();
-    all.index_sort_by_key(|((client, ..), found)| {
+    all.sort_by_key(|((client, ..), found)| {
         (*client, !is_refused(found), found.evidence.messages.first().copied())
     });
     for same in all.chunk_by(|((a, ..), _), ((b, ..), _)| a == b) {

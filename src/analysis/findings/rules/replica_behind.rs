@@ -15,7 +15,6 @@ use crate::analysis::cluster::{Behind, ClusterMode, Follower, PartitionHistory};
 use crate::analysis::findings::Finding;
 use crate::analysis::findings::report::outage::{MISSING_CAUSE, MISSING_TITLE};
 use crate::analysis::findings::views::absences::fetchers_of;
-use crate::support::sort::IndexSort;
 
 pub(super) static KIND: Kind = Kind {
     id: "replica-behind",
@@ -140,7 +139,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     }
     let mut failing = BTreeMap::new();
     for ((topic, node, cause), mut all) in found {
-        all.index_sort_by_key(|one| one.partition.index);
+        all.sort_by_key(|one| one.partition.index);
         let scope = cluster.node_of(all[0].partition, node).cluster;
         let unlisted: &[Endpoint] = match cause {
             Cause::BrokerAbsent => failing.entry(scope).or_insert_with(|| state.failing(scope, report)),

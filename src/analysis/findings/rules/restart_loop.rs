@@ -9,7 +9,6 @@ use crate::analysis::applications::{Run, successions};
 use crate::analysis::processes::REACTION;
 use crate::analysis::profiles::{Change, ClientEnd, RunOutline};
 use crate::analysis::settings::streams::StreamsId;
-use crate::support::sort::IndexSort;
 
 pub(super) static KIND: Kind = Kind {
     id: "restart-loop",
@@ -65,7 +64,7 @@ fn stuck_accounts<'l>(group: GroupKey, first: &Run, ledger: &'l Ledger) -> Vec<&
             && ledger.reader_of(account) == Reader::Group(group)
             && stuck_since(account) <= first.outline.ended_at
     }));
-    stuck.index_sort_by_key(|account| (Reverse(account.tally.repeated), account.partition));
+    stuck.sort_by_key(|account| (Reverse(account.tally.repeated), account.partition));
     stuck
 }
 

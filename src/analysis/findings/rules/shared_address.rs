@@ -2,7 +2,6 @@
 
 use super::prelude::*;
 use crate::analysis::findings::tools::episode_log::note;
-use crate::support::sort::IndexSort;
 
 pub(super) static KIND: Kind = Kind {
     id: "shared-address",
@@ -62,7 +61,7 @@ impl Observer for State {
 
     fn advertised(&mut self, exchange: &Exchange, metadata: &Metadata) {
         let mut nodes: Vec<_> = metadata.brokers.iter().collect();
-        nodes.index_sort_by_key(|node| (node.port, &node.host, node.id));
+        nodes.sort_by_key(|node| (node.port, &node.host, node.id));
         nodes.dedup();
         for same in
             nodes.chunk_by(|a, b| (a.port, &a.host) == (b.port, &b.host)).filter(|same| same.len() > 1)

@@ -6,7 +6,6 @@ use super::prelude::*;
 use crate::analysis::Protocol;
 use crate::analysis::findings::Finding;
 use crate::analysis::findings::tools::members::{advice_on_leaving, advice_on_timeout};
-use crate::support::sort::IndexSort;
 
 pub(super) static KIND: Kind = Kind {
     id: "slow-rebalance",
@@ -242,7 +241,7 @@ impl State {
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
     let mut members: Vec<_> = cluster.present_members().map(|(key, member)| (key.group, member)).collect();
-    members.index_sort_by_key(|(group, member)| (*group, member.seen.time));
+    members.sort_by_key(|(group, member)| (*group, member.seen.time));
     let mut groups: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for wait in state.waits.iter().map(|(_, wait)| wait).chain(state.unassigned.iter().map(|(_, wait)| wait))
     {

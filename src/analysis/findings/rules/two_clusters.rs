@@ -5,7 +5,6 @@ use std::net::IpAddr;
 
 use super::prelude::*;
 use crate::analysis::findings::tools::episode_log::note;
-use crate::support::sort::IndexSort;
 
 pub(super) static KIND: Kind = Kind {
     id: "two-clusters",
@@ -153,7 +152,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             scopes.map(|scope| Some((short(cluster.cluster_id(scope)?), *by_host.get(&(host, scope))?)));
         let [Some(one), Some(other)] = both else { continue };
         let mut both = [one, other];
-        both.index_sort_by_key(|(_, reached)| reached.response.number);
+        both.sort_by_key(|(_, reached)| reached.response.number);
         let mut evidence = Evidence::default();
         both.iter().for_each(|(_, reached)| evidence.add(reached.response));
         let [first, second] = both

@@ -8,7 +8,6 @@ use crate::analysis::findings::report::Report;
 use crate::analysis::findings::{Evidence, Finding, Kind};
 use crate::analysis::ledger::{AccountKey, Move, Reader, ReaderAccount};
 use crate::analysis::names::{listed, short};
-use crate::support::sort::IndexSort;
 
 /// The accounts of one reader in one topic that are out of balance in the same way, each with a rule's facts.
 pub struct Imbalance<'r, T> {
@@ -63,7 +62,7 @@ impl<'r> Report<'r> {
                     .push((account, facts));
             }
         }
-        all.values_mut().for_each(|parts| parts.index_sort_by_key(|(account, _)| account.partition));
+        all.values_mut().for_each(|parts| parts.sort_by_key(|(account, _)| account.partition));
         all.into_iter()
             .map(|((topic, reader, cause), parts)| (cause, Imbalance { topic, reader, parts }))
             .collect()

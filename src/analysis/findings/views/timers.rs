@@ -11,7 +11,6 @@ use crate::analysis::findings::tools::rows::Rows;
 use crate::capture::tcp::EndFlag;
 use crate::capture::{Duration, Period, Side, Time, elapsed};
 use crate::support::budget::Budget;
-use crate::support::sort::IndexSort;
 
 /// The shortest timer that is looked for. Connections that end sooner have failed at their start.
 const SHORTEST: Duration = Duration::from_secs(2);
@@ -160,7 +159,7 @@ impl Lifetimes {
     /// The moments at which several connections to one address were ended, in the order of address and time.
     pub fn joint_endings(&self) -> Vec<JointEnding> {
         let mut ends: Vec<&ConnectionEnding> = self.iter().flat_map(|(_, route)| &route.ends).collect();
-        ends.index_sort_by_key(|end| (end.route.1.address, end.time));
+        ends.sort_by_key(|end| (end.route.1.address, end.time));
         let moments =
             ends.chunk_by(|a, b| a.route.1.address == b.route.1.address && b.time - a.time <= INSTANT);
         let joint = |ends: &[&ConnectionEnding]| JointEnding {
@@ -221,7 +220,7 @@ pub fn equal_ends<'e>(
 ) -> Option<EqualEnds<'e>> {
     let mut readings: Vec<(Duration, &ConnectionEnding)> =
         ends.iter().filter_map(|end| Some((end.reading(clock)?, *end))).collect();
-    readings.index_sort_by_key(|(reading, _)| *reading);
+    readings.sort_by_key(|(reading, _)| *reading);
     let window = |start: usize| {
         let limit = readings[start].0 + tolerance(readings[start].0);
         &readings[start..readings.partition_point(|(reading, _)| *reading <= limit)]

@@ -8,7 +8,6 @@ use crate::analysis::events::error_text;
 use crate::analysis::render::address_text;
 use crate::analysis::render::findings::Timescale;
 use crate::render::table::{Cell, Table};
-use crate::support::sort::IndexSort;
 
 /// The maximum number of rows.
 const MAX_ROWS: usize = 1000;
@@ -19,7 +18,7 @@ pub fn section(errors: &[ClientError], clock: Timescale) -> Markup {
         return html! {};
     }
     let mut shown = Vec::from_iter(errors.iter().take(MAX_ROWS));
-    shown.index_sort_by_key(|error| (error.client_id.clone(), error.address));
+    shown.sort_by_cached_key(|error| (error.client_id.clone(), error.address));
     let mut table = Table::new(["client id", "address", "error", "code", "responses", "first", "last"]);
     table.extend(shown.iter().map(|ClientError { client_id, address, code, responses }| {
         let [first, last] = match responses.times {

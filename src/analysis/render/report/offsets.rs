@@ -11,7 +11,6 @@ use crate::analysis::charts::{Level, Progress};
 use crate::analysis::findings::{Finding, Subject};
 use crate::analysis::render::findings::proof;
 use crate::capture::{Period, Time};
-use crate::support::sort::IndexSort;
 
 /// The number of steps of a curve.
 const COLUMNS: usize = 400;
@@ -26,7 +25,7 @@ pub fn section(report: &Report<'_>, time: &TimeAxis) -> Markup {
     }
     let findings = report.findings.list.iter().filter(|finding| proof::topic(finding).is_some()).take(top);
     let mut ranked: Vec<&Progress> = all.iter().collect();
-    ranked.index_sort_by_key(|progress| {
+    ranked.sort_by_cached_key(|progress| {
         findings.clone().position(|finding| concerns(finding, progress)).unwrap_or(usize::MAX)
     });
     ranked.truncate(top);

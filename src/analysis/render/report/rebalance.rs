@@ -8,7 +8,6 @@ use super::{Escaped, Messages};
 use crate::analysis::charts::{ChartData, Exchange, Group, Rebalance};
 use crate::capture::Time;
 use crate::protocol::layout::Catalogue;
-use crate::support::sort::IndexSort;
 
 /// The distance of two lanes, and of two arrows.
 const LANE: usize = 220;
@@ -55,7 +54,7 @@ pub fn diagram(group: &Group, rebalance: &Rebalance, evidence: &Messages, catalo
     let shown = rebalance.exchanges.iter().filter(|exchange| lane(exchange.member).is_some());
     let mut arrows: Vec<Arrow<'_>> =
         shown.flat_map(|exchange| [false, true].map(|is_response| Arrow { exchange, is_response })).collect();
-    arrows.index_sort_by_key(|arrow| (arrow.time(), arrow.exchange.messages[usize::from(arrow.is_response)]));
+    arrows.sort_by_key(|arrow| (arrow.time(), arrow.exchange.messages[usize::from(arrow.is_response)]));
     let about = format!("generation {} of {}, {}", rebalance.generation, group.name, rebalance.duration());
     let middle = |lane: usize| FIRST + lane * LANE;
     let (width, height) = (middle(members.len()) + LAST, TOP + arrows.len() * STEP + 10);

@@ -24,7 +24,6 @@ use crate::render::message::page::title;
 use crate::render::message::repair::{Diagnosis, Hints, WireEdit};
 use crate::render::text::bytes_counted;
 use crate::render::{Options, View};
-use crate::support::sort::IndexSort;
 
 /// The maximum number of bytes of explanations for a frame. Only very large frames lack some.
 const EXPLAINED: usize = 1 << 20;
@@ -100,7 +99,7 @@ fn menus(samples: Samples<'_>) -> Json {
         ("unknown message", Reading::Unknown { sized: true }),
     ];
     let mut responses = Vec::from_iter(responses);
-    responses.index_sort_by_key(|(name, _)| name.split(' ').next().map(str::to_owned));
+    responses.sort_by_cached_key(|(name, _)| name.split(' ').next().map(str::to_owned));
     json!({
         "samples": Vec::from_iter(samples.iter().map(|(name, _)| name)),
         "exercises": Exercise::all(),

@@ -14,7 +14,6 @@ use crate::analysis::findings::report::outage::MISSING_TITLE;
 use crate::analysis::findings::views::outages::drops::DroppedData;
 use crate::analysis::intervals::Periods;
 use crate::protocol::schema::Topic;
-use crate::support::sort::IndexSort;
 
 static MISSING: Kind = Kind { title: MISSING_TITLE, ..KIND };
 
@@ -90,7 +89,7 @@ impl Stops {
             }
         }
         // A follower has a thread for each leader, or several, and they stop together.
-        stops.index_sort_by_key(|stop| (stop.node, stop.silence.period.start, stop.fetcher.leader));
+        stops.sort_by_key(|stop| (stop.node, stop.silence.period.start, stop.fetcher.leader));
         for together in stops.chunk_by(|a, b| a.node == b.node && a.silence.period.overlaps(b.silence.period))
         {
             describe(together, report);

@@ -11,7 +11,6 @@ use crate::analysis::findings::tools::episode_log::note;
 use crate::analysis::findings::tools::rows::Rows;
 use crate::capture::{Duration, Endpoint, Period, Time};
 use crate::support::budget::Budget;
-use crate::support::sort::IndexSort;
 
 /// The usual `clientPort`. The protocol is not decoded, so nothing else identifies a server.
 const PORT: u16 = 2181;
@@ -81,7 +80,7 @@ impl ZooKeeperConnections {
     pub fn outages(&self, end: Option<Time>) -> Vec<ZooKeeperOutage> {
         let Some(end) = end else { return Vec::new() };
         let mut contacts: Vec<&Contact> = self.0.iter().map(|(_, contact)| contact).collect();
-        contacts.index_sort_by_key(|contact| (contact.host, contact.start));
+        contacts.sort_by_key(|contact| (contact.host, contact.start));
         let hosts = contacts.chunk_by(|a, b| a.host == b.host);
         hosts.flat_map(|own| outages_of_host(own, end)).filter(ZooKeeperOutage::is_lasting).collect()
     }

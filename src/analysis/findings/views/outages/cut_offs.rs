@@ -8,7 +8,6 @@ use super::{Outage, may_be_one_broker};
 use crate::analysis::cluster::Cluster;
 use crate::analysis::findings::views::availability::{Availability, FailedConnects};
 use crate::capture::{Endpoint, Period, SECOND, Side, Time};
-use crate::support::sort::IndexSort;
 
 pub struct CutOff {
     pub host: IpAddr,
@@ -55,7 +54,7 @@ pub fn extract(
             losses.push(Loss { host, period, index });
         }
     }
-    losses.index_sort_by_key(|loss| (loss.host, loss.period.start));
+    losses.sort_by_key(|loss| (loss.host, loss.period.start));
     let mut cut_offs = Vec::new();
     let mut is_taken = vec![false; outages.len()];
     for together in losses.chunk_by(|a, b| a.host == b.host && b.period.start - a.period.end <= MAX_PAUSE) {

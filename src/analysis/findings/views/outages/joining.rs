@@ -13,7 +13,6 @@ use super::{Outage, may_be_one_broker};
 use crate::analysis::cluster::{Cluster, NodeKey};
 use crate::analysis::findings::views::availability::Availability;
 use crate::capture::{Duration, Period, SECOND, Time};
-use crate::support::sort::IndexSort;
 
 /// The time by which the listeners of one broker can fail apart.
 const SKEW: Duration = Duration::from_secs(2);
@@ -45,7 +44,7 @@ pub fn find(
             None => alone.push(outage),
         }
     }
-    joinable.index_sort_by_key(|sign| sign.signs.start);
+    joinable.sort_by_key(|sign| sign.signs.start);
     let mut joined: Vec<Growing> = Vec::new();
     let mut by_address: HashMap<IpAddr, Vec<usize>> = HashMap::default();
     let mut by_node: HashMap<NodeKey, usize> = HashMap::default();
@@ -192,8 +191,8 @@ impl Growing {
                 silence.period = silence.period.intersection(self.quiet);
             }
         }
-        self.outage.connects.index_sort_by_key(|(listener, _)| *listener);
-        self.outage.drops.index_sort_by_key(|dropped| dropped.route);
+        self.outage.connects.sort_by_key(|(listener, _)| *listener);
+        self.outage.drops.sort_by_key(|dropped| dropped.route);
         self.outage
     }
 }

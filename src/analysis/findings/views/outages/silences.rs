@@ -14,7 +14,6 @@ use crate::capture::Side;
 use crate::capture::{Duration, Endpoint, Period, SECOND, Time};
 use crate::protocol::api_keys::{API_VERSIONS, HEARTBEAT};
 use crate::support::budget::Budget;
-use crate::support::sort::IndexSort;
 
 /// The silence that is an outage.
 const SILENT: Duration = Duration::from_secs(2);
@@ -218,7 +217,7 @@ impl Silences {
     /// Joins the silences of a listener that overlap.
     fn joined(&self) -> Vec<Silence> {
         let mut all: Vec<Silence> = self.found.iter().map(|(_, silence)| silence.clone()).collect();
-        all.index_sort_by_key(|silence| (silence.listener, silence.period.start));
+        all.sort_by_key(|silence| (silence.listener, silence.period.start));
         all.dedup_by(|next, known| {
             // A client that gives up waiting needs a moment for its next request.
             let reach = if known.unanswered() > 0 { SECOND } else { Duration::ZERO };
@@ -321,7 +320,7 @@ fn discount_waits_for_followers(silences: &mut Vec<Silence>, cluster: &Cluster) 
     let may_be_follower =
         |one: &&Silence| one.is_proven() && (!one.has_only_heartbeats || one.requests.count == 0);
     let mut pauses: Vec<Silence> = silences.iter().filter(may_be_follower).cloned().collect();
-    pauses.index_sort_by_key(|pause| pause.period.start);
+    pauses.sort_by_key(|pause| pause.period.start);
     let waits_for_follower = |silence: &Silence| {
         let Period { start, end } = silence.period;
         let first = pauses.partition_point(|pause| end - pause.period.start > REPLICA_LAG);

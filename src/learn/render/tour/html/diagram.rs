@@ -10,7 +10,6 @@ use crate::capture::Summary;
 use crate::learn::render::tour::{Caption, TourView};
 use crate::query::about::AboutLine;
 use crate::render::message::html::escape::Escaped;
-use crate::support::sort::IndexSort;
 
 /// A message in the diagram.
 struct Arrow {
@@ -29,7 +28,7 @@ pub fn diagram(view: TourView<'_>) -> Markup {
     };
     let mut arrows: Vec<Arrow> = view.excerpts().map(arrow).collect();
     // The order is that on the wire. The steps may tell a response before something that happened earlier.
-    arrows.index_sort_by_key(|arrow| arrow.message);
+    arrows.sort_by_key(|arrow| arrow.message);
     arrows.dedup_by_key(|arrow| arrow.message);
     let lanes = lanes(view, &arrows);
     let mut begun = HashSet::new();

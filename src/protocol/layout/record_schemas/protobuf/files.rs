@@ -12,7 +12,6 @@ use super::{Builder, Definition, ProtobufSchema, Shape};
 use crate::protocol::codec::scalar::Scalar;
 use crate::protocol::layout::record_schemas::field::{Detail, Logical, Symbols, Unit, WellKnown};
 use crate::support::escape;
-use crate::support::sort::IndexSort;
 
 /// The name of the main file, which the caller knows.
 const MAIN: &str = "<main>";
@@ -189,7 +188,7 @@ fn symbols(defined: &EnumDescriptor) -> Symbols {
     let mut symbols: Vec<(i64, Box<str>)> =
         values.map(|value| (value.number().into(), escape::line(value.name()).into())).collect();
     // Of several names for a number, the first one counts.
-    symbols.index_sort_by_key(|(number, _)| *number);
+    symbols.sort_by_key(|(number, _)| *number);
     symbols.dedup_by_key(|(number, _)| *number);
     symbols.into()
 }
