@@ -11,40 +11,41 @@ use super::{
     Reading, RecordFlow,
 };
 
-/// A kind of table.
+/// A kind of table. The docs of the variants are also the help of `stats --by`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[cfg_attr(feature = "cli", derive(clap::ValueEnum))]
 #[non_exhaustive]
 pub enum TableKind {
-    /// By API and version.
+    /// API and version
     Api,
-    /// By client id and address.
+    /// Client id and address
     Client,
-    /// By broker.
-    Broker,
-    /// By topic.
-    Topic,
-    /// By partition.
-    Partition,
-    /// By group.
-    Group,
-    /// By transactional id.
-    TransactionalId,
-    /// By producer id.
-    ProducerId,
-    /// By connection.
-    Connection,
-    /// Attempts to connect that failed.
-    FailedConnection,
-    /// The offsets of each partition and reader.
-    Ledger,
-    /// The times from each producer to each reader.
-    Flow,
-    /// The profile of each client.
+    /// Clients with their settings, keys, wait times and how they ended
     Profile,
-    /// The leaders, replicas and truncations of each partition over time.
+    /// Address and port of the broker
+    Broker,
+    /// Topics of produce and fetch requests
+    Topic,
+    /// Partitions of produce and fetch requests; with --group, their committed offsets and lag
+    Partition,
+    /// Leaders, replicas, the ISR and lost records of each partition over time
     Leader,
-    /// The position and the rate of each follower.
+    /// Position and rate of each follower, in a capture at a broker
     Follower,
+    /// Groups
+    Group,
+    /// Offsets of each partition and consumer: written, delivered, repeated, skipped, committed, left
+    Ledger,
+    /// End-to-end latency from each producer to each consumer
+    Flow,
+    /// Transactional ids
+    TransactionalId,
+    /// Producer ids
+    ProducerId,
+    /// Connections with their phases, identities and how they were closed
+    Connection,
+    /// Failed connection attempts; also shown with client, broker and connection
+    FailedConnection,
 }
 
 /// A table. Its rows are sorted by their traffic. If there are too many, some of those with errors are kept.

@@ -1,7 +1,7 @@
 //! The commands that notes suggest where a table does not answer the question that was probably meant.
 
 use super::StatsArgs;
-use super::tables::{TableArg, are_names, keys_in};
+use super::tables::{are_names, keys_in, table_named};
 use crate::cli::account::RunAccount;
 use crate::cli::arguments::filter::{CaptureArgs, joined};
 use crate::cli::arguments::given_filters::{GivenOption, arguments_of, command_line, options_of};
@@ -25,7 +25,7 @@ impl StatsArgs {
         };
         let mut tables = Vec::new();
         for table in &self.by {
-            if TableArg::named(table) == Some(TableArg::Partition) {
+            if table_named(table) == Some(TableKind::Partition) {
                 tables.push("topic+partition");
             } else if are_names(table, Names::new(catalogue)) {
                 tables.push(table);

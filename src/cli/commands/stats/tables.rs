@@ -16,73 +16,38 @@ use kdissect::query::expression::{Column, Names, vocabulary};
 use kdissect::query::rows::{Grouping, Table};
 use kdissect::support::escape;
 
-/// A table.
-#[derive(ValueEnum, Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum TableArg {
-    /// API and version
-    Api,
-    /// Client id and address
-    Client,
-    /// Clients with their settings, keys, wait times and how they ended
-    Profile,
-    /// Address and port of the broker
-    Broker,
-    /// Topics of produce and fetch requests
-    Topic,
-    /// Partitions of produce and fetch requests; with --group, their committed offsets and lag
-    Partition,
-    /// Leaders, replicas, the ISR and lost records of each partition over time
-    Leader,
-    /// Position and rate of each follower, in a capture at a broker
-    Follower,
-    /// Groups
-    Group,
-    /// Offsets of each partition and consumer: written, delivered, repeated, skipped, committed, left
-    Ledger,
-    /// End-to-end latency from each producer to each consumer
-    Flow,
-    /// Transactional ids
-    TransactionalId,
-    /// Producer ids
-    ProducerId,
-    /// Connections with their phases, identities and how they were closed
-    Connection,
-    /// Failed connection attempts; also shown with client, broker and connection
-    FailedConnection,
-}
-
 /// The tables that are shown unless others are selected.
-const TABLES: [TableArg; 4] = [TableArg::Api, TableArg::Client, TableArg::Topic, TableArg::Group];
+const TABLES: [TableKind; 4] = [TableKind::Api, TableKind::Client, TableKind::Topic, TableKind::Group];
 
 /// The default of `--top`.
 const MAX_ROWS: usize = 20;
 
 /// The tables of a report that no option has chosen.
 pub fn usual_tables() -> TableChoice {
-    TableChoice::new(&TABLES.map(TableArg::kind), MAX_ROWS)
+    TableChoice::new(&TABLES, MAX_ROWS)
 }
 
 /// The tables with a name of their own.
 pub(super) fn table_names() -> Vec<PossibleValue> {
-    TableArg::value_variants().iter().filter_map(ValueEnum::to_possible_value).collect()
+    TableKind::value_variants().iter().filter_map(ValueEnum::to_possible_value).collect()
 }
 
 /// The names of the tables that have a column with this heading.
 pub fn tables_with_heading(heading: &str) -> Vec<String> {
     let catalogue = Catalogue::embedded();
-    let has_it = |table: &&TableArg| {
-        TableChoice::new(&[table.kind()], MAX_ROWS)
+    let has_it = |table: &&TableKind| {
+        TableChoice::new(&[**table], MAX_ROWS)
             .headings(&catalogue, &Filter::default())
             .iter()
             .any(|own| bare(own) == bare(heading))
     };
-    let tables = TableArg::value_variants().iter().filter(has_it).filter_map(ValueEnum::to_possible_value);
+    let tables = TableKind::value_variants().iter().filter(has_it).filter_map(ValueEnum::to_possible_value);
     tables.map(|table| table.get_name().to_owned()).collect()
 }
 
 /// Whether `--by` takes this name.
 pub fn has_table(name: &str, catalogue: &Catalogue) -> bool {
-    TableArg::named(name).is_some() || are_names(name, Names::new(catalogue))
+    table_named(name).is_some() || are_names(name, Names::new(catalogue))
 }
 
 pub(super) fn are_names(table: &str, names: Names<'_>) -> bool {
@@ -112,7 +77,7 @@ fn key(name: &str, names: Names<'_>) -> Result<Column, Error> {
         let table =
             nearest(name, known).filter(|nearest| tables.iter().any(|table| table.get_name() == *nearest));
         let reason = match table {
-            _ if TableArg::named(name).is_some() => {
+            _ if table_named(name).is_some() => {
                 "this built-in table cannot be used with +, --partitions, --records or log segments"
                     .to_owned()
             }
@@ -148,9 +113,9 @@ impl StatsArgs {
             None => {}
         }
         for name in tables {
-            match (TableArg::named(name), list) {
-                (Some(table), None) if choice.kinds.contains(&table.kind()) => {}
-                (Some(table), None) => choice.kinds.push(table.kind()),
+            match (table_named(name), list) {
+                (Some(table), None) if choice.kinds.contains(&table) => {}
+                (Some(table), None) => choice.kinds.push(table),
                 _ if choice.groupings.iter().any(|grouping| grouping.name == name.trim()) => {}
                 _ => {
                     let keys = keys_in(name).map(|name| key(name, names)).collect::<Result<Vec<_>, _>>()?;
@@ -212,32 +177,10 @@ impl StatsArgs {
     }
 }
 
-impl TableArg {
-    /// The table with this name, in any spelling.
-    pub(super) fn named(name: &str) -> Option<TableArg> {
-        TableArg::value_variants()
-            .iter()
-            .copied()
-            .find(|table| table.to_possible_value().is_some_and(|value| bare(value.get_name()) == bare(name)))
-    }
-
-    fn kind(self) -> TableKind {
-        match self {
-            TableArg::Api => TableKind::Api,
-            TableArg::Client => TableKind::Client,
-            TableArg::Profile => TableKind::Profile,
-            TableArg::Broker => TableKind::Broker,
-            TableArg::Topic => TableKind::Topic,
-            TableArg::Partition => TableKind::Partition,
-            TableArg::Leader => TableKind::Leader,
-            TableArg::Follower => TableKind::Follower,
-            TableArg::Ledger => TableKind::Ledger,
-            TableArg::Flow => TableKind::Flow,
-            TableArg::Group => TableKind::Group,
-            TableArg::TransactionalId => TableKind::TransactionalId,
-            TableArg::ProducerId => TableKind::ProducerId,
-            TableArg::Connection => TableKind::Connection,
-            TableArg::FailedConnection => TableKind::FailedConnection,
-        }
-    }
+/// The table with this name, in any spelling.
+pub(super) fn table_named(name: &str) -> Option<TableKind> {
+    TableKind::value_variants()
+        .iter()
+        .copied()
+        .find(|table| table.to_possible_value().is_some_and(|value| bare(value.get_name()) == bare(name)))
 }
