@@ -9,15 +9,14 @@ mod omitted;
 use std::ops::Range;
 use std::sync::Arc;
 
-use super::tcp::{Opening, PacketRef};
+use super::tcp::Opening;
 use super::{
-    CaptureNote, ClosedConnection, Endpoint, Gap, Identity, Latency, Message, RequestInfo, Segment,
-    SessionSink, Side, Sink, Summary, TopicNames,
+    CaptureNote, ClosedConnection, Gap, Identity, Message, MessageFacts, RequestInfo, Segment, SessionSink,
+    Sink, Summary, TopicNames,
 };
 use crate::protocol::codec::text;
 use crate::protocol::decode::{Frame, Heading};
 use crate::protocol::layout::{Layout, Node};
-use crate::protocol::schema::Direction;
 use crate::protocol::tree::{Diagnostic, Limits, ReadAs, Tree};
 use omitted::Restored;
 
@@ -42,7 +41,6 @@ pub struct Batch {
     messages: Vec<Recorded>,
     /// The identities of those that are not requests.
     identities: Vec<Identity<RequestInfo>>,
-    details: Vec<Details>,
     segments: Vec<Segment<'static>>,
     // Those of all messages:
     frames: Vec<u8>,
@@ -62,18 +60,13 @@ enum Event {
     Note(Box<CaptureNote>),
 }
 
-/// A message. Of its frame, its nodes, its diagnostics, and the client id and the group of its request, it has the lengths. Reading
-/// it in another thread takes time for each byte, so it is small.
+/// A message. Of its frame, its nodes, its diagnostics, and the client id and the group of its request, it has the lengths.
 struct Recorded {
-    number: u64,
-    connection: u64,
-    from: Endpoint,
-    to: Endpoint,
-    direction: Direction,
-    is_encrypted: bool,
-    may_be_encrypted: bool,
+    facts: MessageFacts,
+    heading: Heading,
+    read_as: ReadAs,
     is_request: bool,
-    has_details: bool,
+    is_sized: bool,
     frame: u32,
     /// The number of its bytes that were copied.
     copied: u32,
@@ -82,97 +75,30 @@ struct Recorded {
     client_id: Option<u32>,
     /// The group of its request, if the kept summary has nothing else. Otherwise 0.
     group: u32,
-    last: PacketRef,
-    heading: Heading,
+    rare: Option<Box<RareParts>>,
 }
 
-/// The rest of a message. It follows from the others for a complete message in one packet.
-struct Details {
-    first: PacketRef,
+/// The parts that a well-formed message in one packet lacks. They are kept apart, since reading a message in another
+/// thread takes time for each byte.
+struct RareParts {
     other_packets: Box<[Range<u64>]>,
-    sized: bool,
     /// The input, if it is longer than the frame.
     input: Option<Box<[u8]>>,
-    size: u64,
-    missing: u64,
-    not_kept: u64,
-    interrupted_by: Option<Side>,
-    is_unfinished: bool,
-    is_unsolicited: bool,
-    proxied_client: Option<Endpoint>,
-    response_to: Option<u64>,
-    latency: Option<Latency>,
-    read_as: ReadAs,
     mask: Option<Box<[Range<usize>]>>,
 }
 
-impl Details {
-    fn of(message: &Message<'_>) -> Details {
-        Details {
-            first: message.first,
+impl RareParts {
+    #[inline]
+    fn of(message: &Message<'_>) -> Option<Box<RareParts>> {
+        let has_more_input = message.input.len() > message.frame.bytes.len();
+        if message.other_packets.is_empty() && !has_more_input && message.tree.mask.is_none() {
+            return None;
+        }
+        Some(Box::new(RareParts {
             other_packets: message.other_packets.into(),
-            sized: message.frame.sized,
-            input: (message.input.len() > message.frame.bytes.len()).then(|| message.input.into()),
-            size: message.size,
-            missing: message.missing,
-            not_kept: message.not_kept,
-            interrupted_by: message.interrupted_by,
-            is_unfinished: message.is_unfinished,
-            is_unsolicited: message.is_unsolicited,
-            proxied_client: message.proxied_client,
-            response_to: message.response_to,
-            latency: message.latency,
-            read_as: message.tree.read_as.clone(),
+            input: has_more_input.then(|| message.input.into()),
             mask: message.tree.mask.clone(),
-        }
-    }
-
-    /// Whether they are those of a complete message in one packet.
-    #[inline]
-    fn are_usual(message: &Message<'_>) -> bool {
-        let is_known = matches!(
-            (message.identity, &message.tree.read_as),
-            (Identity::Request, ReadAs::Request) | (Identity::Response(_), ReadAs::Response { .. })
-        );
-        is_known
-            && message.first.number == message.last.number
-            && message.other_packets.is_empty()
-            && message.size == message.frame.bytes.len() as u64
-            && message.frame.sized
-            && message.interrupted_by.is_none()
-            && !message.is_unfinished
-            && !message.is_unsolicited
-            && message.proxied_client.is_none()
-            && message.tree.mask.is_none()
-    }
-
-    /// Those of a complete message in one packet.
-    #[inline]
-    fn usual(frame: usize, last: PacketRef, identity: &Identity<RequestInfo>) -> Details {
-        let request = match identity {
-            Identity::Response(request) => Some(request),
-            _ => None,
-        };
-        Details {
-            first: last,
-            other_packets: Box::default(),
-            sized: true,
-            input: None,
-            size: frame as u64,
-            missing: 0,
-            not_kept: 0,
-            interrupted_by: None,
-            is_unfinished: false,
-            is_unsolicited: false,
-            proxied_client: None,
-            response_to: request.map(|request| request.number),
-            latency: Latency::between(request.and_then(|request| request.end), last, last),
-            read_as: request.map_or(ReadAs::Request, |request| ReadAs::Response {
-                asked: (request.api_key, request.api_version),
-                enveloped: request.enveloped,
-            }),
-            mask: None,
-        }
+        }))
     }
 }
 
@@ -186,11 +112,10 @@ impl Batch {
 
     /// Removes everything, and keeps the memory.
     pub fn clear(&mut self) {
-        let Batch { events, messages, identities, details, segments, frames, nodes, diagnostics } = self;
+        let Batch { events, messages, identities, segments, frames, nodes, diagnostics } = self;
         events.clear();
         messages.clear();
         identities.clear();
-        details.clear();
         segments.clear();
         frames.clear();
         nodes.clear();
@@ -228,28 +153,19 @@ impl Batch {
         if !tree.diagnostics.is_empty() {
             self.diagnostics.extend_from_slice(&tree.diagnostics);
         }
-        let (frame, has_details) = (message.frame.bytes.len(), !Details::are_usual(message));
-        if has_details {
-            self.details.push(Details::of(message));
-        }
         self.messages.push(Recorded {
-            number: message.number,
-            connection: message.connection,
-            from: message.from,
-            to: message.to,
-            direction: message.direction,
-            is_encrypted: message.is_encrypted,
-            may_be_encrypted: message.may_be_encrypted,
+            facts: MessageFacts::of(message),
+            heading: message.heading.clone(),
+            read_as: tree.read_as.clone(),
             is_request: matches!(message.identity, Identity::Request),
-            has_details,
-            frame: frame as u32,
+            is_sized: message.frame.sized,
+            frame: message.frame.bytes.len() as u32,
             copied: copied as u32,
             diagnostics: tree.diagnostics.len() as u32,
             client_id: client_id.map(|id| id.len() as u32),
             group: group.len() as u32,
             nodes: tree.nodes.len() as u32,
-            last: message.last,
-            heading: message.heading.clone(),
+            rare: RareParts::of(message),
         });
         self.events.push(Event::Message);
     }
@@ -368,10 +284,10 @@ impl Replay {
         output: &mut O,
         is_over: impl Fn(&O) -> bool,
     ) {
-        let Batch { events, messages, identities, details, segments, frames, nodes, diagnostics } = batch;
+        let Batch { events, messages, identities, segments, frames, nodes, diagnostics } = batch;
         let (mut messages, mut segments) = (messages.iter(), segments.iter());
-        let (mut request, mut identities, mut details) =
-            (Identity::Request, identities.iter_mut(), details.drain(..));
+        let mut request = Identity::Request;
+        let mut identities = identities.iter_mut();
         let mut frames = &frames[..];
         let mut nodes = &nodes[..];
         let mut diagnostics = diagnostics.drain(..);
@@ -389,20 +305,18 @@ impl Replay {
                     {
                         request.info.summary = Some(self.summary_with(group));
                     }
-                    let own = if message.has_details { details.next() } else { None };
                     let length = message.frame as usize;
-                    let details = own.unwrap_or_else(|| Details::usual(length, message.last, identity));
                     let diagnostics = diagnostics.by_ref().take(message.diagnostics as usize);
-                    self.tree.restore(details.read_as.clone(), diagnostics);
-                    self.tree.mask.clone_from(&details.mask);
+                    self.tree.restore(message.read_as.clone(), diagnostics);
+                    self.tree.mask = message.rare.as_ref().and_then(|rare| rare.mask.clone());
                     self.tree.nodes.extend_from_slice(take(&mut nodes, message.nodes));
                     let client_id = client_id.and_then(text::utf8);
                     if copied.len() == length {
-                        self.message(message, identity, &details, (copied, client_id), output);
+                        self.message(message, identity, (copied, client_id), output);
                     } else {
                         let mut restored = std::mem::take(&mut self.restored);
                         let frame = restored.frame(copied, length, &self.tree);
-                        self.message(message, identity, &details, (frame, client_id), output);
+                        self.message(message, identity, (frame, client_id), output);
                         self.restored = restored;
                     }
                     if message.group > 0
@@ -448,46 +362,20 @@ impl Replay {
         &mut self,
         message: &Recorded,
         identity: &Identity<RequestInfo>,
-        details: &Details,
         (frame, client_id): (&[u8], Option<&str>),
         output: &mut O,
     ) {
         let Replay { tree, summary, names, .. } = self;
-        let (frame, data) = (Frame { bytes: frame, sized: details.sized }, tree.data(frame));
+        let (frame, data) = (Frame { bytes: frame, sized: message.is_sized }, tree.data(frame));
         names.learn_from_message(tree, data);
         summary.take(tree, data, names);
         summary.drop_doubtful_error(identity);
+        let rare = message.rare.as_deref();
         let mut message = Message {
-            number: message.number,
-            connection: message.connection,
-            from: message.from,
-            to: message.to,
-            direction: message.direction,
-            first: details.first,
-            last: message.last,
-            other_packets: &details.other_packets,
-            files: &[],
-            frame,
-            input: details.input.as_deref().unwrap_or(frame.bytes),
-            size: details.size,
-            missing: details.missing,
-            not_kept: details.not_kept,
-            interrupted_by: details.interrupted_by,
-            is_unfinished: details.is_unfinished,
-            heading: &message.heading,
-            identity,
-            response_to: details.response_to,
-            is_unsolicited: details.is_unsolicited,
-            proxied_client: details.proxied_client,
-            is_encrypted: message.is_encrypted,
-            may_be_encrypted: message.may_be_encrypted,
+            other_packets: rare.map_or(&[], |rare| &rare.other_packets),
+            input: rare.and_then(|rare| rare.input.as_deref()).unwrap_or(frame.bytes),
             client_id: message.heading.client_id(frame).or(client_id),
-            latency: details.latency,
-            was_malformed: None,
-            other_half: None,
-            first_leg: None,
-            tree,
-            summary,
+            ..message.facts.message(&message.heading, identity, summary, frame, tree)
         };
         _ = output.message(&mut message, names);
     }

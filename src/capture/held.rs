@@ -1,12 +1,12 @@
 //! Messages that have to wait for later ones.
 
-use super::{DetachedMessage, FirstLeg, Identity, Message, OtherHalf, RequestInfo};
+use super::{DetachedMessage, FirstLeg, Identity, Message, MessageFacts, OtherHalf, RequestInfo};
 use crate::protocol::decode::Frame;
 use crate::protocol::tree::Tree;
 
 /// A copy of a message.
 pub(crate) struct HeldMessage {
-    pub facts: DetachedMessage,
+    detached: DetachedMessage,
     identity: Identity<RequestInfo>,
     input: Vec<u8>,
     frame_len: usize,
@@ -20,7 +20,7 @@ impl HeldMessage {
     pub fn of(message: &Message<'_>) -> HeldMessage {
         let Frame { bytes, sized } = message.frame;
         HeldMessage {
-            facts: DetachedMessage::of(message),
+            detached: DetachedMessage::of(message),
             identity: message.identity.clone(),
             input: if message.input.len() > bytes.len() { message.input } else { bytes }.to_vec(),
             frame_len: bytes.len(),
@@ -31,13 +31,17 @@ impl HeldMessage {
         }
     }
 
+    pub fn facts(&self) -> &MessageFacts {
+        &self.detached.facts
+    }
+
     pub fn message(&mut self) -> Message<'_> {
         let frame = Frame { bytes: &self.input[..self.frame_len], sized: self.is_sized };
         Message {
             input: &self.input,
             other_half: self.other_half.as_ref(),
             first_leg: self.first_leg.as_ref(),
-            ..self.facts.attach(&self.identity, frame, &mut self.tree)
+            ..self.detached.attach(&self.identity, frame, &mut self.tree)
         }
     }
 

@@ -114,7 +114,7 @@ impl IndexedMessage {
 
     /// The time of the first byte.
     pub fn time(&self) -> Option<Time> {
-        self.message.first.time
+        self.message.facts.first.time
     }
 
     /// Passes the message to `work` without its bytes and fields.
@@ -127,7 +127,7 @@ impl IndexedMessage {
         match self.identified {
             Identified::Request => Identity::Request,
             Identified::Response => Identity::Response(PendingRequest {
-                number: self.message.response_to.unwrap_or(0),
+                number: self.message.facts.response_to.unwrap_or(0),
                 api_key: heading.api_key.unwrap_or(0),
                 api_version: heading.api_version.unwrap_or(0),
                 correlation_id: heading.correlation_id.unwrap_or(0),

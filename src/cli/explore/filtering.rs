@@ -78,7 +78,7 @@ impl Explorer {
     /// Shows only the connection of the selected message.
     pub(super) fn filter_by_connection(&mut self) {
         self.open();
-        match self.opened.as_ref().map(|opened| opened.entry.message.connection) {
+        match self.opened.as_ref().map(|opened| opened.entry.message.facts.connection) {
             None => {}
             Some(0) => self.status = "only the messages of a capture have a connection".to_owned(),
             Some(connection) => self.toggle_filter(&format!("connection == {connection}")),

@@ -123,8 +123,8 @@ impl Index {
         if entry.place.file.is_none() {
             entry.place = BytesPlace { file: None, at: self.bytes.add(bytes)?, len: bytes.len() };
         }
-        entry.message.number = u64::from(number) + 1;
-        entry.message.response_to = request.map(|request| request as u64 + 1);
+        entry.message.facts.number = u64::from(number) + 1;
+        entry.message.facts.response_to = request.map(|request| request as u64 + 1);
         let encoded = postcard::to_stdvec(entry).map_err(io::Error::other)?;
         self.offsets.push(self.entries.add(&encoded)?);
         let request = request.and_then(|request| Some((request, self.others.get_mut(request)?)));
@@ -134,7 +134,7 @@ impl Index {
         });
         self.others.push(request);
         self.first_time = self.first_time.or(entry.time());
-        self.has_connections |= entry.message.connection > 0;
+        self.has_connections |= entry.message.facts.connection > 0;
         Ok(())
     }
 

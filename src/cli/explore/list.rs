@@ -382,7 +382,7 @@ impl List {
             urgent: about.urgent().to_owned(),
             is_bad: entry.message.is_malformed
                 || entry.message.summary.has_failure(entry.message.heading.api_key),
-            is_request: entry.message.direction == kdissect::protocol::schema::Direction::Request,
+            is_request: entry.message.facts.direction == kdissect::protocol::schema::Direction::Request,
         }
     }
 
@@ -398,7 +398,7 @@ impl List {
         let mut index = self.shared.lock();
         let mut clock = Clock::new(TimeForm::Absolute);
         match index.entry(at) {
-            Ok(entry) if entry.message.connection > 0 => entry.with_message(|message| {
+            Ok(entry) if entry.message.facts.connection > 0 => entry.with_message(|message| {
                 heading_line(&Message { files: &index.captures, ..message }, self.catalogue, &mut clock)
             }),
             Ok(IndexedMessage { form: Form::Part { file, .. }, .. }) => {

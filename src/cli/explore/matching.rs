@@ -20,7 +20,7 @@ pub fn can_be_judged(index: &mut Index, at: usize) -> bool {
 pub fn wants(sieve: &mut Sieve, decoder: &mut EntryDecoder, index: &mut Index, at: usize) -> bool {
     let Ok(entry) = index.entry(at) else { return false };
     let filter = sieve.filter().clone();
-    let direction = entry.message.direction.other();
+    let direction = entry.message.facts.direction.other();
     let of_other =
         Vec::from_iter(filter.columns().into_iter().filter(|column| column.is_taken_from(direction)));
     let needs_other = filter.needs_requests() || filter.needs_responses() || !of_other.is_empty();
@@ -31,7 +31,7 @@ pub fn wants(sieve: &mut Sieve, decoder: &mut EntryDecoder, index: &mut Index, a
             with_row(&filter, decoder, index, other, Some(&entry), None, |row| row.as_other_half(&of_other))
         }
         // Only captures say why.
-        None if entry.message.first.number == 0 => Some(OtherHalf::missing(Unanswered::InputEnded)),
+        None if entry.message.facts.first.number == 0 => Some(OtherHalf::missing(Unanswered::InputEnded)),
         None => index.unanswered.get(&at).copied().map(OtherHalf::missing),
     };
     let matches = with_row(&filter, decoder, index, &entry, other.as_ref(), other_half.as_ref(), |row| {
@@ -53,7 +53,7 @@ fn with_row<T>(
     let checks_records = filter.is_about_flaws() && entry.message.summary.record_bytes > 0;
     let bytes =
         if checks_records || filter.needs_fields() { Some(index.bytes(entry.place).ok()?) } else { None };
-    let request = other.filter(|other| other.message.number < entry.message.number);
+    let request = other.filter(|other| other.message.facts.number < entry.message.facts.number);
     let context = Context { catalogue: decoder.catalogue(), budget: budget::get(), names: &index.names };
     let with_message = |message: Message<'_>| {
         let mut message = Message { other_half, ..message };

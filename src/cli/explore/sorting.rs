@@ -41,8 +41,8 @@ impl SortKey {
     /// A number that is lower for an earlier place.
     fn value(self, entry: &IndexedMessage) -> Option<i64> {
         match self {
-            SortKey::Latency => entry.message.latency.map(|latency| latency.last.saturating_neg()),
-            SortKey::Size => i64::try_from(entry.message.size).ok().map(|size| -size),
+            SortKey::Latency => entry.message.facts.latency.map(|latency| latency.last.saturating_neg()),
+            SortKey::Size => i64::try_from(entry.message.facts.size).ok().map(|size| -size),
             SortKey::Time => entry.time().map(|time| time.0),
         }
     }

@@ -2,11 +2,9 @@
 //! packets and times.
 
 use std::collections::BTreeMap;
-use std::net::Ipv4Addr;
 use std::sync::Arc;
 
-use crate::capture::tcp::PacketRef;
-use crate::capture::{Endpoint, Identity, Message, PendingRequest, RequestInfo, Summary, TopicNames};
+use crate::capture::{Identity, Message, MessageFacts, PendingRequest, RequestInfo, Summary, TopicNames};
 use crate::input::conversation::Reason;
 use crate::input::frames::Identified;
 use crate::inspect::matching::response;
@@ -71,39 +69,14 @@ impl FrameMessages {
         self.client_id = client_id.map(|bytes| String::from_utf8_lossy(bytes).into());
         self.identity = self.identify(catalogue, found);
         self.summary.drop_doubtful_error(&self.identity);
-        let (unknown, packet) =
-            (Endpoint { address: Ipv4Addr::UNSPECIFIED.into(), port: 0 }, PacketRef::new(0, None));
+        let facts = MessageFacts::without_connection(heading.direction, found.len as u64);
         let message = Message {
             number: self.number,
             connection: 1,
-            from: unknown,
-            to: unknown,
-            proxied_client: None,
-            direction: heading.direction,
-            first: packet,
-            last: packet,
-            other_packets: &[],
-            files: &[],
-            frame: *frame,
-            input: found.following,
-            size: found.len as u64,
-            missing: 0,
-            not_kept: 0,
-            interrupted_by: None,
-            is_unfinished: false,
-            heading,
-            identity: &self.identity,
             response_to: *response_to,
-            is_unsolicited: false,
-            is_encrypted: false,
-            may_be_encrypted: false,
-            was_malformed: None,
-            other_half: None,
-            first_leg: None,
+            input: found.following,
             client_id: self.client_id.as_deref(),
-            latency: None,
-            tree,
-            summary: &self.summary,
+            ..facts.message(heading, &self.identity, &self.summary, *frame, tree)
         };
         (message, &self.names)
     }

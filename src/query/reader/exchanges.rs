@@ -32,7 +32,7 @@ impl RequestId {
     }
 
     fn of_held(request: &HeldMessage) -> RequestId {
-        RequestId { connection: request.facts.connection, number: request.facts.number }
+        RequestId { connection: request.facts().connection, number: request.facts().number }
     }
 
     /// The request of a response.

@@ -88,7 +88,8 @@ impl Waiting {
     /// Ends the wait of a request.
     pub fn decide(&mut self, connection: u64, number: u64, outcomes: Outcomes) {
         self.unanswered.remove(&Request { connection, number });
-        if let Ok(index) = self.messages.binary_search_by_key(&number, |waiting| waiting.held.facts.number) {
+        if let Ok(index) = self.messages.binary_search_by_key(&number, |waiting| waiting.held.facts().number)
+        {
             let (waiting, memory) = (&mut self.messages[index], outcomes.memory());
             self.memory += memory;
             waiting.memory += memory;
@@ -107,7 +108,7 @@ impl Waiting {
     /// Removes the messages with known outcomes that are not wanted. None is asked about twice.
     pub fn drop_unwanted(&mut self, mut is_wanted: impl FnMut(&Message<'_>, &Outcomes, &TopicNames) -> bool) {
         let Some(names) = &self.names else { return };
-        let start = self.messages.partition_point(|waiting| waiting.held.facts.number <= self.last_kept);
+        let start = self.messages.partition_point(|waiting| waiting.held.facts().number <= self.last_kept);
         for mut waiting in self.messages.split_off(start) {
             if let Some(outcomes) = &waiting.outcomes
                 && !is_wanted(&waiting.held.message(), outcomes, names)
@@ -115,7 +116,7 @@ impl Waiting {
                 self.memory -= waiting.memory;
                 continue;
             }
-            self.last_kept = waiting.held.facts.number;
+            self.last_kept = waiting.held.facts().number;
             self.messages.push_back(waiting);
         }
     }
@@ -124,7 +125,7 @@ impl Waiting {
     pub fn pop_ready(&mut self, now: Option<Time>) -> Option<WaitingMessage> {
         let first = self.messages.front()?;
         let is_ready = first.outcomes.is_some()
-            || self.is_live && elapsed(first.held.facts.last.time, now) > Some(MAX_WAIT);
+            || self.is_live && elapsed(first.held.facts().last.time, now) > Some(MAX_WAIT);
         if is_ready { self.pop() } else { None }
     }
 
@@ -134,8 +135,8 @@ impl Waiting {
         self.memory -= first.memory;
         if first.outcomes.is_none() {
             self.unanswered.remove(&Request {
-                connection: first.held.facts.connection,
-                number: first.held.facts.number,
+                connection: first.held.facts().connection,
+                number: first.held.facts().number,
             });
         }
         Some(first)

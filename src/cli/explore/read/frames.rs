@@ -25,7 +25,7 @@ impl Reader<'_> {
             let offset = frame.place.offset;
             let (message, names) = &frame.message();
             let mut entry = IndexedMessage::of_message(message, catalogue, names);
-            entry.message.connection = 0;
+            entry.message.facts.connection = 0;
             entry.place = BytesPlace { file, at: offset, len: message.frame.bytes.len() };
             entry.circumstances = circumstances;
             entry.identified = identified;
@@ -97,8 +97,8 @@ mod tests {
             assert_eq!(index.other(other), Some(at));
             let (entry, other) = (index.entry(at).unwrap(), index.entry(other).unwrap());
             assert_eq!(entry.message.heading.api_key, other.message.heading.api_key);
-            assert_ne!(entry.message.direction, other.message.direction);
-            assert_eq!(index.bytes(entry.place).unwrap().len() as u64, entry.message.size);
+            assert_ne!(entry.message.facts.direction, other.message.facts.direction);
+            assert_eq!(index.bytes(entry.place).unwrap().len() as u64, entry.message.facts.size);
         }
         Ok(())
     }

@@ -64,7 +64,7 @@ impl Reader<'_> {
             let mut entry = parts.entry(part, before, texts, !self.tree.is_sound());
             if let Some(facts) = facts {
                 let time = facts.first_timestamp.or(facts.max_timestamp);
-                entry.message.first.time = time.and_then(|time| time.checked_mul(1_000_000)).map(Time);
+                entry.message.facts.first.time = time.and_then(|time| time.checked_mul(1_000_000)).map(Time);
             }
             self.part(&name, entry, segment.bytes())?;
         }

@@ -92,7 +92,7 @@ fn messages_that_arrive_later_are_sorted_in() {
     let mut entry = index.entry(0).unwrap();
     let bytes = index.bytes(entry.place).unwrap();
     for more in 0..1000 {
-        entry.message.size = 1_000_000_000 + more;
+        entry.message.facts.size = 1_000_000_000 + more;
         index.add(&mut entry, &bytes, None).unwrap();
     }
     drop(index);

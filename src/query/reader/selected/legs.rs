@@ -66,7 +66,7 @@ impl Legs {
     /// Takes what comes first, unless it is a message in doubt that can still wait.
     fn pop(&mut self, is_at_end: bool) -> Option<Arrival> {
         if let Arrival::Message(held, leg @ Leg::InDoubt) = &mut self.queue.front_mut()?.arrival {
-            let connection = held.facts.connection;
+            let connection = held.facts().connection;
             *leg = match self.pairing.leg(connection) {
                 Leg::InDoubt if is_at_end => self.pairing.decide(connection),
                 Leg::InDoubt if self.memory > self.limit => self.pairing.decide_early(connection),
