@@ -3,53 +3,23 @@
 //! A response gets the values that were kept of its request. A request that needs its response waits in a queue,
 //! together with what must not overtake it. If the sink allows it, a request that holds up too much steps aside.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
+use std::collections::hash_map::Entry;
 use std::ops::RangeInclusive;
+
+use foldhash::HashMap;
 
 use crate::capture::tcp::Opening;
 use crate::capture::{
-    CaptureNote, ClosedConnection, Gap, HeldMessage, Message, OtherHalf, TopicNames, Unanswered,
+    CaptureNote, ClosedConnection, Gap, HeldMessage, OtherHalf, QUEUE_OVERHEAD, RequestId, RequestQueue,
+    Unanswered, queued_memory,
 };
 use crate::protocol::schema::Direction;
 use crate::query::expression::{Column, Row};
 use crate::support::budget::{Budget, Share};
 
-/// An estimate of the memory for the small allocations of an event, in bytes.
-pub(super) const OVERHEAD: usize = 512;
 /// A request steps aside when the queue takes this part of the memory. The rest is for the requests that have done so.
 const QUEUE_DIVISOR: usize = 8;
-
-/// A request. Those of a connection follow each other.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct RequestId {
-    pub connection: u64,
-    pub number: u64,
-}
-
-impl RequestId {
-    pub fn of(request: &Message<'_>) -> RequestId {
-        RequestId { connection: request.connection, number: request.number }
-    }
-
-    fn of_held(request: &HeldMessage) -> RequestId {
-        RequestId { connection: request.facts().connection, number: request.facts().number }
-    }
-
-    /// The request of a response.
-    pub fn answered_by(response: &Message<'_>) -> Option<RequestId> {
-        Some(RequestId { connection: response.connection, number: response.response_to? })
-    }
-
-    /// The request that a note is about.
-    pub fn in_note(note: &CaptureNote) -> Option<RequestId> {
-        let CaptureNote::Unanswered { connection, request, .. } = note else { return None };
-        Some(RequestId { connection: *connection, number: request.number })
-    }
-
-    pub fn all_of(connection: u64) -> RangeInclusive<RequestId> {
-        RequestId { connection, number: 0 }..=RequestId { connection, number: u64::MAX }
-    }
-}
 
 /// What a session has reported.
 pub(super) enum Event {
@@ -60,12 +30,9 @@ pub(super) enum Event {
     Closed(Box<ClosedConnection>),
 }
 
-struct Queued {
+pub(super) struct Queued {
     event: Event,
     connection: Option<u64>,
-    /// Whether it is a request of which it is not known yet what has become of it.
-    is_waiting: bool,
-    memory: usize,
 }
 
 /// The exchanges that are in progress.
@@ -77,21 +44,14 @@ pub(super) struct Exchanges {
     pub is_for_rows: bool,
     /// Whether requests wait.
     pub waits: bool,
-    /// The values of the requests that have no response yet.
+    /// The values of the requests that have no response yet, and their memory.
     asked: BTreeMap<RequestId, OtherHalf>,
-    /// The events that wait, by the order of their arrival.
-    queue: BTreeMap<u64, Queued>,
-    arrived: u64,
-    /// The requests that have stepped aside, and their memory. Each returns to its place when its wait ends.
-    aside: BTreeMap<u64, Queued>,
-    aside_memory: usize,
-    /// The places of the messages in the queue.
-    places: BTreeMap<RequestId, u64>,
-    /// The connection and the place of each event in the queue that has a connection.
-    by_connection: BTreeSet<(u64, u64)>,
-    /// The names of topic ids, for the messages that have waited.
-    pub names: Option<TopicNames>,
-    memory: usize,
+    asked_memory: usize,
+    pub queue: RequestQueue<Queued>,
+    /// The requests that have stepped aside. Each returns to its place when its wait ends.
+    aside: RequestQueue<Queued>,
+    /// The number of events in both queues, for each connection that has any.
+    by_connection: HashMap<u64, usize>,
     budget: Budget,
 }
 
@@ -109,20 +69,20 @@ impl Exchanges {
             is_for_rows: false,
             waits,
             asked: BTreeMap::new(),
-            queue: BTreeMap::new(),
-            arrived: 0,
-            aside: BTreeMap::new(),
-            aside_memory: 0,
-            places: BTreeMap::new(),
-            by_connection: BTreeSet::new(),
-            names: None,
-            memory: 0,
+            asked_memory: 0,
+            queue: RequestQueue::default(),
+            aside: RequestQueue::default(),
+            by_connection: HashMap::default(),
             budget: budget.clone(),
         })
     }
 
     fn limit(&self) -> usize {
         self.budget.limit(Share::Buffers)
+    }
+
+    fn memory(&self) -> usize {
+        self.asked_memory + self.queue.memory() + self.aside.memory()
     }
 
     fn read(&self, row: &Row<'_>, columns: &[Column]) -> OtherHalf {
@@ -135,17 +95,17 @@ impl Exchanges {
             return;
         }
         let values = self.read(row, &self.of_requests);
-        if self.queue.is_empty() && self.memory + values.memory() > self.limit() {
+        if self.queue.is_empty() && self.memory() + values.memory() > self.limit() {
             return self.budget.report("some responses lack the values of their requests");
         }
-        self.memory += values.memory();
+        self.asked_memory += values.memory();
         self.asked.insert(request, values);
     }
 
     /// Takes the values that were kept of a request.
     pub fn take_asked(&mut self, request: RequestId) -> Option<OtherHalf> {
         let values = self.asked.remove(&request)?;
-        self.memory -= values.memory();
+        self.asked_memory -= values.memory();
         Some(values)
     }
 
@@ -164,31 +124,20 @@ impl Exchanges {
 
     /// The same for all requests in a range.
     pub fn give_up_all(&mut self, requests: RangeInclusive<RequestId>, reason: Option<Unanswered>) {
-        let held = self.places.range(requests.clone()).map(|(request, _)| *request);
-        for request in Vec::from_iter(held.chain(self.asked.range(requests).map(|(request, _)| *request))) {
+        let mut all = self.queue.held_among(requests.clone());
+        all.extend(self.aside.held_among(requests.clone()));
+        all.extend(self.asked.range(requests).map(|(request, _)| *request));
+        for request in all {
             self.give_up(request, reason);
         }
     }
 
     fn settle(&mut self, request: RequestId, response: Option<OtherHalf>) {
-        if let Some((place, queued)) =
-            self.places.get(&request).and_then(|place| self.aside.remove_entry(place))
-        {
-            self.aside_memory -= queued.memory;
-            self.queue.insert(place, queued);
-        }
-        let queued = self.places.get(&request).and_then(|place| self.queue.get_mut(place));
-        let Some(Queued { event: Event::Message(held), is_waiting: is_waiting @ true, memory, .. }) = queued
-        else {
-            return;
-        };
-        *is_waiting = false;
-        match &response {
-            Some(response) => {
-                *memory += response.memory();
-                self.memory += response.memory();
-            }
-            None => self.budget.report("some requests could not wait for their responses"),
+        self.aside.move_to(request, &mut self.queue);
+        let queued = self.queue.settle(request, response.as_ref().map_or(0, OtherHalf::memory));
+        let Some(Queued { event: Event::Message(held), .. }) = queued else { return };
+        if response.is_none() {
+            self.budget.report("some requests could not wait for their responses");
         }
         held.other_half = response;
     }
@@ -197,19 +146,19 @@ impl Exchanges {
         self.queue.is_empty()
     }
 
-    /// Whether a request is in the queue.
+    /// Whether a request is in the queue, or has stepped aside.
     pub fn holds(&self, request: RequestId) -> bool {
-        self.places.contains_key(&request)
+        self.queue.holds(request) || self.aside.holds(request)
     }
 
     /// Whether anything of a connection is in the queue.
     pub fn holds_connection(&self, connection: u64) -> bool {
-        self.by_connection.range((connection, 0)..=(connection, u64::MAX)).next().is_some()
+        self.by_connection.contains_key(&connection)
     }
 
     /// A request in the queue.
     pub fn held(&mut self, request: RequestId) -> Option<&mut HeldMessage> {
-        match &mut self.queue.get_mut(self.places.get(&request)?)?.event {
+        match &mut self.queue.get_mut(request)?.event {
             Event::Message(held) => Some(held),
             _ => None,
         }
@@ -217,62 +166,64 @@ impl Exchanges {
 
     /// Adds an event to the queue.
     pub fn push(&mut self, mut event: Event, connection: Option<u64>, is_waiting: bool) {
-        self.arrived += 1;
-        let mut memory = OVERHEAD;
-        if let Event::Message(held) = &mut event {
-            memory += HeldMessage::memory_for(&held.message());
-            let id = RequestId::of_held(held);
-            self.places.insert(id, self.arrived);
+        let (memory, request) = match &mut event {
+            Event::Message(held) => {
+                let message = held.message();
+                (queued_memory(&message), Some(RequestId::of(&message)))
+            }
+            _ => (QUEUE_OVERHEAD, None),
+        };
+        if let Some(connection) = connection {
+            *self.by_connection.entry(connection).or_default() += 1;
         }
-        self.by_connection.extend(connection.map(|connection| (connection, self.arrived)));
-        self.memory += memory;
-        self.queue.insert(self.arrived, Queued { event, connection, is_waiting, memory });
+        self.queue.push(Queued { event, connection }, memory, request);
+        // A request that only stays behind others must still be found, so that its response does not overtake it.
+        if !is_waiting && let Some(request) = request {
+            self.queue.settle(request, 0);
+        }
     }
 
     /// Takes a request out of the queue, ahead of its turn.
     pub fn take(&mut self, request: RequestId) -> Option<Event> {
-        self.remove(*self.places.get(&request)?)
+        let queued = self.queue.take(request)?;
+        Some(self.leave(queued))
     }
 
     /// Lets the requests at the head of a long queue step aside, so that the events behind them can go on.
     pub fn make_way(&mut self) {
-        while self.memory - self.aside_memory > self.limit() / QUEUE_DIVISOR
-            && let Some(first) = self.queue.first_entry()
-            && first.get().is_waiting
+        while self.asked_memory + self.queue.memory() > self.limit() / QUEUE_DIVISOR
+            && let Some((first, _)) = self.queue.first_waiting()
         {
-            let (place, queued) = first.remove_entry();
-            self.aside_memory += queued.memory;
-            self.aside.insert(place, queued);
+            self.queue.move_to(first, &mut self.aside);
         }
-        if self.aside_memory > self.limit() - self.limit() / QUEUE_DIVISOR
-            && let Some((_, Queued { event: Event::Message(oldest), .. })) = self.aside.first_key_value()
+        if self.aside.memory() > self.limit() - self.limit() / QUEUE_DIVISOR
+            && let Some((oldest, _)) = self.aside.first_waiting()
         {
-            self.settle(RequestId::of_held(oldest), None);
+            self.settle(oldest, None);
         }
     }
 
     /// Takes the first event, if it need not wait any longer or the queue is too large.
     pub fn pop(&mut self) -> Option<Event> {
-        let (place, first) = self.queue.first_key_value()?;
-        let place = *place;
-        if let (Event::Message(held), true) = (&first.event, first.is_waiting) {
-            if self.memory <= self.limit() {
+        if let Some((first, _)) = self.queue.first_waiting() {
+            if self.memory() <= self.limit() {
                 return None;
             }
-            self.settle(RequestId::of_held(held), None);
+            self.settle(first, None);
         }
-        self.remove(place)
+        let queued = self.queue.pop()?;
+        Some(self.leave(queued))
     }
 
-    fn remove(&mut self, place: u64) -> Option<Event> {
-        let Queued { event, connection, memory, .. } = self.queue.remove(&place)?;
-        self.memory -= memory;
-        if let Some(connection) = connection {
-            self.by_connection.remove(&(connection, place));
+    fn leave(&mut self, queued: Queued) -> Event {
+        if let Some(connection) = queued.connection
+            && let Entry::Occupied(mut count) = self.by_connection.entry(connection)
+        {
+            *count.get_mut() -= 1;
+            if *count.get() == 0 {
+                count.remove();
+            }
         }
-        if let Event::Message(held) = &event {
-            self.places.remove(&RequestId::of_held(held));
-        }
-        Some(event)
+        queued.event
     }
 }

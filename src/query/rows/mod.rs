@@ -16,7 +16,6 @@ mod segments;
 mod selection;
 mod stream;
 mod table;
-mod waiting;
 
 pub(crate) use divider::Divider;
 pub(crate) use filter::RowFilter;

@@ -7,8 +7,9 @@ use super::grouping::Grain;
 use super::outcome::Outcomes;
 use super::selection::{RowCounts, RowSelection};
 use super::table::Table;
-use super::waiting::{Waiting, WaitingMessage};
-use crate::capture::{Message, Time, TopicNames};
+use crate::capture::{
+    Duration, HeldMessage, Message, RequestId, RequestQueue, Time, TopicNames, elapsed, queued_memory,
+};
 use crate::input::log::LogFile;
 use crate::protocol::api_keys::PRODUCE;
 use crate::protocol::schema::Direction;
@@ -16,6 +17,9 @@ use crate::query::expression::row::Outcome;
 use crate::query::expression::vocabulary::Property;
 use crate::query::expression::{Basis, Datum, Row};
 use crate::support::budget::Share;
+
+/// The maximum wait for a response in a stream, in the time of the capture. Clients give up after 30 seconds by default.
+const MAX_WAIT: Duration = Duration::from_secs(60);
 
 /// Passes some rows, each with its table, to a function.
 pub type EachRow<'e> = &'e mut dyn FnMut(&mut dyn FnMut(Table, &Row<'_>) -> io::Result<()>) -> io::Result<()>;
@@ -51,10 +55,22 @@ pub struct Rows<'c> {
     pub(super) basis: Basis<'c>,
     pub(super) divider: Divider<'c>,
     tables: Vec<Table>,
-    /// `None` if records do not wait for responses.
-    waiting: Option<Waiting>,
+    waits_for_responses: bool,
+    /// Whether the input is a stream, whose output must not stall.
+    is_live: bool,
+    /// Produce requests until their responses have come, and the messages after them, so that the order stays the same.
+    waiting: RequestQueue<WaitingMessage>,
+    /// The place in that queue up to which the filter has been asked about the outcomes.
+    last_filtered: u64,
     /// Whether the receiver has got the timestamp of the first record.
     pub(super) has_first_timestamp: bool,
+}
+
+/// A message whose records are not passed on yet.
+struct WaitingMessage {
+    held: Box<HeldMessage>,
+    /// `None` while a response can still come.
+    outcomes: Option<Outcomes>,
 }
 
 impl<'c> Rows<'c> {
@@ -66,7 +82,10 @@ impl<'c> Rows<'c> {
             divider: Divider::new(&basis, selection),
             basis,
             tables: ordered,
-            waiting: None,
+            waits_for_responses: false,
+            is_live: false,
+            waiting: RequestQueue::default(),
+            last_filtered: 0,
             has_first_timestamp: false,
         }
     }
@@ -79,12 +98,12 @@ impl<'c> Rows<'c> {
     /// Lets the records of Produce requests wait for the responses, which say whether they were refused. The caller
     /// must then also call [`Rows::see`], [`Rows::close`] and [`Rows::finish`].
     pub fn with_responses(self, is_live: bool) -> Rows<'c> {
-        Rows { waiting: Some(Waiting::new(is_live)), ..self }
+        Rows { waits_for_responses: true, is_live, ..self }
     }
 
     /// Whether records wait for a response.
     pub fn is_waiting(&self) -> bool {
-        self.waiting.as_ref().is_some_and(|waiting| !waiting.is_empty())
+        !self.waiting.is_empty()
     }
 
     /// Passes on the rows of a message.
@@ -104,20 +123,23 @@ impl<'c> Rows<'c> {
         let outcomes = Outcomes::without_response(message);
         let expects_response =
             is_request && message.heading.api_key == Some(PRODUCE) && message.heading.answered;
-        let must_wait = has_records && self.waiting.is_some() && (expects_response || self.is_waiting());
+        let must_wait = has_records && self.waits_for_responses && (expects_response || self.is_waiting());
         if !must_wait {
             return self.convert(message, names, Step::All, &outcomes, out);
         }
-        let Some(room) = self.basis.budget.limit(Share::Buffers).checked_sub(Waiting::memory_for(message))
-        else {
+        let memory = queued_memory(message);
+        let Some(room) = self.basis.budget.limit(Share::Buffers).checked_sub(memory) else {
             self.make_room(0, out)?;
             self.divider.counts.given_up += u64::from(expects_response);
             return self.convert(message, names, Step::All, &outcomes, out);
         };
         self.make_room(room, out)?;
         self.convert(message, names, Step::WithoutRecords, &outcomes, out)?;
-        if let Some(waiting) = &mut self.waiting {
-            waiting.push(message, names, if expects_response { None } else { Some(outcomes) });
+        let held = Box::new(HeldMessage::of(message));
+        if expects_response {
+            self.waiting.push(WaitingMessage { held, outcomes: None }, memory, Some(RequestId::of(message)));
+        } else {
+            self.waiting.push(WaitingMessage { held, outcomes: Some(outcomes) }, memory, None);
         }
         self.release(None, out)
     }
@@ -135,17 +157,15 @@ impl<'c> Rows<'c> {
         if !self.has_first_timestamp && message.summary.record_bytes > 0 {
             self.has_first_timestamp = pass_first_timestamp(&Row::of(message, self.basis.with(names)), out);
         }
-        if let Some(waiting) = &mut self.waiting {
-            waiting.see(message, names);
+        if self.waits_for_responses {
+            self.waiting.follow_names(message, names);
         }
-        if let Some(request) = message.response_to
-            && self.waiting.as_ref().is_some_and(|waiting| waiting.awaits(message.connection, request))
+        if let Some(request) = RequestId::answered_by(message)
+            && self.waiting.awaits(request)
         {
             let response = Row::of(message, self.basis.with(names));
             let outcomes = Outcomes::in_response(&response, self.divider.selection.needs_assigned_offsets);
-            if let Some(waiting) = &mut self.waiting {
-                waiting.decide(message.connection, request, outcomes);
-            }
+            self.decide(request, outcomes);
             self.release(message.last.time, out)?;
             return self.make_room(self.basis.budget.limit(Share::Buffers), out);
         }
@@ -157,8 +177,8 @@ impl<'c> Rows<'c> {
     /// # Errors
     /// If `out` fails.
     pub fn close(&mut self, connection: u64, out: &mut dyn RowReceiver) -> io::Result<()> {
-        if let Some(waiting) = &mut self.waiting {
-            waiting.close(connection);
+        for request in self.waiting.held_among(RequestId::all_of(connection)) {
+            self.decide(request, Outcomes::all(Outcome::Unknown));
         }
         self.release(None, out)
     }
@@ -168,53 +188,67 @@ impl<'c> Rows<'c> {
     /// # Errors
     /// If `out` fails.
     pub fn finish(&mut self, out: &mut dyn RowReceiver) -> io::Result<()> {
-        while let Some(mut message) = self.waiting.as_mut().and_then(Waiting::pop) {
+        while let Some(mut message) = self.waiting.pop() {
             message.outcomes.get_or_insert_with(|| Outcomes::all(Outcome::Unknown));
             self.pass_on(message, out)?;
         }
         Ok(())
     }
 
-    /// Passes on the first messages, as far as they need not wait any longer.
+    /// Ends the wait of a request, if it still waits.
+    fn decide(&mut self, request: RequestId, outcomes: Outcomes) {
+        if let Some(waiting) = self.waiting.settle(request, outcomes.memory()) {
+            waiting.outcomes = Some(outcomes);
+        }
+    }
+
+    /// Passes on the first messages, as far as their outcomes are known or they have waited too long.
     fn release(&mut self, now: Option<Time>, out: &mut dyn RowReceiver) -> io::Result<()> {
-        while let Some(message) = self.waiting.as_mut().and_then(|waiting| waiting.pop_ready(now)) {
+        loop {
+            if let Some((_, first)) = self.waiting.first_waiting() {
+                let is_overdue = self.is_live && elapsed(first.held.facts().last.time, now) > Some(MAX_WAIT);
+                if !is_overdue {
+                    return Ok(());
+                }
+            }
+            let Some(message) = self.waiting.pop() else { return Ok(()) };
             self.pass_on(message, out)?;
         }
-        Ok(())
     }
 
     /// Passes on the first messages, until the others take at most this number of bytes.
     fn make_room(&mut self, bytes: usize, out: &mut dyn RowReceiver) -> io::Result<()> {
         // A filter on outcomes lets all writes in, and usually wants few of them.
-        if let Some(waiting) = &mut self.waiting
-            && waiting.memory() > bytes
-            && self.divider.selection.filter.query.is_some()
-        {
-            waiting.drop_unwanted(|message, outcomes, names| {
-                let whole = self.divider.selection.filter.row(message, self.basis.with(names));
-                self.divider.has_wanted_record(&whole, outcomes)
-            });
+        if self.waiting.memory() > bytes && self.divider.selection.filter.query.is_some() {
+            self.drop_unwanted();
         }
-
-        while let Some(message) =
-            self.waiting.as_mut().filter(|waiting| waiting.memory() > bytes).and_then(Waiting::pop)
+        while self.waiting.memory() > bytes
+            && let Some(message) = self.waiting.pop()
         {
             self.pass_on(message, out)?;
         }
         Ok(())
+    }
+
+    /// Removes the waiting messages with known outcomes that the filter does not want. None is asked about twice.
+    fn drop_unwanted(&mut self) {
+        let Some(names) = self.waiting.names.take() else { return };
+        self.last_filtered = self.waiting.retain_after(self.last_filtered, |waiting| {
+            let Some(outcomes) = &waiting.outcomes else { return true };
+            let message = waiting.held.message();
+            let whole = self.divider.selection.filter.row(&message, self.basis.with(&names));
+            self.divider.has_wanted_record(&whole, outcomes)
+        });
+        self.waiting.names = Some(names);
     }
 
     /// Passes on the records of a message that has waited.
     fn pass_on(&mut self, mut waited: WaitingMessage, out: &mut dyn RowReceiver) -> io::Result<()> {
         self.divider.counts.given_up += u64::from(waited.outcomes.is_none());
         let outcomes = waited.outcomes.unwrap_or_else(|| Outcomes::all(Outcome::Unknown));
-        let Some(names) = self.waiting.as_mut().and_then(|waiting| waiting.names.take()) else {
-            return Ok(());
-        };
+        let names = self.waiting.names.take().unwrap_or_default();
         let result = self.convert(&waited.held.message(), &names, Step::Records, &outcomes, out);
-        if let Some(waiting) = &mut self.waiting {
-            waiting.names = Some(names);
-        }
+        self.waiting.names = Some(names);
         result
     }
 

@@ -1,18 +1,13 @@
 //! All tables by names of a capture. For those that count rows, a request is kept until its response arrives.
 
-use std::collections::BTreeMap;
-
 use super::exchanges::ExchangeCounter;
 use super::parts::{Half, PartCounter};
 use super::sums::Sums;
 use crate::analysis::{ArrangedTable, TableChoice};
-use crate::capture::{HeldMessage, Message, TopicNames};
+use crate::capture::{HeldMessage, Message, RequestId, RequestQueue, TopicNames, queued_memory};
 use crate::query::Filter;
 use crate::query::expression::{Basis, Row};
 use crate::support::budget::Share;
-
-/// An estimate of the memory for the small allocations of a request, in bytes.
-const OVERHEAD: usize = 512;
 
 enum ValueCounter<'c> {
     Exchanges(Box<ExchangeCounter>),
@@ -22,7 +17,6 @@ enum ValueCounter<'c> {
 struct OpenRequest {
     held: Box<HeldMessage>,
     is_selected: bool,
-    memory: usize,
 }
 
 pub(in crate::analysis::counts) struct ValueTables<'c> {
@@ -31,13 +25,10 @@ pub(in crate::analysis::counts) struct ValueTables<'c> {
     /// The exchanges that can have matching rows; `None` if no table counts rows.
     of_exchanges: Option<Filter>,
     basis: Basis<'c>,
-    /// The requests whose responses can still come, by their numbers, and their memory in bytes.
-    requests: BTreeMap<u64, OpenRequest>,
-    memory: usize,
+    /// The requests whose responses can still come.
+    requests: RequestQueue<OpenRequest>,
     /// The highest number of a request that was counted alone for lack of memory.
     last_given_up: u64,
-    /// The names of topic ids, for the end of the capture.
-    names: Option<TopicNames>,
 }
 
 impl<'c> ValueTables<'c> {
@@ -55,10 +46,8 @@ impl<'c> ValueTables<'c> {
             filter: filter.clone(),
             of_exchanges: choice.counts_parts().then(|| filter.for_exchanges()),
             basis: basis.clone(),
-            requests: BTreeMap::new(),
-            memory: 0,
+            requests: RequestQueue::default(),
             last_given_up: 0,
-            names: None,
         }
     }
 
@@ -67,11 +56,7 @@ impl<'c> ValueTables<'c> {
     pub fn message(&mut self, row: &Row<'_>, is_selected: bool) {
         let (Some(message), false) = (row.message, self.counters.is_empty()) else { return };
         let names = row.context.names;
-        self.names.get_or_insert_with(|| names.clone()).follow(
-            names,
-            message.tree,
-            message.tree.data(message.frame.bytes),
-        );
+        self.requests.follow_names(message, names);
         for counter in &mut self.counters {
             if let ValueCounter::Exchanges(counter) = counter {
                 counter.message(row, is_selected, &self.filter);
@@ -85,16 +70,12 @@ impl<'c> ValueTables<'c> {
     fn pair(&mut self, message: &Message<'_>, is_selected: bool, names: &TopicNames) {
         let half = Half { message, is_selected };
         if message.expects_response() {
-            let memory = HeldMessage::memory_for(message) + OVERHEAD;
-            self.memory += memory;
-            self.requests.insert(
-                message.number,
-                OpenRequest { held: Box::new(HeldMessage::of(message)), is_selected, memory },
-            );
+            let request = OpenRequest { held: Box::new(HeldMessage::of(message)), is_selected };
+            self.requests.push(request, queued_memory(message), Some(RequestId::of(message)));
             self.give_up_beyond(self.basis.budget.limit(Share::Buffers), names);
-        } else if let Some(mut request) = message.response_to.and_then(|number| self.requests.remove(&number))
+        } else if let Some(mut request) =
+            RequestId::answered_by(message).and_then(|id| self.requests.take(id))
         {
-            self.memory -= request.memory;
             self.count(
                 [Half { message: &request.held.message(), is_selected: request.is_selected }, half],
                 names,
@@ -110,11 +91,10 @@ impl<'c> ValueTables<'c> {
     /// Counts the oldest requests alone, until the others take at most this number of bytes. They are the least likely to
     /// get a response.
     fn give_up_beyond(&mut self, limit: usize, names: &TopicNames) {
-        while self.memory > limit
-            && let Some((number, mut request)) = self.requests.pop_first()
+        while self.requests.memory() > limit
+            && let Some(mut request) = self.requests.pop()
         {
-            self.memory -= request.memory;
-            self.last_given_up = self.last_given_up.max(number);
+            self.last_given_up = self.last_given_up.max(request.held.facts().number);
             self.count([Half { message: &request.held.message(), is_selected: request.is_selected }], names);
         }
     }
@@ -133,7 +113,7 @@ impl<'c> ValueTables<'c> {
     }
 
     pub fn finish(mut self, choice: &TableChoice) -> Vec<ArrangedTable> {
-        let names = self.names.take().unwrap_or_default();
+        let names = self.requests.names.take().unwrap_or_default();
         self.give_up_beyond(0, &names);
         let context = self.basis.with(&names);
         let sums = self.counters.into_iter().map(|counter| match counter {

@@ -9,10 +9,9 @@ use super::Selected;
 use crate::capture::relays::{Leg, Pairing};
 use crate::capture::tcp::Opening;
 use crate::capture::{
-    CaptureNote, ClosedConnection, Gap, HeldMessage, LegUse, Message, Note, PointsNote, Segment, SessionSink,
-    TopicNames,
+    CaptureNote, ClosedConnection, Gap, HeldMessage, LegUse, Message, Note, PointsNote, QUEUE_OVERHEAD,
+    Segment, SessionSink, TopicNames, queued_memory,
 };
-use crate::query::reader::exchanges::OVERHEAD;
 use crate::support::budget::{Budget, Share};
 
 /// The legs of the connections, and what waits for them.
@@ -93,7 +92,7 @@ impl Selected<'_, '_> {
         if legs.queue.is_empty() && leg != Leg::InDoubt {
             return self.enter_as(leg, message, names);
         }
-        let heap = OVERHEAD + HeldMessage::memory_for(message);
+        let heap = queued_memory(message);
         legs.push(Arrival::Message(Box::new(HeldMessage::of(message)), leg), heap);
         self.release_legs(false);
     }
@@ -103,7 +102,7 @@ impl Selected<'_, '_> {
     pub(super) fn waits_for_legs(&mut self, arrival: impl FnOnce() -> Arrival) -> bool {
         let Some(legs) = self.state.legs.as_mut().filter(|legs| !legs.queue.is_empty()) else { return false };
         let arrival = arrival();
-        let heap = if matches!(arrival, Arrival::Segment(_)) { 0 } else { OVERHEAD };
+        let heap = if matches!(arrival, Arrival::Segment(_)) { 0 } else { QUEUE_OVERHEAD };
         legs.push(arrival, heap);
         if legs.memory > legs.limit {
             self.release_legs(false);

@@ -10,15 +10,15 @@ use std::collections::BTreeSet;
 use std::io;
 use std::sync::Arc;
 
-use super::exchanges::{Event, Exchanges, RequestId};
+use super::exchanges::{Event, Exchanges};
 use super::name_search::NameSearch;
 use super::note_scope::NoteScope;
 use super::topic_ids::ShownIds;
 use super::{Outcome, Sieve};
 use crate::capture::tcp::Opening;
 use crate::capture::{
-    CaptureFile, CaptureNote, CaptureNoteKind, ClosedConnection, Gap, Message, Note, Segment, SessionSink,
-    Sink, TopicNames, Unanswered,
+    CaptureFile, CaptureNote, CaptureNoteKind, ClosedConnection, Gap, Message, Note, RequestId, Segment,
+    SessionSink, Sink, TopicNames, Unanswered,
 };
 use crate::query::Filter;
 use crate::query::expression::{Basis, Column, Query, Row};

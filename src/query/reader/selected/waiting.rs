@@ -1,8 +1,8 @@
 //! The way through the selection for a question about both halves of an exchange.
 
 use super::Selected;
-use crate::capture::{CaptureNote, HeldMessage, Message, TopicNames, Unanswered};
-use crate::query::reader::exchanges::{Event, RequestId};
+use crate::capture::{CaptureNote, HeldMessage, Message, RequestId, TopicNames, Unanswered};
+use crate::query::reader::exchanges::Event;
 
 impl Selected<'_, '_> {
     /// Adds the other half to a message, and selects it now or later.
@@ -11,8 +11,7 @@ impl Selected<'_, '_> {
         let context = self.state.context.with(names);
         let Some(exchanges) = &mut self.state.exchanges else { return };
         if exchanges.waits {
-            let known = exchanges.names.get_or_insert_with(|| names.clone());
-            known.follow(names, message.tree, message.tree.data(message.frame.bytes));
+            exchanges.queue.follow_names(message, names);
         }
         let request = RequestId::answered_by(message);
         let asked = request.and_then(|request| exchanges.take_asked(request));
@@ -88,13 +87,13 @@ impl Selected<'_, '_> {
             return;
         }
         let Some(exchanges) = &mut self.state.exchanges else { return };
-        let Some(names) = exchanges.names.take() else { return };
+        let Some(names) = exchanges.queue.names.take() else { return };
         let filter = &self.state.filter;
         let context = self.state.context.with(&names);
         let is_rejected =
             exchanges.held(request).is_some_and(|held| !filter.wants(&filter.row(&held.message(), context)));
         let event = if is_rejected { exchanges.take(request) } else { None };
-        exchanges.names = Some(names);
+        exchanges.queue.names = Some(names);
         if let Some(event) = event {
             self.pass(event);
         }
@@ -115,13 +114,14 @@ impl Selected<'_, '_> {
     fn pass(&mut self, event: Event) {
         match event {
             Event::Message(mut held) => {
-                let Some(names) = self.state.exchanges.as_mut().and_then(|exchanges| exchanges.names.take())
+                let Some(names) =
+                    self.state.exchanges.as_mut().and_then(|exchanges| exchanges.queue.names.take())
                 else {
                     return;
                 };
                 self.select(&mut held.message(), &names);
                 if let Some(exchanges) = &mut self.state.exchanges {
-                    exchanges.names = Some(names);
+                    exchanges.queue.names = Some(names);
                 }
             }
             Event::Note(note) => self.pass_note(&note),
