@@ -1,7 +1,5 @@
 //! What the user can write instead of a name that is unknown, or has no value.
 
-use std::cell::RefCell;
-
 use super::column::Column;
 use super::names::{Names, Scope, layouts};
 use super::path::NestedName;
@@ -116,8 +114,7 @@ impl<'c> Names<'c> {
     pub fn tip_for_empty(self, column: &Column) -> String {
         let catalogue = self.catalogue;
         if let Some(name) = column.only_at_top_level() {
-            let notes = RefCell::default();
-            let tip = Scope { half: column.half(), ..self.scope(&notes) }.tip_for_nested(name);
+            let tip = Scope { half: column.half(), ..self.scope() }.tip_for_nested(name);
             if !tip.is_empty() {
                 return tip;
             }

@@ -4,7 +4,7 @@ use std::sync::{Arc, LazyLock};
 
 use super::condition::{Check, Condition};
 use super::moment::{Moment, TypedTime, epoch_unit};
-use super::names::{Purpose, Scope, TableNames, Wanted, direction_named};
+use super::names::{Notes, Purpose, Scope, TableNames, Wanted, direction_named};
 use super::syntax::{Comparison, Expr, Literal, Operator, Test, Value};
 use super::types::{bare, regex};
 use super::vocabulary::{Level, Need, Property};
@@ -32,10 +32,14 @@ static NAMES_IN_ANY: LazyLock<[TableNames; 2]> = LazyLock::new(|| {
 ///
 /// # Errors
 /// If a field is unknown, or is compared with a value of another type.
-pub(super) fn resolve(scope: Scope<'_>, expr: Expr<Test>) -> Result<Condition, QueryError> {
+pub(super) fn resolve(
+    scope: Scope<'_>,
+    expr: Expr<Test>,
+    notes: &mut Notes,
+) -> Result<Condition, QueryError> {
     let comparisons = expr.tests().into_iter().filter_map(|test| test.comparison.as_ref());
     let regexes = comparisons.filter(|comparison| comparison.operator.takes_regex()).count();
-    Resolver { scope, regexes, is_in_any: false }.expr(expr)
+    Resolver { scope, regexes, is_in_any: false }.expr(expr, notes)
 }
 
 #[derive(Clone, Copy)]
@@ -48,39 +52,40 @@ struct Resolver<'c> {
 }
 
 impl Resolver<'_> {
-    fn expr(self, expr: Expr<Test>) -> Result<Condition, QueryError> {
+    fn expr(self, expr: Expr<Test>, notes: &mut Notes) -> Result<Condition, QueryError> {
         Ok(match expr {
-            Expr::Or(parts) => Condition::Or(self.all(parts)?),
+            Expr::Or(parts) => Condition::Or(self.all(parts, notes)?),
             Expr::And(parts) => {
                 let apis = parts.iter().map(|part| self.apis_of(part)).find(|apis| apis.len() > 1);
                 let mut resolver = parts.iter().fold(self, Resolver::narrowed);
                 if let Some(apis) = &apis {
                     resolver.scope.names = resolver.scope.names.in_apis(apis);
                 }
-                let parts = resolver.all(parts)?;
-                self.note_contradictions(&parts);
+                let parts = resolver.all(parts, notes)?;
+                note_contradictions(&parts, notes);
                 Condition::all_of(parts)
             }
-            Expr::Not(part) => Condition::Not(Box::new(self.expr(*part)?)),
-            Expr::Any(part) => Resolver { is_in_any: true, ..self }.any(*part)?,
-            Expr::Test(test) => Condition::Check(Arc::new(self.check(test)?)),
+            Expr::Not(part) => Condition::Not(Box::new(self.expr(*part, notes)?)),
+            Expr::Any(part) => Resolver { is_in_any: true, ..self }.any(*part, notes)?,
+            Expr::Test(test) => Condition::Check(Arc::new(self.check(test, notes)?)),
         })
     }
 
-    fn all(self, parts: Vec<Expr<Test>>) -> Result<Vec<Condition>, QueryError> {
-        let mut parts = parts.into_iter().map(|part| self.expr(part)).collect::<Result<Vec<_>, _>>()?;
+    fn all(self, parts: Vec<Expr<Test>>, notes: &mut Notes) -> Result<Vec<Condition>, QueryError> {
+        let mut parts =
+            parts.into_iter().map(|part| self.expr(part, notes)).collect::<Result<Vec<_>, _>>()?;
         parts.sort_by_key(Condition::cost);
         Ok(parts)
     }
 
     /// The content of `any(…)`. Its names are those of the lists of partitions and records.
-    fn any(self, expr: Expr<Test>) -> Result<Condition, QueryError> {
-        let with = |table: &'static TableNames| {
+    fn any(self, expr: Expr<Test>, notes: &mut Notes) -> Result<Condition, QueryError> {
+        let mut with = |table: &'static TableNames| {
             let mut resolver = self;
             if !self.scope.names.are_of_rows() {
                 resolver.scope.names = self.scope.names.in_tables(std::slice::from_ref(table));
             }
-            Ok(Condition::SameRow(Box::new(resolver.expr(expr.clone())?)))
+            Ok(Condition::SameRow(Box::new(resolver.expr(expr.clone(), notes)?)))
         };
         let [of_partitions, of_records] = &*NAMES_IN_ANY;
         // Only these names mean different things in the two lists.
@@ -127,7 +132,7 @@ impl Resolver<'_> {
         comparison.values.iter().map(key).collect::<Option<_>>().unwrap_or_default()
     }
 
-    fn check(self, Test { all, path, mut comparison }: Test) -> Result<Check, QueryError> {
+    fn check(self, Test { all, path, mut comparison }: Test, notes: &mut Notes) -> Result<Check, QueryError> {
         if let Some(Comparison { operator, values, .. }) = &mut comparison
             && operator.takes_regex()
         {
@@ -141,7 +146,7 @@ impl Resolver<'_> {
             |value_type: Type| value_type.matchers(catalogue, &name, &comparison_for(value_type)?);
         let fits = |value_type| matchers_for(value_type).map(drop);
         let wanted = Wanted { name: &name, purpose: purpose(comparison.as_ref()), fits: &fits };
-        let column = self.scope.column(&path.parts, wanted)?;
+        let column = self.scope.column(&path.parts, wanted, notes)?;
         if comparison.is_none() && column.value_type() == Type::Bytes && !column.is_in_batches() {
             return Err(lacks_operator(&path));
         }
@@ -155,7 +160,7 @@ impl Resolver<'_> {
             return Err(QueryError::new(message, path.place()));
         }
         if column.is("is_answered") {
-            self.scope.note(
+            notes.add(
                 "is_answered says only whether a request expects a response; to find requests whose response is not \
                  in the capture, use unanswered"
                     .to_owned(),
@@ -163,7 +168,7 @@ impl Resolver<'_> {
         }
         let comparison = comparison_for(column.value_type())?;
         self.check_unquoted(column.value_type(), &comparison)?;
-        self.note_times(&name, column.value_type(), &comparison);
+        note_times(&name, column.value_type(), &comparison, notes);
         // One of the ends, or of the packets, nearly always differs.
         let has_differing_values = column.property().is_some_and(|property| property.has_differing_values);
         let all = all || has_differing_values && comparison.operator == Operator::NotEqual;
@@ -185,65 +190,57 @@ impl Resolver<'_> {
         }
         Ok(())
     }
+}
 
-    /// Notes times without a zone, and timestamps that seem to be in seconds.
-    fn note_times(self, name: &str, value_type: Type, comparison: &Comparison) {
-        let is_time = matches!(value_type, Type::Integer(Unit::Date(_) | Unit::CaptureTime, _));
-        for value in &comparison.values {
-            let text = match &value.literal {
-                Literal::Number(text) => text,
-                Literal::Text(text) if is_time => text,
-                _ => continue,
-            };
-            if let Some(TypedTime { first: Moment::At(_), assumes_utc: true, .. }) = TypedTime::parse(text) {
-                self.scope.note(format!("{text} has no time zone; assuming UTC"));
-            }
-            let is_millis = bare(name).ends_with("timestamp") && value_type != Type::Any;
-            if is_millis && text.parse().ok().and_then(epoch_unit) == Some(1_000_000_000) {
-                self.scope.note(format!(
-                    "the unit of {name} is milliseconds, so {text} is in 1970; did you mean {text}000?"
-                ));
-            }
+/// Notes times without a zone, and timestamps that seem to be in seconds.
+fn note_times(name: &str, value_type: Type, comparison: &Comparison, notes: &mut Notes) {
+    let is_time = matches!(value_type, Type::Integer(Unit::Date(_) | Unit::CaptureTime, _));
+    for value in &comparison.values {
+        let text = match &value.literal {
+            Literal::Number(text) => text,
+            Literal::Text(text) if is_time => text,
+            _ => continue,
+        };
+        if let Some(TypedTime { first: Moment::At(_), assumes_utc: true, .. }) = TypedTime::parse(text) {
+            notes.add(format!("{text} has no time zone; assuming UTC"));
+        }
+        let is_millis = bare(name).ends_with("timestamp") && value_type != Type::Any;
+        if is_millis && text.parse().ok().and_then(epoch_unit) == Some(1_000_000_000) {
+            notes.add(format!(
+                "the unit of {name} is milliseconds, so {text} is in 1970; did you mean {text}000?"
+            ));
         }
     }
+}
 
-    /// Notes conditions that cannot all be true, since a message has only one value for a name.
-    fn note_contradictions(self, parts: &[Condition]) {
-        let equalities = Vec::from_iter(parts.iter().filter_map(|part| match part {
-            Condition::Check(check) if check.comparison.operator == Operator::Equal => Some(&**check),
-            _ => None,
-        }));
-        let is_set = |name| {
-            let is_true = |value: &Value| matches!(&value.literal, Literal::Word(word) if word == "true");
-            equalities
-                .iter()
-                .any(|check| check.column.is(name) && check.comparison.values.iter().all(is_true))
-        };
-        if is_set("request") && is_set("response") {
-            self.scope.note(
+/// Notes conditions that cannot all be true, since a message has only one value for a name.
+fn note_contradictions(parts: &[Condition], notes: &mut Notes) {
+    let equalities = Vec::from_iter(parts.iter().filter_map(|part| match part {
+        Condition::Check(check) if check.comparison.operator == Operator::Equal => Some(&**check),
+        _ => None,
+    }));
+    let is_set = |name| {
+        let is_true = |value: &Value| matches!(&value.literal, Literal::Word(word) if word == "true");
+        equalities.iter().any(|check| check.column.is(name) && check.comparison.values.iter().all(is_true))
+    };
+    if is_set("request") && is_set("response") {
+        notes.add(
                 "no message is both a request and a response; request.NAME and response.NAME compare both halves of \
                  an exchange"
                     .to_owned(),
             );
-        }
-        for (place, first) in equalities.iter().enumerate() {
-            let is_single = first.column.level() == Level::Message && !first.column.has_several(false);
-            let contradicts = |second: &&Check| {
-                first.column.means_the_same(&second.column)
-                    && first
-                        .matchers
-                        .iter()
-                        .all(|own| second.matchers.iter().all(|other| own.excludes(other)))
-            };
-            if is_single
-                && first.column.property().is_some()
-                && equalities[place + 1..].iter().any(contradicts)
-            {
-                let name = first.column.name();
-                self.scope.note(format!(
+    }
+    for (place, first) in equalities.iter().enumerate() {
+        let is_single = first.column.level() == Level::Message && !first.column.has_several(false);
+        let contradicts = |second: &&Check| {
+            first.column.means_the_same(&second.column)
+                && first.matchers.iter().all(|own| second.matchers.iter().all(|other| own.excludes(other)))
+        };
+        if is_single && first.column.property().is_some() && equalities[place + 1..].iter().any(contradicts) {
+            let name = first.column.name();
+            notes.add(format!(
                     "a message has only one {name}, so it cannot have both values; to accept either, use {name} in (…)"
                 ));
-            }
         }
     }
 }

@@ -39,6 +39,24 @@ pub(crate) struct Property {
     pub(super) needs: Need,
     /// The marks of the fields that it is read from, if it stands for fields.
     pub(super) marks: Marks,
+    pub(super) traits: Traits,
+}
+
+bitflags::bitflags! {
+    /// What the look-up of names must know about a few properties.
+    #[derive(Clone, Copy)]
+    pub(super) struct Traits: u8 {
+        /// An offset, a count or a size of a partition, which each half of an exchange has for itself.
+        const PARTITION_FIGURE = 1;
+        /// The size of the whole message, which is easily taken for that of a row.
+        const MESSAGE_SIZE = 1 << 1;
+        /// The size of a row.
+        const ROW_SIZE = 1 << 2;
+        /// Messages have the field with its alias at several levels, so the top-level one is easily taken for all.
+        const FIELD_AT_SEVERAL_LEVELS = 1 << 3;
+        /// The field with its alias has another type, and most messages have it in an array, as they have host names.
+        const FIELD_MOSTLY_NESTED = 1 << 4;
+    }
 }
 
 /// Reads the values of a property. It also gives its level.
@@ -135,6 +153,7 @@ impl Property {
             has_differing_values: false,
             needs,
             marks: Marks::empty(),
+            traits: Traits::empty(),
         }
     }
 

@@ -6,7 +6,7 @@ use super::getters::{
     flag, groups, is_unanswered, key, latency, own_error, own_group, own_partition, own_topic, packets,
     partition_error, partition_numbers, port, produce_error, record_count, sent, source, topics, version,
 };
-use super::{Level, Need, Origin, Property};
+use super::{Level, Need, Origin, Property, Traits};
 use crate::capture::Message;
 use crate::inspect::values::{Datum, Symbols, Type, Unit};
 use crate::protocol::layout::{Marks, builtin};
@@ -132,6 +132,7 @@ fn subjects() -> Vec<Property> {
         )
         .of(Origin::ErrorCodes)
         .or(&["error_code"])
+        .with(Traits::FIELD_AT_SEVERAL_LEVELS)
         .none_if_zero(),
         message(&["first_error"], symbol("error"), "the first that is not 0", first_error)
             .of(Origin::ErrorCodes)
@@ -199,7 +200,9 @@ fn exchanges() -> Vec<Property> {
 
 fn sizes_and_times() -> Vec<Property> {
     vec![
-        message(&["size"], NUMBER, "size with the size field", |one| Datum::integer(one.size)).quantity(),
+        message(&["size"], NUMBER, "size with the size field", |one| Datum::integer(one.size))
+            .quantity()
+            .with(Traits::MESSAGE_SIZE),
         message(&["size_field", "kafka.len"], NUMBER, "size without it", |one| {
             Datum::integer(one.size.checked_sub(if one.frame.sized { 4 } else { 0 })?)
         })
@@ -251,6 +254,7 @@ fn ends() -> Vec<Property> {
             Several(Level::Message, |row, accept| both_ends(row).any(|end| accept(Datum::Endpoint(end))))
         })
         .or(&["host"])
+        .with(Traits::FIELD_MOSTLY_NESTED)
         .differing(),
         Property::new(&["tcp_port", "tcp.port"], NUMBER, "ports of both ends", {
             Several(Level::Message, |row, accept| {
@@ -285,10 +289,12 @@ fn ends() -> Vec<Property> {
 }
 
 fn partitions() -> Vec<Property> {
-    let number = |names, about, get| Property::new(names, NUMBER, about, Partition(get));
+    let figure = |names, about, get| {
+        Property::new(names, NUMBER, about, Partition(get)).with(Traits::PARTITION_FIGURE)
+    };
     vec![
         Property::new(&["partition.topic"], Type::Topic, "topic of a partition", Partition(own_topic)),
-        number(&["partition.index"], "its number", own_partition),
+        Property::new(&["partition.index"], NUMBER, "its number", Partition(own_partition)),
         Property::new(&["partition.error"], symbol("error"), "its error", Partition(partition_error))
             .of(Origin::ErrorCodes)
             .none_if_zero(),
@@ -307,51 +313,52 @@ fn partitions() -> Vec<Property> {
         )
         .of(Origin::ErrorCodes)
         .none_if_zero(),
-        number(&["partition.offset"], "offset to fetch, committed offset, or first appended offset", |at| {
+        figure(&["partition.offset"], "offset to fetch, committed offset, or first appended offset", |at| {
             Datum::integer(at.partition().offset?)
         })
         .of(Origin::Field(Role::Offset)),
-        number(&["partition.high_watermark"], "offset up to which it is replicated", |at| {
+        figure(&["partition.high_watermark"], "offset up to which it is replicated", |at| {
             Datum::integer(at.partition().high_watermark?)
         })
         .of(Origin::Field(Role::HighWatermark))
         .or(&["high_watermark"]),
-        number(&["partition.last_stable_offset"], "offset up to which all transactions are complete", |at| {
+        figure(&["partition.last_stable_offset"], "offset up to which all transactions are complete", |at| {
             Datum::integer(at.partition().last_stable_offset?)
         })
         .of(Origin::Field(Role::LastStableOffset))
         .or(&["last_stable_offset"]),
-        number(&["partition.log_start_offset"], "its first offset", |at| {
+        figure(&["partition.log_start_offset"], "its first offset", |at| {
             Datum::integer(at.partition().log_start_offset?)
         })
         .of(Origin::Field(Role::LogStartOffset))
         .or(&["log_start_offset"]),
-        number(&["partition.first_record_offset"], "offset of its first batch in a response", |at| {
+        figure(&["partition.first_record_offset"], "offset of its first batch in a response", |at| {
             Datum::integer(at.partition().first_offset?)
         })
         .or(&["first_record_offset"]),
-        number(
+        figure(
             &["partition.position"],
             "`partition.offset`, or else `partition.first_record_offset`",
             |at| Datum::integer(at.partition().offset.or(at.partition().first_offset)?),
         )
         .of(Origin::Offsets),
-        number(&["partition.batches"], "number of its batches", |at| {
+        figure(&["partition.batches"], "number of its batches", |at| {
             Datum::integer(at.partition().counted()?.count)
         })
         .of(Origin::Records)
         .or(&["batches"])
         .quantity(),
-        number(&["partition.records"], "number of its records", |at| {
+        figure(&["partition.records"], "number of its records", |at| {
             Datum::integer(at.partition().counted().filter(|batches| batches.uncounted == 0)?.records)
         })
         .of(Origin::Records)
         .quantity(),
-        number(&["partition.record_bytes"], "size of its batches", |at| {
+        figure(&["partition.record_bytes"], "size of its batches", |at| {
             Datum::integer(at.partition().batches?.bytes)
         })
         .of(Origin::Records)
-        .quantity(),
+        .quantity()
+        .with(Traits::ROW_SIZE),
     ]
 }
 
@@ -455,6 +462,7 @@ fn records() -> Vec<Property> {
             .quantity(),
         number(&["record.value_size"], "size of its value", |record| record.size(builtin::VALUE))
             .or(&["value_size"])
+            .with(Traits::ROW_SIZE)
             .quantity(),
         Property::new(&["record.headers", "record.header"], Type::Bytes, "its headers", Getter::Headers)
             .or(&["headers"]),
@@ -527,6 +535,10 @@ impl Property {
 
     fn needs(self, needs: Need) -> Property {
         Property { needs, ..self }
+    }
+
+    fn with(self, traits: Traits) -> Property {
+        Property { traits: self.traits | traits, ..self }
     }
 
     fn marked(self, marks: Marks) -> Property {
