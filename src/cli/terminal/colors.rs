@@ -1,25 +1,21 @@
 //! Whether a stream gets colors, by the conventions for environment variables.
 
 use std::env;
-use std::ffi::OsString;
 use std::io::IsTerminal;
 
 /// Whether to use colors on a stream, unless an option says so.
 pub fn has_colors(stream: &impl IsTerminal) -> bool {
-    let is_on = |name| variable(name).is_some_and(|value| value != "0" && value != "false");
-    let force = if variable("FORCE_COLOR").is_some() { "FORCE_COLOR" } else { "CLICOLOR_FORCE" };
-    if is_on(force) {
+    if is_forced() {
         return true;
     }
-    let is_off = variable("NO_COLOR").is_some() || variable("CLICOLOR").is_some_and(|value| value == "0");
-    if is_off || !stream.is_terminal() || !enable_escape_sequences() {
-        return false;
-    }
-    match variable("TERM") {
-        Some(term) => term != "dumb",
-        // The consoles of Windows do not set it.
-        None => cfg!(windows) || variable("COLORTERM").is_some() || is_on("CLICOLOR"),
-    }
+    let is_off = anstyle_query::no_color() || anstyle_query::clicolor() == Some(false);
+    !is_off && stream.is_terminal() && anstyle_query::term_supports_color() && enable_escape_sequences()
+}
+
+/// `anstyle_query` lacks `FORCE_COLOR`, and takes `CLICOLOR_FORCE=0` for on.
+fn is_forced() -> bool {
+    let mut values = ["FORCE_COLOR", "CLICOLOR_FORCE"].into_iter().filter_map(env::var_os);
+    values.find(|value| !value.is_empty()).is_some_and(|value| value != "0" && value != "false")
 }
 
 /// Turns on virtual terminal processing, without which the classic console prints escape sequences as text. Returns
@@ -33,9 +29,4 @@ pub fn enable_escape_sequences() -> bool {
 #[cfg(not(windows))]
 pub fn enable_escape_sequences() -> bool {
     true
-}
-
-/// The value of a variable. An empty one counts as unset.
-fn variable(name: &str) -> Option<OsString> {
-    env::var_os(name).filter(|value| !value.is_empty())
 }
