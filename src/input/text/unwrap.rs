@@ -8,11 +8,13 @@
 mod csv;
 mod excerpts;
 mod json;
+mod logfmt;
 mod order;
 mod prefix;
 mod prompt;
 mod record;
 mod time;
+mod truncated_json;
 mod wrapping;
 
 use std::borrow::Cow;

@@ -1,5 +1,9 @@
 //! Logs that were exported as a table, with commas, semicolons or tabs between the columns.
 
+use std::borrow::Cow;
+
+use csv_core::{ReadFieldResult, Reader, ReaderBuilder, Terminator};
+
 use super::record::{self, Field};
 use super::time::{self, has_shape};
 use super::{Line, head};
@@ -9,13 +13,6 @@ use crate::input::text::limits::Room;
 struct Header {
     separator: char,
     names: Vec<String>,
-}
-
-/// The cells of a row, as far as its lines have been read.
-struct Row {
-    separator: char,
-    cells: Vec<String>,
-    is_in_quotes: bool,
 }
 
 /// Replaces the rows of a table by their messages. Returns whether there was one.
@@ -28,8 +25,8 @@ pub(super) fn unquote(lines: &mut Vec<Line<'_>>, room: &mut Room) -> bool {
         .or_else(|| first().find_map(|(index, line)| Some((index, Header::for_row(&line.text)?))));
     let Some((start, header)) = table else { return false };
     // Separators in quotes count too, so this is the most that the cells can take.
-    let cells = lines[start..].iter().map(|line| line.text.matches(header.separator).count() + 1).sum();
-    if !room.take_fields(cells, 0) {
+    let most = lines[start..].iter().map(|line| line.text.matches(header.separator).count() + 1).sum();
+    if !room.take_fields(most, 0) {
         return false;
     }
     let mut rows = lines.split_off(start).into_iter().peekable();
@@ -37,16 +34,11 @@ pub(super) fn unquote(lines: &mut Vec<Line<'_>>, room: &mut Room) -> bool {
         lines.pop();
     }
     let mut is_changed = !header.names.is_empty();
+    let mut reader = reader(header.separator);
     while let Some(mut line) = rows.next() {
-        let mut row = Row::of(&line.text, header.separator);
         // The row of a cut line never ends.
-        while row.is_in_quotes
-            && let Some(next) = rows.next_if(|next| !begins_row(&next.text, header.separator))
-        {
-            row.read("\n");
-            row.read(&next.text);
-        }
-        let fields = header.fields(row);
+        let next_line = || Some(rows.next_if(|next| !begins_row(&next.text, header.separator))?.text);
+        let fields = header.fields(cells(&mut reader, &line.text, next_line));
         if let Some(message) = record::message(&fields) {
             line.text = "".into();
             record::push_lines(line, fields, Some(message), lines, room);
@@ -73,14 +65,17 @@ impl Header {
         let is_name = |name: &String| name.chars().all(|c| c.is_alphanumeric() || " _@.-()[]".contains(c));
         let is_message =
             |name: &String| record::is_message_name(name.trim().rsplit('.').next().unwrap_or(name));
-        if head(text) != text {
+        // A reader takes some microseconds to build, and most texts have no such name.
+        if head(text) != text || !text.split(|c: char| ",;\t\". ".contains(c)).any(record::is_message_name) {
             return None;
         }
         [',', ';', '\t'].into_iter().find_map(|separator| {
-            let names = Row::of(text, separator).cells;
             // A single word is more likely the title of a dump.
-            let is_table = names.len() > 1 || text.starts_with('"');
-            let is_header = is_table && names.iter().all(is_name) && names.iter().any(is_message);
+            if !text.contains(separator) && !text.starts_with('"') {
+                return None;
+            }
+            let names = cells(&mut reader(separator), text, || None);
+            let is_header = names.iter().all(is_name) && names.iter().any(is_message);
             is_header.then_some(Header { separator, names })
         })
     }
@@ -91,8 +86,7 @@ impl Header {
         Some(Header { separator, names: Vec::new() })
     }
 
-    fn fields(&self, row: Row) -> Vec<Field> {
-        let mut cells = row.cells;
+    fn fields(&self, mut cells: Vec<String>) -> Vec<Field> {
         // Simple exports do not quote the last column.
         if !self.names.is_empty() && cells.len() > self.names.len() {
             let last = cells.split_off(self.names.len() - 1).join(&self.separator.to_string());
@@ -107,23 +101,40 @@ impl Header {
     }
 }
 
-impl Row {
-    fn of(text: &str, separator: char) -> Row {
-        let mut row = Row { separator, cells: vec![String::new()], is_in_quotes: false };
-        row.read(text);
-        row
-    }
+fn reader(separator: char) -> Reader {
+    ReaderBuilder::new().delimiter(separator as u8).terminator(Terminator::Any(b'\n')).build()
+}
 
-    fn read(&mut self, text: &str) {
-        let mut characters = text.chars().peekable();
-        while let Some(c) = characters.next() {
-            let cell = self.cells.last_mut().expect("a row begins with a cell");
-            match c {
-                '"' if self.is_in_quotes && characters.next_if_eq(&'"').is_some() => cell.push('"'),
-                '"' if self.is_in_quotes || cell.is_empty() => self.is_in_quotes = !self.is_in_quotes,
-                _ if c == self.separator && !self.is_in_quotes => self.cells.push(String::new()),
-                _ => cell.push(c),
-            }
+/// The cells of a row. If a line ends within quotes, the row goes on in the next one.
+fn cells<'a>(
+    reader: &mut Reader,
+    line: &str,
+    mut next_line: impl FnMut() -> Option<Cow<'a, str>>,
+) -> Vec<String> {
+    reader.reset();
+    let mut cells = vec![String::new()];
+    // The reader skips an empty line, and would wait for the next one.
+    let mut is_open = !line.is_empty() && read_line(reader, line, &mut cells);
+    while is_open && let Some(line) = next_line() {
+        is_open = read_line(reader, &line, &mut cells);
+    }
+    cells
+}
+
+/// Adds a line to the cells of its row. Returns whether it ends within quotes.
+fn read_line(reader: &mut Reader, line: &str, cells: &mut Vec<String>) -> bool {
+    let input = [line, "\n"].concat();
+    let mut rest = input.as_bytes();
+    let mut output = vec![0; input.len()];
+    loop {
+        let (result, read, written) = reader.read_field(rest, &mut output);
+        rest = &rest[read..];
+        let cell = cells.last_mut().expect("a row begins with a cell");
+        cell.push_str(&String::from_utf8_lossy(&output[..written]));
+        match result {
+            ReadFieldResult::Field { record_end: false } => cells.push(String::new()),
+            ReadFieldResult::Field { record_end: true } | ReadFieldResult::End => return false,
+            ReadFieldResult::InputEmpty | ReadFieldResult::OutputFull => return true,
         }
     }
 }

@@ -1,15 +1,22 @@
 //! Logs in JSON and in logfmt (`level=debug msg="…"`): a record in each line, or a document with many.
 //!
 //! Services nest their records in many ways. Here, each element of an array is a record, and all objects
-//! within it are its fields. serde_json cannot do this job: records need their positions, and lines that are
-//! cut still count.
+//! within it are its fields.
 
+use std::fmt;
+
+use serde::Deserializer;
+use serde::de::{MapAccess, SeqAccess, Visitor};
+use serde_json::value::RawValue;
+
+use super::logfmt::{self, is_logfmt, quoted_length};
 use super::record::{self, Field};
+use super::truncated_json::ValidStart;
 use super::{Line, head};
 use crate::input::text::limits::Room;
 use crate::input::text::place::PlacedError;
 
-/// The maximum nesting. The text from there on stays as it is.
+/// The maximum nesting. A value at that depth is one field.
 const MAX_DEPTH: usize = 32;
 
 /// A record with its position in the text that is parsed.
@@ -18,12 +25,14 @@ struct Record {
     fields: Vec<Field>,
 }
 
-struct Parser<'t> {
-    text: &'t str,
-    rest: &'t str,
+/// The records in a text.
+struct Parsed<'t> {
     /// In the order of their starts.
     records: Vec<Record>,
-    room: &'t mut Room,
+    /// The text before and after them.
+    before: &'t str,
+    rest: &'t str,
+    is_complete: bool,
 }
 
 /// Replaces records by their messages. Returns whether there were any.
@@ -74,15 +83,15 @@ fn unquote_document<'a>(
             &joined
         }
     };
-    let Some((before, parser, is_complete)) = parse(text, room) else { return false };
+    let Some(Parsed { records, mut before, rest, is_complete }) = parse(text, room) else { return false };
     let has_usual_name = |found: &Record| {
         found.fields.iter().any(|field| field.text.is_some() && record::is_message_name(field.name()))
     };
     // The text before an object is its message, unless the object says otherwise.
-    let has_messages = before.is_empty() || parser.records.iter().any(has_usual_name);
+    let has_messages = before.is_empty() || records.iter().any(has_usual_name);
     let message = |found: &Record| if has_messages { record::message(&found.fields) } else { None };
-    let messages: Vec<Option<usize>> = parser.records.iter().map(message).collect();
-    let is_invalid = !is_complete && !parser.rest.is_empty();
+    let messages: Vec<Option<usize>> = records.iter().map(message).collect();
+    let is_invalid = !is_complete && !rest.is_empty();
     if messages.iter().all(Option::is_none) && (before.is_empty() || is_invalid) {
         return false;
     }
@@ -105,22 +114,21 @@ fn unquote_document<'a>(
         }
     };
     let is_export = messages.iter().flatten().count() > 1;
-    let mut before = before;
-    for (Record { at, fields }, message) in parser.records.into_iter().zip(messages) {
+    for (Record { at, fields }, message) in records.into_iter().zip(messages) {
         if fields.iter().any(|field| field.path == "MESSAGE" && field.literal == "null") {
             let note = "journalctl omitted long lines, starting here; export the log again with --all";
             add_note(notes, place(at, "").at, note);
         } else if message.is_some() || !before.is_empty() || fields.iter().any(Field::may_be_bytes) {
-            record::push_lines(place(at, std::mem::take(&mut before)), fields, message, lines, parser.room);
+            record::push_lines(place(at, std::mem::take(&mut before)), fields, message, lines, room);
         }
     }
-    let end = text.len() - parser.rest.len();
+    let end = text.len() - rest.len();
     if is_export && !is_complete && text.trim_start().starts_with(['[', '{']) && !is_single_record(text) {
         let note =
             "this export is truncated or is not valid JSON from here on, so later lines may be missing";
         add_note(notes, place(end, "").at, note);
     }
-    for rest in parser.rest.trim_start_matches([',', ' ']).lines() {
+    for rest in rest.trim_start_matches([',', ' ']).lines() {
         lines.push(place(end, rest));
     }
     true
@@ -139,33 +147,41 @@ fn is_single_record(text: &str) -> bool {
     outer.split('"').any(record::is_message_name)
 }
 
-/// Parses the structure in a text. Returns the text before it, the result, and whether it has reached its
-/// end.
-fn parse<'t>(text: &'t str, room: &'t mut Room) -> Option<(&'t str, Parser<'t>, bool)> {
+/// Parses the structure in a text.
+fn parse<'t>(text: &'t str, room: &mut Room) -> Option<Parsed<'t>> {
     /// After other text, a shorter object can be the characters of a dump.
     const MIN_OBJECT: usize = 40;
     let start = text.trim_start();
-    let mut parser = Parser { text, rest: start, records: vec![Record { at: 0, fields: Vec::new() }], room };
     let inner = start.trim_start_matches(['[', '{', ' ', '\t', '\n']);
     let opening = &start[..start.len() - inner.len()];
     let has_key = quoted_length(inner).is_some_and(|length| inner[length..].trim_start().starts_with(':'));
-    let mut before = "";
-    let end = if has_key && opening.is_empty() {
+    if has_key && opening.is_empty() {
         // A line that was picked from an indented document.
-        parser.members("", 0, 0)
-    } else if has_key || (opening.starts_with('[') && is_list_of_lines(inner)) {
-        parser.value("", 0, 0)
-    } else if is_logfmt(start) {
-        parser.pairs()
-    } else {
-        before = head(text).split_once("{\"")?.0;
-        parser.rest = &text[before.len()..];
-        if !is_log_prefix(before) || parser.rest.len() < MIN_OBJECT {
-            return None;
-        }
-        parser.value("", 0, 0)
-    };
-    Some((before, parser, end.is_some()))
+        return parse_json(text, &format!("{{{start}"), room);
+    }
+    if has_key || (opening.starts_with('[') && is_list_of_lines(inner)) {
+        return parse_json(text, start, room);
+    }
+    if is_logfmt(start) {
+        let (fields, rest) = logfmt::pairs(start, room);
+        return Some(Parsed { records: vec![Record { at: 0, fields }], before: "", rest, is_complete: true });
+    }
+    let before = head(text).split_once("{\"")?.0;
+    let object = &text[before.len()..];
+    if !is_log_prefix(before) || object.len() < MIN_OBJECT {
+        return None;
+    }
+    Some(Parsed { before, ..parse_json(text, object, room)? })
+}
+
+/// Parses the JSON in `source`, which has the same end as `text`.
+fn parse_json<'t>(text: &'t str, source: &str, room: &mut Room) -> Option<Parsed<'t>> {
+    let valid = ValidStart::of(source)?;
+    let records = vec![Record { at: 0, fields: Vec::new() }];
+    let mut flattener = Flattener { json: &valid.json, source, text_length: text.len(), records, room };
+    flattener.value(&valid.json, "", 0, 0);
+    let rest = &text[text.len() - (source.len() - valid.length)..];
+    Some(Parsed { records: flattener.records, before: "", rest, is_complete: valid.is_complete })
 }
 
 /// Whether the text before an object is not within a string or a comment.
@@ -178,166 +194,98 @@ fn is_list_of_lines(text: &str) -> bool {
     text.starts_with('"') && (super::prefix::level(text).is_some() || super::time::last(head(text)).is_some())
 }
 
-/// Whether a line begins with a pair of a name and a value, and has a message in quotes.
-fn is_logfmt(text: &str) -> bool {
-    let is_of_name = |c: char| c.is_ascii_alphanumeric() || "_.@".contains(c);
-    let is_message = |(at, _): (usize, &str)| {
-        let name = text[..at].rsplit(' ').next().unwrap_or_default();
-        record::is_message_name(name) && text[at + 1..].starts_with(['"', '\''])
-    };
-    let rest = text.trim_start_matches(is_of_name);
-    rest.len() < text.len() && rest.starts_with('=') && head(text).match_indices('=').skip(1).any(is_message)
+/// Collects the records and fields of valid JSON, as long as there is room.
+struct Flattener<'t> {
+    json: &'t str,
+    /// What it was made of, for the values as they are written.
+    source: &'t str,
+    /// The length of the text that the positions of records refer to.
+    text_length: usize,
+    records: Vec<Record>,
+    room: &'t mut Room,
 }
 
-/// The length of the string that a text begins with, if it has its end.
-fn quoted_length(text: &str) -> Option<usize> {
-    let bytes = text.as_bytes();
-    let quote = *bytes.first().filter(|quote| matches!(quote, b'"' | b'\''))?;
-    let mut at = 1;
-    while *bytes.get(at)? != quote {
-        at += if bytes[at] == b'\\' { 2 } else { 1 };
-    }
-    Some(at + 1)
-}
-
-/// The text in a string, given without its quotes. `None` if it has binary data, which is a notation of its
-/// own.
-fn unescape(content: &str, is_cut: bool) -> Option<String> {
-    let mut text = String::with_capacity(content.len());
-    let mut rest = content;
-    while let Some((plain, escape)) = rest.split_once('\\') {
-        text.push_str(plain);
-        let (character, length) = match escape.as_bytes() {
-            [sign @ (b'"' | b'\'' | b'\\' | b'/'), ..] => (char::from(*sign), 1),
-            [b'n', ..] => ('\n', 1),
-            [b'r', ..] => ('\r', 1),
-            [b't', ..] => ('\t', 1),
-            [b'u', _, _, _, _, ..] => {
-                let code = u32::from_str_radix(escape.get(1..5)?, 16).ok()?;
-                (char::from_u32(code).unwrap_or(char::REPLACEMENT_CHARACTER), 5)
-            }
-            [] | [b'u', ..] if is_cut => return Some(text),
-            _ => return None,
-        };
-        if character.is_ascii_control() && !matches!(character, '\n' | '\r' | '\t' | '\x1b') {
-            return None;
+impl Flattener<'_> {
+    /// Adds a value, which is a slice of the JSON, to the record with this index.
+    fn value(&mut self, value: &str, path: &str, record: usize, depth: usize) {
+        let first_element = value.strip_prefix('[').and_then(|rest| rest.trim_start().chars().next());
+        if depth >= MAX_DEPTH {
+            return self.field(value, path, record);
         }
-        text.push(character);
-        rest = &escape[length..];
-    }
-    Some(text + rest)
-}
-
-/// The methods return `None` where the text ends, is invalid or has no more room. `record` is the index of the one that gets
-/// the fields.
-impl Parser<'_> {
-    fn skip(&mut self, sign: char) -> bool {
-        let rest = self.rest.trim_start().strip_prefix(sign);
-        self.rest = rest.unwrap_or(self.rest);
-        rest.is_some()
-    }
-
-    fn value(&mut self, path: &str, record: usize, depth: usize) -> Option<()> {
-        self.rest = self.rest.trim_start();
-        if depth > MAX_DEPTH {
-            None
-        } else if self.skip('{') {
-            self.members(path, record, depth + 1)?;
-            self.skip('}').then_some(())
-        } else if self
-            .rest
-            .strip_prefix('[')
-            .is_some_and(|rest| rest.trim_start().starts_with(['{', '[', '"']))
-        {
-            self.elements(path, record, depth + 1)
-        } else if self.rest.starts_with(|c: char| c.is_ascii_digit() || "\"[-".contains(c))
-            || ["true", "false", "null"].iter().any(|word| self.rest.starts_with(word))
-        {
-            self.scalar(path, record, &[',', '}', ']', '\n', ' '])
-        } else {
-            None
-        }
-    }
-
-    fn members(&mut self, path: &str, record: usize, depth: usize) -> Option<()> {
-        let outer = path.rsplit('.').next().unwrap_or_default();
-        loop {
-            self.rest = self.rest.trim_start();
-            if self.rest.is_empty() || self.rest.starts_with('}') {
-                return Some(());
+        match first_element {
+            None if value.starts_with('{') => {
+                let outer = path.rsplit('.').next().unwrap_or_default();
+                for_each_item(value, &mut |key, member| {
+                    let name = head(key.trim_matches('"'));
+                    let path = if outer.is_empty() { name.to_owned() } else { format!("{outer}.{name}") };
+                    self.value(member, &path, record, depth + 1);
+                });
             }
-            let (key, rest) = self.rest.split_at(quoted_length(self.rest)?);
-            self.rest = rest.trim_start().strip_prefix(':')?;
-            let name = head(&key[1..key.len() - 1]);
-            self.value(
-                &if outer.is_empty() { name.to_owned() } else { format!("{outer}.{name}") },
-                record,
-                depth,
-            )?;
-            self.skip(',');
-        }
-    }
-
-    fn elements(&mut self, path: &str, record: usize, depth: usize) -> Option<()> {
-        self.skip('[');
-        // The strings in an element are its fields, such as Loki's pair of a time and a line. So are those of
-        // a field.
-        let has_fields = depth > 1 && self.rest.trim_start().starts_with('"');
-        while !self.skip(']') {
-            self.rest = self.rest.trim_start();
-            if self.rest.is_empty() || self.rest.starts_with([',', '}']) {
-                return None;
+            // The strings in an element are its fields, such as Loki's pair of a time and a line. So are those of a field.
+            Some('"') if depth > 0 => {
+                for_each_item(value, &mut |_, element| self.value(element, path, record, depth + 1));
             }
-            if has_fields {
-                self.value(path, record, depth)?;
-            } else {
-                if !self.room.take_lines(1) {
-                    return None;
+            Some('{' | '[' | '"') => for_each_item(value, &mut |_, element| {
+                if self.room.take_lines(1) {
+                    let at = self.text_length - (self.source.len() - self.start_of(element));
+                    self.records.push(Record { at, fields: Vec::new() });
+                    self.value(element, "", self.records.len() - 1, depth + 1);
                 }
-                self.records.push(Record { at: self.text.len() - self.rest.len(), fields: Vec::new() });
-                self.value("", self.records.len() - 1, depth)?;
-            }
-            self.skip(',');
+            }),
+            _ => self.field(value, path, record),
         }
-        Some(())
     }
 
-    /// Reads a string, a list of numbers, or a word up to one of `ends`.
-    fn scalar(&mut self, path: &str, record: usize, ends: &[char]) -> Option<()> {
+    /// Adds a string, a list of numbers or a word.
+    fn field(&mut self, value: &str, path: &str, record: usize) {
         if !self.room.take_fields(1, path.len()) {
-            return None;
+            return;
         }
-        let is_string = self.rest.starts_with(['"', '\'']);
-        let length = if is_string {
-            quoted_length(self.rest)
-        } else if self.rest.starts_with('[') {
-            self.rest.find(']').map(|end| end + 1)
-        } else {
-            Some(self.rest.find(ends).unwrap_or(self.rest.len()))
-        };
-        let (literal, rest) = self.rest.split_at(length.unwrap_or(self.rest.len()));
-        self.rest = rest;
-        let text = match length {
-            Some(length) if is_string => unescape(&literal[1..length - 1], false),
-            None if is_string => unescape(&literal[1..], true),
+        let text = match value.chars().next() {
+            Some('"') => record::text_in(value),
             // journalctl prints a line with colors as a list of bytes.
             _ if path == "MESSAGE" => {
-                serde_json::from_str(literal).ok().and_then(|list| String::from_utf8(list).ok())
+                serde_json::from_str(value).ok().and_then(|list| String::from_utf8(list).ok())
             }
             _ => None,
         };
-        let field = Field { path: path.to_owned(), literal: literal.trim_end().to_owned(), text };
-        self.records[record].fields.push(field);
-        length.map(|_| ())
+        // The source lacks what was added to close a truncated value.
+        let written = &self.source[self.start_of(value)..];
+        let literal = if written.starts_with(value) { value } else { written.trim_end() };
+        self.records[record].fields.push(Field { path: path.to_owned(), literal: literal.to_owned(), text });
     }
 
-    fn pairs(&mut self) -> Option<()> {
-        while let Some((name, rest)) = self.rest.split_once('=')
-            && !name.trim_start().contains(' ')
-        {
-            self.rest = rest;
-            self.scalar(name.trim_start(), 0, &[' '])?;
+    fn start_of(&self, value: &str) -> usize {
+        (value.as_ptr().addr() - self.json.as_ptr().addr()).min(self.source.len())
+    }
+}
+
+/// Passes on the members of an object with their keys, or the elements of an array, as they are written.
+fn for_each_item(json: &str, receive: &mut dyn FnMut(&str, &str)) {
+    // It is known to be valid.
+    _ = serde_json::Deserializer::from_str(json).deserialize_any(Items(receive));
+}
+
+struct Items<'r>(&'r mut dyn FnMut(&str, &str));
+
+impl<'de> Visitor<'de> for Items<'_> {
+    type Value = ();
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("an object or an array")
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut members: A) -> Result<(), A::Error> {
+        while let Some((key, value)) = members.next_entry::<&RawValue, &RawValue>()? {
+            self.0(key.get(), value.get());
         }
-        Some(())
+        Ok(())
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(self, mut elements: A) -> Result<(), A::Error> {
+        while let Some(element) = elements.next_element::<&RawValue>()? {
+            self.0("", element.get());
+        }
+        Ok(())
     }
 }

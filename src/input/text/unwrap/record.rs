@@ -90,6 +90,12 @@ impl Field {
     }
 }
 
+/// The text in a JSON string. `None` if it has binary data, which is a notation of its own.
+pub(super) fn text_in(json: &str) -> Option<String> {
+    let is_binary = |c: char| c.is_ascii_control() && !matches!(c, '\n' | '\r' | '\t' | '\x1b');
+    serde_json::from_str(json).ok().filter(|text: &String| !text.contains(is_binary))
+}
+
 /// Whether a name is usual for the field with the message.
 pub(super) fn is_message_name(name: &str) -> bool {
     MESSAGES.iter().any(|known| name.eq_ignore_ascii_case(known))

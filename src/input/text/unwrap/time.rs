@@ -1,9 +1,13 @@
 //! The times in logs. A time without a zone counts as UTC.
 
-use jiff::civil::Date;
+use jiff::fmt::temporal::Pieces;
+use jiff::tz::Offset;
 
 const SECOND: u64 = 1_000_000;
 pub(super) const DAY: u64 = 86_400 * SECOND;
+
+/// The shapes of the offsets from UTC.
+const ZONES: [&str; 5] = ["Z", "+00:00", "-00:00", "+0000", "-0000"];
 
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub(super) struct LogTime {
@@ -17,25 +21,23 @@ pub(super) struct LogTime {
 /// fraction. Also returns its length.
 pub(super) fn at_start(text: &str) -> Option<(LogTime, usize)> {
     let has_date = has_shape(text, "0000-00-00T") || has_shape(text, "0000-00-00 ");
-    let (day, clock) = if has_date { (date(text)?, &text[11..]) } else { (0, text) };
+    let (date, clock) = if has_date { (&text[..10], &text[11..]) } else { ("1970-01-01", text) };
     if !has_shape(clock, "00:00:00") {
         return None;
     }
+    // jiff parses only whole texts, so the end has to be found here.
+    let fraction = clock[8..].strip_prefix(['.', ',']).map_or("", digits);
+    let has_fraction = !fraction.is_empty();
+    let mut end = if has_fraction { 9 + fraction.len() } else { 8 };
+    end += ZONES.iter().find(|zone| has_shape(&clock[end..], zone)).map_or(0, |zone| zone.len());
     // Java's TLS library prints the first hour of a day as 24, with the date of that day.
-    let hour = number(&clock[..2])? % 24;
-    let seconds = hour * 3600 + number(&clock[3..5])? * 60 + number(&clock[6..8])?;
-    let mut micros = day + seconds * SECOND;
-    let mut rest = &clock[8..];
-    let fraction = rest.strip_prefix(['.', ',']).map_or("", digits);
-    if !fraction.is_empty() {
-        micros += micros_of(fraction)?;
-        rest = &rest[1 + fraction.len()..];
-    }
-    if let Some((minutes, length)) = zone(rest) {
-        micros = micros.checked_add_signed(-minutes * 60 * SECOND as i64)?;
-        rest = &rest[length..];
-    }
-    Some((LogTime { micros, has_fraction: !fraction.is_empty() }, text.len() - rest.len()))
+    let hour = if clock.starts_with("24") { "00" } else { &clock[..2] };
+    let written = [date, "T", hour, &clock[2..end]].concat();
+    let pieces = Pieces::parse(&written).ok()?;
+    let offset = pieces.to_numeric_offset().unwrap_or(Offset::UTC);
+    let time = offset.to_timestamp(pieces.date().to_datetime(pieces.time()?)).ok()?;
+    let micros = time.as_microsecond().try_into().ok()?;
+    Some((LogTime { micros, has_fraction }, text.len() - clock.len() + end))
 }
 
 /// The last time in a prefix, since that of the program follows those of collectors.
@@ -69,7 +71,7 @@ pub(super) fn of_number(text: &str) -> Option<LogTime> {
     }
     let (seconds, finer) = whole.split_at(10);
     let fraction = if finer.is_empty() { fraction } else { finer };
-    let micros = number(seconds)? * SECOND + micros_of(fraction).unwrap_or(0);
+    let micros = format!("{seconds}{fraction:0<6.6}").parse().ok()?;
     Some(LogTime { micros, has_fraction: !fraction.is_empty() })
 }
 
@@ -94,33 +96,6 @@ pub(super) fn has_shape(text: &str, shape: &str) -> bool {
     text.len() >= shape.len() && text.bytes().zip(shape.bytes()).all(fits)
 }
 
-/// The start of the day that a text begins with.
-fn date(text: &str) -> Option<u64> {
-    let date =
-        Date::new(text[..4].parse().ok()?, text[5..7].parse().ok()?, text[8..10].parse().ok()?).ok()?;
-    date.duration_since(Date::constant(1970, 1, 1)).as_micros().try_into().ok()
-}
-
-/// The offset from UTC in minutes, and the length of its text.
-fn zone(text: &str) -> Option<(i64, usize)> {
-    if text.starts_with('Z') {
-        return Some((0, 1));
-    }
-    let offset = text.strip_prefix(['+', '-'])?;
-    let length = ["00:00", "0000"].into_iter().find(|shape| has_shape(offset, shape))?.len();
-    let minutes = (number(&offset[..2])? * 60 + number(&offset[length - 2..length])?) as i64;
-    Some((if text.starts_with('-') { -minutes } else { minutes }, 1 + length))
-}
-
 fn digits(text: &str) -> &str {
     &text[..text.bytes().take_while(u8::is_ascii_digit).count()]
-}
-
-fn number(digits: &str) -> Option<u64> {
-    digits.parse().ok()
-}
-
-fn micros_of(fraction: &str) -> Option<u64> {
-    let known = &fraction[..fraction.len().min(6)];
-    Some(number(known)? * 10_u64.pow(6 - known.len() as u32))
 }
