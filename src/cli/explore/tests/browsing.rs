@@ -52,9 +52,9 @@ fn sorting_changes_only_the_order() {
         expected.sort_by_cached_key(|index| {
             let message = explorer.shared.lock().entry(*index).unwrap().message;
             match key {
-                Some(SortKey::Latency) => message.latency.map_or(1, |latency| -latency.last),
-                Some(SortKey::Size) => -(message.size as i64),
-                Some(SortKey::Time) => message.first.time.unwrap().0,
+                Some(SortKey::Latency) => message.facts.latency.map_or(1, |latency| -latency.last),
+                Some(SortKey::Size) => -(message.facts.size as i64),
+                Some(SortKey::Time) => message.facts.first.time.unwrap().0,
                 None => 0,
             }
         });
