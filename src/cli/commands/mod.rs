@@ -49,7 +49,7 @@ pub enum Command {
     Sample(sample::SampleArgs),
     /// Convert the output of --format json back to bytes
     Encode(encode::EncodeArgs),
-    /// Compare two messages field by field
+    /// Compare two messages or conversations field by field
     Diff(diff::DiffArgs),
     /// List messages, partitions or records, one per line
     List(list::ListArgs),
