@@ -22,6 +22,7 @@ mod columns;
 mod decoded;
 mod directions;
 mod dump;
+mod encoding;
 mod exports;
 mod field_table;
 pub mod language;
@@ -48,6 +49,7 @@ use std::borrow::Cow;
 use std::fmt;
 
 use crate::support::budget::Budget;
+use crate::support::text_file;
 pub use decoded::{Content, Decoded, Dump, HEX, concatenate, join};
 use limits::TextLimits;
 pub use logs::NO_SOCKETS;
@@ -165,11 +167,13 @@ fn read_with(
     budget: &Budget,
     read: fn(&str, TextLimits) -> Result<Decoded, TextError>,
 ) -> Result<Option<Decoded>, TextError> {
+    encoding::check_mark(input)?;
     match plain::text(input) {
         Some(text) if !text.is_empty() => {
             let text = with_line_feeds(text);
             field_table::refuse(&text)?;
-            printouts::name(&text, read(&text, TextLimits::of(budget))).map(Some)
+            let result = printouts::name(&text, read(&text, TextLimits::of(budget)));
+            encoding::check_stray_bytes(input, &text, result).map(Some)
         }
         _ => Ok(None),
     }
@@ -209,7 +213,7 @@ fn with_line_feeds(text: Cow<'_, str>) -> Cow<'_, str> {
 
 /// Whether an input is text, whether or not it represents bytes. The last character may be incomplete.
 pub fn is_text(input: &[u8]) -> bool {
-    !input.is_empty() && plain::text(input).is_some()
+    text_file::lacks_mark(input) || (!input.is_empty() && plain::text(input).is_some())
 }
 
 /// Reads the argument of `--hex`, as [`read`] does.

@@ -4,7 +4,7 @@
 //! - [`clauses`]: a text of several statements, for a line or for sentences.
 //! - [`escape`]: text from the input, made safe to print.
 //! - [`text`], [`quoted`]: numbers, strings and bytes as text.
-//! - [`text_file`]: text files in any encoding.
+//! - [`text_file`]: text files as editors, shells and chats leave them.
 //! - `output_file`: files that are written completely or not at all.
 
 pub mod budget;

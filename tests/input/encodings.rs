@@ -1,9 +1,12 @@
-//! Every kind of text file gives the same result in every encoding.
+//! Every kind of text file gives the same result in every accepted encoding, and names these if it has another.
 
 use std::fs;
 
 use super::serializers::produce;
+use crate::common;
 use crate::common::program::{Run, kdissect};
+
+const ACCEPTED: &str = "UTF-8, or as UTF-16 with a byte order mark";
 
 /// A text as editors, shells and chats change it.
 fn variants(text: &str) -> Vec<(&'static str, Vec<u8>)> {
@@ -14,7 +17,6 @@ fn variants(text: &str) -> Vec<(&'static str, Vec<u8>)> {
     vec![
         ("UTF-16LE", utf16(&windows, u16::to_le_bytes)),
         ("UTF-16BE", utf16(&windows, u16::to_be_bytes)),
-        ("UTF-16 without a mark", utf16(text, u16::to_le_bytes)),
         ("mark and CRLF", windows.into()),
         ("CR", text.replace('\n', "\r").into()),
         ("blank lines", format!("\n{}", text.replace('\n', " \n\n")).into()),
@@ -37,6 +39,13 @@ fn check(name: &str, text: &str, arguments: &str, input: &[u8], expected: &str) 
     assert!(original.0 == 0 && original.1.contains(expected), "{name}: {original:?}");
     for (variant, bytes) in variants(text) {
         assert_eq!(run(&bytes), original, "{name}, {variant}");
+    }
+    for unit in [u16::to_le_bytes, u16::to_be_bytes] {
+        let (status, output, errors) = run(&Vec::from_iter(text.encode_utf16().flat_map(unit)));
+        let all = common::folded(&format!("{output}{errors}"));
+        assert!(all.contains(ACCEPTED) && !output.contains(expected), "{name} without a mark: {all}");
+        // A capture is still listed without its keys.
+        assert!(status != 0 || name.ends_with(".keys"), "{name} without a mark");
     }
 }
 
@@ -82,6 +91,32 @@ fn files_of_a_broker() {
         ("quorum-state", "{\"leaderId\": 1,\n\"leaderEpoch\": 1042}"),
     ] {
         check(name, text, "{}", b"", "1042");
+    }
+}
+
+#[test]
+fn a_byte_that_is_not_utf8_is_an_error_only_inside_the_message() {
+    let frame = |client: &[u8]| {
+        [br"b'\x00\x00\x00\x0e\x00\x12\x00\x00\x00\x00\x00\x07\x00\x04", client, b"'\n"].concat()
+    };
+    let beside = [b"10:00:03 INFO gr\xf6\xdfe\n10:00:04 DEBUG sending ", &frame(b"cafe")[..]].concat();
+    let ran = kdissect(["-"]).run_with(&beside);
+    assert_eq!((ran.status, &*ran.errors), (0, ""));
+    assert!(String::from_utf8_lossy(&ran.bytes).contains("\"cafe\""));
+    for inside in [&frame(b"caf\xe9")[..], b"00 00 00 0e 00 12 00 00 00 00 00 07\xa000 04 63 61 66 65\n"] {
+        let ran = kdissect(["-"]).run_with(inside);
+        assert!(ran.status == 2 && ran.bytes.is_empty(), "{}", ran.errors);
+        assert!(common::folded(&ran.errors).contains(ACCEPTED), "{}", ran.errors);
+    }
+}
+
+#[test]
+fn utf16_without_a_mark_is_not_dumped() {
+    let bytes = Vec::from_iter("sasl.password=correct-horse\n".encode_utf16().flat_map(u16::to_le_bytes));
+    for arguments in [&["-"][..], &["--no-size", "-"], &["list", "-"], &["errors", "-"], &["encode", "-"]] {
+        let ran = kdissect(arguments).run_with(&bytes);
+        assert!(ran.status != 0 && ran.bytes.is_empty(), "{arguments:?}");
+        assert!(common::folded(&ran.errors).contains(ACCEPTED), "{arguments:?}: {}", ran.errors);
     }
 }
 

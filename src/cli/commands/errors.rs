@@ -78,6 +78,7 @@ fn explain(text: &str, account: &RunAccount) -> Result<ErrorText, Error> {
         "-" => error_messages::read(&sources::read(Path::new("-"))?.1),
         _ => error_messages::read(text.as_bytes()),
     };
+    let read = read.map_err(|error| Error(error.to_string()))?;
     if !read.explanations.is_empty() {
         return Ok(read);
     }

@@ -4,11 +4,14 @@ use crate::cli::account::RunAccount;
 use kdissect::input::text::TextError;
 use kdissect::inspect::error_text::ErrorText;
 use kdissect::protocol::schema::Definitions;
-use kdissect::support::text_file;
+use kdissect::support::text_file::{self, InvalidText};
 
-/// Reads the error messages in a text of any encoding.
-pub fn read(text: &[u8]) -> ErrorText {
-    ErrorText::read(&Definitions::embedded(), &text_file::plain(&text_file::decode_lossy(text)))
+/// Reads the error messages in a text.
+///
+/// # Errors
+/// If its encoding is not supported.
+pub fn read(text: &[u8]) -> Result<ErrorText, InvalidText> {
+    Ok(ErrorText::read(&Definitions::embedded(), &text_file::plain(&text_file::decode_lossy(text)?)))
 }
 
 /// Looks for error messages in a text that could not be read as bytes. Returns the error to report.
@@ -17,7 +20,7 @@ pub fn explain_later(name: &str, text: &[u8], error: TextError, account: &RunAcc
     if error.is_limit() {
         return error;
     }
-    let read = read(text);
+    let Ok(read) = read(text) else { return error };
     // The other errors about logs already say how to record the bytes.
     let lacks_next_step = read.has_complaint && error.is_without_bytes();
     if read.explanations.is_empty() && !lacks_next_step {

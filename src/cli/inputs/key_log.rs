@@ -11,6 +11,7 @@ use crate::cli::exit::Error;
 use crate::cli::output::output_files;
 use kdissect::capture::tls::KeyLog;
 use kdissect::support::escape;
+use kdissect::support::text_file::ACCEPTED_ENCODINGS;
 
 /// The environment variable that names the key log of many programs.
 const VARIABLE: &str = "SSLKEYLOGFILE";
@@ -46,7 +47,11 @@ pub fn named_key_log(files: &[PathBuf], account: &RunAccount) -> Result<KeyLog, 
         log.add(name, Box::new(file));
     }
     for (name, is_empty) in log.without_secrets() {
-        let reason = if is_empty { "it is empty" } else { NO_LINE };
+        let reason = if is_empty {
+            "it is empty".to_owned()
+        } else {
+            format!("{NO_LINE}; if it has such lines, {ACCEPTED_ENCODINGS}")
+        };
         account.say_once(format!("note: {name} has no secrets: {reason}"));
     }
     if !log.is_empty() {

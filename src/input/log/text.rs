@@ -9,7 +9,8 @@ use std::ops::Range;
 
 use super::TextKind;
 use crate::protocol::decode::payload;
-use crate::support::{escape, text_file};
+use crate::support::escape;
+use crate::support::text_file::{self, InvalidText};
 
 /// The maximum size of a text file in bytes. A broker with a million partitions writes less.
 pub(crate) const MAX_TEXT_LEN: u64 = 64 << 20;
@@ -68,6 +69,12 @@ pub enum Value {
 impl Lines {
     /// Reads a file of a kind.
     pub fn read(kind: TextKind, bytes: &[u8]) -> Lines {
+        if text_file::lacks_mark(bytes) {
+            let mut lines = Lines::default();
+            lines.wrong(0, InvalidText { line: 1 }.to_string());
+            lines.undecoded(0..bytes.len());
+            return lines;
+        }
         // Without a valid encoding, the lines that can be read still are.
         let Some(text) = text_file::decode(bytes).ok().filter(|text| !text.is_empty()) else {
             return Lines::parse(kind, bytes);

@@ -7,6 +7,8 @@ mod terminal;
 
 use std::borrow::Cow;
 
+use encoding_rs::UTF_8;
+
 use self::terminal::{is_control, is_stray};
 use super::decoded::{Content, Dump};
 use super::limits::TextLimits;
@@ -29,7 +31,7 @@ const HOLE: usize = 16;
 
 /// Returns the input as text, [as a terminal shows it](terminal::shown), or `None` for binary data.
 ///
-/// Text may be in UTF-8, in UTF-16 (as written by PowerShell's `>`), or have single Latin-1 characters.
+/// Text may be in UTF-8, or in UTF-16 as PowerShell's `>` writes it. Other bytes become U+FFFD.
 pub(super) fn text(input: &[u8]) -> Option<Cow<'_, str>> {
     match utf16(input) {
         Some(text) => of_bytes(text.as_bytes()).map(|text| Cow::Owned(text.into_owned())),
@@ -47,14 +49,7 @@ fn of_bytes(input: &[u8]) -> Option<Cow<'_, str>> {
     if !is_text(&content[..content.len().min(HEAD)]) {
         return None;
     }
-    let content = content.strip_prefix(b"\xef\xbb\xbf").unwrap_or(content);
-    let is_latin1 = str::from_utf8(content).is_err() && is_mostly_ascii(content);
-    if is_latin1 && !content.iter().copied().any(is_stray) {
-        return Some(Cow::Owned(terminal::shown(&String::from_iter(
-            content.iter().copied().map(char::from),
-        ))));
-    }
-    Some(Cow::Owned(terminal::shown(&String::from_utf8_lossy(content))))
+    Some(Cow::Owned(terminal::shown(&UTF_8.decode_with_bom_removal(content).0)))
 }
 
 /// Replaces each hole with a space, unless the zeros are more likely the fields of a message.
@@ -162,14 +157,14 @@ fn has_written_message(head: &[u8]) -> bool {
 }
 
 /// Decodes UTF-16. The last character may be incomplete.
-fn utf16(input: &[u8]) -> Option<String> {
-    let text = text_file::is_utf16(input).then(|| text_file::decode(&input[..input.len() & !1]).ok())??;
-    // Without a byte order mark, only a longer text in ASCII is distinct from a frame.
-    let is_certain = !input[0].is_ascii() || (text.is_ascii() && text.len() >= 16);
-    (is_certain && !text.is_empty()).then(|| text.into_owned())
+fn utf16(input: &[u8]) -> Option<Cow<'_, str>> {
+    if !text_file::is_utf16(input) {
+        return None;
+    }
+    text_file::decode(&input[..input.len() & !1]).ok().filter(|text| !text.is_empty())
 }
 
-/// Whether bytes are ASCII except for a few, each of which can be taken as Latin-1.
+/// Whether bytes are ASCII except for a few.
 fn is_mostly_ascii(input: &[u8]) -> bool {
     const SHORTEST: usize = 32;
     let others = input.iter().filter(|byte| !byte.is_ascii()).count();
@@ -207,6 +202,9 @@ mod tests {
         ] {
             assert_eq!(text(input).as_deref(), Some("00 23"), "{input:?}");
         }
-        assert_eq!(text(b"00 23 // gr\xf6\xdfer than it may seem").unwrap().chars().nth(11), Some('ö'));
+        assert_eq!(
+            text(b"00 23 // gr\xf6\xdfer than it may seem").unwrap().chars().nth(11),
+            Some('\u{fffd}')
+        );
     }
 }

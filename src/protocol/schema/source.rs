@@ -59,7 +59,7 @@ impl Found {
     fn file(&mut self, name: String, bytes: impl Read) -> Result<(), SchemaError> {
         let fail = |reason: String| SchemaError { file: name.clone(), place: String::new(), reason };
         let bytes = text_file::read_limited(bytes, MAX_FILE).map_err(|error| fail(error.to_string()))?;
-        let text = text_file::decode_lossy(&bytes).into_owned();
+        let text = text_file::decode_lossy(&bytes).map_err(|error| fail(error.to_string()))?.into_owned();
         self.bytes += text.len();
         if self.bytes > MAX_ALL {
             return Err(fail(format!("the definitions up to this one have more than {MAX_ALL} bytes")));

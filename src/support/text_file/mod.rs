@@ -1,4 +1,4 @@
-//! Text files as editors, shells and chats leave them: UTF-8 or UTF-16, with or without a byte order mark, with
+//! Text files as editors, shells and chats leave them: UTF-8, or UTF-16 with a byte order mark, with
 //! any line ends, in a Markdown fence, with typographic quotes and no-break spaces.
 //!
 //! [`read`] and [`decode`] undo the encoding. [`plain`], [`json`] and `source_code` undo the rest. They replace
@@ -15,16 +15,16 @@ use std::path::Path;
 
 pub(crate) use cleanup::source_code;
 pub use cleanup::{json, plain};
-pub use encoding::{decode, decode_lossy};
+pub use encoding::{ACCEPTED_ENCODINGS, InvalidText, decode, decode_lossy, lacks_mark};
 pub(crate) use encoding::{is_utf16, to_file_offsets};
 pub use stream::Stream;
 
 /// Reads a text file of at most `limit` bytes. Invalid characters are replaced.
 ///
 /// # Errors
-/// If the file cannot be read, or exceeds the limit.
+/// If the file cannot be read, exceeds the limit, or is UTF-16 without a byte order mark.
 pub fn read(path: &Path, limit: u64) -> io::Result<String> {
-    Ok(decode_lossy(&read_bytes(path, limit)?).into_owned())
+    Ok(decode_lossy(&read_bytes(path, limit)?).map_err(io::Error::other)?.into_owned())
 }
 
 /// Reads a file of at most `limit` bytes as it is.

@@ -2,16 +2,15 @@
 
 use std::io::{self, Cursor, Read};
 
-use super::cleanup::is_odd_space;
-use super::encoding::Encoding;
+use encoding_rs::{Decoder, UTF_8};
 
-/// Reads a text in any encoding as UTF-8 with plain spaces and line feeds. After the end of a file that is still
-/// growing, it can be read again.
+use super::cleanup::is_odd_space;
+
+/// Reads a text as UTF-8 with plain spaces and line feeds. After the end of a file that is still growing, it can be
+/// read again, which the reader of `encoding_rs_io` does not allow.
 pub struct Stream<R> {
     input: R,
-    encoding: Option<Encoding>,
-    /// The start of an incomplete character, or of a file whose encoding is not known yet.
-    pending: Vec<u8>,
+    decoder: Decoder,
     text: Cursor<String>,
     after_return: bool,
 }
@@ -19,18 +18,12 @@ pub struct Stream<R> {
 impl<R: Read> Stream<R> {
     /// Wraps an input that is at the start of its text.
     pub fn new(input: R) -> Stream<R> {
-        Stream { input, encoding: None, pending: Vec::new(), text: Cursor::default(), after_return: false }
+        Stream { input, decoder: UTF_8.new_decoder(), text: Cursor::default(), after_return: false }
     }
 
-    fn convert(&mut self) {
-        let (encoding, bytes) = match self.encoding {
-            Some(encoding) => (encoding, &self.pending[..]),
-            None if self.pending.len() < Encoding::HEAD => return,
-            None => Encoding::detect(&self.pending),
-        };
-        let (whole, rest) = bytes.split_at(bytes.len() - encoding.incomplete(bytes));
-        let mut text = encoding.lossy(whole).into_owned();
-        (self.encoding, self.pending) = (Some(encoding), rest.to_vec());
+    fn convert(&mut self, bytes: &[u8]) {
+        let mut text = String::with_capacity(self.decoder.max_utf8_buffer_length(bytes.len()).unwrap_or(0));
+        _ = self.decoder.decode_to_string(bytes, &mut text, false);
         if self.after_return || !text.is_ascii() || text.contains('\r') {
             let plain = |c| match (std::mem::replace(&mut self.after_return, c == '\r'), c) {
                 // Concatenated files have byte order marks in the middle.
@@ -52,9 +45,8 @@ impl<R: Read> Read for Stream<R> {
             }
             match self.input.read(buffer)? {
                 0 => return Ok(0),
-                len => self.pending.extend_from_slice(&buffer[..len]),
+                len => self.convert(&buffer[..len]),
             }
-            self.convert();
         }
     }
 }

@@ -12,7 +12,7 @@ use kdissect::support::text_file;
 
 pub fn check(input: &[u8]) {
     let mut parts = input.splitn(2, |byte| *byte == 0);
-    let text = text_file::decode_lossy(parts.next().unwrap_or_default());
+    let text = text_file::decode_lossy(parts.next().unwrap_or_default()).unwrap_or_default();
     assert_eq!(text_file::json(&text).chars().count(), text.chars().count());
     let (Ok(schema), Some(record)) = (RecordSchema::parse(&text), parts.next()) else { return };
     let mut catalogue = Catalogue::embedded();

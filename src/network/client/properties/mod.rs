@@ -13,13 +13,14 @@ use crate::network::tls::{KEY_PASSWORD, KEYSTORE_PASSWORD, TRUSTSTORE_PASSWORD};
 use crate::network::{Address, variable_for};
 use crate::protocol::schema::text_has_secret;
 use crate::support::escape;
+use crate::support::text_file::ACCEPTED_ENCODINGS;
 use syntax::Entry;
 
 /// The settings in a file, and the variables of the environment that override them.
 #[derive(Default)]
 pub struct Properties {
-    /// A value is an error if it has a placeholder that could not be resolved, which only matters if it is
-    /// used.
+    /// A value is an error if it has an invalid character or a placeholder that could not be resolved, which only
+    /// matters if it is used.
     settings: BTreeMap<String, Result<String, String>>,
     /// By the names of their settings.
     variables: BTreeMap<&'static str, String>,
@@ -58,7 +59,13 @@ impl Properties {
     pub fn parse(text: &str) -> Properties {
         let entries = syntax::client_entries(text).into_iter().map(|entry| (entry.key.clone(), entry));
         let entries = BTreeMap::from_iter(entries);
-        let settings = entries.iter().map(|(key, entry)| (key.clone(), Ok(entry.value.clone()))).collect();
+        let value = |key: &str, entry: &Entry| {
+            if entry.value.contains(char::REPLACEMENT_CHARACTER) {
+                return Err(format!("{}: invalid character; {ACCEPTED_ENCODINGS}", escape::line(key)));
+            }
+            Ok(entry.value.clone())
+        };
+        let settings = entries.iter().map(|(key, entry)| (key.clone(), value(key, entry))).collect();
         Properties { settings, variables: BTreeMap::new(), entries }
     }
 

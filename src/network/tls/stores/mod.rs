@@ -9,6 +9,8 @@ mod location;
 mod pem;
 mod pkcs12;
 
+use std::borrow::Cow;
+
 use pkcs5::der::{self, AnyRef, Encode, Tag};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 
@@ -97,7 +99,7 @@ impl Store {
         let explain = |fault: Fault| fault.explain(location, role);
         let format = Format::of(bytes).map_err(explain)?;
         let entries = match format {
-            Format::Pem => pem::entries(&text_file::decode_lossy(bytes)),
+            Format::Pem => pem_text(bytes).and_then(|text| pem::entries(&text)),
             Format::Pkcs12 => pkcs12::entries(bytes, password.text()?),
             Format::Jks => jks::entries(bytes, password.text()?),
         };
@@ -186,7 +188,7 @@ impl Format {
             Err(Fault::Convertible("the format JCEKS is not supported".to_owned(), Conversion::Keytool))
         } else if pkcs12::is_pfx(bytes) {
             Ok(Format::Pkcs12)
-        } else if text_file::decode_lossy(bytes).contains(pem::BEGIN) {
+        } else if pem_text(bytes)?.contains(pem::BEGIN) {
             Ok(Format::Pem)
         } else if CertificateFields::of(&bytes.into()).is_some() {
             Err(Fault::Convertible("expected PEM, found DER".to_owned(), Conversion::OpensslCertificates))
@@ -206,6 +208,10 @@ impl Password {
             Password::Unresolved(reason) => Err(reason.clone()),
         }
     }
+}
+
+fn pem_text(bytes: &[u8]) -> Result<Cow<'_, str>, Fault> {
+    text_file::decode_lossy(bytes).map_err(|error| Fault::Invalid(error.to_string()))
 }
 
 /// Encodes a tag, a length and the content.

@@ -109,7 +109,7 @@ impl RecordSchema {
     pub fn read(path: &Path, message: Option<&str>) -> Result<RecordSchema, SchemaError> {
         let error = |reason: String| unreadable(path, reason);
         let bytes = text_file::read_bytes(path, MAX_FILE).map_err(|reason| unreadable(path, reason))?;
-        let text = text_file::decode_lossy(&bytes);
+        let text = text_file::decode_lossy(&bytes).map_err(|reason| unreadable(path, reason))?;
         let is_binary = text.contains(|c: char| c.is_ascii_control() && !c.is_whitespace());
         let schema = if text_file::has_extension(path, "avsc") || (!is_binary && is_json(&text)) {
             AvroSchema::read(&text, &|_| None).map(RecordSchema::Avro)
