@@ -103,7 +103,13 @@ fn a_byte_that_is_not_utf8_is_an_error_only_inside_the_message() {
     let ran = kdissect(["-"]).run_with(&beside);
     assert_eq!((ran.status, &*ran.errors), (0, ""));
     assert!(String::from_utf8_lossy(&ran.bytes).contains("\"cafe\""));
-    for inside in [&frame(b"caf\xe9")[..], b"00 00 00 0e 00 12 00 00 00 00 00 07\xa000 04 63 61 66 65\n"] {
+    for inside in [
+        &frame(b"caf\xe9")[..],
+        b"00 00 00 0e 00 12 00 00 00 00 00 07 00 04 63 \xe9 66 65\n",
+        b"10:00:03 DEBUG sent 0000000e0012000000000007000463\xe96665\n",
+        b"10:00:03 DEBUG sent 0000000e00120000000000070004636\xe916665\n",
+        b"10:00:03 DEBUG sent AAAADgASAAAAAAAHAARj\xe9YWZl\n",
+    ] {
         let ran = kdissect(["-"]).run_with(inside);
         assert!(ran.status == 2 && ran.bytes.is_empty(), "{}", ran.errors);
         assert!(common::folded(&ran.errors).contains(ACCEPTED), "{}", ran.errors);

@@ -23,9 +23,11 @@ impl<'t> ValidStart<'t> {
             let length = values.byte_offset();
             return Some(ValidStart { json: text[..length].into(), length, is_complete: true });
         };
+        if let Some(json) = with_last_value(text) {
+            return Some(ValidStart { json: json.into(), length: text.len(), is_complete: false });
+        }
         if error.is_eof() {
-            let json =
-                with_last_value(text).or_else(|| closed(&text[..start_of_item(text, text.len())?], ""))?;
+            let json = closed(&text[..start_of_item(text, text.len())?], "")?;
             return Some(ValidStart { json: json.into(), length: text.len(), is_complete: false });
         }
         let lines_before: usize = text.split_inclusive('\n').take(error.line() - 1).map(str::len).sum();
