@@ -99,6 +99,8 @@ def aborted_commit(scene: Scene) -> None:
             ended["committedTransactions" if commits else "abortedTransactions"] += 1
         except KafkaException:
             assert index == 4
+            # The coordinator has aborted it before it let the new producer start.
+            ended["abortedTransactions"] += 1
     report(scene, consumedRecords=sum(reader.poll() is not None for _ in range(30)), **ended)
 
 
