@@ -29,7 +29,11 @@ impl Conversation {
         let is_field = records_after_length(stated).is_some() || is_text && is_payload(catalogue, stated);
         let line =
             if is_field { stated } else { window.line().filter(|line| !sizes_agree(line, usize::MAX))? };
+        // Whether such a number is a miscounted size shows in the other lines, so the splitter decides.
+        let has_near_size =
+            !is_field && matches!(Framing::of(Frame { bytes: line, sized: true }), Framing::Off(-4..=4));
         if window.offset == 0 && line.len() == window.bytes.len()
+            || has_near_size
             || self.is_miscounted_answer(catalogue, line)
         {
             return None;
@@ -51,12 +55,18 @@ impl Conversation {
         Some(decoded)
     }
 
-    /// Whether bytes begin with nearly their size, and then have the correlation id of an open request. That settles what
-    /// they are, whatever else they are valid as.
+    /// Whether bytes begin with nearly their size, or with none filled in, and then have the correlation id of an open
+    /// request. That settles what they are, whatever else they are valid as.
     pub(super) fn is_miscounted_answer(&self, catalogue: &Catalogue, bytes: &[u8]) -> bool {
+        /// A body begins with a throttle time of 0 and a count, which pass for an unset size and an id up to this one.
+        const USUAL_COUNT: i32 = 255;
         let frame = Frame { bytes, sized: true };
-        matches!(Framing::of(frame), Framing::Off(-16..=16))
-            && self.pairing.expected(catalogue, frame).is_some()
+        let request = || self.pairing.expected(catalogue, frame);
+        match Framing::of(frame) {
+            Framing::Off(-16..=16) => request().is_some(),
+            Framing::Unset => request().is_some_and(|request| request.correlation_id > USUAL_COUNT),
+            _ => false,
+        }
     }
 
     /// Ranks the interpretations of a line, if the best one is valid without a size field.
