@@ -1,8 +1,10 @@
 //! The errors for texts that are not in an accepted encoding.
 
+use std::collections::BTreeSet;
+
 use super::place::{PlacedError, TextErrorKind};
 use super::wholeness::is_whole;
-use super::{Content, Decoded, Dump, TextError};
+use super::{Content, Decoded, TextError};
 use crate::support::text_file::{self, ACCEPTED_ENCODINGS, InvalidText};
 
 /// What a byte that is not UTF-8 has become.
@@ -28,11 +30,17 @@ pub(super) fn check_stray_bytes(
     }
     let lines = Vec::from_iter(text.split('\n'));
     let fault = match &result {
+        Err(error) if error.is_without_bytes() => {
+            let found = (1..=lines.len()).find_map(|line| stray_after_bytes(line, &lines));
+            found.map(|fault| TextError { kind: TextErrorKind::NoBytes, ..fault })
+        }
         Err(error) => is_beside_stray(error, &lines).then(|| error.clone()),
         Ok(Decoded { content, notes, .. }) => {
             let dumps = if let Content::Dumps(dumps) = content { &dumps[..] } else { &[] };
             let noted = notes.iter().find(|note| is_beside_stray(note, &lines)).cloned();
-            noted.or_else(|| dumps.iter().find_map(|dump| ended_by_stray(dump, &lines)))
+            let incomplete = dumps.iter().filter(|dump| !is_whole(&dump.bytes));
+            let ends = BTreeSet::from_iter(incomplete.map(|dump| dump.last_line));
+            noted.or_else(|| ends.into_iter().find_map(|line| stray_after_bytes(line, &lines)))
         }
     };
     let Some(fault) = fault else { return result };
@@ -47,23 +55,22 @@ fn is_beside_stray(fault: &TextError, lines: &[&str]) -> bool {
     is_about_bytes && lines.get(fault.line - 1).is_some_and(|line| line.contains(STRAY))
 }
 
-/// The error for hex or base64 that ends at a stray byte before its frame is complete. The rest would pass for a comment.
-fn ended_by_stray(dump: &Dump, lines: &[&str]) -> Option<TextError> {
-    if is_whole(&dump.bytes) {
-        return None;
-    }
-    let line = lines.get(dump.last_line.checked_sub(1)?)?;
+/// The error for hex or base64 that ends at a stray byte in the line with this number. The rest would pass for a comment.
+fn stray_after_bytes(number: usize, lines: &[&str]) -> Option<TextError> {
+    let line = lines.get(number.checked_sub(1)?)?;
+    // A word such as `caf` is hex too, but every message has zeros.
+    let has_zeros = line.contains("00");
+    let is_hex =
+        |word: &str| has_zeros && word.len() >= 2 && word.bytes().all(|byte| byte.is_ascii_hexdigit());
     let follows_bytes = |at: &usize| {
         let word =
             line[..*at].trim_end().rsplit(|c: char| !c.is_ascii_alphanumeric() && !"+/".contains(c)).next();
-        word.is_some_and(|word| {
-            word.starts_with("AA") || (word.len() >= 2 && word.bytes().all(|byte| byte.is_ascii_hexdigit()))
-        })
+        word.is_some_and(|word| word.starts_with("AA") || is_hex(word))
     };
     let at = line.match_indices(STRAY).map(|(at, _)| at).find(follows_bytes)?;
     let error = TextError::new(
         line.as_bytes(),
         PlacedError::new(at, "the bytes end here, before their message is complete"),
     );
-    Some(TextError { line: dump.last_line, ..error })
+    Some(TextError { line: number, ..error })
 }
