@@ -39,9 +39,9 @@ pub enum TextContent {
 impl TextContent {
     pub fn of(args: &InputArgs) -> TextContent {
         match args.input {
+            _ if args.takes_tokens => TextContent::Payload,
             _ if args.no_size => TextContent::UnsizedFrames,
             InputArg::Frames => TextContent::Frames,
-            _ if args.takes_tokens => TextContent::Payload,
             _ => TextContent::Anything,
         }
     }
@@ -55,10 +55,10 @@ pub fn read_text(
     account: &RunAccount,
 ) -> Option<Result<Decoded, TextError>> {
     let read = match content {
-        TextContent::Anything | TextContent::Payload => text::read_within,
+        TextContent::Anything => text::read_within,
         TextContent::Packets => text::read_packets,
         TextContent::Frames => text::read_bytes,
-        TextContent::UnsizedFrames => text::read_unsized,
+        TextContent::UnsizedFrames | TextContent::Payload => text::read_unsized,
     };
     match read(bytes, budget::get()) {
         // Text of another protocol, such as `HTTP/1.1 400 Bad Request`, is decoded as a frame: the diagnostic

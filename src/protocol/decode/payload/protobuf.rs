@@ -28,8 +28,7 @@ pub(crate) fn message<R: Receiver>(
     message: usize,
 ) {
     let length = cursor.left();
-    let mut cursor = cursor.sub(length, Limit::Field { length: length as u64 });
-    cursor.in_payload = true;
+    let cursor = cursor.sub(length, Limit::Field { length: length as u64 });
     let mut decoder = MessageDecoder { cursor, schema, layout };
     let message = &schema.messages[message];
     decoder.node(Kind::Struct, message.root, |decoder| decoder.fields(Some(message), None, 0));

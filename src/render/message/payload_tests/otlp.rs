@@ -5,7 +5,10 @@ use crate::protocol::decode::payload::otlp::*;
 use crate::protocol::tree::Tree;
 
 fn walk(bytes: &[u8], tree: &mut Tree) -> bool {
-    metrics(&mut cursor(bytes, tree))
+    let mut cursor = cursor(bytes, tree);
+    // As within a PushTelemetry request.
+    cursor.in_payload = true;
+    metrics(&mut cursor)
 }
 
 /// Encodes a length-delimited field: a message, a string or a packed array.
