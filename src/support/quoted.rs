@@ -130,7 +130,7 @@ fn copy(
 /// Returns the positions of the bytes that must be escaped among eight plain bytes. The lowest bit is for the
 /// lowest byte.
 #[inline]
-pub(crate) fn to_be_escaped(word: u64) -> u64 {
+fn to_be_escaped(word: u64) -> u64 {
     const ONES: u64 = u64::MAX / 0xff;
     // Plain bytes do not use the highest bit. After the addition it shows whether a byte differs.
     let differs = |byte: u8| (word ^ (ONES * u64::from(byte))) + ONES * 0x7f;

@@ -15,7 +15,6 @@ pub mod fold_label;
 mod hidden_bytes;
 pub mod html;
 pub mod json;
-mod json_form;
 pub mod markdown;
 pub mod marks;
 pub mod nodes;

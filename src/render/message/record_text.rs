@@ -1,6 +1,7 @@
 //! Bytes that are text, such as most keys and values. The byte layout has their hex digits, so the tree does not.
 
-use super::json_form::is_json;
+use serde::de::IgnoredAny;
+
 use crate::render::quoted::{are_plain, escaped, shown_len};
 use crate::support::escape;
 
@@ -30,7 +31,7 @@ pub fn write(out: &mut Vec<u8>, bytes: &[u8], full: bool) -> Option<TextForm> {
     let ellipsis = if shown.len() < bytes.len() { "…" } else { "" };
     // Many encoders end each document with a line feed.
     let line = bytes.strip_suffix(b"\n").unwrap_or(bytes);
-    if (is_plain || !line.iter().any(u8::is_ascii_control)) && is_json(line, is_plain) {
+    if (is_plain || !line.iter().any(u8::is_ascii_control)) && is_json(line) {
         let (json, line_feed) = shown.split_at(line.len().min(shown.len()));
         out.extend_from_slice(json);
         escaped(out, line_feed, false);
@@ -44,9 +45,28 @@ pub fn write(out: &mut Vec<u8>, bytes: &[u8], full: bool) -> Option<TextForm> {
     Some(TextForm::Quoted)
 }
 
+/// Whether a text in UTF-8 is a JSON object or array. A separate number or word is not recognized, as it can be anything.
+fn is_json(text: &[u8]) -> bool {
+    matches!(text, [b'{', .., b'}'] | [b'[', .., b']']) && serde_json::from_slice::<IgnoredAny>(text).is_ok()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn text_that_looks_like_json_is_not_json() {
+        let is_json = |bytes: &[u8]| matches!(write(&mut Vec::new(), bytes, true), Some(TextForm::Json));
+        let deep = "[".repeat(1000) + &"]".repeat(1000);
+        for text in ["{\"a\": [1, null]}", "[]", "{\"\\u00fc\": 1e3}", "{\"ü\":1}", &deep] {
+            assert!(is_json(text.as_bytes()), "{text}");
+        }
+        for text in
+            [&b"{a}"[..], b"{", b"", b"12", b"\"a\"", b"[1,]", b"{\"a\":1} {}", b"{\"\x8d\":1}", b"[01]"]
+        {
+            assert!(!is_json(text), "{text:?}");
+        }
+    }
 
     fn shown(bytes: &[u8]) -> Option<String> {
         let mut out = Vec::new();
