@@ -7,7 +7,7 @@ use crate::analysis::timeline::{Axis, Buckets, IntervalCounts, OverTime};
 use crate::capture::Time;
 use crate::protocol::layout::Catalogue;
 use crate::render::capture::clock::rfc3339;
-use crate::render::dates::Dates;
+use crate::render::dates::append_nanoseconds;
 use crate::render::json_writer::JsonText;
 use crate::render::sizes::Sizes;
 use crate::render::sparkline::sparkline;
@@ -153,10 +153,9 @@ pub(crate) fn columns_table(columns: &[IntervalCounts], axis: &Axis) -> Table {
 
 fn counts_table<'c>(interval: i64, rows: impl Iterator<Item = (Time, &'c IntervalCounts)>) -> Table {
     let mut table = Table::new(["time", "messages", "bytes", "errors", "p50", "p99", "max"]);
-    let mut dates = Dates::default();
     table.extend(rows.map(|(start, counts)| {
         [
-            Cell::plain(clock(&mut dates, start, interval)),
+            Cell::plain(clock(start, interval)),
             count(counts.messages).cell,
             Cell::size(counts.bytes),
             nonzero(counts.errors).cell,
@@ -169,12 +168,10 @@ fn counts_table<'c>(interval: i64, rows: impl Iterator<Item = (Time, &'c Interva
 }
 
 /// The date and time in UTC, with the digits that an interval needs.
-pub fn clock(dates: &mut Dates, time: Time, interval: i64) -> String {
+pub fn clock(time: Time, interval: i64) -> String {
     let digits = [(1_000_000_000, 0), (1_000_000, 3), (1000, 6)];
     let digits = digits.iter().find(|(unit, _)| interval % unit == 0).map_or(9, |(_, digits)| *digits);
-    let text = string(|out| dates.append_nanoseconds(out, time.0, digits));
-    // The dot stays if there are no digits after it.
-    text.replace(".Z", "Z")
+    string(|out| append_nanoseconds(out, time.0, digits))
 }
 
 /// Writes the value of `timeline` in the JSON of statistics:

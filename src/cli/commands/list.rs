@@ -177,7 +177,7 @@ pub fn show(
         chosen.begin(&mut out, theme);
         LineForm::Fields(chosen)
     } else if layout.format == ListFormat::Json {
-        LineForm::Json(chosen, Clock::new(times))
+        LineForm::Json(chosen)
     } else {
         let list = List::new(catalogue, Clock::new(times), theme).with_files(&inputs.several_files());
         let list = list.with_added(chosen).with_order(&layout.order).with_packets(inputs.has_packets());
@@ -207,7 +207,7 @@ pub fn show(
 enum LineForm<'l> {
     Usual(Box<List<'l>>),
     /// The usual members, and the added columns.
-    Json(Chosen, Clock),
+    Json(Chosen),
     /// Only these columns.
     Fields(Chosen),
 }
@@ -262,7 +262,7 @@ impl Sink for Lines<'_> {
                 }
                 Ok(())
             }
-            LineForm::Json(added, clock) => write_row(text, &row, added, clock),
+            LineForm::Json(added) => write_row(text, &row, added),
             LineForm::Fields(chosen) => chosen.line(text, &row),
         })?;
         if let Some(hint) = hint {

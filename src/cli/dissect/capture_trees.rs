@@ -21,7 +21,7 @@ use kdissect::query::expression::Context;
 use kdissect::query::reader::workers::{Work, Workers};
 use kdissect::render::View;
 use kdissect::render::capture::about::About;
-use kdissect::render::capture::clock::{Clock, TimeForm};
+use kdissect::render::capture::clock::Clock;
 use kdissect::render::capture::heading::heading_line;
 use kdissect::render::capture::html::entry;
 use kdissect::render::message::marks::ByteMarks;
@@ -181,7 +181,7 @@ impl<'scope, 'a: 'scope> Trees<'_, 'scope, '_, 'a> {
             let view = Flaw::add(flaw.as_ref(), view.with_number(message.number));
             about.write(&mut self.presenter.out, printer)?;
             if let About::Facts(facts) = about {
-                return facts.write_line(&mut self.presenter.out, view, &mut self.clock);
+                return facts.write_line(&mut self.presenter.out, view);
             }
             write_block(&mut self.presenter.out, printer, view)?;
             printer.message(&mut self.presenter.out, View { summary: summary.as_ref(), ..view })?;
@@ -436,7 +436,6 @@ impl<'a> Batch<'a> {
 impl Work for Batch<'_> {
     fn write(&mut self, text: &mut Vec<u8>) -> io::Result<()> {
         // Times in JSON do not depend on other messages.
-        let mut clock = Clock::new(TimeForm::Absolute);
         for part in &self.parts {
             part.about.write(text, self.printer)?;
             if let Some(Piece { message: taken, from, end }) = &part.piece {
@@ -446,7 +445,7 @@ impl Work for Batch<'_> {
                 if from.node() == 0 {
                     write_block(text, self.printer, view)?;
                 }
-                part.about.append_message(text, self.printer, view, from, *end, &mut clock)?;
+                part.about.append_message(text, self.printer, view, from, *end)?;
             }
         }
         Ok(())

@@ -5,7 +5,7 @@ use std::io::{self, Write};
 
 use serde_json::json;
 
-use super::clock::Clock;
+use super::clock::{Clock, write_exactly};
 use super::heading::{write_endpoint, write_heading_line};
 use crate::capture::{Endpoint, Identity, Message, NumberedPacket, OtherHalf, Side, Time};
 use crate::query::about::AboutLine;
@@ -98,13 +98,12 @@ impl About {
         view: View<'_>,
         from: &Place,
         end: usize,
-        clock: &mut Clock,
     ) -> io::Result<()> {
         match self {
             About::Line { .. } | About::Noted { .. } | About::Nothing => {
                 printer.append(text, view, from, end)
             }
-            About::Facts(facts) => facts.write_line(text, view, clock),
+            About::Facts(facts) => facts.write_line(text, view),
         }
     }
 }
@@ -166,13 +165,8 @@ impl Facts {
     }
 
     /// Writes the message together with them, as one line of JSON.
-    pub fn write_line(
-        &self,
-        out: &mut (impl Write + ?Sized),
-        view: View<'_>,
-        clock: &mut Clock,
-    ) -> io::Result<()> {
-        let mut json = self.members(out, clock)?;
+    pub fn write_line(&self, out: &mut (impl Write + ?Sized), view: View<'_>) -> io::Result<()> {
+        let mut json = self.members(out)?;
         json.key("message")?;
         write_object(&mut **json.value()?, view, &[], self.hint.as_slice())?;
         json.close(b'}')?;
@@ -180,7 +174,7 @@ impl Facts {
     }
 
     /// Opens an object, and writes them as its first members.
-    fn members<W: Write>(&self, out: W, clock: &mut Clock) -> io::Result<JsonText<W>> {
+    fn members<W: Write>(&self, out: W) -> io::Result<JsonText<W>> {
         let mut json = JsonText::new(out);
         json.open(b'{')?;
         json.key("number")?;
@@ -188,7 +182,7 @@ impl Facts {
         json.key("time")?;
         let mut text = Vec::with_capacity(64);
         match self.time {
-            Some(time) => quoted(&mut json, &mut text, |out| clock.write_exactly(out, time))?,
+            Some(time) => quoted(&mut json, &mut text, |out| write_exactly(out, time))?,
             None => json.null()?,
         }
         json.key("connection")?;
@@ -255,10 +249,10 @@ fn quoted<W: Write>(
 ///
 /// # Errors
 /// If `out` cannot be written to.
-pub fn write_row(out: &mut Vec<u8>, row: &Row<'_>, added: &mut Chosen, clock: &mut Clock) -> io::Result<()> {
+pub fn write_row(out: &mut Vec<u8>, row: &Row<'_>, added: &mut Chosen) -> io::Result<()> {
     let (Some(message), catalogue) = (row.message, row.context.catalogue) else { return Ok(()) };
     let Message { heading, summary, .. } = message;
-    let mut json = Facts::of(message).members(out, clock)?;
+    let mut json = Facts::of(message).members(out)?;
     json.key("direction")?;
     json.string(message.direction.word())?;
     json.key("apiKey")?;

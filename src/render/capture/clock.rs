@@ -2,7 +2,7 @@
 
 use crate::capture::Time;
 pub use crate::capture::duration;
-use crate::render::dates::{Dates, nanoseconds};
+use crate::render::dates::{append_nanoseconds, nanoseconds};
 use crate::render::text::{decimal, string};
 
 /// Format of message times.
@@ -23,13 +23,12 @@ pub struct Clock {
     form: TimeForm,
     first: Option<Time>,
     before: Option<Time>,
-    dates: Dates,
 }
 
 impl Clock {
     /// Creates a clock that has seen no message.
     pub fn new(form: TimeForm) -> Clock {
-        Clock { form, first: None, before: None, dates: Dates::default() }
+        Clock { form, first: None, before: None }
     }
 
     /// Called for every message, shown or not.
@@ -43,23 +42,18 @@ impl Clock {
     }
 
     /// The date of a time, if times are shown with their dates.
-    pub(crate) fn date(&mut self, time: Option<Time>) -> Option<String> {
+    pub(crate) fn date(&self, time: Option<Time>) -> Option<String> {
         if self.form != TimeForm::Absolute {
             return None;
         }
         let time = time?;
-        let text = string(|out| self.write_exactly(out, time));
+        let text = string(|out| write_exactly(out, time));
         text.split_once('T').map(|(date, _)| date.to_owned())
     }
 
     /// Formats the time of the next message to show.
     pub fn text(&mut self, time: Option<Time>) -> String {
         string(|out| self.write(out, time))
-    }
-
-    /// Writes a time with all of its digits, as JSON has it.
-    pub(crate) fn write_exactly(&mut self, out: &mut Vec<u8>, time: Time) {
-        self.dates.append_nanoseconds(out, time.0, 9);
     }
 
     /// Writes the time of the next message to show.
@@ -72,7 +66,7 @@ impl Clock {
             TimeForm::Delta => Some(self.before),
         };
         match since {
-            None => self.dates.append_nanoseconds(out, time.0, 6),
+            None => append_nanoseconds(out, time.0, 6),
             // Times that are centuries apart overflow.
             Some(other) => match time.0.checked_sub(other.unwrap_or(time).0) {
                 Some(difference) => write_seconds(out, difference),
@@ -86,6 +80,11 @@ impl Clock {
 /// A time with all of its digits, as JSON has it.
 pub(crate) fn rfc3339(time: Time) -> Option<String> {
     nanoseconds(time.0)
+}
+
+/// Writes the result of [`rfc3339`].
+pub(crate) fn write_exactly(out: &mut Vec<u8>, time: Time) {
+    append_nanoseconds(out, time.0, 9);
 }
 
 /// Writes nanoseconds as seconds with six digits.

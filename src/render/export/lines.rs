@@ -7,7 +7,7 @@ use crate::capture::Time;
 use crate::protocol::decode::frame::BYTE_ORDER_MARK;
 use crate::query::rows::Table;
 use crate::render::capture::clock::{Clock, TimeForm};
-use crate::render::dates::{Dates, distant_date};
+use crate::render::dates::{append_timestamp, distant_date};
 use crate::render::lists::{Heading, SEPARATOR};
 use crate::render::message::region::Region;
 use crate::render::theme::Role;
@@ -126,7 +126,6 @@ pub struct RecordLines {
     columns: [usize; 5],
     /// The indexes of the columns that only few records need.
     rare_columns: RareColumns,
-    dates: Dates,
     /// Formats timestamps, unless they are shown as dates.
     clock: Option<Clock>,
     line: Vec<u8>,
@@ -147,7 +146,6 @@ impl RecordLines {
         let format =
             format.unwrap_or_else(|| "#%m %d %t-%p %o %k %s%h%a%e".parse().expect("all placeholders exist"));
         let columns = ["is_control", "key_size", "value_size", "key_json", "value_json"].map(column);
-        let (dates, line) = Default::default();
         RecordLines {
             format,
             is_default,
@@ -159,9 +157,8 @@ impl RecordLines {
                 error: column("produce_error"),
                 control_type: column("control_type"),
             },
-            dates,
             clock: None,
-            line,
+            line: Vec::new(),
         }
     }
 
@@ -216,7 +213,7 @@ impl RecordLines {
             ('a', Cell::Null) => self.line.extend(b"unknown"),
             ('d', Cell::Int(time)) => match &mut self.clock {
                 Some(clock) => clock.write(&mut self.line, time.checked_mul(1000).map(Time)),
-                None => _ = self.dates.append(&mut self.line, time / 1000),
+                None => _ = append_timestamp(&mut self.line, time / 1000),
             },
             ('d', Cell::DistantTime(time)) => self.line.extend(distant_date(time).as_bytes()),
             (_, Cell::DistantTime(time)) => self.cell('o', Cell::Int(time)),

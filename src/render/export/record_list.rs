@@ -9,7 +9,6 @@ use super::text::members;
 use crate::query::expression::Order;
 use crate::query::rows::Table;
 use crate::render::Theme;
-use crate::render::dates::Dates;
 use crate::render::json_writer::JsonText;
 use crate::render::lists::{Aligned, Chosen, ListOutput};
 use crate::support::budget::Budget;
@@ -33,7 +32,6 @@ pub enum RecordForm {
 pub struct RecordList<W> {
     form: RecordForm,
     out: ListOutput<W>,
-    dates: Dates,
     /// The cells of the added columns.
     added: Vec<u8>,
 }
@@ -53,7 +51,7 @@ impl<W: Write> RecordList<W> {
             RecordForm::Json { .. } => {}
             RecordForm::Fields(chosen) => chosen.begin(&mut out, theme),
         }
-        RecordList { form, out, dates: Dates::default(), added: Vec::new() }
+        RecordList { form, out, added: Vec::new() }
     }
 
     /// Writes the lines that have waited for the end.
@@ -88,7 +86,7 @@ impl<W: Write> CellReceiver for RecordList<W> {
                 let mut json = JsonText::new(line);
                 json.open(b'{')?;
                 let cells = table.present(*has_schemas, common.iter().chain(own));
-                members(&mut json, cells.zip(table.columns(*has_schemas)), &mut self.dates)?;
+                members(&mut json, cells.zip(table.columns(*has_schemas)))?;
                 added.add_to(&mut json, row)?;
                 json.close(b'}')?;
                 json.end_line()

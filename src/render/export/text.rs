@@ -6,7 +6,7 @@ use super::cell_rows::{CellReceiver, Origin};
 use super::cells::Cell;
 use crate::query::rows::{Column, ColumnType, Table};
 use crate::render::csv;
-use crate::render::dates::{Dates, distant_date};
+use crate::render::dates::{append_nanoseconds, distant_date};
 use crate::render::json_writer::JsonText;
 
 /// A text format.
@@ -33,7 +33,6 @@ pub struct TextRows<W> {
     format: TextFormat,
     table: Table,
     shape: Shape,
-    dates: Dates,
     /// The current line.
     line: Vec<u8>,
     /// The current field.
@@ -50,8 +49,7 @@ impl<W: Write> TextRows<W> {
             let names: Vec<&str> = table.columns(shape.has_schemas).map(|column| column.name).collect();
             writeln!(out, "{}", names.join(","))?;
         }
-        let (dates, line, field) = (Dates::default(), Vec::new(), Vec::new());
-        Ok(TextRows { out, format, table, shape, dates, line, field })
+        Ok(TextRows { out, format, table, shape, line: Vec::new(), field: Vec::new() })
     }
 
     /// The output.
@@ -92,7 +90,7 @@ impl<W: Write> TextRows<W> {
                     continue;
                 }
                 Cell::Int(time) if column.column_type == ColumnType::Time => {
-                    self.dates.append_nanoseconds(&mut self.line, time.saturating_mul(1000), 6);
+                    append_nanoseconds(&mut self.line, time.saturating_mul(1000), 6);
                     continue;
                 }
                 Cell::Int(value) => {
@@ -122,7 +120,7 @@ impl<W: Write> TextRows<W> {
     fn ndjson<'c>(&mut self, cells: impl Iterator<Item = &'c Cell<'c>>) -> io::Result<()> {
         let mut out = JsonText::new(&mut self.line);
         out.open(b'{')?;
-        members(&mut out, cells.zip(self.table.columns(self.shape.has_schemas)), &mut self.dates)?;
+        members(&mut out, cells.zip(self.table.columns(self.shape.has_schemas)))?;
         out.close(b'}')
     }
 }
@@ -131,7 +129,6 @@ impl<W: Write> TextRows<W> {
 pub(super) fn members<'c>(
     out: &mut JsonText<&mut Vec<u8>>,
     cells: impl Iterator<Item = (&'c Cell<'c>, &'static Column)>,
-    dates: &mut Dates,
 ) -> io::Result<()> {
     for (cell, column) in cells {
         out.key(column.name)?;
@@ -139,7 +136,7 @@ pub(super) fn members<'c>(
             Cell::Int(time) if column.column_type == ColumnType::Time => {
                 let text = out.value()?;
                 text.push(b'"');
-                dates.append_nanoseconds(text, time.saturating_mul(1000), 6);
+                append_nanoseconds(text, time.saturating_mul(1000), 6);
                 text.push(b'"');
             }
             _ => json(out, cell)?,

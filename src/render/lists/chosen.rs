@@ -9,9 +9,9 @@ use super::{Aligned, Heading, ListOutput, SEPARATOR};
 use crate::capture::Time;
 use crate::protocol::layout::Catalogue;
 use crate::query::expression::{Column, Datum, Row, Type, Unit, Value, Values};
-use crate::render::capture::clock::{Clock, TimeForm, write_duration};
+use crate::render::capture::clock::{Clock, TimeForm, write_duration, write_exactly};
 use crate::render::csv;
-use crate::render::dates::Dates;
+use crate::render::dates::append_timestamp;
 use crate::render::json_writer::JsonText;
 use crate::render::text::{decimal, string};
 use crate::render::theme::Theme;
@@ -60,7 +60,6 @@ struct ValueWriter {
     /// Whether characters that are not printable are escaped.
     is_escaped: bool,
     clock: Clock,
-    dates: Dates,
 }
 
 impl Chosen {
@@ -229,7 +228,7 @@ impl ValueWriter {
             ListFormat::Csv => is_terminal,
             ListFormat::Json => false,
         };
-        ValueWriter { format, is_escaped, clock: Clock::new(time), dates: Dates::default() }
+        ValueWriter { format, is_escaped, clock: Clock::new(time) }
     }
 
     /// Writes what precedes the cell of a column.
@@ -272,7 +271,7 @@ impl ValueWriter {
             (Datum::Integer(time), Type::Integer(Unit::CaptureTime, _))
                 if self.format == ListFormat::Json =>
             {
-                self.clock.write_exactly(out, Time(time));
+                write_exactly(out, Time(time));
             }
             (Datum::Integer(time), Type::Integer(Unit::CaptureTime, _)) => {
                 self.clock.write(out, Some(Time(time)))
@@ -280,7 +279,7 @@ impl ValueWriter {
             (Datum::Integer(time @ 0..), Type::Integer(Unit::Nanoseconds, _)) if is_for_people => {
                 write_duration(out, time);
             }
-            (Datum::Integer(time), _) if is_date(column, time) && self.dates.append(out, time) => {}
+            (Datum::Integer(time), _) if is_date(column, time) && append_timestamp(out, time) => {}
             (Datum::Integer(number), _) => decimal(out, number),
             (Datum::Bool(value), _) => out.extend_from_slice(if value { b"true" } else { b"false" }),
             (Datum::Float(number), _) => out.extend_from_slice(format!("{number:?}").as_bytes()),

@@ -26,7 +26,6 @@ use super::remarks::{can_have_label, depends_on_value};
 use crate::protocol::decode::records::{RecordBase, SetBase};
 use crate::protocol::layout::{Flags, Kind, Node, builtin};
 use crate::protocol::tree::{Data, Fold, Severity};
-use crate::render::dates::Dates;
 use crate::render::text::{count, decimal};
 use crate::render::theme::{Role, Sink, Text, Theme};
 use crate::render::{Options, RecordsDepth, View};
@@ -124,7 +123,6 @@ struct TreeWriter<'w> {
     /// The address space of the current node, and its bytes.
     space: Space,
     data: Data<'w>,
-    dates: Dates,
     parents: Vec<Parent>,
     patterns: Patterns,
     has_patterns: bool,
@@ -168,7 +166,6 @@ impl<'w> TreeWriter<'w> {
             prefix: Vec::with_capacity(64),
             space: Space::at(view.tree, 0),
             data: view.data().near(0),
-            dates: Dates::default(),
             parents: Vec::with_capacity(8),
             patterns: Patterns::default(),
             has_patterns: has_patterns(options, theme),

@@ -8,7 +8,7 @@ use crate::protocol::schema::Role;
 use crate::protocol::tree::DiagnosticKind;
 use crate::protocol::tree::ReadAs;
 use crate::render::RecordsDepth;
-use crate::render::dates::timestamp;
+use crate::render::dates::{append_timestamp, timestamp};
 use crate::render::message::value::{hidden, note, value};
 use crate::render::quoted::byte_string;
 use crate::render::text::{count, decimal, hex};
@@ -188,7 +188,7 @@ impl TreeWriter<'_> {
         {
             let begin = self.line.len();
             self.line.extend_from_slice(b" (");
-            match time > 0 && self.dates.append(&mut self.line, time) {
+            match time > 0 && append_timestamp(&mut self.line, time) {
                 true => self.line.push(b')'),
                 false => self.line.truncate(begin),
             }
