@@ -29,6 +29,7 @@ pub(super) fn unquote(lines: &mut Vec<Line<'_>>, room: &mut Room) -> bool {
     if !room.take_fields(most, 0) {
         return false;
     }
+    let has_doubled_quotes = lines[start..].iter().any(|line| line.text.contains("\"\""));
     let mut rows = lines.split_off(start).into_iter().peekable();
     if !header.names.is_empty() {
         lines.pop();
@@ -44,6 +45,11 @@ pub(super) fn unquote(lines: &mut Vec<Line<'_>>, room: &mut Room) -> bool {
             record::push_lines(line, fields, Some(message), lines, room);
             is_changed = true;
         } else {
+            // A doubled quote in a string of bytes would be read as two. With spaces, the rows are no table any longer.
+            if has_doubled_quotes {
+                line.text = Vec::from_iter(fields.iter().map(Field::value)).join(" ").into();
+                is_changed = true;
+            }
             lines.push(line);
         }
     }

@@ -56,6 +56,12 @@ fn fields_that_could_be_bytes_stay() {
 }
 
 #[test]
+fn a_doubled_quote_in_a_column_of_bytes_is_one() {
+    let text = "10:00:03,tx,b'\\x00!'\n10:00:04,tx,\"b'\\x00\"\",\"\"'\"";
+    assert_eq!(joined(text), "10:00:03 tx b'\\x00!'\n10:00:04 tx b'\\x00\",\"'\n");
+}
+
+#[test]
 fn positions_are_those_of_the_original() {
     let text = "2026-01-05T10:00:04.5Z 02 zz\n2026-01-05T10:00:03.5Z 00 01\n";
     let joined = unwrap(text).joined();
