@@ -117,6 +117,18 @@ fn a_byte_that_is_not_utf8_is_an_error_only_inside_the_message() {
 }
 
 #[test]
+fn a_truncated_line_is_not_blamed_on_a_stray_byte_in_its_prefix() {
+    let log = |thread: &[u8]| {
+        let line = |bytes: &[u8]| [b"10:00:04 DEBUG [", thread, b"] sent ", bytes, b"\n"].concat();
+        [line(b"0000000e0012000000000007000463616665"), line(b"0000000e00120000000000080004...")].concat()
+    };
+    let [stray, clean] =
+        [&b"T\xe2che-1"[..], b"Tache-1"].map(|thread| kdissect(["list", "-"]).run_with(&log(thread)));
+    assert!(clean.status == 1 && clean.text().contains("ApiVersions"), "{}", clean.errors);
+    assert_eq!((stray.status, &stray.bytes, &stray.errors), (1, &clean.bytes, &clean.errors));
+}
+
+#[test]
 fn utf16_without_a_mark_is_not_dumped() {
     let bytes = Vec::from_iter("sasl.password=correct-horse\n".encode_utf16().flat_map(u16::to_le_bytes));
     for arguments in [&["-"][..], &["--no-size", "-"], &["list", "-"], &["errors", "-"], &["encode", "-"]] {

@@ -10,7 +10,7 @@ use std::ops::Range;
 use super::TextKind;
 use crate::protocol::decode::payload;
 use crate::support::escape;
-use crate::support::text_file::{self, InvalidText};
+use crate::support::text_file::{self, ACCEPTED_ENCODINGS, InvalidText};
 
 /// The maximum size of a text file in bytes. A broker with a million partitions writes less.
 pub(crate) const MAX_TEXT_LEN: u64 = 64 << 20;
@@ -171,7 +171,7 @@ fn lines(bytes: &[u8]) -> impl Iterator<Item = Line<'_>> {
 /// Formats a line for an error message, shortened if it is long.
 fn shown(text: Option<&str>) -> String {
     match text {
-        None => "invalid UTF-8".to_owned(),
+        None => format!("invalid UTF-8; {ACCEPTED_ENCODINGS}"),
         Some(text) if payload::may_have_secret(text.as_bytes()) => {
             "hidden, since it may contain a secret".to_owned()
         }

@@ -34,25 +34,35 @@ pub(super) fn check_stray_bytes(
             let found = (1..=lines.len()).find_map(|line| stray_after_bytes(line, &lines));
             found.map(|fault| TextError { kind: TextErrorKind::NoBytes, ..fault })
         }
-        Err(error) => is_beside_stray(error, &lines).then(|| error.clone()),
+        Err(error) => stray_at(error, &lines).or_else(|| stray_after_bytes(error.line, &lines)),
         Ok(Decoded { content, notes, .. }) => {
             let dumps = if let Content::Dumps(dumps) = content { &dumps[..] } else { &[] };
-            let noted = notes.iter().find(|note| is_beside_stray(note, &lines)).cloned();
+            let noted = notes.iter().filter(|note| note.is_loss).find_map(|note| stray_at(note, &lines));
             let incomplete = dumps.iter().filter(|dump| !is_whole(&dump.bytes));
             let ends = BTreeSet::from_iter(incomplete.map(|dump| dump.last_line));
             noted.or_else(|| ends.into_iter().find_map(|line| stray_after_bytes(line, &lines)))
         }
     };
-    let Some(fault) = fault else { return result };
-    let message =
-        format!("{}; this line has a byte that is not UTF-8, so {ACCEPTED_ENCODINGS}", fault.message);
-    Err(TextError { message, ..fault })
+    if let Some(fault) = fault {
+        return Err(fault);
+    }
+    // A client's log goes on after a damaged line. Its note points at the start of the bytes.
+    let mut decoded = result?;
+    for note in decoded.notes.iter_mut().filter(|note| note.is_loss) {
+        if lines.get(note.line - 1).is_some_and(|line| line.chars().skip(note.column).any(|c| c == STRAY)) {
+            note.message += &format!("; this line has a byte that is not UTF-8, so {ACCEPTED_ENCODINGS}");
+        }
+    }
+    Ok(decoded)
 }
 
-fn is_beside_stray(fault: &TextError, lines: &[&str]) -> bool {
-    let is_about_bytes =
-        fault.is_loss && matches!(fault.kind, TextErrorKind::Other | TextErrorKind::LikeBytes);
-    is_about_bytes && lines.get(fault.line - 1).is_some_and(|line| line.contains(STRAY))
+/// The error for a stray byte at the position of another fault, or just before it. One elsewhere in its line, as in the
+/// name of a thread, is not the cause.
+fn stray_at(fault: &TextError, lines: &[&str]) -> Option<TextError> {
+    let line = lines.get(fault.line - 1)?;
+    let mut near = line.char_indices().take(fault.column).skip(fault.column.saturating_sub(2));
+    let (at, _) = near.find(|(_, c)| *c == STRAY)?;
+    Some(stray_error(fault.line, line, at))
 }
 
 /// The error for hex or base64 that ends at a stray byte in the line with this number. The rest would pass for a comment.
@@ -68,9 +78,10 @@ fn stray_after_bytes(number: usize, lines: &[&str]) -> Option<TextError> {
         word.is_some_and(|word| word.starts_with("AA") || is_hex(word))
     };
     let at = line.match_indices(STRAY).map(|(at, _)| at).find(follows_bytes)?;
-    let error = TextError::new(
-        line.as_bytes(),
-        PlacedError::new(at, "the bytes end here, before their message is complete"),
-    );
-    Some(TextError { line: number, ..error })
+    Some(stray_error(number, line, at))
+}
+
+fn stray_error(number: usize, line: &str, at: usize) -> TextError {
+    let message = format!("the message has a byte that is not UTF-8; {ACCEPTED_ENCODINGS}");
+    TextError { line: number, ..TextError::new(line.as_bytes(), PlacedError::new(at, message)) }
 }

@@ -164,10 +164,10 @@ fn utf16(input: &[u8]) -> Option<Cow<'_, str>> {
     text_file::decode(&input[..input.len() & !1]).ok().filter(|text| !text.is_empty())
 }
 
-/// Whether bytes are ASCII except for a few.
+/// Whether bytes are ASCII except for a few, and for the no-break spaces of a web page that was saved on Windows.
 fn is_mostly_ascii(input: &[u8]) -> bool {
     const SHORTEST: usize = 32;
-    let others = input.iter().filter(|byte| !byte.is_ascii()).count();
+    let others = input.iter().filter(|byte| !byte.is_ascii() && **byte != 0xa0).count();
     input.len() >= SHORTEST && others * 16 <= input.len()
 }
 

@@ -51,8 +51,9 @@ pub fn lacks_mark(bytes: &[u8]) -> bool {
     const START: usize = 32;
     let pairs = bytes[..bytes.len().min(2 * START)].as_chunks().0;
     let is_mostly_text = |unit: fn([u8; 2]) -> u16| {
-        let ascii =
-            pairs.iter().filter(|pair| matches!(unit(**pair), 0x09 | 0x0a | 0x0d | 0x1b | 0x20..=0x7e));
+        let ascii = pairs
+            .iter()
+            .filter(|pair| matches!(unit(**pair), 0x09 | 0x0a | 0x0d | 0x1b | 0x20..=0x7e | 0xa0));
         4 * ascii.count() >= 3 * pairs.len()
     };
     pairs.len() >= SHORTEST
