@@ -10,7 +10,7 @@
 //! - Small numbers, known error codes and readable names support an interpretation. A valid checksum outweighs
 //!   any layout that merely fits. A name counts even if it is truncated. An undocumented error code or a broken
 //!   rule about values counts against a body without a header.
-//! - A [valid](valid) reading beats a damaged one with a lower score, however little evidence it has. A size field that
+//! - A valid reading beats a damaged one with a lower score, however little evidence it has. A size field that
 //!   counts the bytes after it keeps its diagnosis, unless names or a checksum confirm the valid reading.
 //! - An interpretation with a flaw needs more evidence, whether the flaw is in a message, a payload or a batch. A
 //!   truncated body is recognized only if it contains a valid checksum.
