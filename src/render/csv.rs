@@ -19,12 +19,6 @@ pub(super) fn guarded_without_quoting(text: &[u8]) -> Cow<'_, [u8]> {
     guarded(text)
 }
 
-/// A formula without any apostrophes before it. It is the same whether the text was [`guarded`] or not.
-pub(super) fn without_guards(text: &[u8]) -> &[u8] {
-    let rest = after_apostrophes(text);
-    if is_formula(rest) { rest } else { text }
-}
-
 fn after_apostrophes(text: &[u8]) -> &[u8] {
     &text[text.iter().take_while(|byte| **byte == b'\'').count()..]
 }

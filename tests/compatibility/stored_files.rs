@@ -40,21 +40,8 @@ fn definitions_are_used() {
 }
 
 #[test]
-fn a_data_set_takes_its_capture_again_and_another_one() {
+fn a_data_set_stays_whole_when_another_export_comes() {
     of_each_release("data_set").iter().for_each(|data_set| extend(data_set));
-}
-
-#[test]
-fn rows_with_topic_ids_are_replaced_by_those_with_names() {
-    let folder = tempfile::tempdir().unwrap();
-    copy_directory(&stored("1.3.0-c0124166/rows_with_ids"), folder.path());
-    let files = files_below(folder.path());
-    let mut export =
-        kdissect(["export", "--host-name", "sample", "--matching-rows", "--where", "partition == 2", "-o"]);
-    let report =
-        export.arg(folder.path()).arg(samples().join("walkthroughs/many_partitions.pcap.zst")).run().ok();
-    assert!(report.contains("partitions 71 rows") && report.contains("records    38 rows"), "{report}");
-    assert_eq!(files_below(folder.path()), files);
 }
 
 fn extend(data_set: &Path) {
@@ -73,14 +60,21 @@ fn extend(data_set: &Path) {
             })
             .sum()
     };
-    let export = |name: &str| {
-        let capture = samples().join("captures").join(name);
-        kdissect(["export", "--host-name", "sample", "-o"]).arg(folder.path()).arg(&capture).run().ok();
-        kdissect::Capture::open(capture).unwrap().count() as i64
+    let export = |name: &str, host: &str| {
+        let mut command =
+            kdissect(["export", "--tables", "messages", "--replace", "--host-name", host, "-o"]);
+        command.arg(folder.path()).arg(samples().join("captures").join(name)).run()
     };
-    assert_eq!((rows(), export("java_errors.pcap"), rows()), (142, 142, 142));
-    let added = export("java_codecs.pcap");
-    assert_eq!(rows(), 142 + added);
+    assert_eq!((rows(), export("java_errors.pcap", "sample").status, rows()), (142, 2, 142));
+    let ran = export("java_codecs.pcap", "other");
+    // The earliest releases have fewer columns.
+    if ran.errors.contains("has other columns") {
+        assert_eq!((ran.status, rows()), (2, 142));
+    } else {
+        let added =
+            kdissect::Capture::open(samples().join("captures/java_codecs.pcap")).unwrap().count() as i64;
+        assert_eq!((ran.status, rows()), (0, 142 + added), "{}", ran.errors);
+    }
 }
 
 /// The addresses, client ids, topics and ids of all messages of a capture.

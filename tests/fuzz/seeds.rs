@@ -115,10 +115,11 @@ pub fn of(entry: &str, random: &mut Rng) -> Vec<Vec<u8>> {
             produce_requests().flat_map(seed).collect()
         }
         #[cfg(feature = "export")]
-        "stored_csv" => {
-            let csv =
-                |request: &[u8]| crate::entries::exports::table(request, kdissect::render::export::TextFormat::Csv);
-            produce_requests().flat_map(|request| [csv(&request), request]).collect()
+        "stored_data_set" => {
+            let record = br#"{"table":"records","format":"csv","host":"a","options":"","inputs":["b"],
+                "extent":{"firstMessage":"c","messages":1,"times":{"start":1,"end":2},"segments":[]},
+                "files":[{"path":"records/d.csv","content":{"rows":1,"crc32":2}}]}"#;
+            produce_requests().chain([record.to_vec()]).collect()
         }
         "analysis" | "captures" => [samples(&["pcap", "pcapng"]), refused_tunnels()].concat(),
         "tls" => tls(),

@@ -79,13 +79,13 @@ fn an_export_with_names_replaces_one_with_ids() {
             command
         };
         let rows = || {
-            String::from_iter(
-                files_below(folder.path()).iter().map(|file| std::fs::read_to_string(file).unwrap()),
-            )
+            let tables = files_below(folder.path()).into_iter();
+            let tables = tables.filter(|file| file.extension().is_some_and(|extension| extension == "csv"));
+            String::from_iter(tables.map(|file| std::fs::read_to_string(file).unwrap()))
         };
         export().arg("-").run_with(&capture).ok();
         let with_ids = rows();
-        export().arg(file.path()).run().ok();
+        export().arg("--replace").arg(file.path()).run().ok();
         assert!(has_id(&with_ids) && !has_id(&rows()), "{options}");
         assert_eq!(rows().lines().count(), with_ids.lines().count(), "{options}");
     }

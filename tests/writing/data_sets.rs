@@ -211,23 +211,21 @@ fn rows_have_the_values_of_the_messages_in_json() {
 }
 
 #[test]
-fn repeated_exports_replace_their_files_and_others_add_to_them() {
+fn repeated_exports_keep_their_files_and_others_add_to_them() {
     let folder = folder("repeated");
     let report = export("java_errors", &folder, "a/b", &["--tables", "messages,errors"]);
     assert_eq!(report, "messages   142 rows in 1 file\nerrors     13 rows in 1 file\n");
     let first = files(&folder);
     let names: Vec<String> =
         first.iter().map(|file| file.strip_prefix(&folder).unwrap().display().to_string()).collect();
-    assert_eq!(names.len(), 2);
-    assert!(names[1].starts_with("messages/date=2026-12-01/hour=2/host=a%2Fb/"), "{names:?}");
-    assert!(names.iter().all(|name| name.ends_with(".parquet")), "{names:?}");
+    assert_eq!(names.len(), 4);
+    assert!(names[..2].iter().all(|name| name.starts_with("_exports/")), "{names:?}");
+    assert!(names[3].starts_with("messages/date=2026-12-01/hour=2/host=a%2Fb/"), "{names:?}");
+    assert!(names[2..].iter().all(|name| name.ends_with(".parquet")), "{names:?}");
     export("java_errors", &folder, "a/b", &["--tables", "messages,errors"]);
     assert_eq!(files(&folder), first);
-    // Another capture, another host, and a selection, whose rows are there already.
     export("java_codecs", &folder, "a/b", &["--tables", "messages"]);
-    export("java_errors", &folder, "c", &["--tables", "messages"]);
-    export("java_errors", &folder, "a/b", &["--tables", "messages", "--errors"]);
-    assert_eq!(files(&folder).len(), 4);
+    assert_eq!(files(&folder.join("messages")).len(), 2);
 }
 
 /// A capture with one Produce request: records with quotes, line breaks, commas and bytes that are no text, and a

@@ -1,7 +1,8 @@
-//! Whatever is exported to a data set, it loses no row and has none twice.
+//! An export only adds files, and doubles no row.
 
+use std::collections::BTreeMap;
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use kdissect::capture::PacketReader;
 use kdissect::capture::file::PacketWriter;
@@ -9,7 +10,7 @@ use parquet::file::reader::{FileReader, SerializedFileReader};
 
 use super::data_sets::files;
 use crate::common;
-use crate::common::program::{Run, kdissect};
+use crate::common::program::{Ran, Run, kdissect};
 use crate::common::sweep::{Sweep, sweep_tests};
 
 /// The number of rows of each table.
@@ -24,11 +25,17 @@ fn counts(folder: &Path) -> [usize; 4] {
         .map(|table| files(&folder.join(table)).iter().map(|path| rows(path)).sum())
 }
 
-fn excerpts_and_rotated_files_leave_each_row_once(sweep: &Sweep) {
-    let capture = fs::read(common::samples().join("captures/java_transactions.pcap")).unwrap();
-    for format in sweep.of(["parquet", "csv", "ndjson"]) {
+/// Three rotated files, `a`, `b` and `c`, and the capture `ab` that `a` has grown into.
+struct Rotated {
+    folder: tempfile::TempDir,
+    format: &'static str,
+}
+
+impl Rotated {
+    fn new(format: &'static str) -> Rotated {
+        let capture = fs::read(common::samples().join("captures/java_transactions.pcap")).unwrap();
         let folder = tempfile::tempdir().unwrap();
-        for (name, numbers) in [("a", 1..40), ("b", 40..90), ("c", 90..u64::MAX)] {
+        for (name, numbers) in [("a", 1..40), ("b", 40..90), ("c", 90..u64::MAX), ("ab", 1..90)] {
             let (mut reader, mut writer) = (PacketReader::new(&capture[..]), PacketWriter::new(Vec::new()));
             while let Some(Ok(packet)) = reader.next_packet() {
                 if numbers.contains(&packet.number) {
@@ -37,27 +44,121 @@ fn excerpts_and_rotated_files_leave_each_row_once(sweep: &Sweep) {
             }
             fs::write(folder.path().join(name), writer.finish().unwrap()).unwrap();
         }
-        let export = |set: &str, line: &str| {
-            let ran = kdissect(["export", "--format", format, "-o", set])
-                .args(line.split(' '))
-                .current_dir(&folder)
-                .run();
-            (ran.status, counts(&folder.path().join(set)))
-        };
-        let whole = export("whole", "a b c");
-        assert_eq!((whole.0, whole.1[0]), (0, 58));
-        for excerpt in ["a", "b", "a b c --errors", "a b c --show-secrets --exact-values"] {
-            assert_eq!(export("whole", excerpt), whole, "{format}: {excerpt}");
+        Rotated { folder, format }
+    }
+
+    /// Exports to a data set. An input such as `<a` comes through a pipe.
+    fn export(&self, set: &str, line: &str) -> Ran {
+        let mut command = kdissect(["export", "--format", self.format, "-o", set]);
+        command.current_dir(&self.folder);
+        match line.strip_prefix('<') {
+            Some(name) => command.arg("-").run_with(&fs::read(self.folder.path().join(name)).unwrap()),
+            None => command.args(line.split(' ')).run(),
         }
-        let singly = ["c", "a", "b"].map(|file| export("singly", file));
-        assert_eq!((singly[2].1[0], export("singly", "a b c")), (58, whole), "{format}");
-        let (_, before) = export("partly", "a b");
-        assert_eq!(export("partly", "b c"), (2, before), "{format}");
-        export("halves", "a b c --requests");
-        assert_eq!(export("halves", "a b c --responses"), whole, "{format}");
+    }
+
+    fn contents(&self, set: &str) -> BTreeMap<PathBuf, Vec<u8>> {
+        let files = files(&self.folder.path().join(set));
+        files.into_iter().map(|path| (path.clone(), fs::read(path).unwrap())).collect()
+    }
+
+    fn counts(&self, set: &str) -> [usize; 4] {
+        counts(&self.folder.path().join(set))
     }
 }
-sweep_tests!(excerpts_and_rotated_files_leave_each_row_once);
+
+fn a_second_export_of_the_same_messages_changes_nothing(sweep: &Sweep) {
+    let lines = [
+        "ab",
+        "a",
+        "<ab",
+        "ab --requests",
+        "ab --host-name other",
+        "ab --first 10",
+        "ab --from 0.5s",
+        "ab --api EndTxn --host-name third",
+        "ab --slower-than 1ms --host-name fourth",
+    ];
+    let pairs = lines.into_iter().flat_map(|first| lines.map(|second| (first, second)));
+    for (number, (first, second)) in sweep.of(pairs).into_iter().enumerate() {
+        let files = Rotated::new(["parquet", "csv", "ndjson"][number % 3]);
+        files.export("set", first).ok();
+        let before = files.contents("set");
+        let ran = files.export("set", second);
+        let is_same = second == first.replace('<', "") && !second.starts_with('<');
+        assert_eq!(ran.status, if is_same { 0 } else { 2 }, "{first}, {second}: {}", ran.errors);
+        assert!(ran.errors.contains(if is_same { "already has" } else { "_exports" }), "{}", ran.errors);
+        assert!(!before.is_empty() && files.contents("set") == before, "{first}, {second}");
+    }
+}
+sweep_tests!(a_second_export_of_the_same_messages_changes_nothing);
+
+#[test]
+fn other_inputs_tables_and_hosts_are_added() {
+    let files = Rotated::new("csv");
+    for line in ["c", "<a", "b --tables messages", "b"] {
+        let before = files.contents("set");
+        assert!(files.export("set", line).status < 2, "{line}");
+        let after = files.contents("set");
+        assert!(
+            after.len() > before.len() && before.iter().all(|(path, bytes)| after[path] == *bytes),
+            "{line}"
+        );
+    }
+    assert_eq!(files.counts("set")[0], 58);
+    files.export("hosts", "ab").ok();
+    let refused = files.export("hosts", "b");
+    assert!(refused.status == 2 && refused.errors.contains("--host-name"), "{refused:?}");
+    assert!(files.export("hosts", "b --host-name other").status < 2);
+}
+
+#[test]
+fn an_export_that_was_stopped_gets_its_missing_files() {
+    let files = Rotated::new("parquet");
+    files.export("set", "ab").ok();
+    let whole = files.contents("set");
+    fs::remove_file(whole.keys().last().unwrap()).unwrap();
+    assert_eq!(files.export("set", "ab --host-name other").status, 2);
+    assert!(files.export("set", "ab").ok().contains(" in 1 file"));
+    assert!(files.contents("set") == whole);
+}
+
+#[test]
+fn only_an_input_that_spans_an_export_replaces_it_and_only_in_its_tables() {
+    let files = Rotated::new("ndjson");
+    files.export("whole", "ab").ok();
+    files.export("set", "a").ok();
+    let (whole, before) = (files.counts("whole"), files.counts("set"));
+    let report = files.export("set", "ab --replace --tables messages").ok();
+    assert_eq!(report.matches("deleted    set/messages/").count(), 1, "{report}");
+    assert_eq!(files.counts("set"), [whole[0], before[1], before[2], before[3]]);
+    files.export("set", "ab --replace").ok();
+    let grown = files.contents("set");
+    for line in ["a --replace", "b c --replace", "ab --first 3 --replace"] {
+        assert_eq!(files.export("set", line).status, 2, "{line}");
+    }
+    assert!(files.counts("set") == whole && files.contents("set") == grown);
+}
+
+#[test]
+fn a_pipe_is_not_refused_after_its_first_message() {
+    let files = Rotated::new("csv");
+    files.export("set", "b");
+    let ran = files.export("set", "<ab");
+    assert!(ran.status == 0 && ran.errors.contains("rows can be doubled"), "{ran:?}");
+}
+
+#[test]
+fn a_record_cannot_make_an_export_delete_other_files() {
+    let files = Rotated::new("csv");
+    files.export("set", "a --tables messages").ok();
+    let (path, record) = files.contents("set").pop_first().unwrap();
+    let mut record: serde_json::Value = serde_json::from_slice(&record).unwrap();
+    record["files"][0]["path"] = "messages/../../c".into();
+    fs::write(path, record.to_string()).unwrap();
+    assert_eq!(files.export("set", "ab --replace").status, 2);
+    assert!(files.folder.path().join("c").exists());
+}
 
 #[test]
 fn segments_have_a_row_for_each_record_even_if_they_grow() {
@@ -96,7 +197,8 @@ fn segments_have_a_row_for_each_record_even_if_they_grow() {
         [("users-3", &[0][..], 2), ("users-3", &[0, 2], 4), ("orders-3", &[0], 6)]
     {
         write(partition, &Vec::from_iter(offsets.iter().copied().flat_map(batch)));
-        run(&format!("{partition} -o set")).ok();
+        assert_eq!(run(&format!("{partition} -o set")).status, if offsets.len() > 1 { 2 } else { 0 });
+        run(&format!("{partition} -o set --replace")).ok();
         assert_eq!(counts(&folder.path().join("set")), [0, 0, rows, 0]);
     }
     let listed = kdissect(["list", "orders-3", "-f", "%t %p %o %k"]).current_dir(&folder).run();

@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::ValueEnum;
 
@@ -21,17 +21,18 @@ use kdissect::capture::{NeededNames, Reach};
 use kdissect::query::Filter;
 use kdissect::query::expression::Names;
 use kdissect::query::rows::{RowSelection, Table};
-use kdissect::render::export::{CellRows, DataSet, FileFormat, Shape, TextFormat, TextRows, Written};
+use kdissect::render::export::{
+    CellRows, Changes, DataSet, Export, FileFormat, Shape, TextFormat, TextRows, Written,
+};
 use kdissect::render::lists::record_as_json;
+use kdissect::support::escape;
 
 const EXAMPLES: &str = "\
 The files are in folders by table, hour and host: DIR/messages/date=2026-12-17/hour=13/host=broker-1/NAME.parquet. \
-Captures from many machines can be exported to one directory. No row is written twice: an export replaces the \
-files that it fully covers, writes nothing if all of its rows are there already, and fails if it partly overlaps a \
-file.
+Rotated files, and captures from many machines, can be exported to one directory. An export only adds files, and is \
+refused if it might repeat rows of an earlier one. Repeating it writes only its missing files.
 
-Log segments, or directories with them, can be given instead of captures. They fill the records table, and only \
-add the records that it lacks.
+Log segments, or directories with them, can be given instead of captures. They fill the records table.
 
 Examples:
   kdissect export capture.pcap -o traffic
@@ -72,6 +73,10 @@ pub struct ExportArgs {
     /// machine
     #[arg(long, value_name = "NAME", help_heading = "Output")]
     pub host_name: Option<String>,
+
+    /// Delete earlier exports whose input is included in this one, such as that of a capture that has grown
+    #[arg(long, help_heading = "Output")]
+    pub replace: bool,
 
     /// Write all rows of the matching messages, including those of other topics and partitions
     #[arg(long, overrides_with_all = ["matching_rows", "whole_messages"], help_heading = "Output")]
@@ -175,15 +180,26 @@ pub fn run(args: &ExportArgs, account: &RunAccount) -> Result<Outcome, Error> {
     };
     match (output_files::named(&args.output), format) {
         (Some(folder), _) => {
-            let tables = if tables.is_empty() { Table::ALL.to_vec() } else { tables };
+            let tables = Vec::from_iter(
+                Table::ALL.into_iter().filter(|table| tables.is_empty() || tables.contains(table)),
+            );
             input.message_options.row_names = needed_names(&tables, Reach::Whole);
             let host = match &args.host_name {
                 Some(name) => name.clone(),
                 None => gethostname::gethostname().to_string_lossy().into_owned(),
             };
-            let mut files = DataSet::new(folder, &host, format, shape, budget::get());
-            files.is_live = !input.has_logs() && !input.is_files();
-            files.has_selected_rows = is_strict;
+            let export = Export {
+                folder: folder.to_owned(),
+                host,
+                format,
+                shape,
+                tables: tables.clone(),
+                options: options(args),
+                inputs: input_names(&args.capture.files),
+                replaces: args.replace,
+                is_live: !input.has_logs() && !input.is_files(),
+            };
+            let mut files = DataSet::new(export, budget::get());
             signals::watch();
             let (outcome, result) = input.read_rows(
                 &args.capture,
@@ -192,26 +208,20 @@ pub fn run(args: &ExportArgs, account: &RunAccount) -> Result<Outcome, Error> {
                 &mut CellRows::new(&mut files, args.show_secrets, args.capture.selection()),
                 account,
             )?;
-            let finished = result.and_then(|_| files.finish()).map_err(|error| Error(error.to_string()))?;
-            print(report(&finished.written, &tables).as_bytes())?;
-            if finished.known > 0 {
-                say(format!("note: skipped rows that are already in the directory ({})", finished.known));
-            }
-            if finished.removed > 0 {
+            let changes = result.and_then(|_| files.finish()).map_err(|error| Error(error.to_string()))?;
+            print(report(&changes, &tables).as_bytes())?;
+            if changes.kept > 0 {
                 say(format!(
-                    "note: removed old files whose rows are all in the new files ({})",
-                    finished.removed
+                    "note: the directory already has files of this export ({}), so only missing ones were written",
+                    changes.kept
                 ));
             }
-            if finished.earlier > 0 {
-                say(format!(
-                    "note: the directory keeps files of earlier exports ({}), with any rows that do not match these \
-                     filters; for only the matching rows, export into a new directory",
-                    finished.earlier
-                ));
+            if let Some(other) = changes.overlapped {
+                say(format!("warning: rows can be doubled, since the pipe reached the time of {other}"));
             }
             Ok(outcome)
         }
+        (None, _) if args.replace => Err(Error("--replace needs a directory; use -o DIR".to_owned())),
         (None, FileFormat::Text(format)) => {
             let table = match tables[..] {
                 [] => Table::Messages,
@@ -244,16 +254,36 @@ fn needed_names(tables: &[Table], reach: Reach) -> Option<NeededNames> {
     (tables != [Table::Messages]).then(|| NeededNames::of_rows(reach))
 }
 
-/// The number of rows and files of each table, one per line.
-fn report(written: &[Written], tables: &[Table]) -> String {
+/// The options that choose the rows and their values.
+fn options(args: &ExportArgs) -> String {
+    let ExportArgs { whole_messages, exact_values, show_secrets, capture, .. } = args;
+    let CaptureArgs { schemas, values, .. } = capture;
+    format!("{} {whole_messages} {exact_values} {show_secrets} {schemas:?} {values:?}", capture.selection())
+}
+
+/// The names of the inputs. A data set may be shared, so they have no directories.
+fn input_names(files: &[PathBuf]) -> Vec<String> {
+    let name = |path: &PathBuf| match path.file_name() {
+        _ if path == Path::new("-") => "standard input".to_owned(),
+        name => name.unwrap_or(path.as_os_str()).to_string_lossy().into_owned(),
+    };
+    if files.is_empty() { vec![name(&"-".into())] } else { files.iter().map(name).collect() }
+}
+
+/// The number of rows and files of each table, and the deleted files, one per line.
+fn report(changes: &Changes, tables: &[Table]) -> String {
     let mut text = String::new();
-    for Written { table, rows, files } in written.iter().filter(|written| tables.contains(&written.table)) {
+    for table in tables {
+        let Written { rows, files } = changes.written[*table as usize];
         let [row, file] = [(rows, "row"), (files, "file")].map(|(count, word)| match count {
             1 => format!("1 {word}"),
             _ => format!("{count} {word}s"),
         });
         // Writing to a string does not fail.
         writeln!(text, "{:<10} {row} in {file}", table.name()).unwrap_or(());
+    }
+    for path in &changes.deleted {
+        writeln!(text, "{:<10} {}", "deleted", escape::file_name(path)).unwrap_or(());
     }
     text
 }

@@ -24,7 +24,7 @@ pub use grouping::Grouping;
 pub(crate) use outcome::Outcomes;
 pub use segments::SegmentDamage;
 pub use selection::{RowCounts, RowSelection};
-pub use stream::{EachRow, RowReceiver, Rows};
+pub use stream::{EachRow, InputPiece, RowReceiver, Rows};
 pub(crate) use table::{COMMON, GROUP_ID};
 pub use table::{Column, ColumnType, Table};
 

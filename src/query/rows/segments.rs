@@ -5,7 +5,7 @@ use std::io::{self, Read};
 use super::NOT_DECODED;
 use super::divider::{Divider, each_record};
 use super::sections::max_decompressed;
-use super::stream::{RowReceiver, Rows, pass_first_timestamp};
+use super::stream::{InputPiece, RowReceiver, Rows, pass_first_timestamp};
 use super::table::Table;
 use crate::capture::TopicNames;
 use crate::input::log::{LogFile, PartKind};
@@ -66,9 +66,7 @@ impl Rows<'_> {
             number += 1;
             counts.messages += 1;
             let batch = segment.bytes();
-            if number == 1 {
-                out.see_segment(file, batch);
-            }
+            out.see_input(InputPiece::Batch { file, bytes: batch, is_first: number == 1 })?;
             let topic = file.topic.as_deref();
             let is_aborted = segment.is_aborted;
             let mut place =

@@ -24,13 +24,34 @@ const MAX_WAIT: Duration = Duration::from_secs(60);
 /// Passes some rows, each with its table, to a function.
 pub type EachRow<'e> = &'e mut dyn FnMut(&mut dyn FnMut(Table, &Row<'_>) -> io::Result<()>) -> io::Result<()>;
 
+/// What rows are made of.
+#[derive(Clone, Copy)]
+pub enum InputPiece<'p> {
+    /// A message of a capture, or a frame.
+    Message(&'p Message<'p>),
+    /// A batch of a log segment.
+    Batch {
+        /// The segment.
+        file: &'p LogFile,
+        /// The batch.
+        bytes: &'p [u8],
+        /// Whether the segment begins with it.
+        is_first: bool,
+    },
+}
+
 /// Receives rows.
 pub trait RowReceiver {
     /// Sees each selected message, whether it has rows or not.
     fn see_message(&mut self, _message: &Message<'_>) {}
 
-    /// Sees each log segment with its first batch.
-    fn see_segment(&mut self, _file: &LogFile, _batch: &[u8]) {}
+    /// Sees each piece of the input, selected or not.
+    ///
+    /// # Errors
+    /// If it cannot take this input.
+    fn see_input(&mut self, _piece: InputPiece<'_>) -> io::Result<()> {
+        Ok(())
+    }
 
     /// Sees the timestamp of the first record of the input, selected or not.
     fn see_first_timestamp(&mut self, _timestamp: Time) {}
@@ -154,6 +175,7 @@ impl<'c> Rows<'c> {
         names: &TopicNames,
         out: &mut dyn RowReceiver,
     ) -> io::Result<()> {
+        out.see_input(InputPiece::Message(message))?;
         if !self.has_first_timestamp && message.summary.record_bytes > 0 {
             self.has_first_timestamp = pass_first_timestamp(&Row::of(message, self.basis.with(names)), out);
         }

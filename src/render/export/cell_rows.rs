@@ -6,9 +6,8 @@ use std::io;
 use super::cells::{Cell, Cells};
 use super::identity::{id_of, id_of_segment};
 use crate::capture::{Message, Time};
-use crate::input::log::LogFile;
 use crate::query::expression::Row;
-use crate::query::rows::{EachRow, GROUP_ID, RowReceiver, Table};
+use crate::query::rows::{EachRow, GROUP_ID, InputPiece, RowReceiver, Table};
 
 /// The message of a capture, or the batch of a log segment, that a row comes from.
 #[derive(Clone, Copy)]
@@ -29,6 +28,14 @@ pub struct Origin<'o> {
 
 /// Receives rows as cells.
 pub trait CellReceiver {
+    /// Sees each piece of the input, selected or not.
+    ///
+    /// # Errors
+    /// If it cannot take this input.
+    fn see_input(&mut self, _piece: InputPiece<'_>) -> io::Result<()> {
+        Ok(())
+    }
+
     /// Receives a row of a table: the cells that all tables have, then those of this table.
     ///
     /// # Errors
@@ -90,9 +97,12 @@ impl<R: CellReceiver> RowReceiver for CellRows<R> {
         }
     }
 
-    fn see_segment(&mut self, file: &LogFile, batch: &[u8]) {
-        self.segments += 1;
-        self.capture_id = id_of_segment(file, batch, &self.options);
+    fn see_input(&mut self, piece: InputPiece<'_>) -> io::Result<()> {
+        if let InputPiece::Batch { file, bytes, is_first: true } = piece {
+            self.segments += 1;
+            self.capture_id = id_of_segment(file, bytes, &self.options);
+        }
+        self.out.see_input(piece)
     }
 
     fn see_first_timestamp(&mut self, timestamp: Time) {

@@ -4,9 +4,8 @@
 //! messages/date=2026-12-17/hour=13/host=broker-1/3f2a9c01d2e4b5a6.parquet
 //! ```
 //!
-//! A file is named after its first message, so exports of different captures never overwrite each other's files.
+//! A file is named after its first message, so the folders of several data sets can be merged.
 
-use std::collections::HashSet;
 use std::fmt::Write as _;
 use std::fs::{self, File};
 use std::io::{self, BufWriter, Write};
@@ -14,16 +13,15 @@ use std::path::{Path, PathBuf};
 
 use super::cell_rows::{CellReceiver, Origin};
 use super::cells::Cell;
-use super::overlap::NewFile;
+use super::identity::id_of_options;
+use super::manifest::FileContent;
 use super::parquet::ParquetFile;
-use super::publication::Publication;
-use super::stored;
+use super::publication::{Changes, NewFile, Publication};
 use super::text::{Shape, TextFormat, TextRows};
-use crate::capture::TopicNames;
 use crate::protocol::codec::dates::nanoseconds;
-use crate::query::rows::Table;
-use crate::support::budget::{Budget, Share};
-use crate::support::output_file::{self, Access};
+use crate::query::rows::{InputPiece, Table};
+use crate::support::budget::Budget;
+use crate::support::output_file::{self, Access, PendingFile};
 
 /// The format of the files.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -51,53 +49,59 @@ const HOUR: i64 = 3_600_000_000_000;
 /// The value of Hive's partition columns that stands for null.
 const NULL: &str = "__HIVE_DEFAULT_PARTITION__";
 
-/// Writes rows to the files of a data set. They are hidden until the export has succeeded.
-pub struct DataSet {
-    folder: PathBuf,
-    host: String,
-    format: FileFormat,
-    shape: Shape,
-    budget: Budget,
-    access: Access,
+/// What an export writes, and where.
+pub struct Export {
+    /// The directory of the data set.
+    pub folder: PathBuf,
+    /// The machine on which the messages were captured.
+    pub host: String,
+    /// The format of the files.
+    pub format: FileFormat,
+    /// Their columns and values.
+    pub shape: Shape,
+    /// The tables, each once.
+    pub tables: Vec<Table>,
+    /// The options that choose its rows and their values, as any text.
+    pub options: String,
+    /// The names by which messages refer to its inputs.
+    pub inputs: Vec<String>,
+    /// Whether earlier exports are deleted if its input includes theirs.
+    pub replaces: bool,
     /// Whether each file is added as soon as it is complete, because the input may have no end.
     pub is_live: bool,
-    /// Whether the rows can be only some of those of their messages.
-    pub has_selected_rows: bool,
-    /// The names of the topic ids in such rows. Earlier exports can have the ids instead.
-    topic_names: TopicNames,
+}
+
+impl Export {
+    pub(super) fn host_folder(&self) -> String {
+        partition_value(&self.host)
+    }
+
+    pub(super) fn options_id(&self) -> String {
+        id_of_options(&self.options)
+    }
+
+    /// The folder for the rows of a table at a time, in nanoseconds since 1970.
+    pub(super) fn folder_of(&self, table: Table, time: Option<i64>) -> PathBuf {
+        let text = time.and_then(nanoseconds);
+        let date = text.as_ref().and_then(|text| text.split_once('T')).map_or(NULL, |(date, _)| date);
+        // Without a leading zero, all engines recognize a number.
+        let hour =
+            time.map_or_else(|| NULL.to_owned(), |time| time.div_euclid(HOUR).rem_euclid(24).to_string());
+        let folder = self.folder.join(table.name()).join(format!("date={date}"));
+        folder.join(format!("hour={hour}")).join(format!("host={}", self.host_folder()))
+    }
+}
+
+/// Writes rows to the files of a data set. They are hidden until the export has succeeded.
+pub struct DataSet {
+    publication: Publication,
+    budget: Budget,
     complete: Vec<NewFile>,
     open: Vec<OpenFile>,
-    /// The files that this export has added.
-    own: HashSet<PathBuf>,
-    finished: Finished,
     /// The segment and the number of the last message.
     message: (u64, u64),
     /// The number of its rows in each table so far.
     rows: [u64; Table::ALL.len()],
-}
-
-/// How an export has changed a data set.
-#[derive(Debug)]
-pub struct Finished {
-    /// The rows and files of each table.
-    pub written: Vec<Written>,
-    /// The number of files that were removed, because new files with other names have their rows.
-    pub removed: usize,
-    /// The number of rows that were not written, because the data set has them.
-    pub known: u64,
-    /// The number of files of earlier exports that remain. They are only counted if rows are selected.
-    pub earlier: usize,
-}
-
-/// The number of rows and files of a table.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Written {
-    /// The table.
-    pub table: Table,
-    /// The number of rows.
-    pub rows: u64,
-    /// The number of files.
-    pub files: u64,
 }
 
 struct OpenFile {
@@ -105,8 +109,9 @@ struct OpenFile {
     /// The hour, counted from 1970; `None` if the time is unknown.
     hour: Option<i64>,
     segment: u64,
-    rows: Writer,
-    new: NewFile,
+    writer: Writer,
+    rows: u64,
+    pending: PendingFile,
 }
 
 enum Writer {
@@ -115,24 +120,13 @@ enum Writer {
 }
 
 impl DataSet {
-    /// Creates a data set, or adds to one. `host` is the machine on which the messages were captured. Nothing is
-    /// written until there are rows.
-    pub fn new(folder: &Path, host: &str, format: FileFormat, shape: Shape, budget: &Budget) -> DataSet {
-        let written = Table::ALL.map(|table| Written { table, rows: 0, files: 0 }).to_vec();
+    /// Creates a data set, or adds to one. Nothing is written until there are rows.
+    pub fn new(export: Export, budget: &Budget) -> DataSet {
         DataSet {
-            folder: folder.to_owned(),
-            host: partition_value(host),
-            format,
-            shape,
+            publication: Publication::new(export),
             budget: budget.clone(),
-            access: Access::Usual,
-            is_live: false,
-            has_selected_rows: false,
-            topic_names: TopicNames::within(budget),
             complete: Vec::new(),
             open: Vec::new(),
-            own: HashSet::new(),
-            finished: Finished { written, removed: 0, known: 0, earlier: 0 },
             message: (0, 0),
             rows: [0; Table::ALL.len()],
         }
@@ -141,46 +135,34 @@ impl DataSet {
     /// Completes all files and adds them to the data set.
     ///
     /// # Errors
-    /// If a file cannot be written, or the data set would lose rows or have some twice.
-    pub fn finish(mut self) -> io::Result<Finished> {
-        self.is_live = false;
+    /// If a file cannot be written, or the data set might have some rows twice.
+    pub fn finish(mut self) -> io::Result<Changes> {
         while !self.open.is_empty() {
             self.close(0)?;
         }
-        self.publish()?;
-        if self.has_selected_rows {
-            let files =
-                Table::ALL.map(|table| stored::files_below(&self.folder.join(table.name()), self.format));
-            self.finished.earlier = files.iter().flatten().filter(|path| !self.own.contains(*path)).count();
+        if self.publication.export.is_live {
+            self.publication.end_stream()?;
+        } else {
+            self.publication.add_all(self.complete)?;
         }
-        Ok(self.finished)
+        Ok(self.publication.changes)
     }
 
     fn close(&mut self, index: usize) -> io::Result<()> {
-        let OpenFile { rows, new, .. } = self.open.remove(index);
-        let out = match rows {
+        let OpenFile { table, writer, rows, pending, .. } = self.open.remove(index);
+        let out = match writer {
             Writer::Parquet(file) => file.finish(),
             Writer::Text(text) => Ok(text.into_inner()),
         };
-        out.and_then(|mut out| out.flush()).map_err(|error| about(new.pending.target(), &error))?;
-        self.complete.push(new);
-        if self.is_live { self.publish() } else { Ok(()) }
-    }
-
-    fn publish(&mut self) -> io::Result<()> {
-        let publication = Publication {
-            folder: &self.folder,
-            format: self.format,
-            has_schemas: self.shape.has_schemas,
-            has_selected_rows: self.has_selected_rows,
-            topic_names: &self.topic_names,
-            has_segments: self.message.0 > 0,
-            memory: self.budget.limit(Share::Tables),
-            access: self.access,
-            own: &mut self.own,
-            finished: &mut self.finished,
-        };
-        publication.publish(std::mem::take(&mut self.complete))
+        let content =
+            out.and_then(|mut out| out.flush()).and_then(|()| FileContent::of(pending.path(), rows));
+        let file =
+            NewFile { table, content: content.map_err(|error| about(pending.target(), &error))?, pending };
+        if self.publication.export.is_live {
+            return self.publication.add_of_stream(file);
+        }
+        self.complete.push(file);
+        Ok(())
     }
 
     /// Finds or creates the file for a row. The files that were used last are at the end.
@@ -189,7 +171,7 @@ impl DataSet {
         let is_it =
             |file: &OpenFile| file.table == table && file.hour == hour && file.segment == origin.segment;
         if let Some(mut index) = self.open.iter().rposition(is_it) {
-            let is_full = matches!(&self.open[index].rows, Writer::Parquet(file) if file.is_full());
+            let is_full = matches!(&self.open[index].writer, Writer::Parquet(file) if file.is_full());
             if !is_full {
                 let others = self.open[index + 1..].iter().filter(|file| file.table == table).count();
                 if others > 0 {
@@ -213,14 +195,10 @@ impl DataSet {
     }
 
     fn create(&mut self, origin: &Origin<'_>, table: Table, hour: Option<i64>) -> io::Result<OpenFile> {
-        let time = hour.and_then(|hour| nanoseconds(hour.saturating_mul(HOUR)));
-        let date = time.as_ref().and_then(|time| time.split_once('T')).map_or(NULL, |(date, _)| date);
-        // Without a leading zero, all engines recognize a number.
-        let of_day = hour.map_or_else(|| NULL.to_owned(), |hour| hour.rem_euclid(24).to_string());
-        let folder = self.folder.join(table.name()).join(format!("date={date}"));
-        let folder = folder.join(format!("hour={of_day}")).join(format!("host={}", self.host));
+        let export = &self.publication.export;
+        let folder = export.folder_of(table, origin.time.map(|time| time.0));
         fs::create_dir_all(&folder).map_err(|error| about(&folder, &error))?;
-        let (mut name, extension) = ((origin.id)(), self.format.extension());
+        let (mut name, extension) = ((origin.id)(), export.format.extension());
         if let rows @ 1.. = self.rows[table as usize] {
             // The other rows of the message are in the file before.
             name = format!("{name}-{rows}");
@@ -228,19 +206,25 @@ impl DataSet {
         let path = folder.join(format!("{name}.{extension}"));
         let (out, pending) = output_file::create(&path).map_err(|error| about(&path, &error))?;
         let out = BufWriter::new(out);
-        let rows = match self.format {
+        let writer = match export.format {
             FileFormat::Parquet => {
-                Writer::Parquet(Box::new(ParquetFile::new(out, table, self.shape.has_schemas)?))
+                Writer::Parquet(Box::new(ParquetFile::new(out, table, export.shape.has_schemas)?))
             }
             FileFormat::Text(format) => {
-                Writer::Text(Box::new(TextRows::new(out, format, table, self.shape)?))
+                Writer::Text(Box::new(TextRows::new(out, format, table, export.shape)?))
             }
         };
-        Ok(OpenFile { table, hour, segment: origin.segment, rows, new: NewFile { table, rows: 0, pending } })
+        Ok(OpenFile { table, hour, segment: origin.segment, writer, rows: 0, pending })
     }
 }
 
 impl CellReceiver for DataSet {
+    fn see_input(&mut self, piece: InputPiece<'_>) -> io::Result<()> {
+        let begins_stream = self.publication.export.is_live && self.publication.extent.is_empty();
+        self.publication.extent.add(piece);
+        if begins_stream { self.publication.admit_stream() } else { Ok(()) }
+    }
+
     fn row(
         &mut self,
         origin: &Origin<'_>,
@@ -249,35 +233,29 @@ impl CellReceiver for DataSet {
         own: &[Cell<'_>],
     ) -> io::Result<()> {
         if origin.is_private {
-            self.access = Access::Private;
+            self.publication.access = Access::Private;
         }
         if self.message != (origin.segment, origin.number) {
             self.message = (origin.segment, origin.number);
             self.rows = [0; Table::ALL.len()];
         }
-        if self.has_selected_rows
-            && let Some(id) = origin.row.place.and_then(|at| at.place.topic_id)
-            && let Some(name) = origin.row.context.names.name(&id)
-        {
-            self.topic_names.insert(id, name);
-        }
+        let Export { format, shape, .. } = self.publication.export;
         let is_too_distant =
             |cell: &Cell<'_>| matches!(cell, Cell::DistantTime(time) if time.checked_mul(1000).is_none());
-        if self.format == FileFormat::Parquet && own.iter().any(is_too_distant) {
+        if format == FileFormat::Parquet && own.iter().any(is_too_distant) {
             self.budget.report_limit(
                 "some timestamps are null, since Parquet has none beyond the year 294247",
                 "use --format csv or ndjson",
             );
         }
-        let has_schemas = self.shape.has_schemas;
         let file = self.file(origin, table)?;
         let cells = common.iter().chain(own);
-        let result = match &mut file.rows {
-            Writer::Parquet(file) => file.row(table.present(has_schemas, cells)),
+        let result = match &mut file.writer {
+            Writer::Parquet(file) => file.row(table.present(shape.has_schemas, cells)),
             Writer::Text(text) => text.write(cells),
         };
-        result.map_err(|error| about(file.new.pending.target(), &error))?;
-        file.new.rows += 1;
+        result.map_err(|error| about(file.pending.target(), &error))?;
+        file.rows += 1;
         self.rows[table as usize] += 1;
         Ok(())
     }

@@ -32,3 +32,8 @@ pub(super) fn id_of_segment(file: &LogFile, batch: &[u8], options: &str) -> Stri
         format!("{}-{} {options}", file.topic.as_deref().unwrap_or_default(), file.partition.unwrap_or(-1));
     digits(&Sha256::new().chain_update(place).chain_update(&batch[..batch.len().min(PREFIX)]).finalize()[..8])
 }
+
+/// An id for the options of an export.
+pub(super) fn id_of_options(options: &str) -> String {
+    digits(&Sha256::digest(options)[..8])
+}

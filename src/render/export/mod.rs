@@ -9,21 +9,22 @@ mod cells;
 mod columns;
 mod data_set;
 mod identity;
+mod input_extent;
 mod lines;
-mod overlap;
+mod manifest;
 mod parquet;
 mod publication;
 mod record_list;
-mod row_identity;
 mod stored;
 mod text;
 
 pub use cell_rows::{CellReceiver, CellRows, Origin};
 pub use cells::{Cell, Header};
-pub use data_set::{DataSet, FileFormat, Written};
+pub use data_set::{DataSet, Export, FileFormat};
 pub use lines::{RecordFormat, RecordLines};
+pub use manifest::is_manifest;
+pub use publication::{Changes, Written};
 pub use record_list::{RecordForm, RecordList};
-pub use stored::read_csv;
 pub use text::{Shape, TextFormat, TextRows};
 
 /// The version of the tables. It changes when a column is renamed or removed, or gets another meaning.

@@ -1,4 +1,4 @@
-//! Format strings for records, and the CSV files of a data set.
+//! Format strings for records, and the records of exports.
 
 use std::io;
 
@@ -8,7 +8,7 @@ use kdissect::render::Theme;
 use kdissect::render::capture::clock::TimeForm;
 use kdissect::render::export::{
     CellReceiver, CellRows, RecordForm, RecordFormat, RecordLines, RecordList, Shape, TextFormat, TextRows,
-    read_csv,
+    is_manifest,
 };
 use kdissect::render::lists::{Chosen, ListFormat, record_as_json};
 use kdissect::support::budget::Budget;
@@ -36,27 +36,18 @@ pub fn check_format(input: &[u8]) {
     output::check(String::from_utf8(out).unwrap().replace(|letter| own.contains(letter), "").as_bytes());
 }
 
-/// Interprets any bytes as a CSV file, and as requests whose records are written as CSV. The rows that are
-/// read back are those of the same table as JSON lines.
-pub fn check_csv(input: &[u8]) {
-    const COLUMNS: [&str; 3] = ["partition", "value_size", "sequence"];
-    read_csv(input, &COLUMNS, &mut |cells| assert_eq!(cells.len(), COLUMNS.len())).unwrap();
-
-    let json = String::from_utf8(table(input, TextFormat::Ndjson)).unwrap();
-    let mut lines = json.lines();
-    let mut compare = |cells: &[Vec<u8>]| {
-        let line = lines.next().expect("CSV has no more rows than JSON");
-        for (column, cell) in COLUMNS.iter().zip(cells) {
-            let value = if cell.is_empty() { "null" } else { str::from_utf8(cell).unwrap() };
-            assert!(line.contains(&format!("\"{column}\":{value},")), "{column} is not {value}: {line}");
-        }
-    };
-    read_csv(&table(input, TextFormat::Csv)[..], &COLUMNS, &mut compare).unwrap();
-    assert_eq!(lines.next(), None);
+/// Interprets any bytes as the record of an export, and as requests whose records are written in both text formats.
+pub fn check_data_set(input: &[u8]) {
+    assert!(!is_manifest(input) || serde_json::from_slice::<serde_json::Value>(input).is_ok());
+    let (csv, json) = (table(input, TextFormat::Csv), table(input, TextFormat::Ndjson));
+    // A line break within quotes belongs to a field.
+    let outside_quotes = csv.split(|byte| *byte == b'"').step_by(2).flatten();
+    let rows = outside_quotes.filter(|byte| **byte == b'\n').count() - 1;
+    assert_eq!(rows, str::from_utf8(&json).unwrap().lines().count());
 }
 
 /// The table of the records in some requests.
-pub fn table(requests: &[u8], format: TextFormat) -> Vec<u8> {
+fn table(requests: &[u8], format: TextFormat) -> Vec<u8> {
     let shape = Shape { has_schemas: false, is_exact: false };
     let mut rows = TextRows::new(Vec::new(), format, Table::Records, shape).unwrap();
     write_records(requests, &mut rows);

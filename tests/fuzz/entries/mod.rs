@@ -69,7 +69,7 @@ pub const ENTRIES: &[(&str, FuzzedFunction)] = &[
     ("repairs", repairs::check),
     ("secrets", secrets::check),
     #[cfg(feature = "export")]
-    ("stored_csv", exports::check_csv),
+    ("stored_data_set", exports::check_data_set),
     #[cfg(feature = "network")]
     ("stores", network::check_store),
     ("structures", structures::check),

@@ -29,9 +29,10 @@ fn rows_and_reports_have_no_records_that_were_not_asked_for() {
     assert!(export(&["--matching-rows", "--whole-messages"]).ok().contains(&other));
 
     assert!(!export(&["-o", "set"]).errors.contains("earlier"));
-    export(&["-o", "set", "--whole-messages"]).ok();
-    assert!(export(&["-o", "set"]).errors.contains("new directory"));
-    assert_eq!(text_below(&place.path("set")).lines().count(), 1 + 11 * 40);
+    assert!(export(&["-o", "set", "--whole-messages"]).errors.contains("new directory"));
+    assert_eq!(text_below(&place.path("set/records")).lines().count(), 1 + 11 * 20);
+    export(&["-o", "set", "--whole-messages", "--replace"]).ok();
+    assert_eq!(text_below(&place.path("set/records")).lines().count(), 1 + 11 * 40);
 
     // Pages have the bytes of their messages in base64, so the absence of messages is what counts.
     let has_messages =

@@ -1,9 +1,5 @@
 //! Nothing is destroyed that the run does not provably replace.
 
-use std::collections::BTreeSet;
-
-use parquet::file::reader::SerializedFileReader;
-
 use super::*;
 use crate::common::commands::outputs;
 use crate::common::{copy_directory, samples};
@@ -50,62 +46,78 @@ fn a_segment_is_replaced_only_if_something_was_repaired() {
 }
 
 #[test]
-fn exports_of_segments_keep_each_record_once_in_any_order() {
+fn text_replaces_only_text_and_nothing_replaces_a_file_of_a_broker() {
     let mut place = Workplace::new();
-    let [a, b, c, d] = [(); 4].map(|()| place.word());
-    let odd = format!("'@\"\n,{d}");
-    let logs: [&[&str]; 4] = [&[&a, &b], &[&c, &odd], &[&a, &odd, &b], &[&a]];
-    for (number, values) in logs.iter().enumerate() {
-        place.write(&format!("{number}/parcels-0/00000000000000000000.log"), segment(values));
+    let value = place.word();
+    let frame = produce(1, &[("parcels", json!([{"value": value}]))]);
+    place.write("in.bin", &frame);
+    let text: [&[&str]; 4] = [&["in.bin"], &["list", "in.bin"], &["check", "in.bin"], &["page", "Fetch"]];
+    let binary: [&[&str]; 2] = [&["sample", "Fetch"], &["--format", "raw", "in.bin"]];
+    for arguments in text.iter().chain(&binary) {
+        let write = |name: &str, old: &[u8]| {
+            place.write(name, old);
+            let status = place.run(&[arguments, &["-o", name][..]].concat()).status;
+            assert_eq!(status == 2, place.read(name) == old, "{arguments:?} {name}");
+            status
+        };
+        assert_eq!(write("notes", b"earlier\r\n"), 0, "{arguments:?}");
+        assert_eq!(place.run(&[arguments, &["-o", "notes"][..]].concat()).status, 0, "{arguments:?}");
+        let recorded = produce(2, &[("parcels", json!([]))]);
+        assert_eq!(write("a1.bin", &recorded), if text.contains(arguments) { 2 } else { 0 }, "{arguments:?}");
+        assert_eq!(write("00000000000000000007.index", b""), 2, "{arguments:?}");
+        assert_eq!(write("leader-epoch-checkpoint", b"0\n1\n0 0\n"), 2, "{arguments:?}");
+        assert_eq!(write("00000000000000000007.txt", b"earlier\n"), 0, "{arguments:?}");
     }
-    for format in ["csv", "ndjson", "parquet"] {
-        let mut order = [0, 1, 2, 3, 0, 1, 2, 3];
-        place.random.shuffle(&mut order);
-        let mut expected = BTreeSet::new();
-        for number in order {
-            place.run(&["export", "--format", format, "-o", format, &format!("{number}/parcels-0")]).ok();
-            expected.extend(logs[number].iter().enumerate());
-            let text = if format == "parquet" {
-                parquet_text(&place.path(format))
-            } else {
-                text_below(&place.path(format))
-            };
-            for word in [&a, &b, &c, &d] {
-                let count = expected.iter().filter(|(_, value)| value.contains(word.as_str())).count();
-                assert_eq!(text.matches(word.as_str()).count(), count, "{format} {order:?}: {text}");
-            }
-        }
-    }
-}
-
-/// The keys, values and headers in Parquet files.
-fn parquet_text(folder: &Path) -> String {
-    let mut text = String::new();
-    for file in files_below(folder) {
-        for row in SerializedFileReader::new(fs::File::open(file).unwrap()).unwrap() {
-            for (name, field) in row.unwrap().into_columns() {
-                if let parquet::record::Field::Bytes(bytes) = &field {
-                    text += &String::from_utf8_lossy(bytes.data());
-                }
-                assert!(name != "headers" || field.to_string().contains("\"h\""), "{field}");
-            }
-        }
-    }
-    text
 }
 
 #[test]
-fn a_released_data_set_takes_its_segment_again_and_keeps_it_beside_another() {
+fn a_repaired_segment_does_not_replace_its_neighbor() {
+    let mut place = Workplace::new();
+    let [first, mut second] = [(); 2].map(|()| segment(&[&place.word()]));
+    second[7] = 9;
+    second[17..21].fill(0);
+    place.write("00000000000000000000.log", &first);
+    place.write("mine.bin", &second);
+    let ran = place.run(&["--repair=guess", "--format", "raw", "mine.bin", "-o", "00000000000000000000.log"]);
+    assert!(ran.status == 2 && place.read("00000000000000000000.log") == first, "{ran:?}");
+}
+
+#[test]
+fn segments_with_common_offsets_are_refused_in_any_order() {
+    let mut place = Workplace::new();
+    let words = [(); 3].map(|()| place.word());
+    let logs: [&[&str]; 3] = [&[&words[0]], &[&words[1]], &[&words[0], &words[2]]];
+    for (number, values) in logs.iter().enumerate() {
+        place.write(&format!("{number}/parcels-0/00000000000000000000.log"), segment(values));
+    }
+    let mut order = [0, 1, 2, 0, 1, 2];
+    place.random.shuffle(&mut order);
+    for number in order {
+        let host = format!("broker-{number}");
+        let input = format!("{number}/parcels-0");
+        let ran = place.run(&["export", "--format", "csv", "--host-name", &host, "-o", "set", &input]);
+        assert_eq!(ran.status, if number == order[0] { 0 } else { 2 }, "{order:?}: {}", ran.errors);
+        let text = text_below(&place.path("set/records"));
+        for word in &words {
+            let count = usize::from(logs[order[0]].contains(&word.as_str()));
+            assert_eq!(text.matches(word.as_str()).count(), count, "{order:?}: {text}");
+        }
+    }
+}
+
+#[test]
+fn files_without_a_record_are_never_deleted() {
     let place = Workplace::new();
-    place.write("orders-0/00000000000000000000.log", segment(&["other"]));
     let stored = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/compatibility/1.7.0-b4b7ea2b");
+    let input = samples().join("orders-0");
     for format in ["csv", "parquet"] {
         fs::create_dir(place.path(format)).unwrap();
         copy_directory(&stored.join(format!("records_{format}")), &place.path(format));
-        let export = |input: &str| {
-            place.run(&["export", "--host-name", "sample", "--format", format, "-o", format, input]).ok();
-            files_below(&place.path(format)).len()
+        let export = |host: &str| {
+            let options = ["--replace", "--host-name", host, "--format", format, "-o", format];
+            let ran = place.run(&[&["export", input.to_str().unwrap()][..], &options].concat());
+            (ran.status, files_below(&place.path(format).join("records")).len())
         };
-        assert_eq!([export(samples().join("orders-0").to_str().unwrap()), export("orders-0")], [1, 2]);
+        assert_eq!([export("sample"), export("other")], [(2, 1), (0, 2)]);
     }
 }
