@@ -131,7 +131,7 @@ fn every_command_writes_safely(sweep: &Sweep) {
         failures_change_nothing(&folder, line);
         let (out, is_private) =
             (folder.path("out"), line.contains("--keylog") || line.contains("--show-secrets"));
-        let written = if out.is_dir() { files(&out).remove(0) } else { out.clone() };
+        let written = if out.is_dir() { files(&out).pop().unwrap() } else { out.clone() };
         assert_eq!(mode(&written), if is_private { 0o600 } else { 0o640 }, "{line}");
         // A link stays a link, and a file keeps its permissions unless it gets secrets.
         let expected = fs::read(&written).unwrap();

@@ -168,9 +168,8 @@ pub fn finish(result: Result<Outcome, Error>) -> Result<Outcome, Error> {
         };
         let name = escape::file_name(file.target());
         if !has_failed {
-            let is_repaired_segment = || HAS_REPAIRED.load(Relaxed) && replacement::is_segment(file.path());
-            if replacement::is_segment(file.target()) && !is_repaired_segment() {
-                replacement::check(file.target(), NewContent::Other)?;
+            if file.path() != file.target() {
+                replacement::check_written(file.target(), file.path(), HAS_REPAIRED.load(Relaxed))?;
             }
             file.commit(access()).map_err(|error| Error(format!("{name}: {error}")))?;
         } else if outcome == Outcome::Malformed && file.path() != file.target() {

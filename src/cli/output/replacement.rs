@@ -1,5 +1,5 @@
-//! The files that an output may not replace. A capture or a log segment can rarely be recorded again, and a pattern
-//! after `-o` makes an output of its first file.
+//! The files that an output may not replace. Captures, recorded frames and a broker's files can rarely be made again, and
+//! a pattern after `-o` makes an output of its first file.
 
 use std::fs::File;
 use std::io::Read;
@@ -8,6 +8,7 @@ use std::path::Path;
 use crate::cli::exit::Error;
 use crate::cli::inputs::rows::{has_records, log_file};
 use kdissect::capture::file::{application, recognize};
+use kdissect::input::log::LogFile;
 use kdissect::input::packed_files::PackedFile;
 use kdissect::learn::tour::TOURS;
 use kdissect::support::escape;
@@ -24,10 +25,10 @@ pub enum NewContent<'c> {
     Other,
 }
 
-/// Checks that some content may replace what is at a path.
+/// Checks, before a run, that some content may replace what is at a path.
 ///
 /// # Errors
-/// If a capture or a log segment would be lost.
+/// If a capture or a broker's file would be lost.
 pub fn check(path: &Path, new: NewContent<'_>) -> Result<(), Error> {
     let old = match capture_head(path) {
         Some(head) => match new {
@@ -40,27 +41,59 @@ pub fn check(path: &Path, new: NewContent<'_>) -> Result<(), Error> {
             NewContent::Capture("tour") if TOURS.iter().any(|tour| tour.capture == head) => return Ok(()),
             _ => "a packet capture that this command did not write",
         },
-        None if is_segment(path) && new != NewContent::RepairedSegment => "a log segment",
-        None if is_packed(path) => "a file that may contain a capture or a log segment",
+        None if is_segment(path) && new == NewContent::RepairedSegment => return Ok(()),
+        None if is_segment(path) => "a log segment",
+        None if path.is_file() && LogFile::named(path).is_some() => "a broker's file",
+        None if PackedFile::of(&head(path)).is_some() => "a file that may contain a capture or a log segment",
         None => return Ok(()),
     };
-    Err(Error(format!(
-        "{}: refusing to replace {old}; delete the file first, or use another name",
-        escape::file_name(path)
-    )))
+    Err(refusal(path, old))
+}
+
+/// Checks that the complete file `new` may replace what is at a path. Only its content shows whether it is text.
+///
+/// # Errors
+/// If it is text and the old file is not, or if the old file is a log segment and this is not its repaired form.
+pub fn check_written(path: &Path, new: &Path, has_repaired: bool) -> Result<(), Error> {
+    if is_segment(path) {
+        if !(has_repaired && is_segment(new) && has_same_start(path, new)) {
+            return Err(refusal(path, "a log segment"));
+        }
+    } else if !is_text(&head(path)) && is_text(&head(new)) {
+        return Err(refusal(path, "a binary file with text"));
+    }
+    Ok(())
+}
+
+fn refusal(path: &Path, what: &str) -> Error {
+    let name = escape::file_name(path);
+    Error(format!("{name}: refusing to replace {what}; delete the file first, or use another name"))
 }
 
 /// Whether a file exists and is a log segment.
-pub fn is_segment(path: &Path) -> bool {
+fn is_segment(path: &Path) -> bool {
     path.is_file() && log_file(path).is_some_and(|file| has_records(&file))
 }
 
-/// Whether a file is compressed, an archive, or a capture in a format that needs converting.
-fn is_packed(path: &Path) -> bool {
+/// Whether two segments begin at the same offset. That of the old one may be what is damaged, so its name counts too.
+fn has_same_start(old: &Path, new: &Path) -> bool {
+    let first_offset = |path| head(path).first_chunk().copied().map(i64::from_be_bytes);
+    let named = LogFile::named(old).and_then(|file| file.base_offset());
+    [first_offset(old), named].contains(&first_offset(new))
+}
+
+/// Whether bytes have no control characters other than white space and the escapes of colors.
+fn is_text(bytes: &[u8]) -> bool {
+    bytes.iter().all(|byte| !byte.is_ascii_control() || byte.is_ascii_whitespace() || *byte == 0x1b)
+}
+
+/// The first bytes of a file. There are none if it cannot be read, or is a pipe, whose opening would block.
+fn head(path: &Path) -> Vec<u8> {
     let mut head = Vec::new();
-    path.is_file()
-        && File::open(path).and_then(|file| file.take(HEAD).read_to_end(&mut head)).is_ok()
-        && PackedFile::of(&head).is_some()
+    if path.is_file() {
+        _ = File::open(path).and_then(|file| file.take(HEAD).read_to_end(&mut head));
+    }
+    head
 }
 
 /// The first bytes of a file, if it is a capture.
