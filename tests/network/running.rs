@@ -56,6 +56,19 @@ impl Proxy {
         lines(self.child.stdout.take().unwrap())
     }
 
+    /// Does something while the proxy cannot react.
+    pub fn while_stopped(&mut self, action: impl FnOnce()) {
+        let id = self.child.id() as i32;
+        // SAFETY: the process is our child, and `waitpid` accepts a null pointer.
+        let stopped = unsafe {
+            (libc::kill(id, libc::SIGSTOP), libc::waitpid(id, std::ptr::null_mut(), libc::WUNTRACED))
+        };
+        assert_eq!(stopped, (0, id));
+        action();
+        // SAFETY: it takes no pointer, and the process is our child.
+        assert_eq!(unsafe { libc::kill(id, libc::SIGCONT) }, 0);
+    }
+
     /// Presses Ctrl-C. Returns the exit status.
     pub fn interrupt(&mut self) -> i32 {
         // SAFETY: it takes no pointer, and the process is our child.

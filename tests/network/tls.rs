@@ -188,6 +188,20 @@ fn the_proxy_needs_only_a_properties_file() {
 }
 
 #[test]
+#[cfg(target_os = "linux")]
+fn connections_of_unknown_users_are_counted_and_give_status_1() {
+    let port = tls_broker(BROKER, true, describe);
+    let mut proxy =
+        Proxy::start(&["--quiet", "--ca-file", CA, "--cert", CLIENT, &format!("localhost:{port}")]);
+    let own_port = proxy.port;
+    proxy.while_stopped(|| (0..2).for_each(|_| drop(connect(own_port))));
+    // Connections are accepted in order, so the closed ones have been seen after this.
+    ask(&mut connect(own_port), "Metadata", 9, json!({}));
+    assert_eq!(proxy.interrupt(), 1);
+    proxy.says("refused 2 connections whose user could not be found out");
+}
+
+#[test]
 fn tls_on_a_port_of_the_proxy_is_named_and_closed() {
     let mut proxy = Proxy::start(&[&address(answering(|_, _| None))]);
     let mut client = connect(proxy.port);

@@ -23,7 +23,7 @@ mod users;
 use std::collections::HashMap;
 use std::io::{self, Read, Write};
 use std::net::{IpAddr, Shutdown, SocketAddr, TcpListener, TcpStream};
-use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex};
 use std::thread;
 use std::time::Duration;
@@ -41,6 +41,7 @@ use feed::Feed;
 use notices::Notices;
 use recording::Recorder;
 use routes::Routes;
+use users::Stranger;
 
 /// The maximum number of connections, whatever the memory.
 const MAX_CONNECTIONS: usize = 4096;
@@ -100,6 +101,8 @@ struct Shared {
     _reserve: Account,
     /// The sockets of the clients, by both of their ends.
     clients: Mutex<HashMap<[SocketAddr; 2], Arc<TcpStream>>>,
+    /// The number of connections that were refused although they may have been those of the proxy's user.
+    unknown_users: AtomicU64,
     is_stopping: AtomicBool,
 }
 
@@ -137,6 +140,7 @@ impl Proxy {
             buffers: Pool::new(budget.limit(Share::Buffers) / 2),
             _reserve: reserve,
             clients: Mutex::default(),
+            unknown_users: AtomicU64::new(0),
             is_stopping: AtomicBool::new(false),
         };
         Ok(Proxy { shared: Arc::new(shared), listeners, bootstrap })
@@ -188,6 +192,16 @@ impl Proxy {
         recorder.wind_down();
         lock(clients).values().for_each(|client| _ = client.shutdown(Shutdown::Read));
         slots.wait_until_unused(GRACE);
+        if let count @ 1.. = self.shared.unknown_users.load(Relaxed) {
+            let connections = if count == 1 { "connection" } else { "connections" };
+            (self.shared.settings.say)(&format!(
+                "refused {count} {connections} whose user could not be found out"
+            ));
+            self.shared.budget.report_limit(
+                "requests of clients that closed their connection at once were not passed on",
+                "pass --listen 127.0.0.1 to accept all local users",
+            );
+        }
         recorder.finish()
     }
 }
@@ -215,6 +229,16 @@ impl Shared {
         self.budget.report_limit("some connections were dropped", "ulimit -u, -v and -n");
     }
 
+    fn refuse(&self, stranger: Stranger) {
+        if stranger == Stranger::Unknown {
+            self.unknown_users.fetch_add(1, Relaxed);
+        }
+        self.notices.say(format!(
+            "refused a connection: {stranger}; with a client certificate, the proxy accepts only its own user and root, \
+             unless --listen is given"
+        ));
+    }
+
     fn admit(self: &Arc<Self>, client: TcpStream, broker: &Address) -> io::Result<()> {
         let Some(slot) = self.slots.try_take(1) else {
             let limit = self.slots.size();
@@ -223,11 +247,16 @@ impl Shared {
             return Ok(());
         };
         // A client that has already reset its connection has no address.
-        let (Ok(from), Ok(to)) = (client.peer_addr(), client.local_addr()) else { return Ok(()) };
+        let (Ok(from), Ok(to)) = (client.peer_addr(), client.local_addr()) else {
+            if self.settings.user.is_some() {
+                self.refuse(Stranger::Unknown);
+            }
+            return Ok(());
+        };
         let (shared, broker, client) = (Arc::clone(self), broker.clone(), Arc::new(client));
         let serve = move || {
-            if let Some(Err(reason)) = shared.settings.user.map(|user| user.check(from, to)) {
-                return shared.notices.say(reason);
+            if let Some(Err(stranger)) = shared.settings.user.map(|user| user.check(from, to)) {
+                return shared.refuse(stranger);
             }
             lock(&shared.clients).insert([from, to], Arc::clone(&client));
             connection::serve(&shared, &client, from, &broker);

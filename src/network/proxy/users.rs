@@ -22,17 +22,22 @@ impl ProxyUser {
     }
 
     /// Checks that a connection is one of this user or of root.
-    pub(super) fn check(self, from: SocketAddr, to: SocketAddr) -> Result<(), String> {
-        let reason = match user_of(from, to) {
-            Some(user) if user == self.0 || user == ROOT => return Ok(()),
-            Some(user) => format!("it belongs to user {user}"),
-            None => "its user is unknown, since it is already closed or not local".to_owned(),
-        };
-        Err(format!(
-            "refused a connection: {reason}; with a client certificate, the proxy accepts only its own user and root, \
-             unless --listen is given"
-        ))
+    pub(super) fn check(self, from: SocketAddr, to: SocketAddr) -> Result<(), Stranger> {
+        match user_of(from, to) {
+            Some(user) if user == self.0 || user == ROOT => Ok(()),
+            Some(user) => Err(Stranger::OtherUser(user)),
+            None => Err(Stranger::Unknown),
+        }
     }
+}
+
+/// The reason why a connection is refused.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
+pub(super) enum Stranger {
+    #[error("it belongs to user {0}")]
+    OtherUser(u32),
+    #[error("its user is unknown, since it is already closed or not local")]
+    Unknown,
 }
 
 fn user_of(from: SocketAddr, to: SocketAddr) -> Option<u32> {
@@ -93,6 +98,6 @@ mod tests {
         let user = ProxyUser::find(to.ip()).unwrap();
         assert_eq!(user.check(from, to), Ok(()));
         drop(client);
-        assert!(user.check(from, to).unwrap_err().contains("already closed"));
+        assert_eq!(user.check(from, to), Err(Stranger::Unknown));
     }
 }
