@@ -9,9 +9,10 @@ use super::catalogue;
 use crate::inspect::explain::Explainer;
 use crate::inspect::mask::conceal;
 use crate::protocol::decode::{Decoder, Frame, FrameKind, Heading};
-use crate::protocol::layout::Kind;
-use crate::protocol::schema::Direction;
+use crate::protocol::layout::{Kind, Node};
+use crate::protocol::schema::{Bindings, Direction};
 use crate::protocol::tree::{Data, Limits, Tree};
+use crate::support::ranges::within;
 
 /// The maximum size of a frame in bytes. Each keystroke decodes and draws all of it.
 pub const MAX_FRAME: usize = 256 << 10;
@@ -27,8 +28,8 @@ pub struct Draft {
     pub bytes: Vec<u8>,
     /// What it is decoded as.
     pub reading: Reading,
-    /// The bytes that were secret in this draft or an earlier one. They stay secret when an edit makes them look
-    /// like something else.
+    /// The hidden bytes. They stay hidden when an edit makes them look like something else. A mistake hides no others,
+    /// since the student has already seen them.
     secrets: Vec<Range<usize>>,
 }
 
@@ -71,11 +72,17 @@ impl Reading {
 pub(super) struct Byte {
     pub value: u8,
     pub is_secret: bool,
+    /// Whether the current edit has brought it in, so that it has never been shown.
+    pub is_typed: bool,
 }
 
 impl Byte {
     pub fn all(values: &[u8], is_secret: bool) -> Vec<Byte> {
-        values.iter().map(|value| Byte { value: *value, is_secret }).collect()
+        values.iter().map(|value| Byte { value: *value, is_secret, is_typed: false }).collect()
+    }
+
+    pub fn typed(values: &[u8], is_secret: bool) -> Vec<Byte> {
+        values.iter().map(|value| Byte { value: *value, is_secret, is_typed: true }).collect()
     }
 
     pub fn values(bytes: &[Byte]) -> Vec<u8> {
@@ -111,22 +118,32 @@ impl Draft {
         Draft { bytes: frame.bytes.to_vec(), reading, secrets: tree.secret_ranges(frame.bytes) }
     }
 
-    /// The draft of some bytes.
+    /// The draft of bytes that have been shown before, as those of a link or a sample. Only the secret fields of a valid
+    /// frame are hidden.
     ///
     /// # Errors
     /// If they exceed the limits of the playground. This applies to all functions that decode a draft.
     pub fn new(bytes: Vec<u8>, reading: Reading) -> Result<Draft, String> {
-        let (tree, _) = decode(&bytes, reading)?;
-        Ok(Draft { secrets: tree.secret_ranges(&bytes), bytes, reading })
+        Draft::edited(Byte::all(&bytes, false), reading)
+    }
+
+    /// A draft that has not been shown yet, with another reading. All that is in doubt stays hidden.
+    pub(super) fn opened_as(&self, reading: Reading) -> Result<Draft, String> {
+        let (tree, _) = decode(&self.bytes, reading, Doubt::Hides)?;
+        let mut marked = self.marked();
+        mark(&mut marked, &tree.secret_ranges(&self.bytes));
+        Draft::edited(marked, reading)
     }
 
     /// The draft that an edit has made.
     pub(super) fn edited(mut marked: Vec<Byte>, reading: Reading) -> Result<Draft, String> {
         let bytes = Byte::values(&marked);
-        let (tree, _) = decode(&bytes, reading)?;
-        // A malformed frame conceals all that is in doubt. That must end when it is repaired.
-        if tree.is_sound() {
-            mark(&mut marked, &tree.secret_ranges(&bytes));
+        let (tree, _) = decode(&bytes, reading, Doubt::Hides)?;
+        let secrets = tree.secret_ranges(&bytes);
+        if tree.is_sound() && tree.mask().is_none() {
+            mark(&mut marked, &secrets);
+        } else {
+            mark_typed_secrets(&mut marked, &tree, &secrets);
         }
         let (mut secrets, mut at) = (Vec::new(), 0);
         for run in marked.chunk_by(|a, b| a.is_secret == b.is_secret) {
@@ -150,12 +167,15 @@ impl Draft {
 
     /// Decodes it.
     pub fn decode(&self) -> Result<Decoded<'_>, String> {
-        let (mut tree, heading) = decode(&self.bytes, self.reading)?;
+        let (mut tree, mut heading) = decode(&self.bytes, self.reading, Doubt::Shows)?;
         let is_valid = |range: &Range<usize>| range.start < range.end && range.end <= self.bytes.len();
         if !self.secrets.iter().all(is_valid) || !self.secrets.is_sorted_by(|a, b| a.end <= b.start) {
             return Err("The secrets of the draft are not ranges of its bytes.".to_owned());
         }
-        tree.hide(&self.bytes, &self.secrets);
+        if !self.secrets.is_empty() || tree.holds_secret(0) {
+            tree.set_mask(&self.bytes, self.secrets.clone());
+            heading.forget_hidden(self.reading.frame(&self.bytes), &tree);
+        }
         conceal_decompressed(&mut tree, &self.secrets);
         let mut explainer = Explainer::new(&tree, tree.data(&self.bytes), &heading, catalogue());
         let paths = (0..tree.nodes.len()).map(|index| explainer.path(index)).collect();
@@ -180,6 +200,20 @@ fn conceal_decompressed(tree: &mut Tree, secrets: &[Range<usize>]) {
     }
 }
 
+/// Marks what is typed into a frame whose fields are in doubt, if it may be in a secret field or looks like a secret.
+fn mark_typed_secrets(bytes: &mut [Byte], tree: &Tree, suspected: &[Range<usize>]) {
+    let typed = Vec::from_iter(bytes.iter().filter(|byte| byte.is_typed).map(|byte| byte.value));
+    let is_for_secrets = |node: &&Node| node.is_in_frame() && tree.field_of(node).secrecy.is_for_secrets();
+    let first = if Bindings::get().shapes().has_secret(&typed) {
+        0
+    } else {
+        tree.nodes.iter().find(is_for_secrets).map_or(bytes.len(), |node| node.start() as usize)
+    };
+    for range in within(suspected, first..bytes.len()) {
+        bytes[range].iter_mut().for_each(|byte| byte.is_secret |= byte.is_typed);
+    }
+}
+
 /// Marks ranges as secret.
 pub(super) fn mark(bytes: &mut [Byte], ranges: &[Range<usize>]) {
     for range in ranges {
@@ -200,7 +234,14 @@ pub(super) fn decoder() -> Decoder<'static> {
     decoder
 }
 
-fn decode(bytes: &[u8], reading: Reading) -> Result<(Tree, Heading), String> {
+/// What decoding does with the bytes of a malformed frame that may be secret.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Doubt {
+    Hides,
+    Shows,
+}
+
+fn decode(bytes: &[u8], reading: Reading, doubt: Doubt) -> Result<(Tree, Heading), String> {
     if bytes.len() > MAX_FRAME {
         return Err(format!("The frame has {} bytes; the playground takes up to {MAX_FRAME}.", bytes.len()));
     }
@@ -213,6 +254,7 @@ fn decode(bytes: &[u8], reading: Reading) -> Result<(Tree, Heading), String> {
         Reading::Token { sender } => decoder.token(frame, sender, &mut tree),
         Reading::Unknown { .. } => decoder.unrecognized(frame, &mut tree),
     };
+    decoder.limits.shows_secrets = doubt == Doubt::Shows;
     conceal(&mut decoder, frame, &mut heading, &mut tree);
     if tree.is_limited() || tree.has_next_section() {
         return Err(format!(

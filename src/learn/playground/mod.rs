@@ -17,7 +17,7 @@ use std::sync::LazyLock;
 pub use draft::{Decoded, Draft, MAX_FRAME, Reading};
 pub use edit::{Edit, Edited, Form};
 pub use exercise::{Exercise, Verdict};
-pub use open::{Opened, frames};
+pub use open::{Opened, frames, sample};
 pub use replacement::Replacement;
 pub use request::{Request, Samples};
 

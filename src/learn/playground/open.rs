@@ -79,7 +79,7 @@ pub fn frames(input: &[u8], name: &str) -> Result<Vec<Opened>, String> {
                 opened.notes.push("The input had no size field, so the playground has added one.".to_owned());
             }
             if let Some(reading) = named(name).filter(|_| all.is_empty() && place.is_last) {
-                opened.draft = Draft::edited(opened.draft.marked(), reading)?;
+                opened.draft = opened.draft.opened_as(reading)?;
             } else if is_unknown {
                 opened.notes.push(UNKNOWN.to_owned());
             } else if !found.reason.candidates().is_empty() {
@@ -97,6 +97,17 @@ pub fn frames(input: &[u8], name: &str) -> Result<Vec<Opened>, String> {
         })?;
     }
     if all.is_empty() { Err("The input has no bytes.".to_owned()) } else { Ok(all) }
+}
+
+/// Opens the frames of a sample. They are public, so a mistake in one hides nothing.
+///
+/// # Errors
+/// As for [`frames`].
+pub fn sample(input: &[u8], name: &str) -> Result<Vec<Opened>, String> {
+    let public = |opened: Opened| {
+        Ok(Opened { draft: Draft::new(opened.draft.bytes, opened.draft.reading)?, ..opened })
+    };
+    frames(input, name)?.into_iter().map(public).collect()
 }
 
 /// The response that the name of a file stands for.

@@ -189,3 +189,28 @@ fn a_bad_link_is_an_error() {
         assert!(error.contains(expected), "{expected}: {error}");
     }
 }
+
+#[test]
+fn a_mistake_hides_nothing_that_was_shown() {
+    let mut random = fastrand::Rng::with_seed(common::seed());
+    for name in ["produce_request_v11.bin", "end_txn_request_v4.bin"] {
+        let start = sample(name).remove(0);
+        for at in 0..start.bytes.len() {
+            let wrong = after(&start, bytes(at, 1, &format!("{:02x}", random.u8(..))));
+            let (reloaded, hidden) = received(&wrong);
+            assert!(hidden == 0 && reloaded.bytes == wrong.bytes, "{name} at {at}");
+            let corrected = after(&reloaded, bytes(at, 1, &format!("{:02x}", start.bytes[at])));
+            assert_eq!(received(&corrected).0.bytes, start.bytes, "{name} at {at}");
+        }
+    }
+}
+
+#[test]
+fn a_password_that_is_typed_into_a_malformed_frame_stays_hidden() {
+    let login = sample("clients/java_sasl_plain.bin").remove(4);
+    let broken = after(&login, bytes(login.bytes.len(), 0, "00"));
+    for edit in [bytes(login.bytes.len() - 3, 0, "7469676572"), bytes(14, 0, "00 616e6e 00 7469676572")] {
+        let typed = after(&broken, edit);
+        assert!(has(&typed.bytes, b"tiger") && !has(&received(&typed).0.bytes, b"tiger"));
+    }
+}

@@ -156,7 +156,7 @@ fn splice(draft: &Draft, at: usize, delete: usize, new: &[u8]) -> Result<Draft, 
     // What is inserted next to a secret may continue it.
     let around = if delete > 0 { at..end } else { at.saturating_sub(1)..bytes.len().min(at + 1) };
     let is_secret = Byte::any_secret(&bytes[around]);
-    bytes.splice(at..end, Byte::all(new, is_secret));
+    bytes.splice(at..end, Byte::typed(new, is_secret));
     Draft::edited(bytes, draft.reading)
 }
 

@@ -53,7 +53,7 @@ pub fn set_content(patch: &mut Patch<'_>, index: usize, content: &[u8]) -> Resul
     };
     // The secret is the new content as a whole if the old one had a secret in it.
     let is_secret = Byte::any_secret(&patch.bytes_of(index));
-    patch.replace(index, [prefix, Byte::all(content, is_secret)].concat());
+    patch.replace(index, [prefix, Byte::typed(content, is_secret)].concat());
     Ok(())
 }
 

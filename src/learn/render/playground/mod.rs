@@ -13,7 +13,7 @@ pub use page::{page, script};
 use crate::inspect::matching::repair::Suspect;
 use crate::learn::encodings::encodings;
 use crate::learn::playground::{
-    Decoded, Draft, Edited, Exercise, Reading, Request, Samples, catalogue, frames, link,
+    Decoded, Draft, Edited, Exercise, Reading, Request, Samples, catalogue, frames, link, sample,
 };
 use crate::protocol::codec::hex;
 use crate::protocol::schema::Direction;
@@ -41,7 +41,7 @@ pub fn answer(request: &[u8], samples: Samples<'_>) -> Result<String, String> {
         Request::Sample { name } => {
             let (_, bytes) =
                 samples.iter().find(|(known, _)| *known == name).ok_or("There is no such sample.")?;
-            text(&frames(bytes, &name)?)
+            text(&sample(bytes, &name)?)
         }
         Request::Input { bytes, name } => text(&frames(&bytes, &name)?),
         Request::Edit { draft, edit } => text(&edit.apply(&draft)?),
