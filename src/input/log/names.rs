@@ -67,6 +67,8 @@ const FATES: [(&str, &str); 5] = [
 pub struct LogFile {
     /// The content.
     pub kind: LogFileKind,
+    /// Whether it is other data that kdissect takes for a batch without its first bytes.
+    pub has_guessed_start: bool,
     /// The file name without the directory.
     pub name: String,
     /// The directory, which has the other files of its partition.
@@ -113,6 +115,7 @@ impl LogFile {
         let name = String::new();
         LogFile {
             kind,
+            has_guessed_start: false,
             name,
             directory: None,
             offset: None,

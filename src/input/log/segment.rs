@@ -9,6 +9,7 @@ use super::recovery::{Recovery, STEP};
 use super::summary::Summary;
 use super::window::Window;
 use super::{LogFile, LogFileKind, Part, PartKind, ROOT, Transactions};
+use crate::inspect::mask::runs::runs;
 use crate::protocol::codec::record_batch::{
     ATTRIBUTES_OFFSET, LOG_OVERHEAD, RECORD_BATCH_OVERHEAD, SIZE_OFFSET, SMALLEST_SIZES, batch_header,
     entry_start,
@@ -49,6 +50,7 @@ pub struct Segment<R> {
     pub is_aborted: Option<bool>,
     /// Whether the first records determine if this is the metadata log.
     is_nameless: bool,
+    has_guessed_start: bool,
 }
 
 impl LogFile {
@@ -60,7 +62,11 @@ impl LogFile {
             _ => self.topic.as_deref().and_then(|topic| Topic::named(topic.as_bytes())),
         };
         decoder.use_schemas_of(self.topic.as_deref());
-        Segment { is_nameless: self.topic.is_none(), ..Segment::new(read, self.base_offset()) }
+        Segment {
+            is_nameless: self.topic.is_none(),
+            has_guessed_start: self.has_guessed_start,
+            ..Segment::new(read, self.base_offset())
+        }
     }
 }
 
@@ -79,6 +85,7 @@ impl<R: Read> Segment<R> {
             markers: None,
             is_aborted: None,
             is_nameless: false,
+            has_guessed_start: false,
         }
     }
 
@@ -126,6 +133,7 @@ impl<R: Read> Segment<R> {
             return Ok(None);
         }
         let mut raw = self.read_part()?;
+        raw.is_doubtful = self.has_guessed_start && !raw.is_intact;
         if let Some(markers) = &mut self.markers {
             self.is_aborted =
                 if raw.is_intact { markers.is_aborted(&mut self.window, self.current)? } else { None };
@@ -157,7 +165,13 @@ impl<R: Read> Segment<R> {
             let len = self.window.pos() - start;
             self.summary.padding = len;
             let part = Part { kind: PartKind::Padding, start, len };
-            return Ok(RawPart { part, diagnostics: Vec::new(), is_intact: false, is_aborted: None });
+            return Ok(RawPart {
+                part,
+                diagnostics: Vec::new(),
+                is_intact: false,
+                is_doubtful: false,
+                is_aborted: None,
+            });
         }
         let stated = match length {
             Some(length) if !(MIN_LENGTH..=MAX_BATCH_LENGTH).contains(&length.cast_unsigned()) => {
@@ -181,6 +195,7 @@ impl<R: Read> Segment<R> {
         }
         self.summary.add(facts.filter(|_| len == stated).as_ref(), len as u64);
         Ok(RawPart {
+            is_doubtful: false,
             part: Part { kind: PartKind::Tree, start, len: len as u64 },
             diagnostics,
             is_intact,
@@ -285,6 +300,7 @@ impl<R: Read> Segment<R> {
             part: Part { kind: PartKind::Undecoded, start, len },
             diagnostics,
             is_intact: false,
+            is_doubtful: false,
             is_aborted: None,
         }
     }
@@ -307,6 +323,8 @@ pub struct RawPart {
     diagnostics: Vec<Diagnostic>,
     /// Whether it is a complete entry with a valid checksum.
     pub(super) is_intact: bool,
+    /// Whether no checksum confirms the guess that these bytes are an entry. They may be a message with a secret.
+    is_doubtful: bool,
     /// See [`Segment::is_aborted`].
     pub is_aborted: Option<bool>,
 }
@@ -325,5 +343,8 @@ impl RawPart {
         let scope = decoder.scope();
         records::entries(&mut Cursor::new(bytes, 0, &scope, &mut *tree), Ending::Whole);
         tree.close(root, bytes.len());
+        if self.is_doubtful && !decoder.limits.shows_secrets {
+            tree.hide(bytes, &runs(bytes, 0..bytes.len()));
+        }
     }
 }

@@ -3,10 +3,11 @@
 use std::ops::Range;
 
 use super::runs::leading_text;
+use super::signs::is_sentence;
 use crate::protocol::api_keys::ENVELOPE;
 use crate::protocol::layout::{Flags, Kind, Node, builtin};
-use crate::protocol::schema::Secrecy;
-use crate::protocol::schema::configs::is_in_names;
+use crate::protocol::schema::configs::{is_defined, is_in_names};
+use crate::protocol::schema::{Bindings, Secrecy};
 use crate::protocol::tree::{Diagnostic, DiagnosticKind, Limit, Severity, Tree, bytes_of_number};
 
 /// The decoder marks these as a precaution. The mask knows better.
@@ -26,6 +27,9 @@ pub(super) struct Fields {
     pub ids: Vec<Range<usize>>,
     /// The other texts and the numbers in that part.
     pub others: Vec<Range<usize>>,
+    /// The values that their own form confirms: sentences, error codes, random UUIDs and the like. In a valid guess, they
+    /// are no sign of a secret.
+    pub evident: Vec<Range<usize>>,
     /// The offset of the first name of a config.
     pub first_config: Option<usize>,
     /// Whether a value suggests that it was misread.
@@ -64,8 +68,11 @@ impl Fields {
             if tree.field_of(node).secrecy == Secrecy::IfNoConfigName {
                 fields.first_config.get_or_insert(range.start);
             }
+            if is_evident(frame, tree, node) {
+                fields.evident.push(range);
+            }
             if node.is_secret() {
-                fields.add_secret(frame, node);
+                fields.add_secret(frame, node, tree);
             } else if node.stop() <= doubt {
                 fields.add_value(frame, node);
             }
@@ -73,8 +80,8 @@ impl Fields {
         fields
     }
 
-    fn add_secret(&mut self, frame: &[u8], node: &Node) {
-        let content = node.secret_content(frame);
+    fn add_secret(&mut self, frame: &[u8], node: &Node, tree: &Tree) {
+        let content = tree.hidden_content(node, tree.data(frame));
         let is_small_numbers = frame[content.clone()].iter().all(|byte| matches!(byte, ..b' ' | 0xff));
         if !is_small_numbers && !is_undecoded(node) {
             self.marked.push(content);
@@ -90,6 +97,25 @@ impl Fields {
             Kind::Bytes | Kind::Raw if leading_text(content).len() < content.len() => {}
             _ => self.others.push(range),
         }
+    }
+}
+
+fn is_evident(frame: &[u8], tree: &Tree, node: &Node) -> bool {
+    let field = tree.field_of(node);
+    match node.kind() {
+        Kind::String => {
+            let text = &frame[node.content(frame)];
+            // The topology of Kafka Streams has the configs of its topics.
+            let is_harmless_key =
+                &*field.name == "Key" && is_defined(text) && !Bindings::get().is_secret_config(text);
+            field.is_error_text || is_sentence(text) || is_harmless_key
+        }
+        // A correlation id and an error code can be two characters and a third, with a zero before each.
+        Kind::Int => {
+            field.meaning.is_some_and(|meaning| meaning.is_error_code() && meaning.accepts(node.int(frame)))
+        }
+        Kind::Uuid => matches!(node.bytes(frame), [_, _, _, _, _, _, 0x40..=0x4f, _, 0x80..=0xbf, ..]),
+        _ => false,
     }
 }
 

@@ -1,4 +1,4 @@
-//! The mask: the bytes of a malformed or guessed message that no view shows. `docs/frames.md` has the rule.
+//! The mask: the bytes of a malformed or guessed message that no view shows. `docs/reference/secrets.md` has the rule.
 //!
 //! The decoder marks the secret fields of its layout, which suffices for a valid message. In a doubtful one, a secret can
 //! be in any field, so text and random bytes need a reason to be shown. The mask is computed once a message is

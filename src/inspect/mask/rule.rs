@@ -6,6 +6,7 @@ use super::fields::{Fields, only_ends_early, truncated_value};
 use super::runs::{MIN_BINARY, MIN_CHARACTERS, keys, leading_text, runs};
 use super::signs::{Signs, plain_passwords, secrets_of_others};
 use super::{Exposed, Seam};
+use crate::inspect::matching::evidence::{BIT, tree_fit};
 use crate::inspect::matching::repair::Repairer;
 use crate::inspect::matching::{Candidate, names_client};
 use crate::protocol::api_keys::{METADATA, SASL_AUTHENTICATE};
@@ -17,6 +18,9 @@ use crate::protocol::tree::{ReadAs, Tree};
 use crate::support::ranges::{merged, within, without};
 
 type Ranges = Vec<Range<usize>>;
+
+/// A reading with this much less evidence than a valid guess still ranks about as well.
+const RIVAL_MARGIN: i32 = 24 * BIT;
 
 /// A message that may need a mask.
 pub(super) struct Doubtful<'d> {
@@ -35,8 +39,13 @@ impl Doubtful<'_> {
     #[cold]
     pub fn mask(&self, work: &mut usize) -> Option<Ranges> {
         let fields = Fields::of(self.message.frame.bytes, self.tree, self.is_guess);
-        if !self.needs_mask(&fields) {
-            return None;
+        if self.is_valid() {
+            if self.is_harmless() && !self.is_guess {
+                return None;
+            }
+            if !self.has_first_error(&fields) {
+                return if self.is_guess { self.mask_of_valid_guess(&fields) } else { None };
+            }
         }
         let all = 0..self.message.len;
         let all = std::slice::from_ref(&all);
@@ -72,6 +81,36 @@ impl Doubtful<'_> {
         Some(merged(hidden))
     }
 
+    /// A guess without a first error shows what a valid message does, unless its bytes give a reason to doubt it.
+    fn mask_of_valid_guess(&self, fields: &Fields) -> Option<Ranges> {
+        let (bytes, len) = (self.bytes(), self.message.len);
+        let mut suspected = Vec::new();
+        if fields.records.is_empty() {
+            let own = tree_fit(self.tree, bytes).map_or(i32::MIN, |fit| fit.evidence);
+            suspected.extend(secrets_of_others(self.catalogue, bytes, own.saturating_sub(RIVAL_MARGIN)));
+        }
+        let mut public = Vec::new();
+        if self.is_harmless() {
+            let open = without(&without(std::slice::from_ref(&(0..len)), &fields.records), &fields.evident);
+            suspected.extend(self.random_bytes(fields, &open));
+            let signs = Signs::of(bytes, &open);
+            suspected
+                .extend([signs.first_certain, signs.first_likely].into_iter().flatten().map(|at| at..len));
+            public = merged(signs.public);
+        }
+        let suspected = without(&merged(suspected), &public);
+        let hidden = self.runs_in(&without(&suspected, &fields.records));
+        if without(&merged(hidden.iter().cloned()), &merged(fields.marked.iter().cloned())).is_empty() {
+            return None;
+        }
+        Some(merged(hidden.into_iter().chain(fields.marked.iter().cloned())))
+    }
+
+    /// The bytes that are as random as a key, other than names.
+    fn random_bytes(&self, fields: &Fields, open: &[Range<usize>]) -> Ranges {
+        without(&merged(open.iter().flat_map(|range| keys(self.bytes(), range.clone()))), &fields.names)
+    }
+
     fn bytes(&self) -> &[u8] {
         &self.message.following[..self.message.len]
     }
@@ -80,18 +119,10 @@ impl Doubtful<'_> {
         self.tree.is_sound() && self.message.len == self.message.frame.bytes.len()
     }
 
-    /// Whether it is malformed or guessed. A valid guess of a type with secrets has marked them.
-    fn needs_mask(&self, fields: &Fields) -> bool {
-        if !self.is_valid() {
-            true
-        } else if self.is_harmless() {
-            self.is_guess
-        } else {
-            // One byte too many moves the flag that marks a config as sensitive.
-            self.tree.is_doubted()
-                || fields.has_odd_value
-                || self.heading.placement.rival == Some(Rival::Boundary)
-        }
+    /// Whether a valid message may have been misread. One byte too many moves the flag that marks a config as sensitive.
+    fn has_first_error(&self, fields: &Fields) -> bool {
+        let may_be_shifted = !self.is_harmless() && self.heading.placement.rival == Some(Rival::Boundary);
+        self.tree.is_doubted() || fields.has_odd_value || may_be_shifted
     }
 
     /// The secrets that are hidden however short they are: one in which the input ends, and passwords in SASL messages.
@@ -109,14 +140,13 @@ impl Doubtful<'_> {
 
     /// The bytes for which reasons 1 to 3 do not hold.
     fn suspected(&self, fields: &Fields, signs: &Signs, open: &[Range<usize>]) -> Ranges {
-        let random = merged(open.iter().flat_map(|range| keys(self.bytes(), range.clone())));
-        let mut found = without(&random, &fields.names);
+        let mut found = self.random_bytes(fields, open);
         let mut starts = vec![signs.first_certain, fields.first_config];
         // Captures are full of truncated messages. Each of their fields is what it seems to be.
         if !(self.is_named() && self.is_cut()) {
             starts.push(signs.first_likely);
             if fields.records.is_empty() {
-                found.extend(secrets_of_others(self.catalogue, self.bytes()));
+                found.extend(secrets_of_others(self.catalogue, self.bytes(), i32::MIN));
             }
         }
         found.extend(starts.into_iter().flatten().map(|start| start..self.message.len));

@@ -3,6 +3,7 @@
 use std::ops::Range;
 
 use super::runs::{leading_text, text_runs};
+use crate::inspect::matching::evidence::{BIT, body_fit, is_text};
 use crate::protocol::api_keys::{PRODUCE, SASL_AUTHENTICATE};
 use crate::protocol::codec::frame::client_id;
 use crate::protocol::codec::primitive::{uint32, uvarint};
@@ -10,7 +11,7 @@ use crate::protocol::decode::payload::token_sender;
 use crate::protocol::decode::{Decoder, Frame, fills};
 use crate::protocol::layout::{Catalogue, Kind, Layout};
 use crate::protocol::schema::configs::{ConfigValue, is_defined, is_in_names};
-use crate::protocol::schema::{Bindings, Direction};
+use crate::protocol::schema::{Bindings, Direction, Secrecy};
 use crate::protocol::tree::Tree;
 
 /// An operation and a length can stand between the name of a config and its value.
@@ -103,8 +104,9 @@ pub(super) fn plain_passwords(bytes: &[u8], start: usize) -> impl Iterator<Item 
     })
 }
 
-/// The ranges that are secret in any message or body that the bytes are valid as, with or without a size field.
-pub(crate) fn secrets_of_others(catalogue: &Catalogue, bytes: &[u8]) -> Vec<Range<usize>> {
+/// The ranges that are secret in any message or body that the bytes are valid as, with or without a size field. Those
+/// with less than `min_evidence` do not count, nor does a key or a token that is a sentence.
+pub(crate) fn secrets_of_others(catalogue: &Catalogue, bytes: &[u8], min_evidence: i32) -> Vec<Range<usize>> {
     let mut found = Vec::new();
     if bytes.len() > MAX_COMPARED {
         return found;
@@ -121,9 +123,17 @@ pub(crate) fn secrets_of_others(catalogue: &Catalogue, bytes: &[u8]) -> Vec<Rang
                 for start in
                     body_starts(bytes, direction, body).filter(|start| fills(&[body], &bytes[*start..]))
                 {
-                    decoder.body(&bytes[start..], direction, (api.key, version), &mut tree);
-                    if tree.is_sound() && has_plausible_numbers(&bytes[start..], &tree) {
-                        let secrets = tree.secret_ranges(&bytes[start..]).into_iter();
+                    let rival = &bytes[start..];
+                    // The header is not weighed, so it gets the most evidence that its bytes can have.
+                    if body_fit(rival, body).evidence.saturating_add(8 * BIT * start as i32) < min_evidence {
+                        continue;
+                    }
+                    decoder.body(rival, direction, (api.key, version), &mut tree);
+                    if tree.is_sound()
+                        && has_plausible_numbers(rival, &tree)
+                        && !has_sentence_as_key(rival, &tree)
+                    {
+                        let secrets = tree.secret_ranges(rival).into_iter();
                         let secrets = secrets.map(|secret| start + secret.start..start + secret.end);
                         // No token or key has wide numbers in it.
                         found.extend(
@@ -136,6 +146,19 @@ pub(crate) fn secrets_of_others(catalogue: &Catalogue, bytes: &[u8]) -> Vec<Rang
         }
     }
     found
+}
+
+/// Whether a text consists of several words, and has no secret that announces itself.
+pub(super) fn is_sentence(text: &[u8]) -> bool {
+    text.trim_ascii().contains(&b' ') && is_text(text) && !Bindings::get().shapes().has_secret(text)
+}
+
+/// Whether a field for a key or a token has a sentence. The value of a config can be a passphrase, so it does not count.
+fn has_sentence_as_key(body: &[u8], tree: &Tree) -> bool {
+    tree.nodes.iter().enumerate().any(|(index, node)| {
+        let is_key = matches!(tree.field_of(node).secrecy, Secrecy::Always | Secrecy::IfUndecoded);
+        is_key && tree.content(index, tree.data(body)).is_some_and(is_sentence)
+    })
 }
 
 /// Whether the times of a body are times. A bytes field and an int64 fit many other messages by chance.

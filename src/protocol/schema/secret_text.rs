@@ -24,6 +24,8 @@ pub(crate) struct ShapeTexts {
     /// What follows the name of a listener: its security protocol, or its address.
     #[serde(rename = "afterListener")]
     after_listener: Vec<String>,
+    /// Matches of `values` that begin an explanation in an error message, as in "invalid token: it has expired".
+    explanations: Vec<String>,
     /// Signs of a secret that is stored separately from its name, as in the bytes of a message.
     words: Vec<String>,
 }
@@ -38,12 +40,13 @@ pub(crate) struct Shapes {
     values: OnceLock<Regex>,
     words: OnceLock<Regex>,
     listeners: OnceLock<Regex>,
+    explanations: OnceLock<Regex>,
 }
 
 impl Shapes {
     pub fn new(texts: &'static ShapeTexts) -> Shapes {
-        let [tokens, starts, values, words, listeners] = [const { OnceLock::new() }; 5];
-        Shapes { texts, tokens, starts, values, words, listeners }
+        let [tokens, starts, values, words, listeners, explanations] = [const { OnceLock::new() }; 6];
+        Shapes { texts, tokens, starts, values, words, listeners, explanations }
     }
 
     /// Returns the position of the first PLAIN, SCRAM or OAuth token. Ordinary text with the same prefix does not count.
@@ -59,6 +62,31 @@ impl Shapes {
     /// Whether a text contains a password or similar.
     pub fn has_secret(&self, text: &[u8]) -> bool {
         self.token_at(text).is_some() || self.has_value(text)
+    }
+
+    /// The offset from which an error message is hidden, if it quotes a secret: its first `=`, quotation mark or secret.
+    pub fn quoted_secret_at(&self, message: &[u8]) -> Option<usize> {
+        let secret = [self.token_at(message), self.value_at(message), rejected_value_at(message)];
+        let secret = secret.into_iter().flatten().min()?;
+        let is_letter = |at: usize| message.get(at).is_some_and(u8::is_ascii_alphabetic);
+        let opens_value = |at: &usize| match message[*at] {
+            b'\'' => !(*at > 0 && is_letter(at - 1) && is_letter(at + 1)),
+            byte => matches!(byte, b'=' | b'"' | b'`'),
+        };
+        Some((0..secret).find(opens_value).unwrap_or(secret))
+    }
+
+    /// The offset of the first password or similar in an error message, after the word that introduces it.
+    fn value_at(&self, message: &[u8]) -> Option<usize> {
+        if !self.has_value(message) {
+            return None;
+        }
+        let values = self.values.get_or_init(|| any_of(&[&self.texts.values]));
+        let explanations = self.explanations.get_or_init(|| any_of(&[&self.texts.explanations]));
+        let found =
+            values.find_iter(message).find(|found| !explanations.is_match(&message[found.start()..]))?;
+        let separator = found.as_bytes().iter().position(|byte| matches!(byte, b'=' | b':'));
+        Some(found.start() + separator.unwrap_or(0))
     }
 
     /// Whether bytes of unknown type may contain a secret.
@@ -82,6 +110,14 @@ impl Shapes {
         // A letter before the colon separates it from the name, and leaves a URL a URL.
         values.is_match(&listeners.replace_all(text, &b"x${0}"[..]))
     }
+}
+
+/// The offset of the value in Kafka's "Invalid value VALUE for configuration NAME", if that config is a secret.
+fn rejected_value_at(message: &[u8]) -> Option<usize> {
+    let (before, rest) = str::from_utf8(message).ok()?.split_once("nvalid value ")?;
+    let (_, after) = rest.rsplit_once(" for configuration ")?;
+    let name = after.split([' ', ':']).next()?;
+    super::Bindings::get().is_secret_config(name.as_bytes()).then_some(before.len() + "nvalid value ".len())
 }
 
 fn find_token(tokens: &Regex, bytes: &[u8]) -> Option<usize> {
@@ -201,6 +237,33 @@ mod tests {
         }
         for text in ["svc,v=2024", "/shop?c=1,p=1234", "ssl.client.auth=required", "c=biws,r=abc", &url] {
             assert_eq!(token_at(text), None, "{text:?}");
+        }
+    }
+
+    #[test]
+    fn an_error_message_shows_up_to_its_secret() {
+        let shown = |text: &'static str| {
+            Bindings::get().shapes().quoted_secret_at(text.as_bytes()).map(|at| &text[..at])
+        };
+        for (text, start) in [
+            ("Can't parse username=\"ann\" password=\"x1\"", "Can't parse username"),
+            ("rejected 'Zq7x' as password: Zq7x", "rejected "),
+            ("invalid token: Hn4tRw8Z is unknown", "invalid token"),
+            ("wrong passphrase: the cat is out", "wrong passphrase"),
+            ("wrong password: correct horse", "wrong password"),
+            ("cannot verify eyJhbGciOiJIUzI1NiJ9", "cannot verify "),
+            ("Invalid value tulip for configuration db.password: it is short", "Invalid value "),
+        ] {
+            assert_eq!(shown(text), Some(start));
+        }
+        for text in [
+            "invalid token: the expiry time has passed",
+            "Invalid credentials: user is locked",
+            "invalid token: expired",
+            "invalid password: it must have 8 characters",
+            "Invalid value x for configuration retention.ms: Not a number",
+        ] {
+            assert_eq!(shown(text), None, "{text}");
         }
     }
 

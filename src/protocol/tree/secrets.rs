@@ -24,6 +24,24 @@ impl Node {
 }
 
 impl Tree {
+    /// The start of a secret node's content that shows: that of an error message before it quotes a secret.
+    pub fn shown_start<'d>(&self, node: &Node, data: Data<'d>) -> &'d [u8] {
+        if node.kind() != Kind::String || !self.field_of(node).is_error_text || !self.is_sound() {
+            return &[];
+        }
+        let content = node.content(data);
+        let message = data.slice(content.clone());
+        let len = Bindings::get().shapes().quoted_secret_at(message).unwrap_or(0);
+        let is_masked = overlaps(self.mask().unwrap_or_default(), content.start..content.start + len);
+        if is_masked { &[] } else { &message[..len] }
+    }
+
+    /// The bytes that a secret node hides.
+    pub fn hidden_content(&self, node: &Node, data: Data<'_>) -> Range<usize> {
+        let content = node.secret_content(data);
+        content.start + self.shown_start(node, data).len()..content.end
+    }
+
     /// Whether the value of the frame's size field is concealed.
     pub fn hides_size(&self) -> bool {
         self.nodes.iter().take(3).any(|node| node.is_builtin(builtin::SIZE) && node.is_secret())
@@ -66,7 +84,7 @@ impl Tree {
             if !is_marked && !self.may_hide_secret(index, data, usize::MAX) {
                 continue;
             }
-            let mut range = node.secret_content(data);
+            let mut range = self.hidden_content(node, data);
             while let Some(buffer) = self.buffer_at(range.start as u32) {
                 let compressed = &self.nodes[buffer.node as usize];
                 ranges.push(range);
@@ -113,6 +131,9 @@ impl Tree {
         }
         for node in self.nodes.iter_mut().skip(first) {
             *node = node.hidden();
+        }
+        if self.limits.shows_secrets {
+            return;
         }
         // One byte tells little, and may be the mistake.
         for diagnostic in &mut self.diagnostics[start..] {

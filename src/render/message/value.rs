@@ -28,7 +28,12 @@ use crate::support::escape;
 pub fn value(out: &mut Vec<u8>, view: &View<'_>, data: Data<'_>, node: &Node, field: &Field, full: bool) {
     let catalogue = view.catalogue;
     if node.is_secret() && !view.show_secrets && !matches!(node.kind(), Kind::NullString | Kind::NullBytes) {
-        return hidden(out, node.secret_content(data).len());
+        let start = view.tree.shown_start(node, data);
+        if !start.is_empty() {
+            quoted(out, start, full);
+            out.extend_from_slice(b" + ");
+        }
+        return hidden(out, node.secret_content(data).len() - start.len());
     }
     match node.kind() {
         Kind::Bool => {

@@ -383,6 +383,10 @@ fn any_kind_of_token_is_hidden_in_a_request_that_passes_for_an_old_message() {
     ] {
         assert_shown_only_on_request(&frame(&token));
     }
-    let record = kdissect(["-"]).run_with(&frame(b"order 17\0\0is paid"));
+    // Only a checksum can confirm that the bytes are a message.
+    let mut record = frame(b"order 17\0\0is paid");
+    let checksum = crc32fast::hash(&record[8..]);
+    record[4..8].copy_from_slice(&checksum.to_be_bytes());
+    let record = kdissect(["-"]).run_with(&record);
     assert!(record.text().contains("value bytes = 17 bytes 6f 72 64"), "{record:?}");
 }

@@ -250,12 +250,20 @@ fn a_token_after_a_stray_byte_is_no_batch() {
 }
 
 #[test]
-fn a_batch_with_a_wrong_checksum_shows_its_records() {
+fn a_batch_with_a_wrong_checksum_shows_its_records_unless_its_start_is_guessed() {
     let mut segment = std::fs::read(common::samples().join("orders-0/00000000000000000000.log")).unwrap();
     let end = 12 + u32::from_be_bytes(segment[8..12].try_into().unwrap()) as usize;
-    segment[18] ^= 1;
-    for start in [0, 8, 12] {
-        let ran = kdissect(["--view", "tree", "-"]).run_with(&segment[start..end]);
-        assert!(ran.text().contains("customer-") && !ran.text().contains("hidden"), "{start}: {ran:?}");
+    for is_intact in [true, false] {
+        segment[18] ^= u8::from(!is_intact);
+        for start in [0, 8, 12] {
+            let ran = kdissect(["--view", "tree", "-"]).run_with(&segment[start..end]);
+            let text = ran.text();
+            let shows = is_intact || start == 0;
+            assert_eq!(
+                (text.contains("customer-"), text.contains("hidden")),
+                (shows, !shows),
+                "{start}: {text}"
+            );
+        }
     }
 }

@@ -88,7 +88,18 @@ impl<'t> Text<'t> {
             .subsequent_indent(further)
             .word_splitter(textwrap::WordSplitter::NoHyphenation)
             .word_separator(textwrap::WordSeparator::AsciiSpace);
-        textwrap::fill(text, options)
+        let wrapped = textwrap::fill(text, &options);
+        // People search for a quoted error message, so it gets a line of its own if it then stays whole.
+        match text.split_once(" \"") {
+            Some((before, quote))
+                if quote.ends_with("\".")
+                    && !wrapped.contains(quote)
+                    && further.len() + quote.len() < self.width =>
+            {
+                format!("{}\n{further}\"{quote}", textwrap::fill(before, &options))
+            }
+            _ => wrapped,
+        }
     }
 }
 
