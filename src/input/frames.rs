@@ -151,6 +151,15 @@ impl Frames {
         }
         let catalogue = decoder.catalogue();
         let title = stream.titles.pop_front();
+        if title.as_ref().is_some_and(|title| title.extent == Extent::Excerpt)
+            && self.part.is_none()
+            && !self.no_size
+            && stream.is_whole(MAX_LEN)?
+        {
+            let place = stream.take_whole();
+            let decoded = self.conversation.excerpt(decoder, place.frame.bytes, tree);
+            return Ok(Some((self.identified(place.following, decoded, decoder, tree), place)));
+        }
         let titled_part = title.as_ref().and_then(|title| title.part(catalogue));
         let titled_part =
             titled_part.filter(|part| self.conversation.takes_parts || matches!(part, Part::Body(..)));

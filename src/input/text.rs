@@ -23,6 +23,7 @@ mod decoded;
 mod directions;
 mod dump;
 mod encoding;
+mod excerpts;
 mod exports;
 mod field_table;
 pub mod language;

@@ -25,6 +25,8 @@ pub enum Extent {
     Body,
     /// A payload.
     Payload,
+    /// Some bytes from its middle.
+    Excerpt,
 }
 
 /// Returns the titles in a text, in order.
@@ -56,6 +58,11 @@ fn comment(line: &str) -> Option<&str> {
 }
 
 impl Title {
+    /// The title of bytes from the middle of an unknown message.
+    pub fn of_excerpt() -> Title {
+        Title { name: String::new(), version: None, extent: Extent::Excerpt }
+    }
+
     /// The title of a payload that states its own version, given its name for `--payload`.
     pub fn of_payload(name: &str) -> Title {
         Title { name: name.to_owned(), version: Some(0), extent: Extent::Payload }
@@ -100,7 +107,7 @@ impl Title {
             Extent::Payload => {
                 Some(Part::Payload(self.version.and(Payload::named(&self.name, catalogue))?, None))
             }
-            Extent::Frame | Extent::Unsized => None,
+            Extent::Frame | Extent::Unsized | Extent::Excerpt => None,
         }
     }
 }

@@ -19,7 +19,7 @@ use super::message::nodes::{write_explained, write_nodes};
 use super::message::outline::Outline;
 use super::message::page::{legend, title, write_message, write_title};
 use super::message::raw::write_raw;
-use super::message::repair::Block;
+use super::message::repair::{Block, Diagnosis};
 use super::message::svg::write_picture;
 use super::message::tree::{Piece, Place, ShownDocs, annotated, append_tree, write_tree};
 use super::page::html::write_html;
@@ -251,8 +251,10 @@ impl<'p> Printer<'p> {
     }
 
     fn text_frame(&self, out: &mut dyn Write, view: View<'_>, about: &AboutFrame) -> io::Result<()> {
+        let violation = if self.has_blocks() { Diagnosis::of_produced_batches(view.tree) } else { None };
+        let block = self.block(view).or(violation.as_ref().map(|found| Block::of_violation(view, found)));
         // The legend is about the page, so it follows a diagnosis.
-        let is_legend_late = about.is_first && self.block(view).is_some();
+        let is_legend_late = about.is_first && block.is_some();
         if !is_legend_late {
             self.begin_input(out, about.is_first)?;
         }
@@ -260,7 +262,7 @@ impl<'p> Printer<'p> {
         if let Some(note) = self.note_on_secrets(view.tree) {
             self.note(out, note)?;
         }
-        self.diagnosis(out, view, &about.source)?;
+        self.write_block(out, view, block, &about.source)?;
         if is_legend_late {
             self.begin_input(out, true)?;
         }
@@ -301,7 +303,17 @@ impl<'p> Printer<'p> {
     /// Writes the diagnosis with which a message of an input opens, if it has one. An annotated dump must stay readable as
     /// input, so it has only the cause, as a comment.
     pub fn diagnosis(&self, out: &mut dyn Write, view: View<'_>, source: &str) -> io::Result<()> {
-        if let Some(block) = self.block(view) {
+        self.write_block(out, view, self.block(view), source)
+    }
+
+    fn write_block(
+        &self,
+        out: &mut dyn Write,
+        view: View<'_>,
+        block: Option<Block<'_>>,
+        source: &str,
+    ) -> io::Result<()> {
+        if let Some(block) = block {
             let block = block.in_input(source);
             return if self.form.is_plain_text() {
                 block.write(out, &self.theme)

@@ -40,6 +40,7 @@ fn list_name(name: &str, corpus: bool) -> String {
     if corpus { format!("{name}_in_the_corpus") } else { name.to_owned() }
 }
 
+mod alone;
 mod answers;
 mod bounded_frames;
 mod broken_frames;
@@ -50,6 +51,7 @@ mod corpus_frames;
 mod cut_messages;
 mod dump_tool;
 mod fragments;
+mod headlines;
 mod identify;
 mod kafka_facts;
 mod limits;

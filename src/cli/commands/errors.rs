@@ -9,7 +9,7 @@ use crate::cli::arguments::settings;
 use crate::cli::arguments::similar_names::did_you_mean;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::inputs::{error_messages, sources};
-use crate::cli::terminal::streams::{Output, written};
+use crate::cli::terminal::streams::{Output, say, written};
 use kdissect::inspect::error_text::ErrorText;
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::schema::ErrorCode;
@@ -57,7 +57,7 @@ pub fn run(args: &ErrorsArgs, account: &RunAccount) -> Result<Outcome, Error> {
         Some("0" | "NONE" | "none") => {
             return Err(Error("0 (NONE) means that there was no error".to_owned()));
         }
-        Some(text) => match ErrorCode::find(text) {
+        Some(text) => match ErrorCode::find(text).or_else(|| misread(text)) {
             // The last sentence of a message can look like a class after its package.
             Some(error) if !text.contains(". ") => printer.error(&mut out, error),
             _ => {
@@ -71,6 +71,17 @@ pub fn run(args: &ErrorsArgs, account: &RunAccount) -> Result<Outcome, Error> {
     };
     written(result.and_then(|()| out.flush()))?;
     Ok(outcome)
+}
+
+/// The error that a number stands for if its int16 was read as unsigned or as little-endian. Says which.
+fn misread(text: &str) -> Option<&'static ErrorCode> {
+    let number: i32 = text.parse().ok()?;
+    let signed = i16::try_from(number).or(u16::try_from(number).map(u16::cast_signed)).ok()?;
+    let ways = [(signed, "read as an unsigned number"), (signed.swap_bytes(), "with its two bytes swapped")];
+    let (error, how) =
+        ways.into_iter().find_map(|(code, how)| Some((ErrorCode::find(&code.to_string())?, how)))?;
+    say(format!("note: {number} is not an error code, but it is {} ({}) {how}", error.code, error.name));
+    Some(error)
 }
 
 fn explain(text: &str, account: &RunAccount) -> Result<ErrorText, Error> {

@@ -62,6 +62,15 @@ impl FramePrinter<'_, '_> {
             frame.found.asked.clone_from(&self.sender.asked);
         }
         frame.found.is_unsized |= self.sender.omits_size;
+        let lacks_size = frame.found.is_unsized;
+        // The first frame has said so for all. A repair still needs it.
+        if self.presenter.all_lack_size == Some(true)
+            && self.presenter.args.output.repair.is_none()
+            && self.presenter.printer.has_blocks()
+        {
+            frame.found.is_unsized = false;
+        }
+        self.presenter.all_lack_size = Some(lacks_size && self.presenter.all_lack_size != Some(false));
         let name = self.name;
         let place = self.place(number, &frame);
         let label = if self.is_one_of_several {
@@ -73,7 +82,7 @@ impl FramePrinter<'_, '_> {
         if comments.examined.is_confident {
             frame.found.confirm();
         }
-        let about = self.about(&frame.found, &comments, place.as_deref());
+        let about = self.about(&frame, &comments, place.as_deref());
         let is_shown = self.show_frame(frame, &comments, about, place.as_deref().unwrap_or(name))?;
         Ok(match &comments.examined.repaired {
             Some(repaired) => Next::MessageAfter(repaired.replaces),
@@ -131,7 +140,8 @@ impl FramePrinter<'_, '_> {
     }
 
     /// What the printer shows around a frame: its place, the doubts about it, and the other interpretations.
-    fn about(&self, found: &Identified<'_>, comments: &Comments, place: Option<&str>) -> AboutFrame {
+    fn about(&self, frame: &NumberedFrame<'_, '_>, comments: &Comments, place: Option<&str>) -> AboutFrame {
+        let NumberedFrame { found, tree, .. } = frame;
         let mut notes: Vec<String> = place.iter().map(|place| format!("-- {place}")).collect();
         notes.extend(found.notes(self.presenter.printer.catalogue));
         let payloads = &found.alternatives;
@@ -155,7 +165,7 @@ impl FramePrinter<'_, '_> {
             response_to: found.response_to,
             ..AboutFrame::default()
         };
-        if comments.examined.diagnosis.is_some() {
+        if comments.examined.diagnosis.is_some() || !tree.diagnostics.is_empty() {
             self.name.clone_into(&mut about.source);
         }
         about
@@ -241,7 +251,10 @@ impl FramePrinter<'_, '_> {
         let Comments { examined, hint, short_hint } = comments;
         if !flaws.is_on_screen {
             // Whoever has found that the size is missing has said so.
-            if flaws.lacks_size && !self.sender.omits_size {
+            if flaws.lacks_size
+                && !self.sender.omits_size
+                && !std::mem::replace(&mut self.presenter.has_told_of_size, true)
+            {
                 self.presenter.complain(place, NO_SIZE)?;
             }
             self.presenter.report(place, flaws.diagnostics, examined.is_explained())?;

@@ -134,6 +134,8 @@ pub fn show(
         shown: 0,
         hints: if args.output.repair.is_some() { Hints::for_all() } else { Hints::default() },
         repeats: Repeats::default(),
+        all_lack_size: None,
+        has_told_of_size: false,
         outcome: Outcome::Fine,
     };
     let mut reader = inputs.frame_reader(catalogue, presenter.limits())?;

@@ -16,6 +16,8 @@ use kdissect::render::message::repair::{Diagnosis, Hints};
 struct Survey {
     frames: u64,
     malformed: u64,
+    /// The number of frames that lack their size field, and nothing else.
+    only_unsized: u64,
     first: Option<FirstProblem>,
 }
 
@@ -38,12 +40,15 @@ impl Presenter<'_> {
         {
             return Ok(None);
         }
-        let Survey { frames: frames @ 2.., malformed, first: Some(first) } =
+        let Survey { frames: frames @ 2.., malformed, only_unsized, first: Some(first) } =
             self.survey(inputs, reader.for_preview())?
         else {
             return Ok(None);
         };
         let summary = match malformed {
+            _ if only_unsized == frames => {
+                format!("-- all {frames} frames lack their size field, and are otherwise valid")
+            }
             1 => format!("-- 1 of {frames} frames is malformed: frame {}", first.number),
             _ => format!(
                 "-- {malformed} of {frames} frames are malformed; the first is frame {}",
@@ -64,6 +69,7 @@ impl Presenter<'_> {
             _ = reader.read(input.preview(), |NumberedFrame { number, found, tree, .. }| {
                 if !tree.is_sound() || found.is_unsized {
                     survey.malformed += 1;
+                    survey.only_unsized += u64::from(tree.is_sound());
                     if survey.first.is_none() {
                         let block =
                             if number > 1 { self.block_of(&input.name, found, tree)? } else { Vec::new() };

@@ -34,6 +34,10 @@ pub(super) struct Presenter<'a> {
     pub shown: usize,
     pub hints: Hints,
     pub repeats: Repeats,
+    /// Whether every frame so far has lacked its size field. `None` before the first.
+    pub all_lack_size: Option<bool>,
+    /// Whether standard error has said that a size field is missing.
+    pub has_told_of_size: bool,
     pub outcome: Outcome,
 }
 

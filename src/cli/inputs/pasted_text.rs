@@ -208,7 +208,11 @@ pub(super) fn text_sources(
             None => format!("{name}, line {line}"),
         };
         remember_reading(&name, &dump, account);
-        let titles = Vec::from_iter(dump.payload.map(Title::of_payload));
+        let mut titles = Vec::from_iter(dump.payload.map(Title::of_payload));
+        if dump.is_excerpt && titles.is_empty() {
+            say(format!("{name}: note: the text says that these bytes are only a part of a message"));
+            titles.push(Title::of_excerpt());
+        }
         let frames = FrameInput { line_ends: dump.line_ends, titles, ..FrameInput::new(name, dump.bytes) };
         by_content(frames, path, args)
     };

@@ -23,7 +23,7 @@ use kdissect::input::packed_files::{MAX_POINTER_LEN, PackedFile};
 use kdissect::input::saved_files::Mishap;
 use kdissect::input::text::{self, Content, Decoded, Dump};
 use kdissect::input::titles::{Extent, Title, titles};
-use kdissect::inspect::matching::ranking::as_segment;
+use kdissect::inspect::matching::ranking::{Segment, as_segment};
 use kdissect::protocol::decode::{Frame, payload};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::query::frames::FrameInput;
@@ -568,34 +568,38 @@ pub(super) fn refuse_pointer(path: &Path) -> Result<(), Error> {
 /// Detects the type of an input that is in memory.
 pub(super) fn by_content(mut input: FrameInput, path: &Path, args: &InputArgs) -> Source {
     let FrameInput { name, begun: bytes, .. } = &mut input;
+    let mut has_guessed_start = false;
     let kind = match specified(args) {
         Specified::Log(kind) => Some(kind),
         Specified::Nothing if is_segment(&bytes[..bytes.len().min(HEAD)]) => Some(LogFileKind::Segment),
-        Specified::Nothing => make_segment(name, bytes, args.shows_parts).then_some(LogFileKind::Segment),
+        Specified::Nothing => make_segment(name, bytes, args.shows_parts).map(|segment| {
+            has_guessed_start = segment.has_guessed_start;
+            LogFileKind::Segment
+        }),
         Specified::Frames | Specified::Capture => None,
     };
     let Some(kind) = kind else { return Source::of_frames(input) };
     Source::Other(Input::Log(LogInput {
         name: input.name,
-        file: with_topic(named(path, kind), args),
+        file: LogFile { has_guessed_start, ..with_topic(named(path, kind), args) },
         size: Some(input.begun.len() as u64),
         bytes: LogBytes::Open(Box::new(Cursor::new(input.begun))),
     }))
 }
 
-/// Replaces an input that is batches or old messages by these alone, and says how. Returns whether it has done so.
-/// If the caller `keeps_field`, a records field stays as it is.
-pub fn make_segment(name: &str, bytes: &mut Vec<u8>, keeps_field: bool) -> bool {
+/// Replaces an input that is batches or old messages by these alone, and says how. Returns the segment without its bytes
+/// if it has done so. If the caller `keeps_field`, a records field stays as it is.
+pub fn make_segment(name: &str, bytes: &mut Vec<u8>, keeps_field: bool) -> Option<Segment> {
     static EMBEDDED: LazyLock<Catalogue> = LazyLock::new(Catalogue::embedded);
-    let Some(segment) = as_segment(bytes, || &EMBEDDED) else { return false };
+    let mut segment = as_segment(bytes, || &EMBEDDED)?;
     if keeps_field && segment.is_field {
-        return false;
+        return None;
     }
-    if let Some(note) = segment.note {
+    if let Some(note) = &segment.note {
         say(format!("{name}: note: {note}"));
     }
-    *bytes = segment.bytes;
-    true
+    *bytes = std::mem::take(&mut segment.bytes);
+    Some(segment)
 }
 
 /// Creates a log file of a kind, with the topic and partition if its name has them.

@@ -122,6 +122,16 @@ impl Conversation {
         decoded
     }
 
+    /// Decodes bytes from the middle of a message. They have no framing, so only names or a checksum can say what they are.
+    pub(crate) fn excerpt(&mut self, decoder: &mut Decoder<'_>, bytes: &[u8], tree: &mut Tree) -> Decoded {
+        let ranking = self.rank_line(decoder, bytes);
+        if ranking.as_ref().and_then(Ranking::best).is_some_and(|best| best.is_confirmed(bytes.len())) {
+            let (window, scope) = (Window::new(bytes, WindowEnd::Input), self.scope_of(bytes));
+            return self.alone(decoder, window, None, scope, ranking, tree);
+        }
+        self.undecoded(decoder, bytes, bytes.len(), Vec::new(), tree)
+    }
+
     /// Whether an input begins with the schema id of a record's value, and no message explains it.
     fn is_record_value(&self, input: &[u8], stated: Frame<'_>, ranking: &Ranking) -> bool {
         let is_unexplained =

@@ -68,6 +68,8 @@ pub struct Dump {
     pub payload: Option<&'static str>,
     /// Whether it may be a part of a stream, as a dump may. A constant is a message of its own.
     pub may_continue: bool,
+    /// Whether the text says that it is from the middle of a message.
+    pub is_excerpt: bool,
 }
 
 impl Dump {

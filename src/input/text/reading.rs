@@ -20,7 +20,7 @@ pub(super) const NO_BYTES: &str = "no bytes found: expected hex (such as 0000000
 
 /// Reads a text.
 pub(super) fn read(text: &str, limits: TextLimits) -> Result<Decoded, TextError> {
-    read_with(text, limits, of_log_or_excerpt)
+    Ok(super::excerpts::mark(text, read_with(text, limits, of_log_or_excerpt)?))
 }
 
 /// Reads a text, in which even an excerpt of a log becomes a capture.
@@ -345,6 +345,7 @@ fn dumps(text: &str, found: Vec<Found>) -> Content {
     let lines: Vec<usize> = positions.iter().map(|at| places.of(*at).0).collect();
     let line_of = |position: usize| lines[positions.partition_point(|at| *at < position)];
     let dump = |found: Found| Dump {
+        is_excerpt: false,
         line: line_of(found.at),
         last_line: line_of(last_position(&found)),
         notation: found.notation,

@@ -70,6 +70,8 @@ pub struct Fit {
     pub has_strings: bool,
     /// Whether there is any error code other than 0.
     pub has_error_code: bool,
+    /// Whether any number or text is less likely in its field than random bytes would be.
+    pub has_unlikely_value: bool,
 }
 
 /// The evidence at which a match is considered significant: 36 bits in total, and 20 bits without zeros. Of a
@@ -91,6 +93,11 @@ impl Fit {
             truncated_name: 0,
             ..self
         }
+    }
+
+    /// Whether it is little more than a length and bytes that mean nothing, which any data is.
+    pub(crate) fn is_opaque(&self) -> bool {
+        self.opaque != 0 && !self.has_strings && !self.is_verified
     }
 
     /// Whether the evidence is too little to rely on, for a message of this length.
@@ -126,7 +133,7 @@ pub(super) fn entries_fit(catalogue: &Catalogue, bytes: &[u8]) -> Option<Fit> {
 }
 
 /// Weighs the values of a tree, but not its errors. Returns `None` if it has no layout.
-pub(super) fn tree_fit(tree: &Tree, bytes: &[u8]) -> Option<Fit> {
+pub(crate) fn tree_fit(tree: &Tree, bytes: &[u8]) -> Option<Fit> {
     let mut scorer = Scorer::new(Frame::unsized_bytes(bytes), tree.layout(tree.nodes.first()?.layout())?);
     let first = tree.length_of_payload().map_or(0, |length| length + 1);
     for (index, node) in tree.nodes.iter().enumerate().skip(first).filter(|(_, node)| node.is_in_frame()) {
@@ -205,6 +212,7 @@ pub(super) struct Scorer<'s> {
     has_misread_text: bool,
     has_strings: bool,
     has_error_code: bool,
+    has_unlikely_value: bool,
 }
 
 /// The maximum number of bytes of a value that are counted as evidence. Records are full of text, and long
@@ -250,6 +258,7 @@ impl<'s> Scorer<'s> {
             has_misread_text: false,
             has_strings: false,
             has_error_code: false,
+            has_unlikely_value: false,
         }
     }
 
@@ -284,6 +293,7 @@ impl<'s> Scorer<'s> {
             has_misread_text: self.has_misread_text,
             has_strings: self.has_strings,
             has_error_code: self.has_error_code,
+            has_unlikely_value: self.has_unlikely_value,
         };
         // If a long message ends exactly with the input, that is no coincidence, so the size field must be
         // wrong.
@@ -308,6 +318,8 @@ impl<'s> Scorer<'s> {
             _ => self.weigh(bits),
         }
         let Some(field) = field else { return };
+        // Clients may choose their correlation ids at random.
+        self.has_unlikely_value |= bits < 0 && field.role != Some(Role::CorrelationId);
         self.has_misread_text |=
             size == 4 && (number as i32).to_be_bytes().iter().all(u8::is_ascii_lowercase);
         if field.meaning.is_some_and(Meaning::is_error_code) {
@@ -319,12 +331,19 @@ impl<'s> Scorer<'s> {
     fn text(&mut self, field: &Field, bytes: &[u8], prefix: usize, is_no_error: bool) {
         self.has_strings |= !bytes.is_empty();
         self.length(bytes.len() as i64, prefix as i32);
-        let counted = bytes.len().min(COUNTED).min(self.letters);
-        self.letters -= counted;
+        let mut counted = bytes.len();
+        // Other layouts divide a long sentence into many names, and must not gain by that.
+        if !(field.is_error_text && self.has_error_code) {
+            counted = counted.min(COUNTED).min(self.letters);
+            self.letters -= counted;
+        }
         self.evidence += text_weight(field, bytes, counted);
-        if is_no_error && !bytes.is_empty() && field.role == Some(Role::ErrorMessage) {
+        let is_needless = is_no_error && !bytes.is_empty() && field.role == Some(Role::ErrorMessage);
+        if is_needless {
             self.weigh(-25);
         }
+        let lacks_name = bytes.is_empty() && (field.entity.is_some() || field.map_key);
+        self.has_unlikely_value |= is_needless || lacks_name || !is_text(bytes);
     }
 
     /// The weight of the string that an error is about, if the bytes end within it and it looks like a name.
@@ -387,6 +406,7 @@ impl<'s> Scorer<'s> {
         self.length(count, prefix);
         if count == 0 && self.is_never_empty() {
             self.weigh(-40);
+            self.has_unlikely_value = true;
         }
     }
 
@@ -436,6 +456,8 @@ pub(super) fn number_bits(field: Option<&Field>, number: i64, size: i32) -> i32 
             0 => 1,
             _ => 7,
         },
+        // The smallest int32 says that authorized operations are not provided.
+        Some(meaning) if number == i64::from(i32::MIN) && meaning.name(number).is_some() => magnitude(-1),
         _ => magnitude(number).min(width + 8),
     };
     let is_throttle_time = field.is_some_and(|field| field.role == Some(Role::ThrottleTime));
@@ -472,6 +494,12 @@ pub(super) fn text_weight(field: &Field, bytes: &[u8], counted: usize) -> i64 {
     // Control characters are evidence against text at any position.
     let controls = rest.iter().map(|byte| letter(*byte).min(0)).sum::<i64>();
     (first.iter().map(|byte| letter(*byte)).sum::<i64>() + controls).max(least)
+}
+
+/// Whether bytes are UTF-8 without control characters other than white space.
+pub(crate) fn is_text(bytes: &[u8]) -> bool {
+    let is_control = |byte: &u8| byte.is_ascii_control() && !byte.is_ascii_whitespace();
+    !bytes.iter().any(is_control) && str::from_utf8(bytes).is_ok()
 }
 
 /// Returns the weight of bytes that are not decoded further, in quarters of a bit. Tokens are text; most other
@@ -516,6 +544,7 @@ impl Receiver for Scorer<'_> {
         let node = Node::new(start, 0, 1, node_type);
         if node.kind() == Kind::UnknownTag {
             self.weigh(-8);
+            self.has_unlikely_value = true;
         }
         self.container = node_type;
         self.error_code = None;

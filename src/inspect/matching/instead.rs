@@ -1,6 +1,7 @@
 //! Says what bytes are that do not match the body or payload that the user specified.
 
 use super::Part;
+use super::evidence::{Grade, body_fit};
 use super::ranking::{EntryStart, Flaw, SizeField, Subject, of_input, suggestion};
 use crate::protocol::layout::Catalogue;
 use crate::protocol::schema::Direction;
@@ -11,13 +12,20 @@ use crate::support::clauses::{Clauses, clauses};
 pub(crate) struct Instead {
     /// The hint that names it, with the options to use.
     pub hint: Clauses,
-    /// Whether it is a frame with its size field. That is more likely than any mistake in the part.
-    pub is_whole_frame: bool,
+    /// Whether it is more likely than any mistake in the part, as a frame with its size field is.
+    pub is_likelier: bool,
 }
 
 /// Returns a valid reading of bytes that are malformed as the body or payload in `tree`. If that part
 /// `is_guess`, the user gave no option that the hint could replace.
 pub(crate) fn instead(catalogue: &Catalogue, bytes: &[u8], tree: &Tree, is_guess: bool) -> Option<Instead> {
+    if begins_with_header_tags(catalogue, bytes, tree) {
+        let hint = clauses![
+            "the first byte may be the tagged_fields byte of the header",
+            "the bytes after it are valid as this body"
+        ];
+        return Some(Instead { hint, is_likelier: true });
+    }
     let mut ranking = of_input(catalogue, bytes);
     let given = Part::of(tree);
     ranking.readings.retain(|reading| match reading.subject {
@@ -35,7 +43,7 @@ pub(crate) fn instead(catalogue: &Catalogue, bytes: &[u8], tree: &Tree, is_guess
     let option = if tree.is_body() { "--body" } else { "--payload" };
     let message =
         ranking.readings.iter().find(|reading| reading.is_credible && reading.direction().is_some());
-    let (hint, is_whole_frame) = match message.map(|message| message.size) {
+    let (hint, is_likelier) = match message.map(|message| message.size) {
         Some(SizeField::Exact | SizeField::Smaller(_)) if is_guess => {
             let direction = message?.direction()?.word();
             (clauses!["the bytes may also begin with a whole frame", "try --{direction}"], true)
@@ -52,5 +60,15 @@ pub(crate) fn instead(catalogue: &Catalogue, bytes: &[u8], tree: &Tree, is_guess
         }
         _ => (suggestion(catalogue, &ranking.parts())?.into(), false),
     };
-    Some(Instead { hint, is_whole_frame })
+    Some(Instead { hint, is_likelier })
+}
+
+/// Whether a body was taken from its message one byte too early.
+fn begins_with_header_tags(catalogue: &Catalogue, bytes: &[u8], tree: &Tree) -> bool {
+    let (ReadAs::Body(direction, key, version), [0, rest @ ..]) = (&tree.read_as, bytes) else {
+        return false;
+    };
+    let Some((header, body)) = catalogue.message_layout(*direction, *key, *version) else { return false };
+    let fit = body_fit(rest, body);
+    header.flexible && fit.grade == Grade::Sound && !fit.has_unlikely_value
 }

@@ -96,7 +96,17 @@ impl<'t> Places<'t> {
 
     /// The message that follows an error code in its structure, unless another code comes first.
     pub fn explanation(&self, error: &Found<'_>, place: &Place<'_>) -> Option<Cow<'t, str>> {
-        explanation(self.tree, self.fields.data, place.structure, error.index).map(text::utf8_lossy)
+        let (tree, data) = (self.tree, self.fields.data);
+        let next = after_error(tree, data, place.structure, error.index)?;
+        let node = &tree.nodes[next.index];
+        match next.mark {
+            Marks::ERROR_MESSAGE => Some(text::utf8_lossy(next.bytes)),
+            Marks::HIDDEN if tree.field_of(node).is_error_text => {
+                let start = text::utf8_lossy(tree.shown_start(node, data));
+                Some(format!("{start} (hidden)").trim_start().to_owned().into())
+            }
+            _ => None,
+        }
     }
 
     /// The value of an error code or of the index of a partition.
@@ -145,9 +155,14 @@ pub(crate) fn explanation<'t>(
     structure: usize,
     error: usize,
 ) -> Option<&'t [u8]> {
-    let wanted = Marks::ERROR_CODE | Marks::ERROR_MESSAGE | Marks::HIDDEN;
-    let next = fields_with(tree, data, structure, wanted).find(|found| found.index > error)?;
+    let next = after_error(tree, data, structure, error)?;
     (next.mark == Marks::ERROR_MESSAGE).then_some(next.bytes)
+}
+
+/// The next error code, error message or hidden field in the structure of an error code.
+fn after_error<'t>(tree: &'t Tree, data: Data<'t>, structure: usize, error: usize) -> Option<Found<'t>> {
+    let wanted = Marks::ERROR_CODE | Marks::ERROR_MESSAGE | Marks::HIDDEN;
+    fields_with(tree, data, structure, wanted).find(|found| found.index > error)
 }
 
 /// Passes each topic id whose structure also has the name, with that name.

@@ -5,8 +5,8 @@ use super::member;
 use crate::protocol::codec::legacy_message::message;
 use crate::protocol::codec::record::record;
 use crate::protocol::codec::record_batch::{
-    BatchHeader, CONTROL_FLAG_MASK, MAGIC_OFFSET, TIMESTAMP_TYPE_MASK, TRANSACTIONAL_FLAG_MASK, batch_header,
-    entry, is_absolute_timestamp,
+    BatchHeader, CONTROL_FLAG_MASK, LIKELY_TIMES, MAGIC_OFFSET, TIMESTAMP_TYPE_MASK, TRANSACTIONAL_FLAG_MASK,
+    batch_header, entry, is_absolute_timestamp,
 };
 use crate::protocol::compression::{
     Codec, Compression, DecompressError, Lz4Refusal, Oddity, lz4_refusal, lz4_refusal_in_message,
@@ -165,6 +165,11 @@ impl Batches<'_> {
             {
                 self.note(wrapper, builtin::MESSAGE_ATTRIBUTES, DiagnosticKind::Violation(violation));
             }
+            if node.kind() == Kind::Batch
+                && let Some(violation) = time_of_message(node.bytes(self.frame))
+            {
+                self.note(wrapper, builtin::MESSAGE_TIMESTAMP, DiagnosticKind::Violation(violation));
+            }
             let mut nodes = wrapper..self.tree.end(wrapper);
             let Some(set) = nodes.find_map(|index| self.tree.buffer_of(index)) else { continue };
             let inner = nom::combinator::iterator(&set.bytes[..], message).map(|inner| inner.header);
@@ -244,9 +249,14 @@ impl Batches<'_> {
         let nodes = (batch..self.tree.end(batch)).take_while(|index| kind(index) != Kind::Folded);
         let record = nodes.filter(|index| kind(index) == Kind::Record).nth(place);
         let record = record.filter(|record| {
-            field != builtin::RECORD_COUNT && self.tree.end(*record) <= self.tree.section().end
+            ![builtin::RECORD_COUNT, builtin::BASE_TIMESTAMP].contains(&field)
+                && self.tree.end(*record) <= self.tree.section().end
         });
-        let (parent, field) = record.map_or((batch, builtin::RECORD_COUNT), |record| (record, field));
+        let (parent, field) = match (record, field) {
+            (Some(record), _) => (record, field),
+            (None, builtin::BASE_TIMESTAMP | builtin::TIMESTAMP_DELTA) => (batch, builtin::BASE_TIMESTAMP),
+            (None, _) => (batch, builtin::RECORD_COUNT),
+        };
         self.note(parent, field, DiagnosticKind::Violation(violation));
     }
 
@@ -313,6 +323,17 @@ fn lz4_of_message(entry: &[u8]) -> Option<Violation> {
     Some(Violation::of("lz4-header", found))
 }
 
+/// Checks the unit of the timestamp of an entry, if it is a message of magic 1.
+fn time_of_message(entry: &[u8]) -> Option<Violation> {
+    let timestamp = message(entry).ok()?.1.header.timestamp?;
+    let rule = match timestamp {
+        FAR_FUTURE.. => "timestamp-unit",
+        _ if is_in_seconds(timestamp) => "timestamp-seconds",
+        _ => return None,
+    };
+    Some(Violation::of(rule, with_unit(timestamp)))
+}
+
 /// The note on fetched data that violates a rule for produced data.
 fn for_consumer(mut violation: Violation) -> DiagnosticKind {
     if !violation.rule.is_tolerated {
@@ -323,6 +344,36 @@ fn for_consumer(mut violation: Violation) -> DiagnosticKind {
 
 fn delta_and_count(header: &BatchHeader) -> String {
     format!("lastOffsetDelta {} with a count of {}", header.last_offset_delta, header.record_count)
+}
+
+/// Whether a timestamp, which falls into the first weeks of 1970, would be a likely time in seconds.
+fn is_in_seconds(timestamp: i64) -> bool {
+    LIKELY_TIMES.contains(&timestamp.saturating_mul(1000))
+}
+
+/// A timestamp with the unit that it seems to have.
+fn with_unit(timestamp: i64) -> String {
+    let unit = match timestamp {
+        _ if is_in_seconds(timestamp) => "seconds",
+        _ if LIKELY_TIMES.contains(&(timestamp / 1000)) => "microseconds",
+        _ if LIKELY_TIMES.contains(&(timestamp / 1_000_000)) => "nanoseconds",
+        _ => return timestamp.to_string(),
+    };
+    format!("{timestamp}, which looks like {unit}")
+}
+
+/// The violation by the timestamp of a record. It is at the field of the batch if that has the timestamp itself.
+fn of_time(header: &BatchHeader, place: i32, timestamp: i64, rule: &str) -> Option<InRecord> {
+    let found = with_unit(timestamp);
+    Some(if timestamp == header.base_timestamp {
+        (0, builtin::BASE_TIMESTAMP, Violation::of(rule, found))
+    } else {
+        (
+            place as usize,
+            builtin::TIMESTAMP_DELTA,
+            Violation::of(rule, format_args!("{found} in record {place}")),
+        )
+    })
 }
 
 /// The first violation in records for which Kafka refuses them, or else the first that it tolerates.
@@ -341,7 +392,10 @@ fn first_violation(header: &BatchHeader, mut rest: &[u8]) -> Option<InRecord> {
             _ => header.max_timestamp,
         };
         if !(FAR_PAST..FAR_FUTURE).contains(&timestamp) {
-            return violation(builtin::TIMESTAMP_DELTA, "timestamp-unit", &timestamp.to_string());
+            return of_time(header, place, timestamp, "timestamp-unit");
+        }
+        if tolerated.is_none() && is_in_seconds(timestamp) {
+            tolerated = of_time(header, place, timestamp, "timestamp-seconds");
         }
         if timestamp != header.max_timestamp
             && is_absolute_timestamp(header.base_timestamp, header.max_timestamp, record.timestamp_delta)
@@ -350,7 +404,10 @@ fn first_violation(header: &BatchHeader, mut rest: &[u8]) -> Option<InRecord> {
             let found = format!("{}, a time {years} years after maxTimestamp,", record.timestamp_delta);
             return violation(builtin::TIMESTAMP_DELTA, "timestamp-delta", &found);
         }
-        if record.offset_delta != place && tolerated.is_none() {
+        // The search for a mistake starts from this violation, so it comes before a timestamp in seconds.
+        if record.offset_delta != place
+            && tolerated.as_ref().is_none_or(|(_, field, _)| *field != builtin::OFFSET_DELTA)
+        {
             let found = record.offset_delta.to_string();
             if Compression::of(header.attributes) != Compression::None {
                 return violation(builtin::OFFSET_DELTA, "compressed-offset-delta", &found);

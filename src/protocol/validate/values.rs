@@ -106,7 +106,9 @@ impl Fields<'_> {
     /// Says how the node at `index` fails a test.
     pub fn describe(&self, index: usize, test: &Test) -> String {
         match (test, self.value(index)) {
-            _ if self.tree.nodes[index].is_secret() => "a hidden value".to_owned(),
+            _ if self.tree.nodes[index].is_secret() && !self.tree.limits().shows_secrets => {
+                "a hidden value".to_owned()
+            }
             (Test::All(tests), _) => {
                 let failed = tests.iter().find(|test| self.passes(index, test) == Some(false));
                 failed.map(|test| self.describe(index, test)).unwrap_or_default()

@@ -34,12 +34,16 @@ impl<'d> Reader<'d> {
         let mut selected = selection.before(sink);
         let mut messages = 0;
         let mut failed_inputs = 0;
+        // Each line of a text can be an input of its own.
+        let mut has_told_of_size = false;
         for input in inputs {
             if selected.is_done() {
                 break;
             }
             let (name, stream) = input.open(&settings.budget);
-            if let Err(reason) = pass_on(&mut reader, &name, stream, &mut selected, &mut messages) {
+            if let Err(reason) =
+                pass_on(&mut reader, &name, stream, &mut selected, &mut messages, &mut has_told_of_size)
+            {
                 failed_inputs += 1;
                 selected.tell(&Note::failure(&name, reason));
             }
@@ -61,8 +65,8 @@ fn pass_on(
     stream: FrameStream<impl io::Read>,
     selected: &mut Selected<'_, '_>,
     count: &mut u64,
+    has_told_of_size: &mut bool,
 ) -> Result<(), String> {
-    let mut has_told_of_size = false;
     let end = reader.read(stream, |mut frame| {
         let found = &frame.found;
         let about_parts = found.about_parts(frame.decoder.catalogue());
@@ -70,8 +74,8 @@ fn pass_on(
             let what = about_parts.unwrap_or_else(|| "a payload".to_owned());
             return Err(format!("{what}; it has no message, but `kdissect FILE` shows it"));
         }
-        let tells_of_size = found.is_unsized && !has_told_of_size;
-        has_told_of_size |= found.is_unsized;
+        let tells_of_size = found.is_unsized && !*has_told_of_size;
+        *has_told_of_size |= found.is_unsized;
         if let Some(text) = about_parts.or(tells_of_size.then(|| NO_SIZE.to_owned())) {
             selected.tell(&Note::new(format!("{name}: {text}")));
         }

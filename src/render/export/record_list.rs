@@ -7,7 +7,7 @@ use super::cells::Cell;
 use super::lines::RecordLines;
 use super::text::members;
 use crate::query::expression::Order;
-use crate::query::rows::Table;
+use crate::query::rows::{InputPiece, Table};
 use crate::render::Theme;
 use crate::render::json_writer::JsonText;
 use crate::render::lists::{Aligned, Chosen, ListOutput};
@@ -105,6 +105,10 @@ impl<W: Write> CellReceiver for RecordList<W> {
 }
 
 impl<R: CellReceiver + ?Sized> CellReceiver for &mut R {
+    fn see_input(&mut self, piece: InputPiece<'_>) -> io::Result<()> {
+        (**self).see_input(piece)
+    }
+
     fn row(
         &mut self,
         origin: &Origin<'_>,

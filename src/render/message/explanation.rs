@@ -172,7 +172,7 @@ pub(super) fn secrets_in(view: View<'_>, index: usize) -> Vec<Range<usize>> {
         if is_compressed && tree.holds_secret(inner) {
             ranges.push(node.start() as usize..node.stop() as usize);
         } else if node.is_secret() || tree.may_hide_secret(inner, data, usize::MAX) {
-            ranges.push(node.secret_content(data));
+            ranges.push(tree.hidden_content(node, data));
         }
     }
     ranges

@@ -9,6 +9,7 @@ pub(super) static KIND: Kind = Kind {
     when: when! {
         any_of: [
             "A produced batch has -1 as both its base and maximum timestamp.",
+            "A lookup by time finds no offset in a partition to which messages of magic 0 were written.",
         ],
         severity: "Always a warning.",
     },
@@ -24,25 +25,50 @@ pub(super) static KIND: Kind = Kind {
     proof: Proof::fields("maxTimestamp,baseTimestamp,timestamp").with("pair"),
 };
 
-pub(super) struct State(Rows<ClientKey, Evidence>);
+pub(super) struct State {
+    unset: Rows<ClientKey, Evidence>,
+    /// The last client that wrote magic 0 to each partition. That format has no timestamp, which is harmless until a lookup.
+    old_writers: Rows<PartitionKey, Option<ClientKey>>,
+    /// The lookups that found nothing, by that writer.
+    missed: Rows<ClientKey, Evidence>,
+}
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State(Rows::new(budget))
+        State { unset: Rows::new(budget), old_writers: Rows::new(budget), missed: Rows::new(budget) }
     }
 
     fn produced(&mut self, exchange: &Exchange, produce: &Produce, _: &Cluster) {
-        for batch in produce.partitions.iter().filter_map(|sent| sent.batch.as_ref()) {
+        for sent in &produce.partitions {
+            let Some(batch) = &sent.batch else { continue };
             if (batch.magic, batch.base_timestamp, batch.max_timestamp) == (2, -1, -1) {
-                self.0.update(exchange.client, |evidence| evidence.add(exchange.request));
+                self.unset.update(exchange.client, |evidence| evidence.add(exchange.request));
+            } else if batch.magic == 0 {
+                self.old_writers.update(sent.partition, |writer| *writer = Some(exchange.client));
+            }
+        }
+    }
+
+    fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Cluster) {
+        let Details::ListOffsets(list) = &exchange.details else { return };
+        for row in list.partitions.iter().filter(|row| row.timestamp >= 0) {
+            if row.status == Status::Succeeded
+                && row.offset.is_none()
+                && let Some(Some(writer)) = self.old_writers.get(row.partition)
+            {
+                self.missed.update(*writer, |evidence| evidence.add(exchange.request));
             }
         }
     }
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    for (client, evidence) in state.0.iter() {
+    for (client, evidence) in state.unset.iter() {
         report.add(&KIND, client, evidence, "Sent records without a timestamp.");
+    }
+    for (client, evidence) in state.missed.iter() {
+        let detail = "Sent messages of magic 0, which have no timestamp. A lookup by time in their partition found no offset.";
+        report.add(&KIND, client, evidence, detail);
     }
 }
 

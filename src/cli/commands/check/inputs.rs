@@ -159,6 +159,7 @@ fn read_others(
     let mut logs = kdissect::input::log::Check::new(catalogue)
         .within(Limits { records: true, ..limits() }, budget::get());
     let mut others = OthersRead::default();
+    let mut has_told_of_size = false;
     for input in inputs {
         let is_pasted = is_pasted(&input);
         let input = match input {
@@ -173,7 +174,6 @@ fn read_others(
             }
         };
         let (name, stream) = input.open(budget::get());
-        let mut has_told_of_size = false;
         let end = reader.read(
             stream,
             |NumberedFrame { number, is_selected, found: frame, place, tree, decoder, .. }| {

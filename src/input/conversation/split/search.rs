@@ -442,6 +442,9 @@ impl<'c> Search<'c> {
         let framing = Framing::of(header.up_to(len));
         let mut of_size = self.outlook.habits.evidence(header.sender(), framing);
         let fit = self.fit(&header, len);
+        // The size field of the next frame passes for the length of opaque bytes, so these overrule no size by much.
+        let is_far_off = matches!(framing, Framing::Off(by) if by.unsigned_abs() as usize > SLIP);
+        let fit = fit.filter(|fit| !(is_far_off && header.api.is_none() && fit.is_opaque()));
         let is_complete = fit.is_some_and(|fit| natural_len(&header, fit) == Some(len));
         let (body, of_end) = match fit.map(|fit| fit.end) {
             _ if is_complete && header.api.is_none() => (Body::Complete, COMPLETE_IF_GUESSED),

@@ -7,12 +7,12 @@
 use std::borrow::Cow;
 
 use super::reading::{EntryStart, Flaw, LENGTH, Reading, SizeField, Subject};
-use crate::inspect::mask::runs::keys;
+use crate::inspect::mask::runs::{keys, runs};
 use crate::inspect::mask::signs::{Signs, secrets_of_others};
 use crate::inspect::matching::evidence::{BIT, Fit, entries_fit};
 use crate::protocol::codec::primitive::int32;
 use crate::protocol::codec::record_batch::{
-    ATTRIBUTES_OFFSET, LOG_OVERHEAD, MAGIC_OFFSET, SIZE_OFFSET, SMALLEST_SIZES, entry_start,
+    ATTRIBUTES_OFFSET, LOG_OVERHEAD, MAGIC_OFFSET, SIZE_OFFSET, SMALLEST_SIZES, batch_header, entry_start,
 };
 use crate::protocol::compression::Compression;
 use crate::protocol::decode::fragment::{find_entry, has_key_and_value, length_prefix, whole_entries};
@@ -127,16 +127,23 @@ fn is_frame_with_secret(catalogue: &Catalogue, reading: &Reading, input: &[u8]) 
     let has_any = || {
         signs.first_certain.or(signs.first_likely).is_some()
             || !keys(input, 0..input.len()).is_empty()
-            || !secrets_of_others(catalogue, input).is_empty()
+            || !secrets_of_others(catalogue, input, i32::MIN).is_empty()
     };
     match start.entries(input)[MAGIC_OFFSET..] {
         // The magic byte and the attributes are those of a small correlation id, or an error code of 0.
         [0, 0, ..] => has_any(),
         // Only the size of a frame and one byte say that this is a batch.
-        [2, ..] => !has_values(reading.fit) && has_any(),
+        [2, ..] => !has_values(reading.fit) && (has_any() || has_text_as_time(&start.entries(input))),
         // Other entries can be compressed, and are then as random as a key.
         _ => signs.first_certain.is_some(),
     }
+}
+
+/// Whether the header of a batch has text where a timestamp belongs. The summary of a segment would show it as a number.
+fn has_text_as_time(batch: &[u8]) -> bool {
+    let is_text = |time: i64| !runs(&time.to_be_bytes(), 0..size_of::<i64>()).is_empty();
+    batch_header(batch)
+        .is_ok_and(|(_, header)| is_text(header.base_timestamp) || is_text(header.max_timestamp))
 }
 
 /// Whether the values of a batch confirm it, such as its timestamps.

@@ -204,6 +204,8 @@ pub struct Segment {
     pub note: Option<String>,
     /// Whether the input can also be decoded as it is, as a records field.
     pub is_field: bool,
+    /// Whether its first bytes are made up.
+    pub has_guessed_start: bool,
 }
 
 /// Returns the entries of an input that is more likely these than anything else. The `catalogue` is only asked for if
@@ -235,7 +237,8 @@ pub fn as_segment(input: &[u8], catalogue: fn() -> &'static Catalogue) -> Option
         }
         EntryStart::Among(_) => return None,
     };
-    Some(Segment { bytes: start.entries(input).into_owned(), note, is_field })
+    let has_guessed_start = matches!(start, EntryStart::Before(_));
+    Some(Segment { bytes: start.entries(input).into_owned(), note, is_field, has_guessed_start })
 }
 
 /// Ranks the readings of bytes. There are none if they begin like another protocol or a file format.

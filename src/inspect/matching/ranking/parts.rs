@@ -230,6 +230,7 @@ fn unmistakable(bytes: &[u8]) -> Fit {
         has_misread_text: false,
         has_strings: false,
         has_error_code: false,
+        has_unlikely_value: false,
     }
 }
 

@@ -21,12 +21,7 @@ impl Reading {
         self.flaw == Flaw::None
             && !self.size.is_present()
             && !self.is_among_other_bytes()
-            && !self.is_opaque()
-    }
-
-    /// Whether it is little more than a length and bytes that mean nothing, which any data is.
-    fn is_opaque(&self) -> bool {
-        self.fit.opaque != 0 && !self.fit.has_strings && !self.fit.is_verified
+            && !self.fit.is_opaque()
     }
 
     /// Whether its values would identify a message of this length without any help.
@@ -50,7 +45,10 @@ impl Ranking {
             reading.size == SizeField::Exact || reading.size == SizeField::Larger(len as i32)
         };
         match self.readings.iter().filter(has_own_size).max_by_key(|reading| reading.fit.evidence) {
-            Some(sized) if sized.size == SizeField::Exact => self.trust_size(sized.fit.evidence, len),
+            Some(sized) if sized.size == SizeField::Exact => {
+                self.trust_size(sized.fit.evidence, len);
+                self.trust_valid_response(len);
+            }
             None if wanted == Wanted::Any => self.prefer_valid(),
             _ => {}
         }
@@ -67,6 +65,21 @@ impl Ranking {
         }
     }
 
+    /// Lets a response that is valid to its last byte win against all damaged ones, if each of its values is plausible.
+    fn trust_valid_response(&mut self, len: usize) {
+        let is_guess =
+            |one: &Reading| matches!(one.subject, Subject::Message { direction: Direction::Response, .. });
+        let is_plausible = |one: &Reading| {
+            one.size == SizeField::Exact
+                && one.flaw == Flaw::None
+                && one.is_confirmed(len)
+                && !one.fit.has_unlikely_value
+        };
+        if self.readings.iter().any(|one| is_guess(one) && is_plausible(one)) {
+            self.readings.retain(|one| !one.is_malformed_response());
+        }
+    }
+
     /// Lets valid readings win against damaged ones with lower scores, unless they are opaque.
     fn prefer_valid(&mut self) {
         let is_damaged = |reading: &&Reading| reading.is_credible && reading.flaw != Flaw::None;
@@ -77,8 +90,16 @@ impl Ranking {
             self.readings.iter().any(|one| one.is_valid_without_size() && one.fit.evidence >= MIN_EVIDENCE);
         for reading in &mut self.readings {
             match reading.subject {
-                Subject::Part(Part::Body(..)) if reading.is_opaque() => {
+                Subject::Part(Part::Body(..)) if reading.fit.is_opaque() => {
                     reading.is_credible &= !has_damaged_message
+                }
+                // Nothing but a length speaks for it, and a value against it.
+                Subject::Message { direction: Direction::Response, .. }
+                    if reading.size == SizeField::Missing
+                        && reading.fit.is_opaque()
+                        && reading.fit.has_unlikely_value =>
+                {
+                    reading.is_credible = false;
                 }
                 Subject::Message { .. } | Subject::Part(Part::Body(..))
                     if reading.is_valid_without_size() =>

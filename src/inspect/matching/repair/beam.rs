@@ -246,6 +246,8 @@ impl Footing {
         let [from, at, to] = offsets.map(|offset| offset as i64);
         if at >= to {
             end.evidence
+        } else if at <= from {
+            self.evidence
         } else {
             self.evidence + (end.evidence - self.evidence) * (at - from) / (to - from)
         }

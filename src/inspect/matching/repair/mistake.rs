@@ -12,7 +12,7 @@ use crate::protocol::codec::record_batch::LOG_OVERHEAD;
 use crate::protocol::encode::convert::Losses;
 use crate::protocol::layout::compiled::Op;
 use crate::protocol::schema::text_has_secret;
-use crate::protocol::tree::bytes_of_number;
+use crate::protocol::tree::{ChecksumCause, DiagnosticKind, Tree, bytes_of_number};
 use crate::support::ranges::overlaps;
 
 /// A longer text is not shown as the consequence of a mistake.
@@ -48,7 +48,7 @@ impl Explanation<'_> {
     /// Leaves out the values that may have been read from hidden bytes of the faulty message.
     pub(crate) fn hide_values(&mut self, faulty: &Suspect<'_>) {
         let hidden = faulty.hidden(self.repaired.replaces);
-        if hidden.is_empty() {
+        if hidden.is_empty() || faulty.tree.limits().shows_secrets {
             return;
         }
         self.consequence = None;
@@ -56,6 +56,17 @@ impl Explanation<'_> {
             if let (Some(stated), Place { at, unpacked: None }) = (mistake.stated, mistake.edit.place) {
                 mistake.is_hidden = overlaps(&hidden, bytes_of_number(faulty.input, at, stated));
             }
+        }
+    }
+
+    /// Gives each wrong checksum the cause that the decoder has found in the `faulty` message.
+    pub(crate) fn explain_checksums(&mut self, faulty: &Tree) {
+        for mistake in self.mistakes.iter_mut().filter(|one| one.edit.site.duty == Some(Duty::Checksum)) {
+            let Place { at, unpacked: None } = mistake.edit.place else { continue };
+            mistake.checksum = faulty.diagnostics.iter().find_map(|found| match found.kind {
+                DiagnosticKind::Checksum { cause, .. } if found.offset as usize == at => cause,
+                _ => None,
+            });
         }
     }
 
@@ -99,6 +110,8 @@ pub struct Mistake<'l> {
     pub is_recompressed: bool,
     /// What a length counts instead, if that is the same in all places.
     pub miscount: Option<Miscount>,
+    /// How a checksum was calculated instead.
+    pub checksum: Option<ChecksumCause>,
 }
 
 /// The reason for a wrong length.

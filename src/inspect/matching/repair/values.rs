@@ -8,6 +8,7 @@ use super::costs::{MEANINGLESS, PER_DOUBLING, bits};
 use super::edit::{Change, TextUnit};
 use super::site::{Code, Encoding, Site, SiteKind};
 use super::walk::{BatchSums, Packed};
+pub(super) use crate::inspect::matching::evidence::is_text;
 use crate::inspect::matching::evidence::{
     BIT, COUNTED, bytes_weight, length_bits, number_bits, text_weight, uuid_bits,
 };
@@ -428,11 +429,6 @@ pub fn size_of_text(bytes: &[u8], count: usize, unit: TextUnit) -> usize {
         }
     }
     count
-}
-
-pub fn is_text(bytes: &[u8]) -> bool {
-    let is_control = |byte: &u8| byte.is_ascii_control() && !byte.is_ascii_whitespace();
-    !bytes.iter().any(is_control) && str::from_utf8(bytes).is_ok()
 }
 
 /// Whether bytes contain more letters in a row than a number usually does.

@@ -353,6 +353,13 @@ impl<'l> Message<'l> {
                 kept.push(found);
             }
         }
+        // The bytes are the same, so a missing field must not lead only because its default was not weighed.
+        if kept
+            .first()
+            .is_some_and(|best| best.explanation.is_single() && best.explanation.repaired.has_defaults())
+        {
+            kept.sort_by_key(|found| found.cost);
+        }
         kept.into_iter().map(|found| found.explanation).collect()
     }
 }

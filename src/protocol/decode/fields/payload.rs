@@ -90,7 +90,7 @@ impl<'b, R: Receiver> FieldDecoder<'b, R> {
         match field.secrecy {
             Secrecy::None if field.is_error_text && self.cursor.receiver.tree().is_some() => {
                 self.shape.has_error_text = true;
-                Bindings::get().shapes().has_secret(value)
+                Bindings::get().shapes().quoted_secret_at(value).is_some()
             }
             Secrecy::None => false,
             Secrecy::Always | Secrecy::IfUndecoded => true,

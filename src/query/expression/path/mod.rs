@@ -187,7 +187,7 @@ pub(super) fn datum_of<'d>(
             before: before_secret(tree, index, data),
         },
         _ if !shows_secrets && (is_hidden() || tree.may_hide_secret(index, data, usize::MAX)) => {
-            Datum::Hidden { len: node.secret_content(data).len(), before: &[] }
+            Datum::Hidden { len: node.secret_content(data).len(), before: tree.shown_start(node, data) }
         }
         Kind::Bool => Datum::Bool(node.int(data) != 0),
         Kind::Float | Kind::LittleFloat => Datum::Float(node.float(data)),

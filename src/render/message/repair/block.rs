@@ -60,7 +60,12 @@ impl<'b> Block<'b> {
         })
     }
 
-    /// The same for a user of the program, with the name of the input.
+    /// The block for a rule that a well-formed message breaks.
+    pub fn of_violation(view: View<'b>, diagnosis: &'b Diagnosis) -> Block<'b> {
+        Block { view, diagnosis, source: None, is_compact: false }
+    }
+
+    /// The block for a user of the program, with the name of the input.
     pub fn in_input(self, source: &'b str) -> Block<'b> {
         Block { source: Some(source), ..self }
     }
@@ -190,13 +195,26 @@ impl<'b> Block<'b> {
         if is_spacious {
             sheet.spacer();
         }
-        sheet.paragraph(0, (Role::Added, "help:"), &fault.help, None);
+        let new_size = if is_last { self.new_size(repair) } else { None };
+        let help = match new_size {
+            Some(size) => format!("{}, and change the size field to {size}", fault.help),
+            None => fault.help.clone(),
+        };
+        sheet.paragraph(0, (Role::Added, "help:"), &help, None);
         if let Some([_, right]) = &excerpts {
             if is_spacious {
                 sheet.spacer();
             }
             sheet.quote(right);
         }
+    }
+
+    /// The size of the corrected frame, if the corrections of its fields change it.
+    fn new_size(&self, repair: &Repair) -> Option<i32> {
+        let View { frame, tree, .. } = self.view;
+        let is_resized = repair.repaired.bytes.len() != repair.written.len();
+        let size = repair.repaired.frame().size().filter(|size| Some(*size) != frame.size())?;
+        (frame.sized && is_resized && !tree.hides_size()).then_some(size)
     }
 
     /// The bytes of a mistake as they are, and as they should be. A habit is shown where it begins.

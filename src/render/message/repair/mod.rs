@@ -32,7 +32,7 @@ use crate::protocol::decode::frame::BYTE_ORDER_MARK;
 use crate::protocol::decode::{Decoder, Frame, Heading, Rival};
 use crate::protocol::layout::{Catalogue, Kind};
 use crate::protocol::schema::Direction;
-use crate::protocol::tree::{DiagnosticKind, ReadAs, Severity, Tree, Violation};
+use crate::protocol::tree::{Diagnostic, DiagnosticKind, ReadAs, Severity, Tree, Violation};
 use crate::render::View;
 use crate::render::printer::Form;
 use crate::support::clauses::{Clauses, clauses};
@@ -83,6 +83,10 @@ impl Symptom {
         let first = malformed
             .or_else(|| tree.payload_misfits().first().copied())
             .or_else(|| tree.diagnostic(tree.violations().find(is_about_encoding)?.0))?;
+        Symptom::at(tree, first)
+    }
+
+    fn at(tree: &Tree, first: &Diagnostic) -> Option<Symptom> {
         let (place, text) = DiagnosticTexts::new(tree).place_and_text(first.node as usize)?;
         let at = first.offset;
         let end = match tree.leaf_with(at).map(|index| &tree.nodes[index]) {
@@ -142,6 +146,16 @@ impl Diagnosis {
             hint.push(text);
             self.remarks.push(text.to_owned());
         }
+    }
+
+    /// The first rule that the batches of a well-formed request break. Its note would be far down in the tree.
+    pub fn of_produced_batches(tree: &Tree) -> Option<Diagnosis> {
+        if !matches!(tree.read_as, ReadAs::Request | ReadAs::Body(Direction::Request, ..)) {
+            return None;
+        }
+        let (node, _) = tree.violations().find(|(_, found)| found.rule.checks.is_empty())?;
+        let symptom = Symptom::at(tree, tree.diagnostic(node)?)?;
+        Some(Diagnosis { symptom: Some(symptom), ..Diagnosis::without_repair(None) })
     }
 
     /// Searches the mistake in a message that was kept with its circumstances.
@@ -486,7 +500,7 @@ fn weigh_rival(verdict: &mut Verdict<'_>, suspect: &Suspect<'_>) -> Option<Rival
 fn in_part(repairer: &mut Repairer<'_>, patient: &Patient<'_>) -> Diagnosis {
     let Suspect { frame: Frame { bytes, .. }, tree, .. } = *patient.suspect;
     let other = match instead(patient.catalogue, bytes, tree, repairer.is_guess) {
-        Some(other) if other.is_whole_frame => return Diagnosis::without_repair(Some(other.hint)),
+        Some(other) if other.is_likelier => return Diagnosis::without_repair(Some(other.hint)),
         other => other.map(|other| other.hint),
     };
     let (mut verdict, version) = match &tree.read_as {
@@ -519,6 +533,7 @@ fn described(verdict: Verdict<'_>, patient: &Patient<'_>, setting: &Setting<'_>)
     let Verdict { mut explanations, is_sure, other_content, .. } = verdict;
     for found in &mut explanations {
         found.hide_values(patient.suspect);
+        found.explain_checksums(patient.suspect.tree);
     }
     if let (Some(found), Some(own)) = (other_content, patient.suspect.tree.root_layout()) {
         let own = format!("{} v{}", escape::line(&own.name), own.version);

@@ -13,6 +13,7 @@ use crate::protocol::decode::Rival;
 use crate::protocol::layout::Catalogue;
 use crate::protocol::layout::compiled::Op;
 use crate::protocol::schema::Direction;
+use crate::render::message::checksum::cause_text;
 use crate::support::clauses::{Clauses, clauses};
 use crate::support::escape;
 
@@ -67,6 +68,8 @@ pub fn explanations(all: &[&Explanation<'_>], setting: &Setting<'_>) -> Clauses 
             text.push(format!("then {first}"));
         }
         _ if all.iter().all(|found| found.version.is_some()) => {}
+        // A wrong checksum keeps no byte from being decoded.
+        _ if best.mistakes.iter().all(|one| one.checksum.is_some()) => {}
         _ => text.push("then all bytes can be decoded"),
     }
     let versions = || all.iter().flat_map(|found| &found.version);
@@ -439,7 +442,8 @@ fn sentence(mistake: &Mistake<'_>) -> Sentence {
             (number, "seems to be missing".to_owned())
         }
         Change::Miscalculated if site.duty == Some(Duty::Checksum) => {
-            (value, "seems to be miscalculated".to_owned())
+            let cause = mistake.checksum.map(|cause| format!(": {}", cause_text(Some(cause))));
+            (value, format!("seems to be miscalculated{}", cause.unwrap_or_default()))
         }
         Change::Off(_) | Change::AnyCount | Change::Miscalculated | Change::Meant(_) => {
             (number, other_number(mistake))

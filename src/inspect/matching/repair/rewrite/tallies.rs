@@ -97,6 +97,7 @@ impl<'l, 'b> Writer<'_, 'l, 'b> {
             is_hidden: false,
             is_recompressed: piece.growth.is_some(),
             miscount,
+            checksum: None,
         };
         let is_same = |tally: &Tally<'l>| {
             tally.edit == index && (index.is_some() || tally.mistake.edit.site.duty == edit.site.duty)
