@@ -9,8 +9,6 @@ pub enum Gap {
     Connection(ConnectionGap),
     /// Nothing was captured, since the capture tool paused or no file covers the time. Whole connections can be missing.
     Blackout(Period),
-    /// Messages of any connection and time, since the capture is a copy of selected ones.
-    Omissions,
 }
 
 /// Data of a connection that the capture lacks.
@@ -39,6 +37,10 @@ pub enum GapKind {
     Cut,
     /// Any number of messages.
     Messages,
+    /// Whole exchanges that a partial copy omits. A copy says so in advance.
+    Omitted,
+    /// Connections of other clients that the same partial copy omits.
+    OmittedElsewhere,
     /// The messages before the connection was joined.
     Beginning,
     /// The content of TLS records, but not their times. A session reports only the first such data of a connection,

@@ -17,11 +17,20 @@ pub enum Lack {
     Encrypted,
     /// The file has the directions out of time order, as if each was captured on an interface of its own.
     OutOfOrder,
+    /// The capture is a copy of selected messages.
+    Omitted,
 }
 
 impl Lack {
-    const ALL: [Lack; 6] =
-        [Lack::Missed, Lack::OneWay, Lack::Truncated, Lack::Ignored, Lack::Encrypted, Lack::OutOfOrder];
+    const ALL: [Lack; 7] = [
+        Lack::Missed,
+        Lack::OneWay,
+        Lack::Truncated,
+        Lack::Ignored,
+        Lack::Encrypted,
+        Lack::OutOfOrder,
+        Lack::Omitted,
+    ];
 
     fn sentence(self, connections: &str) -> String {
         match self {
@@ -44,6 +53,7 @@ impl Lack {
                 "the two directions of {connections} are out of time order, so messages can be missing or unpaired; \
                  sort the file first: reordercap FILE sorted.pcapng"
             ),
+            Lack::Omitted => format!("a partial copy has only selected messages ({connections})"),
             Lack::Encrypted => {
                 format!("TLS data of {connections} was not decrypted, so messages can be missing")
             }

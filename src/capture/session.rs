@@ -46,8 +46,8 @@ use super::file::Packet;
 use super::layers::LayerNote;
 use super::other_traffic::OtherTraffic;
 use super::points::EarlyEnds;
-use super::tcp::{Limits as TcpLimits, Tcp};
-use super::{CaptureNote, Gap, Layers, Missing, Period, Segment, SessionSink, TopicNames};
+use super::tcp::{Key, Limits as TcpLimits, Tcp};
+use super::{CaptureNote, Gap, Layers, MarkedOmission, Missing, Period, Segment, SessionSink, TopicNames};
 use crate::protocol::layout::Catalogue;
 use crate::support::budget::Share;
 
@@ -139,6 +139,13 @@ impl<'c> Session<'c> {
     pub(crate) fn interrupt(&mut self, period: Period, output: &mut dyn SessionSink) {
         self.state.flaws.missing.add_interruption(period);
         output.see_gap(&Gap::Blackout(period));
+    }
+
+    /// Processes what the last segment says about the messages that a partial copy omits.
+    pub(crate) fn omit(&mut self, marked: &MarkedOmission, output: &mut dyn SessionSink) {
+        if let Some(connection) = self.tcp.id_of(&Key::between(&marked.client, &marked.broker)) {
+            self.state.omit(connection, marked, output);
+        }
     }
 
     /// Adds the packets without TCP that the caller's [`Layers`] have counted.

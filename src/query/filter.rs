@@ -222,6 +222,11 @@ impl Filter {
             }
     }
 
+    /// Whether a connection that has no messages matches.
+    pub fn wants_empty(&self, connection: &ClosedConnection) -> bool {
+        self.wants_encrypted() && self.wants_connection(connection) && self.wants_time(connection.first.time)
+    }
+
     /// Whether a connection matches. Conditions for messages do not apply.
     pub(crate) fn wants_connection(&self, connection: &ClosedConnection) -> bool {
         is_one_of(&self.connections, Some(connection.number))

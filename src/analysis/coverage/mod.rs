@@ -30,7 +30,7 @@ pub struct Coverage {
     /// Applies to every view: blackouts, and the gaps of scopes that had no room.
     everywhere: Lacks,
     blackouts: Gaps,
-    is_partial_copy: bool,
+    has_omissions: bool,
     budget: Budget,
     account: Account,
 }
@@ -48,6 +48,8 @@ const NO_ROOM: &str = "capture gaps in some connections were assumed to affect a
 /// The memory for a scope with gaps and for one that was joined midway, in bytes. Tables can be half empty.
 const SCOPE_SIZE: usize = 2 * size_of::<(Scope, Lacks)>() + 5 * Gaps::FREE * size_of::<Period>();
 const MIDWAY_SIZE: usize = 2 * size_of::<Scope>();
+/// The number of a connection's gaps that a new client gets one by one. The others become a single gap.
+const PASSED_ON: usize = 8;
 
 impl Coverage {
     pub(super) fn new(budget: &Budget) -> Coverage {
@@ -57,7 +59,7 @@ impl Coverage {
             midway: Some(Default::default()),
             everywhere: Lacks::default(),
             blackouts: Gaps::default(),
-            is_partial_copy: false,
+            has_omissions: false,
             budget: budget.clone(),
             account: budget.account(Share::Tables, NO_ROOM),
         }
@@ -133,9 +135,9 @@ impl Coverage {
         self.midway.as_ref().is_some_and(|midway| !midway.contains(&view.into().scope))
     }
 
-    /// Whether the capture is a copy of selected messages, so that any others can be missing.
-    pub fn is_partial_copy(&self) -> bool {
-        self.is_partial_copy
+    /// Whether some gaps are the messages that a partial copy omits.
+    pub fn has_omissions(&self) -> bool {
+        self.has_omissions
     }
 
     /// The periods in which the capture was interrupted.
@@ -158,14 +160,14 @@ impl Coverage {
                     set.add(period, Some(&mut self.account));
                 }
             }
-            Gap::Omissions => {
-                self.is_partial_copy = true;
-                self.midway = None;
-                for set in &mut self.everywhere.messages {
-                    set.add(Period::covering(None, None), Some(&mut self.account));
+            Gap::Connection(gap) if gap.kind == GapKind::OmittedElsewhere => {
+                self.has_omissions = true;
+                for scope in wider_scopes([gap.client, gap.broker], None) {
+                    self.add(scope, gap.kind, gap.sender, gap.period);
                 }
             }
             Gap::Connection(gap) => {
+                self.has_omissions |= gap.kind == GapKind::Omitted;
                 let wider = wider_scopes([gap.client, gap.broker], client).filter(|_| gap.is_kafka);
                 for scope in wider.chain([Scope::Connection(gap.connection)]) {
                     self.add(scope, gap.kind, gap.sender, gap.period);
@@ -184,8 +186,10 @@ impl Coverage {
         for (kind, sets) in [(GapKind::Messages, &lacks.messages), (GapKind::Cut, &lacks.cuts)] {
             for (sender, set) in [Side::Client, Side::Broker].into_iter().zip(sets) {
                 // The client of a proxy's connection can change with each message, so this must not take long.
-                if let Some((first, last)) = set.all().first().zip(set.all().last()) {
-                    gaps.push((kind, sender, Period { start: first.start, end: last.end }));
+                let (exact, rest) = set.all().split_at(set.all().len().min(PASSED_ON));
+                gaps.extend(exact.iter().map(|period| (kind, sender, *period)));
+                if let Some((first, last)) = rest.first().zip(rest.last()) {
+                    gaps.push((kind, sender, first.hull(*last)));
                 }
             }
         }

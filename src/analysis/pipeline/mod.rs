@@ -234,7 +234,7 @@ impl<'c> Events<'c> {
                 return;
             }
             Gap::Connection(gap) => self.connections.get(&gap.connection).map(|connection| connection.client),
-            Gap::Blackout(_) | Gap::Omissions => None,
+            Gap::Blackout(_) => None,
         };
         self.backlog.push(Step::Gap(*gap, client), emit);
     }

@@ -51,8 +51,9 @@ impl SessionConnection {
     pub fn closed(&self, is_broker_expected: bool) -> ClosedConnection {
         let (client, broker) = self.endpoints(self.client_flow());
         let has_client_sent = self.has_sent_data(self.client_flow()) || self.proxy.is_header();
-        let has_broker_sent =
-            self.has_sent_data(self.broker_flow()) || self.flows[self.broker_flow()].has_gap;
+        let has_broker_sent = self.has_sent_data(self.broker_flow())
+            || self.flows[self.broker_flow()].has_gap
+            || self.doubts.has_omissions;
         let was_decrypted = self.encryption.tls.as_ref().is_some_and(|tls| tls.has_data());
         // An encrypted alert is only known by its place among the records of both sides.
         let failed_handshake = self

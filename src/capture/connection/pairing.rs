@@ -21,6 +21,10 @@ pub struct PairingDoubts {
     pub has_skipped_early: bool,
     /// The file has its directions out of time order.
     pub is_out_of_order: bool,
+    /// A partial copy omits exchanges of the connection, or of its client.
+    pub has_omissions: bool,
+    /// A partial copy does not say which of its messages it omits, nor what its original lacked.
+    pub may_lack_anything: bool,
 }
 
 impl SessionConnection {
@@ -50,6 +54,7 @@ impl SessionConnection {
             && !self.doubts.has_late_requests
             && !self.doubts.has_given_up
             && !self.doubts.is_out_of_order
+            && !self.doubts.may_lack_anything
             && !requests.has_unseen
     }
 
@@ -67,7 +72,10 @@ impl SessionConnection {
         let is_captured = self.flows[broker].has_begun
             || self.flows[broker].is_silent
             || self.end.is_some_and(|end| end.flow == broker);
-        self.doubts.lacks_response || self.doubts.is_out_of_order || !is_captured
+        self.doubts.lacks_response
+            || self.doubts.is_out_of_order
+            || self.doubts.may_lack_anything
+            || !is_captured
     }
 
     /// Whether requests that precede the broker's current data can still arrive, or be found by a search.

@@ -11,7 +11,7 @@ use crate::capture::connection::FinOrRst;
 use crate::capture::file::{Comments, PacketWriter};
 use crate::capture::tcp::{ConnectionId, EndFlag, Flow, Opening, PacketRef, SeqNumber};
 use crate::capture::tls::PlainReceiver;
-use crate::capture::{Message, Packet};
+use crate::capture::{Message, Omission, Packet, Side};
 use crate::input::made_up::{self, Content, Flags, LINKTYPE_RAW, RETRANSMISSION, TlsMark};
 
 /// The maximum length of the data of a packet. A TLS record has at most 16 KiB.
@@ -97,6 +97,8 @@ pub(super) enum Flag {
     Reset,
     /// No flag, but this number of bytes that were not captured.
     Truncated(u16),
+    /// No flag, but a mark of a partial copy, sent by this side.
+    Omits(Omission, Side),
 }
 
 impl From<EndFlag> for Flag {
@@ -128,8 +130,8 @@ impl<W: Write> SyntheticPackets<W> {
         SyntheticPackets { writer: self.writer.of_command(command), ..self }
     }
 
-    /// Says in the file that messages are left out without a gap.
-    pub fn mark_as_partial(&mut self) {
+    /// Tells the people who open the file that it omits messages.
+    pub(super) fn mark_as_partial(&mut self) {
         self.writer.comment_on_capture(&[crate::capture::file::PARTIAL_COPY.to_vec()]);
     }
 
@@ -142,15 +144,6 @@ impl<W: Write> SyntheticPackets<W> {
     /// The number of those comments that no packet has got.
     pub fn omitted_comments(&self) -> usize {
         self.original_comments.left_over
-    }
-
-    /// Writes a message with `bytes` in place of its own. The packets with its first and its last byte have
-    /// the times of the original ones, and the last one has the comment. Bytes that are missing at the end
-    /// are in truncated packets. If the connection is not open, it begins with the message.
-    pub fn message(&mut self, message: &Message<'_>, bytes: &[u8], comment: &str) {
-        let flow = self.connect(message);
-        let written = self.begin_message(message, flow, bytes, 0);
-        self.end_message(message, bytes, (flow, written), comment);
     }
 
     /// Prepares the connection of a message, and returns the direction of the message.
@@ -204,7 +197,7 @@ impl<W: Write> SyntheticPackets<W> {
         count * length
     }
 
-    /// Writes the other packets.
+    /// Writes the other packets. The last one has the comment. Bytes that are missing at the end are in truncated packets.
     pub(super) fn end_message(
         &mut self,
         message: &Message<'_>,
@@ -345,6 +338,7 @@ impl<W: Write> SyntheticPackets<W> {
         let options = match flag {
             Flag::Dsack => sack_option(end - TAIL as u32, end),
             Flag::Repeated => RETRANSMISSION.to_vec(),
+            Flag::Omits(omission, sender) => omission.option(sender),
             _ => Vec::new(),
         };
         let content = Content {

@@ -10,8 +10,11 @@ const OPT_COMMENT: u16 = 1;
 /// The option of a section header that names the program which wrote it.
 const SHB_USERAPPL: u16 = 4;
 
-/// The comment on a copy of selected messages. Unlike other options, comments survive the tools of Wireshark.
-pub(crate) const PARTIAL_COPY: &[u8] = b"kdissect: this is a partial copy, with only selected messages";
+/// The comment on a copy of selected messages. It is for people, since the packets say what is omitted.
+pub(crate) const PARTIAL_COPY: &[u8] =
+    b"kdissect: a partial copy; TCP options mark where messages are omitted";
+/// The comment of version 2.0, whose copies have no such marks.
+const UNMARKED_PARTIAL_COPY: &[u8] = b"kdissect: this is a partial copy, with only selected messages";
 
 /// The text of a comment. It is kept as bytes, since nothing enforces its encoding.
 pub type Comment = Vec<u8>;
@@ -26,9 +29,12 @@ pub struct Comments {
 }
 
 impl Comments {
-    /// Whether they say that messages were left out of the capture.
-    pub(crate) fn mark_partial_copy(&self) -> bool {
-        self.on_capture.iter().chain(&self.on_packet).any(|comment| comment == PARTIAL_COPY)
+    /// Whether they say that messages were omitted from the capture, but not where. `mergecap` appends to a comment.
+    pub(crate) fn announce_unmarked_omissions(&self) -> bool {
+        self.on_capture
+            .iter()
+            .chain(&self.on_packet)
+            .any(|comment| comment.starts_with(UNMARKED_PARTIAL_COPY))
     }
 
     #[inline]

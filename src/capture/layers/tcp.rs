@@ -10,7 +10,7 @@ use super::note::{Header, LayerNoteKind};
 use super::packet_slice::PacketSlice;
 use crate::capture::file::Packet;
 use crate::capture::tcp::SeqNumber;
-use crate::capture::{Endpoint, InFile, Segment};
+use crate::capture::{Endpoint, InFile, MarkedOmission, Segment};
 use crate::input::made_up::{RETRANSMISSION, TlsMark, has_invented_acks};
 
 /// The length of the header without options.
@@ -123,6 +123,12 @@ impl<'d> TcpSegment<'d> {
         let (_, values) =
             nom::combinator::iterator(self.options, option).find(|(kind, _)| *kind == TIMESTAMPS)?;
         values.first_chunk().copied().map(u32::from_be_bytes)
+    }
+
+    /// What a partial copy says in the options of this `segment`.
+    #[inline]
+    pub fn omission(&self, segment: &Segment<'_>) -> Option<MarkedOmission> {
+        MarkedOmission::find(self.options, segment)
     }
 
     #[inline]

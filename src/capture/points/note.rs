@@ -35,8 +35,6 @@ pub enum PointsNote {
     TooManyConnections,
     /// One of several captures can be read only once, so they were not compared.
     Stream,
-    /// A capture is a copy of selected messages.
-    PartialCopy,
     /// The delay and the loss between two capture points.
     Path(Box<Path>),
     /// The capture was taken at relays, which the text names.
@@ -81,9 +79,6 @@ impl fmt::Display for PointsNote {
             ),
             PointsNote::Stream => f.write_str(
                 "captures are not compared if one is a pipe; if their traffic overlaps, pass them as files",
-            ),
-            PointsNote::PartialCopy => f.write_str(
-                "this capture is a partial copy: it has only selected messages of its connections",
             ),
             PointsNote::Path(path) => path.fmt(f),
             PointsNote::Relays(text) => f.write_str(text),

@@ -82,6 +82,7 @@ impl<'d> CaptureDecoder<'d> {
                 output.see_note(&CaptureNote::File { file, note });
             }
             Item::Other(Other::Interruption(period)) => self.session.interrupt(period, output),
+            Item::Other(Other::Omission(marked)) => self.session.omit(&marked, output),
             Item::Other(Other::Traffic(traffic)) => self.session.add_other_traffic(traffic),
             Item::Other(Other::EarlyEnds(ends)) => self.session.set_early_ends(ends),
             Item::Other(Other::Points(note)) => {
@@ -90,9 +91,6 @@ impl<'d> CaptureDecoder<'d> {
                         "some connections are counted again in each capture that contains them",
                         "read fewer or shorter captures",
                     );
-                }
-                if *note == PointsNote::PartialCopy {
-                    output.see_gap(&crate::capture::Gap::Omissions);
                 }
                 output.see_note(&CaptureNote::Points(note));
             }

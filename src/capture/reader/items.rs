@@ -8,7 +8,7 @@ use crate::capture::file::{CaptureError, Comments, FileNote, FilePacket, MaxWind
 use crate::capture::layers::LayerNote;
 use crate::capture::other_traffic::OtherTraffic;
 use crate::capture::points::{Comparison, EarlyEnds, FileTimes, PointsNote};
-use crate::capture::{Layers, Packet, PacketReader, Period, Segment};
+use crate::capture::{Layers, MarkedOmission, Packet, PacketReader, Period, Segment};
 
 /// Anything found in captures.
 pub enum Item<'i> {
@@ -45,6 +45,8 @@ pub enum Other {
     Traffic(OtherTraffic),
     /// A time that no file covers. It precedes the first packet after that time.
     Interruption(Period),
+    /// Messages that a partial copy omits. It follows the segment that says so.
+    Omission(Box<MarkedOmission>),
 }
 
 /// The items of captures that are read as one.
@@ -55,6 +57,8 @@ pub struct Items<R: Read> {
     comparison: Option<Box<Comparison>>,
     /// The times that no file covers, as far as they are still to come.
     interruptions: VecDeque<Period>,
+    /// The files that are partial copies, but do not say where they omit messages.
+    unmarked_copies: Vec<usize>,
     /// The number of the last packet.
     number: u64,
 }
@@ -80,7 +84,14 @@ impl<R: Read> Items<R> {
     }
 
     pub fn new(packets: Merge<R>) -> Self {
-        Items { packets, layers: Layers::new(), comparison: None, interruptions: VecDeque::new(), number: 0 }
+        Items {
+            packets,
+            layers: Layers::new(),
+            comparison: None,
+            interruptions: VecDeque::new(),
+            unmarked_copies: Vec::new(),
+            number: 0,
+        }
     }
 
     /// Passes all items to `receive`. Ends early if it returns false for [`Item::ReadUpTo`], which follows the items
@@ -92,7 +103,7 @@ impl<R: Read> Items<R> {
     /// Passes on the items of one packet. Returns whether more are there and wanted.
     #[inline]
     pub fn next_packet(&mut self, receive: &mut impl FnMut(Item<'_>) -> bool) -> bool {
-        let Items { packets, layers, comparison, interruptions, number } = self;
+        let Items { packets, layers, comparison, interruptions, unmarked_copies, number } = self;
         if let Some(comparison) = comparison {
             pass_notes(comparison.take_notes(), receive);
         }
@@ -111,8 +122,8 @@ impl<R: Read> Items<R> {
                     receive(Item::Other(Other::Interruption(period)));
                 }
                 if !comments.is_empty() {
-                    if comments.mark_partial_copy() {
-                        pass_notes(vec![PointsNote::PartialCopy], receive);
+                    if comments.announce_unmarked_omissions() && !unmarked_copies.contains(&file) {
+                        unmarked_copies.push(file);
                     }
                     receive(Item::Comments(packet.number, comments));
                 }
@@ -129,7 +140,19 @@ impl<R: Read> Items<R> {
                             None => Some(segment),
                         };
                         match selected {
-                            Some(segment) => _ = receive(Item::Segment(segment)),
+                            Some(segment) => {
+                                receive(Item::Segment(segment));
+                                // Real packets can have been merged into the file.
+                                let omission = if segment.has_invented_acks && unmarked_copies.contains(&file)
+                                {
+                                    Some(MarkedOmission::anywhere(&segment))
+                                } else {
+                                    tcp.omission(&segment)
+                                };
+                                if let Some(omission) = omission {
+                                    receive(Item::Other(Other::Omission(Box::new(omission))));
+                                }
+                            }
                             None => is_copy = true,
                         }
                     }

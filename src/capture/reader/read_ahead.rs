@@ -210,6 +210,7 @@ mod tests {
             Item::Other(Other::Error(error)) => format!("error: {}", error.item),
             Item::Other(Other::FileNote(note)) => format!("file: {}", note.item),
             Item::Other(Other::Interruption(period)) => format!("interruption: {period:?}"),
+            Item::Other(Other::Omission(marked)) => format!("omission: {marked:?}"),
             Item::Other(Other::EarlyEnds(ends)) => format!("early ends: {ends:?}"),
             Item::Other(Other::Traffic(traffic)) => {
                 format!("other traffic: {}", traffic.phrase().unwrap_or_default())

@@ -6,7 +6,9 @@ use super::{SessionSink, SessionState, StreamHandler};
 use crate::capture::connection::SessionConnection;
 use crate::capture::missing::{Lack, Lacks};
 use crate::capture::tcp::{ConnectionId, Flow, GapReason, StreamPosition};
-use crate::capture::{ConnectionGap, Duration, Gap, GapKind, Missing, Period, Segment, Side, Time};
+use crate::capture::{
+    ConnectionGap, Duration, Gap, GapKind, MarkedOmission, Missing, Omission, Period, Segment, Side, Time,
+};
 
 /// The time within which data is acknowledged or repeated (RFC 6298).
 const RETRANSMISSION_TIMEOUT: Duration = Duration::from_secs(1);
@@ -30,6 +32,40 @@ impl SessionState<'_> {
         let is_kafka = self.may_be_kafka(conn);
         let gap = ConnectionGap { kind, period, connection: conn.number, client, broker, sender, is_kafka };
         output.see_gap(&Gap::Connection(gap));
+    }
+
+    /// Tells the output that a partial copy omits messages.
+    pub(super) fn omit(
+        &mut self,
+        connection: ConnectionId,
+        marked: &MarkedOmission,
+        output: &mut dyn SessionSink,
+    ) {
+        let MarkedOmission { omission, client, broker, time } = *marked;
+        let Some(conn) = self.connections.get_mut(connection) else { return };
+        if conn.doubts.may_lack_anything {
+            return;
+        }
+        conn.lacks.add(Lack::Omitted);
+        let (kind, period) = (omission.kind(), omission.period);
+        let gap = ConnectionGap {
+            kind,
+            period,
+            connection: conn.number,
+            client,
+            broker,
+            sender: None,
+            is_kafka: true,
+        };
+        output.see_gap(&Gap::Connection(gap));
+        if kind == GapKind::Omitted {
+            conn.doubts.has_omissions = true;
+            conn.doubts.may_lack_anything = omission == Omission::ANYWHERE;
+            // The marks follow the first message of the connection.
+            if time.is_none_or(|time| period.start < time) {
+                output.see_gap(&Gap::Connection(ConnectionGap { kind: GapKind::Beginning, ..gap }));
+            }
+        }
     }
 
     /// Records that a segment of a closed connection to a broker has data that is ignored.

@@ -296,6 +296,11 @@ impl Tcp {
         self.table.contains_key(key)
     }
 
+    /// The last connection between two endpoints.
+    pub(super) fn id_of(&self, key: &Key) -> Option<ConnectionId> {
+        self.table.get(key).map(|connection| connection.id)
+    }
+
     /// Whether any connection is open.
     pub(super) fn has_open(&self) -> bool {
         self.open > 0

@@ -9,19 +9,23 @@ use crate::cli::arguments::options::{RecordSchemaArgs, SchemaArgs};
 use crate::cli::arguments::settings;
 use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
+use crate::cli::inputs::capture_reader::{read, reader};
 use crate::cli::inputs::key_log::named_key_log;
-use crate::cli::inputs::matching_messages::{Found, read_messages};
+use crate::cli::inputs::matching_messages::Found;
 use crate::cli::inputs::packet_files::{
     Failure, OutputFile, decrypt_item, finish_packets, read_packets, refuse_streams,
 };
 use crate::cli::inputs::sources::captures;
 use crate::cli::output::output_files;
 use crate::cli::terminal::streams::{Output, say};
-use kdissect::capture::copy::SyntheticPackets;
+use kdissect::capture::copy::Replica;
 use kdissect::capture::file::{Comments, PacketWriter};
 use kdissect::capture::tcp::{ConnectionId, Flow, Opening, PacketRef};
 use kdissect::capture::tls::{PlainReceiver, TlsStreams};
-use kdissect::capture::{ClosedConnection, FinOrRst, Message, SelectedConnections, SessionSink, TopicNames};
+use kdissect::capture::{
+    CaptureNote, ClosedConnection, FinOrRst, Gap, Message, Segment, SelectedConnections, SessionSink,
+    TopicNames,
+};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::query::Filter;
 use kdissect::query::reader::PacketItem;
@@ -97,19 +101,19 @@ fn cut(
         output_files::keep_private();
     }
     if args.messages {
-        let packets = SyntheticPackets::new(args.output.open()?).of_command("cut");
-        let mut copy = Copy { found: &found, packets, has_decrypted: false };
-        if *filter != Filter::default() || options.first.is_some() {
-            copy.packets.mark_as_partial();
-        }
+        let plan = found.plan(&args.files, filter, &options, catalogue, account)?;
+        let replica = Replica::new(args.output.open()?, "cut", Some(plan));
+        let mut copy = Copy { found: &found, replica, has_decrypted: false };
         Reader::read_packets(captures(&args.files, account)?, budget::get(), |item| {
             if let PacketItem::Comments(number, comments) = item {
-                copy.packets.keep_comments(number, &without_message_numbers(comments));
+                copy.replica.packets.keep_comments(number, &without_message_numbers(comments));
             }
             Ok(())
         })?;
-        read_messages(&args.files, &Filter::default(), None, &options, catalogue, &mut copy, account)?;
-        finish_packets(copy.packets)?;
+        // In another thread, segments would arrive before their connections.
+        let reader = reader(catalogue, &options, account)?.without_records().threads(false);
+        read(reader, captures(&args.files, account)?, &mut copy, account).1?;
+        finish_packets(copy.replica.packets)?;
         if copy.has_decrypted {
             output_files::keep_private();
             say("note: the copy has decrypted data, including any passwords; `kdissect scrub` replaces them");
@@ -209,7 +213,7 @@ fn without_message_numbers(comments: &Comments) -> Comments {
 /// Writes selected messages as packets.
 struct Copy<'f, W: Write> {
     found: &'f Found,
-    packets: SyntheticPackets<W>,
+    replica: Replica<W>,
     has_decrypted: bool,
 }
 
@@ -218,9 +222,11 @@ impl<W: Write> Sink for Copy<'_, W> {
         if self.found.has(message) {
             self.has_decrypted |= message.is_encrypted;
             let comment = format!("kdissect: #{}", message.number);
-            self.packets.message(message, message.frame.bytes, &comment);
+            self.replica.message(message, message.frame.bytes, &comment);
+        } else {
+            self.replica.omit(message);
         }
-        self.packets.check()
+        self.replica.packets.check()
     }
 
     fn note(&mut self, _: &Note) -> io::Result<()> {
@@ -233,8 +239,29 @@ impl<W: Write> Sink for Copy<'_, W> {
 }
 
 impl<W: Write> SessionSink for Copy<'_, W> {
+    fn connection(&mut self, number: u64, opening: &Opening) {
+        self.replica.open(number, opening, [opening.from, opening.to]);
+    }
+
+    fn needs_segments(&self) -> bool {
+        true
+    }
+
+    fn see_segment(&mut self, segment: &Segment<'_>) {
+        self.replica.segment(segment);
+    }
+
+    fn see_gap(&mut self, gap: &Gap) {
+        self.replica.gap(gap);
+    }
+
+    fn see_note(&mut self, note: &CaptureNote) -> bool {
+        self.replica.note(note);
+        true
+    }
+
     fn see_closed(&mut self, connection: &ClosedConnection) {
-        self.packets.forget(ConnectionId(connection.number));
+        self.replica.close(connection);
     }
 }
 

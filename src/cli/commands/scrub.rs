@@ -15,7 +15,7 @@ use crate::cli::inputs::packet_files::{Failure, OutputFile, refuse_streams};
 use crate::cli::inputs::sources::captures;
 use crate::cli::terminal::streams::{Output, say};
 use kdissect::capture::copy::Replica;
-use kdissect::capture::tcp::{ConnectionId, Opening, PacketRef};
+use kdissect::capture::tcp::{Opening, PacketRef};
 use kdissect::capture::{
     CaptureNote, ClosedConnection, Endpoint, Gap, Identity, Message, Segment, SelectedConnections,
     SessionSink, TopicNames,
@@ -112,6 +112,12 @@ fn scrub(
     let found = filter
         .map(|filter| Found::search(&args.files, filter, &args.filter, catalogue, false, account))
         .transpose()?;
+    let plan = match found.as_ref().zip(filter) {
+        Some((found, filter)) if args.messages => {
+            Some(found.plan(&args.files, filter, &args.filter, catalogue, account)?)
+        }
+        _ => None,
+    };
     let inputs = captures(&args.files, account)?;
     let reader = reader(catalogue, &args.filter, account)?;
     let nodes = budget::get().limit(Share::Tables) / 2 / size_of::<Node>();
@@ -123,7 +129,7 @@ fn scrub(
         None => new_key()?,
     };
     let mut scrubbed = Scrubbed {
-        replica: Replica::new(args.output.open()?),
+        replica: Replica::new(args.output.open()?, "scrub", plan),
         scrubber: Scrubber::new(&key, budget::get()),
         part: match &found {
             None => Part::Whole,
@@ -135,9 +141,6 @@ fn scrub(
         left_out: 0,
         empty: 0,
     };
-    if matches!(scrubbed.part, Part::Messages(_)) {
-        scrubbed.replica.packets.mark_as_partial();
-    }
     // Stored keys have always replaced them, and must go on giving the same names.
     if args.key.is_none() {
         scrubbed.scrubber.keep_loopback();
@@ -183,7 +186,7 @@ enum Part<'f> {
     Whole,
     /// These connections.
     Connections(&'f SelectedConnections),
-    /// These messages, without the beginning and the end of their connections.
+    /// These messages, in the connections that the plan of the copy has.
     Messages(&'f Found),
 }
 
@@ -191,9 +194,8 @@ impl Part<'_> {
     /// Whether a connection belongs to it, given by one of its packets.
     fn has_connection(&self, from: &Endpoint, to: &Endpoint, packet: PacketRef) -> bool {
         match self {
-            Part::Whole => true,
+            Part::Whole | Part::Messages(_) => true,
             Part::Connections(connections) => connections.has_packet(from, to, packet.number),
-            Part::Messages(_) => false,
         }
     }
 
@@ -260,6 +262,7 @@ impl Scrubbed<'_> {
 impl Sink for Scrubbed<'_> {
     fn message(&mut self, message: &mut Message<'_>, _: &TopicNames) -> io::Result<()> {
         if !self.part.has(message) {
+            self.replica.omit(message);
             return Ok(());
         }
         let is_certain = match message.identity {
@@ -267,7 +270,7 @@ impl Sink for Scrubbed<'_> {
             Identity::Request => message.heading.header_version.is_some(),
             Identity::Response(_) => true,
             // Only the handshake before it identifies a token in the copy.
-            Identity::Token => !self.replica.has_omission(message.connection),
+            Identity::Token => !self.replica.has_left_out(message.connection),
             Identity::Unmatched(_) | Identity::Unidentified => false,
         };
         let is_scrubbed = match is_certain {
@@ -284,7 +287,7 @@ impl Sink for Scrubbed<'_> {
             return Ok(());
         }
         (message.from, message.to) = (self.endpoint(message.from), self.endpoint(message.to));
-        self.replica.message(message, &self.bytes);
+        self.replica.message(message, &self.bytes, "");
         self.replica.packets.check()
     }
 
@@ -318,11 +321,7 @@ impl SessionSink for Scrubbed<'_> {
     }
 
     fn see_gap(&mut self, gap: &Gap) {
-        match gap {
-            Gap::Connection(gap) => self.replica.gap(gap),
-            Gap::Omissions => self.replica.packets.mark_as_partial(),
-            Gap::Blackout(_) => {}
-        }
+        self.replica.gap(gap);
     }
 
     fn see_note(&mut self, note: &CaptureNote) -> bool {
@@ -331,11 +330,7 @@ impl SessionSink for Scrubbed<'_> {
     }
 
     fn see_closed(&mut self, connection: &ClosedConnection) {
-        if self.part.has_connection(&connection.client, &connection.broker, connection.first) {
-            self.empty += u64::from(!connection.is_kafka);
-            self.replica.close(connection);
-        } else {
-            self.replica.packets.forget(ConnectionId(connection.number));
-        }
+        self.empty += u64::from(!connection.is_kafka && self.replica.has_connection(connection.number));
+        self.replica.close(connection);
     }
 }

@@ -10,6 +10,7 @@ use crate::cli::account::RunAccount;
 use crate::cli::arguments::filter::FilterArgs;
 use crate::cli::budget;
 use crate::cli::exit::Error;
+use kdissect::capture::copy::CopyPlan;
 use kdissect::capture::tcp::Opening;
 use kdissect::capture::{ClosedConnection, Message, SelectedConnections, Selection, SessionSink, TopicNames};
 use kdissect::protocol::layout::Catalogue;
@@ -101,13 +102,31 @@ impl Found {
         let is_answer = message.response_to.is_some_and(|request| self.numbers.has(request));
         is_answer || self.numbers.has(message.number)
     }
+
+    /// Reads the captures again, to plan a copy of only the messages that it [has](Found::has).
+    ///
+    /// # Errors
+    /// If an input cannot be read.
+    pub fn plan(
+        &self,
+        files: &[PathBuf],
+        filter: &Filter,
+        options: &FilterArgs,
+        catalogue: &'static Catalogue,
+        account: &RunAccount,
+    ) -> Result<CopyPlan, Failure> {
+        let mut planner =
+            Planner { found: self, filter, first: options.first, plan: CopyPlan::new(budget::get()) };
+        read_messages(files, &Filter::default(), None, options, catalogue, &mut planner, account)?;
+        Ok(planner.plan)
+    }
 }
 
 /// Reads the messages that match.
 ///
 /// # Errors
 /// If an input cannot be read, or `shown` fails.
-pub fn read_messages(
+fn read_messages(
     files: &[PathBuf],
     filter: &Filter,
     first: Option<u64>,
@@ -201,6 +220,31 @@ impl SessionSink for Search {
 
     fn has_result_without_messages(&self) -> bool {
         self.has_encrypted
+    }
+}
+
+/// Collects the plan of a copy.
+struct Planner<'p> {
+    found: &'p Found,
+    filter: &'p Filter,
+    first: Option<u64>,
+    plan: CopyPlan,
+}
+
+impl Sink for Planner<'_> {
+    fn message(&mut self, message: &mut Message<'_>, _: &TopicNames) -> io::Result<()> {
+        self.plan.add_message(message, self.found.has(message));
+        Ok(())
+    }
+
+    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
+        Some(self)
+    }
+}
+
+impl SessionSink for Planner<'_> {
+    fn see_closed(&mut self, connection: &ClosedConnection) {
+        self.plan.add_closed(connection, self.first.is_none() && self.filter.wants_empty(connection));
     }
 }
 

@@ -60,6 +60,7 @@ impl Reader<'_> {
                         Other::LayerNote(..)
                         | Other::Points(_)
                         | Other::EarlyEnds(_)
+                        | Other::Omission(_)
                         | Other::Traffic(_)
                         | Other::Interruption(_),
                     )

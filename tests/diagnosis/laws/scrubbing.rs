@@ -272,7 +272,7 @@ fn accuse_nobody(recording: &Recording, verdicts: Verdicts<'_>) {
 }
 
 /// Runs a command on a variant of a recording.
-fn copy(arguments: &[&str], recording: &Recording, packets: &[Packet]) -> Ran {
+pub fn copy(arguments: &[&str], recording: &Recording, packets: &[Packet]) -> Ran {
     let folder = tempfile::tempdir().unwrap();
     fs::write(folder.path().join("capture"), file(packets)).unwrap();
     fs::write(folder.path().join("key"), "a key that is always the same").unwrap();

@@ -121,9 +121,6 @@ impl Report<'_> {
     pub fn finish(mut self) -> Vec<Finding> {
         let cluster = self.cluster;
         self.findings.retain(|finding| !rests_on_mix_up(finding, cluster));
-        if cluster.coverage().is_partial_copy() {
-            self.findings.retain(|finding| finding.kind.is_among(Id::EVIDENT_IN_A_PART));
-        }
         contrast::add(&mut self.findings, self.cohorts, cluster);
         let mut clients_at = foldhash::HashMap::<IpAddr, u32>::default();
         for client in cluster.clients().filter(|client| client.id.is_some()) {

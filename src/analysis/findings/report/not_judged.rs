@@ -83,10 +83,8 @@ impl NotJudged {
         let counts = counts.iter().filter(|(count, _)| *count > 0);
         let mut phrases: Vec<_> =
             counts.map(|(count, rest)| format!("{} {rest}", counted(count, "connection"))).collect();
-        if report.cluster.coverage().is_partial_copy() {
-            phrases.push(
-                "whatever needs the omitted messages, because the capture is a partial copy".to_owned(),
-            );
+        if report.cluster.coverage().has_omissions() {
+            phrases.push("the messages that a partial copy omits".to_owned());
         }
         let blackouts = report.cluster.coverage().blackouts();
         if !blackouts.is_empty() {

@@ -308,46 +308,6 @@ impl Id {
     pub const LAST_OUTAGE: Id = Id::BrokerFrozen;
     /// From here on, the list has symptoms, risks and inefficiencies.
     pub const FIRST_SYMPTOM: Id = Id::NoResponse;
-    /// The findings that some exchanges prove, whatever was sent before and after them.
-    pub const EVIDENT_IN_A_PART: &[Id] = &[
-        Id::ResponseToAcks0,
-        Id::PartitionsDiffer,
-        Id::WrongSize,
-        Id::MalformedMessage,
-        Id::InvalidMessage,
-        Id::LeaderNotListed,
-        Id::AdvertisedLoopback,
-        Id::NoBrokers,
-        Id::SharedAddress,
-        Id::TwoClusters,
-        Id::ControllerListener,
-        Id::AuthenticationFailed,
-        Id::NotAuthorized,
-        Id::UnsupportedVersion,
-        Id::RecordsTooLarge,
-        Id::NotEnoughReplicas,
-        Id::InvalidSequence,
-        Id::ProducerFenced,
-        Id::InstanceFenced,
-        Id::InvalidTimestamp,
-        Id::NoCommonAssignor,
-        Id::NoLeader,
-        Id::NoCoordinator,
-        Id::Throttled,
-        Id::TopicRecreated,
-        Id::OffsetOutOfRange,
-        Id::UnknownTopic,
-        Id::RequestRefused,
-        Id::SlowResponses,
-        Id::RequestTimeout,
-        Id::AcksZero,
-        Id::FutureTimestamps,
-        Id::NoTimestamps,
-        Id::PasswordUnencrypted,
-        Id::SecretsUnencrypted,
-        Id::RemovedVersion,
-        Id::AcksOne,
-    ];
 }
 
 // The more fundamental causes come first.

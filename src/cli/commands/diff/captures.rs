@@ -294,8 +294,9 @@ impl SessionSink for ConnectionPicker<'_> {
         match gap {
             // Any capture begins at some point.
             Gap::Connection(gap) if gap.kind == GapKind::Beginning => {}
+            Gap::Connection(gap) if gap.kind == GapKind::OmittedElsewhere => self.has_common_gap = true,
             Gap::Connection(gap) => _ = self.with_gaps.insert(gap.connection),
-            Gap::Blackout(_) | Gap::Omissions => self.has_common_gap = true,
+            Gap::Blackout(_) => self.has_common_gap = true,
         }
     }
 }

@@ -1,0 +1,169 @@
+//! A copy by `cut --messages` or `scrub --messages` lacks only what was left out. It has no warning or error of a kind
+//! that its original lacks, and a copy of all messages has all those of its original.
+
+use std::fs;
+
+use fastrand::Rng;
+use kdissect::CaptureInput;
+use kdissect::capture::PacketReader;
+use kdissect::capture::file::PacketWriter;
+use kdissect::findings::{Finding, Severity};
+
+use super::recording::{Packet, Recording, SECOND, file, input, reader};
+use super::scrubbing::copy;
+use super::vantage::Vantage::Drops;
+use super::{Verdicts, added};
+use crate::common::conversation::{Conversation, produce, produced};
+use crate::common::program::{Run, kdissect};
+use crate::common::{samples, seed};
+
+const CUT: &[&str] = &["cut", "--messages"];
+const SCRUB: &[&str] = &["scrub", "--messages", "--key", "key"];
+/// Findings that are true, each with one that says more about the same event if it has all evidence.
+const STAND_INS: [(&str, &str); 3] = [
+    ("replica-behind", "broker-down"),
+    ("broker-unreachable", "broker-down"),
+    ("log-truncated", "topic-recreated"),
+];
+
+#[test]
+fn holds_for_a_sample() {
+    super::hold(law, "lost/offset_reset.kafkajs,slow/broker_crashed.kafkajs");
+}
+
+#[test]
+#[ignore = "slow"]
+fn holds_for_all_recordings() {
+    super::hold_for_all("partial copies", law, 8);
+}
+
+#[test]
+fn a_period_keeps_the_findings_in_it() {
+    let input = samples().join("walkthroughs/unclean_election.pcap.zst");
+    for command in ["cut", "scrub"] {
+        for (from, to, has_loss) in [("10s", "35s", true), ("0s", "15s", false)] {
+            let copied =
+                kdissect([command, "--messages", "--from", from, "--to", to]).arg(&input).run().bytes;
+            assert_eq!(has(&check(&[&copied]), "log-truncated"), has_loss, "{command} from {from}");
+            let listed = kdissect(["list", "-"]).run_with(&copied);
+            assert!(listed.status == 0 && listed.errors.contains("partial copy"), "{}", listed.errors);
+            assert!(!listed.errors.contains("missed"), "{}", listed.errors);
+        }
+    }
+}
+
+#[test]
+fn a_connection_whose_responses_are_omitted_has_not_failed() {
+    let recording = Recording::selected("connecting/sasl_missing.librdkafka").next().unwrap();
+    let copied = copy(&[CUT, &["--api", "Metadata"]].concat(), &recording, &recording.packets).bytes;
+    assert!(!copied.is_empty() && !has(&check(&[&copied]), "reconnect-loop"));
+}
+
+#[test]
+fn a_copy_that_omits_nothing_is_not_partial() {
+    let recording = Recording::selected("lost/offset_reset.kafkajs").next().unwrap();
+    let copied = copy(&[CUT, &["--where", "size > 0"]].concat(), &recording, &recording.packets).bytes;
+    assert!(!kdissect(["list", "-"]).run_with(&copied).errors.contains("partial copy"));
+}
+
+#[test]
+fn omissions_stay_with_their_connections() {
+    let recording = Recording::selected("stuck/crash_loop.librdkafka").next().unwrap();
+    let whole = file(&recording.packets);
+    let truth = alarms(&[&whole]);
+    assert!(!truth.is_empty());
+    // Files that are years apart would have a gap between them.
+    let [start, _] = recording.times();
+    let mut talk = Conversation::default();
+    talk.now = start / 1_000_000 - 1_700_000_000_000;
+    talk.connect(40_000);
+    for id in 0..3 {
+        talk.send(40_000, &produce(id, -1, &["v"]));
+        talk.answer(40_000, &produced(id, &[0]));
+    }
+    let folder = tempfile::tempdir().unwrap();
+    fs::write(folder.path().join("in"), talk.file()).unwrap();
+    let part = kdissect(CUT).args(["--message", "3", "in"]).current_dir(&folder).run().bytes;
+    // This is what mergecap makes of the comment of version 2.0, whose packets had only made-up acknowledgments.
+    let old_comment =
+        "kdissect: this is a partial copy, with only selected messages\nFile created by merging:";
+    let mut tls = Recording::selected("kafkajs_tls").next().unwrap();
+    let shift = start - tls.times()[0];
+    tls.packets.iter_mut().for_each(|packet| packet.captured.time += shift);
+    let made_up = copy(&["decrypt", "--plain"], &tls, &tls.packets).bytes;
+    for (part, comment) in [(&part, "another comment"), (&made_up, old_comment)] {
+        let merged = merged(&[part, &whole], comment);
+        assert!(kdissect(["list", "-"]).run_with(&merged).errors.contains("partial copy"), "{comment}");
+        assert!(added(&alarms(&[&merged]), alarms(&[&whole])).is_empty(), "{comment}");
+        assert!(added(&alarms(&[part, &whole]), alarms(&[&whole])).is_empty(), "{comment}");
+    }
+    assert!(
+        !kdissect(["list", "-"]).run_with(&merged(&[&whole], old_comment)).errors.contains("partial copy")
+    );
+}
+
+/// The packets of captures in the order of time, with one comment on the file.
+fn merged(captures: &[&[u8]], comment: &str) -> Vec<u8> {
+    let mut packets = Vec::new();
+    for capture in captures {
+        let mut reader = PacketReader::new(*capture);
+        while let Some(packet) = reader.next_packet().transpose().unwrap() {
+            packets.push((packet.time, packet.link_type, packet.data.to_vec()));
+        }
+    }
+    packets.sort_by_key(|(time, ..)| *time);
+    let mut writer = PacketWriter::new(Vec::new());
+    writer.comment_on_capture(&[comment.into()]);
+    for (time, link_type, data) in packets {
+        let original_length = data.len() as u32;
+        writer
+            .packet(&kdissect::capture::Packet { number: 0, time, link_type, data: &data, original_length })
+            .unwrap();
+    }
+    writer.finish().unwrap()
+}
+
+fn law(recording: &Recording, verdicts: Verdicts<'_>) {
+    let mut random = Rng::with_seed(seed());
+    let whole = &recording.packets[..];
+    let copied = copy(CUT, recording, whole);
+    if !copied.bytes.is_empty() && !copied.errors.contains("not decrypted") && recording.keys.is_none() {
+        let mut truth = recording.alarms(whole);
+        // The copy has only stand-ins for the bytes that are not Kafka.
+        truth.retain(|alarm| !alarm.evidence.messages.is_empty());
+        verdicts("only_in_original", whole, added(&check(&[&copied.bytes]), truth));
+    }
+    let mut judge = |name: &str, command: &[&str], filter: &[&str], packets: &[Packet]| {
+        let mut truth = recording.reader().check(input(packets), |_| {}).list;
+        // A finding can be rated higher without the traffic that excuses it.
+        truth.iter_mut().for_each(|finding| finding.severity = Severity::Error);
+        let copied = copy(&[command, filter].concat(), recording, packets).bytes;
+        let mut violations = added(&truth, alarms(&[&copied]));
+        violations.retain(|new| !STAND_INS.iter().any(|(id, better)| new.id == *id && has(&truth, better)));
+        verdicts(name, packets, violations);
+    };
+    judge("late_start", CUT, &[], &whole[random.usize(..whole.len() / 2)..]);
+    judge("drops", CUT, &[], &Drops(5).packets(recording));
+    let [start, end] = recording.times();
+    let [from, to] = [1, 2].map(|third| format!("{}ms", (end - start) * third / 3 * 1000 / SECOND));
+    judge("period", SCRUB, &["--from", &from, "--to", &to], whole);
+    let apis = ["Fetch", "Produce", "Metadata,Heartbeat", "JoinGroup,SyncGroup,Fetch", "OffsetCommit,Fetch"];
+    judge("api", CUT, &["--api", random.choice(apis).unwrap()], whole);
+    let numbers = Vec::from_iter((0..100).map(|_| random.u32(1..300).to_string())).join(",");
+    judge("some", CUT, &["--message", &numbers], whole);
+}
+
+fn check(captures: &[&[u8]]) -> Vec<Finding> {
+    let inputs = captures.iter().map(|bytes| CaptureInput::from_bytes("copy", bytes.to_vec()));
+    reader().check(inputs.collect(), |_| {}).list
+}
+
+fn alarms(captures: &[&[u8]]) -> Vec<Finding> {
+    let mut findings = check(captures);
+    findings.retain(|finding| finding.severity >= Severity::Warning);
+    findings
+}
+
+fn has(findings: &[Finding], id: &str) -> bool {
+    findings.iter().any(|finding| finding.kind.id == id)
+}
