@@ -12,7 +12,9 @@ use crate::cli::budget;
 use crate::cli::exit::Error;
 use kdissect::capture::copy::CopyPlan;
 use kdissect::capture::tcp::Opening;
-use kdissect::capture::{ClosedConnection, Message, SelectedConnections, Selection, SessionSink, TopicNames};
+use kdissect::capture::{
+    ClosedConnection, Message, MessageNumbers, SelectedConnections, Selection, SessionSink, TopicNames,
+};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::query::Filter;
 use kdissect::query::reader::WHOLE_MESSAGES;
@@ -36,7 +38,7 @@ pub struct Found {
     /// Whether any of the messages is malformed.
     pub is_malformed: bool,
     /// The messages, and their requests.
-    numbers: Numbers,
+    numbers: MessageNumbers,
 }
 
 impl Found {
@@ -57,7 +59,7 @@ impl Found {
         let mut search = Search {
             connections: Selection::default(),
             packets: Vec::new(),
-            numbers: Numbers::default(),
+            numbers: MessageNumbers::default(),
             has_credentials: false,
             wants_failed_attempts: filter.selects_whole_connections() && options.first.is_none(),
             names_connections: *filter != Filter::default(),
@@ -68,7 +70,7 @@ impl Found {
             for_packets: needs_packets.then(|| room("later packets have no comments")),
         };
         let read = read_messages(files, filter, options.first, options, catalogue, &mut search, account)?;
-        if search.numbers.0.is_empty() && !search.has_encrypted {
+        if search.numbers.is_empty() && !search.has_encrypted {
             if search.lacks_secrets {
                 let text = "some connections use TLS, and their messages cannot be read; pass the secrets with --keylog";
                 return Err(Error(text.to_owned()).into());
@@ -145,7 +147,7 @@ fn read_messages(
 struct Search {
     connections: Selection,
     packets: Vec<(u64, u64)>,
-    numbers: Numbers,
+    numbers: MessageNumbers,
     has_credentials: bool,
     /// Whether failed attempts to connect are selected too. They tell a broker that is down from a frozen one.
     wants_failed_attempts: bool,
@@ -245,38 +247,5 @@ impl Sink for Planner<'_> {
 impl SessionSink for Planner<'_> {
     fn see_closed(&mut self, connection: &ClosedConnection) {
         self.plan.add_closed(connection, self.first.is_none() && self.filter.wants_empty(connection));
-    }
-}
-
-/// A set of message numbers, with one bit for each message of the capture.
-#[derive(Default)]
-struct Numbers(Vec<u64>);
-
-impl Numbers {
-    fn add(&mut self, number: u64) {
-        let word = (number / 64) as usize;
-        if word >= self.0.len() {
-            self.0.resize(word + 1, 0);
-        }
-        self.0[word] |= 1 << (number % 64);
-    }
-
-    fn has(&self, number: u64) -> bool {
-        self.0.get((number / 64) as usize).is_some_and(|word| word >> (number % 64) & 1 == 1)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn numbers_are_found_again() {
-        let mut numbers = Numbers::default();
-        for number in [1, 63, 64, 1000] {
-            numbers.add(number);
-        }
-        assert!([1, 63, 64, 1000].iter().all(|number| numbers.has(*number)));
-        assert!(![0, 2, 65, 999, 1001, 100_000].iter().any(|number| numbers.has(*number)));
     }
 }
