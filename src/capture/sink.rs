@@ -100,6 +100,11 @@ pub trait SessionSink: Sink {
         true
     }
 
+    /// Whether it analyzes the messages that a filter by content rejects, and so needs to know which have no response.
+    fn analyzes_skipped(&self) -> bool {
+        false
+    }
+
     /// Whether it needs the rest of the input once no further message can match the filter.
     fn needs_rest(&self) -> bool {
         true

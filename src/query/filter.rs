@@ -139,9 +139,35 @@ impl Filter {
         *self != Filter { connections, hosts, ..Filter::default() }
     }
 
-    /// Whether connections that are not decrypted can match: there are only conditions for connections and times.
-    pub(crate) fn wants_encrypted(&self) -> bool {
-        !Filter { from: None, to: None, ..self.clone() }.selects_messages()
+    /// Its conditions for times, hosts and connections. They need not read a message.
+    pub(crate) fn scope(&self) -> Filter {
+        let Filter { connections, hosts, from, to, origin, .. } = self.clone();
+        Filter { connections, hosts, from, to, origin, ..Filter::default() }
+    }
+
+    /// Whether it has other conditions than those of its [scope](Filter::scope).
+    pub(crate) fn selects_by_content(&self) -> bool {
+        *self != self.scope()
+    }
+
+    /// Whether those conditions only name topics, clients and groups.
+    pub(crate) fn selects_by_names(&self) -> bool {
+        let is_name = |column: &Column| column.is("topic") || column.is("client_id") || column.names_groups();
+        let others = Filter {
+            topics: Vec::new(),
+            client_ids: Vec::new(),
+            groups: Vec::new(),
+            query: None,
+            ..self.clone()
+        };
+        !others.selects_by_content() && self.columns().iter().all(is_name)
+    }
+
+    /// Whether a message is within its [scope](Filter::scope).
+    pub(crate) fn has_in_scope(&self, message: &Message<'_>) -> bool {
+        is_one_of(&self.connections, Some(message.connection))
+            && self.wants_host([message.from, message.to])
+            && self.wants_time(message.first.time)
     }
 
     /// Sees a message before the filter is applied, since the first one is the start of relative times.
@@ -180,18 +206,16 @@ impl Filter {
 
         self.wants_kind(message.direction, message.heading)
             && is_one_of(&self.correlation_ids, message.heading.correlation_id)
-            && is_one_of(&self.connections, Some(message.connection))
+            && self.has_in_scope(message)
             && self.wants_number(message.number)
             && (self.topics.is_empty() || row.any_topic(&mut |topic| row.is_among(topic, &self.topics)))
             && (self.groups.is_empty()
                 || row.any_group(&mut |group| self.groups.iter().any(|name| name == group)))
             && self.wants_client_id(message.client_id)
-            && self.wants_host([message.from, message.to])
             && (!self.errors || message.summary.error.is_some() || message.is_malformed())
             && self
                 .slower_than
                 .is_none_or(|limit| message.latency.is_some_and(|latency| latency.last > limit))
-            && self.wants_time(message.first.time)
     }
 
     /// The filter for requests without a response. `None` if it is the same.
@@ -224,7 +248,9 @@ impl Filter {
 
     /// Whether a connection that has no messages matches.
     pub fn wants_empty(&self, connection: &ClosedConnection) -> bool {
-        self.wants_encrypted() && self.wants_connection(connection) && self.wants_time(connection.first.time)
+        !self.selects_by_content()
+            && self.wants_connection(connection)
+            && self.wants_time(connection.first.time)
     }
 
     /// Whether a connection matches. Conditions for messages do not apply.

@@ -22,7 +22,7 @@ pub struct Party {
 }
 
 /// All topics, the busiest first.
-pub(super) fn flows(ledger: &Ledger, cluster: &Cluster) -> Vec<Flow> {
+pub(super) fn flows(ledger: &Ledger, cluster: &Cluster, is_wanted: impl Fn(TopicKey) -> bool) -> Vec<Flow> {
     let mut topics: BTreeMap<TopicKey, Flow> = BTreeMap::new();
     for (topic, producers) in ledger.producers() {
         for (client, sending) in producers.into_iter().filter(|(_, sending)| sending.is_selected) {
@@ -37,6 +37,7 @@ pub(super) fn flows(ledger: &Ledger, cluster: &Cluster) -> Vec<Flow> {
             topics.entry(topic).or_default().readers.push(Party { name: reader.name(cluster), records });
         }
     }
+    topics.retain(|topic, _| is_wanted(*topic));
     let named = |(topic, flow): (TopicKey, Flow)| Flow {
         topic: cluster.qualified(cluster.topic_name(topic), cluster.cluster_of_topic(topic)),
         producers: merged(flow.producers),

@@ -20,6 +20,7 @@ use super::events::Event;
 use super::ledger::Ledger;
 use super::timeline::{OverTime, Timeline, Track};
 use crate::capture::Period;
+use crate::query::Filter;
 use crate::support::budget::{Account, Budget, Share};
 use connections::Connections;
 use errors::Errors;
@@ -40,6 +41,7 @@ pub struct Charts {
     groups: Groups,
     connections: Connections,
     errors: Errors,
+    wanted_topics: Vec<String>,
     times: Option<Period>,
 }
 
@@ -68,8 +70,9 @@ pub struct ChartData {
 }
 
 impl Charts {
-    /// A column of a chart is one or more intervals of this length in nanoseconds.
-    pub fn new(interval: i64, budget: &Budget) -> Charts {
+    /// A column of a chart is one or more intervals of this length in nanoseconds. If the filter names topics, the
+    /// charts have no others.
+    pub fn new(interval: i64, filter: &Filter, budget: &Budget) -> Charts {
         let memory = MAX_SERIES.min(budget.limit(Share::Tables) / 8);
         Charts {
             timeline: Timeline::new(interval, memory),
@@ -78,6 +81,7 @@ impl Charts {
             groups: Groups::new(budget),
             connections: Connections::new(budget),
             errors: Errors::new(budget),
+            wanted_topics: filter.topics.clone(),
             times: None,
         }
     }
@@ -114,14 +118,15 @@ impl Charts {
 
     /// Returns the data for charts with up to `top` APIs, topics, groups and clients.
     pub fn finish(self, top: usize, cluster: &Cluster, ledger: &Ledger) -> ChartData {
-        let Charts { timeline, topics, offsets, groups, connections, errors, times } = self;
+        let Charts { timeline, topics, offsets, groups, connections, errors, wanted_topics, times } = self;
+        let is_wanted = |topic| cluster.is_topic_selected(&wanted_topics, topic);
         ChartData {
             times,
             top,
-            flows: flows::flows(ledger, cluster),
-            offsets: offsets.finish(ledger, cluster),
+            flows: flows::flows(ledger, cluster, is_wanted),
+            offsets: offsets.finish(ledger, cluster, is_wanted),
             over_time: timeline.finish(top),
-            topics: topics.finish(cluster),
+            topics: topics.finish(cluster, is_wanted),
             groups: groups.finish(cluster),
             connections: connections.count,
             clients: connections.finish(cluster),

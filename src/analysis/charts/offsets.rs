@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::sync::Arc;
 
-use crate::analysis::cluster::{Cluster, PartitionKey};
+use crate::analysis::cluster::{Cluster, PartitionKey, TopicKey};
 use crate::analysis::events::{Details, Exchange, Listed};
 use crate::analysis::ledger::{AccountKey, Ledger, LedgerEntry};
 use crate::analysis::timeline::{Interval, Series};
@@ -120,7 +120,12 @@ impl Offsets {
     }
 
     /// All partitions with each of their readers, those whose offsets differ most first.
-    pub fn finish(mut self, ledger: &Ledger, cluster: &Cluster) -> Vec<Progress> {
+    pub fn finish(
+        mut self,
+        ledger: &Ledger,
+        cluster: &Cluster,
+        is_wanted: impl Fn(TopicKey) -> bool,
+    ) -> Vec<Progress> {
         let mut tracks = self.series.take();
         // An offset that does not change has no entries, but holds for as long as the reader is seen.
         let mut levels = |curve: Curve, until: Option<Time>| {
@@ -131,7 +136,7 @@ impl Offsets {
             levels
         };
         let mut all = Vec::new();
-        for (partition, log) in ledger.logs() {
+        for (partition, log) in ledger.logs().filter(|(partition, _)| is_wanted(partition.topic)) {
             let name = cluster
                 .qualified(&cluster.partition_name(partition), cluster.cluster_of_topic(partition.topic));
             let end: Arc<[Level]> = levels(Curve::End(partition), None).into();
@@ -148,7 +153,7 @@ impl Offsets {
             all.extend((log.is_selected && log.accounts.is_empty()).then(unread));
             let accounts =
                 log.accounts.iter().map(|key| ledger.account(*key)).filter(|account| !account.is_vacant());
-            for account in accounts.filter(|account| account.is_selected || log.is_selected) {
+            for account in accounts.filter(|account| account.is_selected) {
                 let reader = ledger.reader_of(account);
                 all.push(Progress {
                     name: format!("{name}, {}", reader.name(cluster)),

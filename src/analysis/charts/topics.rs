@@ -68,10 +68,17 @@ impl Topics {
         }
     }
 
-    pub fn finish(mut self, cluster: &Cluster) -> Vec<(String, Track<Throughput>)> {
+    pub fn finish(
+        mut self,
+        cluster: &Cluster,
+        is_wanted: impl Fn(TopicKey) -> bool,
+    ) -> Vec<(String, Track<Throughput>)> {
         let mut named: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for (key, track) in self.series.take() {
             let topic = *self.keys.at(key as usize).0;
+            if !is_wanted(topic) {
+                continue;
+            }
             named
                 .entry((cluster.topic_name(topic), cluster.cluster_of_topic(topic)))
                 .or_default()

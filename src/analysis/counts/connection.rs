@@ -112,8 +112,7 @@ pub(super) struct Connections {
 
 impl Connections {
     pub fn new(filter: &Filter, top: usize, budget: &Budget) -> Connections {
-        let filters = filter
-            .wants_encrypted()
+        let filters = (!filter.selects_by_content())
             .then(|| [Filter { to: None, ..filter.clone() }, Filter { from: None, ..filter.clone() }]);
         let histories = ConnectionHistories::new(budget);
         Connections {

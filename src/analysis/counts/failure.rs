@@ -44,7 +44,7 @@ impl Failures {
         Failures {
             rows: Rows::new(budget),
             undecided: Rows::new(budget),
-            filter: Some(filter).filter(Filter::wants_encrypted),
+            filter: Some(filter).filter(|filter| !filter.selects_by_content()),
         }
     }
 }

@@ -4,6 +4,8 @@ use std::cell::OnceCell;
 use std::io;
 
 use super::diagnosis::diagnose;
+use super::focus::Focus;
+use super::listener::{Listener, Listening};
 use super::report::not_judged::NotJudged;
 use super::report::{Report, advice};
 use super::rules::{Observer, Rules};
@@ -25,7 +27,7 @@ use crate::analysis::connections::ConnectionHistories;
 use crate::analysis::coverage::View;
 use crate::analysis::events::{Details, Event, Exchange, Outcome, Undecrypted};
 use crate::analysis::ledger::{Ledger, summary};
-use crate::analysis::pipeline::{EventReceiver, EventSink, Patience};
+use crate::analysis::pipeline::{Counting, EventReceiver, EventSink, Patience};
 use crate::analysis::profiles::{Profiles, Purpose};
 use crate::capture::{CaptureNote, Message, Note, Period, SessionSink, Sink, TopicNames};
 use crate::protocol::layout::Catalogue;
@@ -40,44 +42,26 @@ pub struct Check<'c, L = ()> {
     catalogue: &'c Catalogue,
     budget: Budget,
     sink: EventSink<'c, Checked<'c, L>>,
+    has_filter: bool,
     /// The ids of the findings and message rules to leave out.
     pub ignored: Vec<String>,
     /// Whether findings can quote the keys of records.
     pub quotes_keys: bool,
 }
 
-/// Gets what a [`Check`] sees, so that a report needs only one model of the cluster.
-pub trait Listener {
-    /// Receives each message, whether it is selected or not.
-    fn message(&mut self, _message: &Message<'_>, _names: &TopicNames, _is_selected: bool) {}
-
-    /// Whether a selected message is selected as a whole. A table of rows also gets those of which only a row matches.
-    fn selects_whole(&self, _message: &Message<'_>, _names: &TopicNames) -> bool {
-        true
-    }
-
-    /// Receives each event.
-    fn event(&mut self, _event: &Event<'_>, _cluster: &Cluster, _ledger: &Ledger) {}
-
-    /// Receives the notes that are not findings.
-    fn note(&mut self, _note: &Note) -> io::Result<()> {
-        Ok(())
-    }
-}
-
-impl Listener for () {}
-
 /// All that follows the input of a check.
 struct Checked<'c, L> {
     judge: Box<Judge>,
-    listener: L,
+    listener: Listening<'c, L>,
+    /// `None` unless the filter has conditions for content.
+    focus: Option<Focus>,
     conformance: Conformance<'c>,
     capture_points: Vec<String>,
 }
 
 /// The views and the rules.
 struct Judge {
-    /// Whether connections without a selected message are left out.
+    /// Whether the filter has times. Connections without a message in that period are then left out.
     is_filtered: bool,
     messages: u64,
     availability: Availability,
@@ -96,8 +80,8 @@ struct Judge {
 }
 
 impl<'c, L: Listener> Check<'c, L> {
-    /// Creates a check for the messages that match a filter. If it selects messages, only their connections are
-    /// checked.
+    /// Creates a check for a reader with this filter. Its times, hosts and connections limit what is checked. Its other
+    /// conditions select among the findings.
     pub fn new(
         catalogue: &'c Catalogue,
         filter: &Filter,
@@ -105,13 +89,14 @@ impl<'c, L: Listener> Check<'c, L> {
         wording: Wording,
         listener: L,
     ) -> Self {
-        let judge = Box::new(Judge::new(filter.selects_messages(), budget));
+        let judge = Box::new(Judge::new(filter.scope().selects_messages(), budget));
         let conformance = Conformance::new(catalogue, budget, wording);
-        let checked = Checked { judge, listener, conformance, capture_points: Vec::new() };
-        let mut sink = EventSink::new(catalogue, Patience::All, budget, checked);
-        // This is for the tables of a report. Rules read the errors of exchanges.
-        sink.events.count_errors_of(&filter.topics);
-        Check { catalogue, budget: budget.clone(), sink, ignored: Vec::new(), quotes_keys: true }
+        let listener = Listening::new(listener, catalogue, filter, budget);
+        let focus = Focus::of(filter, budget);
+        let checked = Checked { judge, listener, focus, conformance, capture_points: Vec::new() };
+        let sink = EventSink::new(catalogue, Patience::All, budget, checked);
+        let has_filter = *filter != Filter::default();
+        Check { catalogue, budget: budget.clone(), sink, has_filter, ignored: Vec::new(), quotes_keys: true }
     }
 
     /// Receives the inputs that are not captures.
@@ -135,7 +120,7 @@ impl<'c, L: Listener> Check<'c, L> {
         if !self.quotes_keys {
             self.sink.receiver.judge.profiles.forget_key_texts();
         }
-        let Checked { judge, mut listener, conformance, capture_points } = self.sink.receiver;
+        let Checked { judge, mut listener, mut focus, conformance, capture_points } = self.sink.receiver;
         let Judge {
             is_filtered,
             messages,
@@ -158,7 +143,12 @@ impl<'c, L: Listener> Check<'c, L> {
         if let Some(note) = cluster.inference_note() {
             _ = listener.note(&note);
         }
-        let result = finish(listener, cluster, ledger);
+        let result = listener.finish(cluster, ledger, finish);
+        if let Some(focus) = &mut focus {
+            focus.complete(ledger, cluster);
+        }
+        let focus = focus.as_ref();
+        let messages = focus.map_or(messages, Focus::messages);
         let applications = Applications::find(Sources { ties: &ties, profiles: &profiles, ledger, cluster });
         let mut outages = outages::find(&silences, &drops, &availability, cluster);
         let cut_offs = outages::cut_offs::extract(&mut outages, &drops, &availability, cluster);
@@ -180,6 +170,7 @@ impl<'c, L: Listener> Check<'c, L> {
             relays: &relays,
             failures: &failures.finish(cluster),
             is_filtered,
+            focus,
             findings: Vec::new(),
             account: rows::report_account(&self.budget),
             dropped: None,
@@ -195,7 +186,11 @@ impl<'c, L: Listener> Check<'c, L> {
             messages: messages + conformance.frames,
             is_lower_bound: !cluster.coverage().is_whole(View::CAPTURE),
             summary: if messages > 0 {
-                summary::lines(applications.lines(cluster), ledger, cluster, &profiles.null_shares())
+                let is_user = |topic, client| focus.is_none_or(|focus| focus.is_user(topic, client, cluster));
+                let selected = summary::Selected { has_filter: self.has_filter, is_user: &is_user };
+                // An application can have other topics and clients.
+                let first_lines = if focus.is_none() { applications.lines(cluster) } else { Vec::new() };
+                summary::lines(first_lines, ledger, cluster, &profiles.null_shares(), selected)
             } else {
                 Vec::new()
             },
@@ -207,6 +202,9 @@ impl<'c, L: Listener> Check<'c, L> {
             start: cluster.start().or(cluster.times().map(|times| times.start)),
         };
         advice::refer_to_causes(&mut findings.list);
+        if let Some(focus) = focus {
+            findings.list = focus.select(findings.list, cluster);
+        }
         for finding in &mut findings.list {
             finding.complete();
         }
@@ -230,22 +228,36 @@ impl<L: Listener> Sink for Check<'_, L> {
 
 impl<L: Listener> EventReceiver for Checked<'_, L> {
     fn event(&mut self, event: &Event<'_>, cluster: &Cluster, ledger: &Ledger) {
-        self.listener.event(event, cluster, ledger);
+        if let Listening::Shared(listener) = &mut self.listener {
+            listener.event(event, cluster, ledger);
+        }
+        if let Some(focus) = &mut self.focus {
+            focus.event(event, cluster);
+        }
         self.judge.event(event, cluster, ledger);
     }
 
     fn admits(&mut self, message: &Message<'_>, names: &TopicNames, is_selected: bool) -> bool {
-        self.listener.message(message, names, is_selected);
+        if let Listening::Shared(listener) = &mut self.listener {
+            listener.message(message, names, is_selected);
+        }
         true
     }
 
-    fn selects_whole(&self, message: &Message<'_>, names: &TopicNames) -> bool {
-        self.listener.selects_whole(message, names)
+    fn deferred_filter(&self) -> Option<&Filter> {
+        self.focus.as_ref().map(|focus| &focus.filter)
     }
 
-    fn read(&mut self, message: &Message<'_>, client: ClientKey, is_selected: bool) -> io::Result<()> {
-        if is_selected {
-            self.conformance.message(message, client);
+    fn companion(&mut self) -> Option<&mut dyn SessionSink> {
+        match &mut self.listener {
+            Listening::Shared(_) => None,
+            Listening::Apart(sink) => Some(&mut **sink),
+        }
+    }
+
+    fn read(&mut self, message: &Message<'_>, client: ClientKey, counting: Counting) -> io::Result<()> {
+        if counting.is_selected {
+            self.conformance.message(message, client, counting.matches_filter);
         }
         Ok(())
     }
@@ -368,7 +380,7 @@ impl Judge {
                 self.availability.closed(closed, false);
                 self.relays.closed(closed);
             }
-            // Notes have no client id or other properties to filter by.
+            // Most notes have no time to filter by.
             Event::Noted(note) if !self.is_filtered => self.rules.note(note),
             Event::Undecrypted(&Undecrypted::Answer { broker, time }) => {
                 self.availability.sent_data(broker, Some(time))

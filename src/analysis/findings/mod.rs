@@ -5,13 +5,16 @@
 //! ```
 //!
 //! [`Check`] passes events to the `views` and the `rules`. At the end of the input, each rule judges and adds its
-//! findings to the `report`. The `diagnosis` then puts consequences under their causes. Rules are built from `tools`,
+//! findings to the `report`. The `diagnosis` then puts consequences under their causes, and the `focus`
+//! applies a filter by content. Rules are built from `tools`,
 //! and described by a [`Kind`]. Malformed and invalid bytes are findings too; see `conformance`.
 
 mod check;
 mod conformance;
 mod diagnosis;
+mod focus;
 mod kind;
+mod listener;
 mod report;
 mod rules;
 #[cfg(test)]
@@ -21,10 +24,11 @@ mod tests;
 mod tools;
 mod views;
 
-pub use check::{Check, Listener};
+pub use check::Check;
 pub use conformance::Conformance;
 pub(crate) use conformance::{RepairHint, Wording};
 pub use kind::{Kind, Severity};
+pub use listener::Listener;
 pub use report::evidence::Evidence;
 pub use report::finding::{Fact, Finding, Findings, Subject};
 use rules::Id;

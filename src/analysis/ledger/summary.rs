@@ -16,6 +16,15 @@ const MAX_READERS: usize = 3;
 const STEADY: u64 = 20;
 const SILENCE: Duration = Duration::from_secs(10);
 
+/// The producers and consumers that a summary is about.
+#[derive(Clone, Copy)]
+pub(in crate::analysis) struct Selected<'s> {
+    /// Whether the capture can have others.
+    pub has_filter: bool,
+    /// Whether a filter by content selects what a client does with a topic.
+    pub is_user: &'s dyn Fn(TopicKey, ClientKey) -> bool,
+}
+
 #[derive(Default)]
 struct Topic {
     records: u64,
@@ -23,6 +32,8 @@ struct Topic {
     /// The acknowledged records that a truncation took.
     lost: u64,
     readers: Vec<(Reverse<u64>, String)>,
+    /// Whether it has readers that the filter leaves out.
+    has_other_readers: bool,
     /// The partitions that were written to and have no reader, with their records.
     unread: BTreeMap<i32, u64>,
 }
@@ -33,10 +44,11 @@ pub(in crate::analysis) fn lines(
     ledger: &Ledger,
     cluster: &Cluster,
     null_shares: &BTreeMap<TopicKey, u64>,
+    selected: Selected<'_>,
 ) -> Vec<String> {
     let mut topics: BTreeMap<TopicKey, Topic> = BTreeMap::new();
     for (topic, mut producers) in ledger.producers() {
-        producers.retain(|(_, sending)| sending.is_selected);
+        producers.retain(|(client, sending)| sending.is_selected && (selected.is_user)(topic, *client));
         let records = producers.iter().map(|(_, sending)| sending.records).sum();
         if records > 0 {
             topics.insert(
@@ -49,18 +61,24 @@ pub(in crate::analysis) fn lines(
             );
         }
     }
-    add_unconfirmed(&mut topics, ledger, cluster);
+    add_unconfirmed(&mut topics, ledger, cluster, selected);
     let transits = ledger.transits();
     for (key @ (topic, reader), accounts) in ledger.readings() {
-        if accounts.iter().any(|account| account.is_selected) {
+        if accounts.iter().any(|account| account.is_selected && (selected.is_user)(topic, account.client)) {
             let records = accounts.iter().map(|account| account.tally.delivered).sum();
             let transit = transits.get(&key).map(|all| all.values().sum()).unwrap_or_default();
             let topic = topics.entry(topic).or_default();
             topic.records = topic.records.max(records);
             topic.readers.push((
                 Reverse(records),
-                format!("  {} {}", reader.name(cluster), read(&accounts, records, transit, ledger, cluster)),
+                format!(
+                    "  {} {}",
+                    reader.name(cluster),
+                    read(&accounts, records, transit, ledger, cluster, selected)
+                ),
             ));
+        } else if let Some(topic) = topics.get_mut(&topic) {
+            topic.has_other_readers = true;
         }
     }
     for (partition, log) in ledger.logs().filter(|(_, log)| log.records > 0 && log.accounts.is_empty()) {
@@ -76,7 +94,7 @@ pub(in crate::analysis) fn lines(
     topics.sort_by_key(|(_, topic)| Reverse(topic.records));
     let mut left = topics.len();
     for (key, topic) in topics {
-        let own = topic.lines(key, cluster);
+        let own = topic.lines(key, cluster, selected.has_filter);
         if lines.len() + own.len() + usize::from(left > 1) > MAX_LINES {
             lines.push(format!("and {}", counted(left, "more topic")));
             break;
@@ -85,7 +103,9 @@ pub(in crate::analysis) fn lines(
         left -= 1;
     }
     if lines.is_empty() {
-        let line = if cluster.coverage().has_all_messages(View::CAPTURE, None, None) {
+        let line = if selected.has_filter {
+            "the selected messages show no produced or fetched records"
+        } else if cluster.coverage().has_all_messages(View::CAPTURE, None, None) {
             "no records were produced or fetched in the capture"
         } else {
             "the exchanges that could be read in full show no produced or fetched records"
@@ -96,10 +116,17 @@ pub(in crate::analysis) fn lines(
 }
 
 /// Names the producers of the topics that have no acknowledged write.
-fn add_unconfirmed(topics: &mut BTreeMap<TopicKey, Topic>, ledger: &Ledger, cluster: &Cluster) {
+fn add_unconfirmed(
+    topics: &mut BTreeMap<TopicKey, Topic>,
+    ledger: &Ledger,
+    cluster: &Cluster,
+    selected: Selected<'_>,
+) {
     let mut by_topic: BTreeMap<TopicKey, BTreeMap<ClientKey, u64>> = BTreeMap::new();
     for ((topic, client), records) in ledger.unconfirmed.iter() {
-        by_topic.entry(*topic).or_default().insert(*client, *records);
+        if (selected.is_user)(*topic, *client) {
+            by_topic.entry(*topic).or_default().insert(*client, *records);
+        }
     }
     for (key, producers) in by_topic {
         let topic = topics.entry(key).or_default();
@@ -120,11 +147,12 @@ fn producer_names(clients: impl ExactSizeIterator<Item = ClientKey>, cluster: &C
 }
 
 impl Topic {
-    fn lines(mut self, key: TopicKey, cluster: &Cluster) -> Vec<String> {
+    fn lines(mut self, key: TopicKey, cluster: &Cluster, has_filter: bool) -> Vec<String> {
         let name = cluster.qualified(cluster.topic_name(key), cluster.cluster_of_topic(key));
         let mark = if cluster.topic(key).is_some_and(|topic| topic.is_inferred) { " (inferred)" } else { "" };
         let written = match &self.written {
             Some(written) => written,
+            None if has_filter => "no producer in the selected messages",
             None if cluster.coverage().has_all_messages(View::CAPTURE.requests(), None, None) => {
                 "no producer in the capture"
             }
@@ -140,7 +168,7 @@ impl Topic {
         if count > MAX_READERS {
             lines.push(format!("  and {}", counted(count - MAX_READERS, "more consumer")));
         }
-        if count == 0 && !self.unread.is_empty() {
+        if count == 0 && !self.unread.is_empty() && !self.has_other_readers {
             lines.push("  no consumer in the capture".to_owned());
         } else if !self.unread.is_empty() {
             let records = counted(self.unread.values().sum::<u64>(), "record");
@@ -200,6 +228,7 @@ fn read(
     transit: Delays,
     ledger: &Ledger,
     cluster: &Cluster,
+    selected: Selected<'_>,
 ) -> String {
     if !accounts.iter().any(|account| account.has_fetched()) {
         return "committed offsets, but no captured Fetch could be matched to this group".to_owned();
@@ -266,6 +295,7 @@ fn read(
         }
     }
     let successors = accounts.iter().filter_map(|one| ledger.successor(one));
+    let successors = successors.filter(|one| (selected.is_user)(one.partition.topic, one.client));
     let successors = BTreeSet::from_iter(successors.map(|one| cluster.client_name(one.client)));
     if !successors.is_empty() {
         text += &format!(", then {} took over", listed(successors));

@@ -8,8 +8,9 @@ use crate::protocol::schema::Direction;
 
 /// How a message counts.
 #[derive(Clone, Copy)]
-pub(super) struct Counting {
+pub(in crate::analysis) struct Counting {
     pub is_selected: bool,
+    pub matches_filter: bool,
     /// Whether it is counted on the other leg of a relay.
     pub is_repeated: bool,
 }
@@ -17,9 +18,14 @@ pub(super) struct Counting {
 impl Events<'_> {
     /// Notes the leg of a message, and returns how it counts.
     #[inline]
-    pub(super) fn counting(&mut self, message: &Message<'_>, is_selected: bool) -> Counting {
+    pub(super) fn counting(
+        &mut self,
+        message: &Message<'_>,
+        is_selected: bool,
+        matches_filter: bool,
+    ) -> Counting {
         let has_legs = message.first_leg.is_some() || !self.legs.is_empty();
-        Counting { is_selected, is_repeated: has_legs && self.add_leg(message, is_selected) }
+        Counting { is_selected, matches_filter, is_repeated: has_legs && self.add_leg(message, is_selected) }
     }
 
     /// Whether the messages of a connection are counted on another one.

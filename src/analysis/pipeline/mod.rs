@@ -14,6 +14,7 @@ mod sink;
 mod step;
 
 pub use backlog::Patience;
+pub(super) use legs::Counting;
 pub(super) use sink::{EventReceiver, EventSink};
 
 use super::cluster::{ClientKey, Cluster, Placement};
@@ -36,7 +37,6 @@ use crate::protocol::layout::{Catalogue, Marks};
 use crate::support::budget::{Account, Budget, Share, Table};
 use backlog::Backlog;
 use exchanges::Pending;
-use legs::Counting;
 use step::{Ended, Labeled, Stage, Step};
 
 type Observer<'o> = &'o mut dyn EventReceiver;
@@ -328,7 +328,7 @@ impl<'c> Events<'c> {
         counting: Counting,
         emit: Observer<'_>,
     ) -> (Sent, Placement) {
-        let Counting { is_selected, is_repeated } = counting;
+        let Counting { is_selected, matches_filter, is_repeated } = counting;
         let (number, api, ends) = (message.connection, Api::of(message), message.ends());
         let cluster = &mut self.backlog.cluster;
         let mut untracked = Connection::default();
@@ -367,6 +367,7 @@ impl<'c> Events<'c> {
             time: message.last.time,
             size: u32::try_from(message.size).unwrap_or(u32::MAX),
             is_selected,
+            matches_filter,
             is_whole: is_complete && scan::is_reliable(message),
             has_error: error.is_some() || is_complete && message.is_malformed(),
             has_secrets: exposure != Exposure::None,

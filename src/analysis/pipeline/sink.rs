@@ -2,7 +2,7 @@
 
 use std::io;
 
-use super::{Events, Patience};
+use super::{Counting, Events, Patience};
 use crate::analysis::cluster::{ClientKey, Cluster};
 use crate::analysis::events::Event;
 use crate::analysis::ledger::Ledger;
@@ -12,6 +12,7 @@ use crate::capture::{
     Sink, TopicNames,
 };
 use crate::protocol::layout::Catalogue;
+use crate::query::Filter;
 use crate::support::budget::Budget;
 
 /// Follows the events of a capture: statistics, a check or a story.
@@ -22,6 +23,17 @@ pub(in crate::analysis) trait EventReceiver {
     /// Whether the ledger is to be kept. Without it, all fetched records count as new.
     fn needs_ledger(&self) -> bool {
         true
+    }
+
+    /// The filter whose conditions for content are left to the receiver. Its events then treat all messages within the
+    /// scope of that filter as selected, and only [`Stamp::matches_filter`](crate::analysis::events::Stamp) differs.
+    fn deferred_filter(&self) -> Option<&Filter> {
+        None
+    }
+
+    /// Another sink that gets the same messages and connections.
+    fn companion(&mut self) -> Option<&mut dyn SessionSink> {
+        None
     }
 
     /// Whether a message becomes events. Those that the filter leaves out mostly do, since they explain the others.
@@ -35,7 +47,7 @@ pub(in crate::analysis) trait EventReceiver {
     }
 
     /// Sees an admitted message once it has been read. Its events can still be waiting.
-    fn read(&mut self, _message: &Message<'_>, _client: ClientKey, _is_selected: bool) -> io::Result<()> {
+    fn read(&mut self, _message: &Message<'_>, _client: ClientKey, _counting: Counting) -> io::Result<()> {
         Ok(())
     }
 
@@ -98,20 +110,35 @@ impl<'c, R: EventReceiver> EventSink<'c, R> {
         self.events.finish(&mut self.receiver);
     }
 
-    fn add(&mut self, message: &Message<'_>, names: &TopicNames, is_selected: bool) -> io::Result<()> {
-        let mut counting = self.events.counting(message, is_selected);
+    fn add(&mut self, message: &Message<'_>, names: &TopicNames, matches_filter: bool) -> io::Result<()> {
+        let is_selected =
+            self.receiver.deferred_filter().map_or(matches_filter, |filter| filter.has_in_scope(message));
+        let mut counting = self.events.counting(message, is_selected, matches_filter);
         let is_counted = is_selected && !counting.is_repeated;
         if !self.receiver.admits(message, names, is_counted) {
             return Ok(());
         }
         counting.is_selected = is_selected && self.receiver.selects_whole(message, names);
         let client = self.events.message(message, names, counting, &mut self.receiver);
-        self.receiver.read(message, client, is_counted && counting.is_selected)
+        self.receiver.read(
+            message,
+            client,
+            Counting { is_selected: is_counted && counting.is_selected, ..counting },
+        )
+    }
+
+    fn share(&mut self, pass_on: impl FnOnce(&mut dyn SessionSink)) {
+        if let Some(companion) = self.receiver.companion() {
+            pass_on(companion);
+        }
     }
 }
 
 impl<R: EventReceiver> Sink for EventSink<'_, R> {
     fn message(&mut self, message: &mut Message<'_>, names: &TopicNames) -> io::Result<()> {
+        if let Some(companion) = self.receiver.companion() {
+            companion.message(message, names)?;
+        }
         self.add(message, names, true)
     }
 
@@ -130,6 +157,7 @@ impl<R: EventReceiver> Sink for EventSink<'_, R> {
 
 impl<R: EventReceiver> SessionSink for EventSink<'_, R> {
     fn skip(&mut self, message: &Message<'_>, names: &TopicNames) {
+        self.share(|companion| companion.skip(message, names));
         // An output that has failed fails again for the next selected message, or at the end.
         _ = self.add(message, names, false);
     }
@@ -139,6 +167,7 @@ impl<R: EventReceiver> SessionSink for EventSink<'_, R> {
     }
 
     fn see_note(&mut self, note: &CaptureNote) -> bool {
+        self.share(|companion| _ = companion.see_note(note));
         let is_waiting = self.events.note(note, &mut self.receiver);
         if let CaptureNote::Unanswered { connection, .. } = note
             && self.events.is_repeated(*connection)
@@ -149,14 +178,17 @@ impl<R: EventReceiver> SessionSink for EventSink<'_, R> {
     }
 
     fn see_gap(&mut self, gap: &Gap) {
+        self.share(|companion| companion.see_gap(gap));
         self.events.gap(gap, &mut self.receiver);
     }
 
     fn see_closed(&mut self, connection: &ClosedConnection) {
+        self.share(|companion| companion.see_closed(connection));
         self.events.closed(connection, &mut self.receiver);
     }
 
     fn skip_closed(&mut self, connection: &ClosedConnection) {
+        self.share(|companion| companion.skip_closed(connection));
         self.events.skip_closed(connection, &mut self.receiver);
     }
 
@@ -168,6 +200,10 @@ impl<R: EventReceiver> SessionSink for EventSink<'_, R> {
         self.receiver.needs_segments()
     }
 
+    fn analyzes_skipped(&self) -> bool {
+        self.receiver.deferred_filter().is_some()
+    }
+
     fn leg_use(&self) -> Option<LegUse> {
         self.receiver.needs_legs().then_some(LegUse::CountOnce)
     }
@@ -177,6 +213,7 @@ impl<R: EventReceiver> SessionSink for EventSink<'_, R> {
     }
 
     fn see_segment(&mut self, segment: &Segment<'_>) {
+        self.share(|companion| companion.see_segment(segment));
         if self.receiver.needs_segments() {
             self.events.segment(segment, &mut self.receiver);
         }

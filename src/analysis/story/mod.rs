@@ -28,7 +28,7 @@ use super::connections::{ConnectionHistories, ConnectionHistory};
 use super::events::{self, Details, Exchange, Outcome, Stamp};
 use super::ledger::{Ledger, LedgerEntry, Move};
 use super::omissions::Omissions;
-use super::pipeline::{EventReceiver, EventSink, Patience};
+use super::pipeline::{Counting, EventReceiver, EventSink, Patience};
 use super::waits::{Wait, Waits};
 use crate::capture::tcp::Opening;
 use crate::capture::{
@@ -238,7 +238,7 @@ impl<A: Audience> EventReceiver for Telling<'_, A> {
         true
     }
 
-    fn read(&mut self, _: &Message<'_>, _: ClientKey, _: bool) -> io::Result<()> {
+    fn read(&mut self, _: &Message<'_>, _: ClientKey, _: Counting) -> io::Result<()> {
         self.teller.lacks_group = false;
         self.pass_on()
     }

@@ -17,7 +17,7 @@ use crate::cli::arguments::similar_names::did_you_mean;
 use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::inputs::Inputs;
-use crate::cli::inputs::message_reader::{Product, definitions};
+use crate::cli::inputs::message_reader::definitions;
 use crate::cli::inputs::selectors::Task;
 use crate::cli::output::html_report::{self, Contents, ReportArgs};
 use crate::cli::terminal::streams::terminal;
@@ -118,9 +118,7 @@ pub fn run(args: &CheckArgs, account: &RunAccount) -> Result<Outcome, Error> {
     }
     refuse_delta(&args.capture)?;
     let (catalogue, filter) = definitions(&args.capture, account)?;
-    let mut inputs =
-        Inputs::resolve(Task::Check, &args.capture, &args.extent, (catalogue, &filter), account)?;
-    inputs.message_options.product = Product::Findings;
+    let inputs = Inputs::resolve(Task::Check, &args.capture, &args.extent, (catalogue, &filter), account)?;
     if let Some(name) = &args.show {
         return evidence::show(name, inputs, (catalogue, filter), args, account);
     }

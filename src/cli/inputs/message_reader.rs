@@ -68,11 +68,9 @@ pub enum Product {
     Messages,
     /// Rows, to which the sink applies the filter again.
     Rows,
-    /// Statistics or events, to which the sink applies only `--topic` again.
+    /// Statistics, events or findings, to which the sink applies only `--topic` again.
     #[default]
     Summary,
-    /// Findings about all that the messages have.
-    Findings,
 }
 
 impl MessageOptions {
@@ -155,7 +153,6 @@ impl Inputs {
             Product::Messages => is_loose || is_misaligned,
             Product::Rows => false,
             Product::Summary => is_loose || read.surplus.has_rows,
-            Product::Findings => is_loose || read.surplus.has_rows || read.surplus.has_topics,
         };
         let lists_records = options.columns.iter().any(Column::is_in_batches);
         let has_other_records =

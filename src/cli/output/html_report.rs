@@ -26,7 +26,9 @@ use kdissect::analysis::ledger::Ledger;
 use kdissect::analysis::render::findings::WORDING;
 use kdissect::analysis::render::report::{Messages, Report, evidence};
 use kdissect::analysis::{TableChoice, Tables};
-use kdissect::capture::{CaptureNote, Identity, Message, NeededNames, Reach, SessionSink, TopicNames};
+use kdissect::capture::{
+    CaptureNote, Identity, Message, MessageNumbers, NeededNames, Reach, SessionSink, TopicNames,
+};
 use kdissect::protocol::decode::{Decoder, Heading, Interpretation};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::tree::{Limits, Tree};
@@ -128,17 +130,23 @@ pub fn write(
         tables: Tables::new(&filter, choice, &Basis::new(catalogue, budget::get())),
         filter: filter.clone(),
         basis: Basis::new(catalogue, budget::get()),
-        charts: Charts::new(interval.unwrap_or(INTERVAL), budget::get()),
+        charts: Charts::new(interval.unwrap_or(INTERVAL), &filter, budget::get()),
         failed: HashMap::new(),
+        selected: MessageNumbers::default(),
         account: account.clone(),
     };
     let mut check = Check::new(catalogue, &filter, budget::get(), WORDING, collected);
     check.ignored = ignored.to_vec();
     check.quotes_keys = shows_records;
     let (outcome, origin) = read_into(&mut check, inputs, args, extent, (catalogue, &filter), account)?;
-    let (findings, (tables, charts, failed)) =
-        check.finish(|Collected { tables, charts, failed, .. }, cluster, ledger| {
-            (tables.finish(cluster, ledger, catalogue), charts.finish(choice.top, cluster, ledger), failed)
+    let (findings, (tables, charts, failed, selected)) =
+        check.finish(|Collected { tables, charts, failed, selected, .. }, cluster, ledger| {
+            (
+                tables.finish(cluster, ledger, catalogue),
+                charts.finish(choice.top, cluster, ledger),
+                failed,
+                selected,
+            )
         });
     let printer = Printer::new(catalogue, Form::Html, Options::default(), Theme::plain());
     let messages = match is_kept {
@@ -147,6 +155,10 @@ pub fn write(
             let mut wanted = evidence(&findings, &charts);
             // What the client asked for often explains an error.
             wanted.extend(wanted.clone().iter().filter_map(|response| failed.get(response)));
+            // The others can have what the filter was to keep out of the report.
+            if filter != Filter::default() {
+                wanted.retain(|number| selected.has(*number));
+            }
             messages(args, (catalogue, &filter), &printer, &findings, (wanted, shows_records), account)?
         }
         Some(false) => {
@@ -175,12 +187,18 @@ struct Collected {
     charts: Charts,
     /// The numbers of failed requests by those of their responses.
     failed: HashMap<u64, u64>,
+    selected: MessageNumbers,
     account: RunAccount,
 }
 
 impl Listener for Collected {
+    const COUNTS: bool = true;
+
     fn message(&mut self, message: &Message<'_>, names: &TopicNames, is_selected: bool) {
         self.tables.message(&self.filter.row(message, self.basis.with(names)), is_selected);
+        if is_selected {
+            self.selected.add(message.number);
+        }
     }
 
     fn selects_whole(&self, message: &Message<'_>, names: &TopicNames) -> bool {

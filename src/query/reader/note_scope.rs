@@ -24,7 +24,7 @@ impl NoteScope {
     /// Returns `None` if the filter has no conditions for messages.
     pub fn of(filter: &Filter) -> Option<NoteScope> {
         filter.selects_messages().then(|| NoteScope {
-            connections: (!filter.wants_encrypted()).then(HashSet::new),
+            connections: filter.selects_by_content().then(HashSet::new),
             is_in_range: filter.from.is_none(),
             has_numbers: !filter.numbers.is_empty(),
             example: None,

@@ -10,11 +10,23 @@ use crate::input::frames::Identified;
 use crate::protocol::schema::Direction;
 
 impl Conformance<'_> {
-    pub(in crate::analysis::findings) fn message(&mut self, message: &Message<'_>, client: ClientKey) {
+    /// Adds a message. Unless it `matches_filter`, its faults can explain findings, but do not make the input malformed.
+    pub(in crate::analysis::findings) fn message(
+        &mut self,
+        message: &Message<'_>,
+        client: ClientKey,
+        matches_filter: bool,
+    ) {
         self.last = (message.number, client);
-        let padded = self.padded;
+        let Conformance { is_malformed, padded, has_harm, .. } = *self;
         self.add_faults(message, client);
-        self.has_harm |= message.is_malformed() && self.padded == padded;
+        if matches_filter {
+            self.has_harm |= message.is_malformed() && self.padded == padded;
+        } else {
+            self.is_malformed = is_malformed;
+            self.padded = padded;
+            self.has_harm = has_harm;
+        }
     }
 
     fn add_faults(&mut self, message: &Message<'_>, client: ClientKey) {

@@ -29,6 +29,16 @@ pub enum Key {
     Node(NodeKey),
 }
 
+impl Key {
+    /// The topic that it is, or that it is a partition of.
+    pub fn topic(self) -> Option<TopicKey> {
+        match self {
+            Key::Topic(topic) | Key::Partition(PartitionKey { topic, .. }) => Some(topic),
+            _ => None,
+        }
+    }
+}
+
 /// What a cause and its consequence must have in common, besides their time.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Link {

@@ -17,6 +17,8 @@ pub struct Evidence {
     pub messages: Vec<u64>,
     /// The times of the first and of the last one, if they are known.
     pub(crate) times: Option<Period>,
+    /// Whether a message that was counted matches the filter, even if it is not among the first.
+    pub(crate) matches_filter: bool,
 }
 
 impl Evidence {
@@ -39,6 +41,7 @@ impl Evidence {
     /// Adds a message.
     pub(in crate::analysis) fn add(&mut self, message: Stamp) {
         self.cite(message.number);
+        self.matches_filter |= message.matches_filter;
         self.add_time(message.time);
     }
 
@@ -65,6 +68,7 @@ impl Evidence {
     /// Adds the evidence of a later time.
     pub(in crate::analysis) fn merge(&mut self, later: &Evidence) {
         self.count += later.count;
+        self.matches_filter |= later.matches_filter;
         later.messages.iter().for_each(|number| self.cite(*number));
         self.times = self.times.into_iter().chain(later.times).reduce(Period::hull);
     }

@@ -18,6 +18,7 @@ use crate::analysis::cluster::{
     AddressSource, ClientKey, Cluster, GroupKey, NodeKey, PartitionKey, TopicKey, TransactionKey,
 };
 use crate::analysis::findings::diagnosis::Key;
+use crate::analysis::findings::focus::Focus;
 use crate::analysis::findings::views::absences::Absences;
 use crate::analysis::findings::views::availability::{Availability, ZooKeeperOutage, address};
 use crate::analysis::findings::views::cohorts::Cohorts;
@@ -56,8 +57,10 @@ pub struct Report<'r> {
     pub lifetimes: &'r Lifetimes,
     pub relays: &'r Relays,
     pub failures: &'r [Failure],
-    /// Whether a filter leaves out messages.
+    /// Whether a filter by time leaves out messages.
     pub is_filtered: bool,
+    /// What a filter by content selects. It must not change any finding.
+    pub(super) focus: Option<&'r Focus>,
     pub findings: Vec<Finding>,
     pub account: Account,
     /// The last finding that the budget had no room for.
@@ -99,7 +102,7 @@ impl Report<'_> {
         self.cluster.canonical_partition(key)
     }
 
-    /// Whether there is no filter, or it selects anything that was written to a partition or read from it.
+    /// Whether there is no filter by time, or it selects anything that was written to a partition or read from it.
     pub fn is_selected(&self, partition: PartitionKey) -> bool {
         let is_used = |log: &Log| {
             log.is_selected || log.accounts.iter().any(|key| self.ledger.account(*key).is_selected)

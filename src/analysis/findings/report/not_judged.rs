@@ -34,6 +34,11 @@ impl Report<'_> {
         self.not_judged.others.insert(phrase.into());
     }
 
+    /// Whether such a phrase may name something. A filtered report has nothing of other topics and groups.
+    pub fn may_name(&self, key: Key) -> bool {
+        self.focus.is_none_or(|focus| focus.has(key, self.cluster))
+    }
+
     /// Names a trend as not judged if the capture is shorter than the time that it takes to show.
     pub fn too_short(&mut self, trend: &'static str, needed: Duration) {
         if self.cluster.times().is_none_or(|times| times.duration() < needed) {

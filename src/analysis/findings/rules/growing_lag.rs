@@ -333,7 +333,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             read.log.known_for() < TREND / 4 && progress.has_moved() && progress.evidence.duration() >= TREND
         };
         match laggard {
-            Laggard::Group(group) if all.iter().any(lacks_end) => {
+            Laggard::Group(group) if all.iter().any(lacks_end) && report.may_name(Key::Group(group)) => {
                 _ = unknown.insert(cluster.group_name(group))
             }
             Laggard::Client(client, _) if reported.contains(&(client, topic)) => continue,

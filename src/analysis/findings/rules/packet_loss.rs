@@ -52,7 +52,7 @@ pub(super) fn collect(
     for (flow, side) in closed.flows.iter().zip(Side::BOTH) {
         if let Some(&Occurrences { count, times }) = select(flow) {
             found.update((route(closed), side), |all| {
-                all.merge(&Evidence { count, times, messages: Vec::new() })
+                all.merge(&Evidence { count, times, ..Evidence::default() })
             });
         }
     }
@@ -85,7 +85,7 @@ impl Total {
         // Data that never gets through shows a dead peer or path, and not a lossy one.
         let count = count.saturating_sub(flow.trailing_retransmissions.into());
         if count >= RECURRING && flow.has_acknowledgments {
-            self.retransmissions.merge(&Evidence { count, times, messages: Vec::new() });
+            self.retransmissions.merge(&Evidence { count, times, ..Evidence::default() });
         }
     }
 }
@@ -175,7 +175,7 @@ fn report_crossings(state: &State, report: &mut Report<'_>) {
         let Some(&(route, side)) = state.routes.get(pair) else { continue };
         if is_lossy(crossing.lost, crossing.segments) && !reported.contains(&pair) {
             let evidence =
-                Evidence { count: crossing.lost, times: crossing.loss_times, messages: Vec::new() };
+                Evidence { count: crossing.lost, times: crossing.loss_times, ..Evidence::default() };
             let detail = format!("{} TCP segments from the {side} were lost in transit.", crossing.lost);
             let finding = report.add(&KIND, route, &evidence, detail);
             describe(finding, route, side, Some(crossing));

@@ -47,7 +47,7 @@ pub(super) fn report(report: &mut Report<'_>) {
             |verdict| history.elections().find(|change| change.verdict() == verdict && !shows_loss(change));
         if let Some(change) = with(Verdict::Unclean) {
             topics.entry(partition.topic).or_default().push((partition, change));
-        } else if with(Verdict::Undecided).is_some() {
+        } else if with(Verdict::Undecided).is_some() && report.may_name(Key::Partition(partition)) {
             undecided.push(cluster.partition_name(partition));
         }
     }

@@ -43,6 +43,8 @@ pub struct Origin {
     pub has_dates: bool,
     /// The other options with which `check` gets the same findings again. `None` if they should not be repeated.
     pub check_options: Option<Vec<String>>,
+    /// The filter as it is shown, if there is one.
+    pub filter: Option<String>,
 }
 
 impl Origin {

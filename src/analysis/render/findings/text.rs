@@ -32,6 +32,9 @@ pub fn write(
         |block: &Block<'_>| (block.worst().kind.id, block.worst().kind.title, block.worst().severity);
     let sections = || blocks.chunk_by(|a, b| heading(a) == heading(b));
     let is_healthy = findings.is_healthy();
+    if let Some(filter) = &origin.filter {
+        text.paragraph(&format!("filter: {filter}"), "");
+    }
     if is_healthy {
         text.line(&verdict(findings));
         write_unchecked(&mut text, findings);

@@ -179,6 +179,7 @@ pub(crate) fn write_report(
         header {
             h1 { (Escaped(title)) }
             p.title { (about(findings, charts.times)) }
+            @if let Some(filter) = &report.origin.filter { p.title { "Filter: " code { (Escaped(filter)) } } }
             nav aria-label="sections" { @for (id, name, _) in &sections { a href={ "#" (id) } { (name) } " " } }
         }
         main {

@@ -6,6 +6,7 @@ use std::path::Path;
 
 use crate::cli::account::RunAccount;
 use crate::cli::arguments::filter::CaptureArgs;
+use crate::cli::arguments::given_filters::{GivenOption, arguments_of, filter_options};
 use crate::cli::arguments::message_parts::ExtentArgs;
 use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
@@ -24,6 +25,7 @@ use kdissect::protocol::tree::Limits;
 use kdissect::query::Filter;
 use kdissect::query::frames::{FrameReader, InputEnd, Next, NumberedFrame};
 use kdissect::render::capture::clock::TimeForm;
+use kdissect::support::escape;
 
 /// Passes the inputs to a check. Also returns how findings can refer to them. Without an `extent`, frames are read
 /// like the messages of a connection.
@@ -42,6 +44,7 @@ pub fn read_into(
     let mut origin = origin(&inputs.others, args, extent);
     if extent.is_none() {
         origin.check_options = super::evidence::check_options();
+        origin.filter = filter_text();
         inputs.message_options.rules = true;
         let (outcome, result) = inputs.read_messages((catalogue, filter), false, check);
         // The reader does not look into records.
@@ -102,6 +105,22 @@ fn origin(inputs: &[Input], args: &CaptureArgs, extent: Option<&ExtentArgs>) -> 
     words.extend(args.files.iter().map(|path| word(path)));
     origin.arguments = words.into_iter().collect::<Option<_>>().filter(|_| !is_piped).unwrap_or_default();
     origin
+}
+
+/// The filter options of this run, for a report. What a filter searches for may be a secret, and is left out.
+fn filter_text() -> Option<String> {
+    let given = arguments_of("check").or_else(|| arguments_of("stats"))?;
+    let mut words = Vec::new();
+    for GivenOption { long, value } in
+        filter_options(&given).into_iter().filter(|option| option.long != "time")
+    {
+        words.push(match value {
+            Some(_) if matches!(&*long, "where" | "grep") => format!("--{long} (not shown)"),
+            Some(value) => format!("--{long} {}", escape::line(&value)),
+            None => format!("--{long}"),
+        });
+    }
+    (!words.is_empty()).then(|| words.join(" "))
 }
 
 /// The options for definitions and for the schemas of records.

@@ -12,7 +12,7 @@ use crate::cli::arguments::message_parts::ExtentArgs;
 use crate::cli::commands::check::{self, CheckArgs, SeverityArg};
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::inputs::Inputs;
-use crate::cli::inputs::message_reader::{Product, definitions};
+use crate::cli::inputs::message_reader::definitions;
 use crate::cli::network::recording::{self, Both};
 use crate::cli::network::tested_command;
 use crate::cli::output::html_report::ReportArgs;
@@ -111,9 +111,8 @@ fn judge(
     account: &RunAccount,
 ) -> Result<Outcome, Error> {
     copy.rewind().map_err(|error| Error(format!("cannot read the recording: {error}")))?;
-    let mut inputs =
+    let inputs =
         Inputs::of_traffic(CaptureInput::stream("the traffic of the command", copy), &capture, account)?;
-    inputs.message_options.product = Product::Findings;
     // Findings then name the command that shows their messages.
     capture.files.extend(args.save_capture.clone());
     let check = CheckArgs {

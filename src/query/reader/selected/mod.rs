@@ -147,6 +147,9 @@ impl<'c> Selection<'c> {
             exchanges.is_for_rows =
                 sink.needs_rows() || self.filter.query.as_ref().is_some_and(Query::is_for_rows);
         }
+        if sink.analyzes_skipped() {
+            self.for_unanswered = Some(self.filter.scope());
+        }
         if !sink.needs_rest() {
             self.last_wanted = self.filter.numbers.iter().map(|range| *range.end()).max();
         }
