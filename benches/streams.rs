@@ -69,6 +69,7 @@ fn reassembly(connections: u32, length: u32) {
         tls_mark: None,
         has_invented_acks: false,
         is_marked_retransmission: false,
+        serial: Default::default(),
         hop: 0,
         snap_length: 0,
         payload: &payload,

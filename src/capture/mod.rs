@@ -94,7 +94,7 @@ pub use relays::{FirstLeg, LegUse};
 pub(crate) use request_queue::{QUEUE_OVERHEAD, RequestId, RequestQueue, queued_memory};
 pub use rules::ConversationRule;
 pub(crate) use rules::Violation;
-pub use segment::{Endpoint, Segment};
+pub use segment::{Endpoint, Segment, Serial};
 pub use selection::{SelectedConnections, Selection};
 pub use session::{KeptSummaries, Session, Settings};
 pub use sink::{NeededNames, Note, Reach, SessionSink, Sink};

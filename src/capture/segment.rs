@@ -65,6 +65,8 @@ pub struct Segment<'s> {
     pub has_invented_acks: bool,
     /// Whether it stands for a retransmission in a scrubbed copy, which lacks the segments that showed this.
     pub is_marked_retransmission: bool,
+    /// What tells it from another transmission of the same data.
+    pub serial: Serial,
     /// Identifies the place on its way where the packet was captured, by its hop limit and its interface. Copies of a
     /// packet from before and after a router differ in it.
     pub hop: u16,
@@ -75,6 +77,18 @@ pub struct Segment<'s> {
     /// The length of the data on the wire. It exceeds that of [`Segment::payload`] if the packet was
     /// truncated.
     pub length: u32,
+}
+
+/// A number that most senders raise over time, and that two recordings of one packet have in common.
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
+pub enum Serial {
+    /// The packet has neither of the two.
+    #[default]
+    Unknown,
+    /// The sender's value in the timestamps option (RFC 7323).
+    Timestamp(u32),
+    /// The identification of IPv4, unless it is 0.
+    IpId(u16),
 }
 
 impl Segment<'_> {
@@ -104,6 +118,7 @@ impl Segment<'_> {
             tls_mark: None,
             has_invented_acks: false,
             is_marked_retransmission: false,
+            serial: Serial::Unknown,
             hop: 0,
             snap_length: 0,
             payload,
@@ -144,6 +159,7 @@ impl Segment<'_> {
             tls_mark,
             has_invented_acks: self.has_invented_acks,
             is_marked_retransmission: self.is_marked_retransmission,
+            serial: self.serial,
             hop,
             snap_length,
             payload,

@@ -86,6 +86,7 @@ impl Wire {
             tls_mark: None,
             has_invented_acks: false,
             is_marked_retransmission: false,
+            serial: Default::default(),
             hop: 64,
             snap_length: 0,
             payload: &[],

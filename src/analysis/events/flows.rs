@@ -77,6 +77,22 @@ pub struct SegmentCounts {
     pub has_network_reset: bool,
 }
 
+impl SegmentCounts {
+    /// Whether about each segment was seen twice. If both directions are like that, two captures were merged whose
+    /// packets have no serials: a network that lost so much would have repeated some segments far more often.
+    fn is_doubled(&self) -> bool {
+        let (repeated, all) = (self.retransmissions.count, u64::from(self.segments));
+        repeated > 0 && repeated * 2 <= all + 1 && repeated * 5 >= all * 2
+    }
+
+    fn forget_retransmissions(&mut self) {
+        self.segments /= 2;
+        self.trailing_retransmissions = 0;
+        self.retransmissions = Occurrences::default();
+        self.lost = Occurrences::default();
+    }
+}
+
 /// The past of an open connection.
 #[derive(Clone, Copy, Default)]
 pub struct EarlierSegments {
@@ -383,6 +399,9 @@ impl Flows {
             }
         }
         let classified = pair.tcp.classify(flow, segment);
+        if classified.is_late_copy {
+            return classified;
+        }
         if let Some(slow) = pair.add_acknowledgment(flow, segment, classified, &before[!flow]) {
             on_slow_ack(slow);
         }
@@ -459,10 +478,11 @@ impl Flows {
                 ..rare.as_ref().map_or_else(SegmentCounts::default, |rare| rare.flows[flow])
             }
         };
-        (
-            [first, !first].map(counts),
-            Some(tcp.round_trip).filter(|time| *time > Duration::ZERO).or(by_acknowledgments),
-        )
+        let mut counts = [first, !first].map(counts);
+        if counts.iter().all(SegmentCounts::is_doubled) {
+            counts.iter_mut().for_each(SegmentCounts::forget_retransmissions);
+        }
+        (counts, Some(tcp.round_trip).filter(|time| *time > Duration::ZERO).or(by_acknowledgments))
     }
 }
 

@@ -49,6 +49,9 @@ impl OriginalTcp {
     pub fn see(&mut self, flow: Flow, segment: &Segment<'_>) -> Signal {
         let packet = segment.packet_ref();
         let classified = self.classifier.classify(flow, segment);
+        if classified.is_late_copy {
+            return Signal { flow, packet, flag: None, received_before: None };
+        }
         let acknowledgment = classified.newly_acknowledged.and(segment.acknowledgment);
         let received_before = acknowledgment.map(|number| self.acknowledge(flow, number, packet));
         let flag = self.flag(flow, segment, classified);

@@ -69,7 +69,8 @@ pub(super) fn decapsulate<'d>(
     mut slice: PacketSlice<'d>,
     offload: &mut bool,
 ) -> Result<Innermost<'d>, LayerNoteKind> {
-    let (mut tunnels, mut hop_limit) = (0, 0);
+    let mut tunnels = 0;
+    let mut fields = ip::Fields::default();
     for _ in 0..MAX_LAYERS {
         let step = match layer {
             Layer::Link(link_type) => link::link(link_type, slice)?,
@@ -84,12 +85,12 @@ pub(super) fn decapsulate<'d>(
                     break;
                 }
                 match layer {
-                    Layer::Ipv4 => ip::v4(slice, offload, &mut hop_limit)?,
-                    _ => ip::v6(slice, offload, &mut hop_limit)?,
+                    Layer::Ipv4 => ip::v4(slice, offload, &mut fields)?,
+                    _ => ip::v6(slice, offload, &mut fields)?,
                 }
             }
             Layer::Protocol(IpNumber::TCP, addresses) => {
-                return Ok(Innermost::Segment(TcpSegment::new(slice, addresses, hop_limit)?));
+                return Ok(Innermost::Segment(TcpSegment::new(slice, addresses, fields)?));
             }
             Layer::Protocol(IpNumber::GRE, _) => gre::gre(slice)?,
             Layer::Protocol(IpNumber::UDP, _) => udp::udp(slice),

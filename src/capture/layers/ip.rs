@@ -14,6 +14,14 @@ use crate::capture::other_traffic::OtherKind;
 const MAX_PADDED_LEN: usize = 64;
 const IPV6_HEADER: usize = 40;
 
+/// What a segment keeps of its IP header, besides the addresses.
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
+pub(super) struct Fields {
+    pub hop_limit: u8,
+    /// The identification of IPv4, or 0.
+    pub id: u16,
+}
+
 /// IPv4 or IPv6.
 pub(super) fn either(slice: PacketSlice<'_>) -> Result<Step<'_>, LayerNoteKind> {
     let [first] = *slice.head(Header::Link)?;
@@ -41,7 +49,7 @@ pub(super) fn is_datagram(slice: PacketSlice<'_>) -> bool {
 pub(super) fn v4<'d>(
     slice: PacketSlice<'d>,
     offload: &mut bool,
-    hop_limit: &mut u8,
+    fields: &mut Fields,
 ) -> Result<Step<'d>, LayerNoteKind> {
     let header = Ipv4HeaderSlice::from_slice(slice.data).map_err(|error| match error {
         ipv4::HeaderSliceError::Len(error) => slice.too_short(Header::Ipv4, error.required_len),
@@ -53,7 +61,7 @@ pub(super) fn v4<'d>(
         }
     })?;
     let (length, total) = (header.slice().len(), usize::from(header.total_len()));
-    *hop_limit = header.ttl();
+    *fields = Fields { hop_limit: header.ttl(), id: header.identification() };
     let protocol = header.protocol();
     let datagram = if total == 0 || total < length + 60 && is_offloaded(slice, length, total, protocol) {
         *offload = true;
@@ -92,7 +100,7 @@ fn is_offloaded(slice: PacketSlice<'_>, length: usize, total: usize, protocol: I
 pub(super) fn v6<'d>(
     slice: PacketSlice<'d>,
     offload: &mut bool,
-    hop_limit: &mut u8,
+    fields: &mut Fields,
 ) -> Result<Step<'d>, LayerNoteKind> {
     let header = Ipv6HeaderSlice::from_slice(slice.data).map_err(|error| match error {
         ipv6::HeaderSliceError::Len(error) => slice.too_short(Header::Ipv6, error.required_len),
@@ -100,7 +108,7 @@ pub(super) fn v6<'d>(
             LayerNoteKind::IpVersion { expected: 6, found: version_number }
         }
     })?;
-    *hop_limit = header.hop_limit();
+    *fields = Fields { hop_limit: header.hop_limit(), id: 0 };
     let protocol = header.next_header();
     let mut inner = slice.after(IPV6_HEADER);
     match usize::from(header.payload_length()) {

@@ -5,12 +5,12 @@ use nom::number::complete::{be_u8, be_u16, be_u32};
 use nom::{IResult, Parser};
 
 use super::decapsulate::Addresses;
-use super::link;
 use super::note::{Header, LayerNoteKind};
 use super::packet_slice::PacketSlice;
+use super::{ip, link};
 use crate::capture::file::Packet;
 use crate::capture::tcp::SeqNumber;
-use crate::capture::{Endpoint, InFile, MarkedOmission, Segment};
+use crate::capture::{Endpoint, InFile, MarkedOmission, Segment, Serial};
 use crate::input::made_up::{RETRANSMISSION, TlsMark, has_invented_acks};
 
 /// The length of the header without options.
@@ -79,7 +79,7 @@ fn block(input: &[u8]) -> IResult<&[u8], (SeqNumber, SeqNumber), ()> {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(in crate::capture) struct TcpSegment<'d> {
     addresses: Addresses,
-    hop_limit: u8,
+    ip: ip::Fields,
     head: TcpHeader,
     options: &'d [u8],
     payload: &'d [u8],
@@ -91,7 +91,7 @@ impl<'d> TcpSegment<'d> {
     pub(super) fn new(
         slice: PacketSlice<'d>,
         addresses: Addresses,
-        hop_limit: u8,
+        ip: ip::Fields,
     ) -> Result<TcpSegment<'d>, LayerNoteKind> {
         let (head, rest) = slice.parse(Header::Tcp, FIXED, header)?;
         let offset = usize::from(head.data_offset);
@@ -101,7 +101,7 @@ impl<'d> TcpSegment<'d> {
         // The options can be truncated.
         let options = rest.limit(offset - FIXED).data;
         let data = slice.after(offset);
-        Ok(TcpSegment { addresses, hop_limit, head, options, payload: data.data, length: data.wire as u32 })
+        Ok(TcpSegment { addresses, ip, head, options, payload: data.data, length: data.wire as u32 })
     }
 
     /// Whether the sender reports data as received twice (D-SACK, RFC 2883): a first block that is
@@ -119,7 +119,12 @@ impl<'d> TcpSegment<'d> {
     }
 
     /// The sender's value in the timestamps option (RFC 7323).
+    #[inline]
     pub fn timestamp(&self) -> Option<u32> {
+        // Nearly all senders put it first.
+        if let [NO_OPERATION, NO_OPERATION, TIMESTAMPS, 10, values @ ..] = self.options {
+            return values.first_chunk().copied().map(u32::from_be_bytes);
+        }
         let (_, values) =
             nom::combinator::iterator(self.options, option).find(|(kind, _)| *kind == TIMESTAMPS)?;
         values.first_chunk().copied().map(u32::from_be_bytes)
@@ -159,7 +164,12 @@ impl<'d> TcpSegment<'d> {
             tls_mark: TlsMark::find(self.options),
             has_invented_acks: has_invented_acks(self.options, head.window, packet.link_type, packet.data),
             is_marked_retransmission: self.options.ends_with(RETRANSMISSION),
-            hop: u16::from(self.hop_limit) | u16::from(link::interface(packet)) << 8,
+            serial: match (self.timestamp(), self.ip.id) {
+                (Some(timestamp), _) => Serial::Timestamp(timestamp),
+                (None, 0) => Serial::Unknown,
+                (None, id) => Serial::IpId(id),
+            },
+            hop: u16::from(self.ip.hop_limit) | u16::from(link::interface(packet)) << 8,
             payload: self.payload,
             length: self.length,
         }

@@ -3,6 +3,7 @@
 //!
 //! Reassembly does not need to know, so only the analysis and `scrub` keep a [`Classifier`] for each connection.
 
+use super::serials::Serials;
 use super::{Flow, SeqNumber};
 use crate::capture::{Duration, Segment, Time};
 
@@ -41,6 +42,8 @@ pub(crate) struct Classified {
     pub acknowledges_unseen: bool,
     /// Whether it reports data as received twice, and is no duplicate of such a report.
     pub is_dsack: bool,
+    /// Whether its serial shows that it was recorded before. It then says nothing about the connection.
+    pub is_late_copy: bool,
 }
 
 /// How far one direction has come. There can be 100,000 connections, so an unknown time is 0 rather than `None`.
@@ -69,6 +72,7 @@ pub(crate) struct Classifier {
     pub senders: [SendState; 2],
     /// That of the handshake, or 0.
     pub round_trip: Duration,
+    serials: [Serials; 2],
     disorder: Option<Box<[Disorder; 2]>>,
 }
 
@@ -103,6 +107,9 @@ impl Classifier {
     #[inline]
     pub fn classify(&mut self, flow: Flow, segment: &Segment<'_>) -> Classified {
         let now = segment.time.unwrap_or(Time(0));
+        if self.serials[flow].is_old(segment.serial, now) && self.has_nothing_new(flow, segment) {
+            return Classified { kind: SegmentKind::Duplicate, is_late_copy: true, ..Classified::default() };
+        }
         let follows_unseen = self.senders[flow].reached().is_some_and(|reached| segment.sequence > reached);
         let mut classified = Classified { follows_unseen, ..Classified::default() };
         if let Some(number) = segment.acknowledgment
@@ -126,6 +133,16 @@ impl Classifier {
             kind => kind == SegmentKind::Retransmitted,
         };
         classified
+    }
+
+    /// Whether the data and the acknowledgment of a segment are known. A packet that was overtaken has an old serial too.
+    fn has_nothing_new(&self, flow: Flow, segment: &Segment<'_>) -> bool {
+        let hole = self.disorder.as_ref().and_then(|disorder| disorder[flow].last_hole);
+        let fills_hole = segment.length > 0 && hole.is_some_and(|hole| hole.contains(segment.sequence));
+        let end = segment.sequence + segment.length + u32::from(segment.syn);
+        Some(end) <= self.senders[flow].next
+            && segment.acknowledgment <= self.senders[!flow].acknowledged
+            && !(fills_hole || segment.fin || segment.rst)
     }
 
     /// Whether a segment begins with data that was sent before, other than the byte of a window probe.
@@ -229,7 +246,7 @@ impl Disorder {
             Some(seen.sequence) >= sender.acknowledged && partial > 0
         };
         let is_late = seen.time - Time(sender.advanced) > REORDERED;
-        let hole = self.last_hole.filter(|hole| (hole.start..hole.end.sequence).contains(&seen.sequence));
+        let hole = self.last_hole.filter(|hole| hole.contains(seen.sequence));
         // The sender cannot react to a loss in much less than a round trip.
         let is_overtaken = hole.is_some_and(|hole| seen.time - hole.end.time < round_trip / 2);
         let is_copy = is_doubled && seen.is_copy_of(self.last_retransmission);
@@ -253,6 +270,12 @@ impl Disorder {
     /// Whether the capture has most packets twice, as on a bridge or a mirror port.
     fn is_doubled(&self, sender: &SendState) -> bool {
         self.copies > sender.segments / 4
+    }
+}
+
+impl Hole {
+    fn contains(self, sequence: SeqNumber) -> bool {
+        (self.start..self.end.sequence).contains(&sequence)
     }
 }
 

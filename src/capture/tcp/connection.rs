@@ -6,7 +6,7 @@ use super::recent::RecentBytes;
 use super::reset::Reset;
 use super::stream::{Stream, StreamContext};
 use crate::capture::tcp::SeqNumber;
-use crate::capture::{Duration, Endpoint, Segment, Time, elapsed};
+use crate::capture::{Duration, Endpoint, Segment, Serial, Time, elapsed};
 
 /// Ordinary captures are out of time order by less than this, since several processors handle their packets.
 const MAX_JITTER: Duration = Duration::from_millis(1);
@@ -57,6 +57,8 @@ pub(super) struct TcpConnection {
     /// The number of its segments.
     segments: u64,
     from: Endpoint,
+    /// That of its first segment.
+    first_serial: Serial,
     state: State,
     setup: Setup,
     /// Whether segments of each direction were captured.
@@ -106,12 +108,13 @@ impl Shared<'_> {
 }
 
 impl TcpConnection {
-    pub fn new(id: ConnectionId, from: Endpoint) -> TcpConnection {
+    pub fn new(id: ConnectionId, from: Endpoint, first_serial: Serial) -> TcpConnection {
         let streams = [Stream::new(), Stream::new()];
         TcpConnection {
             id,
             last: 0,
             from,
+            first_serial,
             streams,
             state: State::Open,
             setup: Setup::Connecting,
@@ -144,7 +147,11 @@ impl TcpConnection {
                 // Before this SYN, the other side can only have sent the SYN-ACK.
                 None => !stream.is_unknown() || other.is_unknown() || other.has_syn(),
             };
-            // Windows repeats a SYN that was refused.
+            // Windows repeats a SYN that was refused, but with another serial than a second recording of it has.
+            let is_copy = segment.serial == self.first_serial && segment.serial != Serial::Unknown;
+            if is_copy && self.setup == Setup::Refused && stream.accepts_syn(segment.sequence) {
+                return Belongs::ToEarlier;
+            }
             let fits = stream.accepts_syn(segment.sequence) && fits_other && self.setup != Setup::Refused;
             return if fits { Belongs::Yes } else { Belongs::No };
         }

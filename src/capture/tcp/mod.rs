@@ -21,6 +21,7 @@ mod recent;
 mod reorder_buffer;
 mod reset;
 mod seq_number;
+mod serials;
 mod stream;
 #[cfg(test)]
 mod tests;
@@ -260,7 +261,7 @@ impl Tcp {
         if let Some(fin) = self.early_fins.take(&key, segment) {
             receiver.fin_or_rst(id, Flow::Backward, EndFlag::Fin, fin);
         }
-        let mut connection = Box::new(TcpConnection::new(id, from));
+        let mut connection = Box::new(TcpConnection::new(id, from, segment.serial));
         connection.last = self.count;
         let may_have_ended = connection.segment(segment, shared!(self, &mut *receiver));
         self.table.insert(key, connection);

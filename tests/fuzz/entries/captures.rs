@@ -81,6 +81,7 @@ fn turns(mut input: &[u8], mut session: Session<'_>, checked: &mut Checked) {
             tls_mark: None,
             has_invented_acks: false,
             is_marked_retransmission: false,
+            serial: Default::default(),
             hop: 0,
             snap_length: 0,
             payload,
