@@ -18,6 +18,7 @@
 //!   [`language`] that it is typical of, unless only another one gives complete frames.
 
 mod assertion;
+mod beside;
 mod columns;
 mod decoded;
 mod directions;

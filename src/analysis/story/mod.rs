@@ -40,6 +40,7 @@ use crate::protocol::layout::Catalogue;
 use crate::protocol::schema::Direction;
 use crate::query::Filter;
 use crate::query::expression::Basis;
+use crate::query::reader::report_encrypted;
 use crate::support::budget::{Budget, HeapSize, Table};
 use answers::{KnownTopic, digest};
 pub use event::Event;
@@ -221,7 +222,10 @@ impl<A: Audience> EventReceiver for Telling<'_, A> {
     fn event(&mut self, event: &events::Event<'_>, cluster: &Cluster, ledger: &Ledger) {
         self.start = cluster.start();
         self.teller.event(event, cluster, ledger);
-        if let events::Event::Closed(_) = event {
+        if let events::Event::Closed(closed) = event {
+            if self.teller.selection.is_by_producer() {
+                report_encrypted(closed.connection, &self.basis.budget);
+            }
             // If this fails, so does passing on the events that are still held back.
             _ = self.pass_on();
         }

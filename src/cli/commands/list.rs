@@ -21,7 +21,7 @@ use crate::cli::terminal::streams::{Output, say, written};
 use kdissect::capture::{Message, NeededNames, SessionSink, TopicNames};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::query::Filter;
-use kdissect::query::expression::{Basis, Names};
+use kdissect::query::expression::{Basis, Column, Names};
 use kdissect::query::rows::Table;
 use kdissect::render::capture::about::write_row;
 use kdissect::render::capture::clock::{Clock, TimeForm};
@@ -158,6 +158,10 @@ pub fn show(
     options.shows_secrets = args.records.show_secrets;
     options.records = hints.is_some();
     options.columns = layout.columns();
+    if layout.format == ListFormat::Json && !layout.is_exact {
+        // Each line says whether its message is malformed, which takes a look at the records.
+        options.columns.push(Column::of_property("malformed", catalogue).usual());
+    }
     if !layout.order.holds_rows() {
         options.first = options.first.into_iter().chain(layout.order.top).min();
     }

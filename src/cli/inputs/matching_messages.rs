@@ -17,7 +17,7 @@ use kdissect::capture::{
 };
 use kdissect::protocol::layout::Catalogue;
 use kdissect::query::Filter;
-use kdissect::query::reader::WHOLE_MESSAGES;
+use kdissect::query::reader::{WHOLE_MESSAGES, report_encrypted};
 use kdissect::support::budget::{Account, Share};
 use kdissect::{Note, Outcome, Sink};
 
@@ -78,12 +78,6 @@ impl Found {
             // The reasons of a filter have been shown.
             let text = if read.is_filtered_out { "" } else { "no message matches" };
             return Err(Error(text.to_owned()).into());
-        }
-        if search.lacks_secrets && !search.wants_failed_attempts {
-            budget::get().report_limit(
-                "the filter was not applied to some connections with TLS",
-                "pass their secrets with --keylog",
-            );
         }
         if read.surplus.has_topics || read.surplus.has_rows || read.looseness.is_some() {
             say_notes([WHOLE_MESSAGES]);
@@ -207,17 +201,16 @@ impl SessionSink for Search {
             && (connection.is_kafka_port || self.names_connections && self.wants_failed_attempts)
         {
             self.lacks_secrets = true;
+            // Whatever the filter, it selects connections by their messages.
+            if !self.wants_failed_attempts {
+                report_encrypted(connection, budget::get());
+            }
             // Only a copy of the packets is of use without the secrets.
             if self.wants_failed_attempts && self.for_packets.is_some() {
                 self.has_encrypted = true;
                 self.connections.select(connection.number);
             }
         }
-    }
-
-    fn skip_closed(&mut self, connection: &ClosedConnection) {
-        self.lacks_secrets |=
-            !self.wants_failed_attempts && connection.hides_messages() && connection.is_kafka_port;
     }
 
     fn has_result_without_messages(&self) -> bool {

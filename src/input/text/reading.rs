@@ -11,7 +11,7 @@ use super::packets::{Packet, capture, link_type, split};
 use super::place::{Piece, PlacedError, Places, TextErrorKind};
 use super::unwrap::unwrap;
 use super::wholeness::{frames, is_whole};
-use super::{TextError, directions, exports, lex, long, markers, quotes, unsized_lines};
+use super::{TextError, beside, directions, exports, lex, long, markers, quotes, unsized_lines};
 use crate::inspect::matching::ranking::is_payload;
 
 /// The error for a text without bytes.
@@ -49,7 +49,9 @@ fn read_with(
         return Ok(decoded(text, find(bare, Origin::of(bare), limits).map_err(placed)?));
     }
     if let Some(log) = logs::read(bare, limits) {
-        return of_log(text, &log);
+        let mut decoded = of_log(text, &log)?;
+        decoded.notes.extend(placed_notes(text, beside::log(bare, limits)));
+        return Ok(decoded);
     }
     Ok(decoded(text, unwrapped(bare, limits).map_err(placed)?))
 }
@@ -313,6 +315,7 @@ fn decoded(text: &str, mut found: Vec<Found>) -> Decoded {
             packets.extend(split(&found.bytes).into_iter().map(|bytes| Packet { time: found.time, bytes }));
         }
         if let Some(capture) = capture(&packets) {
+            notes.extend(placed_notes(text, beside::packets(text, &found)));
             notes.extend(placed_notes(text, Vec::from_iter(exports::filtered_out(text, &found))));
             return Decoded { content: Content::Capture(capture), notes, is_log: false };
         }

@@ -15,7 +15,7 @@ use crate::protocol::layout::Kind;
 use crate::protocol::layout::record_schemas::logical::{date_time, decimal};
 use crate::protocol::layout::record_schemas::{Detail, WellKnown};
 use crate::protocol::schema::MessageKind;
-use crate::protocol::tree::Tree;
+use crate::protocol::tree::{Data, Tree};
 
 type Accept<'a> = &'a mut dyn FnMut(Datum<'_>) -> bool;
 
@@ -44,16 +44,20 @@ pub(super) fn any_in_content(
     }
     let value = tree.json_text(index, data).and_then(|text| serde_json::from_str(text).ok());
     if value.is_none()
-        && let Some(content @ [_, ..]) = tree.content(index, data)
+        && let Some(undecoded) = undecoded(tree, data, index)
     {
-        // Other payloads, such as control records, have fields that no schema would add to.
-        let is_raw = |part: usize| matches!(tree.nodes[part].kind(), Kind::Raw | Kind::Text);
-        if tree.parts(index).last().is_none_or(is_raw) {
-            let has_schema_id = tree.nodes[index].kind() == Kind::Payload && is_prefixed(content);
-            return accept(Datum::Undecoded { has_schema_id });
-        }
+        return accept(undecoded);
     }
     value.is_some_and(|value| any_in_json(&value, path, accept))
+}
+
+/// [`Datum::Undecoded`] for the key or value at `index`, if it has bytes that only a schema could explain.
+pub(super) fn undecoded(tree: &Tree, data: Data<'_>, index: usize) -> Option<Datum<'static>> {
+    let content @ [_, ..] = tree.content(index, data)? else { return None };
+    // Other payloads, such as control records, have fields that no schema would add to.
+    let is_raw = |part: usize| matches!(tree.nodes[part].kind(), Kind::Raw | Kind::Text);
+    let has_schema_id = tree.nodes[index].kind() == Kind::Payload && is_prefixed(content);
+    tree.parts(index).last().is_none_or(is_raw).then_some(Datum::Undecoded { has_schema_id })
 }
 
 /// Whether the key or value at `index` was decoded with the definition of a record of an internal topic.

@@ -7,6 +7,7 @@ use super::column::Column;
 use super::condition::{Check, Condition};
 use super::row::Row;
 use super::syntax::Operator;
+use crate::inspect::topic_names::GIVE_NAMES;
 use crate::inspect::values::{Datum, Type, Unit};
 
 /// What happened to a column at least once.
@@ -16,8 +17,10 @@ pub(super) enum Fact {
     HadValue,
     /// A property did not apply.
     WasAbsent,
-    /// A key or value has a schema id, but was not decoded.
+    /// A key or value has a schema id, but was not decoded. For a search, any binary one counts.
     LackedSchema,
+    /// A message that was searched for a text has a topic id without a name.
+    LackedTopicName,
     /// A key or value has no schema id, and is not JSON.
     WasOpaque,
     WasSecret,
@@ -65,7 +68,7 @@ impl Observed {
     }
 
     #[inline]
-    fn has(&self, fact: Fact) -> bool {
+    pub fn has(&self, fact: Fact) -> bool {
         self.0.load(Relaxed) & (1 << fact as u8) != 0
     }
 
@@ -214,11 +217,28 @@ impl Query {
         self.has_matched.load(Relaxed)
     }
 
-    /// A note on records that could not be compared, so that matches may be missing.
+    /// A note on values that could not be compared, so that matches may be missing. A search for a text reads the strings
+    /// of any record, so it is only in doubt if it has found nothing.
     pub fn unsearched(&self) -> Option<String> {
-        let names = self.names(|check| check.column.observed().has(Fact::LackedSchema))?;
+        let lacked = |fact| {
+            self.names(|check| {
+                check.column.observed().has(fact) && !(check.column.is_text() && self.has_matched())
+            })
+        };
+        if let Some(names) = lacked(Fact::LackedSchema) {
+            return Some(if names == "text" {
+                format!(
+                    "some records are binary and have no usable schema, so only their strings were searched; {GIVE_SCHEMAS}"
+                )
+            } else {
+                format!(
+                    "some records have a schema id but no usable schema, and were not searched for {names}; {GIVE_SCHEMAS}"
+                )
+            });
+        }
+        lacked(Fact::LackedTopicName)?;
         Some(format!(
-            "some records have a schema id but no usable schema, and were not searched for {names}; {GIVE_SCHEMAS}"
+            "the input has no name for some topic ids, so those names were not searched; {GIVE_NAMES}"
         ))
     }
 

@@ -10,7 +10,10 @@ use crate::protocol::schema::{Direction, MessageKind, Role};
 
 impl Column {
     /// The column of a name of the vocabulary.
-    pub(crate) fn of_property(name: &'static str, catalogue: &Catalogue) -> Column {
+    ///
+    /// # Panics
+    /// If the vocabulary lacks the name.
+    pub fn of_property(name: &'static str, catalogue: &Catalogue) -> Column {
         Names::new(catalogue).column(name, &mut Vec::new()).expect("the vocabulary has the name")
     }
 

@@ -9,6 +9,7 @@ use regex::bytes::{Regex, RegexBuilder};
 
 use super::Query;
 use super::condition::{Check, Condition};
+use super::decoded::undecoded;
 use super::matcher::Matcher;
 use super::observed::{Fact, Observed};
 use super::row::{Row, RowPlace};
@@ -229,6 +230,9 @@ pub(super) fn any_in_row(row: &Row<'_>, observed: &Observed, accept: &mut dyn Fn
                        accept: &mut dyn FnMut(&[u8]) -> bool| {
         position(record, has_offset).any(|(_, number)| accept(itoa::Buffer::new().format(number).as_bytes()))
     };
+    if row.message.is_some_and(|message| !message.summary.unnamed_ids.is_empty()) {
+        observed.add(Fact::LackedTopicName);
+    }
     if let Some(record) = row.record {
         let DecodedRecord { tree, data, index, .. } = record.decoded;
         return any_in_nodes(tree, data, index..tree.end(index), observed, accept)
@@ -301,11 +305,28 @@ fn any_in_nodes(
     accept: &mut dyn FnMut(&[u8]) -> bool,
 ) -> bool {
     nodes.any(|index| {
-        if tree.nodes[index].is_secret() {
+        let node = &tree.nodes[index];
+        if node.is_secret() {
             observed.add(Fact::WasSecret);
+        }
+        let is_content = node.is_builtin(builtin::KEY) || node.is_builtin(builtin::VALUE);
+        if is_content && !observed.has(Fact::LackedSchema) && lacks_schema(tree, data, index) {
+            observed.add(Fact::LackedSchema);
         }
         any_in_node(tree, data, index, accept)
     })
+}
+
+/// Whether a key or value is binary, and not decoded. Its numbers and the symbols of its enums cannot be found then.
+fn lacks_schema(tree: &Tree, data: Data<'_>, index: usize) -> bool {
+    let is_text = |bytes| {
+        std::str::from_utf8(bytes)
+            .is_ok_and(|text| text.chars().all(|one| !one.is_control() || one.is_whitespace()))
+    };
+    tree.schema_value(index).is_none()
+        && !tree.holds_secret(index)
+        && undecoded(tree, data, index).is_some()
+        && !tree.content(index, data).is_some_and(is_text)
 }
 
 /// Calls `accept` for the texts of a single node, until it returns `true`. A secret has none.

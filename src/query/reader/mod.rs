@@ -32,7 +32,7 @@ pub use connection::Connection;
 pub use packets::PacketItem;
 pub(crate) use reading::Reading;
 #[doc(hidden)]
-pub use sieve::{Sieve, Surplus, WHOLE_MESSAGES, report_missed};
+pub use sieve::{Sieve, Surplus, WHOLE_MESSAGES, report_encrypted, report_missed};
 
 use self::reading::FileThreads;
 use crate::capture::file::MaxWindow;

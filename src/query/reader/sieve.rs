@@ -5,7 +5,7 @@
 
 use super::topic_ids::MissedTopics;
 use super::unmatched_values::UnmatchedValues;
-use crate::capture::{Message, duration};
+use crate::capture::{ClosedConnection, Message, duration};
 use crate::protocol::codec::dates::nanoseconds;
 use crate::protocol::layout::Catalogue;
 use crate::protocol::schema::Direction;
@@ -29,6 +29,16 @@ pub const WHOLE_MESSAGES: &str = "some messages name several topics or partition
 /// Makes a result incomplete, because a filter could not be applied to all of the input. A note has the reason.
 pub fn report_missed(budget: &Budget) {
     budget.report_limit("the filter may have missed messages", "see the note");
+}
+
+/// Makes a result incomplete if a filter by content could not read the Kafka messages of a connection.
+pub fn report_encrypted(connection: &ClosedConnection, budget: &Budget) {
+    if connection.hides_messages() && connection.is_kafka_port {
+        budget.report_limit(
+            "the filter was not applied to some connections with TLS",
+            "pass their secrets with --keylog",
+        );
+    }
 }
 
 /// What the matching messages have besides the topics and partitions that a filter asks for.

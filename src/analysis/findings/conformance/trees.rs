@@ -149,6 +149,13 @@ impl Conformance<'_> {
             self.add(place, invalid, severity, FaultDetail::Rule(&violation.rule.id), text);
         }
         self.hints = hints;
+        if let Some(found) = frame
+            && !(self.is_malformed && self.has_harm)
+            && has_malformed_records(catalogue, tree, found)
+        {
+            self.is_malformed = true;
+            self.has_harm = true;
+        }
     }
 
     /// Whether a request has `extra` bytes because Kafka reads its body differently than it was meant.
@@ -174,6 +181,18 @@ impl Conformance<'_> {
 /// Whether there is certainly nothing to say about a message.
 pub(super) fn is_plain(tree: &Tree) -> bool {
     tree.diagnostics.is_empty() && !tree.has_next_section()
+}
+
+/// Whether the records of a message are malformed, if its tree leaves them out and a rule has found a wrong encoding.
+fn has_malformed_records(catalogue: &Catalogue, tree: &Tree, found: &Identified<'_>) -> bool {
+    let mut is_malformed = false;
+    if !tree.limits().records && tree.violations().any(|(_, violation)| violation.rule.is_of_encoding) {
+        let limits = Limits { records: true, ..*tree.limits() };
+        each_section(catalogue, found.frame, &found.heading, limits, |section| {
+            is_malformed |= !section.is_sound()
+        });
+    }
+    is_malformed
 }
 
 fn is_in_batch(tree: &Tree, node: usize) -> bool {

@@ -492,8 +492,14 @@ impl Selected<'_, '_> {
         {
             self.state.of_interest.remove(&request);
         }
+        let filter = &self.state.filter;
+        let is_wanted = filter.wants_connection(connection);
+        // Only the messages that were read have numbers.
+        if connection.is_encrypted && is_wanted && filter.selects_by_content() && filter.numbers.is_empty() {
+            super::report_encrypted(connection, &self.state.context.budget);
+        }
         let Some(sink) = self.sink.session_sink() else { return };
-        if self.state.filter.wants_connection(connection) {
+        if is_wanted {
             sink.see_closed(connection);
         } else {
             sink.skip_closed(connection);
