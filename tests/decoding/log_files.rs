@@ -587,12 +587,17 @@ fn batches_are_found_by_their_records() {
     }
     // Records that are not shown count, too.
     let orders = "samples/orders-0/00000000000000000000.log";
+    let has_match = |arguments: &[&str]| {
+        let ran = kdissect(arguments, b"");
+        assert_eq!(ran.status, 0, "{}", ran.errors);
+        !ran.errors.contains("no record matches")
+    };
     for more in [&[][..], &["--max-elements", "1"], &["--records", "batches"]] {
         let found = |key: &str| {
             let expression = format!("record.key == '{key}'");
-            found(&[&["--where", &expression, orders], more].concat()).len()
+            has_match(&[&["--where", &expression, orders], more].concat())
         };
-        assert_eq!([found("customer-12"), found("customer-13")], [1, 0], "{more:?}");
+        assert!(found("customer-12") && !found("customer-13"), "{more:?}");
     }
     // Of a batch, only the records that match are shown.
     let offsets = |expression: &str| -> Vec<i64> {
@@ -616,9 +621,9 @@ fn batches_are_found_by_their_records() {
     for records in ["full", "batches"] {
         let found = |name: &str| {
             let expression = format!("record.value ~ '{name}'");
-            found(&["--records", records, "--where", &expression, metadata]).len()
+            has_match(&["--records", records, "--where", &expression, metadata])
         };
-        assert!(found("keystore.password") == 0 && found("retention.ms") > 0, "{records}");
+        assert!(!found("keystore.password") && found("retention.ms"), "{records}");
     }
     let text = kdissect(&["--view", "tree", "--where", "record.offset == 7", SEGMENT], b"").bytes;
     let text = String::from_utf8(text).unwrap();

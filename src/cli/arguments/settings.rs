@@ -263,8 +263,7 @@ fn selection(output: &OutputArgs) -> Option<Selection> {
 
 /// Limits for decoding: elements that are not shown need not be decoded.
 pub fn limits(output: &OutputArgs) -> Limits {
-    let is_whole = output.format.is_complete() || output.at.is_some();
-    let is_tree = !is_whole && output.view != ViewArg::Bytes;
+    let is_tree = output.view != ViewArg::Bytes;
     Limits {
         nodes: output.max_nodes,
         // Short arrays are decoded in full, so that the byte layout can color their fields.
@@ -273,7 +272,7 @@ pub fn limits(output: &OutputArgs) -> Limits {
             .filter(|_| is_tree)
             .map_or(usize::MAX, |elements| elements.max(WHOLE_ARRAY)),
         decompressed: budget::decompressed(),
-        records: output.records() == RecordsArg::Full || is_whole,
+        records: output.records() == RecordsArg::Full,
         rules: true,
         shows_secrets: output.show_secrets,
         ..Limits::default()

@@ -26,6 +26,33 @@ pub(super) fn check_view(args: &OutputArgs) -> Result<(), Error> {
     Ok(())
 }
 
+/// Refuses the options that shorten a tree if the output has all of a message. Whoever shares it would rely on them.
+pub(super) fn check_shortening(args: &OutputArgs, are_logs: bool) -> Result<(), Error> {
+    let option = match (args.records(), args.max_depth, args.max_elements) {
+        (RecordsArg::None | RecordsArg::Batches, ..) => "--records",
+        (_, Some(_), _) => "--max-depth",
+        (_, _, Some(_)) => "--max-elements",
+        (RecordsArg::Full, None, None) => return Ok(()),
+    };
+    if args.at.is_some() {
+        return Err(Error(format!("{option} cannot be used with --at, which shows a single field")));
+    }
+    // A log file is shown batch by batch, so some of them can be left out.
+    if args.view == ViewArg::Bytes && args.format.is_plain_text() && (!are_logs || args.max_depth.is_some()) {
+        let option = if are_logs { "--max-depth" } else { option };
+        return Err(Error(format!(
+            "{option} cannot shorten --view bytes, which shows all bytes; use --view tree"
+        )));
+    }
+    if args.format.is_complete() || args.format.is_binary() {
+        return Err(Error(format!(
+            "{option} cannot shorten this format, which has all bytes of each message; use text or Markdown, or \
+             remove the content of a capture with `kdissect scrub`"
+        )));
+    }
+    Ok(())
+}
+
 /// Checks that the format can show the log files.
 pub fn check_format_of_logs(args: &OutputArgs) -> Result<(), Error> {
     match args.format {

@@ -112,6 +112,7 @@ pub fn show(
     account: &RunAccount,
 ) -> Result<Outcome, Error> {
     conflicts::check_view(&args.output)?;
+    conflicts::check_shortening(&args.output, inputs.has_logs())?;
     if inputs.has_logs() {
         check_format_of_logs(&args.output)?;
         if args.output.format.is_picture() && inputs.names().count() > 1 {

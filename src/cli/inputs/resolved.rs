@@ -20,6 +20,7 @@ use kdissect::protocol::decode::frame::{MIN_RESPONSE_SIZE, bad_size, other_forma
 use kdissect::protocol::layout::Catalogue;
 use kdissect::query::Filter;
 use kdissect::query::frames::{FrameInput, Preview, begins_with_messages};
+use kdissect::support::escape;
 
 const NEITHER: &str = "not a packet capture (expected pcap or pcapng), and not frames";
 
@@ -69,6 +70,9 @@ impl Inputs {
             },
             Detection::SegmentsFirst | Detection::PacketsFirst => captures_or_others(files, args, account)?,
         };
+        if let Some(topic) = args.only_topic() {
+            refuse_relabeling(&found, topic)?;
+        }
         // Only a text gives several inputs, and a piece of a message in a log can look like anything.
         let is_whole = found.len() <= files.len().max(1);
         Inputs::accept(task, found, is_whole && !args.no_size && args.input != InputArg::Frames, account)
@@ -285,4 +289,19 @@ impl Inputs {
         }
         Ok(())
     }
+}
+
+/// Refuses `--topic` for the directories of several topics. It says what a log file is, and would give them all one name.
+fn refuse_relabeling(sources: &[Source], topic: &str) -> Result<(), Error> {
+    let mut topics = sources.iter().filter_map(|source| match source {
+        Source::Other(Input::Log(log)) => log.file.topic_of_directory(),
+        _ => None,
+    });
+    let Some(first) = topics.next() else { return Ok(()) };
+    let Some(second) = topics.find(|other| *other != first) else { return Ok(()) };
+    let [topic, first, second] = [topic, &first, &second].map(escape::quoted);
+    Err(Error(format!(
+        "--topic says which topic log files belong to, but these belong to {first} and {second}; pass only the \
+         directories of {topic}"
+    )))
 }

@@ -110,6 +110,11 @@ impl LogFile {
         LogFile { name, directory, topic, partition, ..LogFile::unnamed(kind) }
     }
 
+    /// The topic in the name of its directory, even if another one was specified.
+    pub fn topic_of_directory(&self) -> Option<String> {
+        partition_folder(self.directory.as_ref()?.file_name()?.to_str()?).map(|(topic, _)| topic)
+    }
+
     /// Data of a known kind that is not from a file.
     pub fn unnamed(kind: LogFileKind) -> LogFile {
         let name = String::new();

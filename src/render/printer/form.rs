@@ -137,7 +137,7 @@ impl Form {
         }
     }
 
-    /// Whether it has all records and elements of a message, whatever the options that shorten text say.
+    /// Whether it has all records and elements of a message, so that no option can shorten it.
     pub fn is_complete(self) -> bool {
         match self {
             Form::Json | Form::Html | Form::Nodes => true,
