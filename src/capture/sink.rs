@@ -122,6 +122,11 @@ pub trait SessionSink: Sink {
         false
     }
 
+    /// Called after each packet of a stream, and ten times a second while it has none.
+    fn tick(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+
     /// Whether no more messages are needed. A session only asks this, and ignores errors: the reader's filter, which
     /// stands before every other sink, keeps the first error and is done from then on.
     fn is_done(&self) -> bool {

@@ -6,7 +6,10 @@ use std::sync::mpsc;
 use std::thread;
 use std::time::Duration;
 
+use serde_json::json;
+
 use crate::common::capture_files::{Captured, Order, Pcap, pcap};
+use crate::common::conversation::Conversation;
 use crate::common::packets::{Layer, TcpSegment, link_type, wrap};
 use crate::common::program::kdissect;
 
@@ -58,6 +61,41 @@ fn messages_are_not_delayed_by_idle_connections() {
     assert!(next().contains("ApiVersions"));
     drop(input);
     assert!(run.wait().unwrap().success());
+}
+
+#[test]
+fn a_timeline_is_shown_while_its_pipe_is_open() {
+    for keeps_coming in [false, true] {
+        let mut talk = Conversation::default();
+        talk.exchange(
+            (40_000, "kiln"),
+            ("LeaveGroup", 1),
+            json!({"groupId": "billing", "memberId": "m"}),
+            json!({}),
+        );
+        let first = talk.file();
+        talk.send(40_000, b"");
+        let idle_packet = talk.file().split_off(first.len());
+
+        let mut follow = kdissect(["follow", "--group", "billing", "-"]);
+        let mut run = follow.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
+        let (sender, lines) = mpsc::channel();
+        let output = BufReader::new(run.stdout.take().unwrap());
+        thread::spawn(move || output.lines().try_for_each(|line| sender.send(line.unwrap())));
+        let mut input = run.stdin.take().unwrap();
+        input.write_all(&first).unwrap();
+        let step = Duration::from_millis(10);
+        let shown = (0..LONG.as_millis() / step.as_millis()).find_map(|_| {
+            if keeps_coming {
+                input.write_all(&idle_packet).unwrap();
+            }
+            lines.recv_timeout(step).ok()
+        });
+        assert!(shown.as_ref().is_some_and(|line| line.contains("left the group")), "{shown:?}");
+        drop(input);
+        assert!(run.wait().unwrap().success());
+        assert!(!lines.iter().any(|line| line.contains("left the group")));
+    }
 }
 
 #[cfg(unix)]

@@ -68,6 +68,11 @@ pub(in crate::analysis) trait EventReceiver {
         Ok(())
     }
 
+    /// See [`SessionSink::tick`].
+    fn tick(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+
     /// Whether the exchanges of a relay are to count once. Events can then wait for up to 30 s of the capture.
     fn needs_legs(&self) -> bool {
         false
@@ -202,6 +207,10 @@ impl<R: EventReceiver> SessionSink for EventSink<'_, R> {
 
     fn analyzes_skipped(&self) -> bool {
         self.receiver.deferred_filter().is_some()
+    }
+
+    fn tick(&mut self) -> io::Result<()> {
+        self.receiver.tick()
     }
 
     fn leg_use(&self) -> Option<LegUse> {

@@ -5,6 +5,7 @@
 
 mod answers;
 mod applications;
+mod deadlines;
 mod event;
 mod histories;
 mod names;
@@ -20,6 +21,7 @@ mod tests;
 use std::hash::Hash;
 use std::io;
 use std::net::IpAddr;
+use std::time::Instant;
 
 use super::Api;
 use super::applications::Ties;
@@ -265,6 +267,14 @@ impl<A: Audience> EventReceiver for Telling<'_, A> {
 
     fn flush(&mut self) -> io::Result<()> {
         self.audience.flush()
+    }
+
+    fn tick(&mut self) -> io::Result<()> {
+        let overdue = self.teller.narrator.take_overdue(Instant::now());
+        for event in &overdue {
+            self.audience.event(event, self.start)?;
+        }
+        if overdue.is_empty() { Ok(()) } else { self.audience.flush() }
     }
 
     /// Segments have the times of handshakes.

@@ -8,11 +8,15 @@
 //! | long waits | there has been none for a while |
 //! | requests without a response at the end | the end, for each broker |
 //! | failed attempts to connect | the broker is back |
+//!
+//! On a pipe, a fold also ends when it or a later line has waited long enough by the clock.
 
 use std::collections::BTreeMap;
+use std::time::Instant;
 
 use foldhash::HashMap;
 
+use super::deadlines::Deadlines;
 use super::event::{Event, Fold, Routine, Step};
 use super::outages::{FailedAttempt, MAX_PAUSE, Outage};
 use crate::analysis::events::Sent;
@@ -53,6 +57,7 @@ pub(super) struct Narrator {
     outages: Vec<Place>,
     /// The last event that is not routine, if no work has followed. It can be repeated.
     last: Option<Place>,
+    deadlines: Deadlines,
 }
 
 impl Narrator {
@@ -109,6 +114,16 @@ impl Narrator {
         self.take_first()
     }
 
+    /// Takes the events that have waited long enough by the clock, and all before them.
+    pub fn take_overdue(&mut self, now: Instant) -> Vec<Event> {
+        let Some(overdue) = self.deadlines.advance(now, self.count) else { return Vec::new() };
+        let is_due = |(place, line): (&Place, &Line)| {
+            place.1 <= if self.can_grow(*place, line) { overdue.growing } else { overdue.finished }
+        };
+        let later = self.lines.iter().rev().position(is_due).unwrap_or(self.lines.len());
+        (later..self.lines.len()).filter_map(|_| self.take_first()).collect()
+    }
+
     /// Takes the first event, whatever may follow.
     pub fn take_first(&mut self) -> Option<Event> {
         let (place, line) = self.lines.pop_first()?;
@@ -124,6 +139,20 @@ impl Narrator {
                 outage.event()
             }
         })
+    }
+
+    fn can_grow(&self, place: Place, line: &Line) -> bool {
+        match line {
+            Line::Single(_) => false,
+            Line::Folded(fold) => {
+                let open = if fold.routine.is_work() { &self.work } else { &self.background };
+                let key = (fold.event.api.clone(), fold.routine);
+                // Lookups and long waits are news, which their repetitions only add a count to.
+                !matches!(fold.routine, Routine::Lookup { .. } | Routine::Wait)
+                    && open.get(&fold.event.client).and_then(|folds| folds.get(&key)) == Some(&place)
+            }
+            Line::Outage(outage) => !outage.is_over(),
+        }
     }
 
     fn add_single(&mut self, event: Event) {
@@ -304,6 +333,24 @@ mod tests {
             found,
             ["a got NOT_COORDINATOR, 2 times", "b got NOT_COORDINATOR", "a got NOT_COORDINATOR"]
         );
+    }
+
+    #[test]
+    fn a_pipe_has_deadlines_by_the_clock() {
+        let start = Instant::now();
+        let overdue = |narrator: &mut Narrator, milliseconds| {
+            let events = narrator.take_overdue(start + std::time::Duration::from_millis(milliseconds));
+            Vec::from_iter(events.into_iter().map(|event| event.client))
+        };
+        let mut narrator = Narrator::default();
+        narrator.add(step("left", None, "left", 2));
+        assert!(overdue(&mut narrator, 0).is_empty());
+        narrator.add(step("late", None, "waited", 1));
+        narrator.add(step("beating", Some(Routine::Heartbeat), "", 3));
+        assert!(overdue(&mut narrator, 1000).is_empty());
+        assert_eq!(overdue(&mut narrator, 1900), ["late", "left"]);
+        assert!(overdue(&mut narrator, 5000).is_empty());
+        assert_eq!(overdue(&mut narrator, 11_000), ["beating"]);
     }
 
     #[test]

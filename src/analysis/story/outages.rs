@@ -96,6 +96,10 @@ impl Outage {
         }
     }
 
+    pub fn is_over(&self) -> bool {
+        self.recovered.is_some()
+    }
+
     pub fn event(self) -> Event {
         let client = match self.hosts.len() {
             1 => format!("a client at {}", self.first.host),

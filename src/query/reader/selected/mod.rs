@@ -293,8 +293,11 @@ impl Selected<'_, '_> {
         self.sink.session_sink().is_none_or(|sink| sink.needs_records()) || self.state.uses_records
     }
 
-    /// Flushes the sink if it has received anything since the last time.
+    /// Flushes the sink if it has received anything since the last time, and lets it pass on what has waited long enough.
     pub fn flush_news(&mut self) {
+        if let Some(sink) = self.sink.session_sink() {
+            self.state.keep(sink.tick());
+        }
         if std::mem::take(&mut self.state.has_news) {
             self.state.keep(self.sink.flush());
         }
