@@ -1,5 +1,6 @@
 //! The four laws of default settings, with seeded inputs and over all commands that can break them.
 
+mod left_out;
 mod nothing_extra;
 mod nothing_ignored;
 mod nothing_lost;
