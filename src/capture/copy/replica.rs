@@ -43,6 +43,8 @@ pub struct Replica<W: Write> {
     plan: Option<CopyPlan>,
     /// The time after which nothing is copied.
     end: Option<Time>,
+    /// The endpoints of the connection that was closed last, if the copy has its data and not its end.
+    unended: Option<Key>,
 }
 
 /// An open connection of the capture.
@@ -138,7 +140,7 @@ impl<W: Write> Replica<W> {
         }
         let end = plan.as_ref().and_then(CopyPlan::end);
         let (ids, originals, current, waiting) = Default::default();
-        Replica { packets, ids, originals, current, waiting, plan, end }
+        Replica { packets, ids, originals, current, waiting, plan, end, unended: None }
     }
 
     /// Sees the next segment of the capture.
@@ -159,7 +161,8 @@ impl<W: Write> Replica<W> {
             return;
         }
         let id = ConnectionId(number);
-        self.ids.insert(Key::between(&opening.from, &opening.to), id);
+        let key = Key::between(&opening.from, &opening.to);
+        self.ids.insert(key, id);
         self.originals.insert(
             id,
             Original {
@@ -177,6 +180,13 @@ impl<W: Write> Replica<W> {
         self.packets.open(id, &Opening { from, to, client_is_known: false, ..*opening });
         if self.current.is_none_or(|first| !first.has_invented_acks) {
             self.packets.use_real_acks(id);
+        }
+        // Without a handshake or an end between them, a reader ignores one segment in each direction before it believes
+        // that the ports were reused. That must not be a message.
+        if self.unended.take() == Some(key) && !opening.client_is_known {
+            Flow::BOTH
+                .into_iter()
+                .for_each(|flow| self.packets.data(id, flow, &[0; 2], opening.packet, true));
         }
     }
 
@@ -346,6 +356,8 @@ impl<W: Write> Replica<W> {
                 PacketRef { time: connection.ended_at().or(connection.first.time), ..connection.first };
             let first = FinOrRst { flow: flow(end.by), flag: end.flag, packet };
             self.packets.write_end(id, first, &original.tcp.ends);
+        } else if self.packets.has_data(id) {
+            self.unended = Some(key);
         }
         self.packets.forget(id);
     }

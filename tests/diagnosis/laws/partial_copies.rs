@@ -13,7 +13,7 @@ use super::recording::{Packet, Recording, SECOND, file, input, reader};
 use super::scrubbing::copy;
 use super::vantage::Vantage::Drops;
 use super::{Verdicts, added};
-use crate::common::conversation::{Conversation, produce, produced};
+use crate::common::conversation::{Conversation, file_of, produce, produced};
 use crate::common::program::{Run, kdissect};
 use crate::common::{samples, seed};
 
@@ -57,6 +57,33 @@ fn a_connection_whose_responses_are_omitted_has_not_failed() {
     let recording = Recording::selected("connecting/sasl_missing.librdkafka").next().unwrap();
     let copied = copy(&[CUT, &["--api", "Metadata"]].concat(), &recording, &recording.packets).bytes;
     assert!(!copied.is_empty() && !has(&check(&[&copied]), "reconnect-loop"));
+}
+
+#[test]
+fn ports_that_are_reused_without_a_handshake_lose_no_message() {
+    let mut packets = Vec::new();
+    for (start, shift) in [(0, 0), (900_000, 0x60)] {
+        let mut talk = Conversation::default();
+        talk.now = start;
+        talk.connect(40_000);
+        for id in 0..4 {
+            talk.send(40_000, &produce(id, -1, &["v"]));
+            talk.answer(40_000, &produced(id, &[0]));
+        }
+        for mut packet in talk.packets.drain(3..) {
+            // The first bytes of the sequence and acknowledgment numbers.
+            [24, 28].into_iter().for_each(|at| packet.data[at] += shift);
+            packets.push(packet);
+        }
+    }
+    let folder = tempfile::tempdir().unwrap();
+    fs::write(folder.path().join("in"), file_of(&packets)).unwrap();
+    let sizes =
+        |capture: &[u8]| kdissect(["list", "--fields", "connection,size", "-"]).run_with(capture).ok();
+    for command in [CUT, SCRUB] {
+        let copied = kdissect(command).arg("in").current_dir(&folder).run().bytes;
+        assert_eq!(sizes(&copied), sizes(&file_of(&packets)), "{command:?}");
+    }
 }
 
 #[test]
