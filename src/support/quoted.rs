@@ -46,7 +46,7 @@ pub(crate) fn shown_len(bytes: &[u8], full: bool) -> usize {
 }
 
 /// Returns the largest index up to `most` that does not split a UTF-8 character.
-fn char_boundary(bytes: &[u8], most: usize) -> usize {
+pub(crate) fn char_boundary(bytes: &[u8], most: usize) -> usize {
     let is_boundary = |at: &usize| bytes.get(*at).is_none_or(|byte| byte & 0xc0 != 0x80);
     (most.saturating_sub(3)..=most).rev().find(is_boundary).unwrap_or(most)
 }

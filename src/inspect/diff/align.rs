@@ -2,8 +2,10 @@
 
 use std::collections::{HashMap, VecDeque};
 use std::hash::Hash;
+use std::ops::Range;
 
-use similar::{Algorithm, DiffTag};
+/// How often a gap between pairs is searched again. Each round takes linear time, and real lists need two or three.
+const ROUNDS: u8 = 16;
 
 /// A position in one or both lists.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -22,6 +24,80 @@ pub fn by_key<K: Eq + Hash>(a: &[K], b: &[K]) -> Vec<Aligned> {
     interleaved(a.len(), b.len(), &pairs(a, b))
 }
 
+/// Pairs equal keys without changing the order of either list.
+pub fn in_order<K: Eq + Hash>(a: &[K], b: &[K]) -> Vec<Aligned> {
+    let mut all = Vec::new();
+    let mut next = (0, 0);
+    for (x, y) in common(a, b).into_iter().chain([(a.len(), b.len())]) {
+        all.extend((next.0..x).map(Aligned::OnlyA));
+        all.extend((next.1..y).map(Aligned::OnlyB));
+        all.push(Aligned::Both(x, y));
+        next = (x + 1, y + 1);
+    }
+    all.pop();
+    all
+}
+
+/// The positions of a long common subsequence, by patience sorting: keys that occur once in each list are anchors, and the
+/// gaps between them are searched in the same way. The algorithms for the longest one are quadratic in the differences.
+pub(super) fn common<K: Eq + Hash>(a: &[K], b: &[K]) -> Vec<(usize, usize)> {
+    let mut found = Vec::new();
+    let mut gaps = vec![(0..a.len(), 0..b.len(), ROUNDS)];
+    while let Some((mut x, mut y, rounds)) = gaps.pop() {
+        while !x.is_empty() && !y.is_empty() && a[x.start] == b[y.start] {
+            found.extend(x.next().zip(y.next()));
+        }
+        while !x.is_empty() && !y.is_empty() && a[x.end - 1] == b[y.end - 1] {
+            found.extend(x.next_back().zip(y.next_back()));
+        }
+        if x.is_empty() || y.is_empty() || rounds == 0 {
+            continue;
+        }
+        let anchors = anchors(&a[x.clone()], &b[y.clone()]);
+        if anchors.is_empty() {
+            continue;
+        }
+        let mut next = (x.start, y.start);
+        let mut search = |x: Range<usize>, y: Range<usize>| gaps.push((x, y, rounds - 1));
+        for (in_a, in_b) in anchors.into_iter().map(|(in_a, in_b)| (x.start + in_a, y.start + in_b)) {
+            search(next.0..in_a, next.1..in_b);
+            found.push((in_a, in_b));
+            next = (in_a + 1, in_b + 1);
+        }
+        search(next.0..x.end, next.1..y.end);
+    }
+    found.sort_unstable();
+    found
+}
+
+/// Pairs in ascending order, of the keys that are unique if there are any.
+fn anchors<K: Eq + Hash>(a: &[K], b: &[K]) -> Vec<(usize, usize)> {
+    let mut counts: HashMap<&K, usize> = HashMap::new();
+    a.iter().chain(b).for_each(|key| *counts.entry(key).or_default() += 1);
+    let all = pairs(a, b);
+    let unique = Vec::from_iter(all.iter().copied().filter(|(x, _)| counts[&a[*x]] == 2));
+    longest_ascending(if unique.is_empty() { &all } else { &unique })
+}
+
+/// The largest selection of pairs whose second positions ascend too.
+pub(super) fn longest_ascending(pairs: &[(usize, usize)]) -> Vec<(usize, usize)> {
+    // For each length, the pair that ends a chain of that length with the lowest position.
+    let mut ends: Vec<usize> = Vec::new();
+    let mut predecessors = Vec::new();
+    for (index, (_, position)) in pairs.iter().enumerate() {
+        let length = ends.partition_point(|end| pairs[*end].1 < *position);
+        predecessors.push(ends[..length].last().copied());
+        match ends.get_mut(length) {
+            Some(end) => *end = index,
+            None => ends.push(index),
+        }
+    }
+    let chain = std::iter::successors(ends.last().copied(), |index| predecessors[*index]);
+    let mut chain = Vec::from_iter(chain.map(|index| pairs[index]));
+    chain.reverse();
+    chain
+}
+
 /// The pairs of two lists so far. Each step pairs some of the elements that the earlier ones have left.
 pub struct Pairing {
     /// The partner of each element of the first list.
@@ -32,7 +108,7 @@ pub struct Pairing {
 
 impl Pairing {
     /// Pairs equal elements, with as few moves as possible.
-    pub fn of_equal<K: Eq + Hash + Ord>(a: &[K], b: &[K]) -> Pairing {
+    pub fn of_equal<K: Eq + Hash>(a: &[K], b: &[K]) -> Pairing {
         let mut pairing = Pairing { partners: vec![None; a.len()], is_taken: vec![false; b.len()] };
         let in_place = Vec::from_iter((0..a.len().min(b.len())).filter(|index| a[*index] == b[*index]));
         // If an element is changed to the value of its neighbor, nothing has been inserted or removed.
@@ -40,12 +116,7 @@ impl Pairing {
             in_place.into_iter().for_each(|index| pairing.add(index, index));
             return pairing;
         }
-        // The time of this algorithm is almost linear, regardless of how much the lists have in common.
-        for change in similar::capture_diff_slices(Algorithm::Histogram, a, b) {
-            if change.tag() == DiffTag::Equal {
-                change.old_range().zip(change.new_range()).for_each(|(a, b)| pairing.add(a, b));
-            }
-        }
+        common(a, b).into_iter().for_each(|(a, b)| pairing.add(a, b));
         pairing.add_by_key(a, b);
         pairing
     }
@@ -102,7 +173,7 @@ impl Aligned {
 }
 
 /// Returns the indices of equal keys, ordered by the index in `a`.
-fn pairs<K: Eq + Hash>(a: &[K], b: &[K]) -> Vec<(usize, usize)> {
+pub(super) fn pairs<K: Eq + Hash>(a: &[K], b: &[K]) -> Vec<(usize, usize)> {
     let mut places: HashMap<&K, VecDeque<usize>> = HashMap::new();
     for (place, key) in b.iter().enumerate() {
         places.entry(key).or_default().push_back(place);
@@ -113,7 +184,7 @@ fn pairs<K: Eq + Hash>(a: &[K], b: &[K]) -> Vec<(usize, usize)> {
 
 /// Returns all elements in the order of `a`. Elements that are only in `b` come before their successor in
 /// `b`.
-fn interleaved(a_len: usize, b_len: usize, pairs: &[(usize, usize)]) -> Vec<Aligned> {
+pub(super) fn interleaved(a_len: usize, b_len: usize, pairs: &[(usize, usize)]) -> Vec<Aligned> {
     let mut paired = vec![false; b_len];
     for (_, b) in pairs {
         paired[*b] = true;
@@ -140,7 +211,7 @@ fn interleaved(a_len: usize, b_len: usize, pairs: &[(usize, usize)]) -> Vec<Alig
 mod tests {
     use super::*;
 
-    fn by_order<K: Eq + Hash + Ord>(a: &[K], b: &[K]) -> Vec<Aligned> {
+    fn by_order<K: Eq + Hash>(a: &[K], b: &[K]) -> Vec<Aligned> {
         let mut pairing = Pairing::of_equal(a, b);
         pairing.add_by_place(|_, _| true);
         pairing.aligned()
@@ -209,5 +280,7 @@ mod tests {
         let paired = |aligned: &&Aligned| matches!(aligned, Aligned::Both(..));
         assert_eq!(by_order(&a, &backwards).iter().filter(paired).count(), a.len());
         assert_eq!(by_key(&a, &backwards).iter().filter(paired).count(), a.len());
+        let every_second = Vec::from_iter((0..MANY).step_by(2));
+        assert_eq!(in_order(&a, &every_second).iter().filter(paired).count(), every_second.len());
     }
 }

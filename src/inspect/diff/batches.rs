@@ -10,6 +10,7 @@ use super::half::Half;
 use super::lists::place;
 use super::records::{Record, record_parts};
 use super::{Change, Difference, EqualRecords, Note};
+use crate::protocol::codec::record_batch::TIMESTAMP_TYPE_MASK;
 use crate::protocol::layout::{Kind, builtin};
 
 /// The fields of a batch that do not depend on which records it has.
@@ -37,7 +38,7 @@ impl Comparer<'_> {
         }
         let is_repacked = self.found.differences[before..].iter().any(|found| self.is_of_packing(found));
         if is_repacked && is_decoded && self.are_equal(&records) {
-            let [path, labeled_path] = self.paths();
+            let (path, labeled_path) = self.paths();
             self.found.equal_records.push(EqualRecords { path, labeled_path, count: records[0].len() });
         }
     }
@@ -116,7 +117,7 @@ impl Comparer<'_> {
             });
         }
         self.in_field("Record", |this| {
-            this.order(aligned, sets);
+            this.order(aligned, &nodes(a), sets);
             for aligned in aligned {
                 this.in_element(&place(*aligned), None, |this| match *aligned {
                     Aligned::Both(x, y) => this.records(a[x], b[y]),
@@ -128,14 +129,24 @@ impl Comparer<'_> {
     }
 
     /// Compares what a consumer gets of two records.
-    fn records(&mut self, a: Record, b: Record) {
+    pub fn records(&mut self, a: Record, b: Record) {
+        self.found.partners.push((a.node, b.node));
         if self.skips(Change::Value(a.node, b.node)) {
             return;
         }
-        if let (Some((x, a_time)), Some((y, b_time))) = (self.a.timestamp(a), self.b.timestamp(b)) {
+        if let (Some((x, a_time)), Some((y, b_time))) =
+            (self.a.delivered_timestamp(a), self.b.delivered_timestamp(b))
+        {
+            // A timestamp is the sum of two fields, and either name ignores it.
+            let bases = [(&self.a, a), (&self.b, b)]
+                .map(|(half, record)| half.builtin_child(record.batch?, builtin::BASE_TIMESTAMP));
+            let mut is_skipped = false;
+            if let [Some(x), Some(y)] = bases {
+                self.in_field("baseTimestamp", |this| is_skipped = this.skips(Change::Value(x, y)));
+            }
             let name = &self.a.side.tree.field_of(self.a.node(x)).name;
             self.in_field(name, |this| {
-                if !this.skips(Change::Value(x, y)) && a_time != b_time {
+                if !is_skipped && !this.skips(Change::Value(x, y)) && a_time != b_time {
                     this.differ(Change::Value(x, y), Some(Note::Timestamps(a_time, b_time)));
                 }
             });
@@ -166,6 +177,17 @@ impl Comparer<'_> {
 impl<'s> Half<'s> {
     fn batches(&self, set: usize) -> Vec<usize> {
         self.side.tree.children(set).filter(|child| self.node(*child).kind() == Kind::Batch).collect()
+    }
+
+    /// The timestamp that a consumer gets, with its node. With log append time, that is the one of the batch.
+    fn delivered_timestamp(&self, record: Record) -> Option<(usize, i64)> {
+        let of_batch = |batch: usize| {
+            let attributes = self.number(batch, builtin::ATTRIBUTES)?;
+            let node = self.builtin_child(batch, builtin::MAX_TIMESTAMP)?;
+            (attributes & i64::from(TIMESTAMP_TYPE_MASK) != 0)
+                .then(|| (node, self.node(node).int(self.side.data)))
+        };
+        record.batch.and_then(of_batch).or_else(|| self.timestamp(record))
     }
 
     fn batch_fields(&self, batch: usize, with_first_record: bool) -> Vec<Field<'s>> {

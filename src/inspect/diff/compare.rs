@@ -3,13 +3,18 @@
 use super::content::{content, plain};
 use super::damage::Mistakes;
 use super::encoding::{self, Encoding, EncodingDifference, Which};
+use super::fetched::producing_side;
 use super::fields::{elements, fields, is_compressed, length_child, wrong_length};
 use super::half::Half;
 use super::ignored::Ignored;
+use super::per_run::{PER_RUN, has_per_run_value};
 use super::records::schema_value;
-use super::{Change, Comparison, Consequence, Difference, NotComparable, Note, Side};
+use super::{Change, Comparison, Consequence, Difference, LabeledPath, NotComparable, Note, Side};
 use crate::protocol::layout::{Kind, builtin};
 use crate::protocol::tree::FieldPath;
+
+/// A difference with its paths takes about as much memory as this number of nodes.
+const NODES_PER_DIFFERENCE: usize = 12;
 
 /// How two messages are compared.
 #[derive(Clone, Copy)]
@@ -55,24 +60,38 @@ pub fn compare_with(a: Side<'_>, b: Side<'_>, rules: Rules<'_>) -> Result<Compar
     let is_token =
         |side: Side<'_>| side.tree.nodes.first().is_some_and(|root| root.is_builtin(builtin::SASL_TOKEN));
     let are_tokens = is_token(a) && is_token(b);
-    if !(are_payloads || are_tokens) {
+    let producing = producing_side([a, b]);
+    if !(are_payloads || are_tokens || producing.is_some()) {
         check_api(a, b)?;
     }
-    if let Some(side) = [a, b].iter().find(|side| side.tree.folded_fields().is_some()) {
+    if let Some(side) =
+        [a, b].iter().find(|side| side.tree.folded_fields().is_some() || side.tree.has_next_section())
+    {
         return Err(NotComparable::TooLarge(side.tree.limits.nodes));
     }
+    let names = rules.ignored.iter().filter(|text| *text != PER_RUN);
+    let room = a.tree.limits.nodes / NODES_PER_DIFFERENCE;
     let mut comparer = Comparer {
         a: Half::new(a, b, rules.mistakes[0]),
         b: Half::new(b, a, rules.mistakes[1]),
-        ignored: rules.ignored.iter().map(|text| Ignored::new(text, [a.tree, b.tree])).collect(),
+        ignored: names.map(|text| Ignored::new(text, [a.tree, b.tree])).collect(),
+        ignores_per_run: rules.ignored.iter().any(|text| text == PER_RUN),
+        room,
         is_malformed: !a.tree.is_sound() || !b.tree.is_sound(),
         rules,
         path: FieldPath::new(),
         labeled_path: FieldPath::new(),
+        name_starts: Vec::new(),
         explained: 0,
         found: Comparison::default(),
     };
-    comparer.messages();
+    match producing {
+        Some(side) => comparer.fetched_records(side),
+        None => comparer.messages(),
+    }
+    if !comparer.has_room() {
+        return Err(NotComparable::TooDifferent(room));
+    }
     let Comparer { ignored, mut found, .. } = comparer;
     let unmatched = ignored.iter().filter(|ignored| !ignored.has_matched);
     found.unmatched = unmatched.map(|ignored| ignored.text.to_owned()).collect();
@@ -102,10 +121,14 @@ pub(super) struct Comparer<'c> {
     pub b: Half<'c>,
     pub rules: Rules<'c>,
     ignored: Vec<Ignored<'c>>,
+    ignores_per_run: bool,
+    /// The most differences and consequences that fit into memory.
+    room: usize,
     /// Whether one of the messages is.
     pub is_malformed: bool,
     path: FieldPath,
     labeled_path: FieldPath,
+    name_starts: Vec<u32>,
     /// The number of reasons for different bytes that have been found, including those that are not reported.
     explained: usize,
     pub found: Comparison,
@@ -132,7 +155,9 @@ impl Comparer<'_> {
         let (here, labeled_here) = (self.path.len(), self.labeled_path.len());
         self.path.name(name);
         self.labeled_path.name(name);
+        self.name_starts.push(labeled_here as u32);
         compare(self);
+        self.name_starts.pop();
         self.path.back_to(here);
         self.labeled_path.back_to(labeled_here);
     }
@@ -197,7 +222,7 @@ impl Comparer<'_> {
         {
             Ok(place) => self.found.encodings[place].count += 1,
             Err(place) => {
-                let [path, labeled_path] = self.paths();
+                let (path, labeled_path) = self.paths();
                 let first = EncodingDifference { encoding, which, count: 1, path, labeled_path, nodes };
                 self.found.encodings.insert(place, first);
             }
@@ -247,6 +272,7 @@ impl Comparer<'_> {
         }
         if a.map(|a| self.a.bytes(a)) != b.map(|b| self.b.bytes(b)) {
             self.explained += 1;
+            self.found.skipped.push(change);
         }
         self.found.ignored += usize::from(is_ignored);
         true
@@ -364,8 +390,12 @@ impl Comparer<'_> {
     }
 
     /// The path of the current field, and that with labels.
-    pub fn paths(&self) -> [String; 2] {
-        [&self.path, &self.labeled_path].map(|path| path.as_str().to_owned())
+    pub fn paths(&self) -> (String, LabeledPath) {
+        (self.path.as_str().to_owned(), LabeledPath::new(&self.labeled_path, &self.name_starts))
+    }
+
+    fn has_room(&self) -> bool {
+        self.found.differences.len() + self.found.consequences.len() <= self.room
     }
 
     pub fn differ_in_bytes(&mut self, a: usize, b: usize) {
@@ -380,13 +410,22 @@ impl Comparer<'_> {
             return self.leave_out();
         }
         self.explained += 1;
-        let [path, labeled_path] = self.paths();
-        self.found.differences.push(Difference { path, labeled_path, change, note });
+        let is_per_run = matches!(change, Change::Value(a, b)
+            if has_per_run_value(self.a.side, a) && has_per_run_value(self.b.side, b));
+        if is_per_run && self.ignores_per_run {
+            self.found.ignored += 1;
+            self.found.skipped.push(change);
+        } else if self.has_room() {
+            // Fetched records are those of the same run.
+            let is_per_run = is_per_run && !self.found.is_of_fetched_records;
+            let (path, labeled_path) = self.paths();
+            self.found.differences.push(Difference { path, labeled_path, change, note, is_per_run });
+        }
     }
 
     /// Adds a consequence.
     pub fn follows(&mut self, change: Change) {
-        if !self.is_misread(change) {
+        if !self.is_misread(change) && self.has_room() {
             self.found.consequences.push(Consequence { path: self.path.as_str().to_owned(), change });
         }
     }

@@ -2,8 +2,8 @@
 
 use std::cmp::Ordering;
 
-use super::Side;
 use super::fields::length_child;
+use super::{LabeledPath, Side};
 use crate::protocol::layout::{Flags, Kind, builtin};
 
 /// One of the two messages.
@@ -42,7 +42,7 @@ pub struct EncodingDifference {
     /// The path of the first field.
     pub path: String,
     /// That path with labels in place of indices.
-    pub labeled_path: String,
+    pub labeled_path: LabeledPath,
     /// Its nodes in the two messages.
     pub nodes: [Option<usize>; 2],
 }

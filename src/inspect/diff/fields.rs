@@ -1,6 +1,6 @@
 //! The fields of a structure, independent of their encoding.
 
-use std::fmt;
+use std::borrow::Cow;
 
 use crate::protocol::layout::{Flags, Kind, LayoutId, Node, builtin};
 use crate::protocol::tree::{Data, DiagnosticKind, Tree};
@@ -14,11 +14,11 @@ pub enum Name<'t> {
     Tag(u32),
 }
 
-impl fmt::Display for Name<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+impl<'t> Name<'t> {
+    pub fn text(self) -> Cow<'t, str> {
         match self {
-            Name::Known(name) => f.write_str(name),
-            Name::Tag(tag) => write!(f, "tag {tag}"),
+            Name::Known(name) => name.into(),
+            Name::Tag(tag) => format!("tag {tag}").into(),
         }
     }
 }

@@ -14,6 +14,12 @@ use crate::protocol::tree::Tree;
 impl Comparer<'_> {
     /// Compares fields by name. Those that repeat, as batches and fields of Protocol Buffers do, are a list.
     pub fn fields(&mut self, a_fields: &[Field<'_>], b_fields: &[Field<'_>], parents: [usize; 2]) {
+        if have_same_names(a_fields, b_fields) {
+            for (a, b) in a_fields.iter().zip(b_fields) {
+                self.in_field(&a.name.text(), |this| this.field(Change::Value(a.node, b.node), parents));
+            }
+            return;
+        }
         let (a_names, a_nodes) = by_name(a_fields);
         let (b_names, b_nodes) = by_name(b_fields);
         for aligned in by_key(&a_names, &b_names) {
@@ -22,7 +28,7 @@ impl Comparer<'_> {
                 Aligned::OnlyA(a) => (a_names[a], &a_nodes[a], &[]),
                 Aligned::OnlyB(b) => (b_names[b], &[], &b_nodes[b]),
             };
-            self.in_field(&name.to_string(), |this| match (a, b) {
+            self.in_field(&name.text(), |this| match (a, b) {
                 ([a], [b]) => this.field(Change::Value(*a, *b), parents),
                 ([a], []) => this.field(Change::OnlyA(*a), parents),
                 ([], [b]) => this.field(Change::OnlyB(*b), parents),
@@ -33,11 +39,17 @@ impl Comparer<'_> {
 
     /// Compares the elements of two lists.
     pub fn list(&mut self, a: &[usize], b: &[usize], parents: [usize; 2]) {
+        if a.is_empty() && b.is_empty() {
+            return;
+        }
         let aligned = self.align(a, b);
-        self.order(&aligned, parents);
+        self.order(&aligned, a, parents);
         for aligned in aligned {
             let change = match aligned {
-                Aligned::Both(x, y) => Change::Value(a[x], b[y]),
+                Aligned::Both(x, y) => {
+                    self.found.partners.push((a[x], b[y]));
+                    Change::Value(a[x], b[y])
+                }
                 Aligned::OnlyA(x) => Change::OnlyA(a[x]),
                 Aligned::OnlyB(y) => Change::OnlyB(b[y]),
             };
@@ -46,12 +58,12 @@ impl Comparer<'_> {
         }
     }
 
-    /// Adds a difference if elements have moved.
-    pub fn order(&mut self, aligned: &[Aligned], [a, b]: [usize; 2]) {
+    /// Adds a difference if elements have moved. `elements` are those of the first message.
+    pub fn order(&mut self, aligned: &[Aligned], elements: &[usize], [a, b]: [usize; 2]) {
         let pairs = Vec::from_iter(aligned.iter().filter_map(Aligned::pair));
         if let Some(moved) = pairs.windows(2).find(|pairs| pairs[0].1 > pairs[1].1) {
             let (from, to) = if moved[0].0 == moved[0].1 { moved[1] } else { moved[0] };
-            self.differ(Change::Order(a, b), Some(Note::Moved(from, to)));
+            self.differ(Change::Order(a, b), Some(Note::Moved { from, to, node: elements[from] }));
         }
     }
 
@@ -98,6 +110,15 @@ pub fn place(aligned: Aligned) -> String {
         Aligned::Both(a, b) if a != b => format!("{a}/{b}"),
         Aligned::Both(index, _) | Aligned::OnlyA(index) | Aligned::OnlyB(index) => index.to_string(),
     }
+}
+
+/// Whether two short lists have the same fields, each once. Nearly all do, and need no tables.
+fn have_same_names(a: &[Field<'_>], b: &[Field<'_>]) -> bool {
+    const SHORT: usize = 24;
+    let is_first = |place: usize| a[..place].iter().all(|earlier| earlier.name != a[place].name);
+    a.len() == b.len()
+        && a.len() <= SHORT
+        && (0..a.len()).all(|place| a[place].name == b[place].name && is_first(place))
 }
 
 fn are_distinct(keys: &[Key<'_>]) -> bool {

@@ -10,6 +10,9 @@
 //! | `compare` | Which fields of two structures differ? |
 //! | `lists`, `align` | Which elements correspond, and have they moved? |
 //! | `batches`, `records` | Are these the same records in other batches? |
+//! | `fetched` | Does a Fetch response have the records of a Produce request? |
+//! | `per_run` | Does a value differ between any two runs? |
+//! | `conversations`, `turn` | Which messages of two conversations correspond? |
 //! | `derived` | Does a value only follow from others? |
 //! | `damage` | Was a field misread because of a mistake before it? |
 //! | `fields`, `content`, `shared` | What are the fields and values of one message, apart from their encoding? |
@@ -18,24 +21,33 @@ mod align;
 mod batches;
 mod compare;
 mod content;
+mod conversations;
 mod damage;
 mod derived;
 mod encoding;
+mod fetched;
 mod fields;
 mod half;
 mod ignored;
 mod lists;
+mod path;
+mod per_run;
 mod records;
 mod shared;
+mod turn;
 
 use thiserror::Error;
 
-pub use align::{Aligned, by_key};
+pub use align::{Aligned, in_order};
 pub use compare::{Rules, compare, compare_labeled, compare_with};
 pub use content::content;
+pub use conversations::{Move, Partners, pair_conversations};
 pub use damage::Mistakes;
 pub use encoding::{Encoding, EncodingDifference, Which};
 pub use fields::{length_child, wrong_length};
+pub use path::{LabeledPath, PathStep};
+pub use per_run::PER_RUN;
+pub use turn::Turn;
 
 use crate::protocol::decode::Heading;
 use crate::protocol::schema::Direction;
@@ -76,6 +88,12 @@ pub struct Comparison {
     pub unmatched: Vec<String>,
     /// Whether an input has bytes that belong to no frame, and were not compared. Whoever has read it sets this.
     pub has_stray_bytes: bool,
+    /// Whether only the records of a Produce request were compared, with those of a Fetch response.
+    pub is_of_fetched_records: bool,
+    /// The elements of lists that correspond to each other.
+    pub partners: Vec<(usize, usize)>,
+    /// The fields that were skipped although their bytes differ.
+    pub skipped: Vec<Change>,
 }
 
 /// One difference.
@@ -84,11 +102,13 @@ pub struct Difference {
     /// The path of the field. The index of an element is the one in both arrays, or `0/2` if the two differ.
     pub path: String,
     /// The path with labels in place of the indices of those elements that have one.
-    pub labeled_path: String,
+    pub labeled_path: LabeledPath,
     /// The kind of difference.
     pub change: Change,
     /// Additional information.
     pub note: Option<Note>,
+    /// Whether any two runs have it, like another timestamp or producer id.
+    pub is_per_run: bool,
 }
 
 /// A value that is right in both messages, and follows from others that differ.
@@ -106,7 +126,7 @@ pub struct EqualRecords {
     /// Its path.
     pub path: String,
     /// That path with labels in place of indices.
-    pub labeled_path: String,
+    pub labeled_path: LabeledPath,
     /// The number of records in each message.
     pub count: usize,
 }
@@ -147,8 +167,15 @@ pub enum Note {
     TagLeftOut,
     /// The position of the first differing byte in strings or bytes. This may be the end of the shorter one.
     FirstByte(usize),
-    /// The positions of the first element that has moved.
-    Moved(usize, usize),
+    /// The first element that has moved.
+    Moved {
+        /// Its position in the first message.
+        from: usize,
+        /// Its position in the second message.
+        to: usize,
+        /// Its node in the first message.
+        node: usize,
+    },
     /// The records are divided into batches in another way, or these have another format. The numbers of batches.
     Batches(usize, usize),
     /// The timestamps of two records whose deltas have different bases.
@@ -181,6 +208,12 @@ pub enum NotComparable {
     #[error("a message is too large to compare: it has more than {0} nodes")]
     TooLarge(
         /// The maximum number of nodes.
+        usize,
+    ),
+    /// The messages have more differences than fit into memory.
+    #[error("the messages are too large to compare: they have more than {0} differences")]
+    TooDifferent(
+        /// The maximum number of differences and consequences.
         usize,
     ),
 }
