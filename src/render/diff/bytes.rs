@@ -120,8 +120,8 @@ impl<'v> Messages<'v> {
     }
 }
 
-/// Appends `    a 0071  08|70 61 69 64` for each message. The bytes that the other one lacks there are colored.
-pub(super) fn write_excerpts(text: &mut Text, excerpts: &[Option<Excerpt>; 2], theme: &Theme) {
+/// Appends `a 0071  08|70 61 69 64` for each message. The bytes that the other one lacks there are colored.
+pub(super) fn write_excerpts(text: &mut Text, excerpts: &[Option<Excerpt>; 2], indent: &str, theme: &Theme) {
     let width = excerpts.iter().flatten().map(|excerpt| excerpt.offset.len()).max().unwrap_or(0);
     for (side, letter, role) in [(0, 'a', Role::Removed), (1, 'b', Role::Added)] {
         let Some(excerpt) = &excerpts[side] else { continue };
@@ -135,7 +135,7 @@ pub(super) fn write_excerpts(text: &mut Text, excerpts: &[Option<Excerpt>; 2], t
                 theme.paint(text, role, &format!("{byte:02x}"));
             }
         };
-        text.extend_from_slice(format!("    {letter} ").as_bytes());
+        text.extend_from_slice(format!("{indent}{letter} ").as_bytes());
         theme.paint(text, Role::Location, &format!("{:>width$}", excerpt.offset));
         text.extend_from_slice(if excerpt.omits_start { "  … " } else { "  " }.as_bytes());
         hex(text, &excerpt.prefix, other.map_or(&[], |other| &other.prefix));
@@ -162,7 +162,7 @@ fn extent(view: View<'_>, index: usize) -> Extent {
     Extent { start: node.start() as usize, content: content_start..node.stop() as usize }
 }
 
-fn first_difference(a: &[u8], b: &[u8]) -> Option<usize> {
+pub(super) fn first_difference(a: &[u8], b: &[u8]) -> Option<usize> {
     let equal = a.iter().zip(b).take_while(|(a, b)| a == b).count();
     (equal < a.len().max(b.len())).then_some(equal)
 }

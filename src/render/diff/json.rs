@@ -172,6 +172,18 @@ pub fn write_unpaired(out: &mut dyn Write, which: Which, side: Side<'_>, notes: 
     write_line(out, &json)
 }
 
+/// Writes two requests that have different places on their connections, with the keys of a comparison.
+///
+/// # Errors
+/// If `out` cannot be written to.
+pub fn write_moved(out: &mut dyn Write, a: Side<'_>, b: Side<'_>, notes: &[String]) -> io::Result<()> {
+    let differences = vec![JsonDifference { path: "", change: "order", a: None, b: None, note: None }];
+    write_line(
+        out,
+        &Json { a: Some(message(a)), b: Some(message(b)), notes, changed: 1, differences, ..Json::default() },
+    )
+}
+
 fn write_line(out: &mut dyn Write, json: &Json<'_>) -> io::Result<()> {
     escape::write_json(&mut *out, json)?;
     out.write_all(b"\n")

@@ -1,8 +1,10 @@
 //! Comparisons of two messages or two conversations, as text and as JSON.
 
 mod bytes;
+mod changes;
 pub mod conversation;
 pub mod json;
+mod lines;
 mod rows;
 pub mod text;
 mod values;

@@ -1,126 +1,95 @@
 //! The line of a difference, with its bytes below.
 
 use super::bytes::{Excerpt, Messages, SHOWN, write_excerpts};
-use super::values::value_text;
+use super::lines::{Lines, place_and_name};
+use super::values::{bare_values, brief_value, brief_values};
 use crate::inspect::diff::{Change, Difference, Note, content};
-use crate::protocol::layout::{Flags, Kind, Node};
-use crate::protocol::tree::Tree;
+use crate::protocol::layout::Kind;
 use crate::render::View;
-use crate::render::fit::columns;
-use crate::render::message::element_key::ElementKey;
-use crate::render::message::tree::{location, offset};
+use crate::render::fit::append_truncated;
+use crate::render::message::tree::offset;
 use crate::render::quoted::STRING_WHOLE;
-use crate::render::theme::{Role, Text, Theme};
+use crate::render::theme::{Role, Text};
 
-/// The maximum width to which paths and values are padded.
-const WIDEST_PATH: usize = 44;
-const WIDEST_VALUE: usize = 64;
+/// The indent of what stands below a name.
+const BELOW: &str = "      ";
 
 /// The parts of a difference's line, and what is below it.
 pub(super) struct Row {
     pub sign: char,
     role: Role,
-    pub path: String,
-    pub value: String,
-    /// The locations in both messages, and the note.
-    end: Text,
+    /// The structure that has the field. It is empty for the message itself.
+    pub place: String,
+    pub name: String,
+    /// Those of a and b, or a single one.
+    pub values: Vec<String>,
+    note: Option<String>,
     pub bytes: [Option<Excerpt>; 2],
-    pub footnotes: Vec<String>,
-}
-
-/// Appends rows with aligned paths and values.
-pub(super) fn write_rows(text: &mut Text, rows: &[&Row], theme: &Theme) {
-    let padding = Padding::of(rows, theme.width());
-    for row in rows {
-        let line = row.line(padding, theme);
-        text.copy(&line, 0..line.len());
-        text.push(b'\n');
-        write_excerpts(text, &row.bytes, theme);
-        for footnote in &row.footnotes {
-            theme.paint(text, Role::Doc, &format!("    {footnote}"));
-            text.push(b'\n');
-        }
-    }
-}
-
-/// The widths to which paths and values are padded.
-#[derive(Clone, Copy, Default)]
-struct Padding {
-    path: usize,
-    value: usize,
-}
-
-impl Padding {
-    /// The padding that aligns most rows. A terminal gets less if a row that fits would need a second line.
-    fn of(rows: &[&Row], terminal: Option<usize>) -> Padding {
-        let widest = |text: fn(&Row) -> &str, most: usize| {
-            rows.iter()
-                .map(|row| text(row).chars().count())
-                .filter(|length| *length <= most)
-                .max()
-                .unwrap_or(0)
-        };
-        let aligned = Padding {
-            path: widest(|row| &row.path, WIDEST_PATH),
-            value: widest(|row| &row.value, WIDEST_VALUE),
-        };
-        let Some(width) = terminal else { return aligned };
-        let fits = |row: &Row, padding| columns(&row.line(padding, &Theme::plain())) <= width;
-        let costs_no_line =
-            |padding: &Padding| rows.iter().all(|row| fits(row, *padding) || !fits(row, Padding::default()));
-        [aligned, Padding { value: 0, ..aligned }].into_iter().find(costs_no_line).unwrap_or_default()
-    }
 }
 
 impl Row {
-    pub fn of(difference: &Difference, messages: &Messages<'_>, theme: &Theme) -> Row {
-        let [a, b] = messages.views;
-        let text = |view: View<'_>, index| value_text(view, index, messages.full_values);
-        let lone_value = |view: View<'_>, index: usize| {
-            let is_element = view.tree.nodes[index].flags().contains(Flags::ELEMENT);
-            // The path has the key already.
-            if is_element
-                && ElementKey::of(view, index).is_some()
-                && difference.labeled_path != difference.path
-            {
-                return "struct".to_owned();
+    pub fn of(difference: &Difference, messages: &Messages<'_>) -> Row {
+        let (place, name) = place_and_name(&difference.labeled_path);
+        let has_label = difference.labeled_path.steps().last().is_some_and(|step| step.label().is_some());
+        let lone_value = |side: usize, index: usize| {
+            // The name has the key already.
+            if has_label { Vec::new() } else { vec![brief_value(messages, side, index)] }
+        };
+        let (sign, role, values) = match difference.change {
+            Change::Value(x, y) if difference.is_per_run => {
+                ('~', Role::Note, bare_values(messages, [x, y]).to_vec())
             }
-            text(view, index)
+            Change::Value(x, y) => ('~', Role::Note, brief_values(messages, [x, y]).to_vec()),
+            Change::Order(..) => ('~', Role::Note, vec!["different order".to_owned()]),
+            Change::OnlyA(x) => ('-', Role::Removed, lone_value(0, x)),
+            Change::OnlyB(y) => ('+', Role::Added, lone_value(1, y)),
         };
-        let (sign, role, value) = match difference.change {
-            Change::Value(x, y) => ('~', Role::Note, format!("{} -> {}", text(a, x), text(b, y))),
-            Change::Order(..) => ('~', Role::Note, "different order".to_owned()),
-            Change::OnlyA(x) => ('-', Role::Removed, lone_value(a, x)),
-            Change::OnlyB(y) => ('+', Role::Added, lone_value(b, y)),
-        };
-        let [x, y] = difference.change.nodes();
-        let mut end = Text::new();
-        place(&mut end, a.tree, x.map(|x| a.tree.nodes[x]), theme);
-        end.extend_from_slice(b" / ");
-        place(&mut end, b.tree, y.map(|y| b.tree.nodes[y]), theme);
-        if let Some(note) = note_text(difference, messages) {
-            end.push(b' ');
-            theme.paint(&mut end, Role::Doc, &note);
+        let (note, bytes) = (note_text(difference, messages), messages.excerpts(difference.change));
+        let row = Row { sign, role, place, name, values, note, bytes };
+        match difference.note {
+            // The bytes show where they differ.
+            Some(Note::Expected | Note::FirstByte(_)) => Row { note: None, ..row },
+            // The bytes of a list or of its batches would be those of whatever comes first.
+            Some(Note::Batches(..)) => Row { bytes: [None, None], ..row },
+            Some(Note::Moved { from, to, node }) => {
+                let note = format!("[{from}] in a is [{to}] in b: {}", brief_value(messages, 0, node));
+                Row { note: Some(note), bytes: [None, None], ..row }
+            }
+            Some(Note::Timestamps(in_a, in_b)) if !messages.hide(difference.change) => {
+                let values = vec![in_a.to_string(), in_b.to_string()];
+                Row { name: "timestamp".to_owned(), values, note: None, bytes: [None, None], ..row }
+            }
+            _ => row,
         }
-        // Records that are given alone have no path.
-        let path = if difference.path.is_empty() { "Records" } else { &difference.labeled_path };
-        let bytes = messages.excerpts(difference.change);
-        Row { sign, role, path: path.to_owned(), value, end, bytes, footnotes: Vec::new() }
     }
 
-    fn line(&self, padding: Padding, theme: &Theme) -> Text {
-        let mut line = Text::new();
-        theme.paint(&mut line, self.role, &format!("{} {:2$}", self.sign, self.path, padding.path));
-        line.extend_from_slice(format!(" = {:1$} ", self.value, padding.value).as_bytes());
-        line.copy(&self.end, 0..self.end.len());
-        line
-    }
-}
-
-pub(super) fn place(line: &mut Text, tree: &Tree, node: Option<Node>, theme: &Theme) {
-    match node {
-        Some(node) => location(line, tree, &node, theme),
-        None => line.push(b'-'),
+    /// Writes it in one line if that fits, and otherwise with its values and notes below.
+    pub fn write(&self, lines: &mut Lines<'_>, footnotes: Vec<String>, full_values: bool) {
+        let name = format!("  {} {}", self.sign, self.name);
+        let values =
+            if self.values.is_empty() { String::new() } else { format!(" = {}", self.values.join(" -> ")) };
+        let mut notes = Vec::from_iter(self.note.iter().cloned().chain(footnotes));
+        let all_notes = String::from_iter(notes.iter().map(|note| format!(", {note}")));
+        lines.theme.paint(&mut lines.text, self.role, &name);
+        if lines.fits(&format!("{name}{values}")) {
+            lines.text.extend_from_slice(values.as_bytes());
+            if lines.fits(&format!("{name}{values}{all_notes}")) && !notes.is_empty() {
+                lines.theme.paint(&mut lines.text, Role::Doc, &all_notes);
+                notes.clear();
+            }
+            lines.end_line();
+        } else {
+            lines.end_line();
+            let labels: &[&str] = if self.values.len() == 2 { &["a ", "b "] } else { &[""] };
+            for (label, value) in labels.iter().zip(&self.values) {
+                let mut line = Text::new();
+                line.extend_from_slice(format!("{BELOW}{label}= {value}").as_bytes());
+                append_truncated(&mut lines.text, &line, if full_values { usize::MAX } else { lines.width });
+                lines.end_line();
+            }
+        }
+        write_excerpts(&mut lines.text, &self.bytes, BELOW, lines.theme);
+        notes.iter().for_each(|note| lines.sentence(Role::Doc, &format!("{BELOW}{note}")));
     }
 }
 
@@ -134,7 +103,7 @@ pub(super) fn note_text(difference: &Difference, messages: &Messages<'_>) -> Opt
             let lacking = if matches!(difference.change, Change::OnlyA(_)) { "b" } else { "a" };
             format!("tag omitted in {lacking}")
         }
-        Note::Moved(from, to) => format!("reordered: [{from}] in a is [{to}] in b"),
+        Note::Moved { from, to, .. } => format!("reordered: [{from}] in a is [{to}] in b"),
         Note::Batches(in_a, in_b) if in_a == in_b => "batches of another format or size".to_owned(),
         Note::Batches(in_a, in_b) => {
             let noun = if in_a == 1 { "batch" } else { "batches" };

@@ -4,12 +4,13 @@ use std::collections::HashSet;
 use std::io::{self, Write};
 
 use super::bytes::Messages;
-use super::rows::{Row, place, write_rows};
+use super::changes::{Changes, CountedRow, VALUES_SHOWN};
+use super::lines::{Lines, place};
 use crate::inspect::diff::{Change, Comparison, Encoding, EncodingDifference, Which};
-use crate::protocol::tree::Tree;
 use crate::render::View;
 use crate::render::message::element_key::ElementKey;
 use crate::render::message::page::title;
+use crate::render::text::{count, string};
 use crate::render::theme::{Role, Text, Theme};
 use crate::support::escape;
 
@@ -25,9 +26,10 @@ pub struct Side<'s> {
 /// Writes a comparison.
 ///
 /// ```text
-/// ~ correlation_id = 7 -> 8 [0x0004, 4B] / [0x0004, 4B] unique to each request
-///     a 0004  00 00 00 07
-///     b 0004  00 00 00 08
+/// Topics["orders"], partition 0
+///   ~ LeaderId = 1 -> 2
+///       a 003f  00 00 00 01
+///       b 003f  00 00 00 02
 /// ```
 ///
 /// # Errors
@@ -40,33 +42,49 @@ pub fn write_diff(
     full_values: bool,
     theme: &Theme,
 ) -> io::Result<()> {
-    let mut text = Text::new();
+    let mut lines = Lines::new(theme);
     for (letter, side) in [("a", a), ("b", b)] {
-        theme.paint(&mut text, Role::Heading, &format!("{letter}: {}, {}", side.name, title(side.view)));
-        text.push(b'\n');
+        write_side(&mut lines, letter, side.name, &title(side.view));
     }
-    text.push(b'\n');
+    lines.end_paragraph();
     let messages = Messages::new([a.view, b.view], full_values);
-    let rows = Vec::from_iter(comparison.differences.iter().map(|found| Row::of(found, &messages, theme)));
-    write_rows(&mut text, &Vec::from_iter(&rows), theme);
-    for line in closing_lines(comparison) {
-        theme.paint(&mut text, Role::Doc, &line);
-        text.push(b'\n');
+    let mut changes = Changes::new(VALUES_SHOWN, full_values);
+    let rows = changes.add("", comparison, &messages);
+    let has_ordinary = changes.has_ordinary(rows.clone());
+    changes.write(&mut lines, rows, !has_ordinary, &repeats);
+    lines.end_paragraph();
+    write_consequences(&mut lines, comparison);
+    if has_ordinary {
+        changes.write_per_run(&mut lines);
     }
-    if !rows.is_empty() {
-        text.push(b'\n');
-    }
-    theme.paint(&mut text, Role::Heading, &summary(comparison, &messages));
-    text.push(b'\n');
+    lines.sentence(Role::Heading, &summary(comparison, &messages));
     if !comparison.encodings.is_empty() {
-        text.push(b'\n');
-        theme.paint(&mut text, Role::Heading, "encoding:");
-        text.push(b'\n');
+        lines.end_paragraph();
+        lines.sentence(Role::Heading, "encoding:");
     }
-    for difference in &comparison.encodings {
-        encoding_line(&mut text, difference, [a.view.tree, b.view.tree], theme);
+    comparison.encodings.iter().for_each(|difference| write_encoding(&mut lines, difference));
+    theme.write(out, &lines.text)
+}
+
+/// Writes the name of a side and what it is, which gets a line of its own if that is needed.
+pub(super) fn write_side(lines: &mut Lines<'_>, letter: &str, name: &str, what: &str) {
+    let name = format!("{letter}: {}", escape::line(name));
+    let both = format!("{name}, {what}");
+    if lines.fits(&both) {
+        return lines.sentence(Role::Heading, &both);
     }
-    theme.write(out, &text)
+    lines.sentence(Role::Heading, &name);
+    lines.sentence(Role::Heading, &format!("   {what}"));
+}
+
+/// Says how often a field differs besides its row.
+fn repeats(row: &CountedRow) -> Vec<String> {
+    let noun = if row.is_in_record { "more record" } else { "more place" };
+    let counted = |number: usize| string(|text| count(text, number as u64, noun));
+    let same = (row.same.count > 1).then(|| format!("and so in {}", counted(row.same.count - 1)));
+    let others =
+        (row.others.count > 0).then(|| format!("and {} with other values", counted(row.others.count)));
+    same.into_iter().chain(others).collect()
 }
 
 /// Writes the mistakes of malformed messages, which come before their comparison.
@@ -85,20 +103,17 @@ pub fn write_causes(out: &mut dyn Write, causes: &[String], theme: &Theme) -> io
     theme.write(out, &text)
 }
 
-/// The lines after the differences: their consequences, and which records are equal in spite of them.
-pub(super) fn closing_lines(comparison: &Comparison) -> Vec<String> {
-    let mut lines = Vec::new();
+/// Writes the consequences of the differences, and which records are equal in spite of them.
+pub(super) fn write_consequences(lines: &mut Lines<'_>, comparison: &Comparison) {
     let mut seen = HashSet::new();
     let names = comparison.consequences.iter().map(|consequence| short_name(&consequence.path));
-    let names = Vec::from_iter(names.filter(|name| seen.insert(name.clone())));
-    if !names.is_empty() {
-        lines.push(format!("  so these differ too: {}", names.join(", ")));
-    }
+    lines.list("so these differ too", &Vec::from_iter(names.filter(|name| seen.insert(name.clone()))));
     for equal in &comparison.equal_records {
-        let place = if equal.path.is_empty() { "each input" } else { &equal.labeled_path };
-        lines.push(format!("  the records are equal: {} in {place}", equal.count));
+        let mut steps = equal.labeled_path.steps();
+        steps.retain(|step| step.name != "Records");
+        let place = if steps.is_empty() { "each input".to_owned() } else { place(&steps) };
+        lines.sentence(Role::Doc, &format!("the records are equal: {} in {place}", equal.count));
     }
-    lines
 }
 
 /// The last name of a path. That of a length or a count follows the name of its field.
@@ -110,14 +125,9 @@ fn short_name(path: &str) -> String {
     }
 }
 
-/// `  b has overlong varints: 2 fields, first GroupId [0x0012, 8B] / [0x0012, 9B]`.
-pub(super) fn encoding_line(
-    text: &mut Text,
-    difference: &EncodingDifference,
-    trees: [&Tree; 2],
-    theme: &Theme,
-) {
-    let EncodingDifference { encoding, which, count, labeled_path, nodes, .. } = difference;
+/// `  b has overlong varints: 2 fields, first GroupId`.
+pub(super) fn write_encoding(lines: &mut Lines<'_>, difference: &EncodingDifference) {
+    let EncodingDifference { encoding, which, count, labeled_path, .. } = difference;
     let what = match encoding {
         Encoding::CompactLength => "compact instead of fixed lengths",
         Encoding::TaggedFields => "tagged fields",
@@ -127,13 +137,8 @@ pub(super) fn encoding_line(
     };
     let noun = if *encoding == Encoding::TaggedFields { "struct" } else { "field" };
     let counted = if *count == 1 { format!("1 {noun},") } else { format!("{count} {noun}s, first") };
-    text.extend_from_slice(format!("  {} has {what}: {counted} ", letter(*which)).as_bytes());
-    theme.paint(text, Role::Note, labeled_path);
-    for (separator, tree, node) in [(" ", trees[0], nodes[0]), (" / ", trees[1], nodes[1])] {
-        text.extend_from_slice(separator.as_bytes());
-        place(text, tree, node.map(|node| tree.nodes[node]), theme);
-    }
-    text.push(b'\n');
+    let first = place(&labeled_path.steps());
+    lines.sentence(Role::Note, &format!("  {} has {what}: {counted} {first}", letter(*which)));
 }
 
 /// The name of a message in the output.
@@ -161,6 +166,12 @@ pub fn label(change: Change, a: View<'_>, b: View<'_>) -> Option<String> {
 fn summary(comparison: &Comparison, messages: &Messages<'_>) -> String {
     let equal = comparison.equal;
     let fields = if equal == 1 { "1 field" } else { &format!("{equal} fields") };
+    if comparison.is_of_fetched_records && comparison.is_equal() {
+        return match comparison.equal_records[..] {
+            [] => "the request has no records to compare".to_owned(),
+            _ => "all produced records were fetched, and are equal".to_owned(),
+        };
+    }
     if comparison.is_equal() && comparison.ignored == 0 && !comparison.has_misread_fields {
         return match messages.first_difference_in_content().or(messages.first_difference()) {
             None if comparison.has_stray_bytes => {

@@ -7,10 +7,10 @@
 //!   GenerationId         00 00 00 03              00 00 00 03              3
 //! ```
 //!
-//! A row begins with `~` if its sides differ, with `-` if only a has it, and with `+` if only b has it. Secrets are
-//! compared by their real bytes, but each is marked only as a whole.
+//! A row begins with `~` if its sides differ, with `-` if only a has it, and with `+` if only b has it, unless it is
+//! ignored. Secrets are compared by their real bytes, but each is marked only as a whole.
 
-mod alignment;
+mod row_pairs;
 
 use std::collections::HashSet;
 use std::io::{self, Write};
@@ -21,12 +21,13 @@ use super::field_rows::{FieldRow, RowKind, each_row, name_role};
 use super::page::title;
 use super::repair::Block;
 use super::svg::write_lines;
+use crate::inspect::diff::Comparison;
 use crate::protocol::layout::Flags;
 use crate::render::fit::{append_truncated, columns, pad, wrap};
 use crate::render::theme::{Role, Sink, Text, Theme};
 use crate::render::{Options, View};
 use crate::support::budget::Budget;
-use alignment::{MessageRows, RowPair, align};
+use row_pairs::{MessageRows, RowPair, row_pairs};
 
 /// The width of text in a pipe or a file, and of a picture.
 const PIPE_COLUMNS: usize = 80;
@@ -39,6 +40,9 @@ const LEAST_VALUE: usize = 7;
 /// The deepest indent of a name, in columns.
 const MOST_INDENT: usize = 12;
 const LABELS: [&str; 2] = ["a", "b"];
+
+/// The memory that the row of a node takes until all are written, in bytes.
+pub const MEMORY_PER_NODE: usize = 512;
 
 /// One of the two messages.
 #[derive(Clone, Copy)]
@@ -57,11 +61,12 @@ pub fn write_text(
     out: &mut dyn Write,
     a: NamedView<'_>,
     b: NamedView<'_>,
+    comparison: &Comparison,
     options: &Options,
     theme: &Theme,
 ) -> io::Result<()> {
     let width = theme.width().unwrap_or(PIPE_COLUMNS);
-    draw(&mut |text| theme.write(out, text), [a, b], &Options { width, ..*options }, theme)
+    draw(&mut |text| theme.write(out, text), [a, b], comparison, &Options { width, ..*options }, theme)
 }
 
 /// Writes both messages as a picture in SVG. If it has to omit lines, that is reported to `budget`.
@@ -72,12 +77,13 @@ pub fn write_svg(
     out: &mut dyn Write,
     a: NamedView<'_>,
     b: NamedView<'_>,
+    comparison: &Comparison,
     options: &Options,
     budget: &Budget,
 ) -> io::Result<()> {
     let options = Options { width: PICTURE_COLUMNS, ..*options };
     let title = format!("{} and {}", subject(a.view), subject(b.view));
-    write_lines(out, &title, budget, |sink| draw(sink, [a, b], &options, &Theme::for_pictures()))
+    write_lines(out, &title, budget, |sink| draw(sink, [a, b], comparison, &options, &Theme::for_pictures()))
 }
 
 /// `HeartbeatRequest v4`.
@@ -85,7 +91,13 @@ fn subject(view: View<'_>) -> String {
     title(view).split(", ").next().unwrap_or_default().to_owned()
 }
 
-fn draw(sink: Sink<'_>, messages: [NamedView<'_>; 2], options: &Options, theme: &Theme) -> io::Result<()> {
+fn draw(
+    sink: Sink<'_>,
+    messages: [NamedView<'_>; 2],
+    comparison: &Comparison,
+    options: &Options,
+    theme: &Theme,
+) -> io::Result<()> {
     let options = &Options { by_section: false, ..*options };
     let mut rows = [Vec::new(), Vec::new()];
     for (message, rows) in messages.iter().zip(&mut rows) {
@@ -94,7 +106,10 @@ fn draw(sink: Sink<'_>, messages: [NamedView<'_>; 2], options: &Options, theme: 
             Ok(())
         })?;
     }
-    let pairs = align([0, 1].map(|side| MessageRows { view: messages[side].view, rows: &rows[side] }));
+    let pairs = row_pairs(
+        [0, 1].map(|side| MessageRows { view: messages[side].view, rows: &rows[side] }),
+        comparison,
+    );
     let mut writer = PairWriter {
         sides: messages.map(|message| FieldBytes::new(message.view, theme)),
         layout: Layout::measure(&pairs, options.width),
@@ -204,6 +219,9 @@ impl PairWriter<'_> {
     }
 
     fn differs(&self, pair: &RowPair<'_>) -> bool {
+        if pair.is_ignored {
+            return false;
+        }
         let [Some(a), Some(b)] = pair.rows else { return true };
         self.bytes(0, &a.bytes) != self.bytes(1, &b.bytes) || a.value != b.value || self.is_renamed(a, b)
     }
@@ -273,6 +291,7 @@ impl PairWriter<'_> {
     fn name(&self, pair: &RowPair<'_>, differs: bool) -> Text {
         let mut line = Text::new();
         match pair.rows {
+            _ if pair.is_ignored => {}
             [_, None] => self.theme.paint(&mut line, Role::Removed, "-"),
             [None, _] => self.theme.paint(&mut line, Role::Added, "+"),
             _ if differs => self.theme.paint(&mut line, Role::Note, "~"),
@@ -320,12 +339,14 @@ impl PairWriter<'_> {
         text
     }
 
-    /// For each byte of each side, whether it differs. `None` unless both sides are there and hide nothing.
+    /// For each byte of each side, whether it differs. `None` if a side hides something.
     fn differing_bytes(&self, pair: &RowPair<'_>) -> [Option<Vec<bool>>; 2] {
-        let [Some(a), Some(b)] = pair.rows else { return [None, None] };
-        if !self.secrets(pair).is_empty() {
+        if pair.is_ignored || !self.secrets(pair).is_empty() {
             return [None, None];
         }
+        let [Some(a), Some(b)] = pair.rows else {
+            return pair.rows.map(|row| Some(vec![true; row?.bytes.len()]));
+        };
         // A length is compared with a length, and content with content, even if the lengths take different room.
         let [parts_of_a, parts_of_b] = [(0, a), (1, b)].map(|(side, row)| {
             let FieldBytes { view, hidden, .. } = &self.sides[side];
