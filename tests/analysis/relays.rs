@@ -1,6 +1,8 @@
 //! Captures at a relay, and the ways in which it ends connections. The law for whole recordings is in
 //! `diagnosis/laws/relayed.rs`.
 
+mod audit;
+
 use std::collections::HashMap;
 use std::net::SocketAddr;
 

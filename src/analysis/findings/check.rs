@@ -29,7 +29,7 @@ use crate::analysis::events::{Details, Event, Exchange, Outcome, Undecrypted};
 use crate::analysis::ledger::{Ledger, summary};
 use crate::analysis::pipeline::{Counting, EventReceiver, EventSink, Patience};
 use crate::analysis::profiles::{Profiles, Purpose};
-use crate::capture::{CaptureNote, Message, Note, Period, SessionSink, Sink, TopicNames};
+use crate::capture::{CaptureNote, Gap, Message, Note, Period, SessionSink, Sink, TopicNames};
 use crate::protocol::layout::Catalogue;
 use crate::query::Filter;
 use crate::support::budget::Budget;
@@ -235,6 +235,13 @@ impl<L: Listener> EventReceiver for Checked<'_, L> {
             focus.event(event, cluster);
         }
         self.judge.event(event, cluster, ledger);
+        if let Event::Closed(closed) | Event::Skipped(closed) = event {
+            self.conformance.relays.closed(closed.connection);
+        }
+    }
+
+    fn gap(&mut self, gap: &Gap) {
+        self.conformance.relays.gap(gap);
     }
 
     fn admits(&mut self, message: &Message<'_>, names: &TopicNames, is_selected: bool) -> bool {
@@ -256,9 +263,7 @@ impl<L: Listener> EventReceiver for Checked<'_, L> {
     }
 
     fn read(&mut self, message: &Message<'_>, client: ClientKey, counting: Counting) -> io::Result<()> {
-        if counting.is_selected {
-            self.conformance.message(message, client, counting.matches_filter);
-        }
+        self.conformance.message(message, client, counting);
         Ok(())
     }
 

@@ -150,7 +150,7 @@ impl Focus {
             Subject::Client { address, .. } => clients.or(Some(self.has(Key::Host(address), cluster))),
             Subject::Topic(_) => topics.or(parties),
             Subject::Broker(_) if finding.is_outage() => places.max(parties).max(topics),
-            Subject::Broker(_) => topics.or(parties).or(places),
+            Subject::Broker(_) | Subject::Relay(_) => topics.or(parties).or(places),
             Subject::Connections(host, _) => clients.or(Some(self.has_route(finding, host, cluster))),
             _ => parties,
         };

@@ -51,6 +51,9 @@ pub(in crate::analysis) trait EventReceiver {
         Ok(())
     }
 
+    /// Sees that messages are missing.
+    fn gap(&mut self, _gap: &Gap) {}
+
     /// Sees a new TCP connection.
     fn opened(&mut self, _number: u64, _opening: &Opening) {}
 
@@ -184,6 +187,7 @@ impl<R: EventReceiver> SessionSink for EventSink<'_, R> {
 
     fn see_gap(&mut self, gap: &Gap) {
         self.share(|companion| companion.see_gap(gap));
+        self.receiver.gap(gap);
         self.events.gap(gap, &mut self.receiver);
     }
 

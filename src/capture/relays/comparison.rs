@@ -1,6 +1,8 @@
 //! The evidence that one connection is the second leg of another one.
 
 use super::FirstLeg;
+use super::changed::OpenRequests;
+use super::content::Content;
 use super::recent::{Fingerprint, RecentMessages, as_first_leg};
 use super::routes::{RelayRoute, RouteKind};
 use crate::capture::Message;
@@ -46,17 +48,38 @@ pub struct Comparison {
     has_same_write: bool,
     /// The exchanges that do not fit, less the gaps that can explain them.
     exceptions: i32,
+    /// Whether some requests were taken for the same although they are not equal.
+    has_changes: bool,
     open: Vec<OpenExchange>,
 }
 
-/// Equal requests on both legs, of which the first has no response yet.
+/// The same request on both legs, of which the first has no response yet.
 struct OpenExchange {
     first_request: u64,
     second_request: u64,
     request: Fingerprint,
-    second_response: Option<Fingerprint>,
+    likeness: Likeness,
+    second_response: Option<SecondResponse>,
     /// The number of equal requests that the backend had received when it sent that.
     backend_copies: u32,
+}
+
+/// What the requests on the two legs have in common.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Likeness {
+    Bytes,
+    /// The body or the records.
+    Content,
+    /// Only the API. It takes the responses to tell more.
+    Api,
+}
+
+#[derive(Clone, Copy)]
+struct SecondResponse {
+    fingerprint: Fingerprint,
+    /// `None` if the route admits no changes.
+    content: Option<Content>,
+    has_error: bool,
 }
 
 impl Comparison {
@@ -74,26 +97,51 @@ impl Comparison {
             fleet: 1,
             has_same_write: false,
             exceptions,
+            has_changes: false,
             open: Vec::new(),
         }
     }
 
     /// Adds a request of the second leg, with the number of its twin on the first leg if it has one.
-    pub fn add_request(&mut self, request: &Message<'_>, fingerprint: Fingerprint, twin: Option<u64>) {
-        let Some(first_request) = twin else {
-            self.exceptions += 1;
+    pub fn add_request(
+        &mut self,
+        request: &Message<'_>,
+        fingerprint: Fingerprint,
+        twin: Option<u64>,
+        open: &OpenRequests,
+    ) {
+        let partner = twin.map(|twin| (twin, Likeness::Bytes)).or_else(|| self.changed_twin(request, open));
+        let Some((first_request, likeness)) = partner else {
+            // A relay can log in by itself.
+            self.exceptions += i32::from(!(is_login(request) && self.route.admits_changes()));
             return;
         };
-        self.fitting += 1;
+        self.fitting += u32::from(likeness != Likeness::Api);
+        self.has_changes |= likeness != Likeness::Bytes;
         if request.expects_response() && self.open.len() < MAX_OPEN {
             self.open.push(OpenExchange {
                 first_request,
                 second_request: request.number,
                 request: fingerprint,
+                likeness,
                 second_response: None,
                 backend_copies: 0,
             });
         }
+    }
+
+    /// The open request of the first leg that a relay can have made this one from.
+    fn changed_twin(&self, request: &Message<'_>, open: &OpenRequests) -> Option<(u64, Likeness)> {
+        if !self.route.admits_changes() {
+            return None;
+        }
+        let content = Content::of(request);
+        let of_api = open.on(self.first.connection).filter(|first| first.api == request.heading.api_key);
+        let best = of_api.min_by_key(|first| {
+            let is_taken = self.open.iter().any(|open| open.first_request == first.number);
+            (!first.content.is_like(content), is_taken)
+        })?;
+        Some((best.number, if best.content.is_like(content) { Likeness::Content } else { Likeness::Api }))
     }
 
     /// Adds a response of the second leg, with its fingerprint and the number of its request.
@@ -105,7 +153,9 @@ impl Comparison {
         requests: &RecentMessages,
     ) {
         if let Some(open) = self.open.iter_mut().find(|open| open.second_request == request) {
-            open.second_response = Some(fingerprint);
+            let content = self.route.admits_changes().then(|| Content::of(response));
+            let has_error = response.summary.error.is_some();
+            open.second_response = Some(SecondResponse { fingerprint, content, has_error });
             open.backend_copies = requests.copies(as_first_leg(response), open.request);
         }
     }
@@ -120,17 +170,28 @@ impl Comparison {
     ) {
         let Some(index) = self.open.iter().position(|open| open.first_request == request) else { return };
         let open = self.open.remove(index);
+        let has_counted = open.likeness != Likeness::Api;
+        let has_error = response.summary.error.is_some();
+        let is_same = |inner: SecondResponse| {
+            inner.fingerprint.matches(Fingerprint::of(response))
+                || inner.content.is_some_and(|content| content.is_like(Content::of(response)))
+        };
         match open.second_response {
-            Some(inner) if inner.matches(Fingerprint::of(response)) => {
+            Some(inner) if is_same(inner) => {
+                self.fitting += u32::from(!has_counted);
                 self.nested += 1;
                 self.fleet = requests.copies(self.first, open.request).max(open.backend_copies).max(1);
-                self.distinctive += u32::from(self.fleet == 1 && !is_bootstrap(api));
-                self.has_same_write |= api == PRODUCE && response.summary.error.is_none();
+                self.distinctive += u32::from(self.fleet == 1 && has_counted && !is_bootstrap(api));
+                self.has_same_write |= api == PRODUCE && !has_error;
             }
             // Some relays replace the addresses of brokers by their own.
             Some(_) if matches!(api, METADATA | FIND_COORDINATOR | DESCRIBE_CLUSTER) => {}
+            // Others cap versions or transform records.
+            Some(inner) if self.route.admits_changes() && inner.has_error == has_error => {
+                self.has_changes = true
+            }
             _ => {
-                self.fitting -= 1;
+                self.fitting -= u32::from(has_counted);
                 self.exceptions += 1;
             }
         }
@@ -143,7 +204,7 @@ impl Comparison {
 
     /// Whether something speaks for the pair, and nothing rules it out.
     pub fn is_possible(&self) -> bool {
-        self.fitting > 0 && self.exceptions <= EXCEPTIONS
+        (self.fitting > 0 || self.has_changes && !self.open.is_empty()) && self.exceptions <= EXCEPTIONS
     }
 
     /// Whether it would be a proof outside a fleet.
@@ -164,7 +225,11 @@ impl Comparison {
 
     /// Whether the evidence is enough for a connection that has no more to show.
     pub fn is_likely(&self, is_route_proven: bool) -> bool {
-        is_route_proven || self.is_witness() || self.route.kind == RouteKind::Chained && self.exceptions <= 0
+        let is_flawless = self.exceptions <= 0 && !self.has_changes;
+        is_route_proven && self.fitting > 0
+            || self.is_witness()
+            || self.route.kind == RouteKind::Chained && is_flawless
+            || self.has_same_write && self.route.admits_changes()
     }
 
     /// Whether it makes its route likely. It stays a witness for as long as it is possible.
@@ -189,7 +254,7 @@ impl Comparison {
     /// Whether the client of the second leg is probably a relay.
     pub fn is_promising(&self) -> bool {
         match self.route.kind {
-            RouteKind::Chained => true,
+            RouteKind::Chained => self.fitting > 0 || !self.has_changes,
             RouteKind::Unchained | RouteKind::Sidecar => self.distinctive > 0 || self.nested >= PROOF / 2,
             RouteKind::LikeReplicas => self.has_same_write,
         }
@@ -204,4 +269,8 @@ impl Comparison {
 /// Whether a client begins with an API. All replicas then send and get the same.
 pub fn is_bootstrap(api: i16) -> bool {
     BOOTSTRAP.contains(&api)
+}
+
+fn is_login(request: &Message<'_>) -> bool {
+    matches!(request.heading.api_key, Some(SASL_HANDSHAKE | SASL_AUTHENTICATE))
 }

@@ -14,19 +14,26 @@
 //! | Module | The question that it answers |
 //! |---|---|
 //! | `recent` | Which earlier messages are equal to this one? |
+//! | `content`, `changed` | Which open request can this one be, if a relay has changed it? |
 //! | `routes` | What do the addresses of two legs say, and what have other connections shown about them? |
 //! | `servers` | Do two endpoints belong to different brokers? |
 //! | `comparison` | How well do the exchanges of a connection fit into those of another one? |
 //! | `suspect` | Which first legs can a connection have, and is one of them sure enough? |
 //! | `pairing` | Which leg is each connection? |
+//! | `audit` | What has the relay made of each message? |
 
+mod audit;
+mod changed;
 mod comparison;
+mod content;
 mod pairing;
 mod recent;
 mod routes;
 mod servers;
 mod suspect;
 
+pub use audit::{Audit, Relayed};
+pub(crate) use content::lasting_bytes;
 pub(crate) use pairing::Pairing;
 
 use super::Endpoint;

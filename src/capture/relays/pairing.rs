@@ -3,6 +3,7 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::net::IpAddr;
 
+use super::changed::OpenRequests;
 use super::comparison::{Comparison, EXCEPTIONS, is_bootstrap};
 use super::recent::{Fingerprint, RecentMessage, RecentMessages, as_first_leg};
 use super::routes::{Caller, NO_ROOM, RelayRoute, Routes};
@@ -22,11 +23,14 @@ const FORWARDING: Duration = Duration::from_millis(100);
 const START: u64 = 1024;
 /// The number of consecutive requests without a twin that ends a pair.
 const ESTRANGED: u8 = EXCEPTIONS as u8 + 1;
+/// The number of exchanges for which a connection is new. A relay can begin with a few of its own on either leg.
+const NEW: u8 = 6;
 
 /// Pairs the legs of relays.
 pub struct Pairing {
     connections: Table<u64, PairedConnection>,
     requests: RecentMessages,
+    open: OpenRequests,
     /// The responses of suspects whose requests the capture lacks on one leg or both.
     responses: RecentMessages,
     /// Each possible first leg with the connections that are compared with it.
@@ -53,6 +57,10 @@ struct PairedConnection {
     is_closed: bool,
     /// Whether another connection has been compared with it.
     may_be_first_leg: bool,
+    /// Whether that can be the second leg of a relay that changes messages.
+    may_be_changed: bool,
+    /// The number of its latest request among the open ones.
+    last_followed: u64,
     /// Whether some of its messages have counted as original.
     has_counted: bool,
     /// Whether those may be repeated.
@@ -99,6 +107,7 @@ impl Pairing {
         Pairing {
             connections: budget.table(NO_ROOM),
             requests: RecentMessages::new(budget),
+            open: OpenRequests::default(),
             responses: RecentMessages::new(budget),
             compared: BTreeSet::new(),
             routes: Routes::new(budget),
@@ -246,12 +255,17 @@ impl Pairing {
             is_early_write: is_write && i32::from(connection.writes) <= EXCEPTIONS,
             is_from_relay: self.routes.is_relay(caller),
         };
+        let is_new = connection.exchanges < NEW;
+        if is_new || connection.may_be_changed {
+            connection.last_followed = request.number;
+            self.open.add(request, is_new);
+        }
         connection.exchanges = connection.exchanges.saturating_add(1);
         connection.writes = connection.writes.saturating_add(is_write.into());
         match connection.state {
-            State::Original if !occasion.has_reason() => {}
+            State::Original if !occasion.has_reason() && !is_new => {}
             State::Original | State::Suspect(_) => self.compare_request(request, fingerprint, occasion),
-            State::Second(_) => self.verify_pair(row, fingerprint),
+            State::Second(_) => self.verify_pair(row, request, fingerprint),
         }
         let is_at_start = || elapsed(self.start, self.now).is_some_and(|age| age <= FORWARDING);
         if occasion.earlier == 0
@@ -270,9 +284,12 @@ impl Pairing {
         if occasion.has_reason() {
             self.find_first_legs(request, fingerprint, occasion);
         }
+        if occasion.earlier < NEW.into() && self.suspect(number).is_none_or(|suspect| suspect.is_cleared()) {
+            self.find_changed_first_legs(request, occasion);
+        }
         let deadline = self.after(PATIENCE);
         let Some(suspect) = suspect_in(&mut self.connections, number) else { return };
-        suspect.add_request(request, fingerprint, &self.requests);
+        suspect.add_request(request, fingerprint, &self.requests, &self.open);
         // Whether it is worth the wait is asked with its leg.
         if !suspect.is_in_doubt {
             suspect.is_in_doubt = true;
@@ -311,11 +328,31 @@ impl Pairing {
         }
     }
 
+    /// Begins the comparisons with the new connections that have just sent a request of the same API to its host.
+    fn find_changed_first_legs(&mut self, request: &Message<'_>, occasion: Occasion) {
+        let own = as_first_leg(request);
+        let route_from = |first: FirstLeg| RelayRoute::new(first, Caller::of(own));
+        let fits = |first: &FirstLeg| {
+            route_from(*first).admits_changes()
+                && self.open.on(first.connection).any(|open| {
+                    open.api == request.heading.api_key
+                        && elapsed(open.time, request.last.time) <= Some(FORWARDING)
+                })
+                && !self.servers.rule_out(&route_from(*first))
+        };
+        for first in Vec::from_iter(self.open.newcomers().filter(fits).take(MAX_COMPARISONS)) {
+            self.consider(own.connection, first, route_from(first), occasion.earlier.min(EXCEPTIONS));
+        }
+    }
+
     fn add_response(&mut self, row: usize, response: &Message<'_>, request: u64, api: i16) {
         self.requests.close(request);
         self.servers.add_response(response, api);
         let (&number, connection) = self.connections.at(row);
         let may_be_first_leg = connection.may_be_first_leg;
+        if request <= connection.last_followed {
+            self.open.close(number, request);
+        }
         if matches!(connection.state, State::Suspect(_)) {
             self.add_second_response(response, request);
         }
@@ -437,6 +474,7 @@ impl Pairing {
         }
         if let Some(first) = self.connections.get_mut(&first.connection) {
             first.may_be_first_leg = true;
+            first.may_be_changed |= route.admits_changes();
         }
     }
 
@@ -519,12 +557,16 @@ impl Pairing {
     }
 
     /// Checks a request of a second leg, so that a wrong pair cannot hide a connection for good.
-    fn verify_pair(&mut self, row: usize, fingerprint: Fingerprint) {
+    fn verify_pair(&mut self, row: usize, request: &Message<'_>, fingerprint: Fingerprint) {
         let (&number, connection) = self.connections.at(row);
         let State::Second(second) = &connection.state else { return };
         let first = second.first;
         // Replicas behind one relay can be mixed up while they send the same.
-        let twin = self.requests.leg_with_twin(number, first, fingerprint);
+        let twin = self.requests.leg_with_twin(number, first, fingerprint).or_else(|| {
+            let admits_changes = RelayRoute::new(first, Caller::of(as_first_leg(request))).admits_changes();
+            let is_open = self.open.on(first.connection).any(|open| open.api == request.heading.api_key);
+            (admits_changes && is_open).then_some(first)
+        });
         let may_be_missing = self.connections.get(&first.connection).is_some_and(|first| first.has_gap);
         let connection = self.connections.at_mut(row);
         let State::Second(second) = &mut connection.state else { return };

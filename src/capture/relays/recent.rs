@@ -6,6 +6,7 @@ use std::hash::BuildHasher;
 use foldhash::fast::FixedState;
 
 use super::FirstLeg;
+use super::content::COMPARED;
 use crate::capture::{Endpoint, Message, Time};
 use crate::support::budget::{Budget, Share};
 
@@ -18,8 +19,6 @@ const BUFFERS_PER_MESSAGE: usize = 4096;
 const SEARCHED: usize = 10;
 /// The number of groups that are searched for twins.
 const MAX_GROUPS: usize = 32;
-/// The number of bytes that are compared. They include the checksum of the first record batch.
-const COMPARED: usize = 1024;
 
 /// What is compared of a message.
 #[derive(Clone, Copy, Debug)]

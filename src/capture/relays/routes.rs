@@ -66,6 +66,12 @@ impl RelayRoute {
         self.kind == RouteKind::LikeReplicas
     }
 
+    /// Whether its addresses say enough to pair messages that are not equal: the second leg begins on the relay's host.
+    pub fn admits_changes(&self) -> bool {
+        self.kind == RouteKind::Sidecar
+            || !self.is_like_replicas() && self.caller.source == self.front.address
+    }
+
     /// Whether another route of its caller is of the same relay. The port for the bootstrap has only short connections,
     /// which prove nothing by themselves.
     fn is_beside(&self, other: &RelayRoute) -> bool {

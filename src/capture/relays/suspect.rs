@@ -1,6 +1,7 @@
 //! A connection that may be a second leg, with the first legs that it may repeat.
 
 use super::FirstLeg;
+use super::changed::OpenRequests;
 use super::comparison::{Comparison, EXCEPTIONS, FEW};
 use super::recent::{Fingerprint, RecentMessages};
 use super::routes::{Caller, Pair, RelayRoute, Routes};
@@ -67,10 +68,16 @@ impl Suspect {
         }
     }
 
-    pub fn add_request(&mut self, request: &Message<'_>, fingerprint: Fingerprint, recent: &RecentMessages) {
+    pub fn add_request(
+        &mut self,
+        request: &Message<'_>,
+        fingerprint: Fingerprint,
+        recent: &RecentMessages,
+        open: &OpenRequests,
+    ) {
         for comparison in &mut self.comparisons {
             let twin = recent.twin_on(comparison.first, fingerprint).map(|twin| twin.number);
-            comparison.add_request(request, fingerprint, twin);
+            comparison.add_request(request, fingerprint, twin, open);
         }
         for crowd in &mut self.crowds {
             match recent.leg_with_twin(request.connection, crowd.first, fingerprint) {

@@ -5,23 +5,29 @@ use super::faults::{FaultDetail, FaultPlace, FaultSender};
 use super::kinds;
 use super::trees::is_plain;
 use crate::analysis::cluster::ClientKey;
+use crate::analysis::pipeline::Counting;
 use crate::capture::{CaptureNote, Identity, Message, Side};
 use crate::input::frames::Identified;
 use crate::protocol::schema::Direction;
 
 impl Conformance<'_> {
-    /// Adds a message. Unless it `matches_filter`, its faults can explain findings, but do not make the input malformed.
+    /// Adds a message. Unless it matches the filter, its faults can explain findings, but do not make the input malformed.
     pub(in crate::analysis::findings) fn message(
         &mut self,
         message: &Message<'_>,
         client: ClientKey,
-        matches_filter: bool,
+        counting: Counting,
     ) {
-        self.last = (message.number, client);
+        if counting.is_selected {
+            self.last = (message.number, client);
+        } else if message.first_leg.is_none() {
+            self.add_to_audit(message, client, false, message.is_malformed());
+            return;
+        }
         let Conformance { is_malformed, padded, has_harm, .. } = *self;
-        self.add_faults(message, client);
-        if matches_filter {
-            self.has_harm |= message.is_malformed() && self.padded == padded;
+        self.add_faults(message, client, counting.is_selected);
+        if counting.matches_filter {
+            self.has_harm |= counting.is_selected && message.is_malformed() && self.padded == padded;
         } else {
             self.is_malformed = is_malformed;
             self.padded = padded;
@@ -29,17 +35,18 @@ impl Conformance<'_> {
         }
     }
 
-    fn add_faults(&mut self, message: &Message<'_>, client: ClientKey) {
+    fn add_faults(&mut self, message: &Message<'_>, client: ClientKey, is_selected: bool) {
         // A guess about a response, or a message with gaps, says nothing about its sender.
         let is_certain = matches!(message.identity, Identity::Request | Identity::Response(_))
-            && message.shows_own_faults();
-        if !is_certain || !message.is_malformed() && !message.tree.is_sound() {
-            return;
-        }
+            && message.shows_own_faults()
+            && (message.is_malformed() || message.tree.is_sound());
         // A filter for malformed messages has looked into the records already.
-        let has_bad_records = message.is_malformed() && !message.is_malformed_in(message.tree)
-            || self.has_bad_records(message.tree, message.frame, message.heading, client);
-        if has_bad_records || !is_plain(message.tree) {
+        let has_bad_records = is_certain
+            && (message.is_malformed() && !message.is_malformed_in(message.tree)
+                || self.has_bad_records(message.tree, message.frame, message.heading, client));
+        let is_of_relay =
+            self.add_to_audit(message, client, is_selected, has_bad_records || message.is_malformed());
+        if is_selected && is_certain && !is_of_relay && (has_bad_records || !is_plain(message.tree)) {
             let sender = match message.direction {
                 Direction::Request => FaultSender::Client(client, message.to),
                 Direction::Response => FaultSender::Broker(message.from),

@@ -25,6 +25,8 @@ pub(super) struct InputFile {
 pub(super) enum FaultSender {
     Client(ClientKey, Endpoint),
     Broker(Endpoint),
+    /// A relay, by the endpoint at which it listens.
+    Relay(Endpoint),
     File(usize),
 }
 
@@ -51,6 +53,8 @@ pub(super) enum FaultDetail {
     Payload,
     /// It is in those fields of a subscription that only some coordinators read.
     LaterFields,
+    /// It is in a batch that a broker has stored since.
+    Stored,
     /// The error code of a response.
     ErrorCode(i16),
 }
@@ -71,6 +75,8 @@ pub(super) struct Fault {
 pub(super) struct FaultPlace {
     pub sender: FaultSender,
     pub message: Option<u64>,
+    /// The messages that a relay had received and sent for it before.
+    pub earlier: [Option<u64>; 2],
     pub time: Option<Time>,
     pub api: Option<i16>,
     pub direction: Option<Direction>,
@@ -85,6 +91,7 @@ impl FaultPlace {
         FaultPlace {
             sender,
             message: None,
+            earlier: [None; 2],
             time: None,
             api: None,
             direction: None,
@@ -126,7 +133,7 @@ impl Conformance<'_> {
                 note(receivers, client);
             }
             evidence.add_time(place.time);
-            place.message.into_iter().for_each(|number| evidence.cite(number));
+            place.earlier.into_iter().flatten().chain(place.message).for_each(|number| evidence.cite(number));
         }
     }
 
@@ -221,6 +228,9 @@ impl Conformance<'_> {
                 FaultSender::Broker(broker) => report
                     .add(kind, broker, evidence, text.symptom.as_str())
                     .involves(receivers.iter().copied().map(Key::Client)),
+                FaultSender::Relay(relay) => report
+                    .add(kind, Subject::Relay(relay.into()), evidence, text.symptom.as_str())
+                    .involves(receivers.iter().copied().map(Key::Client).chain([Key::Broker(relay)])),
                 FaultSender::File(index) => {
                     let InputFile { name, log_file } = &self.inputs[index];
                     let finding =

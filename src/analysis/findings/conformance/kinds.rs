@@ -130,6 +130,63 @@ pub static UNFINISHED: Kind = Kind {
     proof: Proof::fields("error"),
 };
 
+/// A message on both legs of a relay.
+const BOTH_LEGS: Proof = Proof::fields("Acks,crc,error").examples(3);
+
+pub static RELAY_DAMAGE: Kind = Kind {
+    id: "relay-damage",
+    severity: Severity::Error,
+    title: "Relay damages messages",
+    when: when! {
+        any_of: [
+            "A message is well-formed when it reaches a relay, and malformed when it leaves it.",
+        ],
+        severity: "Always an error.",
+    },
+    why: "The receiver rejects the message or reads wrong values.",
+    action: "Fix the relay. `kdissect diff` with only this capture shows what it changes.",
+    reference: "Kafka protocol guide",
+    explains: &[
+        (Link::Client, DISCONNECTS),
+        (Link::Client, &[Id::RequestRefused, Id::KeepsFailing, Id::ConsumerStuck]),
+    ],
+    harm: Harm::Records,
+    role: Role::Independent,
+    codes: Codes::NONE,
+    proof: BOTH_LEGS,
+};
+
+pub static RELAY_DUPLICATE: Kind = Kind {
+    id: "relay-duplicate",
+    title: "Relay sends requests twice",
+    when: when! {
+        any_of: [
+            "A relay sends a request to the broker again on the same connection, although the first copy has \
+             not failed. Requests that only read do not count.",
+        ],
+        severity: "Error if it has records. Otherwise a warning.",
+    },
+    why: "The broker carries out both copies. Unless the producer is idempotent, its records are stored twice.",
+    action: "Fix the relay: it must forward each request once.",
+    explains: &[(Link::Client, &[Id::RequestRefused, Id::InvalidSequence, Id::DuplicateWrites])],
+    ..RELAY_DAMAGE
+};
+
+pub static RELAY_LOWERS_ACKS: Kind = Kind {
+    id: "relay-lowers-acks",
+    title: "Relay lowers acks",
+    when: when! {
+        any_of: [
+            "A relay forwards a Produce request with weaker acks than the client has asked for.",
+        ],
+        severity: "Always an error.",
+    },
+    why: "The client is told that its records are safe before they are, and a change of leader can lose them.",
+    action: "Fix the relay: it must forward acks unchanged.",
+    explains: &[],
+    ..RELAY_DAMAGE
+};
+
 /// The messages that break the order of a conversation, each with its counterpart.
 const OUT_OF_STEP: Proof = Proof::fields("correlation_id,size,Acks").with("pair").examples(2);
 

@@ -5,6 +5,7 @@
 //! |---|---|
 //! | `captures`, `frames`, `log_files` | Take the three sorts of input. |
 //! | `trees`, `payloads`, `fetched_records`, `frame_pairs` | Find the faults in a message, and word them. |
+//! | `relays` | Finds the faults that a relay adds to what it passes on. |
 //! | `faults` | Counts equal faults, and makes findings of them. |
 //! | `guesses` | Names the frames that pass only as a guess. |
 //! | `kinds`, `log_repair`, `text` | Explain the findings. |
@@ -30,6 +31,7 @@ pub(super) mod kinds;
 mod log_files;
 mod log_repair;
 mod payloads;
+mod relays;
 mod text;
 mod trees;
 
@@ -39,6 +41,7 @@ use faults::{Fault, FaultKey, FaultSender, InputFile};
 use fetched_records::FetchedRecords;
 use frame_pairs::FramePairs;
 use guesses::Guesses;
+use relays::RelayFaults;
 
 use super::tools::rows::Rows;
 use crate::analysis::cluster::ClientKey;
@@ -73,6 +76,7 @@ pub struct Conformance<'c> {
     faults: Rows<FaultKey, Fault, 512>,
     fetched: FetchedRecords<ClientKey>,
     pairs: FramePairs<'c>,
+    pub(super) relays: RelayFaults,
     /// The inputs that are not captures, as far as they have faults.
     inputs: Vec<InputFile>,
     /// The number of the last selected message of a capture, and its client.
@@ -106,6 +110,7 @@ impl<'c> Conformance<'c> {
             faults: Rows::new(budget),
             fetched: FetchedRecords::new(),
             pairs: FramePairs::new(catalogue, budget),
+            relays: RelayFaults::new(budget),
             inputs: Vec::new(),
             last: (0, ClientKey::OTHERS),
             hints: 0,

@@ -321,6 +321,8 @@ pub enum Subject {
     Clients,
     /// A broker, by its host and port.
     Broker(String),
+    /// A relay, by the endpoint at which it listens.
+    Relay(SocketAddr),
     /// A group.
     Group(String),
     /// A topic.
@@ -342,6 +344,7 @@ impl fmt::Display for Subject {
             Subject::Client { address, .. } => write!(f, "client at {address}"),
             Subject::Clients => write!(f, "other clients"),
             Subject::Broker(address) => write!(f, "broker at {}", escape::line(address)),
+            Subject::Relay(address) => write!(f, "relay at {address}"),
             Subject::Group(group) => write!(f, "group {}", escape::line(group)),
             Subject::Topic(topic) => write!(f, "topic {}", escape::line(topic)),
             Subject::TransactionalId(id) => write!(f, "transactional id {}", escape::line(id)),

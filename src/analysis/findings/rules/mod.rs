@@ -313,6 +313,9 @@ impl Id {
 // The more fundamental causes come first.
 rules! {
     conformance {
+        RelayDamage: RELAY_DAMAGE,
+        RelayDuplicate: RELAY_DUPLICATE,
+        RelayLowersAcks: RELAY_LOWERS_ACKS,
         ResponseOutOfOrder: RESPONSE_OUT_OF_ORDER,
         WrongCorrelationId: WRONG_CORRELATION_ID,
         ResponseToAcks0: RESPONSE_TO_ACKS_0,

@@ -140,6 +140,7 @@ fn subject_name(subject: &Subject) -> (&'static str, String) {
         Subject::Client { address, .. } => ("host", address.to_string()),
         Subject::Clients => ("client", "others".to_owned()),
         Subject::Broker(address) => ("broker", address.clone()),
+        Subject::Relay(address) => ("relay", address.to_string()),
         Subject::Group(group) => ("group", group.clone()),
         Subject::Topic(topic) => ("topic", topic.clone()),
         Subject::TransactionalId(id) => ("transactional id", id.clone()),

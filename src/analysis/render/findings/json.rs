@@ -108,6 +108,7 @@ fn subject(subject: &Subject) -> Vec<(&'static str, Option<String>)> {
         }
         Subject::Clients => Vec::new(),
         Subject::Broker(address) => named("broker", address),
+        Subject::Relay(address) => named("relay", &address.to_string()),
         Subject::Group(group) => named("group", group),
         Subject::Topic(topic) => named("topic", topic),
         Subject::TransactionalId(id) => named("transactionalId", id),

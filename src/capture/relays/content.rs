@@ -1,0 +1,49 @@
+//! What stays of a message if a relay changes its header or some fields.
+
+use std::hash::BuildHasher;
+use std::ops::Range;
+
+use foldhash::fast::FixedState;
+
+use crate::capture::Message;
+use crate::protocol::codec::record_batch::{MAGIC_OFFSET, RECORD_BATCH_OVERHEAD};
+use crate::protocol::layout::Kind;
+
+/// The number of bytes that are compared. They include the checksum of the first record batch.
+pub const COMPARED: usize = 1024;
+/// The bytes of a batch's header that neither a broker nor a new version of the message changes.
+const LASTING: Range<usize> = MAGIC_OFFSET..RECORD_BATCH_OVERHEAD;
+
+/// Hashes of the parts of a message.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Content {
+    pub body: u64,
+    /// That of the header of its first batch, if it has records.
+    pub records: Option<u64>,
+}
+
+impl Content {
+    pub fn of(message: &Message<'_>) -> Content {
+        let (tree, bytes) = (&*message.tree, message.frame.bytes);
+        let body = tree.children(0).map(|child| &tree.nodes[child]).find(|node| node.kind() == Kind::Body);
+        let body = bytes.get(body.map_or(0, |body| body.start() as usize)..).unwrap_or_default();
+        let hash = |bytes: &[u8]| FixedState::default().hash_one(bytes);
+        Content {
+            body: hash(&body[..body.len().min(COMPARED)]),
+            records: lasting_bytes(message).next().map(hash),
+        }
+    }
+
+    /// Whether both have the same body or the same records.
+    pub fn is_like(self, other: Content) -> bool {
+        self.body == other.body || self.records.is_some() && self.records == other.records
+    }
+}
+
+/// The bytes by which the first batch of each partition in a message is recognized later.
+pub(crate) fn lasting_bytes<'m>(message: &'m Message<'_>) -> impl Iterator<Item = &'m [u8]> {
+    let tree = &*message.tree;
+    let nodes = if message.summary.record_bytes == 0 { 0 } else { tree.nodes.len() };
+    let sets = (0..nodes).filter(|index| tree.nodes[*index].kind() == Kind::Records);
+    sets.filter_map(|index| message.frame.bytes.get(tree.content_after_length(index))?.get(LASTING))
+}

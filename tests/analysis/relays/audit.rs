@@ -1,0 +1,172 @@
+//! What `diff` and `check` say about a small relay, with and without bugs.
+
+use serde_json::Value;
+
+use super::{CHAINED, Ends, FIRST, Script};
+use crate::common::conversation::{file_of, produce, produced};
+use crate::common::folded;
+use crate::common::packets::TcpSegment;
+use crate::common::program::{Run, kdissect};
+
+const ON_LOOPBACK: [Ends; 2] =
+    [["127.0.0.1:50000", "127.0.0.1:19092"], ["127.0.0.1:40000", "127.0.0.1:9092"]];
+const WRITES: i32 = 12;
+
+/// What the relay does with one of the writes.
+#[derive(Clone, Copy, PartialEq)]
+enum Habit {
+    LowersAcks,
+    Damages,
+    SendsTwice,
+    Drops,
+    Adds,
+    Transforms,
+    Retries,
+    Answers,
+}
+
+/// A relay between a producer and a broker. It adds `id_shift` to the correlation ids.
+fn relay([first, second]: [Ends; 2], id_shift: i32, habits: &[(i32, Habit)]) -> Script {
+    let mut script = Script::connected(&[first, second]);
+    for id in 1..=WRITES {
+        let habit = habits.iter().find(|(write, _)| *write == id).map(|(_, habit)| *habit);
+        let value = format!("order {id}");
+        script.packet(first, true, TcpSegment::v4(&produce(id, -1, &[&value])));
+        let own_id = if id_shift == 0 { id } else { id_shift + 3 * id };
+        let acks = if habit == Some(Habit::LowersAcks) { 1 } else { -1 };
+        let value = if habit == Some(Habit::Transforms) { value.to_uppercase() } else { value };
+        let mut copy = produce(own_id, acks, &[&value]);
+        if habit == Some(Habit::Damages) {
+            let at = copy.windows(6).position(|bytes| bytes == b"order ").unwrap();
+            copy[at] = b'?';
+        }
+        let codes: &[i16] = match habit {
+            Some(Habit::Drops) => continue,
+            Some(Habit::Answers) => &[],
+            Some(Habit::SendsTwice) => &[0, 0],
+            Some(Habit::Retries) => &[19, 0],
+            Some(Habit::Damages) => &[2],
+            _ => &[0],
+        };
+        for code in codes {
+            script.packet(second, true, TcpSegment::v4(&copy));
+            script.packet(second, false, TcpSegment::v4(&produced(own_id, &[*code])));
+        }
+        if habit == Some(Habit::Adds) {
+            script.exchange(second, 200);
+        }
+        script.packet(first, false, TcpSegment::v4(&produced(id, &[*codes.last().unwrap_or(&0)])));
+    }
+    script
+}
+
+/// The ids and the subjects of the warnings and errors, apart from consequences.
+fn warnings(script: &Script) -> Vec<String> {
+    let json = kdissect(["check", "--format", "json", "-"]).run_with(&file_of(&script.packets)).json();
+    let is_cause = |finding: &&Value| finding["severity"] != "info" && finding["cause"].is_null();
+    let named = |finding: &Value| format!("{} {}", finding["id"], finding["subject"]).replace('"', "");
+    let mut found = Vec::from_iter(json["findings"].as_array().unwrap().iter().filter(is_cause).map(named));
+    found.sort();
+    found
+}
+
+fn compared(script: &Script, options: &[&str]) -> (i32, String) {
+    let ran = kdissect([&["diff", "-"], options].concat()).run_with(&file_of(&script.packets));
+    (ran.status, folded(&(ran.text().to_owned() + &ran.errors)))
+}
+
+fn each_setup(test: impl Fn([Ends; 2], i32)) {
+    for legs in [[FIRST, CHAINED], ON_LOOPBACK] {
+        test(legs, 0);
+        test(legs, 700);
+    }
+}
+
+#[test]
+fn one_command_names_each_of_three_bugs() {
+    each_setup(|legs, id_shift| {
+        let script = relay(
+            legs,
+            id_shift,
+            &[(1, Habit::LowersAcks), (4, Habit::Damages), (7, Habit::SendsTwice), (9, Habit::LowersAcks)],
+        );
+        let blamed =
+            ["damage", "duplicate", "lowers-acks"].map(|bug| format!("relay-{bug} {{relay:{}}}", legs[0][1]));
+        assert_eq!(warnings(&script), blamed, "{id_shift}");
+        assert_eq!(script.requests(&[]).iter().map(|row| row.1).sum::<u64>(), WRITES as u64);
+        let (status, text) = compared(&script, &[]);
+        for bug in [
+            "-> 1 (leader only)",
+            "2 times, in messages 1, ",
+            r#""order 4" -> "?rder 4""#,
+            "sent twice: Produce",
+        ] {
+            assert!(status == 1 && text.matches(bug).count() == 1, "{bug}: {text}");
+        }
+        assert_eq!(text.matches("~ correlation_id").count(), usize::from(id_shift > 0), "{text}");
+    });
+}
+
+#[test]
+fn a_healthy_relay_gets_no_warning() {
+    each_setup(|legs, id_shift| {
+        let (status, text) = compared(&relay(legs, id_shift, &[]), &["--ignore", "correlation_id"]);
+        assert!(
+            status == 0 && text.contains("delays a request by 1.0 ms (median)") && text.ends_with("24 equal"),
+            "{text}"
+        );
+        let script = relay(
+            legs,
+            id_shift,
+            &[(3, Habit::Transforms), (5, Habit::Retries), (7, Habit::Adds), (9, Habit::Answers)],
+        );
+        assert_eq!(warnings(&script), [""; 0]);
+        let (_, text) = compared(&script, &[]);
+        for kind in [
+            r#"-> "ORDER 3""#,
+            "sent again after a failure",
+            "added: ListGroups",
+            "answered, but not passed on",
+        ] {
+            assert!(text.contains(kind), "{kind}: {text}");
+        }
+        assert!(!text.contains("twice") && !text.contains("dropped"), "{text}");
+    });
+}
+
+#[test]
+fn a_relay_that_transforms_every_record_is_found() {
+    each_setup(|legs, id_shift| {
+        let script = relay(legs, id_shift, &Vec::from_iter((1..=WRITES).map(|id| (id, Habit::Transforms))));
+        let (_, text) = compared(&script, &[]);
+        assert!(text.matches("~ value").count() == 1 && text.contains("11 more with other values"), "{text}");
+        assert_eq!(warnings(&script), [""; 0]);
+    });
+}
+
+#[test]
+fn only_whole_legs_show_that_a_request_was_dropped() {
+    let (_, text) = compared(&relay([FIRST, CHAINED], 0, &[(6, Habit::Drops)]), &[]);
+    assert!(text.contains("- dropped: ProduceRequest v9, message 21"), "{text}");
+    let mut script = relay([FIRST, CHAINED], 0, &[]);
+    // The sixth exchange of the second leg.
+    script.packets.drain(27..29);
+    let (status, text) = compared(&script, &[]);
+    assert!(status == 1 && text.contains("some legs have gaps"), "{text}");
+    assert!(!text.contains("- dropped") && !text.contains("- answered"), "{text}");
+}
+
+#[test]
+fn a_producer_that_writes_to_two_brokers_is_no_relay() {
+    let [slow, fast] = ON_LOOPBACK;
+    let mut script = Script::connected(&[slow, fast]);
+    for id in 1..=WRITES {
+        script.packet(slow, true, TcpSegment::v4(&produce(2 * id, -1, &[&format!("left {id}")])));
+        script.packet(fast, true, TcpSegment::v4(&produce(2 * id + 1, -1, &["one", "two"])));
+        script.packet(fast, false, TcpSegment::v4(&produced(2 * id + 1, &[0, 0])));
+        script.packet(slow, false, TcpSegment::v4(&produced(2 * id, &[0])));
+    }
+    let (status, text) = compared(&script, &[]);
+    assert!(status == 1 && text.contains("found no two legs of a relay"), "{text}");
+    assert_eq!(script.requests_from("127.0.0.1"), 2 * WRITES as u64);
+}
