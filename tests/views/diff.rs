@@ -1,6 +1,8 @@
 //! Tests of `kdissect diff`, with its complete output.
 
+mod alignment;
 mod conversations;
+mod glance;
 mod laws;
 mod records;
 
@@ -105,8 +107,10 @@ const FETCH_V16: [&str; 5] = ["--response", "--api", "Fetch", "--api-version", "
 fn equal_frames() {
     let frame = fs::read(samples().join("describe_transactions_request_v0.bin")).unwrap();
     let expected = "\
-a: a.bin, DescribeTransactionsRequest v0, request header v2, 18 bytes on the wire
-b: b.bin, DescribeTransactionsRequest v0, request header v2, 18 bytes on the wire
+a: a.bin
+   DescribeTransactionsRequest v0, request header v2, 18 bytes on the wire
+b: b.bin
+   DescribeTransactionsRequest v0, request header v2, 18 bytes on the wire
 
 all 5 fields and all bytes are equal
 ";
@@ -121,9 +125,10 @@ fn one_changed_value() {
 a: a.bin, MetadataResponse v9, response header v1, 188 bytes on the wire
 b: b.bin, MetadataResponse v9, response header v1, 188 bytes on the wire
 
-~ Topics[\"payments\"].Partitions[partition 0].LeaderId = 2 -> 3 [0x008e, 4B] / [0x008e, 4B]
-    a 008e  00 00 00 02
-    b 008e  00 00 00 03
+Topics[\"payments\"], partition 0
+  ~ LeaderId = 2 -> 3
+      a 008e  00 00 00 02
+      b 008e  00 00 00 03
 
 42 fields equal, 1 changed
 ";
@@ -139,15 +144,14 @@ fn different_versions() {
 a: a.bin, MetadataResponse v9, response header v1, 109 bytes on the wire
 b: b.bin, MetadataResponse v12, response header v1, 121 bytes on the wire
 
-~ correlation_id              = 7 -> 8                     [0x0004, 4B] / [0x0004, 4B] unique to each request
-    a 0004  00 00 00 07
-    b 0004  00 00 00 08
-+ Topics[\"orders\"].TopicId    = BwcHBwcHBwcHBwcHBwcHBw     - / [0x0037, 16B] not a field of v9
-    b 0037  07 07 07 07 07 07 07 07 07 07 07 07 07 07 07 07
-- ClusterAuthorizedOperations = -2147483648 (not provided) [0x0068, 4B] / - not a field of v12
-    a 0068  80 00 00 00
-  so these differ too: size
+  - ClusterAuthorizedOperations = -2147483648 (not provided), not a field of v12
+      a 0068  80 00 00 00
+Topics[\"orders\"]
+  + TopicId = BwcHBwcHBwcHBwcHBwcHBw, not a field of v9
+      b 0037  07 07 07 07 07 07 07 07 07 07 07 07 07 07 07 07
 
+so these differ too: size
+differ in any two runs: correlation_id 7 -> 8
 22 fields equal, 1 changed, 1 only in a, 1 only in b
 ";
     expect("versions", (&a, &b), &arguments, expected, 1);
@@ -161,15 +165,16 @@ fn an_element_in_the_middle_with_map_keys() {
 a: a.bin, MetadataResponse v9, response header v1, 187 bytes on the wire
 b: b.bin, MetadataResponse v9, response header v1, 266 bytes on the wire
 
-+ Brokers[broker 2]  = struct - / [0x0021, 19B]
-    b 0021  00 00 00 02 09 62 72 6f 6b 65 72 2d 32 00 00 23 …
-+ Topics[\"payments\"] = struct - / [0x008e, 60B]
-    b 008e  00 00 09 70 61 79 6d 65 6e 74 73 00 02 00 00 00 …
-~ Topics[\"refunds\"].Partitions[partition 0].LeaderId = 1 -> 3 [0x008d, 4B] / [0x00dc, 4B]
-    a 008d  00 00 00 01
-    b 00dc  00 00 00 03
-  so these differ too: size, Brokers.length, Topics.length
+  + Brokers[broker 2]
+      b 0021  00 00 00 02 09 62 72 6f 6b 65 72 2d 32 00 00 23 …
+  + Topics[\"payments\"]
+      b 008e  00 00 09 70 61 79 6d 65 6e 74 73 00 02 00 00 00 …
+Topics[\"refunds\"], partition 0
+  ~ LeaderId = 1 -> 3
+      a 008d  00 00 00 01
+      b 00dc  00 00 00 03
 
+so these differ too: size, Brokers.length, Topics.length
 42 fields equal, 1 changed, 2 only in b
 ";
     expect("element", (&a, &b), &METADATA_V9, expected, 1);
@@ -181,10 +186,10 @@ fn a_tagged_field_in_one_only() {
 a: a.bin, FetchResponse v16, response header v1, 21 bytes on the wire
 b: b.bin, FetchResponse v16, response header v1, 58 bytes on the wire
 
-+ NodeEndpoints = 2 elements - / [0x0017, 35B] tag omitted in a
-    b 0017  03|00 00 00 01 07 62 72 6f 6b 65 72 00 00 23 84 00 …
-  so these differ too: size, tagged_fields
+  + NodeEndpoints = 2 elements, tag omitted in a
+      b 0017  03|00 00 00 01 07 62 72 6f 6b 65 72 00 00 23 84 00 …
 
+so these differ too: size, tagged_fields
 5 fields equal, 1 only in b
 ";
     expect("tagged", (&fetch(None), &fetch(Some(&[1, 2]))), &FETCH_V16, expected, 1);
@@ -198,9 +203,10 @@ fn responses_are_known_by_themselves() {
 a: a.bin, MetadataResponse v9, response header v1, 109 bytes on the wire
 b: b.bin, MetadataResponse v9, response header v1, 109 bytes on the wire
 
-~ Topics[\"orders\"].Partitions[partition 0].LeaderId = 1 -> 2 [0x003f, 4B] / [0x003f, 4B]
-    a 003f  00 00 00 01
-    b 003f  00 00 00 02
+Topics[\"orders\"], partition 0
+  ~ LeaderId = 1 -> 2
+      a 003f  00 00 00 01
+      b 003f  00 00 00 02
 
 23 fields equal, 1 changed
 ";
@@ -215,9 +221,7 @@ fn elements_in_another_order() {
 a: a.bin, MetadataResponse v9, response header v1, 128 bytes on the wire
 b: b.bin, MetadataResponse v9, response header v1, 128 bytes on the wire
 
-~ Brokers = different order [0x000d, 39B] / [0x000d, 39B] reordered: [0] in a is [1] in b
-    a 000d  03|00 00 00 01 09 62 72 6f 6b 65 72 2d 31 00 00 23 …
-    b 000d  03|00 00 00 02 09 62 72 6f 6b 65 72 2d 32 00 00 23 …
+  ~ Brokers = different order, [0] in a is [1] in b: struct (NodeId = 1)
 
 28 fields equal, 1 changed
 ";
@@ -238,14 +242,15 @@ fn bytes_say_where_they_begin_to_differ() {
 a: a.bin, SaslAuthenticateResponse v0, response header v0, 21 bytes on the wire
 b: b.bin, SaslAuthenticateResponse v0, response header v0, 20 bytes on the wire
 
-~ ErrorMessage    = \"no\" (int16 len=2) -> null (int16 len=-1) [0x000a, 4B] / [0x000a, 2B]
-    a 000a  00 02|6e 6f
-    b 000a  ff ff
-~ AuthBytes.token = 3 bytes 01 02 03 -> 4 bytes 01 ff 03 04   [0x0012, 3B] / [0x0010, 4B] first differing byte at 0x0013 / 0x0011: 02 / ff
-    a 0012  01 02 03
-    b 0010  01 ff 03 04
-  so these differ too: size, AuthBytes.length
+  ~ ErrorMessage = \"no\" -> null
+      a 000a  00 02|6e 6f
+      b 000a  ff ff
+AuthBytes
+  ~ token = 3 bytes 01 02 03 -> 4 bytes 01 ff 03 04
+      a 0012  01 02 03
+      b 0010  01 ff 03 04
 
+so these differ too: size, AuthBytes.length
 2 fields equal, 2 changed
 ";
     let (a, b) = (sasl(&[1, 2, 3], Some("no")), sasl(&[1, 0xff, 3, 4], None));
@@ -254,9 +259,9 @@ b: b.bin, SaslAuthenticateResponse v0, response header v0, 20 bytes on the wire
         let folder = folder("bytes_end");
         fs::write(folder.join("a.bin"), sasl(&[1, 2, 3], None)).unwrap();
         fs::write(folder.join("b.bin"), sasl(&[1, 2], None)).unwrap();
-        diff(&folder, &[&arguments[..], &["a.bin", "b.bin"]].concat())
+        diff(&folder, &[&arguments[..], &["--format=json", "a.bin", "b.bin"]].concat())
     };
-    assert!(printed.contains("equal up to 0x0012, where b ends\n"), "{printed}");
+    assert!(printed.contains("equal up to 0x0012, where b ends\""), "{printed}");
 }
 
 #[test]
@@ -298,7 +303,7 @@ fn paired_elements_with_different_keys_keep_their_index() {
     fs::write(folder.join("a.bin"), request("orders")).unwrap();
     fs::write(folder.join("b.bin"), request("refunds")).unwrap();
     let (printed, ..) = diff(&folder, &["a.bin", "b.bin"]);
-    assert!(printed.contains("\n~ Topics[0].Name = \"orders\""), "{printed}");
+    assert!(printed.contains("\nTopics[0]\n  ~ Name = \"orders\""), "{printed}");
 }
 
 #[test]
@@ -326,16 +331,17 @@ b: b.bin, FetchResponse v16, response header v1, 22 bytes on the wire
 all 5 fields are equal, but encoded differently
 
 encoding:
-  b has overlong varints: 1 field, Responses [0x0013, 1B] / [0x0013, 2B]
+  b has overlong varints: 1 field, Responses
 ";
     expect("spelling", (&a, &b), &FETCH_V16, expected, 0);
 }
 
-/// The lines about the encodings of two frames in hex, without their locations.
+/// What the text says about the encodings of two frames in hex.
 fn encodings(a: &str, b: &str, arguments: &[&str]) -> Vec<String> {
     let (printed, ..) = diff(&samples(), &[arguments, &["--hex", a, "--hex", b]].concat());
-    let lines = printed.lines().skip_while(|line| *line != "encoding:").skip(1);
-    lines.map(|line| line.split(" [0x").next().unwrap().trim_matches([' ', '-', '/']).to_owned()).collect()
+    let unwrapped = printed.replace("\n    ", " ");
+    let lines = unwrapped.lines().skip_while(|line| *line != "encoding:").skip(1);
+    lines.map(|line| line.trim().to_owned()).collect()
 }
 
 #[test]
@@ -405,7 +411,7 @@ fn an_overlong_varint_in_a_record_is_named() {
         );
         format!("{:08x}{content}", content.len() / 2)
     };
-    let path = "TopicData[\"t\"].PartitionData[partition 0].Records.RecordBatch.Record[0].offsetDelta";
+    let path = "TopicData[\"t\"], partition 0, Record[0], offsetDelta";
     assert_eq!(
         encodings(&produce(&[0]), &produce(&[0x80, 0]), &[]),
         [format!("b has overlong varints: 1 field, {path}")]
@@ -552,7 +558,7 @@ fn a_broken_frame_is_compared_as_far_as_it_goes() {
     let (printed, complaints, code) =
         diff(&folder("broken"), &[whole.to_str().unwrap(), broken.to_str().unwrap()]);
     assert_eq!(code, 1);
-    assert!(printed.contains("\n~ Topics = 1 element -> 100 elements "), "{printed}");
+    assert!(printed.contains("\n  ~ Topics = 1 element -> 100 elements\n"), "{printed}");
     assert!(printed.contains(" fields equal, 1 changed") && !printed.contains("only in"), "{printed}");
     assert!(
         printed.lines().next().unwrap().contains("Topics at 0x0065") && complaints.is_empty(),
@@ -653,8 +659,7 @@ fn messages_of_captures() {
     );
     assert_eq!((status, diff(&folder, &["--message", "12", file, file]).2), (1, 0));
     for (arguments, error) in [
-        (&[file][..], "--message N,M"),
-        (&[file, file], "--connection N,M"),
+        (&["--message", "1-3", file][..], "one for each side"),
         (&["--message", "1", file], "two different numbers"),
         (&["--message", "1,143", file], "no message 143: the capture has 142"),
     ] {

@@ -1,6 +1,7 @@
 //! Two messages side by side.
 
 use kdissect::input::json_frame::frames_from_json;
+use kdissect::inspect::diff::{Comparison, Side, compare};
 use kdissect::protocol::decode::{Decoder, Frame};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::tree::Tree;
@@ -14,7 +15,10 @@ use crate::common::program::{Run, kdissect};
 use crate::common::{files, samples};
 
 /// Returns what `write` makes of two requests.
-fn written(frames: [&[u8]; 2], write: impl FnOnce(&mut Vec<u8>, NamedView<'_>, NamedView<'_>)) -> String {
+fn written(
+    frames: [&[u8]; 2],
+    write: impl FnOnce(&mut Vec<u8>, NamedView<'_>, NamedView<'_>, &Comparison),
+) -> String {
     let catalogue = Catalogue::embedded();
     let decoded = frames.map(|bytes| {
         let (frame, mut tree) = (Frame { bytes, sized: true }, Tree::new());
@@ -23,13 +27,22 @@ fn written(frames: [&[u8]; 2], write: impl FnOnce(&mut Vec<u8>, NamedView<'_>, N
     });
     let [a, b] =
         decoded.each_ref().map(|(tree, frame, heading)| View::new(tree, *frame, heading, &catalogue));
-    let mut out = Vec::new();
-    write(&mut out, NamedView { name: "a.bin", view: a }, NamedView { name: "<b>.bin", view: b });
+    let [x, y] =
+        decoded.each_ref().map(|(tree, frame, heading)| Side { tree, data: tree.data(frame.bytes), heading });
+    let (mut out, comparison) = (Vec::new(), compare(x, y, &[]).unwrap_or_default());
+    write(
+        &mut out,
+        NamedView { name: "a.bin", view: a },
+        NamedView { name: "<b>.bin", view: b },
+        &comparison,
+    );
     String::from_utf8(out).unwrap()
 }
 
 fn themed(frames: [&[u8]; 2], theme: &Theme) -> String {
-    written(frames, |out, a, b| write_text(out, a, b, &Options::default(), theme).unwrap())
+    written(frames, |out, a, b, comparison| {
+        write_text(out, a, b, comparison, &Options::default(), theme).unwrap()
+    })
 }
 
 fn text(frames: [&[u8]; 2]) -> String {
@@ -39,7 +52,9 @@ fn text(frames: [&[u8]; 2]) -> String {
 }
 
 fn svg(frames: [&[u8]; 2]) -> String {
-    written(frames, |out, a, b| write_svg(out, a, b, &Options::default(), &Budget::default()).unwrap())
+    written(frames, |out, a, b, comparison| {
+        write_svg(out, a, b, comparison, &Options::default(), &Budget::default()).unwrap()
+    })
 }
 
 /// The marker and the name of each row that has a marker.

@@ -121,7 +121,7 @@ pub struct ColorArgs {
 }
 
 /// Options that describe the input.
-#[derive(clap::Args, Default, Debug)]
+#[derive(clap::Args, Clone, Default, Debug)]
 #[command(next_help_heading = "Input")]
 pub struct InputArgs {
     /// Input bytes as text: hex, a hex dump, a string with \x escapes, or a list of numbers

@@ -9,6 +9,7 @@ use super::sources::Input;
 use crate::cli::account::RunAccount;
 use crate::cli::arguments::options::{InputArg, InputArgs};
 use crate::cli::exit::Error;
+use kdissect::CaptureInput;
 use kdissect::capture::file::is_capture;
 use kdissect::input::titles::Title;
 use kdissect::query::frames::FrameInput;
@@ -30,11 +31,17 @@ pub struct NamedDump {
     line_ends: Vec<usize>,
 }
 
+/// What a file or an argument contains.
+pub enum Origin {
+    Dumps(Dumps),
+    Capture(CaptureInput),
+}
+
 /// Reads each file, and then each `--hex` and `--base64` argument.
 ///
 /// # Errors
-/// If one cannot be read, is empty, or is a capture.
-pub fn read_dumps(files: &[PathBuf], args: &InputArgs, account: &RunAccount) -> Result<Vec<Dumps>, Error> {
+/// If one cannot be read, or is empty.
+pub fn read_dumps(files: &[PathBuf], args: &InputArgs, account: &RunAccount) -> Result<Vec<Origin>, Error> {
     let apart = InputArgs {
         hex: args.hex.clone(),
         base64: args.base64.clone(),
@@ -43,15 +50,20 @@ pub fn read_dumps(files: &[PathBuf], args: &InputArgs, account: &RunAccount) -> 
         reads_titles: true,
         ..InputArgs::default()
     };
-    let mut all = Vec::new();
-    for (name, inputs) in Inputs::open_each(Task::Compare, files, &apart, account)? {
-        if inputs.has_packets() {
-            return Err(needs_numbers(&name));
+    let origin = |(name, mut inputs): (String, Inputs)| {
+        if let Some(capture) = inputs.captures.pop() {
+            return Origin::Capture(capture);
         }
-        let frames = inputs.others.into_iter().filter_map(Input::into_frames);
-        all.push(Dumps { name, parts: frames.map(NamedDump::of).collect::<Result<_, _>>()? });
-    }
-    Ok(all)
+        let mut parts =
+            Vec::from_iter(inputs.others.into_iter().filter_map(Input::into_frames).map(NamedDump::of));
+        match &mut parts[..] {
+            [only] if is_capture(&only.bytes) => {
+                Origin::Capture(CaptureInput::from_bytes(&name, std::mem::take(&mut only.bytes)))
+            }
+            _ => Origin::Dumps(Dumps { name, parts }),
+        }
+    };
+    Ok(Inputs::open_each(Task::Compare, files, &apart, account)?.into_iter().map(origin).collect())
 }
 
 impl Dumps {
@@ -81,18 +93,9 @@ impl NamedDump {
         }
     }
 
-    fn of(frames: FrameInput) -> Result<NamedDump, Error> {
+    fn of(frames: FrameInput) -> NamedDump {
         // Frames without a size field are read whole.
         let FrameInput { name, begun: bytes, titles, line_ends, .. } = frames;
-        if is_capture(&bytes) {
-            return Err(needs_numbers(&name));
-        }
-        Ok(NamedDump { name, bytes, titles, line_ends })
+        NamedDump { name, bytes, titles, line_ends }
     }
-}
-
-fn needs_numbers(name: &str) -> Error {
-    Error(format!(
-        "{name}: is a packet capture; select messages with --message N,M, or connections with --connection N,M"
-    ))
 }

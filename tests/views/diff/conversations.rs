@@ -25,13 +25,16 @@ fn traffic(ports: &[u16], first_id: i32, acks: i16, values: &[&str]) -> Conversa
 }
 
 #[test]
-fn frames_are_paired_by_direction_api_and_order() {
+fn frames_are_paired_and_the_others_are_listed() {
     let a = [produce(1, 1, &["p"]), produced(1, &[0]), produce(2, 1, &["q"]), produced(2, &[0])].concat();
     let b = [produce(1, 1, &["p"]), metadata(7), produce(2, 1, &["q"]), produced(1, &[0]), produced(2, &[6])]
         .concat();
     let ran = run(&a, &b, &[]);
     let text = ran.text();
-    assert!(ran.status == 1 && text.contains("ProduceResponse v9: frame 4 of a, frame 5 of b\n~ "), "{text}");
+    assert!(
+        ran.status == 1 && text.contains("ProduceResponse v9: frame 4 of a, frame 5 of b\nResponses"),
+        "{text}"
+    );
     assert!(text.contains("\n+ only in b: MetadataRequest v9, frame 2\n"), "{text}");
     assert!(text.ends_with("4 pairs compared: 3 equal, 1 different; 1 frame only in b\n"), "{text}");
     let objects = run(&a, &b, &["--format=json"]).json_lines();
@@ -47,7 +50,7 @@ fn captures_are_compared_without_their_correlation_ids() {
     let a = traffic(&[4000], 1, 1, &["p", "q"]).file();
     assert!(run(&a, &traffic(&[5000], 70, 1, &["p", "q"]).file(), &[]).ok().ends_with("4 equal\n"));
     let ran = run(&a, &traffic(&[5000], 70, 1, &["p", "r"]).file(), &[]);
-    assert!(ran.status == 1 && ran.text().contains("\"q\" (varint len=1) -> \"r\""), "{}", ran.text());
+    assert!(ran.status == 1 && ran.text().contains("\"q\" -> \"r\""), "{}", ran.text());
     assert!(!ran.text().contains("correlation"));
 }
 
@@ -58,7 +61,7 @@ fn a_difference_that_repeats_is_shown_once() {
     let ran = run(&traffic(&[4000], 1, 1, &values).file(), &traffic(&[4000], 1, -1, &["x"; 8]).file(), &[]);
     let text = ran.text();
     assert!(text.matches("~ Acks").count() == 1 && text.contains("8 times, in messages 1, 3, "), "{text}");
-    assert!(text.matches(".value").count() == 5 && text.contains("3 more with other values"), "{text}");
+    assert!(text.matches("~ value").count() == 5 && text.contains("3 more with other values"), "{text}");
 }
 
 #[test]
@@ -66,12 +69,9 @@ fn connections_are_selected_by_their_numbers() {
     let (one, two) = (traffic(&[4000], 1, 1, &["p"]).file(), traffic(&[4000, 4001], 5, 1, &["p"]).file());
     assert_eq!(run(&one, &two, &["--connection", "1,2"]).status, 0);
     assert_eq!(kdissect(["diff", "--connection", "1,2", "-"]).run_with(&two).status, 0);
-    for (options, error) in
-        [(&[][..], "b: has the connections 1, 2"), (&["--connection", "2"], "a: no connection 2")]
-    {
-        let ran = run(&one, &two, options);
-        assert!(ran.status == 2 && ran.errors.contains(error), "{}", ran.errors);
-    }
+    let absent = run(&one, &two, &["--connection", "2"]);
+    assert!(absent.status == 2 && absent.errors.contains("a: no connection 2"), "{}", absent.errors);
+    assert!(run(&one, &two, &[]).text().ends_with("2 pairs compared: 2 equal; 2 messages only in b\n"));
 }
 
 #[test]

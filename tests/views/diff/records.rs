@@ -10,7 +10,7 @@ use crate::common::folded;
 const BODY: [&str; 5] = ["--body", "--api", "Produce", "--api-version", "3"];
 
 /// A Produce request with batches of these values.
-fn produce(codec: &str, batches: &[&[&str]]) -> Vec<u8> {
+pub fn produce(codec: &str, batches: &[&[&str]]) -> Vec<u8> {
     let record = |value: &&str| json!({"timestamp": 1_700_000_000_000_i64, "key": "k", "value": value});
     let batch = |values: &&[&str]| {
         let records = Vec::from_iter(values.iter().map(record));
@@ -43,11 +43,12 @@ fn compared(a: &[u8], b: &[u8], options: &[&str]) -> Value {
 #[test]
 fn a_value_is_named_with_its_bytes_and_its_consequences() {
     let (a, b) = (produce("none", &[&["new", "paid"]]), produce("none", &[&["new", "pail"]]));
-    let expected =
-        "Record[1].value = \"paid\" (varint len=4) -> \"pail\" (varint len=4) [0x0071, 5B] / [0x0071, 5B]
-    a 0071  08|70 61 69 64
-    b 0071  08|70 61 69 6c
-  so these differ too: crc
+    let expected = "Record[1]
+  ~ value = \"paid\" -> \"pail\"
+      a 0071  08|70 61 69 64
+      b 0071  08|70 61 69 6c
+
+so these differ too: crc
 ";
     let ran = run(&a, &b, &[]);
     assert!(ran.status == 1 && ran.text().contains(expected), "{}", ran.text());
@@ -141,7 +142,7 @@ fn the_bytes_of_two_true_bools_differ() {
     let mut b = a.clone();
     b[a.len() - 4] = 2;
     let text = folded(run(&a, &b, &[]).text());
-    assert!(text.contains("true -> true [0x001a, 1B] / [0x001a, 1B] a 001a 01 b 001a 02"), "{text}");
+    assert!(text.contains("true -> true a 001a 01 b 001a 02"), "{text}");
 }
 
 #[test]
@@ -158,7 +159,10 @@ fn a_mistake_comes_first_and_without_what_was_misread() {
             "{text}{}",
             ran.errors
         );
-        assert!(ran.status == 1 && !text.lines().any(|line| line.starts_with(['~', '-', '+'])), "{text}");
+        assert!(
+            ran.status == 1 && !text.lines().any(|line| line.trim_start().starts_with(['~', '-', '+'])),
+            "{text}"
+        );
     }
 }
 

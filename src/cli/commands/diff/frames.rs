@@ -1,114 +1,228 @@
-//! Reads the two sides from inputs with frames, bodies or payloads.
+//! Reads a side from an input with frames, bodies or payloads.
 
+use std::collections::HashSet;
 use std::convert::Infallible;
+use std::io;
 
+use super::FrameNumbers;
 use super::conversation::Conversation;
 use super::message::Message;
-use super::{DiffArgs, FrameNumbers, Sides};
-use crate::cli::account::RunAccount;
+use super::sides::{Reading, Sides};
+use crate::cli::arguments::filter::MessageArgs;
 use crate::cli::arguments::options::{InputArg, InputArgs};
 use crate::cli::budget;
 use crate::cli::exit::Error;
-use crate::cli::inputs::dumps::{Dumps, NamedDump, read_dumps};
-use crate::cli::inputs::sources::make_segment;
-use crate::cli::terminal::streams::say;
+use crate::cli::inputs::capture_reader::read_frames;
+use crate::cli::inputs::dumps::{Dumps, NamedDump};
+use crate::cli::inputs::selectors::{Selectors, Task};
+use crate::cli::inputs::sources::{Input, make_segment};
+use crate::cli::inputs::{FrameOptions, Inputs};
+use crate::cli::terminal::streams::{say, written};
+use kdissect::Sink;
+use kdissect::capture::{self, TopicNames};
 use kdissect::input::conversation::Reason;
 use kdissect::input::frames::{LOST, NO_SIZE, Stated};
+use kdissect::inspect::diff::{Side, Turn};
 use kdissect::inspect::matching::repair::Suspect;
 use kdissect::protocol::decode::Decoder;
+use kdissect::query::Filter;
 use kdissect::query::frames::{FrameReader, InputEnd, Next, NumberedFrame};
 use kdissect::render::message::repair::Hints;
 
-pub fn read_sides(args: &DiffArgs, decoder: &Decoder<'_>, account: &RunAccount) -> Result<Sides, Error> {
-    let catalogue = decoder.catalogue();
-    let frame = args.frame.unwrap_or(FrameNumbers { a: 1, b: 1 });
-    let given = args.files.len() + args.input.hex.len() + args.input.base64.len();
-    let miscounted = || {
-        Error(format!(
-            "expected two inputs to compare, found {given}; a single one must have two frames (see --help)"
-        ))
-    };
-    if args.files.iter().filter(|file| file.as_os_str() == "-").count() == 2 {
-        return Err(Error("standard input can only be used for one of the two inputs".to_owned()));
-    }
-    if !(1..=2).contains(&given) {
-        return Err(miscounted());
-    }
-    let mut inputs = sides(read_dumps(&args.files, &args.input, account)?, frame);
-    if args.input.input == InputArg::Auto && !args.part.is_some() {
-        for input in &mut inputs {
-            make_segment(&input.name, &mut input.bytes, true);
-        }
-    }
-    let stated = args.part.stated(&args.input, catalogue)?;
-    let mut stated_b = stated.clone();
-    if let Some(version) = args.api_version_b {
-        let (api, response) = (args.input.api.clone(), args.input.response);
-        let of_b = InputArgs { api, api_version: vec![version], response, ..InputArgs::default() };
-        stated_b = Stated { no_size: stated.no_size, ..args.part.stated(&of_b, catalogue)? };
-    }
-    let FrameNumbers { a: first, b: second } = frame;
-    let pair = match &inputs[..] {
-        [a, b] => {
-            let mut a_rest = Conversation::of_frames(a.name.clone());
-            let mut b_rest = Conversation::of_frames(b.name.clone());
-            let wants_all = args.frame.is_none();
-            let a = read(decoder, a, stated, first, wants_all.then_some(&mut a_rest))?;
-            let b = read(decoder, b, stated_b, second, wants_all.then_some(&mut b_rest))?;
-            if wants_all && (a.is_one_of_several() || b.is_one_of_several()) {
-                return Ok(Sides::Conversations(Box::new([a_rest.after(a), b_rest.after(b)])));
-            }
-            [a, b]
-        }
-        [both] => {
-            let a = read(decoder, both, stated, first, None)?;
-            if first == second && (first, a.frames) != (1, 2) {
-                return Err(match a.frames {
-                    ..=2 => miscounted(),
-                    frames => {
-                        Error(format!("{}: has {frames} frames; select two with --frame N,M", both.name))
-                    }
-                });
-            }
-            let b = read(decoder, both, stated_b, if first == second { 2 } else { second }, None)?;
-            // The bytes after a may be b, and any others are reported once.
-            let is_told = b.number == a.number + 1 && a.has_tail || a.stray_bytes == b.stray_bytes;
-            let a = if is_told { Message { stray_bytes: None, ..a } } else { a };
-            [a, b].map(|one| Message {
-                name: format!("{}, frame {}", one.name, one.number),
-                frames: 1,
-                has_tail: false,
-                ..one
-            })
-        }
-        _ => return Err(miscounted()),
-    };
-    Ok(Sides::Pair(Box::new(pair)))
+/// An input, and what the options mean for it.
+pub struct FrameSide {
+    dump: NamedDump,
+    options: FrameOptions,
 }
 
-/// The bytes of a and b, or those that contain both. Two dumps in the only input are a and b, unless `--frame`
-/// selects two of its frames.
-fn sides(mut inputs: Vec<Dumps>, frame: FrameNumbers) -> Vec<NamedDump> {
-    match &inputs[..] {
-        [only] if only.parts.len() == 2 && frame.a == frame.b => inputs.remove(0).parts,
-        _ => inputs.into_iter().map(Dumps::joined).collect(),
+/// The first frame of an input, and the selected ones after it.
+pub struct AllFrames {
+    first: Message,
+    rest: Conversation,
+    /// The numbers of the frames that a filter selects, if there is one.
+    selected: Option<HashSet<u64>>,
+}
+
+pub fn miscounted(given: usize) -> Error {
+    Error(format!(
+        "expected two inputs to compare, found {given}; a single one must have two frames (see --help)"
+    ))
+}
+
+/// Reads both sides from one input. Two dumps in it are a and b, unless `numbers` selects two of its frames.
+pub fn one_input(
+    reading: Reading<'_>,
+    mut dumps: Dumps,
+    numbers: Option<FrameNumbers>,
+) -> Result<Sides, Error> {
+    let FrameNumbers { a: first, b: second } = numbers.unwrap_or(FrameNumbers { a: 1, b: 1 });
+    if dumps.parts.len() == 2 && first == second {
+        let [a, b] =
+            [0, 1].map(|side| FrameSide::new(reading, side, std::mem::take(&mut dumps.parts[side]), false));
+        return match numbers {
+            Some(_) => Ok(Sides::Pair(Box::new([a?.message(reading, first)?, b?.message(reading, second)?]))),
+            None => Ok(both(a?.all(reading)?, b?.all(reading)?)),
+        };
+    }
+    let both = dumps.joined();
+    let a = FrameSide::new(reading, 0, both.clone(), false)?.message(reading, first)?;
+    if first == second && (first, a.frames) != (1, 2) {
+        return Err(match a.frames {
+            ..=2 => miscounted(1),
+            frames => Error(format!("{}: has {frames} frames; select two with --frame N,M", both.name)),
+        });
+    }
+    let b = FrameSide::new(reading, 1, both, false)?
+        .message(reading, if first == second { 2 } else { second })?;
+    // The bytes after a may be b, and any others are reported once.
+    let is_told = b.number == a.number + 1 && a.has_tail || a.stray_bytes == b.stray_bytes;
+    let a = if is_told { Message { stray_bytes: None, ..a } } else { a };
+    Ok(Sides::Pair(Box::new([a, b].map(|one| Message {
+        name: format!("{}, frame {}", one.name, one.number),
+        frames: 1,
+        has_tail: false,
+        ..one
+    }))))
+}
+
+/// Two frames are a pair, and more are conversations.
+pub fn both(a: AllFrames, b: AllFrames) -> Sides {
+    if a.is_one_frame() && b.is_one_frame() {
+        return Sides::Pair(Box::new([a.first, b.first]));
+    }
+    Sides::Conversations(Box::new([a.conversation(), b.conversation()]))
+}
+
+impl FrameSide {
+    /// Decides which options describe the frames of side 0 or 1. Beside a capture, those that only it has are its own.
+    pub fn new(
+        reading: Reading<'_>,
+        side: usize,
+        mut dump: NamedDump,
+        is_beside_capture: bool,
+    ) -> Result<FrameSide, Error> {
+        let (args, catalogue) = (reading.args, reading.decoder.catalogue());
+        if args.input.input == InputArg::Auto && !args.part.is_some() {
+            make_segment(&dump.name, &mut dump.bytes, true);
+        }
+        let mut messages: MessageArgs = args.input.messages();
+        if let Some(version) = args.api_version_b.filter(|_| side == 1) {
+            messages.api_version = vec![version];
+        }
+        if args.part.is_some() {
+            let input = InputArgs { api_version: messages.api_version, ..args.input.clone() };
+            let stated = args.part.stated(&input, catalogue)?;
+            return Ok(FrameSide { dump, options: FrameOptions { stated, ..FrameOptions::default() } });
+        }
+        let others = args.common_filter();
+        let filter = messages.filter(&others, catalogue)?;
+        let selectors = Selectors {
+            task: Task::Compare,
+            messages: &messages,
+            filter: &others,
+            query: filter.query.as_ref(),
+            has_related: false,
+        };
+        let mut inputs =
+            Inputs { others: vec![Input::Frames(dump.clone().into_frames())], ..Inputs::default() };
+        if !is_beside_capture {
+            selectors.check(&inputs.kinds(false))?;
+        }
+        let stated = Stated { no_size: args.input.no_size, ..Stated::default() };
+        inputs.settle_frames(
+            &selectors,
+            FrameOptions { stated, filter: filter.clone(), first: others.first },
+            catalogue,
+        )?;
+        Ok(FrameSide { dump, options: inputs.frame_options })
+    }
+
+    pub fn message(self, reading: Reading<'_>, number: usize) -> Result<Message, Error> {
+        read(reading.decoder, &self.dump, self.options.stated, number, &mut |_, _| {})
+    }
+
+    pub fn all(self, reading: Reading<'_>) -> Result<AllFrames, Error> {
+        let mut rest = Conversation::of_frames(self.dump.name.clone());
+        let selected = self.selected(reading)?;
+        let mut hints = Hints::default();
+        let first = read(reading.decoder, &self.dump, self.options.stated, 1, &mut |name, frame| {
+            if selected.as_ref().is_some_and(|selected| !selected.contains(&frame.number)) {
+                return;
+            }
+            let own = message_of(&format!("{name}, frame {}", frame.number), frame, &mut hints);
+            let side = Side { tree: frame.tree, data: frame.tree.data(&own.bytes), heading: &own.heading };
+            let turn = Turn::of(side, 0, None);
+            // What is wrong with a frame can depend on the bytes around it, which are not kept.
+            if frame.tree.is_sound() && frame.tree.payload().is_none() {
+                rest.add(own.undecoded(frame.tree), turn);
+            } else {
+                rest.add(Message { tree: std::mem::take(frame.tree), ..own }, turn);
+            }
+        })?;
+        Ok(AllFrames { first, rest, selected })
+    }
+
+    fn selected(
+        &self,
+        Reading { args, decoder, account }: Reading<'_>,
+    ) -> Result<Option<HashSet<u64>>, Error> {
+        let FrameOptions { stated, filter, first } = &self.options;
+        if *filter == Filter::default() && first.is_none() {
+            return Ok(None);
+        }
+        let (reader, mut numbers) = (args.reader(decoder.catalogue(), filter, account)?, Numbers::default());
+        written(
+            read_frames(reader, vec![self.dump.clone().into_frames()], stated.clone(), &mut numbers, account)
+                .1,
+        )?;
+        Ok(Some(numbers.0))
     }
 }
 
-/// Returns the frame of an input with a number. Those after it are added to `rest`, if they are wanted.
+impl AllFrames {
+    fn has_first(&self) -> bool {
+        self.selected.as_ref().is_none_or(|selected| selected.contains(&1))
+    }
+
+    pub fn is_one_frame(&self) -> bool {
+        !self.first.is_one_of_several() && self.has_first()
+    }
+
+    pub fn first(self) -> Message {
+        self.first
+    }
+
+    pub fn conversation(self) -> Conversation {
+        let has_first = self.has_first();
+        self.rest.after(self.first, has_first)
+    }
+}
+
+/// Collects the numbers of messages.
+#[derive(Default)]
+struct Numbers(HashSet<u64>);
+
+impl Sink for Numbers {
+    fn message(&mut self, message: &mut capture::Message<'_>, _: &TopicNames) -> io::Result<()> {
+        self.0.insert(message.number);
+        Ok(())
+    }
+}
+
+/// Returns the frame of an input with a number. The others are passed to `rest`, with the name of the input.
 fn read(
     decoder: &Decoder<'_>,
     input: &NamedDump,
     stated: Stated,
     number: usize,
-    mut rest: Option<&mut Conversation>,
+    rest: &mut dyn FnMut(&str, &mut NumberedFrame<'_, '_>),
 ) -> Result<Message, Error> {
     let mut reader = FrameReader::new(decoder.catalogue(), decoder.limits, stated, budget::get());
     let (name, stream) = input.clone().into_frames().open(budget::get());
     let mut hints = Hints::default();
     let mut message = None;
     let mut tail_len = None;
-    let Ok(end) = reader.read(stream, |frame| {
+    let Ok(end) = reader.read(stream, |mut frame| {
         let is_incomplete = frame.found.reason == Reason::Nothing || !frame.found.frame.is_whole();
         let is_tail = frame.place.is_last && is_incomplete && !frame.tree.is_sound();
         if frame.number == number as u64 {
@@ -116,15 +230,8 @@ fn read(
             message = Some(Message { tree: std::mem::take(frame.tree), ..own });
         } else if is_tail && frame.number == number as u64 + 1 {
             tail_len = Some(frame.found.len);
-        } else if let Some(rest) = &mut rest {
-            let name = format!("{name}, frame {}", frame.number);
-            let own = message_of(&name, &frame, &mut hints);
-            // What is wrong with a frame can depend on the bytes around it, which are not kept.
-            if frame.tree.is_sound() && frame.tree.payload().is_none() {
-                rest.add(own.undecoded(frame.tree));
-            } else {
-                rest.add(Message { tree: std::mem::take(frame.tree), ..own });
-            }
+        } else {
+            rest(&name, &mut frame);
         }
         Ok::<_, Infallible>(Next::Message)
     });

@@ -9,6 +9,7 @@ use kdissect::inspect::diff::{Comparison, Mistakes, NotComparable, Rules, Side, 
 use kdissect::inspect::matching::repair::Suspect;
 use kdissect::protocol::decode::{Decoder, Frame, Heading, Interpretation};
 use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::schema::Direction;
 use kdissect::protocol::tree::Tree;
 use kdissect::render::View;
 use kdissect::render::diff::text::{Side as Shown, label};
@@ -27,6 +28,8 @@ pub struct Message {
     pub tree: Tree,
     /// How to decode it, if `tree` is still empty. The trees of a conversation would take far more memory than its bytes.
     pub interpretation: Option<Interpretation>,
+    /// Whether it is known to be well-formed without being decoded again.
+    pub was_sound: bool,
     pub heading: Heading,
     /// The names that a capture has for its topic ids.
     pub names: TopicNames,
@@ -51,6 +54,7 @@ impl Message {
             frames: 1,
             tree: Tree::new(),
             interpretation: None,
+            was_sound: false,
             heading,
             names: TopicNames::default(),
             reason: Reason::Certain,
@@ -63,7 +67,25 @@ impl Message {
 
     /// The message with what it takes to decode it like `tree`.
     pub fn undecoded(self, tree: &Tree) -> Message {
-        Message { interpretation: Some(Interpretation::of(&self.heading, tree)), ..self }
+        let was_sound = tree.is_sound() && !tree.has_next_section() && !self.heading.placement.lacks_size;
+        Message { interpretation: Some(Interpretation::of(&self.heading, tree)), was_sound, ..self }
+    }
+
+    /// Its size in memory, in bytes.
+    pub fn memory(&self) -> usize {
+        size_of::<Message>() + self.name.len() + self.bytes.len() + self.tree.memory()
+    }
+
+    /// Whether it has the bytes of another one, apart from the correlation id if that is skipped.
+    pub fn has_bytes_of(&self, other: &Message, skips_correlation_ids: bool) -> bool {
+        let id = match self.heading.direction {
+            _ if !skips_correlation_ids || self.heading.correlation_id.is_none() || !self.is_sized => 0..0,
+            Direction::Request => 8..12,
+            Direction::Response => 4..8,
+        };
+        let [own, others] = [self, other].map(|one| (one.bytes.get(..id.start), one.bytes.get(id.end..)));
+        // The version of a response is that of its request, and not in its bytes.
+        own == others && self.heading.api_version == other.heading.api_version
     }
 
     pub fn decode(&mut self, decoder: &mut Decoder<'_>) {
@@ -75,7 +97,6 @@ impl Message {
             self.heading.placement.lacks_size = lacks_size;
         }
         self.tree.report_limits(budget::get());
-        self.tree.report_sections(budget::get());
     }
 
     pub fn view<'s>(&'s self, catalogue: &'s Catalogue, show_secrets: bool) -> View<'s> {
@@ -108,7 +129,7 @@ impl Message {
         compare_with(self.side(), other.side(), rules)
     }
 
-    fn side(&self) -> Side<'_> {
+    pub fn side(&self) -> Side<'_> {
         Side { tree: &self.tree, data: self.tree.data(&self.bytes), heading: &self.heading }
     }
 

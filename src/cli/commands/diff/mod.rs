@@ -1,40 +1,45 @@
-//! `kdissect diff`: compares two messages, or two conversations.
+//! `kdissect diff`: compares two messages, two conversations, or the two legs of a relay.
 
 mod captures;
+mod comparer;
 mod conversation;
 mod frames;
 mod message;
 mod output;
 mod pair;
+mod relay;
+mod search;
+mod sides;
 
 use std::path::PathBuf;
 
 use crate::cli::account::RunAccount;
-use crate::cli::arguments::options::{ColorArgs, InputArgs, PartArgs, RecordSchemaArgs, SchemaArgs};
+use crate::cli::arguments::filter::FilterArgs;
+use crate::cli::arguments::options::{ColorArgs, InputArgs, PartArgs, RecordSchemaArgs, SchemaArgs, TimeArg};
 use crate::cli::arguments::settings;
 use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
-use conversation::Conversation;
 use kdissect::protocol::decode::Decoder;
 use kdissect::support::budget::Budget;
 use kdissect::support::escape;
-use message::Message;
 use output::{DiffForm, DiffOutputArgs, DiffView};
+use sides::Sides;
 
 const EXAMPLES: &str = "\
 Fields are compared by name and value, so the API versions may differ. Differences in their encoding are summarized separately.
 Array elements are paired by their key, such as the name of a topic, or else by similarity. In the output, \
 Topics[1/2] is element 1 in a and element 2 in b.
-Inputs with several frames, and connections of captures, are conversations: their messages are paired by direction, API \
-and order.
+Captures and inputs with several frames are conversations, whose messages are aligned. One frame is compared with the \
+most similar message of a capture, and a Produce request with the records of a Fetch response. For a single capture, \
+diff shows what a relay in it changes.
 
 Examples:
   kdissect diff before.bin after.bin
-  kdissect diff --ignore correlation_id before.bin after.bin
+  kdissect diff mine.bin kcat.pcap
+  kdissect diff --api Produce --ignore per-run mine.pcap kcat.pcap
   kdissect diff --view annotated v3.bin v4.bin
-  kdissect diff --frame 2,4 frames.bin
   kdissect diff --message 12,362 capture.pcap
-  kdissect diff --connection 2,1 java.pcap mine.pcap
+  kdissect diff relay.pcap
   kdissect diff failure.txt    the output of a test, with an expected and an actual frame
 
 Exit status: 0 if all messages are equal, 1 if they differ, are malformed or incomplete, 2 on wrong usage or if two \
@@ -43,15 +48,18 @@ messages cannot be compared.";
 /// Arguments of `kdissect diff`.
 #[derive(clap::Args, Debug)]
 #[command(after_help = EXAMPLES)]
-// The shared options also describe log files and filter captures, which `diff` does not do.
-#[command(mut_arg("input", |input| input.hide(true)), mut_arg("topic", |topic| topic.hide(true)))]
+// The shared options also describe log files, and select any number of messages, which `diff` does not do.
+#[command(mut_arg("input", |input| input.hide(true)), mut_arg("time", |time| time.hide(true)))]
 #[command(mut_arg("topic_names", |names| names.hide(true)))]
-#[command(mut_arg("request", |request| request.help("Treat both frames as requests")))]
-#[command(mut_arg("response", |response| response.help("Treat both frames as responses")))]
-#[command(mut_arg("api", |api| api.help("API of the responses, by name or key")))]
-#[command(mut_arg("api_version", |version| version.help("API version of the responses")))]
+#[command(mut_arg("topic", |topic| topic.help("Only messages that name one of these topics, and their responses")))]
+#[command(mut_arg("request", |request| request.help("Only requests, or treat both frames as requests")))]
+#[command(mut_arg("response", |response| response.help("Only responses, or treat both frames as responses")))]
+#[command(mut_arg("api", |api| api.help("Only messages of these APIs, or the API of responses without their requests")))]
+#[command(mut_arg("api_version", |version| version.help("Only messages of these versions, or the version of such responses")))]
+#[command(mut_arg("message", |message| message.value_name("N[,M]").help("Compare message N of a with message M of b, as numbered by list")))]
+#[command(mut_arg("connection", |connection| connection.value_name("N[,M]").help("Compare connection N of a with connection M of b, as numbered by list")))]
 pub struct DiffArgs {
-    /// Two files, a and b, with frames (binary or hex dump) or captures, or one file with both; - for standard input
+    /// Two files, a and b, each with frames (binary or hex dump) or a capture, or one file with both; - for standard input
     #[arg(value_name = "FILE")]
     pub files: Vec<PathBuf>,
 
@@ -66,30 +74,14 @@ pub struct DiffArgs {
     pub api_version_b: Option<i16>,
 
     /// Compare only this frame of inputs with several; N,M for frame N of a and frame M of b
-    #[arg(long, value_name = "N[,M]", value_parser = frame_numbers, help_heading = "Input")]
+    #[arg(long, value_name = "N[,M]", value_parser = frame_numbers, conflicts_with = "message", help_heading = "Input")]
     pub frame: Option<FrameNumbers>,
 
-    /// Compare messages N and M, as numbered by list; with two captures, N is in the first and M in the second
-    #[arg(long, value_name = "N[,M]", value_parser = frame_numbers, help_heading = "Captures")]
-    #[arg(conflicts_with_all = ["frame", "hex", "base64", "body", "payload", "api", "no_size"])]
-    pub message: Option<FrameNumbers>,
+    #[command(flatten)]
+    pub filter: FilterArgs,
 
-    /// Compare connections N and M, as numbered by list; not needed if each of two captures has one
-    #[arg(long, value_name = "N[,M]", value_parser = frame_numbers, help_heading = "Captures")]
-    #[arg(conflicts_with_all = ["message", "frame", "hex", "base64", "body", "payload", "api", "no_size"])]
-    pub connection: Option<FrameNumbers>,
-
-    /// Treat this TCP port as a broker port
-    #[arg(long, value_name = "PORT", value_delimiter = ',', help_heading = "Captures")]
-    #[arg(conflicts_with_all = ["frame", "hex", "base64", "body", "payload", "api", "no_size"])]
-    pub port: Vec<u16>,
-
-    /// Decrypt TLS with this key log
-    #[arg(long, value_name = "FILE", help_heading = "Captures")]
-    #[arg(conflicts_with_all = ["frame", "hex", "base64", "body", "payload", "api", "no_size"])]
-    pub keylog: Vec<PathBuf>,
-
-    /// Ignore fields with these names or paths, as in --where, including their content
+    /// Ignore fields with these names or paths, as in --where, including their content; per-run stands for ids and
+    /// timestamps that differ between any two runs
     #[arg(long, value_name = "NAME", value_delimiter = ',', help_heading = "Output")]
     pub ignore: Vec<String>,
 
@@ -132,22 +124,13 @@ fn frame_numbers(text: &str) -> Result<FrameNumbers, String> {
     }
 }
 
-/// What is compared.
-enum Sides {
-    Pair(Box<[Message; 2]>),
-    Conversations(Box<[Conversation; 2]>),
-}
-
 /// Runs `kdissect diff`.
 ///
 /// # Errors
 /// If there are not two inputs, one cannot be read, or they cannot be compared.
 pub fn run(args: &DiffArgs, account: &RunAccount) -> Result<Outcome, Error> {
-    if !args.input.topic.is_empty() && args.part.payload.is_none() {
-        return Err(Error(
-            "--topic: diff has no filters; select messages with --frame, --message or --connection"
-                .to_owned(),
-        ));
+    if args.filter.time != TimeArg::Absolute {
+        return Err(Error("--time: diff shows no times of messages".to_owned()));
     }
     if args.out.view == DiffView::Annotated && args.form() == DiffForm::Json {
         return Err(Error("--view annotated: can be written as text or as SVG, but not as JSON".to_owned()));
@@ -156,18 +139,15 @@ pub fn run(args: &DiffArgs, account: &RunAccount) -> Result<Outcome, Error> {
     let mut decoder = Decoder::new(catalogue);
     decoder.limits.shows_secrets = args.show_secrets;
     decoder.limits.decompressed = budget::decompressed();
-    // Both messages are in memory as a whole.
-    decoder.limits = decoder.limits.undivided(&Budget::new(budget::get().bytes() / 2));
-    let sides = if captures::are_given(args) {
-        captures::read_sides(args, &decoder, account)?
-    } else {
-        frames::read_sides(args, &decoder, account)?
-    };
+    // Both messages are in memory as a whole. They share what the limits reserve for an input.
+    decoder.limits = decoder.limits.undivided(&Budget::new(budget::get().bytes() / 8 * 5));
+    let sides = sides::read(args, &decoder, account)?;
     // The other messages of a capture do not change the status.
     account.flaws_are_shown();
     match sides {
         Sides::Pair(messages) => pair::run(args, *messages, &mut decoder),
         Sides::Conversations(sides) => conversation::run(args, *sides, &mut decoder),
+        Sides::Relay(capture) => relay::run(args, capture, decoder, account),
     }
 }
 

@@ -11,6 +11,7 @@ use crate::cli::budget;
 use crate::cli::exit::Error;
 use crate::cli::output::output_files;
 use crate::cli::terminal::streams::Output;
+use kdissect::inspect::diff::Comparison;
 use kdissect::protocol::layout::Catalogue;
 use kdissect::render::message::side_by_side::{self, NamedView};
 use kdissect::render::printer::{FORMATS, Form, Format};
@@ -93,11 +94,25 @@ impl DiffArgs {
         message.causes(catalogue)
     }
 
+    /// Refuses two messages whose rows would not fit into memory, if they are to be shown side by side.
+    pub(super) fn check_size(&self, messages: [&Message; 2]) -> Result<(), String> {
+        let nodes: usize = messages.iter().map(|message| message.tree.nodes.len()).sum();
+        let most = budget::get().bytes() / 2 / side_by_side::MEMORY_PER_NODE;
+        if nodes <= most || matches!(self.form(), DiffForm::Changes | DiffForm::Json) {
+            return Ok(());
+        }
+        Err(format!(
+            "the messages are too large to show side by side: they have {nodes} nodes, and {most} fit into memory; use \
+             --view changes with --format text or json, or raise --max-memory"
+        ))
+    }
+
     /// Writes both messages whole, as text or as a picture.
     pub(super) fn write_side_by_side(
         &self,
         out: &mut dyn Write,
         messages: [&Message; 2],
+        comparison: &Comparison,
         catalogue: &Catalogue,
         theme: &Theme,
     ) -> io::Result<()> {
@@ -106,9 +121,9 @@ impl DiffArgs {
             NamedView { name: &message.name, view: view.with_diagnosis(message.explanation()) }
         });
         if self.form() == DiffForm::Picture {
-            side_by_side::write_svg(out, a, b, &self.options(), budget::get())
+            side_by_side::write_svg(out, a, b, comparison, &self.options(), budget::get())
         } else {
-            side_by_side::write_text(out, a, b, &self.options(), theme)
+            side_by_side::write_text(out, a, b, comparison, &self.options(), theme)
         }
     }
 }

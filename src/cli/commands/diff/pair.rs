@@ -44,12 +44,21 @@ pub fn run(
             return Ok(Outcome::Refused);
         }
     };
+    args.check_size([&a, &b]).map_err(Error)?;
+    if comparison.is_of_fetched_records && matches!(args.form(), DiffForm::Annotated | DiffForm::Picture) {
+        return Err(Error(
+            "a Produce request and a Fetch response cannot be shown side by side; use --view changes"
+                .to_owned(),
+        ));
+    }
     comparison.has_stray_bytes = !stray_bytes.is_empty();
     let mut out = args.output()?;
     written(write(&mut out, args, catalogue, [&a, &b], &comparison).and_then(|()| out.flush()))?;
     note_unmatched(&comparison.unmatched, &field_names([&a.tree, &b.tree]));
     stray_bytes.iter().for_each(say);
-    let is_fine = a.is_sound() && b.is_sound() && stray_bytes.is_empty() && comparison.is_equal();
+    let has_compared = !comparison.is_of_fetched_records || !comparison.equal_records.is_empty();
+    let is_fine =
+        a.is_sound() && b.is_sound() && stray_bytes.is_empty() && comparison.is_equal() && has_compared;
     Ok(if is_fine { Outcome::Fine } else { Outcome::Malformed })
 }
 
@@ -75,7 +84,7 @@ fn write(
         }
         DiffForm::Annotated | DiffForm::Picture => {
             say_notes(notes);
-            args.write_side_by_side(out, messages, catalogue, &theme)
+            args.write_side_by_side(out, messages, comparison, catalogue, &theme)
         }
     }
 }
@@ -128,9 +137,23 @@ pub fn note_unmatched(unmatched: &[String], names: &BTreeSet<String>) {
     }
 }
 
+/// The reason why two messages cannot be compared, with the option that helps if there is one.
+pub fn with_remedy(error: NotComparable) -> String {
+    match error {
+        NotComparable::TooLarge(_) => format!("{error}; raise --max-memory"),
+        NotComparable::TooDifferent(_) => {
+            format!("{error}; raise --max-memory, or leave out fields with --ignore")
+        }
+        _ => error.to_string(),
+    }
+}
+
 /// Reports why two messages cannot be compared.
 fn refuse(a: &Message, b: &Message, catalogue: &Catalogue, error: NotComparable) {
     let title_of = |message: &Message| title(message.view(catalogue, false));
+    if matches!(error, NotComparable::TooLarge(_) | NotComparable::TooDifferent(_)) {
+        return say(with_remedy(error));
+    }
     say(&error);
     let side =
         |letter: char, message: &Message| format!("  {letter}: {}, {}", message.name, title_of(message));
