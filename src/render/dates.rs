@@ -14,6 +14,11 @@ pub fn append_timestamp(out: &mut Vec<u8>, milliseconds: i64) -> bool {
     Timestamp::from_millisecond(milliseconds).is_ok_and(|time| append(out, time, 3))
 }
 
+/// Whether a time after 1970 is within the range of dates.
+pub fn has_date(milliseconds: i64) -> bool {
+    Timestamp::from_millisecond(milliseconds).is_ok()
+}
+
 /// Appends nanoseconds since 1970 as a date and time in UTC. The seconds have `digits` decimal digits, at most nine.
 pub fn append_nanoseconds(out: &mut Vec<u8>, nanoseconds: i64, digits: u8) {
     // All such times are within the range of dates.

@@ -9,6 +9,7 @@ use super::message::value_roles::value_spans;
 use super::{View, fit};
 use crate::query::expression::Search;
 use crate::support::escape;
+use crate::support::value_text::ValueText;
 
 pub use looks::Look;
 pub(crate) use spans::Canvas;
@@ -219,7 +220,7 @@ impl Theme {
     }
 
     /// Writes the value of the node at `index`, which has been escaped.
-    pub(crate) fn paint_value(&self, out: &mut Text, view: View<'_>, index: usize, value: &str) {
+    pub(crate) fn paint_value(&self, out: &mut Text, view: View<'_>, index: usize, value: &ValueText) {
         if self.paints_values {
             self.paint_spans(out, &value_spans(view, index, value, self.search()));
         } else if let Some(emphasis) = view.marks.of_node(view.tree, index) {

@@ -18,3 +18,4 @@ pub(crate) mod ranges;
 pub(crate) mod testing;
 pub mod text;
 pub mod text_file;
+pub mod value_text;

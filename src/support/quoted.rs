@@ -2,8 +2,9 @@
 
 use std::ops::Range;
 
-use super::text::{SPACE_AND_HEX, compose, count, decimal, hex_byte, put};
+use super::text::{SPACE_AND_HEX, compose, count, hex_byte, put};
 use crate::support::escape;
+use crate::support::value_text::{ValuePart, ValueSink};
 
 /// The number of bytes that are checked together, without a branch for each.
 const CHUNK: usize = 64;
@@ -21,21 +22,24 @@ pub(crate) const STRING_WHOLE: usize = 80;
 
 /// Appends a quoted string. Control characters, non-printable characters and invalid UTF-8 are escaped.
 /// Unless `full`, a long string is cut and its length appended.
-pub fn quoted(out: &mut Vec<u8>, bytes: &[u8], full: bool) {
+pub fn quoted(out: &mut impl ValueSink, bytes: &[u8], full: bool) {
     quote(out, bytes, full, false);
 }
 
 /// Appends a quoted string. `is_plain` is whether all of it is known to be printable ASCII.
-fn quote(out: &mut Vec<u8>, bytes: &[u8], full: bool, is_plain: bool) {
+fn quote(out: &mut impl ValueSink, bytes: &[u8], full: bool, is_plain: bool) {
     let cut = shown_len(bytes, full);
-    out.push(b'"');
-    escaped(out, &bytes[..cut], is_plain);
+    out.part(ValuePart::Quoted, |out| {
+        escaped(out, &bytes[..cut], is_plain);
+        if cut < bytes.len() {
+            out.extend_from_slice("…".as_bytes());
+        }
+    });
     if cut < bytes.len() {
-        out.extend_from_slice("…\" of ".as_bytes());
-        decimal(out, bytes.len());
-        out.extend_from_slice(b" bytes");
-    } else {
-        out.push(b'"');
+        out.part(ValuePart::Plain, |out| {
+            out.extend_from_slice(b" of ");
+            count(out, bytes.len() as u64, "byte");
+        });
     }
 }
 
@@ -146,22 +150,24 @@ const BYTES_WHOLE: usize = 20;
 
 /// Appends the number of bytes, the bytes in hex and, if all of them are printable, the text. Unless `full`,
 /// a long value is cut.
-pub(crate) fn byte_string(out: &mut Vec<u8>, bytes: &[u8], full: bool) {
-    count(out, bytes.len() as u64, "byte");
+pub(crate) fn byte_string(out: &mut impl ValueSink, bytes: &[u8], full: bool) {
+    out.part(ValuePart::Size, |out| count(out, bytes.len() as u64, "byte"));
     let cut = if full || bytes.len() <= BYTES_WHOLE { bytes.len() } else { BYTES_CUT };
-    for chunk in bytes[..cut].chunks(BYTES_WHOLE) {
-        compose::<{ 3 * BYTES_WHOLE + 1 }>(out, |text| {
-            // Each byte writes one byte too many, which the next one overwrites.
-            chunk.iter().fold(0, |at, byte| put(text, at, SPACE_AND_HEX[usize::from(*byte)]) - 1)
-        });
-    }
-    if cut < bytes.len() {
-        out.extend_from_slice(" …".as_bytes());
-    }
+    out.part(ValuePart::Hex, |out| {
+        for chunk in bytes[..cut].chunks(BYTES_WHOLE) {
+            compose::<{ 3 * BYTES_WHOLE + 1 }>(out, |text| {
+                // Each byte writes one byte too many, which the next one overwrites.
+                chunk.iter().fold(0, |at, byte| put(text, at, SPACE_AND_HEX[usize::from(*byte)]) - 1)
+            });
+        }
+        if cut < bytes.len() {
+            out.extend_from_slice(" …".as_bytes());
+        }
+    });
     let printable = |text: &str| text.chars().all(escape::is_printed);
     let is_plain = are_plain(bytes);
     if !bytes.is_empty() && (is_plain || str::from_utf8(bytes).is_ok_and(printable)) {
-        out.push(b' ');
+        out.plain(" ");
         quote(out, bytes, full, is_plain);
     }
 }

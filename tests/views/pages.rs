@@ -444,7 +444,7 @@ fn every_field_of_every_example_has_a_doc() {
                 let node = view.tree.nodes[line.node];
                 // An array has the doc of its elements.
                 if node.kind() == Kind::Tag || line.leaf && !node.flags().contains(Flags::ELEMENT) {
-                    missing.insert(line.name);
+                    missing.insert(line.title());
                 }
             }
         }

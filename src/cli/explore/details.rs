@@ -5,8 +5,7 @@ use kdissect::inspect::explain::Explanation;
 use kdissect::protocol::codec::hex;
 use kdissect::protocol::layout::Kind;
 use kdissect::render::message::repair::Diagnosis;
-use kdissect::render::message::tree::Place;
-use kdissect::render::message::tree::parts::each_line;
+use kdissect::render::message::tree::parts::line_of;
 use kdissect::render::theme::Role;
 use kdissect::support::escape;
 
@@ -24,23 +23,20 @@ pub type Paragraph = (Option<Role>, String);
 /// The details of the selected field. `heading` describes the message, and is shown with its root and body.
 pub fn details(opener: &Opener, opened: &Opened, heading: &str) -> Vec<Paragraph> {
     let Some(node) = opened.node() else { return Vec::new() };
-    let mut place = Place::first();
-    place.go_to(&opened.tree, node);
     let is_short = opened.tree.end(node) > node + 1 || opened.tree.nodes[node].len() <= LONG_VALUE;
     let mut paragraphs = Vec::new();
     let is_about_flaw = opened.mistake() == Some(node) || opened.tree.nodes[node].kind() == Kind::Diagnostic;
     if is_about_flaw && let Some(hint) = opened.diagnosis.as_ref().and_then(Diagnosis::words) {
         paragraphs.push((Some(Role::Diagnostic), format!("hint: {}", escape::line(&hint))));
     }
-    each_line(opener.view(opened), &place, is_short, |line| {
+    if let Some(line) = line_of(opener.view(opened), node, is_short) {
         let details = line.details();
-        paragraphs.push((Some(Role::Region(line.region)), line.name));
+        paragraphs.push((Some(Role::Region(line.region)), line.title()));
         let value = if line.value.is_empty() { String::new() } else { format!("= {}", line.value) };
         paragraphs.push((Some(Role::Value), value));
         paragraphs.push((Some(Role::Location), bytes(opened)));
         paragraphs.extend(details.into_iter().map(|paragraph| (None, paragraph)));
-        false
-    });
+    }
     if opened.selected == 0 || opened.body() == Some(node) {
         paragraphs.push((None, heading.to_owned()));
     }

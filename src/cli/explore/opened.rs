@@ -23,7 +23,7 @@ use kdissect::render::message::marks::ByteMarks;
 use kdissect::render::message::region::{color_runs, unpacked_color_runs};
 use kdissect::render::message::repair::{Diagnosis, Hints};
 use kdissect::render::message::tree::Place;
-use kdissect::render::message::tree::parts::{Line, each_line};
+use kdissect::render::message::tree::parts::{Line, Lines};
 use kdissect::render::theme::Role;
 
 /// The elements of arrays and the records of messages with more nodes are folded at first.
@@ -200,10 +200,9 @@ impl Opener {
         let mut lines = Vec::with_capacity(nodes.len());
         for node in nodes {
             place.go_to(&opened.tree, *node as usize);
-            each_line(view, &place, false, |line| {
+            if let Some(line) = Lines::from(view, &place, false).next() {
                 lines.push(Line { depth: line.depth - opened.first.min(line.depth), ..line });
-                false
-            });
+            }
         }
         lines
     }
@@ -213,16 +212,11 @@ impl Opener {
         let start = nodes.start.max(opened.first);
         let mut place = Place::first();
         place.go_to(&opened.tree, start);
-        let mut found = None;
-        if start < nodes.end {
-            each_line(self.view(opened), &place, opened.bytes.len() <= LARGE, |line| {
-                if line.node < nodes.end && contains(&[&line.name, &line.value], text) {
-                    found = Some(line.node);
-                }
-                line.node + 1 < nodes.end && (last || found.is_none())
-            });
-        }
-        found
+        let lines = Lines::from(self.view(opened), &place, opened.bytes.len() <= LARGE);
+        let in_range = lines.take_while(|line| line.node < nodes.end);
+        let mut found =
+            in_range.filter(|line| contains(&[&line.title(), &line.value], text)).map(|line| line.node);
+        if last { found.last() } else { found.next() }
     }
 }
 

@@ -407,10 +407,10 @@ fn a_value_in_the_tree_is_whole_or_has_a_mark() {
             for (line, row) in lines.iter().zip(&rows) {
                 let has_mark = row.ends_with('…');
                 // The key of an element replaces the word.
-                let has_key = line.value == "struct" && row.contains("] = ");
-                assert!(row.contains(&line.value) || has_key || has_mark, "{}\n{screen}", line.value);
-                if width >= 80 && line.name == "baseTimestamp int64" {
-                    assert!(row.contains(&line.value), "{screen}");
+                let has_key = &*line.value == "struct" && row.contains("] = ");
+                assert!(row.contains(&*line.value) || has_key || has_mark, "{}\n{screen}", line.value);
+                if width >= 80 && line.title() == "baseTimestamp int64" {
+                    assert!(row.contains(&*line.value), "{screen}");
                 }
                 marks += usize::from(has_mark);
             }

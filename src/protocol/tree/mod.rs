@@ -23,7 +23,7 @@ pub(crate) use diagnostic::{FieldAt, Violation};
 pub(crate) use mask::bytes_of_number;
 pub(crate) use path::FieldPath;
 pub(crate) use section::Section;
-pub(crate) use section::{ComputedChecksum, Decompressed, Fold, OMITTED_RECORDS, Skip};
+pub(crate) use section::{ComputedChecksum, Decompressed, OMITTED_RECORDS, Skip};
 
 use crate::protocol::codec::primitive;
 use crate::protocol::codec::scalar::Scalar;

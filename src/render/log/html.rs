@@ -16,8 +16,8 @@ pub fn entry(part: Part, view: View<'_>, piece: Piece) -> ListedMessage {
     let name = if structures > 1 {
         format!("entries {} to {}", piece.elements, piece.elements + structures - 1)
     } else {
-        let first = Lines::new(view, &Options::default(), Some(piece)).find(|line| !line.location.is_empty());
-        first.map(|line| line.name).unwrap_or_default()
+        let first = Lines::new(view, &Options::default(), Some(piece)).find(|line| !line.is_sentence());
+        first.map(|line| line.title()).unwrap_or_default()
     };
     let facts = EntryFacts::of(view.frame.bytes).filter(|_| structures == 0);
     let mut about = facts.map(|facts| about(&facts)).unwrap_or_default();

@@ -4,8 +4,7 @@ use std::io::{self, Write};
 use std::ops::Range;
 
 use super::diagnostics::{DiagnosticTexts, note_text};
-use super::tree::Place;
-use super::tree::parts::{Line, each_line};
+use super::tree::parts::{Line, line_of};
 use crate::inspect::explain::Subjects;
 use crate::protocol::layout::Kind;
 use crate::protocol::tree::Severity;
@@ -19,17 +18,6 @@ const ROW: usize = 16;
 const MAX_ROWS: usize = 4;
 /// The indentation below headings.
 const INDENT: &str = "  ";
-
-/// The line of the object tree for the node at `index`.
-pub fn line_of(view: View<'_>, index: usize, full_values: bool) -> Option<Line> {
-    let (mut place, mut found) = (Place::first(), None);
-    place.go_to(view.tree, index);
-    each_line(view, &place, full_values, |line| {
-        found = Some(line);
-        false
-    });
-    found
-}
 
 /// Writes the explanation of the node at `index`.
 ///
@@ -78,7 +66,7 @@ impl Writer<'_> {
     fn title(&mut self, path: &str, line: &Line, view: View<'_>) {
         let type_name = &view.tree.field_of(&view.tree.nodes[line.node]).type_name;
         let name = match (path.is_empty(), type_name.is_empty()) {
-            (true, _) => line.name.clone(),
+            (true, _) => line.title(),
             (_, true) => path.to_owned(),
             _ => format!("{path} {type_name}"),
         };

@@ -8,14 +8,14 @@ use std::ops::Range;
 
 use super::emphasis::Emphasis;
 use super::hidden_bytes::HiddenBytes;
-use super::tree::parts::{Line, PRUNED, ShownLine, each_shown_line};
-use super::tree::{Piece, has_value};
-use super::value::split_encoding;
+use super::tree::Piece;
+use super::tree::parts::{Line, LineKind, Lines, PRUNED};
 use crate::protocol::layout::{Flags, Kind};
-use crate::protocol::tree::{Severity, Tree};
+use crate::protocol::tree::Tree;
 use crate::render::theme::{Role, Text, Theme};
 use crate::render::{Options, View};
 use crate::support::escape;
+use crate::support::value_text::{ValuePart, ValueSink, ValueText};
 
 /// What a row is.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -40,7 +40,7 @@ pub struct FieldRow {
     pub name: String,
     pub type_name: String,
     /// The value without what its bytes show anyway.
-    pub value: String,
+    pub value: ValueText,
     /// The bytes that no other row has.
     pub bytes: Range<u32>,
 }
@@ -74,11 +74,11 @@ impl FieldRow {
 
 /// The role of the name of a line.
 pub fn name_role(view: View<'_>, line: &Line) -> Role {
-    match view.tree.diagnostic(line.node).map(|diagnostic| diagnostic.severity()) {
-        Some(Severity::Note) => Role::Note,
-        Some(_) => Role::Diagnostic,
-        None if view.marks.of_node(view.tree, line.node) == Some(Emphasis::Misread) => Role::Misread,
-        None => Role::Region(line.region),
+    match line.kind {
+        LineKind::Note => Role::Note,
+        LineKind::Error => Role::Diagnostic,
+        _ if view.marks.of_node(view.tree, line.node) == Some(Emphasis::Misread) => Role::Misread,
+        _ => Role::Region(line.region),
     }
 }
 
@@ -92,16 +92,16 @@ pub fn each_row(
     let mut ancestors = Ancestors { tree: view.tree, parents: Vec::new() };
     // A row waits for the next line, which can be its length.
     let mut waiting: Option<FieldRow> = None;
-    each_shown_line(view, options, piece, |shown| {
+    for line in Lines::new(view, options, piece) {
         if let Some(container) = &mut waiting
-            && is_length_of(view, &shown.line, container)
+            && is_length_of(view, &line, container)
         {
-            container.bytes = shown.line.bytes;
-            return Ok(());
+            container.bytes = line.bytes;
+            continue;
         }
-        let place = ancestors.enter(shown.line.node, shown.line.depth);
-        waiting.replace(row(view, shown, place)).map_or(Ok(()), &mut take)
-    })?;
+        let place = ancestors.enter(line.node, line.depth);
+        waiting.replace(row(view, line, place)).map_or(Ok(()), &mut take)?;
+    }
     waiting.map_or(Ok(()), take)
 }
 
@@ -112,60 +112,36 @@ fn is_length_of(view: View<'_>, line: &Line, container: &FieldRow) -> bool {
     container.kind == RowKind::Field && container.bytes.is_empty() && is_first_child && is_length
 }
 
-fn row(view: View<'_>, ShownLine { line, is_pruned, .. }: ShownLine, place: RowPlace) -> FieldRow {
+fn row(view: View<'_>, line: Line, place: RowPlace) -> FieldRow {
     let node = &view.tree.nodes[line.node];
-    let kind = match node.kind() {
-        _ if line.location.is_empty() => RowKind::Sentence,
-        _ if place.is_implied && !line.leaf => RowKind::Implied,
-        kind if kind == Kind::Struct || !has_value(kind) => RowKind::Heading,
+    let kind = match line.kind {
+        _ if line.is_sentence() => RowKind::Sentence,
+        _ if place.is_implied && !line.has_bytes() => RowKind::Implied,
+        LineKind::Structure => RowKind::Heading,
         _ => RowKind::Field,
     };
-    let (name, type_name) = match (kind, node.kind()) {
-        // The type of raw bytes is their codec, which belongs to the name.
-        (RowKind::Sentence, _) | (_, Kind::Raw) => (&*line.name, ""),
-        (_, Kind::Record) if place.is_only_element => ("Record", ""),
-        _ => split_type(&line.name, &view.tree.field_of(node).type_name),
-    };
+    let (name, type_name) =
+        if kind == RowKind::Heading && node.kind() == Kind::Record && place.is_only_element {
+            (line.name.clone(), String::new())
+        } else if view.tree.field_of(node).type_name.is_empty() {
+            // A word such as `struct` is not a type of the definition.
+            (line.title(), String::new())
+        } else {
+            (line.full_name(), line.type_name.clone())
+        };
     let mut value = match kind {
-        RowKind::Field => escape::line(&without_hex(split_encoding(&line.value).0)).into_owned(),
-        _ => line.label.clone(),
+        RowKind::Field => line.value.map(|part, text| match part {
+            ValuePart::Hex | ValuePart::Encoding => None,
+            _ => Some(escape::line(text)),
+        }),
+        _ => ValueText::of(&line.label),
     };
-    if is_pruned {
-        value = format!("{value} {PRUNED}").trim_start().to_owned();
+    if line.is_pruned {
+        value.plain(if value.is_empty() { "" } else { " " });
+        value.plain(PRUNED);
     }
-    let bytes = if line.leaf { line.bytes.clone() } else { line.bytes.start..line.bytes.start };
-    FieldRow {
-        kind,
-        indent: place.indent,
-        name: name.to_owned(),
-        type_name: type_name.to_owned(),
-        value,
-        bytes,
-        line,
-    }
-}
-
-/// Splits the start of a line into its name and its type.
-fn split_type<'n>(text: &'n str, type_name: &str) -> (&'n str, &'n str) {
-    match text.strip_suffix(type_name).and_then(|name| name.strip_suffix(' ')) {
-        Some(name) => (name, &text[name.len() + 1..]),
-        None => (text, ""),
-    }
-}
-
-/// Removes the hex digits from a value such as `2 bytes ca fe`.
-fn without_hex(value: &str) -> String {
-    let after_count = value.trim_start_matches(|letter: char| letter.is_ascii_digit());
-    let Some(mut rest) = after_count.strip_prefix(" bytes").or_else(|| after_count.strip_prefix(" byte"))
-    else {
-        return value.to_owned();
-    };
-    let size = &value[..value.len() - rest.len()];
-    while matches!(rest.as_bytes(), [b' ', high, low, ..] if high.is_ascii_hexdigit() && low.is_ascii_hexdigit())
-    {
-        rest = &rest[3..];
-    }
-    format!("{size}{}", rest.strip_prefix(" \u{2026}").unwrap_or(rest))
+    let bytes = if line.has_bytes() { line.bytes.clone() } else { line.bytes.start..line.bytes.start };
+    FieldRow { kind, indent: place.indent, name, type_name, value, bytes, line }
 }
 
 /// Where the row of a node stands.

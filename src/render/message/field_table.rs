@@ -181,7 +181,7 @@ impl Table<'_> {
         wrap(&mut text, 0, self.room, &below);
 
         let doc = if self.options.docs == Docs::Full { row.line.long_remark() } else { String::new() };
-        if !doc.is_empty() && doc != row.value {
+        if !doc.is_empty() && doc != *row.value {
             text.push(b'\n');
             let begin = text.len();
             text.copy(&below, 0..below.len());
@@ -198,11 +198,9 @@ impl Table<'_> {
         }
         let room = self.room - self.indent(row) - GAP;
         let is_too_long = columns(row.name.as_bytes()) + columns(row.value.as_bytes()) > room;
-        match row.name.rfind('[') {
+        match row.line.index {
             // The key of an element says more than its type.
-            Some(position) if row.kind == RowKind::Heading && is_too_long => {
-                Cow::Borrowed(&row.name[position..])
-            }
+            Some(index) if row.kind == RowKind::Heading && is_too_long => Cow::Owned(format!("[{index}]")),
             _ => shortened(&row.name, room.saturating_sub(least_width(row.value.as_bytes())).max(LEAST_NAME)),
         }
     }

@@ -2,10 +2,10 @@
 
 use std::ops::Range;
 
-use super::tree::parts::{Line, Lines};
-use crate::protocol::layout::{Flags, Kind};
+use super::tree::parts::{Line, LineKind, Lines, PRUNED};
 use crate::render::message::tree::offset;
-use crate::render::{Docs, Options, View};
+use crate::render::text::string;
+use crate::render::{Docs, Options, RecordsDepth, View};
 
 /// The titles of the columns of a [`Row`].
 pub const TITLES: [&str; 6] = ["Offset", "Bytes", "Field", "Type", "Value", "Description"];
@@ -30,71 +30,36 @@ pub fn for_each_row<E>(
     options: &Options,
     mut write: impl FnMut(Row) -> Result<(), E>,
 ) -> Result<(), E> {
-    let tree = view.tree;
-    let all = Options { full_values: options.full_values, ..Options::default() };
-    // The number of elements at each depth, and the node up to which nothing is shown.
-    let (mut elements, mut skipped) = (Vec::new(), 1);
-    for line in Lines::new(view, &all, None) {
-        if line.node < skipped {
-            continue;
+    let options = Options { records: RecordsDepth::Full, by_section: false, ..*options };
+    for line in Lines::new(view, &options, None) {
+        if line.kind == LineKind::Omission("--max-elements") {
+            write(sentence(line.depth - 1, "... (--max-elements)"))?;
+        } else if line.depth > 0 {
+            write(row(view, &line, options.docs))?;
         }
-        let mut left_out = |text: &str| {
-            let mut row = Row { depth: line.depth - 1, ..Row::default() };
-            row.cells[2] = text.to_owned();
-            write(row)
-        };
-        let parent_end = || parent_end(view, line.node);
-        if line.depth > options.max_depth {
-            skipped = parent_end();
-            left_out("... (--max-depth)")?;
-            continue;
+        if line.is_pruned {
+            write(sentence(line.depth, PRUNED))?;
         }
-        elements.resize(line.depth + 1, 0);
-        let node = &tree.nodes[line.node];
-        if node.flags().contains(Flags::ELEMENT) || node.kind() == Kind::Batch {
-            elements[line.depth] += 1;
-            if elements[line.depth] > options.max_elements {
-                skipped = parent_end();
-                left_out("... (--max-elements)")?;
-                continue;
-            }
-        }
-        write(row(view, line, options.docs))?;
     }
     Ok(())
 }
 
-/// The node after the subtree of the parent of a node.
-fn parent_end(view: View<'_>, node: usize) -> usize {
-    let tree = view.tree;
-    let parent = tree.ancestors(node).next();
-    parent.map_or(tree.nodes.len(), |parent| tree.end(parent))
+fn sentence(depth: usize, text: &str) -> Row {
+    let mut row = Row { depth, ..Row::default() };
+    row.cells[2] = text.to_owned();
+    row
 }
 
-fn row(view: View<'_>, line: Line, docs: Docs) -> Row {
-    let node = &view.tree.nodes[line.node];
-    let mut row = Row { depth: line.depth - 1, ..Row::default() };
+fn row(view: View<'_>, line: &Line, docs: Docs) -> Row {
+    if line.is_sentence() {
+        return sentence(line.depth - 1, &line.name);
+    }
+    let start = string(|text| offset(text, view.tree, line.bytes.start));
+    let size = line.bytes.len().to_string();
     let doc = if docs == Docs::None { String::new() } else { line.long_remark() };
-    let Line { name, value, location, leaf, bytes, .. } = line;
-    if location.is_empty() {
-        // A diagnostic, or a note on elements that are not in memory.
-        row.cells[2] = name;
-        return row;
+    Row {
+        depth: line.depth - 1,
+        cells: [start, size, line.full_name(), line.type_name.clone(), line.value.to_string(), doc],
+        own_bytes: if line.leaf { line.bytes.clone() } else { 0..0 },
     }
-    if leaf {
-        row.own_bytes = bytes;
-    }
-    let mut start = Vec::new();
-    offset(&mut start, view.tree, node.start());
-    let has_type = !matches!(
-        node.kind(),
-        Kind::Header | Kind::Frame | Kind::Tag | Kind::UnknownTag | Kind::Batch | Kind::Record | Kind::Raw
-    );
-    let (name, type_name) = match name.split_once(' ').filter(|_| has_type) {
-        Some((name, type_name)) => (name.to_owned(), type_name.to_owned()),
-        None => (name, String::new()),
-    };
-    row.cells =
-        [String::from_utf8_lossy(&start).into_owned(), node.len().to_string(), name, type_name, value, doc];
-    row
 }

@@ -5,33 +5,23 @@ use std::io::{self, Write};
 
 use super::diagnostics::{DiagnosticTexts, note_text};
 use super::explanation::secrets_in;
-use super::tree::Place;
-use super::tree::parts::{Line, each_line};
+use super::tree::parts::{Line, Lines};
 use crate::inspect::explain::{Explainer, Explanation, Subjects};
 use crate::protocol::codec::{hex, primitive};
 use crate::protocol::layout::{Kind, Node};
 use crate::protocol::tree::{Diagnostic, Severity, Tree};
-use crate::render::View;
 use crate::render::json_writer::JsonText;
+use crate::render::{Options, View};
+use crate::support::value_text::{ValuePart, ValueText};
 
 /// Writes the nodes of a message, or of a section of one.
 ///
 /// # Errors
 /// If `out` cannot be written to.
 pub fn write_nodes(out: &mut dyn Write, view: View<'_>) -> io::Result<()> {
-    let section = view.tree.section();
-    let mut place = Place::first();
-    place.go_to(view.tree, section.start);
     let mut writer = NodeWriter::new(view, out);
-    let mut result = Ok(());
-    each_line(view, &place, false, |line| {
-        if line.node >= section.end {
-            return false;
-        }
-        result = writer.node(&line, None);
-        result.is_ok()
-    });
-    result
+    let options = Options { by_section: true, ..Options::default() };
+    Lines::new(view, &options, None).try_for_each(|line| writer.node(&line, None))
 }
 
 /// Writes a node with its explanation.
@@ -259,7 +249,7 @@ fn type_name<'t>(node: &Node, defined: &'t str) -> &'t str {
 }
 
 /// The meaning of a number or a uuid: what the tree has in parentheses after the value.
-fn meaning(kind: Kind, value: &str) -> Option<String> {
+fn meaning(kind: Kind, value: &ValueText) -> Option<String> {
     let has_meaning = matches!(
         kind,
         Kind::Bool
@@ -272,6 +262,7 @@ fn meaning(kind: Kind, value: &str) -> Option<String> {
             | Kind::LittleUint
             | Kind::Uuid
     );
-    let (_, meaning) = value.split_once(" (").filter(|_| has_meaning)?;
-    Some(meaning.strip_suffix(')')?.replace(") (", ", "))
+    let meanings = value.parts().filter(|(part, _)| *part == ValuePart::Meaning);
+    let meanings = Vec::from_iter(meanings.map(|(_, text)| text));
+    (has_meaning && !meanings.is_empty()).then(|| meanings.join(", "))
 }

@@ -4,6 +4,7 @@ use serde::de::IgnoredAny;
 
 use crate::render::quoted::{are_plain, escaped, shown_len};
 use crate::support::escape;
+use crate::support::value_text::{ValuePart, ValueSink};
 
 /// How bytes were written.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -14,7 +15,7 @@ pub enum TextForm {
 }
 
 /// Appends bytes as text, unless they have invisible characters. Unless `full`, a long text is truncated.
-pub fn write(out: &mut Vec<u8>, bytes: &[u8], full: bool) -> Option<TextForm> {
+pub fn write(out: &mut impl ValueSink, bytes: &[u8], full: bool) -> Option<TextForm> {
     let is_plain = are_plain(bytes);
     if !is_plain {
         for letter in str::from_utf8(bytes).ok()?.chars() {
@@ -28,20 +29,26 @@ pub fn write(out: &mut Vec<u8>, bytes: &[u8], full: bool) -> Option<TextForm> {
         return None;
     }
     let shown = &bytes[..shown_len(bytes, full)];
-    let ellipsis = if shown.len() < bytes.len() { "…" } else { "" };
+    let mut ellipsis = "";
+    if shown.len() < bytes.len() {
+        ellipsis = "…";
+        out.set_truncated();
+    }
     // Many encoders end each document with a line feed.
     let line = bytes.strip_suffix(b"\n").unwrap_or(bytes);
     if (is_plain || !line.iter().any(u8::is_ascii_control)) && is_json(line) {
         let (json, line_feed) = shown.split_at(line.len().min(shown.len()));
-        out.extend_from_slice(json);
-        escaped(out, line_feed, false);
-        out.extend_from_slice(ellipsis.as_bytes());
+        out.part(ValuePart::Plain, |out| {
+            out.extend_from_slice(json);
+            escaped(out, line_feed, false);
+            out.extend_from_slice(ellipsis.as_bytes());
+        });
         return Some(TextForm::Json);
     }
-    out.push(b'"');
-    escaped(out, shown, is_plain);
-    out.extend_from_slice(ellipsis.as_bytes());
-    out.push(b'"');
+    out.part(ValuePart::Quoted, |out| {
+        escaped(out, shown, is_plain);
+        out.extend_from_slice(ellipsis.as_bytes());
+    });
     Some(TextForm::Quoted)
 }
 

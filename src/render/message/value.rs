@@ -20,39 +20,47 @@ use crate::render::dates::{nanoseconds, timestamp};
 use crate::render::quoted::{byte_string, quoted};
 use crate::render::text::{MAX_DIGITS, compose, count, decimal, hex_byte, put, put_decimal};
 use crate::support::escape;
+use crate::support::value_text::{ValuePart, ValueSink};
 
 /// Appends the value of a node with its meaning and encoding: the text between `=` and the location.
 ///
 /// Containers and diagnostics have no value. `data` is that of the view, or at least the part that contains
 /// the node.
-pub fn value(out: &mut Vec<u8>, view: &View<'_>, data: Data<'_>, node: &Node, field: &Field, full: bool) {
+pub fn value(
+    out: &mut impl ValueSink,
+    view: &View<'_>,
+    data: Data<'_>,
+    node: &Node,
+    field: &Field,
+    full: bool,
+) {
     let catalogue = view.catalogue;
     if node.is_secret() && !view.show_secrets && !matches!(node.kind(), Kind::NullString | Kind::NullBytes) {
         let start = view.tree.shown_start(node, data);
         if !start.is_empty() {
             quoted(out, start, full);
-            out.extend_from_slice(b" + ");
+            out.plain(" + ");
         }
         return hidden(out, node.secret_content(data).len() - start.len());
     }
     match node.kind() {
         Kind::Bool => {
             let truth = node.int(data) != 0;
-            out.extend_from_slice(if truth { b"true" } else { b"false" });
+            out.plain(if truth { "true" } else { "false" });
             meaning(out, field, truth.into(), catalogue);
         }
         Kind::LittleUint => {
-            let number = node.int(data);
-            decimal(out, number as u64);
-            meaning(out, field, number, catalogue);
+            let int = node.int(data);
+            number(out, int as u64);
+            meaning(out, field, int, catalogue);
         }
         Kind::Int | Kind::Uint | Kind::Varint | Kind::Bits | Kind::LittleInt => {
-            let number = node.int(data);
-            decimal(out, number);
-            meaning(out, field, number, catalogue);
+            let int = node.int(data);
+            number(out, int);
+            meaning(out, field, int, catalogue);
         }
-        Kind::TaggedFields => decimal(out, node.uvarint(data)),
-        Kind::Uvarint => decimal(out, primitive::uvarlong(node.bytes(data)).map_or(0, |(_, value)| value)),
+        Kind::TaggedFields => number(out, node.uvarint(data)),
+        Kind::Uvarint => number(out, primitive::uvarlong(node.bytes(data)).map_or(0, |(_, value)| value)),
         Kind::Protobuf => {
             protobuf_field(out, node, field, data, full, |out, number| {
                 meaning(out, field, number, catalogue)
@@ -60,16 +68,14 @@ pub fn value(out: &mut Vec<u8>, view: &View<'_>, data: Data<'_>, node: &Node, fi
         }
         Kind::Scalar => typed_scalar(out, node, field, data, full),
         Kind::ProtobufTag => protobuf_tag(out, node.bytes(data)),
-        Kind::Float | Kind::LittleFloat => {
-            out.extend_from_slice(format!("{:?}", node.float(data)).as_bytes())
-        }
+        Kind::Float | Kind::LittleFloat => out.plain(&format!("{:?}", node.float(data))),
         Kind::Uuid if field.type_name == "guid" => {
-            guid(out, node.bytes(data));
+            out.part(ValuePart::Plain, |out| guid(out, node.bytes(data)));
             let schemas = view.catalogue.record_schemas();
             note(out, schemas.and_then(|schemas| schemas.describe_guid(node.bytes(data))).as_deref());
         }
         Kind::Uuid => {
-            uuid(out, node.bytes(data));
+            out.part(ValuePart::Plain, |out| uuid(out, node.bytes(data)));
             if field.entity == Some(Entity::TopicId) {
                 let id = node.bytes(data);
                 let name = view.names.and_then(|names| names.name(id));
@@ -98,29 +104,29 @@ pub fn value(out: &mut Vec<u8>, view: &View<'_>, data: Data<'_>, node: &Node, fi
         }
         Kind::VarintBytes => bytes_field(out, node, b"varint", data.slice(node.content(data)), full),
         Kind::NullVarintBytes => {
-            out.extend_from_slice(b"null");
+            out.plain("null");
             encoding(out, node, b"varint", -1);
         }
         Kind::NullString => {
-            out.extend_from_slice(b"null");
+            out.plain("null");
             encoding(out, node, b"int16", -1);
         }
         Kind::NullBytes => {
-            out.extend_from_slice(b"null");
+            out.plain("null");
             encoding(out, node, b"int32", -1);
         }
         Kind::Length => {
-            decimal(out, node.raw_length(data));
+            number(out, node.raw_length(data));
             if node.flags().contains(Flags::COMPACT) {
-                out.extend_from_slice(b" (compact, n+1)");
+                out.part(ValuePart::Encoding, |out| out.extend_from_slice(b"compact, n+1"));
             }
         }
         Kind::Text => quoted(out, node.bytes(data), full),
         Kind::Raw => byte_string(out, node.bytes(data), full),
-        Kind::Struct => out.extend_from_slice(b"struct"),
-        Kind::NullStruct | Kind::NullRecords => out.extend_from_slice(b"null"),
+        Kind::Struct => out.plain("struct"),
+        Kind::NullStruct | Kind::NullRecords => out.plain("null"),
         Kind::NullArray => {
-            out.extend_from_slice(b"null");
+            out.plain("null");
             note(out, field.absence.and_then(|absence| absence.null.as_deref()));
         }
         // The caller appends the count, which requires the tree.
@@ -139,36 +145,36 @@ pub fn value(out: &mut Vec<u8>, view: &View<'_>, data: Data<'_>, node: &Node, fi
 }
 
 /// Appends a field of bytes with its length prefix, whose type is `fixed` unless it is compact.
-fn bytes_field<const N: usize>(out: &mut Vec<u8>, node: &Node, fixed: &[u8; N], bytes: &[u8], full: bool) {
+fn bytes_field<const N: usize>(
+    out: &mut impl ValueSink,
+    node: &Node,
+    fixed: &[u8; N],
+    bytes: &[u8],
+    full: bool,
+) {
     let form = record_text::write(out, bytes, full);
     if form.is_none() {
         byte_string(out, bytes, full);
         note(out, bytes.starts_with(BYTE_ORDER_MARK).then_some("starts with a byte order mark"));
     }
-    let inside = out.len() + " (".len();
-    encoding(out, node, fixed, bytes.len() as i64);
-    if form == Some(TextForm::Json) {
-        out.splice(inside..inside, *b"JSON, ");
-    }
+    out.part(ValuePart::Encoding, |out| {
+        if form == Some(TextForm::Json) {
+            out.extend_from_slice(b"JSON, ");
+        }
+        length_prefix(out, node, fixed, bytes.len() as i64);
+    });
 }
 
-/// Splits the text of a value before the note on its length prefix, such as ` (int16 len=6)`, if it has one.
-pub(crate) fn split_encoding(text: &str) -> (&str, &str) {
-    if !text.ends_with(')') {
-        return (text, "");
-    }
-    match text.as_bytes().windows(2).rposition(|pair| pair == b" (") {
-        Some(at) if text[at + 2..].contains(" len=") || text[at + 2..].contains("compact, ") => {
-            text.split_at(at)
-        }
-        _ => (text, ""),
-    }
+/// Appends an integer.
+#[inline]
+pub(super) fn number(out: &mut impl ValueSink, number: impl itoa::Integer) {
+    out.part(ValuePart::Plain, |out| decimal(out, number));
 }
 
 /// Appends the tag and the length before a message or an array.
-fn protobuf_tag(out: &mut Vec<u8>, bytes: &[u8]) {
+fn protobuf_tag(out: &mut impl ValueSink, bytes: &[u8]) {
     if let (Ok(head), Ok((_, tag))) = (Head::read(bytes), primitive::uvarlong(bytes)) {
-        decimal(out, tag);
+        number(out, tag);
         field_number(out, head.number, Some(head.value_len).filter(|_| head.wire == Wire::Bytes));
     }
 }
@@ -182,7 +188,7 @@ fn address(bytes: &[u8]) -> Option<IpAddr> {
 }
 
 /// Appends the times in the offset metadata committed by Kafka Streams.
-fn commit_metadata(out: &mut Vec<u8>, metadata: &[u8]) {
+fn commit_metadata(out: &mut impl ValueSink, metadata: &[u8]) {
     let Some(commit) = StreamsCommit::read(metadata) else { return };
     let date = |time: i64| timestamp(time).unwrap_or_else(|| time.to_string());
     let mut text =
@@ -194,10 +200,12 @@ fn commit_metadata(out: &mut Vec<u8>, metadata: &[u8]) {
 }
 
 /// Appends the replacement of a secret.
-pub fn hidden(out: &mut Vec<u8>, len: usize) {
-    out.extend_from_slice(b"(hidden, ");
-    count(out, len as u64, "byte");
-    out.push(b')');
+pub fn hidden(out: &mut impl ValueSink, len: usize) {
+    out.part(ValuePart::Plain, |out| {
+        out.extend_from_slice(b"(hidden, ");
+        count(out, len as u64, "byte");
+        out.push(b')');
+    });
 }
 
 /// Appends a uuid as Kafka prints it: base64 for URLs, without padding.
@@ -218,41 +226,42 @@ fn guid(out: &mut Vec<u8>, bytes: &[u8]) {
 }
 
 /// Appends the encoding of the length of a string or bytes; -1 for null.
-fn encoding<const N: usize>(out: &mut Vec<u8>, node: &Node, fixed: &[u8; N], length: i64) {
+#[inline]
+fn encoding<const N: usize>(out: &mut impl ValueSink, node: &Node, fixed: &[u8; N], length: i64) {
+    out.part(ValuePart::Encoding, |out| length_prefix(out, node, fixed, length));
+}
+
+fn length_prefix<const N: usize>(out: &mut Vec<u8>, node: &Node, fixed: &[u8; N], length: i64) {
     let is_compact = node.flags().contains(Flags::COMPACT);
     compose::<{ MAX_DIGITS + 32 }>(out, |text| {
         let (at, number) = match (is_compact, u64::try_from(length)) {
-            (true, _) => (put(text, 0, *b" (compact, len+1="), (length + 1) as u64),
+            (true, _) => (put(text, 0, *b"compact, len+1="), (length + 1) as u64),
             (false, length) => {
-                put(text, 0, *b" (");
-                let at = put(text, 2, *fixed);
+                let at = put(text, 0, *fixed);
                 let at = put(text, at, *b" len=");
                 (if length.is_ok() { at } else { put(text, at, *b"-") }, length.unwrap_or(1))
             }
         };
-        let at = put_decimal(text, at, number);
-        put(text, at, *b")")
+        put_decimal(text, at, number)
     });
 }
 
 /// Appends a text in parentheses, if there is one.
-pub fn note(out: &mut Vec<u8>, text: Option<&str>) {
+pub fn note(out: &mut impl ValueSink, text: Option<&str>) {
     if let Some(text) = text {
-        out.extend_from_slice(b" (");
-        out.extend_from_slice(text.as_bytes());
-        out.push(b')');
+        out.part(ValuePart::Meaning, |out| out.extend_from_slice(text.as_bytes()));
     }
 }
 
 /// Appends the meaning of a number in parentheses, if it has one.
 #[inline]
-fn meaning(out: &mut Vec<u8>, field: &Field, number: i64, catalogue: &Catalogue) {
+fn meaning(out: &mut impl ValueSink, field: &Field, number: i64, catalogue: &Catalogue) {
     if let Some(meaning) = field.meaning {
         words(out, meaning, number, catalogue);
     }
 }
 
-fn words(out: &mut Vec<u8>, meaning: &Meaning, number: i64, catalogue: &Catalogue) {
+fn words(out: &mut impl ValueSink, meaning: &Meaning, number: i64, catalogue: &Catalogue) {
     if meaning.is_unnamed(number) {
         return;
     }

@@ -3,6 +3,7 @@
 use std::ops::{Deref, DerefMut, Range};
 
 use super::Role;
+use crate::support::value_text::{ValuePart, ValueSink};
 
 /// A buffer to which text of a role can be appended. `code` is the control sequence of the theme.
 pub trait Canvas {
@@ -68,6 +69,13 @@ impl Canvas for Text {
         if let Some((span, _)) = self.spans.last_mut() {
             span.end = self.bytes.len();
         }
+    }
+}
+
+impl ValueSink for Text {
+    #[inline(always)]
+    fn part(&mut self, part: ValuePart, write: impl FnOnce(&mut Vec<u8>)) {
+        self.bytes.part(part, write);
     }
 }
 

@@ -48,7 +48,7 @@ fn check(view: View<'_>, docs: Docs, width: usize) {
     for (index, (line, rows)) in lines.iter().zip(shown_nodes).enumerate() {
         let letters = |rows: &[&str]| rows.concat().replacen(&line.location, "", 1).replace([' ', '|'], "");
         let whole = &wide_nodes[index];
-        if !matches!(line.name.as_str(), "key bytes" | "value bytes") {
+        if !matches!(line.title().as_str(), "key bytes" | "value bytes") {
             assert_eq!(letters(whole), letters(&piped_nodes[index]));
         }
         assert_eq!(letters(&rows), letters(whole), "{width} columns");

@@ -96,9 +96,8 @@ fn line(
         }
         _ => {}
     }
-    let (name, type_name) = line.name.split_once(' ').unwrap_or((&line.name, ""));
     let role = view.marks.of_node(view.tree, node).map_or(Role::Region(line.region), Emphasis::of_value);
-    spans.push(Span::styled(name.to_owned(), palette.style(role)));
+    spans.push(Span::styled(line.indexed_name(), palette.style(role)));
     let mut value = Vec::new();
     if !line.value.is_empty() {
         value.push(Span::raw(" = "));
@@ -129,7 +128,7 @@ fn line(
         value.insert(if fits { value.len() } else { 0 }, errors);
     }
     // The type gives way to the value. The details have both.
-    let type_name = if type_name.is_empty() || has_key { String::new() } else { format!(" {type_name}") };
+    let type_name = if has_key { String::new() } else { line.title_with(String::new()) };
     let type_name = Span::styled(type_name, palette.style(Role::Doc));
     if line.value.is_empty() || used(&spans) + type_name.width() + used(&value) <= width {
         spans.push(type_name);

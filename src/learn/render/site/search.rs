@@ -138,7 +138,7 @@ fn fields_of_structures(site: &Site<'_>) -> Vec<SearchEntry> {
         names.extend(tagged.iter().map(|known| &*known.field.name));
         for name in names {
             let shown = examples.iter().find_map(|(id, lines)| {
-                let line = lines.iter().find(|line| line.bare_name() == name)?;
+                let line = lines.iter().find(|line| line.index.is_none() && line.name == name)?;
                 Some(entry(name, &kind, &format!("{address}#{id}:{name}"), &line.doc))
             });
             let listed = || {

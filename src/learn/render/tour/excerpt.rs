@@ -9,9 +9,10 @@ use crate::render::View;
 use crate::render::message::region::Region;
 use crate::render::message::tree::annotated::offset;
 use crate::render::message::value::{note, value};
-use crate::render::quoted::quoted;
+use crate::render::quoted::{STRING_WHOLE, quoted};
 use crate::render::text::count;
 use crate::support::escape;
+use crate::support::value_text::{ValuePart, ValueSink, ValueText};
 
 /// The maximum number of bytes to show of a field.
 const MOST_BYTES: usize = 16;
@@ -46,7 +47,7 @@ pub struct Row {
     /// The doc of the field.
     pub doc: String,
     /// The value, with its meaning and encoding.
-    pub value: String,
+    pub value: ValueText,
     /// How the value follows from the bytes.
     pub explanation: Explanation,
 }
@@ -121,16 +122,16 @@ pub fn region(view: View<'_>, node: usize) -> Region {
     region
 }
 
-fn value_text(view: View<'_>, index: usize) -> String {
+fn value_text(view: View<'_>, index: usize) -> ValueText {
     let (tree, data) = (view.tree, view.data());
     let node = &tree.nodes[index];
     let field = tree.field_of(node);
-    let mut text = Vec::new();
+    let mut text = ValueText::default();
     let is_open = view.show_secrets || !node.is_secret();
     match node.kind() {
         Kind::Array if is_open => {
             let number = tree.count(index, data).unwrap_or(0);
-            count(&mut text, number, "element");
+            text.part(ValuePart::Plain, |out| count(out, number, "element"));
             let empty = field.absence.filter(|_| number == 0);
             note(&mut text, empty.and_then(|absence| absence.empty.as_deref()));
             let is_element = |child: &usize| tree.nodes[*child].flags().contains(Flags::ELEMENT);
@@ -138,42 +139,45 @@ fn value_text(view: View<'_>, index: usize) -> String {
             for (place, element) in
                 elements.filter(|child| tree.nodes[*child].kind() == Kind::Int).enumerate()
             {
-                text.extend_from_slice(if place == 0 { b": " } else { b", " });
+                text.plain(if place == 0 { ": " } else { ", " });
                 let element = &tree.nodes[element];
                 value(&mut text, &view, data, element, tree.field_of(element), false);
             }
         }
         Kind::Records | Kind::Payload if is_open => {
-            count(&mut text, tree.count(index, data).unwrap_or(0), "byte");
+            text.part(ValuePart::Size, |out| count(out, tree.count(index, data).unwrap_or(0), "byte"));
         }
         // The bytes are beside it, so text is enough.
         Kind::VarintBytes if is_open && std::str::from_utf8(data.slice(node.content(data))).is_ok() => {
             let content = data.slice(node.content(data));
             // Text with quotes, such as JSON, is easier to read without others around it.
             match std::str::from_utf8(content).ok().filter(|content| content.contains('"')) {
-                Some(json) => text.extend(escape::line(&beginning(json)).bytes()),
+                Some(json) => text.plain(&escape::line(&beginning(json, MOST_LETTERS))),
                 None => quoted(&mut text, content, false),
             }
-            note(&mut text, Some(&format!("varint len={}", content.len())));
+            text.part(ValuePart::Encoding, |out| out.extend(format!("varint len={}", content.len()).bytes()));
         }
         _ => value(&mut text, &view, data, node, field, false),
     }
-    let text = String::from_utf8_lossy(&text).into_owned();
-    if node.kind() == Kind::String { shortened(text) } else { text }
+    // A longer string has been truncated, and says by how much.
+    let is_whole = node.kind() == Kind::String && is_open && node.content(data).len() <= STRING_WHOLE;
+    if is_whole { shortened(&text) } else { text }
 }
 
 /// The beginning of a long text.
-fn beginning(text: &str) -> String {
-    match text.char_indices().nth(MOST_LETTERS) {
+fn beginning(text: &str, letters: usize) -> String {
+    match text.char_indices().nth(letters) {
         Some((end, _)) => format!("{}\u{2026}", &text[..end]),
         None => text.to_owned(),
     }
 }
 
-/// Shortens a string, which is in quotes and has its encoding behind it.
-fn shortened(text: String) -> String {
-    let Some((string, encoding)) = text.rsplit_once("\" (") else { return text };
-    format!("{}\" ({encoding}", beginning(string))
+/// Shortens the string of a value.
+fn shortened(value: &ValueText) -> ValueText {
+    value.map(|part, text| match part {
+        ValuePart::Quoted => Some(beginning(text, MOST_LETTERS - 1)),
+        _ => Some(text.to_owned()),
+    })
 }
 
 #[cfg(test)]
@@ -182,9 +186,14 @@ mod tests {
 
     #[test]
     fn long_strings_are_shortened() {
-        let text = |letters: usize| format!("\"{}\" (int16 len={letters})", "a".repeat(letters));
-        assert_eq!(shortened(text(39)), text(39));
-        assert_eq!(shortened(text(40)), format!("\"{}\u{2026}\" (int16 len=40)", "a".repeat(39)));
-        assert_eq!(shortened("null (int16 len=-1)".to_owned()), "null (int16 len=-1)");
+        let text = |letters: usize| {
+            let mut value = ValueText::default();
+            quoted(&mut value, "a".repeat(letters).as_bytes(), false);
+            value.part(ValuePart::Encoding, |out| out.extend(format!("int16 len={letters}").bytes()));
+            value
+        };
+        assert_eq!(shortened(&text(39)), text(39));
+        assert_eq!(*shortened(&text(40)), format!("\"{}\u{2026}\" (int16 len=40)", "a".repeat(39)));
+        assert_eq!(&*shortened(&ValueText::of("null")), "null");
     }
 }

@@ -14,6 +14,7 @@ use crate::protocol::schema::Direction;
 use crate::render::View;
 use crate::render::message::region::Region;
 use crate::render::text::bytes_counted;
+use crate::support::value_text::ValueText;
 
 /// The paragraph above the exercises.
 pub const INSTRUCTIONS: &str = "For each task, name the fields that you change, and write their new bytes in \
@@ -116,7 +117,7 @@ fn rows_of_bytes(bytes: &[u8], shown: &[Range<usize>]) -> Vec<Row> {
                 name: String::new(),
                 type_name: String::new(),
                 doc: String::new(),
-                value: chunk.iter().map(letter).collect(),
+                value: ValueText::of(&String::from_iter(chunk.iter().map(letter))),
                 explanation: Explanation::default(),
             });
             end = start + chunk.len();

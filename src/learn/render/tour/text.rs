@@ -6,10 +6,10 @@ use super::excerpt::{Row, region};
 use super::exercises::{INSTRUCTIONS, Sheet, sheets};
 use super::{Caption, TourView};
 use crate::learn::tour::{BuiltinTour, Excerpt, Part, Span};
-use crate::render::message::value::split_encoding;
 use crate::render::text::hex_byte;
 use crate::render::theme::{Role, Theme};
 use crate::support::escape;
+use crate::support::value_text::ValuePart;
 
 /// The maximum width of prose, in columns. Longer lines are hard to read.
 const PROSE: usize = 88;
@@ -203,7 +203,7 @@ fn write_row(text: &mut Vec<u8>, row: &Row, (offset, bytes): (usize, usize), wid
         text.push(b'\n');
     }
     let label = format!("{} {}", row.name, row.type_name).trim().to_owned();
-    let field = if label.is_empty() { row.value.clone() } else { format!("{label} = {}", row.value) };
+    let field = if label.is_empty() { row.value.to_string() } else { format!("{label} = {}", row.value) };
     let indent = if row.is_nested { "  " } else { "" };
     let options = textwrap::Options::new(width)
         .initial_indent(indent)
@@ -233,7 +233,8 @@ fn write_row(text: &mut Vec<u8>, row: &Row, (offset, bytes): (usize, usize), wid
             let (label, value) = line.split_at_checked(label_end).unwrap_or(("", &line));
             theme.paint(text, Role::Region(row.region), label);
             let (sign, value) = value.split_at(value.len() - value.trim_start_matches([' ', '=']).len());
-            let (value, encoding) = split_encoding(value);
+            let (_, encoding) = row.value.split_before(ValuePart::Encoding);
+            let (value, encoding) = value.strip_suffix(encoding).map_or((value, ""), |rest| (rest, encoding));
             text.extend_from_slice(sign.as_bytes());
             theme.paint(text, Role::Value, value);
             theme.paint(text, Role::Location, encoding);

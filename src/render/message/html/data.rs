@@ -28,7 +28,7 @@ use super::searched::Searched;
 use super::words::Words;
 use super::{class, without_options};
 use crate::inspect::explain::Explainer;
-use crate::protocol::layout::{Flags, Kind};
+use crate::protocol::layout::Kind;
 use crate::protocol::tree::{BUFFERS_FROM, Severity, Tree};
 use crate::render::message::emphasis::Emphasis;
 use crate::render::message::fold_label::{FoldLabel, FoldLabels};
@@ -99,7 +99,8 @@ pub fn write_data(
         let kind = LineKind::of(view.tree, line.node);
         let path = if kind.is_field() { explainer.path(line.node) } else { String::new() };
         paths.truncate(depth);
-        let index = write_word(&mut word, view, &line, (kind, depth), &path, &paths)?;
+        write_word(&mut word, &line, (kind, depth), &path, &paths)?;
+        let index = line.index.map(|index| index.to_string());
         paths.push(path);
         searched.add(&line)?;
         labels.add(number, &line)?;
@@ -115,7 +116,7 @@ pub fn write_data(
         let position = spaces.position(line.bytes.start);
         next.truncate(depth + 1);
         let is_expected = next[depth] == position;
-        let value = if kind.is_field() { &line.value } else { &line.name };
+        let value = if kind.is_field() { &*line.value } else { &line.name };
         if !value.is_empty() || index.is_some() || !is_expected {
             text.push(b',');
             write_json_string(&mut text, value)?;
@@ -193,22 +194,18 @@ impl LabelList<'_> {
     }
 }
 
-/// Writes the word of a line. `path` is that of the line, `paths` are those of its ancestors. Returns the
-/// index if it is an element.
+/// Writes the word of a line. `path` is that of the line, `paths` are those of its ancestors.
 fn write_word(
     word: &mut Vec<u8>,
-    view: View<'_>,
     line: &Line,
     (kind, depth): (LineKind, usize),
     path: &str,
     paths: &[String],
-) -> io::Result<Option<String>> {
-    let node = &view.tree.nodes[line.node];
-    let is_element = node.flags().contains(Flags::ELEMENT) || node.kind() == Kind::Record;
-    let (name, index) = match kind.is_field() {
-        true if is_element => without_index(&line.name),
-        true => (line.name.as_str().into(), None),
-        false => ("".into(), None),
+) -> io::Result<()> {
+    let name = match line.index {
+        _ if !kind.is_field() => String::new(),
+        Some(_) => line.title_with(format!("{}[#]", line.name)),
+        None => line.title(),
     };
     word.clear();
     word.push(b'[');
@@ -220,18 +217,20 @@ fn write_word(
         write_json(&mut *word, &[vec![line.summary.clone()], line.details()].concat())?;
     }
     write!(word, ",\"{}\",{},{depth}", class(line.region), kind as u8)?;
-    let part = path_part(path, paths, index.as_deref());
-    if kind.is_field() && part.strip_prefix('.') != Some(line.bare_name()) {
+    let part = path_part(path, paths, line.index);
+    // The viewer takes the first word of the name by default.
+    let is_default = part.strip_prefix('.') == Some(&line.indexed_name()) && !line.name.contains(' ');
+    if kind.is_field() && !is_default {
         word.push(b',');
         write_json_string(&mut *word, &part)?;
     }
     word.push(b']');
-    Ok(index)
+    Ok(())
 }
 
 /// The part of a path after that of an ancestor, with `^` for each ancestor that is skipped, and `#` for the
 /// index of an element.
-fn path_part(path: &str, ancestors: &[String], index: Option<&str>) -> String {
+fn path_part(path: &str, ancestors: &[String], index: Option<usize>) -> String {
     for (skipped, ancestor) in ancestors.iter().rev().enumerate() {
         let part = match path.strip_prefix(ancestor.as_str()) {
             Some(part) if part.is_empty() || part.starts_with(['.', '[']) => part.to_owned(),
@@ -268,18 +267,6 @@ fn write_explanation(
     }
     out.push(b']');
     Ok(())
-}
-
-/// Replaces the index in the name of an element by `#`.
-fn without_index(name: &str) -> (std::borrow::Cow<'_, str>, Option<String>) {
-    for (at, _) in name.match_indices('[') {
-        let rest = &name[at + 1..];
-        let digits = rest.bytes().take_while(u8::is_ascii_digit).count();
-        if digits > 0 && rest[digits..].starts_with(']') {
-            return (format!("{}#{}", &name[..=at], &rest[digits..]).into(), Some(rest[..digits].to_owned()));
-        }
-    }
-    (name.into(), None)
 }
 
 /// The frame and everything decompressed from it, one after the other.
@@ -355,22 +342,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_index_of_an_element_is_taken_out_of_its_name() {
-        let taken = |name| {
-            let (name, index) = without_index(name);
-            (name.into_owned(), index)
-        };
-        assert_eq!(taken("TopicData[12] TopicData"), ("TopicData[#] TopicData".into(), Some("12".into())));
-        assert_eq!(taken("[]string[0] []string"), ("[]string[#] []string".into(), Some("0".into())));
-        assert_eq!(taken("Topics []TopicData"), ("Topics []TopicData".into(), None));
-    }
-
-    #[test]
     fn paths_continue_those_of_an_ancestor() {
         let ancestors = ["", "Body", "Topics", "Topics[0]"].map(str::to_owned);
         let part = |path, depth: usize, index| path_part(path, &ancestors[..depth], index);
         assert_eq!([part("", 0, None), part("Body", 1, None)], ["", ".Body"]);
-        assert_eq!([part("Topics", 2, None), part("Topics[0]", 3, Some("0"))], ["^.Topics", "[#]"]);
+        assert_eq!([part("Topics", 2, None), part("Topics[0]", 3, Some(0))], ["^.Topics", "[#]"]);
         assert_eq!([part("Topics[0].Name", 4, None), part("Topics.length", 4, None)], [".Name", "^.length"]);
     }
 }

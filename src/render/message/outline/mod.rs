@@ -33,7 +33,6 @@ use crate::protocol::layout::{Flags, Kind, builtin};
 use crate::protocol::tree::{Diagnostic, DiagnosticKind, Severity};
 use crate::render::fit::{columns, wrap};
 use crate::render::message::region::Region;
-use crate::render::message::value::split_encoding;
 use crate::render::quoted::STRING_WHOLE;
 use crate::render::theme::{Role, Text};
 use crate::render::{Options, Theme, View};
@@ -45,8 +44,8 @@ use rows::{Reason, Row, rows};
 const ELEMENTS: usize = 12;
 /// The indent of a row for each row around it.
 const LEVEL: usize = 2;
-/// The room for the name and the value of a field, which saves growing the buffer.
-const USUAL_TEXT: usize = 32;
+/// The room for the name or the value of a field, which saves growing the buffer.
+const USUAL_TEXT: usize = 16;
 
 /// What to show of each message.
 #[derive(Clone, Debug)]
@@ -133,8 +132,9 @@ struct Texts<'t> {
     nodes: Vec<NodeText>,
     /// The place among them for each node of the tree.
     places: Vec<u32>,
-    /// All of their names and values.
-    text: String,
+    /// All of their names, and their values in colors.
+    names: String,
+    values: Text,
     /// The offsets of the batches of aborted transactions.
     aborted: HashSet<u32>,
 }
@@ -143,6 +143,7 @@ struct NodeText {
     node: usize,
     region: Region,
     name: Range<usize>,
+    index: Option<usize>,
     value: Range<usize>,
 }
 
@@ -184,8 +185,16 @@ impl<'t> Texts<'t> {
             view.tree.diagnostics.iter().filter(|note| matches!(note.kind, DiagnosticKind::Aborted));
         let aborted = aborted.map(|note| note.offset).collect();
         let places = vec![u32::MAX; view.tree.nodes.len()];
-        let mut texts =
-            Texts { view, options, theme, nodes: Vec::new(), places, text: String::new(), aborted };
+        let mut texts = Texts {
+            view,
+            options,
+            theme,
+            nodes: Vec::new(),
+            places,
+            names: String::new(),
+            values: Text::new(),
+            aborted,
+        };
         let mut needed = Vec::with_capacity(rows.iter().map(|row| row.fields.len() + 1).sum());
         for row in rows {
             needed.push(row.node);
@@ -198,33 +207,26 @@ impl<'t> Texts<'t> {
         }
         needed.sort_unstable();
         texts.nodes.reserve(needed.len());
-        texts.text.reserve(needed.len() * USUAL_TEXT);
-        each_named_value(view, options, piece, &needed, |found| texts.add(&found));
+        texts.names.reserve(needed.len() * USUAL_TEXT);
+        texts.values.reserve(needed.len() * USUAL_TEXT);
+        each_named_value(view, options, piece, &needed, |found| texts.add(found));
         texts
     }
 
     /// Adds the texts of a node without the type and the length prefix, which are about the encoding.
-    fn add(&mut self, found: &NamedValue<'_>) {
-        let (mut value, _) = split_encoding(found.value);
-        if value.starts_with(['"', '{', '[']) && value.trim_end_matches('"').ends_with('…') {
-            // Only the prefix says how long a truncated text is.
-            value = found.value;
+    fn add(&mut self, NamedValue { node, region, name, index, value }: NamedValue<'_>) {
+        if !value.is_truncated() {
+            value.remove_encoding();
         }
-        let node = &self.view.tree.nodes[found.node];
-        let name = match node.kind() {
-            Kind::Diagnostic | Kind::Folded | Kind::UnknownTag => found.name,
-            // Names such as `trailing bytes` have several words.
-            Kind::Raw => &*self.view.tree.field_of(node).name,
-            _ => {
-                found.name.bytes().position(|byte| byte == b' ').map_or(found.name, |end| &found.name[..end])
-            }
-        };
-        let [name, value] = [name, value].map(|text| {
-            self.text.push_str(text);
-            self.text.len() - text.len()..self.text.len()
-        });
-        self.places[found.node] = self.nodes.len() as u32;
-        self.nodes.push(NodeText { node: found.node, region: found.region, name, value });
+        let name_start = self.names.len();
+        self.names.push_str(name);
+        let value_start = self.values.len();
+        if !value.is_empty() {
+            self.theme.paint_value(&mut self.values, self.view, node, value);
+        }
+        self.places[node] = self.nodes.len() as u32;
+        let name = name_start..self.names.len();
+        self.nodes.push(NodeText { node, region, name, index, value: value_start..self.values.len() });
     }
 
     fn get(&self, node: usize) -> Option<&NodeText> {
@@ -258,11 +260,11 @@ impl<'t> Texts<'t> {
             Some(_) => Role::Diagnostic,
             None => Role::Region(node.region),
         };
-        self.theme.paint(out, role, &self.text[node.name.clone()]);
+        self.theme.paint(out, role, &self.names[node.name.clone()]);
     }
 
     fn write_value(&self, out: &mut Text, node: &NodeText) {
-        self.theme.paint_value(out, self.view, node.node, &self.text[node.value.clone()]);
+        out.copy(&self.values, node.value.clone());
     }
 
     fn add_field(&self, parts: &mut RowParts, index: usize) {
@@ -315,9 +317,7 @@ impl<'t> Texts<'t> {
                 key_fields(self.view, row.node, &mut parts.key_fields);
                 write_key(&mut parts.key, self.view, &parts.key_fields);
                 let label = if parts.key_fields.is_empty() {
-                    // The name of an element in the tree ends with its position.
-                    let name = &self.text[element.name.clone()];
-                    name.rsplit('[').next().unwrap_or_default().trim_end_matches(']').into()
+                    element.index.unwrap_or_default().to_string().into()
                 } else {
                     utf8_lossy(&parts.key)
                 };

@@ -14,8 +14,8 @@ use crate::render::message::html::class;
 use crate::render::message::html::escape::Escaped;
 use crate::render::message::region::Region;
 use crate::render::message::tree::parts::{Line, Lines};
-use crate::render::message::value::split_encoding;
 use crate::render::{Options, View};
+use crate::support::value_text::ValueText;
 
 pub const STYLE: &str = include_str!("figure.css");
 /// Explains why the label of a length can differ from its byte.
@@ -42,7 +42,7 @@ struct Field {
     bytes: Range<usize>,
     region: Region,
     name: String,
-    value: String,
+    value: ValueText,
     /// Whether it is the length of the string or the bytes after it.
     is_prefix: bool,
 }
@@ -109,7 +109,7 @@ fn fields(view: View<'_>, hidden: &HiddenBytes, end: usize) -> Vec<Field> {
             // An empty value is only its prefix.
             let content = node.content(view.data());
             if !content.is_empty() {
-                let (name, value) = (format!("{name} length"), content.len().to_string());
+                let (name, value) = (format!("{name} length"), ValueText::of(&content.len().to_string()));
                 fields.push(Field {
                     bytes: bytes.start..content.start,
                     region,
@@ -126,29 +126,24 @@ fn fields(view: View<'_>, hidden: &HiddenBytes, end: usize) -> Vec<Field> {
 }
 
 /// The value of a line. Like the prefix of a string, a compact length has the length that it means.
-fn value(view: View<'_>, line: &Line) -> String {
+fn value(view: View<'_>, line: &Line) -> ValueText {
     let node = &view.tree.nodes[line.node];
     if node.kind() != Kind::Length || !node.flags().contains(Flags::COMPACT) || view.hides(node) {
-        return split_encoding(&line.value).0.to_owned();
+        let mut value = line.value.clone();
+        value.remove_encoding();
+        return value;
     }
-    node.uvarint(view.data()).checked_sub(1).map_or_else(|| "null".to_owned(), |length| length.to_string())
+    let length = node.uvarint(view.data()).checked_sub(1);
+    ValueText::of(&length.map_or_else(|| "null".to_owned(), |length| length.to_string()))
 }
 
 /// The name of a line. The figure has no tree, so a length or an element says what it belongs to.
 fn name(view: View<'_>, line: &Line, parent: &str) -> String {
-    let node = &view.tree.nodes[line.node];
-    let own = line.bare_name();
-    if matches!(node.kind(), Kind::Raw | Kind::Folded) {
-        return line.name.clone();
-    }
-    if matches!(own, "length" | "count" | "present") {
-        return format!("{parent} {own}");
-    }
-    match own.find('[') {
-        Some(index) if line.leaf && node.flags().contains(Flags::ELEMENT) => {
-            format!("{parent}{}", &own[index..])
-        }
-        _ => own.to_owned(),
+    match line.index {
+        _ if view.tree.nodes[line.node].kind() == Kind::Raw => line.title(),
+        Some(index) if line.leaf => format!("{parent}[{index}]"),
+        None if matches!(&*line.name, "length" | "count" | "present") => format!("{parent} {}", line.name),
+        _ => line.indexed_name(),
     }
 }
 

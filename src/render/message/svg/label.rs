@@ -1,5 +1,7 @@
 //! The lines of a label in a figure. A viewer has its own fonts, so widths are estimates.
 
+use crate::support::value_text::{ValuePart, ValueText};
+
 /// The maximum number of lines for a number together with its meaning. The number can do without that.
 const MAX_MEANING_LINES: usize = 2;
 
@@ -18,7 +20,7 @@ pub fn width(text: &str) -> usize {
 }
 
 /// The name and the value of a field in lines of `room` pixels. A word of the name can be wider than that.
-pub fn lines(name: &str, value: &str, room: usize) -> Vec<String> {
+pub fn lines(name: &str, value: &ValueText, room: usize) -> Vec<String> {
     let mut lines = filled(words_of_name(name), room);
     if value.is_empty() {
         return lines;
@@ -32,12 +34,11 @@ pub fn lines(name: &str, value: &str, room: usize) -> Vec<String> {
     lines
 }
 
-fn without_long_meaning(value: &str, room: usize) -> &str {
-    let number =
-        value.split_once(" (").map(|(number, _)| number).filter(|number| number.parse::<i64>().is_ok());
+fn without_long_meaning(value: &ValueText, room: usize) -> &str {
+    let (number, _) = value.split_before(ValuePart::Meaning);
     let fits = value.split([' ', '_']).all(|word| width(word) <= room)
         && filled(words_of_value(value, room), room).len() <= MAX_MEANING_LINES;
-    number.filter(|_| !fits).unwrap_or(value)
+    if fits || number.parse::<i64>().is_err() { value } else { number }
 }
 
 /// The words of a name, as in `Throttle|Time|Ms` or `tagged_|fields`.

@@ -53,7 +53,7 @@ impl TreeWriter<'_> {
             return;
         }
         // Docs that are only measured have not been shown.
-        let mut trial = TreeWriter::new(View { shown_docs: None, ..self.view }, self.options, self.theme);
+        let mut trial = TreeWriter::new(View { shown_docs: None, ..self.view }, &self.options, self.theme);
         trial.alignment = Alignment::Measuring(Vec::new());
         let mut index = trial.begin(piece);
         for _ in 0..MEASURED_LINES {

@@ -15,10 +15,9 @@
 use std::borrow::Cow;
 use std::io;
 
-use super::parts::{Line, PRUNED, ShownLine, each_shown_line};
+use super::parts::{Line, LineKind, Lines, PRUNED};
 use super::{FLUSH_AT, Piece};
 use crate::input::text::language::LiteralSyntax;
-use crate::protocol::layout::Kind;
 use crate::protocol::schema::summary::MAX_SUMMARY;
 use crate::render::fit::{columns, wrap};
 use crate::render::message::emphasis::Emphasis;
@@ -55,13 +54,10 @@ pub fn draw(
     if let Some(syntax) = syntax {
         rows.text.extend_from_slice(format!("{}\n", syntax.open).as_bytes());
     }
-    each_shown_line(view, options, piece, |ShownLine { mut line, is_pruned, repeats_doc }| {
-        if is_pruned {
-            line.name = format!("{} {PRUNED}", line.name);
-        }
-        // The title stands for the root.
-        if line.depth > 0 || line.leaf { rows.line(&line, repeats_doc) } else { Ok(()) }
-    })?;
+    // The title stands for the root.
+    for line in Lines::new(view, options, piece).filter(|line| line.depth > 0 || line.has_bytes()) {
+        rows.line(&line)?;
+    }
     if let Some(syntax) = syntax {
         rows.text.extend_from_slice(format!("{}\n", syntax.close).as_bytes());
     }
@@ -131,14 +127,14 @@ struct Rows<'r> {
 
 impl Rows<'_> {
     /// Writes as many rows as the bytes or the comment of a line need.
-    fn line(&mut self, line: &Line, repeats_doc: bool) -> io::Result<()> {
+    fn line(&mut self, line: &Line) -> io::Result<()> {
         let start = line.bytes.start as usize;
         // Source code has only the bytes on the wire, from which the decompressed ones follow.
-        let has_bytes = line.leaf && (self.syntax.is_none() || start < self.view.frame.bytes.len());
+        let has_bytes = line.has_bytes() && (self.syntax.is_none() || start < self.view.frame.bytes.len());
         let bytes = if has_bytes { self.view.data().slice(start..line.bytes.end as usize) } else { &[] };
         let shown = shown_len(bytes.len(), self.options.full_values || self.syntax.is_some());
         let remark = if has_bytes { self.bytes.remark(line.bytes.clone()) } else { None };
-        let comment = self.comment(line, remark, repeats_doc);
+        let comment = self.comment(line, remark);
         let (mut chunks, mut comments) =
             (bytes[..shown].chunks(ROW).zip((start..).step_by(ROW)), comment.rows());
         loop {
@@ -191,8 +187,8 @@ impl Rows<'_> {
     }
 
     /// The name, value and doc of a line, in rows that fit beside the bytes. A repeated doc gets no row of its own.
-    fn comment(&self, line: &Line, remark: Option<(Emphasis, &str)>, repeats_doc: bool) -> Text {
-        let Rows { options, theme, view: View { tree, .. }, .. } = *self;
+    fn comment(&self, line: &Line, remark: Option<(Emphasis, &str)>) -> Text {
+        let Rows { options, theme, .. } = *self;
         let room = options.width.saturating_sub(self.comment_column() + comment_mark(options).len() + 1);
         let (width, step) = if options.fit { (room, 1 + usize::from(room > 60)) } else { (usize::MAX, 2) };
         let depth =
@@ -201,11 +197,12 @@ impl Rows<'_> {
         text.resize(depth, b' ');
         indent.resize(depth + DASH.len(), b' ');
         let role = name_role(self.view, line);
-        theme.paint(&mut text, role, &in_comment(&line.name, options));
-        if !line.value.is_empty() && tree.nodes[line.node].kind() != Kind::Struct {
+        let title = if line.is_pruned { format!("{} {PRUNED}", line.title()) } else { line.title() };
+        theme.paint(&mut text, role, &in_comment(&title, options));
+        if line.kind == LineKind::Field && !line.value.is_empty() {
             text.extend_from_slice(b" = ");
-            let value = escape::line(&line.value);
-            theme.paint_value(&mut text, self.view, line.node, &in_comment(&value, options));
+            let value = line.value.map(|_, text| Some(in_comment(&escape::line(text), options).into_owned()));
+            theme.paint_value(&mut text, self.view, line.node, &value);
         }
         if let Some((emphasis, words)) = remark {
             text.push(b' ');
@@ -227,7 +224,7 @@ impl Rows<'_> {
             theme.paint(&mut text, Role::Location, &format!("{DASH}{doc}"));
             return text;
         }
-        if repeats_doc {
+        if line.repeats_doc {
             return text;
         }
         text.push(b'\n');

@@ -6,6 +6,7 @@ mod doc;
 mod fitted;
 mod location;
 mod name;
+mod omission;
 pub mod parts;
 mod pattern;
 mod place;
@@ -24,11 +25,12 @@ use super::diagnostics::{DiagnosticTexts, note_text};
 use super::region::Region;
 use super::remarks::{can_have_label, depends_on_value};
 use crate::protocol::decode::records::{RecordBase, SetBase};
-use crate::protocol::layout::{Flags, Kind, Node, builtin};
-use crate::protocol::tree::{Data, Fold, Severity};
-use crate::render::text::{count, decimal};
+use crate::protocol::layout::{Flags, Kind, Node};
+use crate::protocol::tree::{Data, Severity};
+use crate::render::text::count;
 use crate::render::theme::{Role, Sink, Text, Theme};
-use crate::render::{Options, RecordsDepth, View};
+use crate::render::{Options, View};
+use crate::support::value_text::ValueText;
 use alignment::Alignment;
 use fitted::{LineParts, Overflow};
 use location::Space;
@@ -111,7 +113,7 @@ pub(crate) fn write_piece(
 
 struct TreeWriter<'w> {
     view: View<'w>,
-    options: &'w Options,
+    options: Options,
     theme: &'w Theme,
     line: Text,
     /// The prefix of lines at this depth, including the branch.
@@ -152,7 +154,7 @@ struct Parent {
 }
 
 impl<'w> TreeWriter<'w> {
-    fn new(view: View<'w>, options: &'w Options, theme: &'w Theme) -> TreeWriter<'w> {
+    fn new(view: View<'w>, options: &Options, theme: &'w Theme) -> TreeWriter<'w> {
         let fitting = Fitting::of(view, options, theme);
         TreeWriter {
             fitting,
@@ -160,7 +162,7 @@ impl<'w> TreeWriter<'w> {
             key_fields: Vec::new(),
             level: fitting.level(options.width),
             view,
-            options,
+            options: *options,
             theme,
             line: Text::new(),
             prefix: Vec::with_capacity(64),
@@ -299,9 +301,12 @@ impl<'w> TreeWriter<'w> {
         }
         let begin = self.line.len();
         if has_value {
-            self.value(index, node, field);
             if self.theme.paints_values() || self.theme.is_colored() && !self.view.marks.is_empty() {
-                self.paint_value(begin, index);
+                let mut value = ValueText::default();
+                self.value_parts(&mut value, index, node, field);
+                self.theme.paint_value(&mut self.line, self.view, index, &value);
+            } else {
+                self.value(index, node, field);
             }
         }
         let begin_of_location = self.line.len();
@@ -334,7 +339,14 @@ impl<'w> TreeWriter<'w> {
             self.fit(parts, overflow, end > index + 1, is_last);
         }
         if end > index + 1 {
-            return self.enter(index, node.kind(), region, is_last);
+            self.enter(index, node.kind(), region, is_last);
+            if !self.is_too_deep() {
+                return index + 1;
+            }
+            self.branch();
+            self.line.extend_from_slice(b"... ");
+            count(&mut self.line, (end - index - 1) as u64, "more line");
+            self.line.extend_from_slice(b" (--max-depth)\n");
         }
         end
     }
@@ -354,43 +366,16 @@ impl<'w> TreeWriter<'w> {
     /// Writes a node that has a special format, or a line about omitted nodes. Returns the index of the next
     /// node to write, or `None` if the node has the normal format.
     fn special(&mut self, index: usize, node: Node) -> Option<usize> {
-        if node.kind() == Kind::Folded
-            && let Some(fold) = self.view.tree.fold(index).filter(|fold| fold.is_filtered)
-        {
-            return Some(self.skip_filtered(index, *fold));
-        }
-        let is_element = node.flags().contains(Flags::ELEMENT) || node.kind() == Kind::Folded;
-        if is_element && self.is_beyond_last_element() {
-            return Some(self.skip_elements(index));
-        }
-        if self.leaves_out(node.kind()) {
-            return Some(self.skip_records(index));
-        }
-        if node.kind() == Kind::Batch {
-            if self.is_beyond_last_element() {
-                return Some(self.skip(index, Kind::Batch, ["more batch", "more batches"], "--max-elements"));
-            }
-            if let Some(parent) = self.parents.last_mut() {
-                parent.next_element += 1;
-            }
-        }
-        if node.kind() == Kind::Folded {
-            return Some(self.skip(index, Kind::Folded, ["more element", "more elements"], "--max-nodes"));
-        }
-        if node.is_builtin(builtin::SKIPPED_RECORDS) {
-            self.branch();
-            self.line.extend_from_slice(b"... ");
-            self.record_count();
-            self.line.extend_from_slice(b", ");
-            count(&mut self.line, node.len().into(), "byte");
-            self.line.extend_from_slice(b" (--records full)\n");
-        } else if node.kind() == Kind::Diagnostic {
+        if node.kind() == Kind::Diagnostic {
             self.branch();
             self.diagnostic(index);
-        } else {
-            return None;
+            return Some(self.view.tree.end(index));
         }
-        Some(self.view.tree.end(index))
+        let omission = self.omission(index, node)?;
+        self.branch();
+        omission.write(&mut self.line);
+        self.line.push(b'\n');
+        Some(omission.next)
     }
 
     /// Leaves the nodes whose subtrees end before `index`, and switches to the address space of its node.
@@ -407,9 +392,8 @@ impl<'w> TreeWriter<'w> {
         }
     }
 
-    /// Makes the last written node the parent of the following ones. Returns the index of the next node to
-    /// write.
-    fn enter(&mut self, index: usize, kind: Kind, region: Region, is_last: bool) -> usize {
+    /// Makes the last written node the parent of the following ones.
+    fn enter(&mut self, index: usize, kind: Kind, region: Region, is_last: bool) {
         let end = self.view.tree.end(index);
         let is_root = self.parents.is_empty();
         let (mut base, mut set) = (None, None);
@@ -423,14 +407,6 @@ impl<'w> TreeWriter<'w> {
             true => self.prefix.extend_from_slice(BRANCH),
             false => self.indent(is_last),
         }
-        if self.parents.len() <= self.options.max_depth {
-            return index + 1;
-        }
-        self.branch();
-        self.line.extend_from_slice(b"... ");
-        count(&mut self.line, (end - index - 1) as u64, "more line");
-        self.line.extend_from_slice(b" (--max-depth)\n");
-        end
     }
 
     /// Replaces the branch in the prefix by the one for the children of a node.
@@ -463,86 +439,6 @@ impl<'w> TreeWriter<'w> {
             self.line.extend_from_slice(&self.prefix);
             self.theme.end(&mut self.line, Role::Branch);
         }
-    }
-
-    fn is_beyond_last_element(&self) -> bool {
-        let shown = |parent: &Parent| parent.next_element - parent.filtered;
-        self.parents.last().is_some_and(|parent| shown(parent) >= self.options.max_elements)
-    }
-
-    /// Writes the number of records or batches that do not match a filter. Returns the index of the next node to
-    /// write.
-    fn skip_filtered(&mut self, index: usize, fold: Fold) -> usize {
-        if let Some(parent) = self.parents.last_mut() {
-            parent.next_element += fold.elements as usize;
-            parent.filtered += fold.elements as usize;
-        }
-        let names = if fold.last_batch.is_some() { ["batch", "batches"] } else { ["record", "records"] };
-        self.omission(fold.siblings, names, self.view.tree.nodes[index].len().into(), "--where");
-        index + 1
-    }
-
-    /// Writes the number of elements from `index` that are not shown. Returns the index of the next node to
-    /// write.
-    fn skip_elements(&mut self, index: usize) -> usize {
-        let names = ["more element", "more elements"];
-        self.skip(index, self.view.tree.nodes[index].kind(), names, "--max-elements")
-    }
-
-    /// Writes the number of siblings of a kind from `index` that are not shown, and the option that shows
-    /// them. `names` are the singular and the plural of their name. Returns the index of the next node to
-    /// write.
-    fn skip(&mut self, index: usize, kind: Kind, names: [&str; 2], option: &str) -> usize {
-        let tree = self.view.tree;
-        let parent_end = self.parents.last().map_or(index, |parent| parent.end.min(tree.nodes.len()));
-        let (mut next, mut number, mut bytes) = (index, 0, 0);
-        while next < parent_end {
-            let node = &tree.nodes[next];
-            let is_alike = node.kind() == kind || node.flags().contains(Flags::ELEMENT);
-            number += match tree.fold(next).filter(|_| node.kind() == Kind::Folded) {
-                Some(fold) => fold.siblings,
-                None if is_alike => 1,
-                None => break,
-            };
-            bytes += u64::from(node.len());
-            next = tree.end(next);
-        }
-        self.omission(number, names, bytes, option);
-        next
-    }
-
-    /// Writes a line about nodes that are not shown.
-    fn omission(&mut self, number: u64, names: [&str; 2], bytes: u64, option: &str) {
-        self.branch();
-        self.line.extend_from_slice(b"... ");
-        decimal(&mut self.line, number);
-        self.line.push(b' ');
-        self.line.extend_from_slice(names[usize::from(number != 1)].as_bytes());
-        self.line.extend_from_slice(b", ");
-        count(&mut self.line, bytes, "byte");
-        self.line.extend_from_slice(b" (");
-        self.line.extend_from_slice(option.as_bytes());
-        self.line.extend_from_slice(b")\n");
-    }
-
-    /// Whether the options exclude nodes of this kind.
-    fn leaves_out(&self, kind: Kind) -> bool {
-        match self.options.records {
-            RecordsDepth::None => kind == Kind::Batch,
-            RecordsDepth::Batches => kind == Kind::Record,
-            RecordsDepth::Full => false,
-        }
-    }
-
-    /// Writes the number of batches or records from `index` that are not shown. Returns the index of the next
-    /// node to write.
-    fn skip_records(&mut self, index: usize) -> usize {
-        let kind = self.view.tree.nodes[index].kind();
-        let (names, option) = match kind {
-            Kind::Record => (["record", "records"], "--records full"),
-            _ => (["batch", "batches"], "--records batches"),
-        };
-        self.skip(index, kind, names, option)
     }
 
     fn diagnostic(&mut self, index: usize) {

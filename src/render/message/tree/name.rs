@@ -26,10 +26,23 @@ pub fn has_value(kind: Kind) -> bool {
     )
 }
 
+/// Where the parts of a written name are, as in `TopicData` `[0]` ` TopicData`, or `RequestHeader` ` v2`.
+#[derive(Clone, Copy)]
+pub(super) struct NameParts {
+    /// The end of the name itself.
+    pub name_end: usize,
+    /// The position of an element in its array.
+    pub index: Option<usize>,
+    /// The end of the name with that index.
+    pub index_end: usize,
+    /// The start of the type, or else the end of the text.
+    pub type_start: usize,
+}
+
 impl TreeWriter<'_> {
     /// Writes the name and type.
     #[inline]
-    pub(super) fn name(&mut self, index: usize, node: Node, field: &Field, region: Region) {
+    pub(super) fn name(&mut self, index: usize, node: Node, field: &Field, region: Region) -> NameParts {
         let is_dimmed = self.theme.is_colored()
             && self.view.marks.of_node(self.view.tree, index) == Some(Emphasis::Misread);
         let role = if is_dimmed { Role::Misread } else { Role::Region(region) };
@@ -39,6 +52,10 @@ impl TreeWriter<'_> {
         let version = || self.view.tree.layout(node.layout()).map_or(0, |layout| layout.version);
         // The length of the type at the end of the line.
         let mut type_len = 0;
+        let begin = line.len();
+        let mut name_len = field.name.len();
+        let mut position = None;
+        let mut index_end = None;
         match node.kind() {
             Kind::Message
                 if node.layout() == LayoutId::BUILTIN
@@ -66,15 +83,18 @@ impl TreeWriter<'_> {
                 type_len = "struct".len();
             }
             Kind::Tag => {
+                name_len = "tag".len();
                 line.extend_from_slice(b"tag ");
                 decimal(line, node.uvarint(data));
                 line.push(b' ');
                 line.extend_from_slice(field.name.as_bytes());
             }
             Kind::UnknownTag if !self.view.show_secrets && self.view.tree.secret_tag(index).is_some() => {
+                name_len = "tag".len();
                 line.extend_from_slice(b"tag (hidden)");
             }
             Kind::UnknownTag => {
+                name_len = "tag".len();
                 line.extend_from_slice(b"tag ");
                 decimal(line, node.uvarint(data));
                 line.extend_from_slice(b" (unknown)");
@@ -89,14 +109,17 @@ impl TreeWriter<'_> {
                 // An element that is a whole definition has the name of the definition.
                 let named = if field.type_name.is_empty() { &field.name } else { &*field.type_name };
                 line.extend_from_slice(named.as_bytes());
+                name_len = named.len();
                 line.push(b'[');
                 if let Some(parent) = self.parents.last_mut() {
                     let begin = line.len();
                     decimal(line, parent.next_element);
+                    position = Some(parent.next_element);
                     parent.next_element += 1;
                     self.patterns.mark(begin, line.len(), index, |_| Gap::Index);
                 }
                 line.push(b']');
+                index_end = Some(line.len());
                 if node.kind() != Kind::Record {
                     line.push(b' ');
                     line.extend_from_slice(named.as_bytes());
@@ -105,13 +128,20 @@ impl TreeWriter<'_> {
             }
             _ => {
                 line.extend_from_slice(field.label().as_bytes());
-                type_len = if field.name.is_empty() { 0 } else { field.type_name.len() };
+                if field.name.is_empty() {
+                    name_len = field.type_name.len();
+                } else {
+                    type_len = field.type_name.len();
+                }
             }
         }
         self.theme.end(line, role);
         if self.theme.paints_values() {
             self.dim_type(type_len);
         }
+        let name_end = begin + name_len;
+        let index_end = index_end.unwrap_or(name_end);
+        NameParts { name_end, index: position, index_end, type_start: self.line.len() - type_len }
     }
 
     /// Lets the last `len` bytes recede, so that the name and the value stand out.

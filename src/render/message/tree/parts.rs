@@ -1,40 +1,71 @@
-//! The lines of the object tree in separate parts, for renderers with another layout than the text.
+//! The lines of the object tree in separate parts. All views but the text of the tree are made of them.
 
-use std::io;
 use std::ops::Range;
 
 use super::doc::shows_field_doc;
 use super::name::has_value;
-use super::{Fitting, Piece, Place, TreeWriter};
+use super::{Piece, Place, TreeWriter};
 use crate::protocol::codec::text::utf8_lossy;
-use crate::protocol::layout::{Flags, Kind, Node};
+use crate::protocol::layout::{Flags, Kind, Node, builtin};
 use crate::protocol::schema::ErrorAdvice;
+use crate::protocol::tree::Severity;
 use crate::render::message::region::Region;
 use crate::render::message::remarks::{about_value, error_advice};
-use crate::render::{Docs, Options, Theme, View};
+use crate::render::{Options, RecordsDepth, Theme, View};
 use crate::support::escape;
+use crate::support::value_text::ValueText;
+
+/// The words after a line whose children are beyond the maximum depth.
+pub(crate) const PRUNED: &str = "... (--max-depth)";
+
+/// What a line is.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum LineKind {
+    /// A name with a value.
+    Field,
+    /// A name for the lines below it, such as that of a header, a structure or a record.
+    Structure,
+    /// A diagnostic about malformed bytes.
+    Error,
+    /// Another diagnostic.
+    Note,
+    /// A count of the nodes that are left out, with the option that is about them. It is a leaf with their bytes.
+    Omission(&'static str),
+}
 
 /// One line of the object tree.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Line {
     /// The index of its node.
     pub node: usize,
+    /// What it is.
+    pub kind: LineKind,
     /// The number of its ancestors.
     pub depth: usize,
     /// The region of its bytes.
     pub region: Region,
     /// Whether the line covers bytes of its own, rather than those of the lines below it.
     pub leaf: bool,
-    /// Name and type (`ThrottleTimeMs int32`), or the text of a diagnostic.
+    /// Whether its children are beyond the maximum depth.
+    pub is_pruned: bool,
+    /// `ThrottleTimeMs`, or all of the text of a [sentence](Line::is_sentence).
     pub name: String,
-    /// The text after `=`; empty for lines without a value.
-    pub value: String,
-    /// `[0x0004, 4B]`; empty for a diagnostic and for elements that are not in memory.
+    /// The position of an element in its array.
+    pub index: Option<usize>,
+    /// What completes the name: a version, a tag or a codec. Mostly empty.
+    pub qualifier: String,
+    /// `int32`; empty for lines without a type.
+    pub type_name: String,
+    /// The value with its meaning and its encoding; empty for lines without one.
+    pub value: ValueText,
+    /// `[0x0004, 4B]`; empty for a sentence.
     pub location: String,
     /// The doc of its field in full; empty if there is none.
     pub doc: String,
     /// The meaning of its value where that is known, and otherwise the summary of the doc.
     pub summary: String,
+    /// Whether an earlier line had its doc, if the view [tracks that](View::shown_docs).
+    pub repeats_doc: bool,
     /// The key and the errors of an element; empty if it has neither.
     pub label: String,
     /// The explanation of its error code, unless that is 0, unknown or hidden.
@@ -44,9 +75,34 @@ pub struct Line {
 }
 
 impl Line {
-    /// The name without the type.
-    pub(crate) fn bare_name(&self) -> &str {
-        self.name.split_once(' ').map_or(&self.name, |(name, _)| name)
+    /// Whether it is a diagnostic or an omission, which have only a text.
+    pub fn is_sentence(&self) -> bool {
+        !matches!(self.kind, LineKind::Field | LineKind::Structure)
+    }
+
+    /// Whether no further line has its bytes.
+    pub(crate) fn has_bytes(&self) -> bool {
+        self.leaf || self.is_pruned
+    }
+
+    /// The name with the index of an element: `TopicData[0]`.
+    pub fn indexed_name(&self) -> String {
+        self.index.map_or_else(|| self.name.clone(), |index| format!("{}[{index}]", self.name))
+    }
+
+    /// All of the name: `TopicData[0]`, `RequestHeader v2`.
+    pub(crate) fn full_name(&self) -> String {
+        with_word(self.indexed_name(), &self.qualifier)
+    }
+
+    /// The name and the type, as the tree has them.
+    pub fn title(&self) -> String {
+        self.title_with(self.indexed_name())
+    }
+
+    /// The title with something else in the place of the indexed name.
+    pub fn title_with(&self, name: String) -> String {
+        with_word(with_word(name, &self.qualifier), &self.type_name)
     }
 
     /// The text after the location.
@@ -81,82 +137,71 @@ impl Line {
     }
 }
 
+fn with_word(mut text: String, word: &str) -> String {
+    if !word.is_empty() {
+        text.push(' ');
+        text.push_str(word);
+    }
+    text
+}
+
 /// Returns all lines of a message's object tree, in order.
 pub fn lines(view: View<'_>) -> Vec<Line> {
     Lines::new(view, &Options { full_values: true, ..Options::default() }, None).collect()
 }
 
-/// Passes the lines of an object tree to `take`, from a place on, until it returns `false`. Large trees do not
-/// have all of their lines in memory that way. `full_values` is whether long values are not shortened.
-pub fn each_line(view: View<'_>, from: &Place, full_values: bool, mut take: impl FnMut(Line) -> bool) {
-    let options = Options { full_values, ..Options::default() };
-    let mut lines = Lines::new(view, &options, None);
-    lines.writer.go_to(from);
-    lines.next = from.node();
-    while lines.next().is_some_and(&mut take) {}
-}
-
-/// The words after a line whose children are beyond the maximum depth.
-pub(crate) const PRUNED: &str = "... (--max-depth)";
-
-/// A line of a view that shows bytes beside fields. A line that stands for omitted nodes is a leaf with their bytes.
-pub(crate) struct ShownLine {
-    pub line: Line,
-    /// Whether its children are beyond the maximum depth.
-    pub is_pruned: bool,
-    /// Whether an earlier line had its doc.
-    pub repeats_doc: bool,
-}
-
-/// Passes the lines that the options leave of a message, of its section, or of a piece of a log file to `take`.
-pub(crate) fn each_shown_line(
-    view: View<'_>,
-    options: &Options,
-    piece: Option<Piece>,
-    mut take: impl FnMut(ShownLine) -> io::Result<()>,
-) -> io::Result<()> {
-    let tree = view.tree;
-    let all = Options { docs: Docs::Short, max_depth: usize::MAX, ..*options };
-    let plain = Theme::plain();
-    let mut writer = TreeWriter::new(view, &all, &plain);
-    let mut index = writer.begin(piece);
-    while index < tree.nodes.len().min(writer.end) {
-        let (mut line, next) = writer.parts(index, true);
-        let is_pruned = line.depth >= options.max_depth && next < tree.end(index);
-        line.leaf |= is_pruned;
-        index = if is_pruned { tree.end(index) } else { next };
-        let repeats_doc = !line.remark().is_empty() && writer.repeats_doc(line.node);
-        take(ShownLine { line, is_pruned, repeats_doc })?;
-    }
-    Ok(())
-}
-
-/// The lines of an object tree, one by one.
+/// The lines that the options leave of an object tree, one by one, so that a large tree needs no memory for them.
 pub struct Lines<'l> {
     writer: TreeWriter<'l>,
     next: usize,
 }
 
 impl<'l> Lines<'l> {
-    /// Starts at the first line: that of the message, or the first below the root of a larger tree's piece.
-    /// Docs are complete. Only the option for long values applies.
-    pub fn new(view: View<'l>, options: &'l Options, piece: Option<Piece>) -> Lines<'l> {
+    /// Starts at the first line of a message, of its [section](Options::by_section), or of a piece of a log file.
+    /// Docs are complete.
+    pub fn new(view: View<'l>, options: &Options, piece: Option<Piece>) -> Lines<'l> {
         static PLAIN: Theme = Theme::plain();
         let mut writer = TreeWriter::new(view, options, &PLAIN);
-        if let Some(piece) = piece {
-            writer.enter_piece(piece);
-        }
-        Lines { writer, next: usize::from(piece.is_some()) }
+        Lines { next: writer.begin(piece), writer }
+    }
+
+    /// Starts at a place, and leaves nothing out. `full_values` is whether long values are not shortened.
+    pub fn from(view: View<'l>, place: &Place, full_values: bool) -> Lines<'l> {
+        let mut lines = Lines::new(view, &Options { full_values, ..Options::default() }, None);
+        lines.writer.go_to(place);
+        lines.next = place.node();
+        lines
     }
 }
 
-/// The name and the value of a node as the text of a tree has them.
+impl Iterator for Lines<'_> {
+    type Item = Line;
+
+    fn next(&mut self) -> Option<Line> {
+        if self.next >= self.writer.view.tree.nodes.len().min(self.writer.end) {
+            return None;
+        }
+        let (line, next) = self.writer.parts(self.next);
+        self.next = next;
+        Some(line)
+    }
+}
+
+/// The line of the node at `index`.
+pub fn line_of(view: View<'_>, index: usize, full_values: bool) -> Option<Line> {
+    let mut place = Place::first();
+    place.go_to(view.tree, index);
+    Lines::from(view, &place, full_values).next()
+}
+
+/// Some parts of a [`Line`].
 pub(crate) struct NamedValue<'n> {
     pub node: usize,
     pub region: Region,
-    /// With its type.
+    /// With the index of an element, and the number of an unknown tag.
     pub name: &'n str,
-    pub value: &'n str,
+    pub index: Option<usize>,
+    pub value: &'n mut ValueText,
 }
 
 /// Passes the names and values of some nodes to `take`, in their order. It skips what [`Lines`] has besides, and the
@@ -169,93 +214,120 @@ pub(crate) fn each_named_value(
     mut take: impl FnMut(NamedValue<'_>),
 ) {
     let Lines { mut writer, next: mut index } = Lines::new(view, options, piece);
-    writer.fitting = Fitting::of_text(options);
     let tree = view.tree;
+    let value = &mut ValueText::default();
     for &wanted in nodes {
         while index <= wanted {
             let (node, end) = (tree.nodes[index], tree.end(index).max(index + 1));
             writer.leave(index, node);
             let region = Region::of(&node, writer.surroundings(end).1);
             let mut next = if end > wanted { index + 1 } else { end };
-            if index == wanted {
-                let name_len = writer.name_and_value(index, node, region, &mut next);
-                let (name, value) = writer.line.split_at(name_len);
-                let (name, value) = (utf8_lossy(name.trim_ascii()), utf8_lossy(value.trim_ascii()));
-                take(NamedValue { node: index, region, name: &name, value: &value });
+            value.clear();
+            if index < wanted {
+                if let Some(parent) = writer.parents.last_mut() {
+                    parent.next_element += usize::from(node.flags().contains(Flags::ELEMENT));
+                }
+            } else if matches!(node.kind(), Kind::Diagnostic | Kind::Folded) {
+                let (line, after) = writer.parts(index);
+                next = after.max(index + 1);
+                take(NamedValue { node: index, region, name: &line.name, index: None, value });
+            } else {
+                let field = tree.field_of(&node);
+                let parts = writer.name(index, node, field, region);
+                if has_value(node.kind()) {
+                    writer.value_parts(value, index, node, field);
+                }
+                let name_end =
+                    if node.kind() == Kind::UnknownTag { parts.type_start } else { parts.index_end };
+                let name = utf8_lossy(&writer.line[..name_end]);
+                take(NamedValue { node: index, region, name: &name, index: parts.index, value });
                 writer.line.clear();
-            } else if let Some(parent) = writer.parents.last_mut() {
-                parent.next_element += usize::from(node.flags().contains(Flags::ELEMENT));
             }
             if next < end {
                 writer.enter(index, node.kind(), region, false);
-                writer.line.clear();
             }
             index = next;
         }
     }
 }
 
-impl Iterator for Lines<'_> {
-    type Item = Line;
-
-    fn next(&mut self) -> Option<Line> {
-        if self.next >= self.writer.view.tree.nodes.len() {
-            return None;
-        }
-        let (line, next) = self.writer.parts(self.next, false);
-        self.next = next;
-        Some(line)
-    }
-}
-
 impl TreeWriter<'_> {
-    /// The line of the node at `index`, and the index of the node of the next line. `omits` is whether the
-    /// options for elements and records apply.
-    pub(super) fn parts(&mut self, index: usize, omits: bool) -> (Line, usize) {
+    /// The line of the node at `index`, and the index of the node of the next line.
+    fn parts(&mut self, index: usize) -> (Line, usize) {
         let tree = self.view.tree;
         let node = tree.nodes[index];
+        let end = tree.end(index);
         self.leave(index, node);
-        let depth = self.parents.len();
-        let (_, outer) = self.surroundings(tree.end(index));
-        let region = Region::of(&node, outer);
         let mut line = Line {
             node: index,
-            depth,
-            region,
+            kind: LineKind::Field,
+            depth: self.parents.len(),
+            region: Region::of(&node, self.surroundings(end).1),
             leaf: false,
+            is_pruned: false,
             name: String::new(),
-            value: String::new(),
+            index: None,
+            qualifier: String::new(),
+            type_name: String::new(),
+            value: ValueText::default(),
             location: String::new(),
             doc: String::new(),
             summary: String::new(),
+            repeats_doc: false,
             label: String::new(),
             error: error_advice(&self.view, node),
             bytes: node.start()..node.stop(),
         };
         if node.kind() == Kind::Diagnostic {
+            let is_note = tree.diagnostic(index).is_some_and(|found| found.severity() == Severity::Note);
+            line.kind = if is_note { LineKind::Note } else { LineKind::Error };
             self.diagnostic(index);
             line.name = self.take();
             line.bytes = node.start()..node.start();
-            return (line, tree.end(index));
+            return (line, end);
         }
-        // Without the branch.
-        let prefix = std::mem::take(&mut self.prefix);
-        let omitted = if omits || node.kind() == Kind::Folded { self.special(index, node) } else { None };
-        self.prefix = prefix;
-        if let Some(next) = omitted {
+        // Records that no option has left out are a field, as in a report that does not decode them.
+        let is_plain =
+            node.is_builtin(builtin::SKIPPED_RECORDS) && self.options.records == RecordsDepth::Full;
+        if !is_plain && let Some(omission) = self.omission(index, node) {
+            line.kind = LineKind::Omission(omission.option);
+            omission.write(&mut self.line);
             line.name = self.take();
             line.leaf = true;
-            let beside = tree.nodes[index..next].iter().filter(|node| self.space.contains(node.start()));
+            let beside =
+                tree.nodes[index..omission.next].iter().filter(|node| self.space.contains(node.start()));
             line.bytes.end = beside.map(|node| node.stop()).max().unwrap_or(node.stop());
-            return (line, next);
+            return (line, omission.next);
         }
-        let field = tree.field_of(&node);
-        self.name(index, node, field, region);
-        line.name = self.take();
+        self.describe(&mut line, node);
+        if end > index + 1 {
+            self.enter(index, node.kind(), line.region, false);
+            line.is_pruned = self.is_too_deep();
+        }
+        line.leaf = tree.is_leaf(index);
+        line.repeats_doc = !line.remark().is_empty() && self.repeats_doc(index);
+        let next = if line.is_pruned { end } else { index + 1 };
+        (line, next)
+    }
+
+    /// Adds the texts of a field or a structure to its line.
+    fn describe(&mut self, line: &mut Line, node: Node) {
+        let index = line.node;
+        let field = self.view.tree.field_of(&node);
+        let parts = self.name(index, node, field, line.region);
+        // The type of raw bytes is their codec, which belongs to the name.
+        let type_start = if node.kind() == Kind::Raw { self.line.len() } else { parts.type_start };
+        line.name = trimmed(&self.line[..parts.name_end]);
+        line.index = parts.index;
+        line.qualifier = trimmed(&self.line[parts.index_end..type_start]);
+        line.type_name = trimmed(&self.line[type_start..]);
+        self.line.clear();
         if has_value(node.kind()) {
-            self.value(index, node, field);
+            self.value_parts(&mut line.value, index, node, field);
         }
-        line.value = self.take();
+        if !has_value(node.kind()) || node.kind() == Kind::Struct {
+            line.kind = LineKind::Structure;
+        }
         self.location(node);
         line.location = self.take();
         self.label(index, node);
@@ -271,36 +343,16 @@ impl TreeWriter<'_> {
         if let Some(words) = about_value(&self.view, node) {
             words.clone_into(&mut line.summary);
         }
-        if tree.end(index) > index + 1 {
-            // Depth is not limited here, as nothing is written.
-            self.enter(index, node.kind(), region, false);
-        }
-        line.leaf = tree.is_leaf(index);
-        (line, index + 1)
-    }
-
-    /// Writes the name and then the value of a node, and returns the length of the name. If the line stands for further
-    /// nodes, `next` becomes the index after them.
-    fn name_and_value(&mut self, index: usize, node: Node, region: Region, next: &mut usize) -> usize {
-        if matches!(node.kind(), Kind::Diagnostic | Kind::Folded) {
-            let (line, after) = self.parts(index, false);
-            *next = after.max(index + 1);
-            self.line.extend_from_slice(line.name.as_bytes());
-            return self.line.len();
-        }
-        let field = self.view.tree.field_of(&node);
-        self.name(index, node, field, region);
-        let name_len = self.line.len();
-        if has_value(node.kind()) {
-            self.value(index, node, field);
-        }
-        name_len
     }
 
     /// Returns the written text, trimmed, and clears it.
     fn take(&mut self) -> String {
-        let text = String::from_utf8_lossy(&self.line).trim().to_owned();
+        let text = trimmed(&self.line);
         self.line.clear();
         text
     }
+}
+
+fn trimmed(text: &[u8]) -> String {
+    utf8_lossy(text).trim().to_owned()
 }

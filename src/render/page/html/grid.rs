@@ -73,7 +73,7 @@ fn cells(section: &Section<'_>) -> Vec<Cell> {
             classes.push_str(&format!(" f{bits}"));
         }
         classes.push_str(&format!(" b{index}"));
-        let title = format!("{}, {}", line.bare_name(), line.region.name());
+        let title = format!("{}, {}", line.indexed_name(), line.region.name());
         let node = &section.view.tree.nodes[line.node];
         for place in node.start() as usize..node.stop() as usize {
             let next = secrets.partition_point(|secret| secret.end <= place);

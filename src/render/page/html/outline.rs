@@ -44,7 +44,7 @@ pub fn notes(section: &Section<'_>) -> Markup {
                 p.note id={ (section.id) "-n" (index) } {
                     // The root is omitted, as it only repeats the title line.
                     span.path { @for ancestor in section.ancestors[index].iter().skip(1) {
-                        (Escaped(section.lines[*ancestor].bare_name())) " \u{203a} "
+                        (Escaped(&section.lines[*ancestor].indexed_name())) " \u{203a} "
                     } }
                     (text(line, &line.details().join(" "))) " " span.region { "(" (line.region.name()) ")" }
                 }
@@ -53,13 +53,14 @@ pub fn notes(section: &Section<'_>) -> Markup {
     }
 }
 
-fn text(Line { region, name, value, location, label, .. }: &Line, doc: &str) -> Markup {
+fn text(line: &Line, doc: &str) -> Markup {
+    let Line { region, name, value, location, label, .. } = line;
     html! {
-        @if location.is_empty() {
+        @if line.is_sentence() {
             // A diagnostic about the previous line, not a field.
             span.remark { (Escaped(name)) }
         } @else {
-            code.name.(class(*region)) { (Escaped(name)) }
+            code.name.(class(*region)) { (Escaped(&line.title())) }
             @if !value.is_empty() { " " code.value { "= " (Escaped(value)) } }
             " " code.location { (location) }
             @if !label.is_empty() { " " span.which { (Escaped(label)) } }
