@@ -131,6 +131,23 @@ impl<'v> View<'v> {
     }
 }
 
+/// The parts of a message to show.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum MessageView {
+    /// Title line, byte layout and object tree.
+    Page,
+    /// The object tree.
+    Tree,
+    /// The byte layout. As a picture, it has a labeled box around each field.
+    Bytes,
+    /// The bytes beside the lines of the tree, as a dump that can be read back.
+    Annotated,
+    /// The bytes beside names and values, as a table.
+    Table,
+    /// Some fields, with one line for each structure.
+    Outline,
+}
+
 /// Amount of field documentation to show.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
 pub enum Docs {
@@ -173,9 +190,9 @@ pub struct Options {
     /// Whether no line may be longer than `width`, as on a terminal. Docs and values that are too long are
     /// continued below their branch, and columns of statistics below the others.
     pub fit: bool,
-    /// Whether messages in Markdown, AsciiDoc and SVG have the byte layout.
+    /// Whether messages in Markdown and AsciiDoc have the byte layout.
     pub has_bytes: bool,
-    /// Whether messages in Markdown, AsciiDoc and SVG have the fields.
+    /// Whether messages in Markdown and AsciiDoc have the fields.
     pub has_fields: bool,
     /// Whether to show all rows of the byte layout.
     pub all_rows: bool,

@@ -2,31 +2,24 @@
 //!
 //! The parts `analysis` and `learn` add the methods for what they show.
 
+mod data;
 mod form;
+mod format;
+mod markup;
+mod text;
 
-use std::io::{self, BufWriter, IntoInnerError, Write};
+use std::io::{self, Write};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::capture::list::write_about;
-use super::message::asciidoc::{self, write_asciidoc};
-use super::message::byte_layout::write_byte_layout;
-use super::message::explanation::write_explanation;
-use super::message::field_table;
 use super::message::html::{Document, ListedMessage};
-use super::message::json::write_json_with_hints;
-use super::message::markdown::{self, write_markdown};
-use super::message::nodes::{write_explained, write_nodes};
 use super::message::outline::Outline;
-use super::message::page::{legend, title, write_message, write_title};
-use super::message::raw::write_raw;
-use super::message::repair::{Block, Diagnosis};
-use super::message::svg::write_picture;
-use super::message::tree::parts::line_of;
-use super::message::tree::{Piece, Place, ShownDocs, annotated, append_tree, write_tree};
+use super::message::repair::Block;
+use super::message::tree::{Piece, Place, ShownDocs};
 use super::page::html::write_html;
 use super::page::{self, Documented};
 use super::theme::{Role, Text};
-use super::{Docs, Options, Theme, View, catalogue, diff};
+use super::{Docs, MessageView, Options, Theme, View, catalogue, diff};
 use crate::capture::{Message, TopicNames};
 use crate::inspect::diff::Comparison;
 use crate::inspect::error_text::ErrorText;
@@ -42,11 +35,7 @@ use crate::support::budget::Budget;
 pub use self::form::{
     FORMATS, Form, Format, ListForm, MESSAGE_FORMATS, PAGE_FORMATS, PageForm, REPORT_FORMATS, ReportForm,
 };
-
-/// The size in bytes of a message from which on a buffer of its own is worth it.
-const LARGE: usize = 4096;
-/// The number of screens beyond which a message suggests the compact view.
-const LONG_SCREENS: usize = 2;
+pub use self::format::MessageFormat;
 
 /// Writes messages, captures, log files, comparisons, the catalogue and its pages in one format.
 pub struct Printer<'p> {
@@ -54,6 +43,10 @@ pub struct Printer<'p> {
     pub catalogue: &'p Catalogue,
     /// The output format.
     pub form: Form,
+    /// The parts of messages to show; see [`Printer::with_view`].
+    pub message_view: MessageView,
+    /// What writes messages in that format and view.
+    pub format: Box<dyn MessageFormat>,
     /// The options for messages.
     pub options: Options,
     /// The colors of text.
@@ -62,10 +55,6 @@ pub struct Printer<'p> {
     pub show_secrets: bool,
     /// The HTML file that is being written.
     pub document: Document,
-    /// Whether bytes are shown beside their fields; see [`Printer::annotated`].
-    pub is_annotated: bool,
-    /// The only fields to show in text.
-    pub outline: Option<Outline>,
     /// The rows of the terminal, if the compact view is to be suggested for long messages.
     pub screen_rows: Option<usize>,
     /// The budget that limits the size of a page, and to which incomplete output is reported.
@@ -101,12 +90,12 @@ impl<'p> Printer<'p> {
         Printer {
             catalogue,
             form,
+            message_view: MessageView::Page,
+            format: format_of(form, MessageView::Page),
             options,
             theme,
             show_secrets: false,
             document: Document::default(),
-            is_annotated: false,
-            outline: None,
             screen_rows: None,
             budget: Budget::default(),
             has_noted_secrets: AtomicBool::new(false),
@@ -114,51 +103,39 @@ impl<'p> Printer<'p> {
         }
     }
 
-    /// Shows bytes beside their fields. In Markdown and AsciiDoc, the whole output is one block of such text.
-    pub fn annotated(mut self) -> Printer<'p> {
-        if self.form.has_dump() && !self.form.is_plain_text() {
+    /// Shows messages in a view. On a terminal, the annotated view is the table.
+    pub fn with_view(mut self, mut view: MessageView) -> Printer<'p> {
+        self.message_view = view;
+        if self.is_dump() && !self.form.is_plain_text() {
+            // In Markdown and AsciiDoc, the whole output is one block of such text.
             self.theme = Theme::plain();
             self.options.fit = false;
         }
-        self.is_annotated = true;
-        if self.is_table() {
-            return self;
+        if view == MessageView::Annotated {
+            if self.is_dump() && self.options.fit && self.options.literal.is_none() {
+                view = MessageView::Table;
+            } else {
+                // The view breaks its own lines, so that they remain comments.
+                self.theme = self.theme.fitted(None);
+            }
         }
-        // The view breaks its own lines, so that they remain comments.
-        Printer { theme: self.theme.fitted(None), ..self }
+        Printer { message_view: view, format: format_of(self.form, view), ..self }
     }
 
-    /// Whether the annotated view is the table for a terminal, and not text that can be read back.
-    fn is_table(&self) -> bool {
-        self.is_dump() && self.options.fit && self.options.literal.is_none()
+    /// Shows only some fields of messages, as text.
+    pub fn with_outline(self, outline: Outline) -> Printer<'p> {
+        Printer { message_view: MessageView::Outline, format: Box::new(outline), ..self }
     }
 
-    /// Whether the output is the text of the annotated view.
+    /// Whether only some fields of messages are shown.
+    pub fn is_outline(&self) -> bool {
+        self.message_view == MessageView::Outline
+    }
+
+    /// Whether the output is text with bytes beside their fields.
     pub fn is_dump(&self) -> bool {
-        self.is_annotated && self.form.has_dump()
-    }
-
-    /// Writes the annotated rows of a message, or of a piece of a log file.
-    pub fn dump(&self, out: &mut dyn Write, view: View<'_>, piece: Option<Piece>) -> io::Result<()> {
-        if self.is_table() {
-            let sink = &mut |text: &Text| self.theme.write(out, text);
-            return field_table::draw(sink, view, &self.options, &self.theme, piece);
-        }
-        annotated::draw(
-            &mut |text| self.theme.write(out, text),
-            self.with_shown_docs(view),
-            &self.options,
-            &self.theme,
-            piece,
-        )
-    }
-
-    /// Writes lines between the rows of the annotated view, as comments if it can be read back.
-    pub fn comments(&self, out: &mut dyn Write, role: Role, lines: &str) -> io::Result<()> {
-        if self.is_table() {
-            return lines.lines().try_for_each(|line| self.line(out, role, line));
-        }
-        self.theme.write(out, &annotated::comments(lines, role, &self.options, &self.theme))
+        let is_beside = matches!(self.message_view, MessageView::Annotated | MessageView::Table);
+        is_beside && self.form.is_text() && !self.form.is_picture()
     }
 
     /// Whether the format is text, with or without markup.
@@ -180,7 +157,7 @@ impl<'p> Printer<'p> {
         self.options.fit
             && self.options.docs == Docs::Short
             && self.form.is_plain_text()
-            && self.outline.is_none()
+            && !self.is_outline()
     }
 
     /// Adds the docs that have been shown to a view, if they are not to be repeated.
@@ -193,38 +170,12 @@ impl<'p> Printer<'p> {
     /// # Errors
     /// If `out` cannot be written to. This applies to all methods below.
     pub fn begin(&self, out: &mut dyn Write, title: &str) -> io::Result<()> {
-        match self.form {
-            Form::Html => self.document.begin(out, title, self.is_annotated, &self.budget),
-            Form::Markdown if self.is_annotated => out.write_all(b"```text\n"),
-            Form::AsciiDoc if self.is_annotated => out.write_all(b"[listing]\n----\n"),
-            Form::Page
-            | Form::Tree
-            | Form::Bytes
-            | Form::Json
-            | Form::Markdown
-            | Form::AsciiDoc
-            | Form::Svg
-            | Form::Nodes
-            | Form::Raw => Ok(()),
-        }
+        self.format.begin(self, out, title)
     }
 
     /// Writes the end of the output, if the format has one.
     pub fn finish(&self, out: &mut dyn Write) -> io::Result<()> {
-        match self.form {
-            Form::Html => self.document.finish(out),
-            Form::Markdown if self.is_annotated => out.write_all(b"```\n"),
-            Form::AsciiDoc if self.is_annotated => out.write_all(b"----\n"),
-            Form::Page
-            | Form::Tree
-            | Form::Bytes
-            | Form::Json
-            | Form::Markdown
-            | Form::AsciiDoc
-            | Form::Svg
-            | Form::Nodes
-            | Form::Raw => Ok(()),
-        }
+        self.format.finish(self, out)
     }
 
     /// Writes a message of an HTML file, or a piece of a log file.
@@ -240,49 +191,7 @@ impl<'p> Printer<'p> {
 
     /// Writes a frame with the information about it.
     pub fn frame(&self, out: &mut dyn Write, view: View<'_>, about: &AboutFrame) -> io::Result<()> {
-        match self.form {
-            Form::Raw => write_raw(out, view, None),
-            Form::Nodes => write_nodes(out, view),
-            Form::Html => self.entry(out, ListedMessage::of_frame(view, about), view, None),
-            Form::Json => write_json_frame(out, view, about),
-            Form::Page | Form::Tree | Form::Bytes | Form::Markdown | Form::AsciiDoc | Form::Svg => {
-                self.text_frame(out, view, about)
-            }
-        }
-    }
-
-    fn text_frame(&self, out: &mut dyn Write, view: View<'_>, about: &AboutFrame) -> io::Result<()> {
-        let violation = if self.has_blocks() { Diagnosis::of_produced_batches(view.tree) } else { None };
-        let block = self.block(view).or(violation.as_ref().map(|found| Block::of_violation(view, found)));
-        // The legend is about the page, so it follows a diagnosis.
-        let is_legend_late = about.is_first && block.is_some();
-        if !is_legend_late {
-            self.begin_input(out, about.is_first)?;
-        }
-        about.notes.iter().try_for_each(|note| self.note(out, note))?;
-        if let Some(note) = self.note_on_secrets(view.tree) {
-            self.note(out, note)?;
-        }
-        self.write_block(out, view, block, &about.source)?;
-        if is_legend_late {
-            self.begin_input(out, true)?;
-        }
-        let lacks_title = match self.form {
-            Form::Bytes => true,
-            Form::Page
-            | Form::Tree
-            | Form::Json
-            | Form::Html
-            | Form::Markdown
-            | Form::AsciiDoc
-            | Form::Svg
-            | Form::Nodes
-            | Form::Raw => self.outline.is_some(),
-        };
-        if lacks_title {
-            write_title(out, view, &self.theme)?;
-        }
-        self.message(out, view)
+        self.format.frame(self, out, view, about)
     }
 
     /// Returns the note for the first message in which bytes are hidden on suspicion, and `None` for all others.
@@ -296,70 +205,24 @@ impl<'p> Printer<'p> {
         Some("note: bytes that could be part of a secret are hidden; --show-secrets shows them")
     }
 
-    /// The diagnosis with which a message opens, if it has one.
-    pub fn block<'v>(&self, view: View<'v>) -> Option<Block<'v>> {
-        if self.has_blocks() { Block::of(view) } else { None }
-    }
-
-    /// Writes the diagnosis with which a message of an input opens, if it has one. An annotated dump must stay readable as
-    /// input, so it has only the cause, as a comment.
+    /// Writes the diagnosis with which a message of an input opens, if it has one.
     pub fn diagnosis(&self, out: &mut dyn Write, view: View<'_>, source: &str) -> io::Result<()> {
-        self.write_block(out, view, self.block(view), source)
-    }
-
-    fn write_block(
-        &self,
-        out: &mut dyn Write,
-        view: View<'_>,
-        block: Option<Block<'_>>,
-        source: &str,
-    ) -> io::Result<()> {
-        if let Some(block) = block {
-            let block = block.in_input(source);
-            return if self.form.is_plain_text() {
-                block.write(out, &self.theme)
-            } else {
-                markdown::write_diagnosis(out, block)
-            };
-        }
-        match Block::of(view) {
-            Some(block) if self.is_dump() => {
-                self.comments(out, Role::Diagnostic, &crate::support::escape::line(&block.summary()))
-            }
-            _ => Ok(()),
-        }
+        Block::of(view).map_or(Ok(()), |block| self.format.diagnosis(self, out, block.in_input(source)))
     }
 
     /// Whether the output has a place for the blocks of diagnoses.
     pub fn has_blocks(&self) -> bool {
-        self.form.has_blocks() && !self.is_annotated
+        self.format.has_blocks()
     }
 
     /// Writes the separator before each frame or file: the legend, or an empty line.
     pub fn begin_input(&self, out: &mut dyn Write, is_first: bool) -> io::Result<()> {
-        match self.form {
-            Form::Json | Form::Html | Form::Nodes | Form::Raw => Ok(()),
-            Form::Svg if is_first => Ok(()),
-            Form::Svg => Err(io::Error::new(
-                io::ErrorKind::Unsupported,
-                "--format svg shows one message, but the input has more; select one, for example with --first 1",
-            )),
-            Form::Page if is_first && !self.is_annotated && self.outline.is_none() => {
-                out.write_all(&legend(&self.theme))
-            }
-            Form::Page | Form::Tree | Form::Bytes | Form::Markdown | Form::AsciiDoc => {
-                if is_first {
-                    Ok(())
-                } else {
-                    out.write_all(b"\n")
-                }
-            }
-        }
+        self.format.separator(self, out, is_first)
     }
 
     /// Whether a message has a [summary](Printer::summary) below its title, as on a terminal.
     pub fn has_summaries(&self) -> bool {
-        self.options.fit && matches!(self.form, Form::Page) && self.outline.is_none() && !self.is_annotated
+        self.options.fit && self.form.is_plain_text() && self.message_view == MessageView::Page
     }
 
     /// What a message is about, in the words of `list`.
@@ -379,38 +242,10 @@ impl<'p> Printer<'p> {
 
     /// Writes the text of a message.
     pub fn message(&self, out: &mut dyn Write, view: View<'_>) -> io::Result<()> {
-        if let Some(outline) = &self.outline {
-            return outline.write(out, view, None, &self.options, &self.theme);
-        }
-        self.suggest_compact_view(out, view)?;
         if self.shows_docs_once() {
             self.shown_docs.begin_message();
         }
-        let view = self.with_shown_docs(view);
-        if self.is_dump() {
-            self.comments(out, Role::Heading, &title(view))?;
-            return self.dump(out, view, None);
-        }
-        match self.form {
-            Form::Tree => write_tree(out, view, &self.options, &self.theme),
-            Form::Bytes => write_byte_layout(out, view, &self.options, &self.theme),
-            Form::Markdown => write_markdown(out, view, &self.options),
-            Form::AsciiDoc => write_asciidoc(out, view, &self.options),
-            Form::Svg => write_picture(out, view, &self.options, self.is_annotated, &self.budget),
-            Form::Nodes => write_nodes(out, view),
-            Form::Raw => write_raw(out, view, None),
-            Form::Page | Form::Json | Form::Html => write_message(out, view, &self.options, &self.theme),
-        }
-    }
-
-    /// Mentions the shorter views if the tree of a message fills several screens, and no option shortens it.
-    fn suggest_compact_view(&self, out: &mut dyn Write, view: View<'_>) -> io::Result<()> {
-        let Some(rows) = self.screen_rows else { return Ok(()) };
-        let has_tree = self.form.is_plain_text() && self.options.has_fields && !self.is_annotated;
-        if has_tree && self.options.show_all() && view.tree.nodes.len() > LONG_SCREENS * rows {
-            self.note(out, "hint: --view compact or --view annotated shows this message in fewer lines")?;
-        }
-        Ok(())
+        self.format.message(self, out, self.with_shown_docs(view))
     }
 
     /// Writes the explanation of the node at `index` with the information about its frame.
@@ -421,97 +256,32 @@ impl<'p> Printer<'p> {
         index: usize,
         about: &AboutFrame,
     ) -> io::Result<()> {
-        match self.form {
-            Form::Raw => write_raw(out, view, Some(index)),
-            Form::Json | Form::Html | Form::Nodes => {
-                let Some(line) = line_of(view, index, false) else { return Ok(()) };
-                write_explained(out, view, &line, &view.explainer().explain(index))
-            }
-            Form::Page | Form::Tree | Form::Bytes | Form::Markdown | Form::AsciiDoc | Form::Svg => {
-                if !about.is_first {
-                    out.write_all(b"\n")?;
-                }
-                about.notes.iter().try_for_each(|note| self.note(out, note))?;
-                match &about.title {
-                    Some(title) => writeln!(out, "{title}")?,
-                    None => write_title(out, view, &self.theme)?,
-                }
-                out.write_all(b"\n")?;
-                write_explanation(out, view, index, &self.options, &self.theme)
-            }
-        }
+        self.format.explanation(self, out, view, index, about)
     }
 
     /// Whether the output of a message continues with its further [sections](Tree::section).
     pub fn has_sections(&self) -> bool {
-        self.options.by_section && (self.form.has_sections() || self.is_dump())
+        self.options.by_section && self.format.has_sections()
     }
 
-    /// Writes a further section of a message.
-    pub fn section(&self, out: &mut dyn Write, view: View<'_>) -> io::Result<()> {
-        match self.form {
-            Form::Nodes => write_nodes(out, view),
-            Form::Page
-            | Form::Tree
-            | Form::Bytes
-            | Form::Json
-            | Form::Html
-            | Form::Markdown
-            | Form::AsciiDoc
-            | Form::Svg
-            | Form::Raw => {
-                if self.is_dump() {
-                    self.dump(out, view, None)
-                } else {
-                    write_tree(out, self.with_shown_docs(view), &self.options, &self.theme)
-                }
-            }
-        }
+    /// Writes a further section of a message, or a piece of a log file.
+    pub fn fields(&self, out: &mut dyn Write, view: View<'_>, piece: Option<Piece>) -> io::Result<()> {
+        self.format.fields(self, out, self.with_shown_docs(view), piece)
     }
 
     /// Whether the text of a message can be written in [pieces](Printer::append).
     pub fn has_pieces(&self) -> bool {
-        self.form.has_pieces() && self.options.show_all()
+        self.format.has_pieces() && self.options.show_all()
     }
 
-    /// Appends the text of a message. If it has pieces, only the nodes from a place up to, but not including,
-    /// the one at `end` are written.
+    /// Appends the text of a message, or of a piece of it.
     pub fn append(&self, text: &mut Vec<u8>, view: View<'_>, from: &Place, end: usize) -> io::Result<()> {
-        match self.form {
-            Form::Tree => {
-                if from.node() == 0 {
-                    self.suggest_compact_view(text, view)?;
-                }
-                append_tree(text, view, &self.options, &self.theme, from, end);
-                Ok(())
-            }
-            Form::Page
-            | Form::Bytes
-            | Form::Json
-            | Form::Html
-            | Form::Markdown
-            | Form::AsciiDoc
-            | Form::Svg
-            | Form::Nodes
-            | Form::Raw => self.message(text, view),
-        }
+        self.format.append(self, text, view, from, end)
     }
 
     /// Writes a line that is not part of a message.
     pub fn note(&self, out: &mut dyn Write, text: &str) -> io::Result<()> {
-        if self.is_dump() {
-            return self.comments(out, Role::Note, &crate::support::escape::line(text));
-        }
-        match self.form {
-            Form::Html => self.document.note(out, text),
-            Form::Markdown => markdown::write_note(out, text),
-            Form::AsciiDoc => asciidoc::write_note(out, text),
-            // These have the message only.
-            Form::Svg | Form::Raw => Ok(()),
-            Form::Page | Form::Tree | Form::Bytes | Form::Json | Form::Nodes => {
-                self.line(out, Role::Note, text)
-            }
-        }
+        self.format.note(self, out, Role::Note, text)
     }
 
     fn line(&self, out: &mut dyn Write, role: Role, text: &str) -> io::Result<()> {
@@ -609,12 +379,24 @@ impl<'p> Printer<'p> {
     }
 }
 
-fn write_json_frame(out: &mut dyn Write, view: View<'_>, about: &AboutFrame) -> io::Result<()> {
-    if view.frame.bytes.len() < LARGE {
-        return write_json_with_hints(out, view, &about.alternatives, &about.hints);
+/// The one place where a format and a view become a type.
+fn format_of(form: Form, view: MessageView) -> Box<dyn MessageFormat> {
+    let is_beside = matches!(view, MessageView::Annotated | MessageView::Table);
+    match form {
+        Form::Page if is_beside => Box::new(text::BesideFields { fence: ["", ""] }),
+        Form::Page if view == MessageView::Tree => Box::new(text::TreeText),
+        Form::Page if view == MessageView::Bytes => Box::new(text::BytesText),
+        Form::Page => Box::new(text::PageText),
+        Form::Markdown if is_beside => Box::new(text::BesideFields { fence: ["```text\n", "```\n"] }),
+        Form::Markdown => Box::new(markup::Markdown),
+        Form::AsciiDoc if is_beside => {
+            Box::new(text::BesideFields { fence: ["[listing]\n----\n", "----\n"] })
+        }
+        Form::AsciiDoc => Box::new(markup::AsciiDoc),
+        Form::Svg => Box::new(markup::Svg),
+        Form::Html => Box::new(markup::Html),
+        Form::Json => Box::new(data::Json),
+        Form::Nodes => Box::new(data::Nodes),
+        Form::Raw => Box::new(data::Raw),
     }
-    // Each value is a small write, which takes longer if the type of the output is unknown.
-    let mut buffered = BufWriter::new(out);
-    write_json_with_hints(&mut buffered, view, &about.alternatives, &about.hints)?;
-    buffered.into_inner().map(drop).map_err(IntoInnerError::into_error)
 }

@@ -17,6 +17,7 @@ use kdissect::protocol::encode::records::encode;
 use kdissect::protocol::schema::Direction;
 use kdissect::protocol::tree::Tree;
 use kdissect::query::expression::Query;
+use kdissect::render::MessageView;
 use kdissect::render::log::LogPrinter;
 use kdissect::render::log::text::HEADING;
 use kdissect::render::message::diagnostics::malformed_texts;
@@ -82,14 +83,14 @@ fn segment() -> PathBuf {
 /// The output of the library, with diagnostics after the batches that they are about.
 fn one_after_another(
     path: &Path,
-    form: Form,
+    (form, shown): (Form, MessageView),
     options: Options,
     max_nodes: usize,
     expression: Option<&str>,
 ) -> (Vec<u8>, usize) {
     let catalogue = common::catalogue();
     let query = expression.map(|expression| Query::parse(expression, catalogue).unwrap());
-    let printer = Printer::new(catalogue, form, options, Theme::plain());
+    let printer = Printer::new(catalogue, form, options, Theme::plain()).with_view(shown);
     let (bytes, file, name) =
         (fs::read(path).unwrap(), LogFile::named(path).unwrap(), path.to_str().unwrap());
     let mut writer = LogPrinter::new(&printer, name, &file);
@@ -132,21 +133,33 @@ fn threads_write_the_same_as_one() {
     let many = "record.offset >= 100 && record.offset < 2900 && record.value ~ '[37]}$'";
     let all = Options::default();
     for (arguments, form, options, max_nodes, expression) in [
-        (&["--view", "tree", "--max-elements", "250"][..], Form::Tree, few, usize::MAX, None),
+        (
+            &["--view", "tree", "--max-elements", "250"][..],
+            (Form::Page, MessageView::Tree),
+            few,
+            usize::MAX,
+            None,
+        ),
         // Many batches have more nodes.
-        (&["--view", "tree", "--max-nodes", "100"], Form::Tree, tree, 100, None),
-        (&["--format", "json"], Form::Json, all, usize::MAX, None),
-        (&["--view", "tree"], Form::Tree, tree, usize::MAX, Some(some)),
-        (&["--view", "tree"], Form::Tree, tree, usize::MAX, Some(many)),
+        (&["--view", "tree", "--max-nodes", "100"], (Form::Page, MessageView::Tree), tree, 100, None),
+        (&["--format", "json"], (Form::Json, MessageView::Page), all, usize::MAX, None),
+        (&["--view", "tree"], (Form::Page, MessageView::Tree), tree, usize::MAX, Some(some)),
+        (&["--view", "tree"], (Form::Page, MessageView::Tree), tree, usize::MAX, Some(many)),
         (
             &["--view", "tree", "--max-elements", "20"],
-            Form::Tree,
+            (Form::Page, MessageView::Tree),
             Options { max_elements: 20, ..tree },
             usize::MAX,
             Some(many),
         ),
-        (&["--view", "bytes"], Form::Bytes, Options { all_rows: true, ..all }, usize::MAX, Some(some)),
-        (&["--format", "json"], Form::Json, all, usize::MAX, Some(many)),
+        (
+            &["--view", "bytes"],
+            (Form::Page, MessageView::Bytes),
+            Options { all_rows: true, ..all },
+            usize::MAX,
+            Some(some),
+        ),
+        (&["--format", "json"], (Form::Json, MessageView::Page), all, usize::MAX, Some(many)),
     ] {
         // Both outputs go to one file, which shows their order.
         let both = path.with_extension("out");

@@ -4,6 +4,7 @@ use crate::common::program;
 use kdissect::protocol::decode::{Decoder, Frame};
 use kdissect::protocol::schema::Direction;
 use kdissect::protocol::tree::Tree;
+use kdissect::render::MessageView;
 use kdissect::render::message::asciidoc::write_asciidoc;
 use kdissect::render::message::markdown::write_markdown;
 use kdissect::render::message::svg::write_picture;
@@ -33,7 +34,12 @@ fn exported(frame: &[u8], options: &Options) -> [String; 3] {
     let mut texts = [Vec::new(), Vec::new(), Vec::new()];
     write_markdown(&mut texts[0], view, options).unwrap();
     write_asciidoc(&mut texts[1], view, options).unwrap();
-    write_picture(&mut texts[2], view, options, false, &Default::default()).unwrap();
+    let shown = match (options.has_bytes, options.has_fields) {
+        (true, true) => MessageView::Page,
+        (true, false) => MessageView::Bytes,
+        (false, _) => MessageView::Tree,
+    };
+    write_picture(&mut texts[2], view, options, shown, &Default::default()).unwrap();
     texts.map(|text| String::from_utf8(text).unwrap())
 }
 

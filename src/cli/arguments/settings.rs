@@ -21,7 +21,7 @@ use kdissect::protocol::tree::Limits;
 use kdissect::render::message::outline::{Outline, Selection};
 use kdissect::render::printer::{Form, Printer};
 use kdissect::render::theme::Background;
-use kdissect::render::{Docs, Options, RecordsDepth, Theme};
+use kdissect::render::{Docs, MessageView, Options, RecordsDepth, Theme};
 use kdissect::support::escape;
 use kdissect::{Definitions, DefinitionsBuilder};
 
@@ -227,30 +227,27 @@ pub fn options(output: &OutputArgs) -> Options {
 
 /// The printer for the chosen format and view.
 pub fn printer<'a>(output: &OutputArgs, theme: Theme, catalogue: &'a Catalogue) -> Printer<'a> {
-    let form = match output.view {
-        ViewArg::Tree if output.format.is_plain_text() => Form::Tree,
-        ViewArg::Bytes if output.format.is_plain_text() => Form::Bytes,
-        _ => output.format,
-    };
-    let options = match form {
+    let options = match output.format {
         // Every node is written.
         Form::Nodes => Options { by_section: true, ..Options::default() },
         // The page can fold what is not wanted.
         Form::Html => Options { full_values: output.full_values, ..Options::default() },
-        Form::Page
-        | Form::Tree
-        | Form::Bytes
-        | Form::Json
-        | Form::Markdown
-        | Form::AsciiDoc
-        | Form::Svg
-        | Form::Raw => options(output),
+        _ => options(output),
     };
-    let max_lines = output.max_lines.unwrap_or(usize::MAX);
-    let outline = selection(output).map(|selection| Outline { selection, max_lines });
     let screen_rows = if options.fit { terminal().map(|(_, rows)| rows) } else { None };
     let show_secrets = output.show_secrets;
-    Printer { outline, screen_rows, show_secrets, ..Printer::new(catalogue, form, options, theme) }
+    let printer =
+        Printer { screen_rows, show_secrets, ..Printer::new(catalogue, output.format, options, theme) };
+    if let Some(selection) = selection(output) {
+        return printer
+            .with_outline(Outline { selection, max_lines: output.max_lines.unwrap_or(usize::MAX) });
+    }
+    printer.with_view(match output.view {
+        ViewArg::Page | ViewArg::Compact => MessageView::Page,
+        ViewArg::Tree => MessageView::Tree,
+        ViewArg::Bytes => MessageView::Bytes,
+        ViewArg::Annotated => MessageView::Annotated,
+    })
 }
 
 /// The fields to show, if messages are shown as outlines.

@@ -34,14 +34,7 @@ impl At {
         match output.format {
             Form::Html => return Err(Error("--at cannot be used with --format html".to_owned())),
             Form::Svg => return Err(Error("--at cannot be used with --format svg".to_owned())),
-            Form::Page
-            | Form::Tree
-            | Form::Bytes
-            | Form::Json
-            | Form::Markdown
-            | Form::AsciiDoc
-            | Form::Nodes
-            | Form::Raw => {}
+            _ => {}
         }
         let place = Place::parse(argument);
         if let Some(reason) = ambiguity(argument) {

@@ -308,7 +308,7 @@ impl<'scope, 'a: 'scope> Trees<'_, 'scope, '_, 'a> {
                 say(note);
                 Ok(())
             }
-            Form::Page | Form::Tree | Form::Bytes | Form::Markdown | Form::AsciiDoc => {
+            Form::Page | Form::Markdown | Form::AsciiDoc => {
                 let about = About::Line { text: format!("-- {note}"), is_first: self.presenter.is_first() };
                 self.add(Part { about, piece: None })
             }
@@ -384,7 +384,7 @@ impl<'scope, 'a: 'scope> SessionSink for Trees<'_, 'scope, '_, 'a> {
     fn see_note(&mut self, note: &CaptureNote) -> bool {
         // Notes about all connections would bury the outline of a few messages.
         let is_excerpt =
-            self.presenter.printer.outline.is_some() && !self.presenter.args.filter.message.is_empty();
+            self.presenter.printer.is_outline() && !self.presenter.args.filter.message.is_empty();
         !is_excerpt || note.is_error() || matches!(note, CaptureNote::Unanswered { .. })
     }
 

@@ -62,15 +62,6 @@ pub fn check_format_of_logs(args: &OutputArgs) -> Result<(), Error> {
         Form::Raw if args.at.is_none() && args.repair.is_none() => {
             Err(Error("--format raw: select a field of a log file with --at".to_owned()))
         }
-        Form::Page
-        | Form::Tree
-        | Form::Bytes
-        | Form::Json
-        | Form::Html
-        | Form::Markdown
-        | Form::AsciiDoc
-        | Form::Svg
-        | Form::Nodes
-        | Form::Raw => Ok(()),
+        _ => Ok(()),
     }
 }

@@ -48,15 +48,7 @@ impl<'p, 'a> LogFilePrinter<'p, 'a> {
         let option = match self.presenter.printer.form {
             _ if self.presenter.at.is_some() => Some("--at"),
             Form::Nodes => Some("--format nodes"),
-            Form::Page
-            | Form::Tree
-            | Form::Bytes
-            | Form::Json
-            | Form::Html
-            | Form::Markdown
-            | Form::AsciiDoc
-            | Form::Svg
-            | Form::Raw => None,
+            _ => None,
         };
         if let (LogFileKind::Text(_), Some(option)) = (input.file.kind, option) {
             let name = &input.name;

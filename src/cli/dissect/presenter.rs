@@ -144,7 +144,7 @@ impl Presenter<'_> {
             }
             diagnostics.add(tree);
             let view = View { names, ..printer.view(tree, frame, heading).with_number(number) };
-            printer.section(&mut self.out, view)?;
+            printer.fields(&mut self.out, view, None)?;
         }
         if tree.has_next_section() {
             let note = "note: too many malformed fields; the rest of this message is not shown";

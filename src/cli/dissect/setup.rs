@@ -3,7 +3,7 @@
 use std::io;
 use std::path::Path;
 
-use crate::cli::arguments::options::{Args, ColorArg, OutputArgs, ViewArg};
+use crate::cli::arguments::options::{Args, ColorArg, OutputArgs};
 use crate::cli::arguments::settings;
 use crate::cli::budget;
 use crate::cli::exit::Error;
@@ -52,14 +52,13 @@ pub(super) fn printer<'a>(
     catalogue: &'a Catalogue,
 ) -> Printer<'a> {
     let theme = theme.marking(query.and_then(Query::search));
-    let printer = Printer { budget: budget::get().clone(), ..settings::printer(args, theme, catalogue) };
-    if args.view == ViewArg::Annotated { printer.annotated() } else { printer }
+    Printer { budget: budget::get().clone(), ..settings::printer(args, theme, catalogue) }
 }
 
 /// Whether the format shows only the first section of a message. Text continues with the next section, or leaves out
 /// what the user has asked it to.
 pub(super) fn is_undivided(args: &OutputArgs, printer: &Printer<'_>) -> bool {
-    printer.outline.is_some() || !printer.has_sections() && !args.format.is_plain_text() && args.at.is_none()
+    printer.is_outline() || !printer.has_sections() && !args.format.is_plain_text() && args.at.is_none()
 }
 
 /// The limits that leave in all that the output needs.

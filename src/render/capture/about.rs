@@ -52,7 +52,7 @@ impl About {
     ) -> About {
         match printer.form {
             Form::Nodes => About::Nothing,
-            Form::Page | Form::Tree | Form::Bytes | Form::Markdown | Form::AsciiDoc | Form::Svg => {
+            Form::Page | Form::Markdown | Form::AsciiDoc | Form::Svg => {
                 let text = string(|out| {
                     out.extend_from_slice(b"-- ");
                     write_heading_line(out, message, printer.catalogue, clock);

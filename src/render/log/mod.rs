@@ -9,11 +9,11 @@ use std::io::{self, Write};
 
 pub use flaw::FileFlaw;
 
-use super::View;
 use super::message::nodes::write_nodes;
 use super::message::tree::Piece;
 use super::printer::{Form, Printer};
 use super::theme::{Role, Theme};
+use super::{MessageView, View};
 use crate::input::log::text::Lines;
 use crate::input::log::{LogFile, LogFileKind, Part, PartKind, Summary};
 use text::{LogWriter, Progress};
@@ -42,18 +42,13 @@ impl<'p> LogPrinter<'p> {
     pub fn new(printer: &'p Printer<'p>, name: &'p str, file: &'p LogFile) -> LogPrinter<'p> {
         static PLAIN: Theme = Theme::plain();
         let theme = if printer.is_dump() { &PLAIN } else { &printer.theme };
-        let text = |is_bytes| Writer::Text(LogWriter::new(&printer.options, theme, is_bytes, file.kind));
         let writer = match printer.form {
             Form::Json => Writer::Json,
             Form::Nodes => Writer::Nodes,
-            Form::Bytes => text(true),
-            Form::Page
-            | Form::Tree
-            | Form::Html
-            | Form::Markdown
-            | Form::AsciiDoc
-            | Form::Svg
-            | Form::Raw => text(false),
+            _ => {
+                let is_bytes = printer.form.is_plain_text() && printer.message_view == MessageView::Bytes;
+                Writer::Text(LogWriter::new(&printer.options, theme, is_bytes, file.kind))
+            }
         };
         LogPrinter { printer, name, file, flaw: None, writer }
     }
@@ -85,13 +80,11 @@ impl<'p> LogPrinter<'p> {
         let view = marks.as_ref().map_or(view, |marks| view.with_marks(marks));
         let view = self.printer.with_shown_docs(view);
         let base_offset = self.file.base_offset();
-        if let (Writer::Text(text), Some(outline), PartKind::Tree) =
-            (&mut self.writer, &self.printer.outline, part.kind)
-        {
+        let next_piece = |text: &mut LogWriter<'_>| {
             let piece = Piece { elements: text.progress.shown as usize, base_offset, is_last: false };
             text.progress.shown += text::entries_in(view.tree);
-            return outline.write(out, view, Some(piece), &self.printer.options, &self.printer.theme);
-        }
+            piece
+        };
         match (&mut self.writer, self.file.kind) {
             (Writer::Text(text), _) if self.printer.is_dump() && part.kind != PartKind::Tree => {
                 write_note(self.printer, out, |out| text.part(out, part, view, base_offset))?;
@@ -104,13 +97,13 @@ impl<'p> LogPrinter<'p> {
             }
             (Writer::Text(text), _) if self.printer.is_dump() && text.wanted() > 0 => {
                 write_note(self.printer, out, |out| text.leave_out(out))?;
-                let piece = Piece { elements: text.progress.shown as usize, base_offset, is_last: false };
-                text.progress.shown += text::entries_in(view.tree);
-                self.printer.dump(out, view, Some(piece))
+                self.printer.fields(out, view, Some(next_piece(text)))
+            }
+            (Writer::Text(text), _) if self.printer.is_outline() && part.kind == PartKind::Tree => {
+                self.printer.fields(out, view, Some(next_piece(text)))
             }
             (Writer::Text(text), _) if self.printer.form.is_document() && part.kind == PartKind::Tree => {
-                let piece = Piece { elements: text.progress.shown as usize, base_offset, is_last: false };
-                text.progress.shown += text::entries_in(view.tree);
+                let piece = next_piece(text);
                 self.printer.entry(out, html::entry(part, view, piece), view, Some(piece))
             }
             (Writer::Text(text), _) => {
@@ -204,7 +197,8 @@ fn write_note(
     let mut text = Vec::new();
     write(&mut text)?;
     if printer.is_dump() {
-        return printer.comments(out, Role::Heading, &String::from_utf8_lossy(&text));
+        let text = String::from_utf8_lossy(&text);
+        return text.lines().try_for_each(|line| printer.format.note(printer, out, Role::Heading, line));
     }
     if text.is_empty() { Ok(()) } else { printer.note(out, &String::from_utf8_lossy(&text)) }
 }

@@ -5,7 +5,7 @@ use std::io::{self, Write};
 
 use super::diagnostics::{DiagnosticTexts, note_text};
 use super::explanation::secrets_in;
-use super::tree::parts::{Line, Lines};
+use super::tree::parts::{Line, Lines, line_of};
 use crate::inspect::explain::{Explainer, Explanation, Subjects};
 use crate::protocol::codec::{hex, primitive};
 use crate::protocol::layout::{Kind, Node};
@@ -28,13 +28,9 @@ pub fn write_nodes(out: &mut dyn Write, view: View<'_>) -> io::Result<()> {
 ///
 /// # Errors
 /// If `out` cannot be written to.
-pub(crate) fn write_explained(
-    out: &mut dyn Write,
-    view: View<'_>,
-    line: &Line,
-    explanation: &Explanation,
-) -> io::Result<()> {
-    NodeWriter::new(view, out).node(line, Some(explanation))
+pub(crate) fn write_explained(out: &mut dyn Write, view: View<'_>, index: usize) -> io::Result<()> {
+    let Some(line) = line_of(view, index, false) else { return Ok(()) };
+    NodeWriter::new(view, out).node(&line, Some(&view.explainer().explain(index)))
 }
 
 struct NodeWriter<'v, W> {

@@ -17,7 +17,7 @@ use super::region::Region;
 use super::tree::{annotated, draw_tree};
 use crate::render::fit::columns;
 use crate::render::theme::{Role, Sink, Text};
-use crate::render::{Options, Theme, View};
+use crate::render::{MessageView, Options, Theme, View};
 use crate::support::budget::{self, Budget};
 
 /// Colors for light and for dark backgrounds, as on the HTML pages. They stand in each rule, as some programs that
@@ -47,7 +47,7 @@ struct Drawing {
     left_out: usize,
 }
 
-/// Writes a message, optionally in the annotated view.
+/// Writes a message in a view.
 ///
 /// # Errors
 /// If `out` cannot be written to.
@@ -55,13 +55,12 @@ pub fn write_picture(
     out: &mut dyn Write,
     view: View<'_>,
     options: &Options,
-    is_annotated: bool,
+    shown: MessageView,
     budget: &Budget,
 ) -> io::Result<()> {
     let most = most_lines(budget);
-    let is_figure = options.has_bytes && !options.has_fields && !is_annotated;
-    let drawing =
-        if is_figure { figure::draw(view, most) } else { draw_text(view, options, is_annotated, most)? };
+    let is_figure = shown == MessageView::Bytes;
+    let drawing = if is_figure { figure::draw(view, most) } else { draw_text(view, options, shown, most)? };
     let figure_style = if is_figure { figure::STYLE } else { "" };
     let marks_style = if view.marks.is_empty() { "" } else { MARKS_STYLE };
     write_drawing(out, &title(view), &[figure_style, marks_style].concat(), drawing, budget)
@@ -121,21 +120,21 @@ fn write_drawing(
 }
 
 /// Draws the text of a message, with at most `most` lines each of its bytes and of its tree.
-fn draw_text(view: View<'_>, options: &Options, is_annotated: bool, most: usize) -> io::Result<Drawing> {
+fn draw_text(view: View<'_>, options: &Options, shown: MessageView, most: usize) -> io::Result<Drawing> {
     let options = Options { width: COLUMNS, fit: true, by_section: false, ..*options };
     let theme = Theme::for_pictures();
     let [mut bytes, mut tree] = [(); 2].map(|()| Lines { most, ..Lines::default() });
     let legend_y = TITLE_Y + 2 * LINE;
     let mut picture = Picture { parts: Vec::new(), y: legend_y, seen: [false; 7] };
-    if options.has_bytes && !is_annotated {
+    if shown == MessageView::Page {
         draw_byte_layout(&mut |text| bytes.add(text), view, &options, &theme)?;
         picture.y += LINE + LINE / 2;
         bytes.text.rows().skip(1).for_each(|row| picture.line(&bytes.text, row));
         picture.y += LINE;
     }
-    if is_annotated {
+    if shown == MessageView::Annotated {
         annotated::draw(&mut |text| tree.add(text), view, &options, &theme, None)?;
-    } else if options.has_fields {
+    } else {
         draw_tree(&mut |text| tree.add(text), view, &options, &theme)?;
     }
     let left_out = bytes.count.saturating_sub(most) + tree.count.saturating_sub(most);

@@ -1,17 +1,10 @@
-//! The output formats, and the questions that code asks about them.
-//!
-//! Each use of a [`Form`] is a `match` that names all variants, here or where it is written, so that the compiler
-//! lists all decisions that a new one needs. That is why it cannot be compared with `==`.
+//! The values of `--format`, and what is known about a format before there is a printer for it.
 
 /// An output format.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Form {
-    /// Text; messages with title, byte layout and object tree.
+    /// Text.
     Page,
-    /// Text; messages as object tree only.
-    Tree,
-    /// Text; messages as byte layout only.
-    Bytes,
     /// JSON, one object per message.
     Json,
     /// HTML, as a self-contained file.
@@ -60,165 +53,43 @@ pub enum PageForm {
 impl Form {
     /// Whether it is text for a reader, with or without markup, in which notes and hints are lines around a message.
     pub fn is_text(self) -> bool {
-        match self {
-            Form::Page | Form::Tree | Form::Bytes | Form::Markdown | Form::AsciiDoc | Form::Svg => true,
-            Form::Json | Form::Html | Form::Nodes | Form::Raw => false,
-        }
+        matches!(self, Form::Page | Form::Markdown | Form::AsciiDoc | Form::Svg)
     }
 
     /// Whether it is text for the terminal, without markup.
     pub fn is_plain_text(self) -> bool {
-        match self {
-            Form::Page | Form::Tree | Form::Bytes => true,
-            Form::Json
-            | Form::Html
-            | Form::Markdown
-            | Form::AsciiDoc
-            | Form::Svg
-            | Form::Nodes
-            | Form::Raw => false,
-        }
-    }
-
-    /// Whether a malformed message opens with the block of its diagnosis.
-    pub fn has_blocks(self) -> bool {
-        match self {
-            Form::Page | Form::Tree | Form::Bytes | Form::Markdown => true,
-            Form::Json | Form::Html | Form::AsciiDoc | Form::Svg | Form::Nodes | Form::Raw => false,
-        }
+        self == Form::Page
     }
 
     /// Whether it is the bytes of the messages and nothing else, so that hints and errors have no place in it.
     pub fn is_binary(self) -> bool {
-        match self {
-            Form::Raw => true,
-            Form::Page
-            | Form::Tree
-            | Form::Bytes
-            | Form::Json
-            | Form::Html
-            | Form::Markdown
-            | Form::AsciiDoc
-            | Form::Svg
-            | Form::Nodes => false,
-        }
+        self == Form::Raw
     }
 
     /// Whether it is a picture, which shows a single message.
     pub fn is_picture(self) -> bool {
-        match self {
-            Form::Svg => true,
-            Form::Page
-            | Form::Tree
-            | Form::Bytes
-            | Form::Json
-            | Form::Html
-            | Form::Markdown
-            | Form::AsciiDoc
-            | Form::Nodes
-            | Form::Raw => false,
-        }
+        self == Form::Svg
     }
 
     /// Whether messages are entries of one [`Document`](crate::render::message::html::Document). It has each name
     /// and documentation once, so a single thread must write it.
     pub fn is_document(self) -> bool {
-        match self {
-            Form::Html => true,
-            Form::Page
-            | Form::Tree
-            | Form::Bytes
-            | Form::Json
-            | Form::Markdown
-            | Form::AsciiDoc
-            | Form::Svg
-            | Form::Nodes
-            | Form::Raw => false,
-        }
+        self == Form::Html
     }
 
     /// Whether it has all records and elements of a message, so that no option can shorten it.
     pub fn is_complete(self) -> bool {
-        match self {
-            Form::Json | Form::Html | Form::Nodes => true,
-            Form::Page
-            | Form::Tree
-            | Form::Bytes
-            | Form::Markdown
-            | Form::AsciiDoc
-            | Form::Svg
-            | Form::Raw => false,
-        }
-    }
-
-    /// Whether its annotated view is the text of a dump.
-    pub fn has_dump(self) -> bool {
-        match self {
-            Form::Page | Form::Markdown | Form::AsciiDoc => true,
-            Form::Tree | Form::Bytes | Form::Json | Form::Html | Form::Svg | Form::Nodes | Form::Raw => false,
-        }
-    }
-
-    /// Whether it can continue a message with a further [section](crate::protocol::tree::Tree::section).
-    pub fn has_sections(self) -> bool {
-        match self {
-            Form::Page | Form::Tree | Form::Nodes => true,
-            Form::Bytes
-            | Form::Json
-            | Form::Html
-            | Form::Markdown
-            | Form::AsciiDoc
-            | Form::Svg
-            | Form::Raw => false,
-        }
-    }
-
-    /// Whether several threads can each write a piece of a message.
-    pub fn has_pieces(self) -> bool {
-        match self {
-            Form::Tree => true,
-            Form::Page
-            | Form::Bytes
-            | Form::Json
-            | Form::Html
-            | Form::Markdown
-            | Form::AsciiDoc
-            | Form::Svg
-            | Form::Nodes
-            | Form::Raw => false,
-        }
+        matches!(self, Form::Json | Form::Html | Form::Nodes)
     }
 
     /// The form for a command that offers [`FORMATS`]. Those that it does not offer count as text.
     pub fn for_lists(self) -> ListForm {
-        match self {
-            Form::Json => ListForm::Json,
-            Form::Page
-            | Form::Tree
-            | Form::Bytes
-            | Form::Html
-            | Form::Markdown
-            | Form::AsciiDoc
-            | Form::Svg
-            | Form::Nodes
-            | Form::Raw => ListForm::Text,
-        }
+        if self == Form::Json { ListForm::Json } else { ListForm::Text }
     }
 
     /// The form for a command that offers [`REPORT_FORMATS`]. Those that it does not offer count as text.
     pub fn for_reports(self) -> ReportForm {
-        match self {
-            Form::Html => ReportForm::Html,
-            Form::Page
-            | Form::Tree
-            | Form::Bytes
-            | Form::Json
-            | Form::Markdown
-            | Form::AsciiDoc
-            | Form::Svg
-            | Form::Nodes
-            | Form::Raw => ReportForm::List(self.for_lists()),
-        }
+        if self == Form::Html { ReportForm::Html } else { ReportForm::List(self.for_lists()) }
     }
 
     /// The form for a command that offers [`PAGE_FORMATS`]. Those that it does not offer count as text.
@@ -226,14 +97,7 @@ impl Form {
         match self {
             Form::Html => PageForm::Html,
             Form::Markdown => PageForm::Markdown,
-            Form::Page
-            | Form::Tree
-            | Form::Bytes
-            | Form::Json
-            | Form::AsciiDoc
-            | Form::Svg
-            | Form::Nodes
-            | Form::Raw => PageForm::Text,
+            _ => PageForm::Text,
         }
     }
 }

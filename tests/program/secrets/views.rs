@@ -12,6 +12,7 @@ use kdissect::protocol::decode::{Decoder, Frame, Heading};
 use kdissect::protocol::layout::{Catalogue, Node};
 use kdissect::protocol::schema::Direction;
 use kdissect::protocol::tree::{Diagnostic, Tree};
+use kdissect::render::MessageView;
 use kdissect::render::diff::json::write_diff as write_json_diff;
 use kdissect::render::diff::text::{Side, write_diff};
 use kdissect::render::message::asciidoc::write_asciidoc;
@@ -97,7 +98,8 @@ pub fn message(view: View<'_>, alternatives: &[Alternative], out: &mut Vec<u8>) 
     );
     // A page takes longer than all others together, so that not every message has one.
     if view.frame.bytes.len().is_multiple_of(4) {
-        let annotated = Printer::new(view.catalogue, Form::Page, options, Theme::plain()).annotated();
+        let annotated = Printer::new(view.catalogue, Form::Page, options, Theme::plain())
+            .with_view(MessageView::Annotated);
         annotated.message(out, view).unwrap();
         let compact = Outline { selection: Selection::compact(), max_lines: usize::MAX };
         compact.write(out, view, None, &options, &Theme::plain()).unwrap();
@@ -112,9 +114,8 @@ pub fn message(view: View<'_>, alternatives: &[Alternative], out: &mut Vec<u8>) 
         nodes(view, out);
         // AsciiDoc has the same rows as Markdown, and SVG the same lines as the text.
         write_asciidoc(out, view, &options).unwrap();
-        write_picture(out, view, &options, false, &Default::default()).unwrap();
-        write_picture(out, view, &Options { has_fields: false, ..options }, false, &Default::default())
-            .unwrap();
+        write_picture(out, view, &options, MessageView::Page, &Default::default()).unwrap();
+        write_picture(out, view, &options, MessageView::Bytes, &Default::default()).unwrap();
     }
 }
 

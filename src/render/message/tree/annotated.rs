@@ -64,19 +64,16 @@ pub fn draw(
     (rows.sink)(&rows.text)
 }
 
-/// Returns lines of text as comments.
-pub fn comments(lines: &str, role: Role, options: &Options, theme: &Theme) -> Text {
+/// Returns a line of text as a comment.
+pub fn comment(line: &str, role: Role, options: &Options, theme: &Theme) -> Text {
     let (mut text, mut indent) = (Text::new(), Text::new());
     let mark = comment_mark(options);
     theme.paint(&mut indent, role, &format!("{mark}   "));
-    for line in lines.lines() {
-        let begin = text.len();
-        theme.paint(&mut text, role, &format!("{mark} {}", in_comment(line, options)));
-        if options.fit {
-            wrap(&mut text, begin, options.width, &indent);
-        }
-        text.push(b'\n');
+    theme.paint(&mut text, role, &format!("{mark} {}", in_comment(line, options)));
+    if options.fit {
+        wrap(&mut text, 0, options.width, &indent);
     }
+    text.push(b'\n');
     text
 }
 
