@@ -73,7 +73,7 @@ impl Troubles {
     }
 
     pub fn event(&mut self, event: &Event<'_>, cluster: &Cluster) {
-        let wait = self.waits.event(event, cluster.last_packet());
+        let wait = self.waits.event(event, cluster);
         if let Event::Completed(exchange, _) = event
             && let Some(kind) = trouble_of_request(exchange, wait)
         {

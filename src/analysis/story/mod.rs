@@ -300,7 +300,7 @@ impl Teller<'_> {
         {
             self.closed(&history, cluster);
         }
-        let wait = self.waits.event(event, cluster.last_packet());
+        let wait = self.waits.event(event, cluster);
         match event {
             Sent(sent) if sent.direction == Direction::Response => self.narrator.add_response(sent),
             Closed(closed) | Skipped(closed) => _ = self.opened.remove(&closed.connection.number),

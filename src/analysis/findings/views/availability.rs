@@ -17,6 +17,7 @@ use crate::analysis::intervals::Periods;
 use crate::capture::{ConnectFailure, Duration, Endpoint, Period, SECOND, Side, Time, elapsed};
 use crate::protocol::api_keys::STOP_REPLICA;
 use crate::protocol::error_codes::{FENCED_LEADER_EPOCH, NOT_COORDINATOR, NOT_LEADER_OR_FOLLOWER};
+use crate::protocol::schema::Direction;
 use crate::support::budget::{Account, Budget, Share};
 
 /// The longest time that clients wait between attempts to connect, by default.
@@ -115,8 +116,30 @@ impl Availability {
         }
     }
 
-    /// Adds a response.
-    pub fn answered(&mut self, sent: &Sent) {
+    /// Adds a message. `is_first` is whether it is the first response of its connection.
+    pub fn sent(&mut self, sent: &Sent, is_first: bool, cluster: &Cluster) {
+        if sent.direction != Direction::Response {
+            return;
+        }
+        // A broker retransmits its last response for minutes if a firewall drops the acknowledgment. That shows
+        // only that it worked before the capture.
+        let mut sent = *sent;
+        if is_first
+            && sent.latency.is_none()
+            && !cluster.coverage().has_beginning(sent.connection)
+            && let Some(capture) = cluster.times()
+            && sent.began > Some(capture.start + SECOND)
+        {
+            sent.began = Some(capture.start);
+            sent.stamp.time = sent.began;
+        }
+        self.answered(&sent);
+        if is_first {
+            self.connected((sent.ends[0].address, sent.ends[1]), sent.began);
+        }
+    }
+
+    fn answered(&mut self, sent: &Sent) {
         self.endpoints.update(sent.ends[1], |uptime| {
             uptime.answered(sent.began);
             // On a slow link, a response takes long, and the broker is not silent meanwhile.
@@ -409,6 +432,14 @@ impl Uptime {
     pub fn last_closing(&self, failed: &FailedConnects) -> Option<Time> {
         let closing = self.closings.previous(failed.attempts.first()?)?;
         (closing + SECOND >= failed.last_answer?).then_some(closing)
+    }
+
+    /// The time at which it closed a connection right after its last answer before a time.
+    pub fn closing_before(&self, time: Time) -> Option<Time> {
+        let last_answer = self.answers.previous(time)?;
+        self.closings
+            .next(last_answer - SECOND)
+            .filter(|closing| *closing - last_answer < BACKOFF && *closing < time)
     }
 
     /// Whether an attempt to connect failed between two times.

@@ -11,8 +11,8 @@ use crate::analysis::findings::tools::episode_log::EpisodeLog;
 use crate::analysis::findings::tools::episodes::{Episode, Threshold};
 use crate::analysis::findings::tools::rows::Rows;
 use crate::analysis::findings::views::availability::Availability;
-use crate::analysis::findings::views::turns::Turn;
 use crate::analysis::intervals::Periods;
+use crate::analysis::waits::Turn;
 use crate::capture::{Duration, Period, SECOND, Side, Time, elapsed};
 use crate::support::budget::Budget;
 

@@ -9,7 +9,7 @@ use crate::analysis::findings::Evidence;
 use crate::analysis::findings::tools::episode_log::note;
 use crate::analysis::findings::tools::rows::Rows;
 use crate::analysis::findings::views::availability::{Availability, identified};
-use crate::analysis::findings::views::turns::Turn;
+use crate::analysis::waits::Turn;
 use crate::capture::Side;
 use crate::capture::{Duration, Endpoint, Period, SECOND, Time};
 use crate::protocol::api_keys::{API_VERSIONS, HEARTBEAT};
@@ -113,7 +113,7 @@ impl Silences {
         }
     }
 
-    pub fn completed(&mut self, exchange: &Exchange, turn: &Turn) {
+    pub fn completed(&mut self, exchange: &Exchange, turn: &Turn, availability: &Availability) {
         let Some(delay) = turn.delay else { return };
         let listener = exchange.broker;
         let operation = (listener, exchange.client, exchange.api);
@@ -124,7 +124,9 @@ impl Silences {
             self.runs.remove(operation);
             return;
         }
-        let Some(period) = turn.silence else { return };
+        let Some(Period { end, .. }) = turn.times else { return };
+        let due = Period::new(end - delay, end);
+        let period = availability.at(listener).map_or(due, |uptime| uptime.answers.longest_pause(due));
         // The network can have dropped an idle connection.
         if period.duration() < BRIEF || exchange.response.is_none() && turn.idle >= Some(IDLE) {
             return;
