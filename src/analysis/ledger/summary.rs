@@ -63,10 +63,17 @@ pub(in crate::analysis) fn lines(
     }
     add_unconfirmed(&mut topics, ledger, cluster, selected);
     let transits = ledger.transits();
+    let mut partitions: BTreeMap<TopicKey, BTreeSet<i32>> = BTreeMap::new();
+    for (partition, _) in ledger.logs().filter(|(_, log)| log.records > 0) {
+        partitions.entry(partition.topic).or_default().insert(partition.index);
+    }
     for (key @ (topic, reader), accounts) in ledger.readings() {
         if accounts.iter().any(|account| account.is_selected && (selected.is_user)(topic, account.client)) {
             let records = accounts.iter().map(|account| account.tally.delivered).sum();
             let transit = transits.get(&key).map(|all| all.values().sum()).unwrap_or_default();
+            let fetched = accounts.iter().filter(|account| account.has_fetched());
+            let fetched = BTreeSet::from_iter(fetched.map(|account| account.partition.index));
+            let reads_all = partitions.get(&topic).is_none_or(|written| written.is_subset(&fetched));
             let topic = topics.entry(topic).or_default();
             topic.records = topic.records.max(records);
             topic.readers.push((
@@ -74,7 +81,7 @@ pub(in crate::analysis) fn lines(
                 format!(
                     "  {} {}",
                     reader.name(cluster),
-                    read(&accounts, records, transit, ledger, cluster, selected)
+                    read(&accounts, records, transit, reads_all, ledger, cluster, selected)
                 ),
             ));
         } else if let Some(topic) = topics.get_mut(&topic) {
@@ -222,10 +229,12 @@ fn silence(producers: &[(ClientKey, &Sending)], cluster: &Cluster) -> Option<Dur
     (is_observed && silence >= SILENCE.max(pause * 3)).then_some(silence)
 }
 
+/// `reads_all` is whether the reader has fetched each partition that was written to.
 fn read(
     accounts: &[&ReaderAccount],
     records: u64,
     transit: Delays,
+    reads_all: bool,
     ledger: &Ledger,
     cluster: &Cluster,
     selected: Selected<'_>,
@@ -302,6 +311,7 @@ fn read(
     }
     match sum(&|one| ledger.left(one)) {
         None => {}
+        Some(0) if !reads_all => text += ", but fetched only some partitions in the capture",
         Some(0) if lag > 0 => text += ", fetched everything",
         Some(0) => text += ", fetched to the end of the log",
         Some(left) => text += &format!(", {} not fetched yet", counted(left, "offset")),

@@ -29,7 +29,14 @@ pub(super) static KIND: Kind = Kind {
         (Link::Topic, &[Id::RecordsRepeated, Id::RecordsSkipped, Id::RecordsLate, Id::CommitMismatch]),
         (
             Link::Topic,
-            &[Id::OffsetOutOfRange, Id::UnknownTopic, Id::InvalidSequence, Id::AcksOne, Id::UncleanElection],
+            &[
+                Id::OffsetOutOfRange,
+                Id::OffsetBeyondEnd,
+                Id::UnknownTopic,
+                Id::InvalidSequence,
+                Id::AcksOne,
+                Id::UncleanElection,
+            ],
         ),
     ],
     harm: Harm::Records,

@@ -111,6 +111,8 @@ struct FailedWrite {
     appended: Appended,
     /// The base offset in the response. It proves the append, but not that the records survived.
     offset: Option<i64>,
+    /// Whether that offset is not from the response, but from the gap before the next one.
+    is_located: bool,
 }
 
 /// A retry at an offset that leaves room for the first attempt. A producer outside the capture can leave such a gap too.
@@ -254,7 +256,13 @@ impl Observer for State {
             if writer.doubtful.len() == WINDOW {
                 let unlikely =
                     writer.doubtful.iter().rposition(|one| one.is_unlikely() && Some(one.request) != repeats);
-                writer.doubtful.remove(unlikely.unwrap_or(if repeats.is_some() { WINDOW / 2 } else { 1 }));
+                // A failed attempt and its retry can be any number of requests apart.
+                let mut later =
+                    writer.doubtful.iter().enumerate().skip(if repeats.is_some() { WINDOW / 2 } else { 1 });
+                let ordinary = later
+                    .find(|(_, one)| one.repeats.is_none() && one.failure.is_none())
+                    .map(|(index, _)| index);
+                writer.doubtful.remove(unlikely.or(ordinary).unwrap_or(WINDOW / 2));
             }
             writer.doubtful.reserve_exact(1);
             writer.doubtful.push_back(attempt);
@@ -291,6 +299,7 @@ impl Observer for State {
             if let Some(base) = base {
                 writer.end = sent.batch.map(|_| base.saturating_add_unsigned(sent.sent.records));
                 writer.end_time = now;
+                writer.locate_timed_out(exchange, end.unwrap_or(base)..base);
             }
             let Some(attempt) = writer.take(exchange.request.number) else { continue };
             if let Some(code) = sent.status.code()
@@ -507,6 +516,24 @@ impl Writer {
         })
     }
 
+    /// Gives an attempt that the leader has appended before its error the offsets that a later request of its connection
+    /// has skipped, if those are exactly its size. Its retry can come long after that request.
+    fn locate_timed_out(&mut self, later: &Exchange, skipped: Range<i64>) {
+        let fits = |attempt: &&mut Attempt| {
+            attempt.request < later.request.number
+                && attempt.used.channel.connection == later.connection
+                && skipped.end.checked_sub(skipped.start) == Some(attempt.records.into())
+        };
+        let mut failures =
+            self.doubtful.iter_mut().filter(fits).filter_map(|attempt| attempt.failure.as_mut());
+        if let Some(failure) =
+            failures.find(|failure| failure.code == REQUEST_TIMED_OUT && failure.offset.is_none())
+        {
+            failure.offset = Some(skipped.start);
+            failure.is_located = true;
+        }
+    }
+
     /// Keeps an attempt that may have been written despite its error. Returns whether it did.
     fn keep_failed(&mut self, attempt: Attempt, code: i16, offset: Option<i64>) -> bool {
         let appended = Appended::despite(code);
@@ -520,8 +547,10 @@ impl Writer {
             Appended::Probably | Appended::Always => true,
         };
         if is_kept {
-            self.doubtful
-                .push_back(Attempt { failure: Some(FailedWrite { code, appended, offset }), ..attempt });
+            self.doubtful.push_back(Attempt {
+                failure: Some(FailedWrite { code, appended, offset, is_located: false }),
+                ..attempt
+            });
         }
         is_kept
     }
@@ -624,7 +653,7 @@ impl Suspicion {
             .and(format!("The first attempt got {error}."))
             .fact("examplePartition", partition.index)
             .rate(Warning, true);
-        match failure.and_then(|failure| failure.offset) {
+        match failure.filter(|failure| !failure.is_located).and_then(|failure| failure.offset) {
             Some(first) => finding
                 .and(format!("{retry}, and the failed response has base offset {first}."))
                 .infer("The error came after the append, so the records are duplicated if the first attempt survived."),
@@ -663,6 +692,32 @@ mod tests {
         assert!(found.detail.contains("at offset 3 of orders-0, after 2 offsets that no captured response"));
         assert_eq!(talk(-1, 1).found(), [("request-timeout", 1)]);
         assert_eq!(talk(7, 3).found(), [("request-timeout", 1)]);
+    }
+
+    #[test]
+    fn a_retry_behind_many_requests_is_still_a_duplicate() {
+        let severity = |first_of_queue: i64| {
+            let mut talk = checked();
+            let batch = |size: usize| [(RECORDS, records(1, size, |batch| batch.producer_id = -1))];
+            talk.produce(50000, 1, 0);
+            let first = talk.send_records(50000, &batch(20));
+            let mut ids = Vec::from_iter((21..40).map(|size| talk.send_records(50000, &batch(size))));
+            talk.wait(2000);
+            talk.confirm(
+                50000,
+                first,
+                &[int(PRODUCE_ERROR, 7), int("Responses.PartitionResponses.BaseOffset", -1)],
+            );
+            ids.extend([20].into_iter().chain(40..60).map(|size| talk.send_records(50000, &batch(size))));
+            for (id, offset) in ids.into_iter().zip(first_of_queue..) {
+                talk.confirm(50000, id, &[int("Responses.PartitionResponses.BaseOffset", offset)]);
+            }
+            talk.findings()
+                .iter()
+                .find(|found| found.kind.id == "retry-duplicates")
+                .map(|found| found.severity)
+        };
+        assert_eq!([severity(2), severity(1)], [Some(Error), None]);
     }
 
     #[test]

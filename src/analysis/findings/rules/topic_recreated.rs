@@ -2,6 +2,7 @@
 
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 
+use super::offset_beyond_end::{sentence, stranded};
 use super::prelude::*;
 use crate::analysis::cluster::ClusterKey;
 
@@ -15,7 +16,7 @@ pub(super) static KIND: Kind = Kind {
             "A broker rejects a topic id, and the client repeats the request with a different id.",
         ],
         severity: "Error if a consumer keeps its old offset. Warning if it reads the new topic from a different \
-                   offset. Info if nobody reads the new topic.",
+                   offset, or a group commits old offsets. Otherwise info.",
     },
     why: "The old records are gone and offsets restart at 0. A consumer that keeps its old offset skips \
           records.",
@@ -23,7 +24,10 @@ pub(super) static KIND: Kind = Kind {
              from the new topic. Resetting to latest would skip records.",
     reference: "KIP-516",
     explains: &[
-        (Link::Topic, &[Id::RecordsRepeated, Id::RecordsSkipped, Id::NoCommits, Id::RecordsLate]),
+        (
+            Link::Topic,
+            &[Id::RecordsRepeated, Id::RecordsSkipped, Id::NoCommits, Id::RecordsLate, Id::OffsetBeyondEnd],
+        ),
         (
             Link::Topic,
             &[
@@ -224,6 +228,7 @@ impl State {
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
     let end = report.end();
+    let stranded = if state.changes.is_empty() { Vec::new() } else { stranded(report) };
     for (topic, Change { ids: [old, new], evidence, before, former, kept, was_read }) in state.changes.iter()
     {
         let finding =
@@ -231,25 +236,27 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         finding.fact("oldTopicId", &**old).fact("newTopicId", &**new).rate(Info, !was_read);
         // A client meets the new topic whenever it next uses it.
         finding.may_begin_at(*before).lasts_until(end).involves(former.map(Key::Topic));
-        if kept.is_none() {
-            finding.advise(
+        let group = stranded.iter().find(|found| cluster.canonical(found.topic) == cluster.canonical(topic));
+        match (*kept, group) {
+            (Some(Kept { client, partition, offset }), _) => finding
+                .involves([Key::Client(client)])
+                .and(format!(
+                    "Consumer {} kept offset {offset} of {} and skipped the new topic's records before that offset.",
+                    cluster.client_name(client),
+                    cluster.partition_name(partition)
+                ))
+                .fact("skipped", offset)
+                .rate(Error, true),
+            (None, Some(group)) => finding
+                .and(sentence(group, cluster))
+                .infer("The group kept its old offsets after the topic was recreated, and reads none of the new records.")
+                .rate(Warning, true),
+            (None, None) => finding.advise(
                 "Check that no group still has offsets from the old topic, or it may skip records. If the \
                  deletion was not intended, find out who deleted the topic, and whether \
                  auto.create.topics.enable brought it back.",
-            );
-        }
-        if let Some(Kept { client, partition, offset }) = *kept {
-            finding.involves([Key::Client(client)]);
-            let client = cluster.client_name(client);
-            let partition = cluster.partition_name(partition);
-            finding
-                .and(format!(
-                    "Consumer {client} kept offset {offset} of {partition} and skipped the new topic's \
-                     records before that offset."
-                ))
-                .fact("skipped", offset)
-                .rate(Error, true);
-        }
+            ),
+        };
     }
 }
 

@@ -89,6 +89,11 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             continue;
         }
         let may_be_older = report.may_lack_earlier(failure.client, &failure.evidence);
+        let is_recreated = failure.topic.is_some_and(|topic| {
+            let mut recreations =
+                report.findings.iter().filter(|other| other.kind.is_among(&[Id::TopicRecreated]));
+            recreations.any(|other| other.keys.contains(&Key::Topic(topic)))
+        });
         let finding = report.add_failure(&KIND, failure);
         let count = failure.topic.and_then(|topic| cluster.topic(topic)?.partition_count);
         let indexes = || failure.partitions.iter().map(|partition| partition.index);
@@ -103,7 +108,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         {
             finding.worked_until("Requests for the topic worked", success);
         }
-        if failure.success.is_some() && earlier_success.is_some() {
+        if failure.success.is_some() && (earlier_success.is_some() || is_recreated) {
             finding.advise(
                 "Check whether the topic was deleted and created again, or whether a restart or a reassignment moved \
                  its partitions.",

@@ -31,12 +31,16 @@ pub fn write(
     let heading =
         |block: &Block<'_>| (block.worst().kind.id, block.worst().kind.title, block.worst().severity);
     let sections = || blocks.chunk_by(|a, b| heading(a) == heading(b));
+    let write_asides = |text: &mut Text<'_>| {
+        asides.chunk_by(|a, b| heading(a) == heading(b)).for_each(|same| write_aside(text, same));
+    };
     let is_healthy = findings.is_healthy();
     if let Some(filter) = &origin.filter {
         text.paragraph(&format!("filter: {filter}"), "");
     }
     if is_healthy {
         text.line(&verdict(findings));
+        write_asides(&mut text);
         write_unchecked(&mut text, findings);
         write_summary(&mut text.out, findings, width, theme)?;
     } else if blocks.len() > FEW {
@@ -46,8 +50,8 @@ pub fn write(
     for section in sections() {
         write_section(&mut text, section, findings, origin);
     }
-    for same in asides.chunk_by(|a, b| heading(a) == heading(b)) {
-        write_aside(&mut text, same);
+    if !is_healthy {
+        write_asides(&mut text);
     }
     if !is_healthy && !findings.not_judged.is_empty() {
         text.line("");
@@ -60,8 +64,12 @@ fn verdict(findings: &Findings) -> String {
     if findings.list.is_empty() && findings.is_of_nothing() {
         return "nothing was checked: 0 messages".to_owned();
     }
-    let info = if findings.list.is_empty() { "" } else { " apart from the info below" };
     let doubt = if findings.is_complete() { "" } else { ", but the check is incomplete" };
+    // Records that nobody reads here can be the very thing that the reader is looking for.
+    if findings.list.iter().any(|finding| finding.is_aside) {
+        return format!("no proven harm in {}{doubt}", checked(findings));
+    }
+    let info = if findings.list.is_empty() { "" } else { " apart from the info below" };
     format!("no findings in {}{info}{doubt}", checked(findings))
 }
 
