@@ -8,7 +8,7 @@ use std::net::IpAddr;
 use foldhash::HashSet;
 
 use super::{Cluster, ClusterKey, NodeKey, PartitionKey, account, replace, table};
-use crate::analysis::events::{BrokerOffer, Details, Exchange, Metadata, Node, Status};
+use crate::analysis::events::{BrokerOffer, Details, Exchange, Metadata, Node, Stamp, Status};
 use crate::analysis::intervals::Periods;
 use crate::analysis::names::short;
 use crate::capture::{Endpoint, Time};
@@ -18,6 +18,8 @@ use crate::support::budget::{Account, Budget, HeapSize, Table};
 const LISTING_MEMORY: usize = 1024;
 /// The number of addresses that are kept of a node. It has one for each listener. Newer ones replace the oldest.
 const ADDRESSES: usize = 32;
+/// The number of departures that are kept of a node. Brokers with stale metadata can make it come and go.
+const DEPARTURES: usize = 8;
 
 pub(super) struct Brokers {
     nodes: Table<NodeKey, Listing>,
@@ -40,6 +42,8 @@ struct Listing {
     listed_since: u64,
     /// The time at which it was last listed again, after a response without it.
     returned: Option<Time>,
+    /// The times for which responses have left it out after they had listed it.
+    departures: Vec<Departure>,
     /// The times at which Metadata has listed it.
     listed: Periods,
     /// The times at which it was named as the leader of a partition.
@@ -47,9 +51,19 @@ struct Listing {
     rack: Option<String>,
 }
 
+/// A time in which Metadata did not list a node.
+#[derive(Clone, Copy)]
+pub struct Departure {
+    /// The first response without it.
+    pub noticed: Stamp,
+    /// The first one that has it again.
+    pub back: Option<Time>,
+}
+
 struct List {
     message: u64,
-    brokers: usize,
+    /// The ids of the brokers.
+    brokers: Vec<i32>,
 }
 
 /// An address of a node, and where it came from.
@@ -197,14 +211,26 @@ impl Brokers {
         }
         let partitions = metadata.topics.iter().flat_map(|topic| &topic.partitions);
         let leaders: HashSet<i32> = partitions.filter_map(|(_, replicas)| replicas.leader).collect();
-        let before = self.lists.get(&exchange.cluster).map(|list| list.message);
-        self.lists
-            .insert(exchange.cluster, List { message: response.number, brokers: metadata.brokers.len() });
+        let ids = Vec::from_iter(metadata.brokers.iter().map(|node| node.id));
+        let last = self.lists.get(&exchange.cluster);
+        let before = last.map(|list| list.message);
+        for id in last.iter().filter(|last| last.brokers != ids).flat_map(|last| &last.brokers) {
+            if !ids.contains(id)
+                && let Some(listing) = self.nodes.get_mut(&NodeKey { cluster: exchange.cluster, id: *id })
+                && listing.departures.len() < DEPARTURES
+            {
+                listing.departures.push(Departure { noticed: response, back: None });
+            }
+        }
+        self.lists.insert(exchange.cluster, List { message: response.number, brokers: ids });
         for &Node { id, .. } in &metadata.brokers {
             if let Some(listing) = self.nodes.get_mut(&NodeKey { cluster: exchange.cluster, id }) {
                 if listing.listed_in.is_none() || listing.listed_in != before {
                     listing.listed_since = response.number;
                     listing.returned = response.time.filter(|_| before.is_some());
+                    if let Some(last) = listing.departures.last_mut() {
+                        last.back = last.back.or(response.time);
+                    }
                 }
                 listing.listed_in = Some(response.number);
                 listing.listed.add(response.time);
@@ -280,7 +306,7 @@ impl Cluster {
 
     /// The number of brokers in the last Metadata response of a cluster that has any.
     pub fn listed_count(&self, cluster: ClusterKey) -> Option<usize> {
-        self.brokers.lists.get(&cluster).map(|list| list.brokers)
+        self.brokers.lists.get(&cluster).map(|list| list.brokers.len())
     }
 
     /// Whether all Metadata responses of its cluster from a message on have listed a node.
@@ -297,6 +323,14 @@ impl Cluster {
     /// The last time at which a node was listed again, having been left out.
     pub fn returned_at(&self, node: NodeKey) -> Option<Time> {
         self.brokers.nodes.get(&node)?.returned
+    }
+
+    /// The times in which Metadata did not list nodes that it had listed before.
+    pub fn departures(&self) -> impl Iterator<Item = (NodeKey, Departure)> {
+        self.brokers
+            .nodes
+            .iter()
+            .flat_map(|(node, listing)| listing.departures.iter().map(|departure| (*node, *departure)))
     }
 
     /// Whether a message or a later one lists the brokers of a cluster.

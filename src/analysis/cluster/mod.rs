@@ -25,7 +25,7 @@ use hashbrown::Equivalent;
 
 pub(super) use super::keys::Placement;
 pub use super::keys::{ClientKey, ClusterKey, GroupKey, NodeKey, PartitionKey, TopicKey, TransactionKey};
-pub use brokers::{AddressSource, Advertised};
+pub use brokers::{AddressSource, Advertised, Departure};
 pub(super) use clusters::Clusters;
 pub use controller::{ClusterMode, is_control_request};
 pub use groups::{Group, Lag};

@@ -18,8 +18,8 @@ use super::views::outages;
 use super::views::outages::drops::Drops;
 use super::views::outages::silences::Silences;
 use super::views::relays::Relays;
+use super::views::stalls::Stalls;
 use super::views::timers::Lifetimes;
-use super::views::turns::Turns;
 use super::{Conformance, Findings, Wording};
 use crate::analysis::applications::{Applications, Sources, Ties};
 use crate::analysis::cluster::{ClientKey, Cluster};
@@ -29,6 +29,7 @@ use crate::analysis::events::{Details, Event, Exchange, Outcome, Undecrypted};
 use crate::analysis::ledger::{Ledger, summary};
 use crate::analysis::pipeline::{Counting, EventReceiver, EventSink, Patience};
 use crate::analysis::profiles::{Profiles, Purpose};
+use crate::analysis::waits::Waits;
 use crate::capture::{CaptureNote, Gap, Message, Note, Period, SessionSink, Sink, TopicNames};
 use crate::protocol::layout::Catalogue;
 use crate::query::Filter;
@@ -71,7 +72,8 @@ struct Judge {
     cohorts: Cohorts,
     lifetimes: Lifetimes,
     relays: Relays,
-    turns: Turns,
+    waits: Waits,
+    stalls: Stalls,
     failures: Failures,
     not_judged: NotJudged,
     rules: Rules,
@@ -130,6 +132,7 @@ impl<'c, L: Listener> Check<'c, L> {
             cohorts,
             lifetimes,
             relays,
+            stalls,
             failures,
             not_judged,
             rules,
@@ -155,6 +158,8 @@ impl<'c, L: Listener> Check<'c, L> {
         let absences = absences::find(&mut outages, &availability, cluster);
         let mut report = Report {
             absences: &absences,
+            past_absences: &absences::past(&availability, cluster),
+            stalls: &stalls.finish(cluster),
             applications: &applications,
             catalogue: self.catalogue,
             profiles: &profiles,
@@ -318,7 +323,8 @@ impl Judge {
             cohorts: Cohorts::new(budget),
             lifetimes: Lifetimes::new(budget),
             relays: Relays::new(budget),
-            turns: Turns::new(budget),
+            waits: Waits::new(budget),
+            stalls: Stalls::new(budget),
             failures: Failures::new(budget),
             not_judged: NotJudged::default(),
             rules: Rules::new(budget),
@@ -347,22 +353,29 @@ impl Judge {
         }
         match *event {
             Event::Sent(sent) => {
-                self.turns.sent(sent, &mut self.availability, cluster);
+                self.availability.sent(sent, self.waits.sent(sent), cluster);
                 if sent.stamp.is_selected {
                     self.messages += 1;
                     self.rules.sent(sent);
                 }
             }
             // The brokers behind a relay are up as long as they answer it.
-            Event::Repeated(Event::Sent(sent)) => self.turns.sent(sent, &mut self.availability, cluster),
+            Event::Repeated(Event::Sent(sent)) => {
+                self.availability.sent(sent, self.waits.sent(sent), cluster)
+            }
             Event::Requested(exchange, frame) if is_judged(exchange) => {
                 self.rules.requested(exchange, frame, cluster)
             }
             Event::Completed(exchange, _) => {
-                let turn = self.turns.completed(exchange, cluster, &mut self.availability);
+                let turn = self.waits.completed(exchange, cluster);
+                self.availability.completed(exchange);
+                if turn.is_first_work {
+                    self.availability.worked((exchange.from.address, exchange.broker));
+                }
                 self.failures.completed(exchange, cluster);
                 if is_judged(exchange) {
-                    self.silences.completed(exchange, &turn);
+                    self.silences.completed(exchange, &turn, &self.availability);
+                    self.stalls.completed(exchange, &turn);
                     self.drops.completed(exchange, &turn);
                     self.rules.completed(exchange, &turn, cluster);
                     self.details(exchange, cluster, ledger);
@@ -370,7 +383,7 @@ impl Judge {
             }
             Event::Closed(closed) => {
                 let is_selected = closed.is_selected || !self.is_filtered;
-                self.turns.closed(closed.connection.number);
+                self.waits.closed(closed.connection.number);
                 self.availability.closed(closed, is_selected);
                 self.relays.closed(closed);
                 if is_selected {
@@ -381,7 +394,7 @@ impl Judge {
                 }
             }
             Event::Skipped(closed) => {
-                self.turns.closed(closed.connection.number);
+                self.waits.closed(closed.connection.number);
                 self.availability.closed(closed, false);
                 self.relays.closed(closed);
             }

@@ -28,6 +28,7 @@ pub struct IncidentPart {
     role: Option<Role>,
     /// Whether only the outage of a broker that it names can explain it.
     is_local: bool,
+    is_planned: bool,
     /// For an outage: the time from which on the cluster had leaders again.
     failover: Option<Time>,
     /// For a symptom: the time up to its last evidence in which all requests of its client succeeded.
@@ -132,6 +133,23 @@ impl Finding {
 
     pub(crate) fn is_outage(&self) -> bool {
         self.span.incident.failed.is_some()
+    }
+
+    /// Whether it is an outage that was in effect at some time of a period, and more than a short disturbance.
+    pub(crate) fn is_serious_outage_in(&self, period: Period) -> bool {
+        self.is_outage()
+            && !is_harmless(self)
+            && self.time_in_effect().is_some_and(|own| own.overlaps(period))
+    }
+
+    /// States that it is a controlled shutdown. That stays as harmless as it is, and serious findings stand beside it.
+    pub(crate) fn planned(&mut self) -> &mut Finding {
+        self.span.incident.is_planned = true;
+        self
+    }
+
+    pub(super) fn is_planned(&self) -> bool {
+        self.span.incident.is_planned && is_harmless(self)
     }
 
     /// Whether it is an outage that began after the first sign of another finding, and so explains at most its rest.

@@ -38,7 +38,8 @@ pub(super) fn diagnose(mut findings: Vec<Finding>, ignored: &[String]) -> Vec<Fi
         // What a harmless cause cannot excuse directly, it cannot excuse through its consequences either.
         let stays_serious = is_harmless && shows_harm(&findings[index]);
         findings[index].rate(Severity::Info, is_harmless && !stays_serious);
-        if stays_serious || !is_shown(&findings[*root]) {
+        let outweighs_plan = findings[*root].is_planned() && findings[index].severity > Severity::Info;
+        if stays_serious || outweighs_plan || !is_shown(&findings[*root]) {
             *root = index;
         }
     }

@@ -19,7 +19,7 @@ use crate::analysis::cluster::{
 };
 use crate::analysis::findings::diagnosis::Key;
 use crate::analysis::findings::focus::Focus;
-use crate::analysis::findings::views::absences::Absences;
+use crate::analysis::findings::views::absences::{Absence, Absences};
 use crate::analysis::findings::views::availability::{Availability, ZooKeeperOutage, address};
 use crate::analysis::findings::views::cohorts::Cohorts;
 use crate::analysis::findings::views::failures::Failure;
@@ -27,6 +27,7 @@ use crate::analysis::findings::views::outages::Outage;
 use crate::analysis::findings::views::outages::cut_offs::CutOff;
 use crate::analysis::findings::views::outages::drops::Drops;
 use crate::analysis::findings::views::relays::Relays;
+use crate::analysis::findings::views::stalls::Stall;
 use crate::analysis::findings::views::timers::Lifetimes;
 use crate::analysis::findings::{Evidence, Finding, Id, Kind, Subject};
 use crate::analysis::intervals::Periods;
@@ -50,6 +51,9 @@ pub struct Report<'r> {
     pub availability: &'r Availability,
     pub outages: &'r [Outage],
     pub absences: &'r Absences,
+    /// Those that have ended with the return of the broker.
+    pub past_absences: &'r [(NodeKey, Absence)],
+    pub stalls: &'r [Stall],
     pub cut_offs: &'r [CutOff],
     pub drops: &'r Drops,
     pub zookeeper_outages: &'r [ZooKeeperOutage],

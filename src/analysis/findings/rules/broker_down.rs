@@ -366,17 +366,22 @@ fn rate_by_outcome(
         !fails_to_the_end && !cluster.coverage().has_all_messages(View::from(endpoint).timing(), end, None);
     // Clients stop connecting to a broker that leads nothing, and then would not notice its return.
     let is_given_up = untried >= period.duration().max(OUTAGE);
-    match failed.back {
-        Some(back) => state_return(finding, down, back),
-        None if has_left => finding.and("The broker left the cluster and no longer leads any partitions."),
-        None if is_open => finding.and("The capture does not show whether the broker came back."),
-        None if is_given_up => finding
+    let listed_again =
+        down.node.and_then(|node| cluster.returned_at(node)).filter(|time| !has_left && *time > end);
+    match (failed.back, listed_again) {
+        (Some(back), _) => state_return(finding, down, back),
+        (None, Some(time)) => finding
+            .and(format!("The broker came back: Metadata listed it again after {}.", time - period.start)),
+        _ if has_left => finding.and("The broker left the cluster and no longer leads any partitions."),
+        _ if is_open => finding.and("The capture does not show whether the broker came back."),
+        _ if is_given_up => finding
             .and(format!("No client tried to reconnect in the last {untried} of the capture."))
             .fact("untriedMs", untried.as_millis()),
-        None => finding.and("The broker did not respond again before the capture ended."),
+        _ => finding.and("The broker did not respond again before the capture ended."),
     };
     let is_planned = is_short && impact.is_controlled;
-    let is_settled = failed.back.is_some() || has_left || is_open || is_given_up || is_planned;
+    let is_settled =
+        failed.back.or(listed_again).is_some() || has_left || is_open || is_given_up || is_planned;
     // Without the metadata, other brokers can have taken over.
     let is_lasting = has_lacked_leader || has_kept_waiting;
     // The capture has only the end of this failover, which makes it look short.
@@ -387,7 +392,9 @@ fn rate_by_outcome(
         && failed.back.is_none()
         && cluster.times().is_some_and(|capture| period.start - capture.start < SECOND);
     finding.rate(Warning, is_settled || !is_lasting).rate(Info, is_settled && is_short && !was_under_way);
-    if !is_planned {
+    if is_planned {
+        finding.planned();
+    } else {
         finding.disrupts();
     }
     if !is_short {

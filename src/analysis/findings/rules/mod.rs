@@ -62,6 +62,7 @@ mod no_response;
 mod no_timestamps;
 mod not_authorized;
 mod not_enough_replicas;
+mod offset_beyond_end;
 mod offset_out_of_range;
 mod other_protocol;
 mod packet_loss;
@@ -83,6 +84,7 @@ mod records_too_large;
 mod records_unread;
 mod removed_version;
 mod replica_behind;
+mod replication_stalled;
 mod request_refused;
 mod request_timeout;
 mod restart_loop;
@@ -143,7 +145,6 @@ mod prelude {
     pub(super) use crate::analysis::findings::tools::episodes::{End, Episode, Episodes, Threshold};
     pub(super) use crate::analysis::findings::tools::rows::Rows;
     pub(super) use crate::analysis::findings::views::availability::{address, is_local};
-    pub(super) use crate::analysis::findings::views::turns::Turn;
     pub(super) use crate::analysis::findings::{Evidence, Kind, Subject};
     pub(super) use crate::analysis::intervals::Samples;
     pub(super) use crate::analysis::ledger::{
@@ -152,6 +153,7 @@ mod prelude {
     pub(super) use crate::analysis::names::{
         capitalized, counted, listed, listed_as, listed_with_and, short,
     };
+    pub(super) use crate::analysis::waits::Turn;
     pub(super) use crate::capture::{
         CaptureNote, Duration, Endpoint, Period, SECOND, Segment, Side, Time, elapsed,
     };
@@ -374,10 +376,12 @@ rules! {
     PacketLoss: packet_loss(State),
     ReplicaBehind: replica_behind(State),
     SlowFollower: slow_follower(State),
+    ReplicationStalled: replication_stalled,
     SlowConnect: slow_connect(State),
     // Lost or doubled.
     TopicRecreated: topic_recreated(State),
     LogTruncated: log_truncated,
+    OffsetBeyondEnd: offset_beyond_end,
     UncleanElection: unclean_election,
     RecordsDeleted: records_deleted,
     OffsetOutOfRange: offset_out_of_range(State),

@@ -63,6 +63,7 @@ pub(super) fn report(report: &mut Report<'_>) {
         let Log { topic, replication_factor, min_in_sync } =
             log_of(failure, &report.catalogue.api_name(failure.api));
         let may_be_older = report.may_lack_earlier(failure.client, &failure.evidence);
+        let cause = Cause::of(failure, report);
         let finding = report.add_failure(&KIND, failure).known("brokers", brokers);
         if failure.success.is_none() && failure.api == FIND_COORDINATOR && may_be_older {
             finding.standing();
@@ -70,28 +71,50 @@ pub(super) fn report(report: &mut Report<'_>) {
         if let Some(count) = brokers {
             finding.and(format!("Metadata listed {} in the cluster.", counted(count, "broker")));
         }
-        if failure.success.is_some() {
-            finding.because(
+        match cause {
+            Cause::Replication => finding.because(
+                format!("The coordinator's writes to {topic} timed out while they waited for an in-sync follower."),
+                "Find the follower that has stopped replicating from this broker.",
+            ),
+            Cause::Passing => finding.because(
                 format!("A partition of {topic} temporarily had no leader or too few in-sync replicas."),
                 format!("Check the broker logs for leader and ISR changes in {topic} at that time."),
-            );
-        } else if matches!(failure.api, FIND_COORDINATOR | SHARE_FETCH) {
-            finding.because(
-                format!(
-                    "Either the replicas of {topic} are down, or there are too few brokers to create \
-                         that topic."
-                ),
+            ),
+            Cause::NoLog => finding.because(
+                format!("Either the replicas of {topic} are down, or there are too few brokers to create that topic."),
                 format!(
                     "Describe {topic}. If it exists, start the brokers that host its replicas. If it is \
                      missing, add brokers or lower {replication_factor}. With fewer replicas, a single disk \
                      failure can lose the topic, and {min_in_sync} must not exceed the replica count."
                 ),
-            );
-        } else {
-            finding.because(
+            ),
+            Cause::TooFewReplicas => finding.because(
                 format!("The coordinator cannot write to {topic}."),
                 format!("Bring enough replicas of {topic} back in sync to satisfy {min_in_sync}."),
-            );
+            ),
+        };
+    }
+}
+
+enum Cause {
+    Replication,
+    Passing,
+    NoLog,
+    TooFewReplicas,
+}
+
+impl Cause {
+    fn of(failure: &Failure, report: &Report<'_>) -> Cause {
+        let times = failure.evidence.times;
+        let mut stalls = report.stalls.iter().filter(|stall| stall.leader == failure.broker);
+        if stalls.any(|stall| times.is_some_and(|times| times.overlaps(stall.period))) {
+            Cause::Replication
+        } else if failure.success.is_some() {
+            Cause::Passing
+        } else if matches!(failure.api, FIND_COORDINATOR | SHARE_FETCH) {
+            Cause::NoLog
+        } else {
+            Cause::TooFewReplicas
         }
     }
 }

@@ -29,7 +29,7 @@ pub(super) static KIND: Kind = Kind {
             "A replica's broker is missing from Metadata throughout the capture, during a reassignment, or while \
              it keeps responding.",
             "A broker disappears from Metadata without a handover, and is silent. No other finding reports it as \
-             down or frozen.",
+             down or frozen. If it returns, that is info unless it kept its partitions or held up writes for 3 s.",
             "A replica leaves the ISR twice under the same leader.",
             "A running broker is out of the ISR. During a reassignment or leader change, this must last 10 s.",
         ],
@@ -134,7 +134,9 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             }
         }
     }
-    for (node, absence) in report.absences {
+    for (node, absence) in
+        report.absences.iter().chain(report.past_absences.iter().map(|(node, absence)| (node, absence)))
+    {
         absence::report_departure(*node, absence, report);
     }
     let mut failing = BTreeMap::new();

@@ -8,6 +8,7 @@ use crate::analysis::events::RoundTrip;
 use crate::analysis::findings::Finding;
 use crate::analysis::findings::tools::episode_log::{EpisodeLog, note};
 use crate::analysis::findings::views::outages::may_be_one_broker;
+use crate::analysis::findings::views::stalls::STALLED;
 use crate::analysis::intervals::Periods;
 
 pub(super) static KIND: Kind = Kind {
@@ -22,8 +23,8 @@ pub(super) static KIND: Kind = Kind {
              at least 3 s.",
             "When the capture ends, a response is 5 s overdue on an open connection.",
         ],
-        severity: "Warning if the delays total 5 s, otherwise info. Delays under 1 s around a controlled \
-                   shutdown are info too.",
+        severity: "Warning if one delay is 3 s, or the delays total 5 s. Otherwise info, as are delays under 1 s \
+                   around a controlled shutdown.",
     },
     why: "Later requests on the connection also wait, and clients may time out.",
     action: "Check the load on the broker and any proxy, and the network path to the client.",
@@ -295,7 +296,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .may_begin_at(delays.start)
             .may_begin_at(delays.onset)
             .episode(api, delays.total.as_nanos())
-            .rate(Info, delays.total < SERIOUS);
+            .rate(Info, delays.total < SERIOUS && longest < STALLED);
         finding
             .in_brief(if delays.is_pending {
                 format!("{name} requests unanswered for up to {longest}")

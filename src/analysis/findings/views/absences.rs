@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 
 use super::availability::{Availability, Uptime, identified};
 use super::outages::Outage;
-use crate::analysis::cluster::{Cluster, Fetcher, LeaderPeriod, NodeKey, PartitionKey};
+use crate::analysis::cluster::{Cluster, Departure, Fetcher, LeaderPeriod, NodeKey, PartitionKey};
 use crate::analysis::events::{Replicas, Stamp};
-use crate::capture::{Duration, Endpoint, Time};
+use crate::capture::{Duration, Endpoint, Period, Time};
 
 /// A session takes longer to expire. A broker that is dropped this soon after a sign of life has asked for it.
 const HANDOVER: Duration = Duration::from_secs(2);
@@ -24,6 +24,8 @@ pub struct Absence {
     pub last_sign: Option<Time>,
     /// The start of its outage, if the capture has one.
     pub silent_since: Option<Time>,
+    /// The time at which Metadata listed it again.
+    pub back: Option<Time>,
 }
 
 /// Finds the missing brokers, and marks their outages.
@@ -42,7 +44,7 @@ pub fn find(outages: &mut [Outage], availability: &Availability, cluster: &Clust
         }
         absence.last_sign = last_sign_of_life(*node, availability, cluster);
         absence.last_sign < Some(noticed - HANDOVER)
-            && !may_have_handed_over(*node, noticed, availability, cluster)
+            && !may_have_handed_over(*node, noticed, None, availability, cluster)
     });
     for outage in outages {
         if let Some(start) = outage.final_silence(availability)
@@ -56,6 +58,40 @@ pub fn find(outages: &mut [Outage], availability: &Availability, cluster: &Clust
         }
     }
     all
+}
+
+/// The absences that have ended. A return closes one, and does not erase it.
+pub fn past(availability: &Availability, cluster: &Cluster) -> Vec<(NodeKey, Absence)> {
+    let absence = |(node, departure): (NodeKey, Departure)| {
+        let (noticed, back) = departure.noticed.time.zip(departure.back)?;
+        let answers = cluster
+            .endpoints_of(node)
+            .filter_map(|at| availability.at(at)?.answers.previous(noticed + HANDOVER));
+        let last_sign = answers.max();
+        // A shorter one is the stale metadata of another broker.
+        let is_real = back - noticed >= HANDOVER && cluster.coverage().blackouts().is_empty();
+        if !is_real || last_sign >= Some(noticed - HANDOVER) {
+            return None;
+        }
+        let away = Period::new(noticed, back);
+        let is_out_meanwhile = |listing: &LeaderPeriod| {
+            is_out(listing, node.id) && listing.first.time.is_some_and(|time| away.contains(time))
+        };
+        let lost = cluster.histories().filter(|(partition, history)| {
+            cluster.node_of(*partition, node.id) == node && history.listings().any(is_out_meanwhile)
+        });
+        let partitions = Vec::from_iter(lost.map(|(partition, _)| partition));
+        let absence = Absence {
+            partitions,
+            noticed: departure.noticed,
+            last: Some(back),
+            last_sign,
+            silent_since: None,
+            back: Some(back),
+        };
+        (!may_have_handed_over(node, noticed, Some(back), availability, cluster)).then_some((node, absence))
+    };
+    cluster.departures().filter_map(absence).collect()
 }
 
 /// Whether a period has a replica outside of its ISR.
@@ -100,6 +136,7 @@ fn out_of_sync(cluster: &Cluster) -> Absences {
                 last: None,
                 last_sign: None,
                 silent_since: None,
+                back: None,
             });
             absence.partitions.push(partition);
             absence.last = absence.last.max(last.last.time);
@@ -133,12 +170,13 @@ fn last_sign_of_life(node: NodeKey, availability: &Availability, cluster: &Clust
 fn may_have_handed_over(
     node: NodeKey,
     noticed: Time,
+    back: Option<Time>,
     availability: &Availability,
     cluster: &Cluster,
 ) -> bool {
     let Some(capture) = cluster.times() else { return true };
     // A broker that stops leaves the ISRs first.
-    if cluster.last_listed(node, capture.end) >= Some(noticed) {
+    if cluster.last_listed(node, back.map_or(capture.end, |back| back - HANDOVER)) >= Some(noticed) {
         return true;
     }
     possible_listeners(node, availability, cluster).any(|(at, uptime)| {

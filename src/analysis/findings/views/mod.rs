@@ -8,8 +8,8 @@
 //! | `failures` | Which operations were refused, and what came of them? |
 //! | `outages` | When did a broker not serve its clients, and what shows that? |
 //! | `relays` | Where do relays forward to, and what happened behind them? |
+//! | `stalls` | When did a leader wait for its followers? |
 //! | `timers` | At what age, and after what idle time, did connections end? |
-//! | `turns` | How much time did the broker have for a request? |
 
 pub mod absences;
 pub mod availability;
@@ -17,5 +17,5 @@ pub mod cohorts;
 pub mod failures;
 pub mod outages;
 pub mod relays;
+pub mod stalls;
 pub mod timers;
-pub mod turns;

@@ -8,6 +8,7 @@ use crate::analysis::findings::diagnosis::SETTLED;
 use crate::analysis::findings::report::outage::{CHECK_MISSING_BROKER, FENCED};
 use crate::analysis::findings::views::absences::{Absence, possible_listeners};
 use crate::analysis::findings::views::outages::Symptom;
+use crate::analysis::findings::views::stalls::{STALLED, Stall};
 
 /// The length of a capture that a quick restart does not fill.
 const LONG_CAPTURE: Duration = Duration::from_secs(20);
@@ -43,6 +44,42 @@ pub(super) fn explain_failover(
         .does_not_explain(&[Id::NotEnoughReplicas, Id::NoLeader, Id::SlowFollower, Id::ReplicaBehind]);
 }
 
+/// What shows how a broker has left.
+#[derive(Clone, Copy)]
+enum Manner {
+    /// It closed its connections at a time, and was still listed as a leader for this long.
+    Killed(Time, Duration),
+    /// Another broker's writes waited for it from this time on.
+    Stalled(Time),
+    FellSilent,
+    /// Without any traffic of the broker, a handover would not have shown.
+    Unseen,
+}
+
+impl Manner {
+    fn of(node: NodeKey, absence: &Absence, noticed: Time, report: &Report<'_>) -> Manner {
+        let Report { cluster, availability, .. } = *report;
+        let closing =
+            cluster.endpoints_of(node).filter_map(|at| availability.at(at)?.closing_before(noticed)).max();
+        let kept = elapsed(closing, cluster.last_led(node, noticed))
+            .filter(|kept| (STALLED..SETTLED).contains(kept));
+        // Writes wait until the broker is fenced, and clients learn of that a little later.
+        let is_its = |stall: &&Stall| {
+            stall.period.overlaps(Period::new(noticed - FENCED, noticed))
+                && stall.dropout.is_none_or(|dropout| dropout.node == node)
+                && absence.last_sign <= Some(stall.period.start + SECOND)
+                && cluster.cluster_at(stall.leader).is_none_or(|known| known == node.cluster)
+        };
+        let stalled = report.stalls.iter().filter(is_its).map(|stall| stall.period.start).min();
+        match (closing.zip(kept), stalled, absence.last_sign) {
+            (Some((closing, kept)), ..) => Manner::Killed(closing, kept),
+            (_, Some(start), _) => Manner::Stalled(start),
+            (.., Some(_)) => Manner::FellSilent,
+            (.., None) => Manner::Unseen,
+        }
+    }
+}
+
 /// Adds a finding for a broker that has left during the capture, unless another rule names it as down or frozen.
 pub(super) fn report_departure(node: NodeKey, absence: &Absence, report: &mut Report<'_>) {
     let cluster = report.cluster;
@@ -50,41 +87,34 @@ pub(super) fn report_departure(node: NodeKey, absence: &Absence, report: &mut Re
     let listeners = Vec::from_iter(possible_listeners(node, report.availability, cluster).map(|(at, _)| at));
     let mut outages = report.outages.iter().filter(|outage| {
         outage.listeners.iter().any(|at| listeners.contains(at))
-            && outage.period().is_some_and(|period| period.end >= noticed - FENCED)
+            && outage
+                .period()
+                .is_some_and(|period| period.overlaps(Period::covering(Some(noticed - FENCED), absence.back)))
     });
     let has_own_rule = outages.any(|outage| match outage.symptom() {
-        Symptom::FailedConnects => true,
+        Symptom::FailedConnects => outage.connects.iter().any(|(_, failed)| failed.is_outage()),
         Symptom::Silence => outage.proven_silence(cluster).is_some(),
-        Symptom::DroppedData => false,
+        Symptom::DroppedData => absence.back.is_some(),
     });
     let is_selected = absence.partitions.iter().any(|partition| report.is_selected(*partition));
-    if !cluster.has_left(node) || has_own_rule || !is_selected {
+    let has_left = cluster.has_left(node) || absence.back.is_some();
+    let Some(known) = cluster.addresses_of(node).last().filter(|_| has_left && !has_own_rule && is_selected)
+    else {
         return;
-    }
+    };
     let id = node.id;
     let mut evidence = Evidence::of(absence.noticed);
     evidence.extend_to(absence.last);
     let addresses = Vec::from_iter(cluster.endpoints_of(node));
-    let subject = match cluster.addresses_of(node).last() {
-        Some(known) => Subject::Broker(address(&known.node)),
-        None => return,
-    };
-    let end = report.end();
-    // Without any traffic of the broker, a handover would not have shown.
-    let cause = match absence.last_sign {
-        Some(_) => "The broker is gone. It probably crashed, or its host or network failed.",
-        None => "The broker is gone. It was stopped or it crashed, or its host or network failed.",
-    };
+    let (manner, end) = (Manner::of(node, absence, noticed, report), report.end());
     let detail = format!("{} disappeared from the broker list.", capitalized(node_name(cluster, node)));
-    report
-        .add(&MISSING, subject, &evidence, detail)
+    let finding = report
+        .add(&MISSING, Subject::Broker(address(&known.node)), &evidence, detail)
         .and(format!(
             "The broker dropped out of the ISR of {}.",
             counted(absence.partitions.len(), "partition")
         ))
         .and("The capture shows no handover of its partitions.")
-        .in_brief_with_subject(format!("Broker {id} is gone from the cluster"))
-        .because(cause, CHECK_MISSING_BROKER)
         .involves([Key::Node(node)])
         .involves(absence.partitions.iter().copied().map(Key::Partition))
         .involves(
@@ -96,13 +126,45 @@ pub(super) fn report_departure(node: NodeKey, absence: &Absence, report: &mut Re
         .outage_of(addresses.iter().copied().map(Key::Broker).chain([Key::Node(node)]), Reach::Cluster)
         .local()
         .disrupts()
-        // Rejected writes have their own remedies, and a follower's stop shows more of the failure.
-        .does_not_explain(&[Id::NotEnoughReplicas, Id::SlowFollower])
+        // A follower's stop shows more of the failure.
+        .does_not_explain(&[Id::SlowFollower])
         .may_begin_at(absence.last_sign.max(Some(noticed - FENCED)))
         .fails_over_at(Some(noticed))
-        .lasts_until(end)
+        .lasts_until(absence.back.or(end))
         .fact("follower", id)
         .fact("partitionCount", absence.partitions.len() as i64);
+    let cause = match manner {
+        Manner::Killed(closing, kept) => {
+            finding
+                .and(format!(
+                    "The broker was still listed as a leader {kept} after it had closed its connections."
+                ))
+                .may_begin_at(closing);
+            "It probably crashed or was killed."
+        }
+        Manner::Stalled(start) => {
+            finding
+                .and("Before that, writes at another broker waited for a follower.")
+                .may_begin_at(start - SECOND);
+            "It probably crashed or hung, or its host or network failed."
+        }
+        Manner::FellSilent => "It probably crashed, or its host or network failed.",
+        Manner::Unseen => "It was stopped or it crashed, or its host or network failed.",
+    };
+    match absence.back {
+        None => finding
+            .in_brief_with_subject(format!("Broker {id} is gone from the cluster"))
+            .because(format!("The broker is gone. {cause}"), CHECK_MISSING_BROKER),
+        Some(back) => finding
+            .and(format!("The broker came back: Metadata listed it again {} later.", back - noticed))
+            .in_brief_with_subject(format!("Broker {id} was gone from the cluster, and came back"))
+            .because(
+                format!("The broker was gone. {cause}"),
+                "Unless this was a planned restart, check the broker log and host.",
+            )
+            .rate(Info, matches!(manner, Manner::FellSilent | Manner::Unseen))
+            .fact("backAfterMs", (back - noticed).as_millis()),
+    };
 }
 
 #[cfg(test)]
@@ -152,6 +214,38 @@ mod tests {
         assert!(!is_gone(departure(NOT_LEADER_OR_FOLLOWER, 9000)));
         assert!(!is_gone(departure(0, 500)));
         assert!(!is_gone(departure(0, 9000).repeat(1, 0, |talk, _| talk.ping(50000))));
+    }
+
+    #[test]
+    fn neither_a_refusal_nor_a_return_erases_a_killed_broker() {
+        let killed = |stays_leader: bool| {
+            let mut talk = checked();
+            talk.replicas((3, 0), &[3, 1], &[3, 1], &[]);
+            talk.broker = (4, 9092);
+            talk.produce(50001, 1, 0);
+            talk.close(50001, false);
+            talk.wait(8000);
+            talk.broker = (2, 9092);
+            if stays_leader {
+                talk.replicas((3, 0), &[3, 1], &[3, 1], &[]);
+            }
+            talk.wait(2000);
+            list_without_broker(&mut talk);
+            talk.wait(10_000);
+            talk
+        };
+        let returned = |mut talk: Talk| {
+            talk.replicas((1, 1), &[3, 1], &[3, 1], &[]);
+            talk
+        };
+        let mut refusing = killed(true);
+        refusing.broker = (4, 9092);
+        refusing.refused(50002);
+        for talk in [killed(true), refusing] {
+            talk.assert_cause("replica-behind", Warning, "It probably crashed or was killed.");
+        }
+        returned(killed(true)).assert_cause("replica-behind", Warning, "The broker came back");
+        returned(killed(false)).assert_cause("replica-behind", Info, "The broker came back");
     }
 
     #[test]
