@@ -27,6 +27,8 @@ pub use crate::support::{quoted, text};
 pub use table::shortened;
 pub use theme::Theme;
 
+use std::ops::Range;
+
 use self::message::marks::ByteMarks;
 use self::message::repair::Diagnosis;
 use self::message::tree::ShownDocs;
@@ -66,6 +68,8 @@ pub struct View<'v> {
     pub diagnosis: Option<&'v Diagnosis>,
     /// The docs that have been shown, if those that need lines of their own are not repeated.
     pub shown_docs: Option<&'v ShownDocs>,
+    /// The only node to show, with those below it; see [`View::with_part`].
+    pub part: Option<usize>,
 }
 
 impl<'v> View<'v> {
@@ -85,6 +89,7 @@ impl<'v> View<'v> {
             marks: ByteMarks::NONE,
             diagnosis: None,
             shown_docs: None,
+            part: None,
         }
     }
 
@@ -111,6 +116,21 @@ impl<'v> View<'v> {
     /// Sets the diagnosis of the message, if it has one, and the marks that go with it.
     pub fn with_diagnosis(self, diagnosis: Option<&'v Diagnosis>) -> View<'v> {
         View { diagnosis, marks: diagnosis.map_or(self.marks, |diagnosis| &diagnosis.marks), ..self }
+    }
+
+    /// Narrows the title, the bytes and the fields to the node at `index`. Some bits stand for their integer.
+    pub fn with_part(self, index: usize) -> View<'v> {
+        let mut around = std::iter::once(index).chain(self.tree.ancestors(index));
+        let part = around.find(|index| self.tree.nodes[*index].kind().covers_bytes());
+        View { part: part.filter(|part| *part > 0), ..self }
+    }
+
+    /// The offsets of the bytes to show, as nodes have them.
+    pub fn extent(&self) -> Range<usize> {
+        match self.part.map(|part| self.tree.nodes[part]) {
+            Some(node) => node.start() as usize..node.stop() as usize,
+            None => 0..self.frame.bytes.len(),
+        }
     }
 
     /// Creates an explainer for its nodes, with the same secrets.

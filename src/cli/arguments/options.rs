@@ -273,7 +273,7 @@ pub struct OutputArgs {
     #[arg(long)]
     pub show_secrets: bool,
 
-    /// Output format
+    /// Output format; without this option, the extension of -o chooses it
     #[arg(long, value_parser = format(MESSAGE_FORMATS), default_value = "text")]
     pub format: Form,
 
@@ -282,7 +282,7 @@ pub struct OutputArgs {
     pub output: Option<PathBuf>,
 
     /// Explain a single field, bit by bit: the one at an offset (0x6f, 006f, or lz4+0x10 in decompressed bytes) or
-    /// with a path (Topics[0].Name)
+    /// with a path (Topics[0].Name). With --format svg, draw only that part of the message
     #[arg(long, value_name = "PLACE")]
     pub at: Option<String>,
 
@@ -371,10 +371,12 @@ pub enum ViewArg {
     Tree,
     /// One line for each structure and each record batch, for large messages
     Compact,
-    /// Byte layout only, with all rows
+    /// Byte layout only, with all rows; with --format svg, a figure with a labeled box around each field
     Bytes,
     /// The bytes of each field beside its name and value; a table on a terminal, and otherwise a dump that can be read back
     Annotated,
+    /// That table, also in a pipe, a file or a picture
+    Table,
 }
 
 /// The repairs that are applied.

@@ -1,9 +1,9 @@
-//! What the name of an output promises. The format never depends on it, so that scripts get what they ask for.
+//! What the name of an output promises. Without `--format`, it chooses the format.
 
 use std::path::{Path, PathBuf};
 
 use clap::parser::ValueSource;
-use clap::{ArgMatches, Command, CommandFactory};
+use clap::{Arg, ArgMatches, Command, CommandFactory};
 
 use super::options::Args;
 use kdissect::support::escape;
@@ -17,7 +17,7 @@ struct NamedFormat {
     what: &'static str,
 }
 
-const FORMATS: [NamedFormat; 7] = [
+static FORMATS: [NamedFormat; 7] = [
     NamedFormat { extensions: &["html", "htm"], values: &["html"], what: "a page" },
     NamedFormat { extensions: &["json", "jsonl", "ndjson"], values: &["json", "ndjson"], what: "JSON" },
     NamedFormat { extensions: &["csv"], values: &["csv"], what: "CSV" },
@@ -34,36 +34,80 @@ pub fn is_capture_name(path: &Path) -> bool {
     ["pcap", "pcapng", "cap"].iter().any(|extension| has_extension(&plain, extension))
 }
 
-/// Says how to get the format that the name of the output stands for, if it gets plain text by default.
-pub fn advice(matches: &ArgMatches) -> Option<String> {
-    let (name, matches) = matches.subcommand().unwrap_or(("", matches));
-    let path = matches.try_get_one::<PathBuf>("output").ok()??;
-    let is_text = matches.try_get_raw("format").ok()??.all(|format| format == "text");
-    // With a format for records, the user decides what the lines are.
-    let has_own_format = matches!(matches.try_get_raw("record_format"), Ok(Some(_)));
-    if !is_text || has_own_format || matches.value_source("format") != Some(ValueSource::DefaultValue) {
+/// The program with another default for `--format`, if the name of the output stands for one that the command has.
+pub fn with_named_format(matches: &ArgMatches) -> Option<Command> {
+    let program = Args::command();
+    let output = TextOutput::of(&program, matches)?;
+    if output.option_for_text().is_some() {
         return None;
     }
+    let value = value_for(output.command, output.named_format()?)?;
+    let with_default = |command: Command| command.mut_arg("format", |format| format.default_value(value));
+    Some(match matches.subcommand_name() {
+        Some(name) => program.mut_subcommand(name, with_default),
+        None => with_default(program),
+    })
+}
+
+/// Says how to get what the name of the output stands for, if it gets plain text all the same.
+pub fn advice(matches: &ArgMatches) -> Option<String> {
     let program = Args::command();
-    let command = program.find_subcommand(name).unwrap_or(&program);
-    let reads_captures = command.get_arguments().any(|argument| argument.get_id() == "keylog");
-    let way = if is_capture_name(path) && name == "proxy" {
+    let output = TextOutput::of(&program, matches)?;
+    let reads_captures = output.command.get_arguments().any(|argument| argument.get_id() == "keylog");
+    let way = if is_capture_name(output.path) && output.command.get_name() == "proxy" {
         "-w records the traffic".to_owned()
-    } else if is_capture_name(path) && reads_captures {
+    } else if is_capture_name(output.path) && reads_captures {
         "kdissect cut writes a capture".to_owned()
     } else {
-        let format =
-            FORMATS.iter().find(|format| format.extensions.iter().any(|one| has_extension(path, one)))?;
-        match value_for(command, format) {
-            Some(value) => format!("add --format {value} for {}", format.what),
-            None if reads_captures => {
+        let format = output.named_format()?;
+        match output.option_for_text() {
+            Some(option) if value_for(output.command, format).is_some() => {
+                format!("--{option} has no other format")
+            }
+            _ if reads_captures => {
                 let value = value_for(program.find_subcommand("export")?, format)?;
                 format!("kdissect export --format {value} writes {}", format.what)
             }
-            None => return None,
+            _ => return None,
         }
     };
-    Some(format!("{} gets plain text; {way}", escape::file_name(path)))
+    Some(format!("{} gets plain text; {way}", escape::file_name(output.path)))
+}
+
+/// A file that would get plain text, although no option asks for that.
+struct TextOutput<'o> {
+    command: &'o Command,
+    matches: &'o ArgMatches,
+    path: &'o Path,
+}
+
+impl<'o> TextOutput<'o> {
+    fn of(program: &'o Command, matches: &'o ArgMatches) -> Option<TextOutput<'o>> {
+        let (name, matches) = matches.subcommand().unwrap_or(("", matches));
+        let path = matches.try_get_one::<PathBuf>("output").ok()??;
+        let is_text = matches.try_get_raw("format").ok()??.all(|format| format == "text");
+        // With a format for records, the user decides what the lines are.
+        let has_own_format = matches!(matches.try_get_raw("record_format"), Ok(Some(_)));
+        if !is_text || has_own_format || matches.value_source("format") != Some(ValueSource::DefaultValue) {
+            return None;
+        }
+        Some(TextOutput { command: program.find_subcommand(name).unwrap_or(program), matches, path })
+    }
+
+    fn named_format(&self) -> Option<&'static NamedFormat> {
+        FORMATS.iter().find(|format| format.extensions.iter().any(|one| has_extension(self.path, one)))
+    }
+
+    /// A given option that cannot be used with `--format`, such as `--literal`.
+    fn option_for_text(&self) -> Option<&'o str> {
+        let is_given = |option: &&Arg| {
+            self.matches.value_source(option.get_id().as_str()) == Some(ValueSource::CommandLine)
+        };
+        let needs_text = |option: &&Arg| {
+            self.command.get_arg_conflicts_with(option).iter().any(|other| other.get_id() == "format")
+        };
+        self.command.get_arguments().filter(is_given).find(needs_text)?.get_long()
+    }
 }
 
 /// The value with which a command writes a format.

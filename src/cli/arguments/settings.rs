@@ -247,6 +247,7 @@ pub fn printer<'a>(output: &OutputArgs, theme: Theme, catalogue: &'a Catalogue) 
         ViewArg::Tree => MessageView::Tree,
         ViewArg::Bytes => MessageView::Bytes,
         ViewArg::Annotated => MessageView::Annotated,
+        ViewArg::Table => MessageView::Table,
     })
 }
 

@@ -16,13 +16,14 @@ use crate::cli::commands::{GROUPS, group, with_commands};
 const ABOUT: &str = "Explain every byte of Kafka frames, packet captures and log files";
 
 /// The common options of the program itself. The list of commands leaves a single line for each.
-const PROGRAM_OPTIONS: [(&str, &str); 10] = [
+const PROGRAM_OPTIONS: [(&str, &str); 11] = [
     ("hex", "Read the bytes from this text instead of a file"),
     ("response", "Treat the frames as responses"),
     ("api", "API of responses that come without their requests"),
     ("api-version", "API version of such responses"),
-    ("view", "page (default), compact, tree, bytes or annotated"),
+    ("view", "page (default), compact, tree, table, bytes, ..."),
     ("at", "Explain one field, by its offset or its name"),
+    ("repair", "Show a malformed message as it was meant"),
     ("format", "text (default), json, html, svg and others"),
     ("output", "Write to a file instead of standard output"),
     ("message", "Only these messages of a capture, such as 10-20"),

@@ -28,7 +28,12 @@ use kdissect::support::escape;
 pub fn arguments() -> Result<Args, ExitCode> {
     let program = Args::command();
     let arguments = api_versions::spelled_out(&program, words(&program));
-    let matches = program.try_get_matches_from(&arguments).map_err(|error| end(&error, &arguments))?;
+    let parse =
+        |program: Command| program.try_get_matches_from(&arguments).map_err(|error| end(&error, &arguments));
+    let mut matches = parse(program)?;
+    if let Some(program) = output_names::with_named_format(&matches) {
+        matches = parse(program)?;
+    }
     let mut args = Args::from_arg_matches(&matches).map_err(|error| end(&error, &arguments))?;
     budget::set(&matches);
     output_files::begin(&matches).map_err(|error| exit::status(Err(error)))?;

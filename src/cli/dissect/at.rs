@@ -9,7 +9,6 @@ use kdissect::inspect::explain::place::Place;
 use kdissect::inspect::paths::Named;
 use kdissect::protocol::decode::{Decoder, Frame};
 use kdissect::protocol::tree::Tree;
-use kdissect::render::printer::Form;
 
 /// The maximum number of paths that are compared for a suggestion.
 const MAX_PATHS: usize = 20_000;
@@ -28,19 +27,25 @@ impl At {
     /// The place that an argument describes, if there is one.
     ///
     /// # Errors
-    /// If the output format has no form for it, or an offset can be decimal or hexadecimal.
+    /// If the output format has no form for it, or the argument is ambiguous.
     pub fn new(output: &OutputArgs) -> Result<Option<At>, Error> {
         let Some(argument) = &output.at else { return Ok(None) };
-        match output.format {
-            Form::Html => return Err(Error("--at cannot be used with --format html".to_owned())),
-            Form::Svg => return Err(Error("--at cannot be used with --format svg".to_owned())),
-            _ => {}
+        if output.format.is_document() {
+            return Err(Error("--at cannot be used with --format html".to_owned()));
         }
+        At::parse(argument).map(Some)
+    }
+
+    /// The place that an argument describes.
+    ///
+    /// # Errors
+    /// If an offset can be decimal or hexadecimal.
+    pub fn parse(argument: &str) -> Result<At, Error> {
         let place = Place::parse(argument);
         if let Some(reason) = ambiguity(argument) {
             return Err(Error(reason));
         }
-        Ok(Some(At { place, is_found: false, paths: Vec::new(), longest: 0 }))
+        Ok(At { place, is_found: false, paths: Vec::new(), longest: 0 })
     }
 
     /// Calls `show` with each node at the place, in all sections of a message. Returns whether there is one.

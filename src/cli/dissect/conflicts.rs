@@ -56,7 +56,7 @@ pub(super) fn check_shortening(args: &OutputArgs, are_logs: bool) -> Result<(), 
 /// Checks that the format can show the log files.
 pub fn check_format_of_logs(args: &OutputArgs) -> Result<(), Error> {
     match args.format {
-        Form::Markdown | Form::AsciiDoc if args.view != ViewArg::Annotated => {
+        Form::Markdown | Form::AsciiDoc if !matches!(args.view, ViewArg::Annotated | ViewArg::Table) => {
             Err(Error("to show log files as Markdown or AsciiDoc, add --view annotated".to_owned()))
         }
         Form::Raw if args.at.is_none() && args.repair.is_none() => {

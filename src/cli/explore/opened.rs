@@ -119,7 +119,7 @@ impl Opener {
     /// Finds the colors and the mistake of a message that is about to be shown. A search opens many others.
     pub fn prepare(&mut self, opened: &mut Opened) {
         opened.colors = color_runs(&opened.tree, opened.entry.message.facts.direction, true);
-        opened.colors.extend(unpacked_color_runs(&opened.tree, opened.entry.message.facts.direction));
+        opened.colors.extend(unpacked_color_runs(&opened.tree, opened.entry.message.facts.direction, true));
         opened.diagnosis = match opened.entry.form {
             Form::Frame { .. } => self.diagnose_frame(opened),
             Form::Part { start, .. } => self.diagnose_batch(opened, start),

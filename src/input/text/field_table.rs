@@ -1,4 +1,4 @@
-//! The table that `--view annotated` shows on a terminal, or for two messages. Its values would be read as bytes, and it
+//! The table of `--view table`, which `--view annotated` shows on a terminal, or for two messages. Its values would be read as bytes, and it
 //! can omit some, so it is refused.
 //!
 //! ```text
@@ -9,7 +9,7 @@
 use super::TextError;
 use super::place::{Piece, PlacedError};
 
-const ADVICE: &str = "this is a table of --view annotated, which cannot be read back; use the original input, or \
+const ADVICE: &str = "this is a table of --view table or --view annotated, which cannot be read back; use the original input, or \
                       write the annotated view of one input to a file or a pipe";
 /// The columns from the first byte of a row to a name without an indent, or to the bytes of a second message.
 const NAME_COLUMN: usize = 25;

@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use super::emphasis::Emphasis;
 use super::marks::ByteMarks;
-use super::region::color_runs;
+use super::region::{color_runs, unpacked_color_runs};
 use super::tree::Fitting;
 use crate::render::text::{count, hex, hex_byte};
 use crate::render::theme::{Role, Sink, Text, Theme};
@@ -47,7 +47,8 @@ pub(crate) fn draw_byte_layout(
     options: &Options,
     theme: &Theme,
 ) -> io::Result<()> {
-    let bytes = view.frame.bytes;
+    let extent = view.extent();
+    let bytes = view.data().slice(extent.clone());
     let mut text = Text::new();
     let mut heading = b"byte layout (".to_vec();
     count(&mut heading, bytes.len() as u64, "byte");
@@ -55,8 +56,12 @@ pub(crate) fn draw_byte_layout(
     theme.paint(&mut text, Role::Heading, &String::from_utf8_lossy(&heading));
     text.push(b'\n');
 
-    let origin = view.tree.origin;
-    let digits = (origin + bytes.len().saturating_sub(1) as u64).max(0xffff).ilog2() / 4 + 1;
+    // Decompressed bytes have offsets of their own.
+    let buffer = view.tree.buffer_at(extent.start as u32);
+    let origin = buffer.map_or(view.tree.origin, |buffer| 0u64.wrapping_sub(buffer.start.into()));
+    let digits =
+        origin.wrapping_add(extent.end.saturating_sub(1).max(extent.start) as u64).max(0xffff).ilog2() / 4
+            + 1;
     theme.begin(&mut text, Role::Location);
     text.extend(std::iter::repeat_n(b' ', digits as usize + 1));
     for column in 0..ROW {
@@ -66,14 +71,25 @@ pub(crate) fn draw_byte_layout(
     theme.end(&mut text, Role::Location);
     text.push(b'\n');
 
-    let runs = view.marks.recolor(color_runs(view.tree, view.heading.direction, theme.shades_fields()));
-    let secrets = if view.show_secrets { Vec::new() } else { view.tree.secret_ranges(bytes) };
+    let View { tree, frame, heading, .. } = view;
+    let (runs, mut secrets) = match buffer {
+        Some(_) => (
+            unpacked_color_runs(tree, heading.direction, theme.shades_fields()),
+            tree.all_secret_ranges(frame.bytes),
+        ),
+        None => (color_runs(tree, heading.direction, theme.shades_fields()), tree.secret_ranges(frame.bytes)),
+    };
+    if view.show_secrets {
+        secrets.clear();
+    }
+    let runs = view.marks.recolor(runs);
     let mut painter = RowPainter { theme, marks: view.marks, runs: &runs, secrets: &secrets, origin, digits };
     let rows = bytes.len().div_ceil(ROW);
     let shortening = if Fitting::of(view, options, theme) == Fitting::Terminal { ON_TERMINAL } else { USUAL };
     let whole = options.all_rows || bytes.len() <= shortening.max_bytes;
     let places = view.marks.wrong.iter().chain(&view.marks.changed).take(MARKED_PLACES);
-    let marked_rows = Vec::from_iter(places.map(|range| range.start as usize / ROW));
+    let marked_rows =
+        Vec::from_iter(places.map(|range| (range.start as usize).saturating_sub(extent.start) / ROW));
     let shown = |row: usize| {
         whole
             || row < shortening.first_rows
@@ -84,9 +100,9 @@ pub(crate) fn draw_byte_layout(
     let has_carets = !view.marks.is_empty() && !theme.is_colored() && theme.width().is_some();
     for (row, chunk) in bytes.chunks(ROW).enumerate() {
         if shown(row) {
-            painter.row(&mut text, row * ROW, chunk, row + 1 == rows);
+            painter.row(&mut text, extent.start + row * ROW, chunk, row + 1 == rows);
             if has_carets {
-                painter.carets(&mut text, row * ROW, chunk.len(), row + 1 == rows);
+                painter.carets(&mut text, extent.start + row * ROW, chunk.len(), row + 1 == rows);
             }
         } else if shown(row - 1) {
             let left_out = (row..rows).take_while(|row| !shown(*row)).count();
@@ -107,7 +123,7 @@ struct RowPainter<'p> {
     marks: &'p ByteMarks,
     /// The runs of one color that have not ended before the next byte.
     runs: &'p [(u32, Role)],
-    /// The offset of the first byte.
+    /// The difference between a displayed offset and that of a node. Addition wraps around.
     origin: u64,
     /// The ranges of hidden bytes that have not ended before the next byte.
     secrets: &'p [Range<usize>],
@@ -117,7 +133,7 @@ struct RowPainter<'p> {
 impl RowPainter<'_> {
     fn row(&mut self, text: &mut Text, offset: usize, chunk: &[u8], is_last: bool) {
         self.theme.begin(text, Role::Location);
-        hex(text, self.origin + offset as u64, self.digits);
+        hex(text, self.origin.wrapping_add(offset as u64), self.digits);
         self.theme.end(text, Role::Location);
         text.push(b' ');
         self.runs(text, offset, chunk, Some(b' '), |text, byte| match byte {

@@ -89,7 +89,7 @@ pub fn each_row(
     piece: Option<Piece>,
     mut take: impl FnMut(FieldRow) -> io::Result<()>,
 ) -> io::Result<()> {
-    let mut ancestors = Ancestors { tree: view.tree, parents: Vec::new() };
+    let mut ancestors = Ancestors { tree: view.tree, part: view.part, parents: Vec::new() };
     // A row waits for the next line, which can be its length.
     let mut waiting: Option<FieldRow> = None;
     for line in Lines::new(view, options, piece) {
@@ -155,6 +155,7 @@ struct RowPlace {
 /// The nodes around the current one, outermost first.
 struct Ancestors<'t> {
     tree: &'t Tree,
+    part: Option<usize>,
     parents: Vec<(usize, RowPlace)>,
 }
 
@@ -178,7 +179,7 @@ impl Ancestors<'_> {
             [] => place.is_implied = true,
             [_] => place.is_implied = matches!(kind, Kind::Frame | Kind::Body),
             [.., (parent, outer)] => {
-                if kind != Kind::Batch {
+                if kind != Kind::Batch && self.part != Some(index) {
                     place.indent = outer.indent + usize::from(!outer.is_implied);
                 }
                 place.is_only_element = self.is_only_element(index, parent);

@@ -1,4 +1,4 @@
-//! The annotated view on a terminal: a table of offset, bytes, name and value, and of type and doc where they fit.
+//! The table view, which is also the annotated one on a terminal: offset, bytes, name and value, and of type and doc where they fit.
 //!
 //! ```text
 //! 0023  02                       TopicData             1 element

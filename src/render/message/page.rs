@@ -4,6 +4,7 @@ use std::io::{self, Write};
 
 use super::byte_layout::write_byte_layout;
 use super::region::Region;
+use super::tree::parts::line_of;
 use super::tree::write_tree;
 use crate::protocol::layout::Kind;
 use crate::protocol::schema::Direction;
@@ -58,6 +59,9 @@ pub fn title(view: View<'_>) -> String {
         Some(version) => format!("{name} v{version}"),
         None => name.to_string(),
     }];
+    if let Some(line) = view.part.and_then(|part| line_of(View { part: None, ..view }, part, false)) {
+        return format!("{} in {}, {}", line.full_name(), parts[0], bytes_counted(line.bytes.len() as u64));
+    }
     if let Some(version) = heading.header_version {
         parts.push(format!("{} header v{version}", heading.direction.word()));
     } else if view.tree.is_body() {

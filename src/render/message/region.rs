@@ -79,8 +79,8 @@ pub fn color_runs(tree: &Tree, direction: Direction, shades_fields: bool) -> Vec
 }
 
 /// The [runs](color_runs) of the decompressed bytes, whose offsets follow those of the frame.
-pub fn unpacked_color_runs(tree: &Tree, direction: Direction) -> Vec<(u32, Role)> {
-    let mut runs = runs_of(tree, direction, true, |node| !node.is_in_frame());
+pub fn unpacked_color_runs(tree: &Tree, direction: Direction, shades_fields: bool) -> Vec<(u32, Role)> {
+    let mut runs = runs_of(tree, direction, shades_fields, |node| !node.is_in_frame());
     // Data that is compressed twice has its nodes among those of the outer data.
     runs.sort_by_key(|(end, _)| *end);
     runs

@@ -10,6 +10,7 @@ use std::ops::Range;
 use maud::{Markup, PreEscaped, html};
 
 use super::byte_layout::draw_byte_layout;
+use super::field_table;
 use super::html::class;
 use super::html::escape::Escaped;
 use super::page::title;
@@ -134,6 +135,8 @@ fn draw_text(view: View<'_>, options: &Options, shown: MessageView, most: usize)
     }
     if shown == MessageView::Annotated {
         annotated::draw(&mut |text| tree.add(text), view, &options, &theme, None)?;
+    } else if shown == MessageView::Table {
+        field_table::draw(&mut |text| tree.add(text), view, &options, &theme, None)?;
     } else {
         draw_tree(&mut |text| tree.add(text), view, &options, &theme)?;
     }

@@ -53,6 +53,22 @@ impl MessageFormat for Svg {
         write_picture(out, view, &printer.options, printer.message_view, &printer.budget)
     }
 
+    fn explanation(
+        &self,
+        printer: &Printer<'_>,
+        out: &mut dyn Write,
+        view: View<'_>,
+        index: usize,
+        about: &AboutFrame,
+    ) -> io::Result<()> {
+        if !about.is_first {
+            let reason = "--format svg draws one part, but --at names several; add an index to the path, or select a \
+                          message with --message";
+            return Err(io::Error::new(io::ErrorKind::Unsupported, reason));
+        }
+        self.message(printer, out, view.with_part(index))
+    }
+
     fn separator(&self, _: &Printer<'_>, _: &mut dyn Write, is_first: bool) -> io::Result<()> {
         let reason =
             "--format svg shows one message, but the input has more; select one, for example with --first 1";

@@ -7,6 +7,7 @@ use std::ops::Range;
 use maud::{Markup, html};
 
 use super::{Drawing, MARGIN, label};
+use crate::protocol::codec::hex;
 use crate::protocol::layout::{Flags, Kind};
 use crate::render::message::emphasis::Emphasis;
 use crate::render::message::hidden_bytes::HiddenBytes;
@@ -39,6 +40,7 @@ const TOP: usize = 84;
 
 /// A field with bytes of its own, or the length prefix of one.
 struct Field {
+    /// The places of its bytes, counted from the first of the figure.
     bytes: Range<usize>,
     region: Region,
     name: String,
@@ -56,24 +58,14 @@ struct FieldBox<'f> {
 
 /// Draws at most `max_rows` rows.
 pub fn draw(view: View<'_>, max_rows: usize) -> Drawing {
-    let all_rows = view.frame.bytes.len().div_ceil(ROW);
-    let end = view.frame.bytes.len().min(max_rows.saturating_mul(ROW));
-    let hidden = HiddenBytes::of(view);
-    let fields = fields(view, &hidden, end);
-    let mut parts = legend(&fields);
+    let extent = view.extent();
+    let all_rows = extent.len().div_ceil(ROW);
+    let len = extent.len().min(max_rows.saturating_mul(ROW));
+    let figure = Figure::new(view, extent.start..extent.start + len);
+    let mut parts = figure.legend();
     let mut y = TOP;
-    for start in (0..end).step_by(ROW) {
-        let row = start..end.min(start + ROW);
-        let first = fields.partition_point(|field| field.bytes.end <= row.start);
-        let in_row = fields[first..].iter().take_while(|field| field.bytes.start < row.end);
-        let boxes = Vec::from_iter(in_row.map(|field| FieldBox::new(field, start / ROW)));
-        let label_lines = boxes.iter().map(|one| one.label.len()).max().unwrap_or(0);
-        let height = HEX_LINE + label_lines * LABEL_LINE + 4;
-        let offset = view.tree.origin + start as u64;
-        parts.push(html! { text.dim x=(MARGIN) y=(y + 25) { (format!("{offset:04x}")) } });
-        parts.extend(boxes.iter().map(|one| one.draw(y, height)));
-        parts.extend(row.map(|at| byte(view, &hidden, at, y)));
-        y += height + ROW_GAP;
+    for row in 0..all_rows.min(max_rows) {
+        y += figure.row(&mut parts, row, y) + ROW_GAP;
     }
     let left_out = all_rows.saturating_sub(max_rows);
     if left_out > 0 {
@@ -85,44 +77,134 @@ pub fn draw(view: View<'_>, max_rows: usize) -> Drawing {
     Drawing { parts, width: left(0) + ROW * CELL + MARGIN, height: y + MARGIN - ROW_GAP, left_out }
 }
 
-/// The fields that begin before `end`, in the order of their bytes.
-fn fields(view: View<'_>, hidden: &HiddenBytes, end: usize) -> Vec<Field> {
-    let options = Options::default();
-    let mut fields = Vec::new();
-    // The names of the current line's ancestors.
-    let mut names: Vec<String> = Vec::new();
-    for line in Lines::new(view, &options, None) {
-        names.truncate(line.depth);
-        let name = name(view, &line, names.last().map_or("", String::as_str));
-        names.push(name.clone());
+struct Figure<'v> {
+    view: View<'v>,
+    hidden: HiddenBytes,
+    /// The offsets of its bytes, as nodes have them.
+    extent: Range<usize>,
+    /// In the order of their bytes.
+    fields: Vec<Field>,
+}
+
+impl<'v> Figure<'v> {
+    fn new(view: View<'v>, extent: Range<usize>) -> Figure<'v> {
+        let mut figure = Figure { view, hidden: HiddenBytes::of(view), extent, fields: Vec::new() };
+        figure.add_fields();
+        figure
+    }
+
+    fn add_fields(&mut self) {
+        let view = self.view;
+        // The depths and the names of the current line's ancestors.
+        let mut ancestors: Vec<(usize, String)> = Vec::new();
+        let around_part = view.part.and_then(|part| view.tree.ancestors(part).next());
+        let outer_name = around_part.map_or("", |parent| &view.tree.field_of(&view.tree.nodes[parent]).name);
+        for line in Lines::new(view, &Options::default(), None) {
+            ancestors.retain(|(depth, _)| *depth < line.depth);
+            let name = name(view, &line, ancestors.last().map_or(outer_name, |(_, name)| name));
+            ancestors.push((line.depth, name.clone()));
+            // What is decompressed from its bytes has other offsets.
+            if line.leaf && !line.bytes.is_empty() && self.extent.contains(&(line.bytes.start as usize)) {
+                self.add_field(&line, name);
+            }
+            if self.fields.last().is_some_and(|last| last.bytes.end >= self.extent.len()) {
+                return;
+            }
+        }
+    }
+
+    fn add_field(&mut self, line: &Line, name: String) {
+        let (node, region) = (&self.view.tree.nodes[line.node], line.region);
         let mut bytes = line.bytes.start as usize..line.bytes.end as usize;
-        if !line.leaf || bytes.is_empty() || !view.tree.nodes[line.node].is_in_frame() {
-            continue;
-        }
-        if bytes.start >= end {
-            break;
-        }
-        let (node, region) = (&view.tree.nodes[line.node], line.region);
+        let first = self.extent.start;
         if matches!(node.kind(), Kind::String | Kind::Bytes | Kind::VarintBytes)
-            && !hidden.contains(bytes.start)
+            && !self.hidden.contains(bytes.start)
         {
             // An empty value is only its prefix.
-            let content = node.content(view.data());
+            let content = node.content(self.view.data());
             if !content.is_empty() {
-                let (name, value) = (format!("{name} length"), ValueText::of(&content.len().to_string()));
-                fields.push(Field {
-                    bytes: bytes.start..content.start,
+                self.fields.push(Field {
+                    bytes: bytes.start - first..content.start - first,
                     region,
-                    name,
-                    value,
+                    name: format!("{name} length"),
+                    value: ValueText::of(&content.len().to_string()),
                     is_prefix: true,
                 });
                 bytes = content;
             }
         }
-        fields.push(Field { bytes, region, name, value: value(view, &line), is_prefix: false });
+        let bytes = bytes.start - first..bytes.end - first;
+        self.fields.push(Field { bytes, region, name, value: value(self.view, line), is_prefix: false });
     }
-    fields
+
+    /// Draws the row with a number, from `y` down. Returns its height.
+    fn row(&self, parts: &mut Vec<Markup>, number: usize, y: usize) -> usize {
+        let row = number * ROW..self.extent.len().min((number + 1) * ROW);
+        let first = self.fields.partition_point(|field| field.bytes.end <= row.start);
+        let in_row = self.fields[first..].iter().take_while(|field| field.bytes.start < row.end);
+        let boxes = Vec::from_iter(in_row.map(|field| FieldBox::new(field, number)));
+        let label_lines = boxes.iter().map(|one| one.label.len()).max().unwrap_or(0);
+        let height = HEX_LINE + label_lines * LABEL_LINE + 4;
+        parts.push(html! { text.dim x=(MARGIN) y=(y + 25) { (self.offset(row.start)) } });
+        parts.extend(boxes.iter().map(|one| one.draw(y, height)));
+        parts.extend(row.map(|place| self.byte(place, y)));
+        height
+    }
+
+    /// The offset of the byte at a place of the figure. The column has no room for the codec of decompressed bytes.
+    fn offset(&self, place: usize) -> String {
+        let at = (self.extent.start + place) as u32;
+        let offset = match self.view.tree.buffer_at(at) {
+            Some(buffer) => buffer.place_of(at).into(),
+            None => self.view.tree.origin + u64::from(at),
+        };
+        format!("{offset:04x}")
+    }
+
+    /// The byte at a place in hex, with the marks of a mistake or a repair.
+    fn byte(&self, place: usize, y: usize) -> Markup {
+        let class_of = |emphasis| match emphasis {
+            Emphasis::Wrong => Some("wrong"),
+            Emphasis::Changed => Some("changed"),
+            Emphasis::Misread => None,
+        };
+        let (marks, at) = (self.view.marks, self.extent.start + place);
+        let mark = marks.at(at as u32).and_then(class_of);
+        let gap_before = marks.before(at as u32).and_then(class_of);
+        let gap_after =
+            if at + 1 == self.extent.end { marks.before(at as u32 + 1).and_then(class_of) } else { None };
+        let digits = if self.hidden.contains(at) {
+            "**".to_owned()
+        } else {
+            hex::digits(self.view.data().slice(at..at + 1))
+        };
+        let x = left(place);
+        html! {
+            @if let Some(class) = mark { rect.mark.(class) x=(x + 16) y=(y + 3) width=(CELL - 32) height=(HEX_LINE - 5) {} }
+            @for (class, edge) in [(gap_before, x), (gap_after, x + CELL)] {
+                @if let Some(class) = class { rect.mark.(class) x=(edge - 5) y=(y) width="10" height=(HEX_LINE) {} }
+            }
+            text.hex.marked[mark.is_some()] x=(x + CELL / 2) y=(y + 28) { (digits) }
+        }
+    }
+
+    /// The names of the regions that the fields have.
+    fn legend(&self) -> Vec<Markup> {
+        let mut parts = Vec::new();
+        let mut x = left(0);
+        for region in Region::ALL {
+            if self.fields.iter().any(|field| field.region == region) {
+                let width = (region.name().len() + 3) * LETTER;
+                parts.push(html! {
+                    rect.mark.(class(region)) x=(x) y=(LEGEND_Y - 17) width=(width) height="24" {}
+                    text.label x=(x + width / 2) y=(LEGEND_Y) { (region.name()) }
+                });
+                x += width + 2 * LETTER;
+            }
+        }
+        parts.push(html! { text.label.dim.aside x=(left(0) + ROW * CELL) y=(LEGEND_Y) { (ABOUT_LENGTHS) } });
+        parts
+    }
 }
 
 /// The value of a line. Like the prefix of a string, a compact length has the length that it means.
@@ -147,9 +229,9 @@ fn name(view: View<'_>, line: &Line, parent: &str) -> String {
     }
 }
 
-/// The left edge of the byte at an offset.
-fn left(offset: usize) -> usize {
-    MARGIN + OFFSETS + offset % ROW * CELL
+/// The left edge of the byte at a place.
+fn left(place: usize) -> usize {
+    MARGIN + OFFSETS + place % ROW * CELL
 }
 
 impl Field {
@@ -203,44 +285,4 @@ impl<'f> FieldBox<'f> {
 /// The width for the label of some bytes, in pixels.
 fn room(bytes: &Range<usize>) -> usize {
     bytes.len() * CELL - 2 * PADDING
-}
-
-/// A byte in hex, with the marks of a mistake or a repair.
-fn byte(view: View<'_>, hidden: &HiddenBytes, at: usize, y: usize) -> Markup {
-    let class_of = |emphasis| match emphasis {
-        Emphasis::Wrong => Some("wrong"),
-        Emphasis::Changed => Some("changed"),
-        Emphasis::Misread => None,
-    };
-    let mark = view.marks.at(at as u32).and_then(class_of);
-    let gap_before = view.marks.before(at as u32).and_then(class_of);
-    let is_last = at + 1 == view.frame.bytes.len();
-    let gap_after = if is_last { view.marks.before(at as u32 + 1).and_then(class_of) } else { None };
-    let digits = if hidden.contains(at) { "**".to_owned() } else { format!("{:02x}", view.frame.bytes[at]) };
-    let x = left(at);
-    html! {
-        @if let Some(class) = mark { rect.mark.(class) x=(x + 16) y=(y + 3) width=(CELL - 32) height=(HEX_LINE - 5) {} }
-        @for (class, edge) in [(gap_before, x), (gap_after, x + CELL)] {
-            @if let Some(class) = class { rect.mark.(class) x=(edge - 5) y=(y) width="10" height=(HEX_LINE) {} }
-        }
-        text.hex.marked[mark.is_some()] x=(x + CELL / 2) y=(y + 28) { (digits) }
-    }
-}
-
-/// The names of the regions that the fields have.
-fn legend(fields: &[Field]) -> Vec<Markup> {
-    let mut parts = Vec::new();
-    let mut x = left(0);
-    for region in Region::ALL {
-        if fields.iter().any(|field| field.region == region) {
-            let width = (region.name().len() + 3) * LETTER;
-            parts.push(html! {
-                rect.mark.(class(region)) x=(x) y=(LEGEND_Y - 17) width=(width) height="24" {}
-                text.label x=(x + width / 2) y=(LEGEND_Y) { (region.name()) }
-            });
-            x += width + 2 * LETTER;
-        }
-    }
-    parts.push(html! { text.label.dim.aside x=(left(0) + ROW * CELL) y=(LEGEND_Y) { (ABOUT_LENGTHS) } });
-    parts
 }

@@ -49,6 +49,7 @@ pub fn draw(
         text: Text::new(),
         bytes: FieldBytes::new(view, theme),
         margin: margin(view),
+        top_depth: view.part.map_or(1, |part| view.tree.ancestors(part).count()),
         syntax,
     };
     if let Some(syntax) = syntax {
@@ -118,6 +119,8 @@ struct Rows<'r> {
     bytes: FieldBytes<'r>,
     /// The column of the first byte.
     margin: usize,
+    /// The depth of the lines that have no indent.
+    top_depth: usize,
     /// The syntax of bytes, if the rows are source code.
     syntax: Option<&'static LiteralSyntax>,
 }
@@ -188,8 +191,8 @@ impl Rows<'_> {
         let Rows { options, theme, .. } = *self;
         let room = options.width.saturating_sub(self.comment_column() + comment_mark(options).len() + 1);
         let (width, step) = if options.fit { (room, 1 + usize::from(room > 60)) } else { (usize::MAX, 2) };
-        let depth =
-            (step * line.depth.saturating_sub(1)).min(width.saturating_sub(LEAST_COMMENT + DASH.len()));
+        let depth = (step * line.depth.saturating_sub(self.top_depth))
+            .min(width.saturating_sub(LEAST_COMMENT + DASH.len()));
         let (mut text, mut indent) = (Text::new(), Text::new());
         text.resize(depth, b' ');
         indent.resize(depth + DASH.len(), b' ');

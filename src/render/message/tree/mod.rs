@@ -192,11 +192,27 @@ impl<'w> TreeWriter<'w> {
         sink(&self.line)
     }
 
-    /// Moves to the start of a piece, or else of the tree. Returns the index of the first node to write.
+    /// Moves to the start of a part or a piece, or else of the tree. Returns the index of the first node to write.
     fn begin(&mut self, piece: Option<Piece>) -> usize {
+        if let Some(part) = self.view.part {
+            self.enter_part(part);
+            return part;
+        }
         let Some(piece) = piece else { return self.enter_section() };
         self.enter_piece(piece);
         1
+    }
+
+    /// Moves to a node that is written as if it were the only child of the root.
+    fn enter_part(&mut self, part: usize) {
+        let mut place = Place::first();
+        place.go_to(self.view.tree, part);
+        self.go_to(&place);
+        self.end = self.view.tree.end(part);
+        self.prefix = BRANCH.to_vec();
+        if let Some(parent) = self.parents.last_mut() {
+            parent.end = self.end;
+        }
     }
 
     /// Moves to the section in memory, if the options ask for that. Returns the index of its first node.
