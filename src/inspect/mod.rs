@@ -22,6 +22,7 @@ pub(crate) mod partitions;
 pub mod paths;
 pub(crate) mod point;
 pub mod scrub;
+pub mod sizes;
 pub(crate) mod topic_names;
 pub(crate) mod values;
 pub(crate) mod walk;

@@ -168,7 +168,7 @@ impl<'t> Iterator for Walk<'t> {
 }
 
 /// Determines the kind of the name at `index` by another field.
-fn named_by(tree: &Tree, index: usize, rule: &NameRule, data: Data<'_>) -> Option<Named> {
+pub(crate) fn named_by(tree: &Tree, index: usize, rule: &NameRule, data: Data<'_>) -> Option<Named> {
     let is_it =
         |node: &&Node| node.kind() == Kind::Int && rule.by.as_deref() == Some(&*tree.field_of(node).name);
     let before = || tree.nodes[..index].iter().rev();

@@ -15,6 +15,7 @@ use super::capture::list::write_about;
 use super::message::html::{Document, ListedMessage};
 use super::message::outline::Outline;
 use super::message::repair::Block;
+use super::message::size_table;
 use super::message::tree::{Piece, Place, ShownDocs};
 use super::page::html::write_html;
 use super::page::{self, Documented};
@@ -24,6 +25,7 @@ use crate::capture::{Message, TopicNames};
 use crate::inspect::diff::Comparison;
 use crate::inspect::error_text::ErrorText;
 use crate::inspect::matching::names::Alternative;
+use crate::inspect::sizes::Sizes;
 use crate::protocol::decode::{Frame, Heading};
 use crate::protocol::layout::Catalogue;
 use crate::protocol::schema::{ErrorCode, Overview, WireType};
@@ -290,6 +292,15 @@ impl<'p> Printer<'p> {
         self.theme.paint(&mut line, role, text);
         line.push(b'\n');
         self.theme.write(out, &line)
+    }
+
+    /// Writes where the bytes of some messages go.
+    pub fn sizes(&self, out: &mut dyn Write, sizes: &Sizes) -> io::Result<()> {
+        match self.form {
+            Form::Json => size_table::write_json(out, sizes),
+            Form::Svg => size_table::write_svg(out, sizes, &self.budget),
+            _ => size_table::write_text(out, sizes, &self.theme),
+        }
     }
 
     /// Writes the list of APIs.

@@ -24,6 +24,7 @@ Examples:
   xxd frame.bin | kdissect -               also hexdump -C, od and other hex dumps
   kdissect --docs full --view tree frame.bin | less
   kdissect --view compact frame.bin        one line for each structure
+  kdissect --view sizes capture.pcap       where the bytes go: headers, keys, values
   kdissect --at 0x2b frame.bin             the field at this offset, bit by bit
   kdissect capture.pcap                    every message of a packet capture
   kdissect list capture.pcap               one line per message
@@ -377,6 +378,8 @@ pub enum ViewArg {
     Annotated,
     /// That table, also in a pipe, a file or a picture
     Table,
+    /// Where the bytes go: one table for all selected messages, with the overhead for each record
+    Sizes,
 }
 
 /// The repairs that are applied.

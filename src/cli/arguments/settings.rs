@@ -247,7 +247,8 @@ pub fn printer<'a>(output: &OutputArgs, theme: Theme, catalogue: &'a Catalogue) 
         ViewArg::Tree => MessageView::Tree,
         ViewArg::Bytes => MessageView::Bytes,
         ViewArg::Annotated => MessageView::Annotated,
-        ViewArg::Table => MessageView::Table,
+        // Markdown and AsciiDoc put both tables into a block.
+        ViewArg::Table | ViewArg::Sizes => MessageView::Table,
     })
 }
 
@@ -271,7 +272,7 @@ pub fn limits(output: &OutputArgs) -> Limits {
             .map_or(usize::MAX, |elements| elements.max(WHOLE_ARRAY)),
         decompressed: budget::decompressed(),
         records: output.records() == RecordsArg::Full,
-        rules: true,
+        rules: output.view != ViewArg::Sizes,
         shows_secrets: output.show_secrets,
         ..Limits::default()
     }

@@ -8,6 +8,7 @@ use super::overview::overview;
 use super::repair::Examined;
 use super::{Diagnostics, Presenter, RunError};
 use crate::cli::budget;
+use crate::cli::exit::Error;
 use crate::cli::inputs::capture_reader::{read, reader, say_notes};
 use crate::cli::inputs::related_messages;
 use crate::cli::inputs::sources::CaptureInput;
@@ -28,7 +29,7 @@ use kdissect::render::message::marks::ByteMarks;
 use kdissect::render::message::repair::Diagnosis;
 use kdissect::render::message::tree::Place;
 use kdissect::render::printer::{AboutFrame, Form, Printer};
-use kdissect::{Note, Sink};
+use kdissect::{Note, Reader, Sink};
 
 /// The number of nodes that is worth passing to a thread. Larger messages are split between threads if
 /// possible.
@@ -56,23 +57,7 @@ impl Presenter<'_> {
         let account = self.account;
         let catalogue = self.printer.catalogue;
         let is_live = live.is_some();
-        let mut filter = match live {
-            Some(filter) => filter,
-            None => args.input.messages().filter(&args.filter, catalogue)?,
-        };
-        if let Some(numbers) = related_messages::numbers(args, &filter, &inputs, catalogue, account)? {
-            // With --message, the other filters apply to the related messages too.
-            let others = if filter.numbers.is_empty() { Filter::default() } else { filter };
-            filter = Filter { numbers, ..others };
-        }
-        // Otherwise the limit has been applied to the selected messages, and the related ones do not count.
-        let is_limited = args.output.with.is_empty() || !args.filter.message.is_empty();
-        let first = args.filter.first.filter(|first| is_limited || *first == 0);
-        let reader = reader(catalogue, &args.filter, account)?
-            .limits(self.limits())
-            .undivided(self.is_undivided())
-            .filter(&filter)
-            .first(first);
+        let (reader, filter) = self.capture_reader(&inputs, live)?;
         let is_whole =
             !is_live && filter == Filter::default() && args.filter.first.is_none() && self.at.is_none();
         if is_whole && args.output.format.is_plain_text() && self.out.get_ref().is_terminal() {
@@ -116,6 +101,34 @@ impl Presenter<'_> {
         }
         say_notes(read.looseness);
         Ok(())
+    }
+
+    /// A reader that selects the wanted messages of captures, and its filter.
+    pub(super) fn capture_reader(
+        &self,
+        inputs: &[CaptureInput],
+        live: Option<Filter>,
+    ) -> Result<(Reader<'static>, Filter), Error> {
+        let Presenter { args, account, .. } = *self;
+        let catalogue = self.printer.catalogue;
+        let mut filter = match live {
+            Some(filter) => filter,
+            None => args.input.messages().filter(&args.filter, catalogue)?,
+        };
+        if let Some(numbers) = related_messages::numbers(args, &filter, inputs, catalogue, account)? {
+            // With --message, the other filters apply to the related messages too.
+            let others = if filter.numbers.is_empty() { Filter::default() } else { filter };
+            filter = Filter { numbers, ..others };
+        }
+        // Otherwise the limit has been applied to the selected messages, and the related ones do not count.
+        let is_limited = args.output.with.is_empty() || !args.filter.message.is_empty();
+        let first = args.filter.first.filter(|first| is_limited || *first == 0);
+        let reader = reader(catalogue, &args.filter, account)?
+            .limits(self.limits())
+            .undivided(self.is_undivided())
+            .filter(&filter)
+            .first(first);
+        Ok((reader, filter))
     }
 
     /// Whether the output has the errors of each message. A view of some parts can leave out the one with the error.

@@ -5,11 +5,35 @@ use crate::cli::exit::Error;
 use crate::cli::terminal::streams::say;
 use kdissect::render::printer::Form;
 
-/// Checks the options that the compact view cannot follow.
+/// Checks the options that a view cannot follow.
 pub(super) fn check_view(args: &OutputArgs) -> Result<(), Error> {
-    if args.view != ViewArg::Compact {
-        return Ok(());
+    match args.view {
+        ViewArg::Compact => check_compact(args),
+        ViewArg::Sizes => check_sizes(args),
+        _ => Ok(()),
     }
+}
+
+fn check_sizes(args: &OutputArgs) -> Result<(), Error> {
+    if !args.format.is_text() && args.format != Form::Json {
+        return Err(Error("--view sizes can be shown as text, JSON, Markdown, AsciiDoc or SVG".to_owned()));
+    }
+    let options = [
+        ("--at", args.at.is_some()),
+        ("--repair", args.repair.is_some()),
+        ("--max-depth", args.max_depth.is_some()),
+        ("--max-elements", args.max_elements.is_some()),
+        ("--records", args.records() != RecordsArg::Full),
+    ];
+    match options.into_iter().find(|(_, is_given)| *is_given) {
+        Some((option, _)) => Err(Error(format!(
+            "{option} cannot be used with --view sizes, which counts all bytes as they are"
+        ))),
+        None => Ok(()),
+    }
+}
+
+fn check_compact(args: &OutputArgs) -> Result<(), Error> {
     if args.format.is_text() && !args.format.is_plain_text() {
         return Err(Error("--view compact cannot be shown as Markdown, AsciiDoc or SVG".to_owned()));
     }
@@ -56,6 +80,7 @@ pub(super) fn check_shortening(args: &OutputArgs, are_logs: bool) -> Result<(), 
 /// Checks that the format can show the log files.
 pub fn check_format_of_logs(args: &OutputArgs) -> Result<(), Error> {
     match args.format {
+        _ if args.view == ViewArg::Sizes => Ok(()),
         Form::Markdown | Form::AsciiDoc if !matches!(args.view, ViewArg::Annotated | ViewArg::Table) => {
             Err(Error("to show log files as Markdown or AsciiDoc, add --view annotated".to_owned()))
         }

@@ -72,19 +72,7 @@ impl<'p, 'a> LogFilePrinter<'p, 'a> {
                 "{name}: --format svg shows only log files with record batches"
             ))));
         }
-        let mut file;
-        // The file may be open already.
-        let read: &mut dyn Read =
-            match std::mem::replace(&mut input.bytes, LogBytes::Open(Box::new(io::empty()))) {
-                LogBytes::Open(open) => {
-                    file = open;
-                    &mut file
-                }
-                LogBytes::File(path) => {
-                    file = Box::new(File::open(path).map_err(|error| unreadable(&input.name, &error))?);
-                    &mut file
-                }
-            };
+        let read: &mut dyn Read = &mut open(input)?;
         if is_picture {
             return self.draw_batches(input, read);
         }
@@ -181,6 +169,16 @@ impl<'p, 'a> LogFilePrinter<'p, 'a> {
             self.presenter.complain(name, &diagnostic)?;
         }
         Ok(())
+    }
+}
+
+/// Takes the bytes of a file, which may be open already.
+pub(super) fn open(input: &mut LogInput) -> Result<Box<dyn Read>, RunError> {
+    match std::mem::replace(&mut input.bytes, LogBytes::Open(Box::new(io::empty()))) {
+        LogBytes::Open(open) => Ok(open),
+        LogBytes::File(path) => {
+            Ok(Box::new(File::open(path).map_err(|error| unreadable(&input.name, &error))?))
+        }
     }
 }
 

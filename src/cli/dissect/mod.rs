@@ -1,7 +1,7 @@
 //! The default command: shows every frame of the inputs.
 //!
 //! `run` opens the inputs, and asks what the options mean for them. `show` sets up the reader and its selection, and
-//! `print` passes each input to the file for its kind: `frames`, `capture_trees` or `log_files`.
+//! `print` passes each input to the file for its kind: `frames`, `capture_trees` or `log_files`. `sizes` adds them all up.
 //! They all write through one `Presenter`.
 
 mod at;
@@ -17,6 +17,7 @@ mod presenter;
 mod repair;
 mod segments;
 mod setup;
+mod sizes;
 mod wanted_batches;
 
 use std::io::{self, BufWriter, Write};
@@ -29,7 +30,7 @@ pub use self::frames::Sender;
 use self::log_files::{LogFilePrinter, LogHistory};
 use self::presenter::Presenter;
 use crate::cli::account::RunAccount;
-use crate::cli::arguments::options::{Args, InputArg};
+use crate::cli::arguments::options::{Args, InputArg, ViewArg};
 use crate::cli::arguments::settings;
 use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
@@ -115,7 +116,8 @@ pub fn show(
     conflicts::check_shortening(&args.output, inputs.has_logs())?;
     if inputs.has_logs() {
         check_format_of_logs(&args.output)?;
-        if args.output.format.is_picture() && inputs.names().count() > 1 {
+        if args.output.format.is_picture() && args.output.view != ViewArg::Sizes && inputs.names().count() > 1
+        {
             return Err(Error(
                 "--format svg shows one file of record batches, but there are several inputs".to_owned(),
             ));
@@ -159,6 +161,9 @@ fn print(
     given: Given,
 ) -> Result<(), RunError> {
     presenter.printer.begin(&mut presenter.out, &title(presenter.args, &inputs))?;
+    if presenter.args.output.view == ViewArg::Sizes {
+        return presenter.sizes(reader, inputs, given.live);
+    }
     let opened_with = presenter.open_with_problem(&inputs, reader)?;
     let is_one_of_several = inputs.names().count() > 1;
     let has_logs = inputs.has_logs();
@@ -183,20 +188,25 @@ fn print(
     } else if captures.is_empty() {
         output_files::keep_existing();
     }
-    if let (Some(query), true) = (&presenter.query, has_logs) {
-        if !query.has_matched() && captures.is_empty() {
-            say("no record matches");
-            say_notes(query.absences());
-        }
-        say_unsearched(query);
-    }
-    explain_selection(reader, has_logs || !captures.is_empty());
+    explain_matches(presenter.query.as_ref(), reader, has_logs, !captures.is_empty());
     if !captures.is_empty() {
         presenter.captures(captures, given.live)?;
     }
     presenter.out.flush()?;
     presenter.note_missing_fields();
     Ok(())
+}
+
+/// Says what the filters have missed in frames and log files.
+fn explain_matches(query: Option<&Query>, reader: &FrameReader<'_>, has_logs: bool, has_captures: bool) {
+    if let (Some(query), true) = (query, has_logs) {
+        if !query.has_matched() && !has_captures {
+            say("no record matches");
+            say_notes(query.absences());
+        }
+        say_unsearched(query);
+    }
+    explain_selection(reader, has_logs || has_captures);
 }
 
 /// The names of the first inputs, and the number of the others.

@@ -3,7 +3,7 @@
 use std::io;
 use std::path::Path;
 
-use crate::cli::arguments::options::{Args, ColorArg, OutputArgs};
+use crate::cli::arguments::options::{Args, ColorArg, OutputArgs, ViewArg};
 use crate::cli::arguments::settings;
 use crate::cli::budget;
 use crate::cli::exit::Error;
@@ -58,6 +58,9 @@ pub(super) fn printer<'a>(
 /// Whether the format shows only the first section of a message. Text continues with the next section, or leaves out
 /// what the user has asked it to.
 pub(super) fn is_undivided(args: &OutputArgs, printer: &Printer<'_>) -> bool {
+    if args.view == ViewArg::Sizes {
+        return false;
+    }
     printer.is_outline() || !printer.has_sections() && !args.format.is_plain_text() && args.at.is_none()
 }
 

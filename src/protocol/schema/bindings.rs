@@ -95,6 +95,8 @@ pub enum Role {
     Partitions,
     /// The transactional id or producer id of a structure, in a message whose transactions can share a partition.
     Transaction,
+    /// The id of a member of a group.
+    MemberId,
     /// The offset that a message states for a partition: the one to fetch, a committed one, or that of the first
     /// appended record.
     Offset,

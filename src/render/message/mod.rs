@@ -29,6 +29,7 @@ mod remarks;
 pub mod repair;
 mod scalar;
 pub mod side_by_side;
+pub(crate) mod size_table;
 pub mod svg;
 pub mod tree;
 pub mod value;
