@@ -2,6 +2,7 @@
 //!
 //! - [`tour`]: recorded conversations with their scripts ([`Tour`](tour::Tour)).
 //! - [`playground`]: edits of bytes, values and versions, links and exercises.
+//! - [`worksheet`]: an exercise on paper from any valid message.
 //! - [`glossary`]: the terms that they use.
 //! - [`encodings`]: the bytes of a number or a text in each type.
 //! - [`conversion`]: values to bytes and bytes to values, whichever a user may have meant.
@@ -14,3 +15,4 @@ pub mod glossary;
 pub mod playground;
 pub mod render;
 pub mod tour;
+pub mod worksheet;

@@ -8,6 +8,7 @@ mod decrypt;
 mod diff;
 mod encode;
 mod errors;
+mod exercise;
 mod explore;
 mod export;
 mod follow;
@@ -77,6 +78,8 @@ pub enum Command {
     Send(send::SendArgs),
     /// Walk through recorded conversations, step by step
     Tour(tour::TourArgs),
+    /// Make a worksheet from a message, with the answers
+    Exercise(exercise::ExerciseArgs),
     /// Generate completions for a shell
     Completions(completions::CompletionsArgs),
     /// Print the manual page of kdissect or of one of its commands
@@ -88,7 +91,7 @@ pub const GROUPS: [(&str, &[&str]); 5] = [
     ("Find the cause", &["check", "list", "stats", "follow", "explore", "proxy"]),
     ("Share or export a capture", &["cut", "scrub", "decrypt", "export"]),
     ("Test a client or a broker", &["diff", "sample", "encode", "send"]),
-    ("Learn the protocol", &["tour", "page", "apis", "types", "errors", "site"]),
+    ("Learn the protocol", &["tour", "page", "apis", "types", "errors", "site", "exercise"]),
     ("Set up", &["completions", "man"]),
 ];
 
@@ -159,6 +162,7 @@ impl Command {
             #[cfg(feature = "network")]
             Command::Send(args) => send::run(args, account),
             Command::Tour(args) => tour::run(args),
+            Command::Exercise(args) => exercise::run(args, account),
             Command::Completions(args) => completions::run(args),
             Command::Man(args) => man::run(args),
         }

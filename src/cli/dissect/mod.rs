@@ -22,7 +22,7 @@ mod wanted_batches;
 
 use std::io::{self, BufWriter, Write};
 
-use self::at::At;
+pub use self::at::At;
 pub use self::conflicts::check_format_of_logs;
 use self::diagnostics::Diagnostics;
 use self::frames::FramePrinter;

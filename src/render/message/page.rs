@@ -49,18 +49,27 @@ pub(crate) fn write_title(out: &mut dyn Write, view: View<'_>, theme: &Theme) ->
     theme.write(out, &line)
 }
 
-/// `DescribeTransactionsRequest v0, request header v2, 18 bytes on the wire`.
-pub fn title(view: View<'_>) -> String {
-    let heading = view.heading;
+/// `DescribeTransactionsRequest v0`, or `RecordBatch v2 in ProduceRequest v11` for a part.
+pub(crate) fn name(view: View<'_>) -> String {
     let root = &view.tree.nodes[0];
     debug_assert_eq!(root.kind(), Kind::Message);
     let name = &view.tree.field_of(root).name;
-    let mut parts = vec![match heading.api_version {
+    let message = match view.heading.api_version {
         Some(version) => format!("{name} v{version}"),
         None => name.to_string(),
-    }];
-    if let Some(line) = view.part.and_then(|part| line_of(View { part: None, ..view }, part, false)) {
-        return format!("{} in {}, {}", line.full_name(), parts[0], bytes_counted(line.bytes.len() as u64));
+    };
+    match view.part.and_then(|part| line_of(View { part: None, ..view }, part, false)) {
+        Some(line) => format!("{} in {message}", line.full_name()),
+        None => message,
+    }
+}
+
+/// `DescribeTransactionsRequest v0, request header v2, 18 bytes on the wire`.
+pub fn title(view: View<'_>) -> String {
+    let heading = view.heading;
+    let mut parts = vec![name(view)];
+    if view.part.is_some() {
+        return format!("{}, {}", parts[0], bytes_counted(view.extent().len() as u64));
     }
     if let Some(version) = heading.header_version {
         parts.push(format!("{} header v{version}", heading.direction.word()));

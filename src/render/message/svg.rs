@@ -9,6 +9,8 @@ use std::ops::Range;
 
 use maud::{Markup, PreEscaped, html};
 
+pub(crate) use figure::{Blank, draw_rows, draw_within};
+
 use super::byte_layout::draw_byte_layout;
 use super::field_table;
 use super::html::class;
@@ -38,6 +40,11 @@ const LINE: usize = 19;
 const MARGIN: usize = 20;
 /// The baseline of the title.
 const TITLE_Y: usize = MARGIN + 16;
+
+/// The style of a page with [rows of a figure](draw_rows).
+pub(crate) fn style_of_rows() -> String {
+    [STYLE, figure::STYLE, MARKS_STYLE].concat()
+}
 
 /// What a picture has below its title.
 struct Drawing {

@@ -1,0 +1,98 @@
+//! An exercise on paper from any valid message: what is asked, what a student may look up, and the answer.
+
+mod planting;
+mod reference;
+
+pub use planting::Planted;
+pub use reference::{Encoding, Entry, Reference};
+use thiserror::Error;
+
+use crate::protocol::layout::Node;
+use crate::render::View;
+
+/// The maximum number of bytes on a sheet.
+pub const MAX_BYTES: usize = 512;
+
+/// What a student is to do.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Task {
+    /// Find the fields in the bytes.
+    Decode,
+    /// Write the bytes of the fields.
+    Encode,
+    /// Find the mistake that this seed plants in the bytes.
+    Mistake(u64),
+}
+
+/// Why there is no sheet for a message.
+#[derive(Clone, PartialEq, Eq, Debug, Error)]
+pub enum Refusal {
+    /// It is not valid, or was not decoded in full.
+    #[error("a sheet needs a valid message")]
+    Malformed,
+    /// It has a secret, which a sheet would publish.
+    #[error("the message contains a secret, which must not be on a sheet")]
+    Secret,
+    /// It has more than [`MAX_BYTES`].
+    #[error("{bytes} bytes are too many for a sheet, which takes up to {MAX_BYTES}")]
+    TooLong {
+        /// Its size.
+        bytes: usize,
+        /// The path of its largest part that fits.
+        largest_part: Option<String>,
+    },
+    /// The part has no bytes.
+    #[error("this part has no bytes")]
+    Empty,
+    /// No mistake in it has a diagnosis that is certain.
+    #[error("no mistake in these bytes has only one explanation")]
+    NoMistake,
+}
+
+/// A message, or a [part](View::with_part) of it, with a task.
+pub struct Worksheet<'v> {
+    /// The valid message.
+    pub view: View<'v>,
+    /// What to do.
+    pub task: Task,
+    /// What a student may look up.
+    pub reference: Reference,
+    /// The faulty message of [`Task::Mistake`].
+    pub planted: Option<Planted>,
+}
+
+impl<'v> Worksheet<'v> {
+    /// Makes a sheet. The same message and task give the same one.
+    ///
+    /// # Errors
+    /// If the message is not suitable.
+    pub fn new(view: View<'v>, task: Task) -> Result<Worksheet<'v>, Refusal> {
+        let View { tree, frame, .. } = view;
+        if !tree.is_sound() || tree.has_next_section() || tree.is_limited() {
+            return Err(Refusal::Malformed);
+        }
+        if tree.nodes.iter().any(Node::is_secret) || !tree.all_secret_ranges(frame.bytes).is_empty() {
+            return Err(Refusal::Secret);
+        }
+        match view.extent().len() {
+            0 => return Err(Refusal::Empty),
+            1..=MAX_BYTES => {}
+            bytes => return Err(Refusal::TooLong { bytes, largest_part: largest_part(view) }),
+        }
+        let planted = match task {
+            Task::Mistake(seed) => Some(planting::plant(view, seed).ok_or(Refusal::NoMistake)?),
+            Task::Decode | Task::Encode => None,
+        };
+        Ok(Worksheet { view, task, reference: Reference::of(view), planted })
+    }
+}
+
+/// The path of the first of the largest structures that fit on a sheet.
+fn largest_part(view: View<'_>) -> Option<String> {
+    let (tree, top) = (view.tree, view.part.unwrap_or(0));
+    let fits = |index: &usize| {
+        tree.nodes[*index].kind().is_container() && tree.nodes[*index].len() as usize <= MAX_BYTES
+    };
+    let largest = (top..tree.end(top)).rev().filter(fits).max_by_key(|index| tree.nodes[*index].len())?;
+    Some(view.explainer().path(largest))
+}

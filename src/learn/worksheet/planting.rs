@@ -1,0 +1,189 @@
+//! Plants a mistake of a familiar kind in a valid message.
+//!
+//! A mistake is only taken if the ordinary diagnosis is sure of it, knows no other cause, and restores the message.
+//! So a sheet has one right answer, and that is what the program says about the same bytes.
+
+use std::ops::Range;
+
+use crate::inspect::matching::repair::Suspect;
+use crate::protocol::decode::{Decoder, Frame, Heading};
+use crate::protocol::layout::{Flags, Kind, builtin};
+use crate::protocol::tree::Tree;
+use crate::render::View;
+use crate::render::message::repair::{Diagnosis, Hints};
+
+/// The number of places at which each kind of mistake is tried. Each takes a search for its repair.
+const PLACES: usize = 6;
+/// The largest value of a varint of one byte.
+const MAX_SHORT: u8 = 0x7f;
+
+/// A message with a mistake.
+pub struct Planted {
+    bytes: Vec<u8>,
+    is_sized: bool,
+    tree: Tree,
+    heading: Heading,
+    /// The offsets of the bytes that stand for the message, or for its part.
+    pub extent: Range<usize>,
+    /// The mistake and its repair.
+    pub diagnosis: Diagnosis,
+}
+
+impl Planted {
+    /// The faulty message, given the valid one.
+    pub fn view<'v>(&'v self, valid: View<'v>) -> View<'v> {
+        let frame = Frame { bytes: &self.bytes, sized: self.is_sized };
+        View::new(&self.tree, frame, &self.heading, valid.catalogue)
+    }
+}
+
+/// What the authors of clients get wrong.
+#[derive(Clone, Copy)]
+enum Mistake {
+    /// A compact length is n instead of n+1.
+    WithoutPlusOne,
+    /// The count of tagged fields is missing.
+    NoTagByte,
+    /// A compact length is an int16 or an int32, as in older versions.
+    FixedLength,
+    /// The length of a string is compact, although it must be an int16.
+    CompactLength,
+    /// The length of a string, an array or a frame is little-endian.
+    LittleEndian,
+    /// An int32 has only two bytes, or an int64 only four.
+    NarrowInteger,
+    /// The size of a frame or a batch counts its own bytes.
+    SizeWithItself,
+    /// A length in a record is not zigzag encoded.
+    NoZigzag,
+}
+
+/// Other bytes for a range of a frame.
+struct Edit {
+    range: Range<usize>,
+    bytes: Vec<u8>,
+}
+
+/// Chooses a kind of mistake, and then its place, so that the rare kinds are as likely as the others.
+pub(super) fn plant(view: View<'_>, seed: u64) -> Option<Planted> {
+    let mut random = fastrand::Rng::with_seed(seed);
+    let mut kinds = Mistake::ALL;
+    random.shuffle(&mut kinds);
+    let top = view.part.unwrap_or(0);
+    let mut nodes =
+        Vec::from_iter((top..view.tree.end(top)).filter(|index| view.tree.nodes[*index].is_in_frame()));
+    random.shuffle(&mut nodes);
+    kinds.into_iter().find_map(|kind| {
+        let edits = nodes.iter().filter_map(|index| faulty_bytes(view, *index, kind.edit(view, *index)?));
+        edits.take(PLACES).find_map(|bytes| diagnosed(view, bytes))
+    })
+}
+
+impl Mistake {
+    const ALL: [Mistake; 8] = [
+        Mistake::WithoutPlusOne,
+        Mistake::NoTagByte,
+        Mistake::FixedLength,
+        Mistake::CompactLength,
+        Mistake::LittleEndian,
+        Mistake::NarrowInteger,
+        Mistake::SizeWithItself,
+        Mistake::NoZigzag,
+    ];
+
+    /// The mistake at a node, if it can be made there.
+    fn edit(self, view: View<'_>, index: usize) -> Option<Edit> {
+        let (node, data) = (&view.tree.nodes[index], view.data());
+        let is_compact = node.flags().contains(Flags::COMPACT);
+        let is_size = node.is_builtin(builtin::SIZE);
+        let is_record_length = node.is_builtin(builtin::RECORD_LENGTH) || node.kind() == Kind::VarintBytes;
+        let has_content = matches!(node.kind(), Kind::String | Kind::Bytes | Kind::VarintBytes);
+        let is_length = has_content || node.kind() == Kind::Length;
+        // Of a string, only the length is changed.
+        let end = if has_content { node.content(data).start } else { node.stop() as usize };
+        let range = node.start() as usize..end;
+        let old = data.slice(range.clone());
+        let bytes = match (self, old) {
+            (Mistake::WithoutPlusOne, [length @ 2..=MAX_SHORT]) if is_length && is_compact => {
+                vec![length - 1]
+            }
+            (Mistake::NoTagByte, [0]) if node.kind() == Kind::TaggedFields => Vec::new(),
+            (Mistake::FixedLength, [length @ 2..=MAX_SHORT]) if is_length && is_compact => {
+                if node.kind() == Kind::String { vec![0, length - 1] } else { vec![0, 0, 0, length - 1] }
+            }
+            (Mistake::CompactLength, [0, length @ 1..MAX_SHORT]) if node.kind() == Kind::String => {
+                vec![length + 1]
+            }
+            (Mistake::LittleEndian, [0, .., 1..=u8::MAX]) if is_length || is_size => {
+                old.iter().rev().copied().collect()
+            }
+            (Mistake::NarrowInteger, [0, 0, low @ ..])
+                if node.kind() == Kind::Int && !is_size && low.len() == 2 =>
+            {
+                low.to_vec()
+            }
+            (Mistake::NarrowInteger, [0, 0, 0, 0, low @ ..])
+                if node.kind() == Kind::Int && low.len() == 4 =>
+            {
+                low.to_vec()
+            }
+            (Mistake::SizeWithItself, _) if is_size || node.is_builtin(builtin::BATCH_LENGTH) => {
+                i32::try_from(node.int(data) + 4).ok()?.to_be_bytes().to_vec()
+            }
+            (Mistake::NoZigzag, [length @ 2..=MAX_SHORT]) if is_record_length => vec![length / 2],
+            _ => return None,
+        };
+        Some(Edit { range, bytes })
+    }
+}
+
+/// The frame as a sender with the mistake at a node would write it: its size and the checksum of the batch fit the
+/// faulty bytes. `None` if other lengths would have to change too.
+fn faulty_bytes(view: View<'_>, index: usize, Edit { range, bytes: new }: Edit) -> Option<Vec<u8>> {
+    let View { tree, frame, .. } = view;
+    let mut bytes = frame.bytes.to_vec();
+    let is_resized = new.len() != range.len();
+    bytes.splice(range, new);
+    for ancestor in tree.ancestors(index) {
+        let outer = &tree.nodes[ancestor];
+        let has_length = matches!(outer.kind(), Kind::Batch | Kind::Payload | Kind::Tag | Kind::UnknownTag);
+        // The old formats and compressed bytes are left alone.
+        if is_resized && has_length || outer.is_builtin(builtin::MESSAGE) || outer.kind() == Kind::Raw {
+            return None;
+        }
+        if let Some(crc) = tree
+            .children(ancestor)
+            .map(|child| tree.nodes[child])
+            .find(|child| child.is_builtin(builtin::CRC_32C))
+        {
+            let checksum = crc32c::crc32c(&bytes[crc.stop() as usize..outer.stop() as usize]);
+            bytes[crc.start() as usize..crc.stop() as usize].copy_from_slice(&checksum.to_be_bytes());
+        }
+    }
+    if is_resized && frame.sized {
+        let size = i32::try_from(bytes.len() - 4).ok()?;
+        bytes[..4].copy_from_slice(&size.to_be_bytes());
+    }
+    Some(bytes)
+}
+
+/// The faulty message, if its diagnosis is the only one and leads back to the valid message.
+fn diagnosed(valid: View<'_>, bytes: Vec<u8>) -> Option<Planted> {
+    let is_sized = valid.frame.sized;
+    let frame = if is_sized { Frame::split(&bytes).0 } else { Frame::unsized_bytes(&bytes) };
+    let mut tree = Tree::new();
+    let mut decoder = Decoder::new(valid.catalogue);
+    // The valid message has no secret, so nothing in the faulty one can be a part of one.
+    decoder.limits.shows_secrets = true;
+    let heading = decoder.decode_as(frame, &valid.tree.read_as, &mut tree);
+    let suspect = Suspect { input: &bytes, ..Suspect::certain(frame, &heading, &tree) };
+    let diagnosis = Hints::default().diagnose(valid.catalogue, &suspect)?;
+    let repair = diagnosis.repair.as_ref().ok()?;
+    let is_unique = repair.faults.len() == 1 && repair.other_causes.is_empty() && diagnosis.rivals.is_empty();
+    if !repair.is_sure || !is_unique || repair.repaired.bytes != valid.frame.bytes {
+        return None;
+    }
+    let extent = valid.extent();
+    let extent = extent.start..extent.end + bytes.len() - valid.frame.bytes.len();
+    (!extent.is_empty()).then_some(Planted { bytes, is_sized, tree, heading, extent, diagnosis })
+}
