@@ -2,10 +2,10 @@
 
 use std::ops::Range;
 
-use super::tree::parts::{Line, LineKind, Lines, PRUNED};
+use super::tree::parts::{Line, Lines, PRUNED};
 use crate::render::message::tree::offset;
 use crate::render::text::string;
-use crate::render::{Docs, Options, RecordsDepth, View};
+use crate::render::{Docs, Options, View};
 
 /// The titles of the columns of a [`Row`].
 pub const TITLES: [&str; 6] = ["Offset", "Bytes", "Field", "Type", "Value", "Description"];
@@ -30,11 +30,8 @@ pub fn for_each_row<E>(
     options: &Options,
     mut write: impl FnMut(Row) -> Result<(), E>,
 ) -> Result<(), E> {
-    let options = Options { records: RecordsDepth::Full, by_section: false, ..*options };
-    for line in Lines::new(view, &options, None) {
-        if line.kind == LineKind::Omission("--max-elements") {
-            write(sentence(line.depth - 1, "... (--max-elements)"))?;
-        } else if line.depth > 0 {
+    for line in Lines::new(view, &Options { by_section: false, ..*options }, None) {
+        if line.depth > 0 {
             write(row(view, &line, options.docs))?;
         }
         if line.is_pruned {

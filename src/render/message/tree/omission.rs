@@ -18,7 +18,7 @@ pub(super) struct Omission {
     names: [&'static str; 2],
     bytes: u64,
     /// The option that has left them out, or that shows them.
-    pub option: &'static str,
+    option: &'static str,
     /// The index of the node after them.
     pub next: usize,
 }

@@ -29,8 +29,8 @@ pub enum LineKind {
     Error,
     /// Another diagnostic.
     Note,
-    /// A count of the nodes that are left out, with the option that is about them. It is a leaf with their bytes.
-    Omission(&'static str),
+    /// A count of the nodes that are left out. It is a leaf with their bytes.
+    Omission,
 }
 
 /// One line of the object tree.
@@ -290,7 +290,7 @@ impl TreeWriter<'_> {
         let is_plain =
             node.is_builtin(builtin::SKIPPED_RECORDS) && self.options.records == RecordsDepth::Full;
         if !is_plain && let Some(omission) = self.omission(index, node) {
-            line.kind = LineKind::Omission(omission.option);
+            line.kind = LineKind::Omission;
             omission.write(&mut self.line);
             line.name = self.take();
             line.leaf = true;
