@@ -73,7 +73,9 @@ impl Output {
         let required: &[&str] = match self.command {
             "diff" => &["--message", alike],
             "follow" | "cut" => &["--connection", "1"],
-            _ if self.arguments.contains(&"svg") => &["--message", alike.split(',').next().unwrap()],
+            _ if self.command == "exercise" || self.arguments.contains(&"svg") => {
+                &["--message", alike.split(',').next().unwrap()]
+            }
             _ => &[],
         };
         [&self.arguments, required, &[file]].concat()
@@ -117,6 +119,7 @@ pub fn outputs() -> Vec<Output> {
                 // These formats hold only one table by names.
                 Some("csv" | "tsv") if has_tables => {}
                 Some("text") => all.extend(output.with_each("--view")),
+                _ if output.accepts("--task") => all.extend(output.with_each("--task")),
                 _ => all.extend(output.with_each("--tables")),
             }
             // A diagram has only messages.

@@ -3,13 +3,14 @@
 use crate::common::program::{Run, kdissect};
 use crate::common::terminal::Terminal;
 
-const COMMANDS: [&str; 16] = [
+const COMMANDS: [&str; 17] = [
     "apis",
     "check",
     "completions",
     "diff",
     "encode",
     "errors",
+    "exercise",
     "explore",
     "export",
     "follow",

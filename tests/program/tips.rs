@@ -230,9 +230,10 @@ fn a_part_of_a_name_gets_the_names_that_have_it() {
 fn the_name_of_an_output_leads_to_its_format() {
     let desk = Desk::new();
     for (line, expected) in [
-        ("-o x.json", "--format json"),
-        ("stats -o x.JSON", "--format json"),
-        ("list -o x.csv", "--format csv"),
+        ("-o x.json", ""),
+        ("stats -o x.JSON", ""),
+        ("list -o x.csv", ""),
+        ("-o x.csv", "kdissect export --format csv"),
         ("list -o x.pcap", "kdissect cut"),
         ("check -o x.pcapng.gz", "kdissect cut"),
         ("list -o x.txt", ""),

@@ -71,15 +71,20 @@ fn no_output_has_a_secret_unless_it_is_asked_for(sweep: &Sweep) {
     for output in sweep.of(outputs().iter().filter(|output| !matches!(output.command, "cut" | "decrypt"))) {
         let arguments = output.for_capture(file.path().to_str().unwrap(), "1,2");
         let (status, out) = run(&arguments);
-        assert!(status < 2 || arguments.contains(&"raw"), "{arguments:?}: {}", out.escape_ascii());
+        // These two refuse a message with a secret.
+        assert!(
+            status < 2 || arguments.contains(&"raw") || output.command == "exercise",
+            "{arguments:?}: {}",
+            out.escape_ascii()
+        );
         leaks.look(&needles, &out, || arguments.join(" "));
         if output.accepts("--hex") {
             let out = run(&[&output.arguments[..], &["--hex", &pasted, "--hex", &pasted]].concat()).1;
             leaks.look(&needles, &out, || format!("{output:?} with --hex"));
         }
         let has_records = output.command.is_empty() || arguments.iter().any(|word| word.contains("record"));
-        // `stats` never shows secrets.
-        if has_records && output.command != "stats" {
+        // `stats` and the sizes never show secrets.
+        if has_records && output.command != "stats" && !arguments.contains(&"sizes") {
             let out = run(&[&arguments[..], &["--show-secrets"]].concat()).1;
             assert!(needles.find(&out).is_some(), "{arguments:?}");
         }

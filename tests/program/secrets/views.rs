@@ -8,6 +8,8 @@ use base64::engine::general_purpose::STANDARD;
 use kdissect::input::conversation::{Conversation, Reason, Wanted};
 use kdissect::inspect::diff;
 use kdissect::inspect::matching::names::{Alternative, alternatives};
+use kdissect::learn::render::worksheet;
+use kdissect::learn::worksheet::{Task, Worksheet};
 use kdissect::protocol::decode::{Decoder, Frame, Heading};
 use kdissect::protocol::layout::{Catalogue, Node};
 use kdissect::protocol::schema::Direction;
@@ -101,6 +103,7 @@ pub fn message(view: View<'_>, alternatives: &[Alternative], out: &mut Vec<u8>) 
         let annotated = Printer::new(view.catalogue, Form::Page, options, Theme::plain())
             .with_view(MessageView::Annotated);
         annotated.message(out, view).unwrap();
+        annotated.with_view(MessageView::Table).message(out, view).unwrap();
         let compact = Outline { selection: Selection::compact(), max_lines: usize::MAX };
         compact.write(out, view, None, &options, &Theme::plain()).unwrap();
         let printer = Printer::new(view.catalogue, Form::Html, Options::default(), Theme::plain());
@@ -112,6 +115,16 @@ pub fn message(view: View<'_>, alternatives: &[Alternative], out: &mut Vec<u8>) 
     // Nodes one by one take longer than all other views, so only some messages have them.
     if view.frame.bytes.iter().map(|byte| usize::from(*byte)).sum::<usize>().is_multiple_of(16) {
         nodes(view, out);
+        for task in [Task::Decode, Task::Encode] {
+            // A message with a secret is refused.
+            if let Ok(sheet) = Worksheet::new(view, task) {
+                worksheet::write_html(out, &sheet).unwrap();
+            }
+        }
+        for shown in [MessageView::Page, MessageView::Bytes] {
+            let last_part = view.tree.nodes.iter().rposition(|node| node.span() > 1).unwrap_or(0);
+            write_picture(out, view.with_part(last_part), &options, shown, &Default::default()).unwrap();
+        }
         // AsciiDoc has the same rows as Markdown, and SVG the same lines as the text.
         write_asciidoc(out, view, &options).unwrap();
         write_picture(out, view, &options, MessageView::Page, &Default::default()).unwrap();

@@ -80,7 +80,8 @@ fn without_separators(output: &std::process::Output) -> String {
     table.replace('\t', " ") + &String::from_utf8_lossy(&output.stderr)
 }
 
-const VIEWS: [&[&str]; 8] = [
+const VIEWS: [&[&str]; 9] = [
+    &["--view", "table", "--full-values"],
     &["--view", "compact"],
     &["--view", "tree"],
     &["--view", "annotated", "--full-values"],

@@ -1,0 +1,195 @@
+//! `kdissect exercise`: a sheet has all that its task needs, and the answer only on its last page.
+
+use std::collections::BTreeSet;
+
+use kdissect::learn::render::worksheet::write_html;
+use kdissect::learn::worksheet::{Refusal, Task, Worksheet};
+use kdissect::protocol::decode::{Decoder, Frame};
+use kdissect::protocol::encode::realistic;
+use kdissect::protocol::tree::Tree;
+use kdissect::render::View;
+use regex::Regex;
+
+use crate::common::program::{Ran, Run, kdissect};
+use crate::common::sweep::{Sweep, sweep_tests};
+use crate::common::{self, catalogue};
+
+const PRODUCE: &str = "produce_request_v11.bin";
+const BATCH: &str = "TopicData[0].PartitionData[0].Records[0]";
+
+fn run(line: &str) -> Ran {
+    kdissect(line.split(' ')).current_dir(common::samples()).run()
+}
+
+/// What the student gets, and the last page.
+fn halves(page: &str) -> (&str, &str) {
+    page.split_once("<main").unwrap().1.split_once("<div class=\"solutions\">").unwrap()
+}
+
+/// The bytes in the cells of a figure.
+fn bytes_in(html: &str) -> Vec<u8> {
+    let cell = Regex::new(r#"class="hex[^>]*>(..)<"#).unwrap();
+    cell.captures_iter(html).map(|found| u8::from_str_radix(&found[1], 16).unwrap()).collect()
+}
+
+fn sample(name: &str) -> Vec<u8> {
+    std::fs::read(common::samples().join(name)).unwrap()
+}
+
+#[test]
+fn decode_is_the_default_and_gives_only_the_bytes() {
+    let page = run(&format!("exercise {PRODUCE}")).ok();
+    assert_eq!(page, run(&format!("exercise --task decode {PRODUCE}")).ok());
+    let (task, answer) = halves(&page);
+    assert_eq!((bytes_in(task), bytes_in(answer)), (sample(PRODUCE), sample(PRODUCE)));
+    for giveaway in ["order-service", "30000", "class=\"mark", "class=\"label"] {
+        assert!(!task.contains(giveaway) && answer.contains(giveaway), "{giveaway}");
+    }
+    for needed in [
+        "TimeoutMs <i>int32",
+        "Name <i>compact string",
+        "client_id <i>nullable_string",
+        "key <i>varint bytes",
+    ] {
+        assert!(task.contains(needed), "{needed}");
+    }
+    assert_eq!(task.matches("offsetDelta").count(), 1, "the reference does not count the records");
+    assert!(task.contains("<th>varint, varlong") && !task.contains("<th>uuid"));
+}
+
+#[test]
+fn the_reference_has_the_fields_that_the_message_lacks() {
+    let page = run("exercise metadata_request_v1_all_topics.bin").ok();
+    let (task, answer) = halves(&page);
+    assert!(task.contains("Name <i>string") && !answer.contains("Name"));
+    assert!(!task.contains("compact") && !task.contains("tagged_fields"));
+}
+
+#[test]
+fn encode_gives_the_values_and_only_the_bytes_that_cannot_be_worked_out() {
+    let page = run(&format!("exercise --task encode {PRODUCE}")).ok();
+    let (task, answer) = halves(&page);
+    assert_eq!(bytes_in(task), sample(PRODUCE)[0x43..0x47], "the checksum");
+    assert_eq!(task.matches("class=\"cell").count(), 215);
+    assert!(task.contains("order-service") && task.contains("TimeoutMs = 30000"));
+    assert_eq!(bytes_in(answer), sample(PRODUCE));
+
+    let file = "clients/java_0_10_fetch_magic_0_snappy.bin";
+    let page = run(&format!("exercise --task encode --message 2 {file}")).ok();
+    let given = bytes_in(halves(&page).0);
+    assert!(given.len() == 4 + 238 && sample(file).ends_with(&given[4..]));
+}
+
+#[test]
+fn the_answer_to_a_mistake_is_what_the_program_says_about_its_bytes() {
+    let mut planted = BTreeSet::new();
+    for seed in 0..8 {
+        let line = format!("exercise --task mistake --seed {seed} {PRODUCE}");
+        let page = run(&line).ok();
+        let (task, answer) = halves(&page);
+        let faulty = bytes_in(task);
+        assert_eq!(
+            kdissect(["--repair", "--format", "raw", "-"]).run_with(&faulty).bytes,
+            sample(PRODUCE),
+            "{line}"
+        );
+        let ran = kdissect(["-"]).run_with(&faulty);
+        let cause = ran.text().lines().next().unwrap();
+        assert!(ran.status == 1 && cause.starts_with("error: ") && answer.contains(cause), "{line}: {cause}");
+        assert!(!task.contains("error") && !task.contains("class=\"mark"));
+        assert_eq!(run(&line).ok(), page);
+        planted.insert(faulty);
+    }
+    assert!(planted.len() >= 5);
+}
+
+#[test]
+fn a_sheet_without_a_seed_names_the_one_that_makes_it_again() {
+    let page = run("exercise --task mistake heartbeat_request_v4.hex").ok();
+    let seed = page.split_once("Made with --seed ").unwrap().1.split('.').next().unwrap();
+    assert_eq!(run(&format!("exercise --task mistake --seed {seed} heartbeat_request_v4.hex")).ok(), page);
+}
+
+#[test]
+fn a_sheet_can_have_a_part() {
+    let batch = &sample(PRODUCE)[0x32..0x32 + 162];
+    let page = run(&format!("exercise --at {BATCH} {PRODUCE}")).ok();
+    let (task, answer) = halves(&page);
+    assert!(bytes_in(task) == batch && bytes_in(answer) == batch);
+    assert!(task.contains("baseOffset") && !task.contains("TimeoutMs"));
+
+    let page = run(&format!("exercise --task mistake --seed 1 --at {BATCH} {PRODUCE}")).ok();
+    let (task, answer) = halves(&page);
+    assert!(bytes_in(task) != batch && bytes_in(task).len() == batch.len() && bytes_in(answer) == batch);
+}
+
+#[test]
+fn a_long_message_is_refused_with_a_part_that_fits() {
+    let frame = |letters: usize| {
+        let names = format!(r#"["{}","b"]"#, "a".repeat(letters));
+        let json = format!(
+            r#"{{"direction":"request","apiName":"DescribeGroups","apiVersion":0,"body":{{"groups":{names}}}}}"#
+        );
+        kdissect(["encode", "-"]).run_with(json.as_bytes()).bytes
+    };
+    let letters = 512 - frame(0).len();
+    assert_eq!(bytes_in(halves(&kdissect(["exercise", "-"]).run_with(&frame(letters)).ok()).0).len(), 512);
+    let ran = kdissect(["exercise", "-"]).run_with(&frame(letters + 1));
+    assert!(ran.status == 2 && ran.errors.contains("513 bytes are too many"), "{}", ran.errors);
+    let path = ran.errors.split_once("such as --at ").unwrap().1.trim().trim_matches('\'');
+    assert_eq!(kdissect(["exercise", "--at", path, "-"]).run_with(&frame(letters + 1)).status, 0);
+}
+
+#[test]
+fn unsuitable_messages_are_refused() {
+    for (line, status, reason) in [
+        ("metadata_response_v12.bin", 2, "--api NAME --api-version N"),
+        ("--api Metadata metadata_response_v12.bin", 2, "--api NAME --api-version N"),
+        ("conversation.bin", 2, "--message N"),
+        ("--message 1000 conversation.bin", 2, "no message 1000"),
+        ("orders-0", 2, "log files"),
+        ("--at offsetDelta produce_request_v11.bin", 2, "--at names 2 parts"),
+        ("--task mistake --at Acks produce_request_v11.bin", 2, "no mistake"),
+        ("list_offsets_request_v5_cut.bin", 1, "malformed"),
+    ] {
+        let ran = run(&format!("exercise {line}"));
+        assert!(
+            ran.status == status && ran.errors.contains(reason) && ran.bytes.is_empty(),
+            "{line}: {}",
+            ran.errors
+        );
+    }
+    let login = run("sample SaslAuthenticate --realistic").bytes;
+    let ran = kdissect(["exercise", "-"]).run_with(&login);
+    assert!(ran.status == 2 && ran.errors.contains("secret") && ran.bytes.is_empty(), "{}", ran.errors);
+    for line in [
+        "--api Metadata --api-version 12 metadata_response_v12.bin",
+        "--message 2 conversation.bin",
+        "--message 1 captures/java_codecs.pcap",
+    ] {
+        assert!(run(&format!("exercise {line}")).ok().contains("Answer: "), "{line}");
+    }
+}
+
+fn each_version_has_all_three_sheets(sweep: &Sweep) {
+    let seed = common::seed();
+    let (mut decoder, mut tree) = (Decoder::new(catalogue()), Tree::new());
+    for message @ (direction, key, version) in sweep.of(common::all_messages(catalogue())) {
+        let bytes = realistic::frame(catalogue(), direction, key, version, seed).unwrap().unwrap();
+        let heading = common::decode(&mut decoder, message, &bytes, &mut tree);
+        let view = View::new(&tree, Frame { bytes: &bytes, sized: true }, &heading, catalogue());
+        for task in [Task::Decode, Task::Encode, Task::Mistake(seed)] {
+            let sheet = match Worksheet::new(view, task) {
+                Err(Refusal::TooLong { .. }) if bytes.len() > 512 => continue,
+                Err(Refusal::Secret) if !tree.all_secret_ranges(&bytes).is_empty() => continue,
+                sheet => sheet.unwrap_or_else(|refusal| panic!("{message:?}, {task:?}: {refusal}")),
+            };
+            let mut page = Vec::new();
+            write_html(&mut page, &sheet).unwrap();
+            let (asked, answer) = halves(str::from_utf8(&page).unwrap());
+            assert_eq!(bytes_in(answer), bytes, "{message:?}, {task:?}");
+            assert_eq!(bytes_in(asked) == bytes, task == Task::Decode, "{message:?}, {task:?}");
+        }
+    }
+}
+sweep_tests!(each_version_has_all_three_sheets);
