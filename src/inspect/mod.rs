@@ -10,6 +10,7 @@
 //! - `point`: what does it say, in a few words?
 //! - [`paths`]: which of its fields does a path name?
 //! - `values`: what does a field or a property hold?
+//! - [`sizes`]: what are its bytes spent on?
 //! - [`scrub`]: what is left without names and contents?
 
 pub mod diff;

@@ -4,6 +4,7 @@
 //! - [`clauses`]: a text of several statements, for a line or for sentences.
 //! - [`escape`]: text from the input, made safe to print.
 //! - [`text`], [`quoted`]: numbers, strings and bytes as text.
+//! - [`value_text`]: the text of a value in its parts.
 //! - [`text_file`]: text files as editors, shells and chats leave them.
 //! - `output_file`: files that are written completely or not at all.
 
