@@ -7,6 +7,7 @@ use std::env;
 use std::path::Path;
 use std::sync::LazyLock;
 
+use super::api_versions;
 use kdissect::input::frames::Stated;
 use kdissect::input::text::{self, Content};
 use kdissect::protocol::layout::Catalogue;
@@ -34,10 +35,11 @@ static VALUES: LazyLock<Vec<String>> = LazyLock::new(|| {
     values.filter(|value| value.len() >= MIN_LEN && !Path::new(value).exists()).collect()
 });
 
-/// A value, and what an error quotes of it if it has the form `[TOPIC=]FILE[#MESSAGE]`.
-fn parts(value: &str) -> [String; 3] {
+/// A value, and what an error quotes of it if it has the form `[TOPIC=]FILE[#MESSAGE]` or `API VERSION`.
+fn parts(value: &str) -> [String; 4] {
     let rest = value.split_once('=').map_or(value, |(_, rest)| rest);
-    [value, rest, rest.rsplit_once('#').map_or(rest, |(file, _)| file)].map(str::to_owned)
+    let file = rest.rsplit_once('#').map_or(rest, |(file, _)| file);
+    [value, rest, file, api_versions::split(value).0].map(str::to_owned)
 }
 
 /// Replaces the arguments that have a secret in an escaped message.
