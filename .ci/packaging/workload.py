@@ -43,6 +43,7 @@ def other_commands(captures: list[Path]) -> list[Command]:
     commands: list[Command] = [
         ["--view", "tree", "--color", "always"],
         ["--view", "page", "--first", "200"],
+        ["--view", "sizes"],
         ["--format", "html", "-o", "messages.html"],
         ["list", "--partitions"],
         ["list", "--records"],
@@ -83,6 +84,7 @@ def sample_commands() -> list[Command]:
         ["check", produce],
         ["diff", produce, SAMPLES / "produce_request_v9_acks_0.bin"],
         ["sample", "Fetch", "--realistic", "--pair"],
+        ["exercise", "--task", "mistake", "--seed", "1", produce],
         ["tour", "transaction"],
         ["page", "Fetch"],
         ["apis"],

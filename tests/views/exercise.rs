@@ -15,7 +15,7 @@ use crate::common::sweep::{Sweep, sweep_tests};
 use crate::common::{self, catalogue};
 
 const PRODUCE: &str = "produce_request_v11.bin";
-const BATCH: &str = "TopicData[0].PartitionData[0].Records[0]";
+const BATCH: &str = "RecordBatch";
 
 fn run(line: &str) -> Ran {
     kdissect(line.split(' ')).current_dir(common::samples()).run()
@@ -159,8 +159,8 @@ fn unsuitable_messages_are_refused() {
             ran.errors
         );
     }
-    let login = run("sample SaslAuthenticate --realistic").bytes;
-    let ran = kdissect(["exercise", "-"]).run_with(&login);
+    let ran = kdissect(["exercise", "-"])
+        .run_with(b"\0\0\0\x19\0\x24\0\x01\0\0\0\x01\0\x02me\0\0\0\x09\0ann\0hush");
     assert!(ran.status == 2 && ran.errors.contains("secret") && ran.bytes.is_empty(), "{}", ran.errors);
     for line in [
         "--api Metadata --api-version 12 metadata_response_v12.bin",

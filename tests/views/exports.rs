@@ -185,7 +185,7 @@ fn what_a_format_cannot_show_is_an_error() {
     assert!(errors.starts_with("kdissect: --format svg shows one message"), "{errors}");
     let (status, svg, errors) = run(&["--format", "svg", "--first", "1", "captures/java_errors.pcap"]);
     assert_eq!((status, svg.matches("</svg>").count()), (Some(0), 1), "{errors}");
-    let (status, text, errors) = run(&["--format", "svg", "--at", "size", frame]);
+    let (status, text, errors) = run(&["--format", "html", "--at", "size", frame]);
     assert_eq!((status, text.as_str()), (Some(2), ""), "{errors}");
     let (status, text, errors) = run(&["--format", "markdown", "payments-0/00000000000000000004.log"]);
     assert_eq!((status, text.as_str()), (Some(2), ""), "{errors}");

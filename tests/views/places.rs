@@ -4,7 +4,7 @@ use crate::common;
 use crate::common::program::{Ran, Run, kdissect};
 
 const PRODUCE: &str = "produce_request_v11.bin";
-const BATCH: &str = "TopicData[0].PartitionData[0].Records[0]";
+const BATCH: &str = "RecordBatch";
 
 fn run(line: &str) -> Ran {
     kdissect(line.split(' ')).current_dir(common::samples()).run()

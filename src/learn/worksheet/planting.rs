@@ -33,7 +33,8 @@ impl Planted {
     /// The faulty message, given the valid one.
     pub fn view<'v>(&'v self, valid: View<'v>) -> View<'v> {
         let frame = Frame { bytes: &self.bytes, sized: self.is_sized };
-        View::new(&self.tree, frame, &self.heading, valid.catalogue)
+        // Its mistake can put harmless bytes in the place of a secret field.
+        View::new(&self.tree, frame, &self.heading, valid.catalogue).with_secrets(true)
     }
 }
 

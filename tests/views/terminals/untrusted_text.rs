@@ -198,7 +198,9 @@ fn captures(sweep: &Sweep) {
         let arguments = output.for_capture(&name, "6,7");
         // An error would show the text too, in the name of the file.
         let ran = kdissect(&folder).args(&arguments).output().unwrap();
-        assert!(String::from_utf8_lossy(&ran.stdout).contains("evil"), "{arguments:?}: {}", text(&ran));
+        // The sizes have no text from the input.
+        let has_text = String::from_utf8_lossy(&ran.stdout).contains("evil");
+        assert_eq!(has_text, !arguments.contains(&"sizes"), "{arguments:?}: {}", text(&ran));
         send(&folder, &arguments, true);
     }
     send(&folder, &["--full-values", "--docs", "full", &name], true);
