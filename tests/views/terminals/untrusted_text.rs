@@ -195,7 +195,8 @@ fn captures(sweep: &Sweep) {
     fs::write(folder.join(format!("{HARMFUL}.cut")), &capture[..capture.len() - 5]).unwrap();
     fs::write(folder.join(format!("{HARMFUL}.none")), &capture[..24]).unwrap();
     for output in sweep.of(outputs().iter().filter(|output| !is_exact(output))) {
-        let arguments = output.for_capture(&name, "6,7");
+        // The later messages are too long for a sheet.
+        let arguments = output.for_capture(&name, if output.command == "exercise" { "1" } else { "6,7" });
         // An error would show the text too, in the name of the file.
         let ran = kdissect(&folder).args(&arguments).output().unwrap();
         // The sizes have no text from the input.
