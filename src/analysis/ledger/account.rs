@@ -97,8 +97,8 @@ pub struct ReaderAccount {
     pub passed: OffsetRanges,
     pub tally: Tally,
     pub committed: Option<i64>,
-    /// The first request that has committed this offset.
-    pub committed_by: Stamp,
+    /// The first request that has committed this offset for the present log.
+    pub committed_by: Option<Stamp>,
     /// Whether a negative offset has replaced `committed`, which still tells how far the group has read.
     pub(super) is_commit_erased: bool,
     /// The last offset that its group was told or has sent without a refusal, and since when. Unlike `committed`, it
@@ -204,7 +204,7 @@ impl ReaderAccount {
             passed: OffsetRanges::EMPTY,
             tally: Tally::default(),
             committed: None,
-            committed_by: Stamp::default(),
+            committed_by: None,
             is_commit_erased: false,
             claimed: None,
             commits: 0,

@@ -106,8 +106,8 @@ impl Ledger {
             && cluster.coverage().is_complete_since(account.connection, account.last.time);
         account.is_own_commit = is_observed && account.client == exchange.client;
         let (before, given) = (account.committed.replace(offset), account.given().filter(|_| is_observed));
-        if before != Some(offset) {
-            account.committed_by = exchange.request;
+        if before != Some(offset) || account.committed_by.is_none() {
+            account.committed_by = Some(exchange.request);
         }
         account.exact_commits += u64::from(given == Some(offset) && account.tally.delivered > 0);
         let member = cluster.sender().map(|sender| sender.key);

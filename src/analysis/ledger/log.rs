@@ -78,7 +78,12 @@ impl Ledger {
         let log = self.logs.at_mut(index);
         if std::mem::replace(&mut log.incarnation, incarnation) != incarnation {
             (log.start, log.end, log.written, log.writes) = Default::default();
-            log.accounts.iter().for_each(|key| self.accounts.at_mut(key.index()).forget(0..i64::MAX));
+            for key in &log.accounts {
+                let account = self.accounts.at_mut(key.index());
+                account.forget(0..i64::MAX);
+                // A coordinator deletes the offsets of a deleted topic.
+                account.committed_by = None;
+            }
         }
         Some(index)
     }

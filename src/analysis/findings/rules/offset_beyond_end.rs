@@ -15,12 +15,12 @@ pub(super) static KIND: Kind = Kind {
         severity: "Always a warning.",
     },
     why: "The group gets none of the records below that offset, unless a consumer fetches and resets its position.",
-    action: "Stop the group, and reset its offsets for this topic to earliest. That redelivers records which it has \
-             already read from this log. Find out whether the topic was recreated or its log truncated.",
+    action: "Stop the group, and reset its offsets for this topic to earliest, which redelivers what it has read \
+             from this log. Look for a recreated topic or truncation.",
     reference: "Kafka documentation, consumer position",
     explains: &[(Link::Group, &[Id::RecordsUnread, Id::ConsumerStopped, Id::TopicDropped])],
     harm: Harm::Records,
-    role: Role::Damage,
+    role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::tables("ledger").and_fields("CommittedOffset,BaseOffset"),
 };
@@ -31,6 +31,7 @@ const SETTLED: Duration = Duration::from_secs(1);
 /// A committed offset, and the lower end of its log.
 #[derive(Clone, Copy)]
 pub(super) struct Stranded {
+    commit: Stamp,
     committed: i64,
     end: i64,
 }
@@ -42,19 +43,18 @@ pub(super) fn stranded<'r>(report: &Report<'r>) -> Vec<Imbalance<'r, Stranded>> 
         let log = ledger.log(account.partition)?;
         let (committed, end) =
             account.stored_offset().zip(log.end).filter(|(committed, end)| committed > end)?;
-        let [_, last_growth] = log.growth?;
+        let (commit, [_, last_growth]) = account.committed_by.zip(log.growth)?;
         let mut readers = log.accounts.iter().map(|key| ledger.account(*key));
         let has_gone_back =
             readers.any(|other| other.client == account.client && other.position.is_some_and(|at| at <= end));
-        let is_written_later =
-            log.records > 0 && elapsed(account.committed_by.time, last_growth.time) >= Some(SETTLED);
+        let is_written_later = log.records > 0 && elapsed(commit.time, last_growth.time) >= Some(SETTLED);
         // An inferred name can join the offsets of two topics, and a gap can hide a reset.
         let is_certain = cluster.topic(account.partition.topic).is_some_and(|topic| !topic.is_inferred)
-            && cluster.coverage().has_all_messages(account.client, account.committed_by.time, None);
+            && cluster.coverage().has_all_messages(account.client, commit.time, None);
         (is_written_later && is_certain && !has_gone_back).then_some((
             account.key,
             (),
-            Stranded { committed, end },
+            Stranded { commit, committed, end },
         ))
     };
     report.imbalances(ledger.accounts().filter_map(of_account)).into_iter().map(|((), found)| found).collect()
@@ -62,7 +62,7 @@ pub(super) fn stranded<'r>(report: &Report<'r>) -> Vec<Imbalance<'r, Stranded>> 
 
 /// `Group packer committed offset 817 for orders-0, beyond the end of its log at 31.`
 pub(super) fn sentence(found: &Imbalance<'_, Stranded>, cluster: &Cluster) -> String {
-    let (account, Stranded { committed, end }) = found.parts[0];
+    let (account, Stranded { committed, end, .. }) = found.parts[0];
     format!(
         "{} committed offset {committed} for {}, beyond the end of its log at {end}.",
         capitalized(found.reader.name(cluster)),
@@ -74,7 +74,7 @@ pub(super) fn report(report: &mut Report<'_>) {
     let cluster = report.cluster;
     for found in stranded(report) {
         let mut evidence = Evidence::default();
-        found.parts.iter().for_each(|(account, _)| evidence.add(account.committed_by));
+        found.parts.iter().for_each(|(_, stranded)| evidence.add(stranded.commit));
         report
             .add_imbalance(&KIND, &found, &evidence, sentence(&found, cluster))
             .and("Later writes got lower offsets, and the group did not fetch them.")

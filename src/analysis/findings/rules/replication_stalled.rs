@@ -116,7 +116,7 @@ mod tests {
 
     #[test]
     fn only_replicated_writes_wait_while_others_are_answered() {
-        let ping = |talk: &mut Talk| talk.exchange(50002, "ListOffsets", 5, &[], 1, &[]);
+        let ping = |talk: &mut Talk| talk.ping(50002);
         waiting(-1, &[1, 2, 3], ping).assert_cause("replication-stalled", Warning, "does not show which one");
         assert!(!is_stalled(waiting(1, &[1, 2, 3], ping)));
         assert!(!is_stalled(waiting(-1, &[1], ping)));

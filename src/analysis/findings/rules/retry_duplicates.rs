@@ -426,7 +426,9 @@ impl Attempt {
     fn is_still_at(&self, broker: Endpoint) -> bool {
         self.used.channel.broker == broker
             && self.failure.is_some_and(|failure| {
-                failure.offset.is_some() && matches!(failure.appended, Appended::Probably | Appended::Always)
+                failure.offset.is_some()
+                    && !failure.is_located
+                    && matches!(failure.appended, Appended::Probably | Appended::Always)
             })
     }
 }
@@ -519,6 +521,9 @@ impl Writer {
     /// Gives an attempt that the leader has appended before its error the offsets that a later request of its connection
     /// has skipped, if those are exactly its size. Its retry can come long after that request.
     fn locate_timed_out(&mut self, later: &Exchange, skipped: Range<i64>) {
+        if self.doubtful.iter().any(|one| one.request == later.request.number && one.repeats.is_some()) {
+            return;
+        }
         let fits = |attempt: &&mut Attempt| {
             attempt.request < later.request.number
                 && attempt.used.channel.connection == later.connection
@@ -653,8 +658,11 @@ impl Suspicion {
             .and(format!("The first attempt got {error}."))
             .fact("examplePartition", partition.index)
             .rate(Warning, true);
-        match failure.filter(|failure| !failure.is_located).and_then(|failure| failure.offset) {
-            Some(first) => finding
+        match failure.and_then(|failure| Some((failure.offset?, failure.is_located))) {
+            Some((first, true)) => finding
+                .and(format!("{retry}. The next request after the first attempt had skipped offset {first}."))
+                .infer("The leader had appended the first attempt before it timed out, so the records are stored twice."),
+            Some((first, false)) => finding
                 .and(format!("{retry}, and the failed response has base offset {first}."))
                 .infer("The error came after the append, so the records are duplicated if the first attempt survived."),
             None => finding
@@ -717,7 +725,7 @@ mod tests {
                 .find(|found| found.kind.id == "retry-duplicates")
                 .map(|found| found.severity)
         };
-        assert_eq!([severity(2), severity(1)], [Some(Error), None]);
+        assert_eq!([severity(2), severity(1)], [Some(Warning), None]);
     }
 
     #[test]

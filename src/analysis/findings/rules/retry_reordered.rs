@@ -176,8 +176,17 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             "Wait for each acknowledgment before sending more records to the same partition. A retry can \
              still write records twice."
         };
+        // Duplicates have the same remedy, which need not be given twice.
+        let mut duplicates =
+            report.findings.iter().filter(|other| other.kind.is_among(&[Id::RetryDuplicates]));
+        let role = if duplicates.any(|other| other.keys.contains(&Key::Client(client))) {
+            Role::Symptom
+        } else {
+            KIND.role
+        };
         report
             .add(&KIND, client, evidence, detail)
+            .with_role(role)
             .and(format!(
                 "The batch at offset {offset} was first sent before the batch at offset {overtaker}."
             ))

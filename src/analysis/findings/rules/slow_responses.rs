@@ -638,14 +638,16 @@ mod tests {
 
     #[test]
     fn a_cause_replaces_the_search_for_one() {
-        let action = |throttle| {
+        let asked = |throttle| {
             let ask = |talk: &mut Talk, _| {
                 talk.exchange(50000, ("ListOffsets", 5), 400, &[], &[int("ThrottleTimeMs", throttle)])
             };
-            checked().repeat(20, 100, ask).action("slow-responses")
+            checked().repeat(20, 100, ask)
         };
-        assert_eq!(action(400), "Fix the cause first: see throttled.");
-        assert!(action(0).starts_with("The capture does not show the cause"));
+        assert_eq!(asked(100).action("slow-responses"), "Fix the cause first: see throttled.");
+        assert!(asked(0).action("slow-responses").starts_with("The capture does not show the cause"));
+        // A quota that explains all of the delay leaves no slow response.
+        assert_eq!(asked(400).found(), [("throttled", 20)]);
     }
 
     #[test]

@@ -234,8 +234,11 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let finding =
             report.add(&KIND, topic, evidence, format!("The topic id changed from {old} to {new}."));
         finding.fact("oldTopicId", &**old).fact("newTopicId", &**new).rate(Info, !was_read);
-        // A client meets the new topic whenever it next uses it.
-        finding.may_begin_at(*before).lasts_until(end).involves(former.map(Key::Topic));
+        // Brokers learn of the deletion a moment apart, and a client meets the new topic whenever it next uses it.
+        finding
+            .may_begin_at(before.map(|time| time - SECOND))
+            .lasts_until(end)
+            .involves(former.map(Key::Topic));
         let group = stranded.iter().find(|found| cluster.canonical(found.topic) == cluster.canonical(topic));
         match (*kept, group) {
             (Some(Kept { client, partition, offset }), _) => finding

@@ -334,7 +334,7 @@ mod tests {
     fn asides_take_one_line_and_are_not_in_the_overview() {
         let aside = |topic| Finding { is_aside: true, ..finding(topic, Some(topic)) };
         let text = report(Vec::from(["a", "b", "c"].map(aside)));
-        assert!(text.starts_with("no findings in 1 message apart from the info below\n\ninfo: "), "{text}");
+        assert!(text.starts_with("no proven harm in 1 message\n\ninfo: "), "{text}");
         assert!(text.ends_with(": topic a, and 2 more (hot-partition)\n"), "{text}");
         assert_eq!(text.lines().count(), 3);
         assert!(!report(vec![finding("a", None), aside("b")]).contains("no findings"));
