@@ -74,6 +74,11 @@ impl Kind {
         Kind::all().find(|kind| kind.id == id)
     }
 
+    /// This kind under a title that names a cause. It keeps its id, so options and links treat both alike.
+    pub(super) const fn titled(&self, title: &'static str) -> Kind {
+        Kind { title, ..*self }
+    }
+
     /// The ids of the findings that it can be the cause of.
     pub fn explains(&self) -> impl Iterator<Item = &'static str> {
         let linked = self.explains.iter().flat_map(|(_, ids)| ids.iter().map(|id| id.kind()));

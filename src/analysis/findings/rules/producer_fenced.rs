@@ -14,7 +14,8 @@ pub(super) static KIND: Kind = Kind {
         any_of: [
             "A broker returns PRODUCER_FENCED or INVALID_PRODUCER_EPOCH.",
             "A broker returns INVALID_TXN_STATE or TRANSACTION_ABORTABLE after a transaction timeout, or \
-             after another producer took over the transactional id.",
+             after another producer took over the transactional id. If the timeout is unknown, \
+             INVALID_TXN_STATE for a transaction that was open for 10 s suggests one.",
         ],
         severity: "Error if another producer took over the id or the fenced producer does not recover. \
                    Warning if the producer recovers. Info if a non-transactional producer recovers quickly.",
@@ -35,6 +36,12 @@ pub(super) static KIND: Kind = Kind {
         .with("pair,previous:InitProducerId"),
 };
 
+static TIMED_OUT: Kind = KIND.titled("Transaction exceeded its timeout");
+static PROBABLY_TIMED_OUT: Kind = KIND.titled("Transaction probably exceeded its timeout");
+
+/// The age from which a transaction can have exceeded an unknown timeout. It is the default of Kafka Streams.
+const LONG: Duration = Duration::from_secs(10);
+
 /// Since KIP-890, these can also be the answer after a timeout. They have other causes too.
 const AMBIGUOUS: [i16; 2] = [INVALID_TXN_STATE, TRANSACTION_ABORTABLE];
 
@@ -46,8 +53,8 @@ const OWN_BUMPS: i32 = 2;
 
 pub(super) struct State {
     ids: Rows<TransactionKey, Usage, 0>,
-    /// The first refusal of each producer with each code.
-    refusals: Rows<(TransactionKey, ClientKey, i16), Fencing, 0>,
+    /// The first refusal of each producer with each code, unless only a later one shows a timeout.
+    refusals: Rows<(TransactionKey, ClientKey, i16), Circumstance, 0>,
 }
 
 /// The current use of a transactional id.
@@ -97,12 +104,49 @@ struct Start {
     is_takeover: bool,
 }
 
+/// A transaction that was open when a request was refused.
 #[derive(Clone, Copy)]
-enum Fencing {
+struct OpenTransaction {
+    times: Period,
+    /// Unknown if its producer started before the capture.
+    timeout_ms: Option<i32>,
+}
+
+/// What the capture has shown by the time of a refusal.
+#[derive(Clone, Copy)]
+enum Circumstance {
     TakenOver(Start),
-    TimedOut { began: Time, age: Duration, timeout_ms: i32 },
-    Jumped(EpochJump),
+    Open(OpenTransaction),
     Unknown,
+}
+
+/// The cause of a refusal, with all that the capture shows.
+#[derive(Clone, Copy)]
+enum Cause {
+    TakenOver(Start),
+    TimedOut {
+        open: OpenTransaction,
+        timeout_ms: i32,
+    },
+    ProbablyTimedOut(OpenTransaction),
+    Jumped(EpochJump),
+    /// An idempotent producer has bumped its own epoch.
+    OwnBump,
+    /// The code need not mean that the producer was fenced.
+    Ambiguous,
+    Unknown,
+}
+
+impl OpenTransaction {
+    fn exceeds(self, timeout_ms: i32) -> bool {
+        self.times.duration() > Duration::from_millis(timeout_ms.into())
+    }
+}
+
+impl Circumstance {
+    fn shows_timeout(self) -> bool {
+        matches!(self, Circumstance::Open(open) if open.timeout_ms.is_some_and(|timeout| open.exceeds(timeout)))
+    }
 }
 
 impl Usage {
@@ -127,22 +171,19 @@ impl Usage {
         is_jump.then_some(EpochJump { refused, epoch: new.epoch, timeout_ms })
     }
 
-    /// The reason for a refusal.
-    fn explain(&self, exchange: &Exchange) -> Fencing {
-        let age = elapsed(self.began, exchange.last().time);
+    fn circumstance(&self, exchange: &Exchange) -> Circumstance {
         // A producer that has the epoch of the last start, or a later one, is the one that started.
         let is_other = |start: &Start| match start.producer.zip(exchange.details.producer()) {
             Some((new, own)) if new.id == own.id => own.epoch < new.epoch,
             _ => start.is_takeover,
         };
-        match (self.start.filter(is_other), self.began.zip(age).zip(self.timeout_ms)) {
-            (Some(start), _) => Fencing::TakenOver(start),
-            (_, Some(((began, age), timeout_ms)))
-                if age > Duration::from_millis(timeout_ms.into()) && !self.may_be_committed =>
-            {
-                Fencing::TimedOut { began, age, timeout_ms }
-            }
-            _ => Fencing::Unknown,
+        match (self.start.filter(is_other), self.began.zip(exchange.last().time)) {
+            (Some(start), _) => Circumstance::TakenOver(start),
+            (_, Some((start, end))) if !self.may_be_committed => Circumstance::Open(OpenTransaction {
+                times: Period { start, end },
+                timeout_ms: self.timeout_ms,
+            }),
+            _ => Circumstance::Unknown,
         }
     }
 
@@ -215,7 +256,14 @@ impl Observer for State {
             Some(error) => {
                 // The repetition of a commit that took effect would succeed.
                 usage.may_be_committed &= !step(exchange).is_some_and(is_commit);
-                self.refusals.at_or((id, exchange.client, error.code), || usage.explain(exchange));
+                let new = usage.circumstance(exchange);
+                if let Some(known) = self.refusals.at_or((id, exchange.client, error.code), || new)
+                    && new.shows_timeout()
+                    && !known.shows_timeout()
+                    && !matches!(known, Circumstance::TakenOver(_))
+                {
+                    *known = new;
+                }
                 usage.refuse(exchange);
             }
             None => usage.add(exchange),
@@ -224,115 +272,168 @@ impl Observer for State {
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
-    let cluster = report.cluster;
     for failure in combined(report.refused(&KIND)) {
-        let fencing = match failure
-            .transaction
-            .and_then(|id| state.refusals.get((id, failure.client, failure.code)))
+        let usage = failure.transaction.and_then(|id| state.ids.get(id));
+        let cause = find_cause(state, &failure, usage, report.cluster);
+        describe(cause, &failure, usage.and_then(|usage| usage.committed), report);
+    }
+}
+
+fn find_cause(state: &State, failure: &Failure, usage: Option<&Usage>, cluster: &Cluster) -> Cause {
+    let coverage = cluster.coverage();
+    let key = failure.transaction.map(|id| (id, failure.client, failure.code));
+    let open = match key.and_then(|key| state.refusals.get(key)) {
+        Some(Circumstance::TakenOver(start)) => return Cause::TakenOver(*start),
+        // The end of an earlier transaction can be missing.
+        Some(Circumstance::Open(open))
+            if coverage.has_all_messages(failure.client, open.times.start, open.times.end) =>
         {
-            // The end of an earlier transaction can be missing.
-            Some(Fencing::TimedOut { began, .. })
-                if !cluster.coverage().has_all_messages(failure.client, *began, failure.evidence.first()) =>
-            {
-                Fencing::Unknown
-            }
-            known => known.copied().unwrap_or(Fencing::Unknown),
-        };
-        let fencing = match (fencing, failure.transaction.and_then(|id| state.ids.get(id)?.jump)) {
-            // Starts that the capturer has missed raise the epoch too.
-            (Fencing::Unknown, Some(jump))
-                if cluster.coverage().has_all_messages(failure.client, failure.evidence.first(), None) =>
-            {
-                Fencing::Jumped(jump)
-            }
-            _ => fencing,
-        };
-        let finding = if matches!(fencing, Fencing::Unknown) && AMBIGUOUS.contains(&failure.code) {
-            super::request_refused::add(report, &super::request_refused::KIND, &failure)
-                .with_role(Role::Damage)
-        } else {
-            report.add_failure(&KIND, &failure)
-        };
-        let committed = failure.transaction.and_then(|id| state.ids.get(id)?.committed);
-        match fencing {
-            Fencing::TakenOver(start) => {
-                let other = if start.client == failure.client {
-                    "Another producer".to_owned()
-                } else {
-                    // An outage can make a producer start again, but it does not start a second one.
-                    finding.with_role(Role::Independent);
-                    let host = cluster.client(start.client).address;
-                    let own_host = cluster.client(failure.client).address;
-                    let name = cluster.client_name(start.client);
-                    if name == cluster.client_name(failure.client) {
-                        finding.and(format!("The fenced producer ran on host {own_host}."));
-                        format!("Another client {name}, on host {host},")
-                    } else {
-                        format!("Client {name}")
-                    }
-                };
-                finding
-                    .and(format!("{other} initialized the same transactional id."))
-                    .infer(
-                        "Two instances share one transactional id. Whenever one initializes the id, it \
-                         fences the other as a zombie.",
-                    )
-                    .advise(OWN_IDS)
-                    .involves([Key::Client(start.client)])
-                    .may_begin_at(start.time)
-                    .refutes(&[Id::LinkSaturated])
-                    .rate(Error, true);
-            }
-            Fencing::Jumped(EpochJump { refused: Refused { producer, after }, epoch, timeout_ms }) => {
-                finding
-                    .and(format!(
-                        "The producer was fenced {after} after its last commit or start, and its timeout is {timeout_ms} ms."
-                    ))
-                    .and(format!("The epoch jumped from {} to {epoch} by its next start.", producer.epoch))
-                    .because("Another instance, outside the capture, probably has the same transactional id.", OWN_IDS)
-                    .with_role(Role::Independent)
-                    .fact("timeoutMs", timeout_ms)
-                    .fact("epochs", vec![i32::from(producer.epoch), i32::from(epoch)]);
-                rate_recovery(finding, &failure, committed);
-            }
-            Fencing::TimedOut { began, age, timeout_ms } => {
-                let records = if committed > failure.evidence.last() {
-                    "Check that the application has resent the aborted records. If it has, sending them \
-                     again would duplicate them."
-                } else {
-                    "Send the aborted records again only if the application does not replay them itself."
-                };
-                finding
-                    .and(format!("The transaction had been open for {age}, and its timeout is {timeout_ms} ms."))
-                    .infer("The transaction timed out, so the coordinator aborted it.")
-                    .advise(format!(
-                        "{records} Commit sooner, or increase transaction.timeout.ms up to the broker's \
-                         transaction.max.timeout.ms, which lets a crashed producer block read_committed consumers \
-                         for longer."
-                    ))
-                    .fact("timeoutMs", timeout_ms)
-                    .fact("ageMs", age.as_millis())
-                    .may_begin_at(began);
-                rate_recovery(finding, &failure, committed);
-            }
-            Fencing::Unknown if failure.transaction.is_none() && failure.api == PRODUCE => {
-                finding.and("The Produce request had no transactional id.").because(
-                    "The producer bumped its epoch after an earlier error, and this batch still had the old \
-                     epoch.",
-                    "Check the producer log for the error that preceded the epoch bump.",
-                );
-            }
-            Fencing::Unknown => {
-                if finding.kind.id == KIND.id {
-                    finding.lacks_cause(
-                        "Look for another instance with the same transactional.id, or a transaction that \
-                         exceeded transaction.timeout.ms.",
-                    );
-                }
-                rate_recovery(finding, &failure, committed);
-            }
+            Some(*open)
+        }
+        _ => None,
+    };
+    // A producer that starts again rarely changes its timeout.
+    let timeout_ms = open.and_then(|open| open.timeout_ms).or(usage.and_then(|usage| usage.timeout_ms));
+    match (open, timeout_ms, usage.and_then(|usage| usage.jump)) {
+        (Some(open), Some(timeout_ms), _) if open.exceeds(timeout_ms) => Cause::TimedOut { open, timeout_ms },
+        // Starts that the capturer has missed raise the epoch too.
+        (_, _, Some(jump)) if coverage.has_all_messages(failure.client, failure.evidence.first(), None) => {
+            Cause::Jumped(jump)
+        }
+        // Another instance would have caused one of the codes about the epoch.
+        (Some(open), None, _) if failure.code == INVALID_TXN_STATE && open.times.duration() >= LONG => {
+            Cause::ProbablyTimedOut(open)
+        }
+        _ if failure.transaction.is_none()
+            && failure.api == PRODUCE
+            && !AMBIGUOUS.contains(&failure.code) =>
+        {
+            Cause::OwnBump
+        }
+        _ if AMBIGUOUS.contains(&failure.code) => Cause::Ambiguous,
+        _ => Cause::Unknown,
+    }
+}
+
+/// `committed` is the time of the last commit with the transactional id.
+fn describe(cause: Cause, failure: &Failure, committed: Option<Time>, report: &mut Report<'_>) {
+    let cluster = report.cluster;
+    match cause {
+        Cause::TakenOver(start) => {
+            describe_takeover(report.add_failure(&KIND, failure), start, failure, cluster)
+        }
+        Cause::TimedOut { open, timeout_ms } => {
+            let age = open.times.duration();
+            let timeout = match open.timeout_ms {
+                Some(_) => "its timeout is",
+                None => "a later start of the producer set a timeout of",
+            };
+            let finding = report
+                .add_failure(&TIMED_OUT, failure)
+                .and(format!("The transaction had been open for {age}, and {timeout} {timeout_ms} ms."))
+                .because(
+                    "The transaction timed out, so the coordinator aborted it.",
+                    advice_on_timeout(committed > failure.evidence.last()),
+                )
+                .fact("timeoutMs", timeout_ms)
+                .fact("ageMs", age.as_millis())
+                .may_begin_at(open.times.start);
+            rate_recovery(finding, failure, committed);
+        }
+        Cause::ProbablyTimedOut(open) => {
+            let age = open.times.duration();
+            let finding = report
+                .add_failure(&PROBABLY_TIMED_OUT, failure)
+                .and(format!(
+                    "The transaction had been open for {age}. The capture does not show its timeout."
+                ))
+                .because(
+                    "The transaction probably timed out, so the coordinator aborted it.",
+                    format!(
+                        "Check the coordinator log for the abort. {}",
+                        advice_on_timeout(committed > failure.evidence.last())
+                    ),
+                )
+                .fact("ageMs", age.as_millis())
+                .may_begin_at(open.times.start);
+            rate_recovery(finding, failure, committed);
+        }
+        Cause::Jumped(EpochJump { refused: Refused { producer, after }, epoch, timeout_ms }) => {
+            let finding = report
+                .add_failure(&KIND, failure)
+                .and(format!(
+                    "The producer was fenced {after} after its last commit or start, and its timeout is {timeout_ms} ms."
+                ))
+                .and(format!("The epoch jumped from {} to {epoch} by its next start.", producer.epoch))
+                .because("Another instance, outside the capture, probably has the same transactional id.", OWN_IDS)
+                .with_role(Role::Independent)
+                .fact("timeoutMs", timeout_ms)
+                .fact("epochs", vec![i32::from(producer.epoch), i32::from(epoch)]);
+            rate_recovery(finding, failure, committed);
+        }
+        Cause::OwnBump => {
+            report.add_failure(&KIND, failure).and("The Produce request had no transactional id.").because(
+                "The producer bumped its epoch after an earlier error, and this batch still had the old \
+                 epoch.",
+                "Check the producer log for the error that preceded the epoch bump.",
+            );
+        }
+        Cause::Ambiguous => {
+            let finding = super::request_refused::add(report, &super::request_refused::KIND, failure);
+            rate_recovery(finding.with_role(Role::Damage), failure, committed);
+        }
+        Cause::Unknown => {
+            let finding = report.add_failure(&KIND, failure).lacks_cause(
+                "Look for another instance with the same transactional.id, or a transaction that exceeded \
+                 transaction.timeout.ms.",
+            );
+            rate_recovery(finding, failure, committed);
         }
     }
+}
+
+fn describe_takeover(finding: &mut Finding, start: Start, failure: &Failure, cluster: &Cluster) {
+    let other = if start.client == failure.client {
+        "Another producer".to_owned()
+    } else {
+        // An outage can make a producer start again, but it does not start a second one.
+        finding.with_role(Role::Independent);
+        let host = cluster.client(start.client).address;
+        let own_host = cluster.client(failure.client).address;
+        let name = cluster.client_name(start.client);
+        if name == cluster.client_name(failure.client) {
+            finding.and(format!("The fenced producer ran on host {own_host}."));
+            format!("Another client {name}, on host {host},")
+        } else if host == own_host {
+            format!("Client {name}")
+        } else {
+            format!("Client {name} at {host}")
+        }
+    };
+    finding
+        .and(format!("{other} initialized the same transactional id."))
+        .because(
+            "Two instances share one transactional id. Whenever one initializes the id, it fences the other \
+             as a zombie.",
+            OWN_IDS,
+        )
+        .involves([Key::Client(start.client)])
+        .may_begin_at(start.time)
+        .refutes(&[Id::LinkSaturated])
+        .rate(Error, true);
+}
+
+fn advice_on_timeout(has_committed_since: bool) -> String {
+    let records = if has_committed_since {
+        "Check that the application has resent the aborted records. If it has, sending them again would \
+         duplicate them."
+    } else {
+        "Send the aborted records again only if the application does not replay them itself."
+    };
+    format!(
+        "{records} Commit sooner, or increase transaction.timeout.ms up to the broker's \
+         transaction.max.timeout.ms, which lets a crashed producer block read_committed consumers for longer."
+    )
 }
 
 /// A producer has recovered when it commits again. Its aborted transaction is still worth a warning.
@@ -495,6 +596,31 @@ mod tests {
         assert!(
             detail("ledger").contains("host 10.0.0.8. Another client ledger, on host 10.0.0.9, initialized")
         );
-        assert!(detail("audit").contains("Client audit initialized"));
+        assert!(detail("audit").contains("Client audit at 10.0.0.9 initialized"));
+    }
+
+    #[test]
+    fn a_timeout_is_the_headline_also_if_the_producer_started_before_the_capture() {
+        let title = |age, next_timeout: Option<i64>| {
+            let mut talk = checked();
+            let id = text("TransactionalId", "payments-1");
+            talk.exchange(50000, ("AddOffsetsToTxn", 3), 1, std::slice::from_ref(&id), &[]);
+            talk.wait(age);
+            let commit = [id.clone(), ("Committed", Value::Bool(true))];
+            talk.exchange(50000, ("EndTxn", 3), 1, &commit, &[int("ErrorCode", 48)]);
+            if let Some(timeout) = next_timeout {
+                talk.exchange(
+                    50001,
+                    ("InitProducerId", 3),
+                    1,
+                    &[id, int("TransactionTimeoutMs", timeout)],
+                    &[],
+                );
+            }
+            talk.findings()[0].kind.title
+        };
+        assert_eq!(title(25_000, Some(10_000)), "Transaction exceeded its timeout");
+        assert_eq!(title(25_000, None), "Transaction probably exceeded its timeout");
+        assert_eq!([title(25_000, Some(60_000)), title(2000, None)], ["Requests rejected"; 2]);
     }
 }
