@@ -5,6 +5,7 @@ use crate::analysis::api_versions::is_removed;
 use crate::analysis::findings::Finding;
 use crate::analysis::findings::report::node_by_port;
 use crate::analysis::findings::tools::episode_log::EpisodeLog;
+use crate::analysis::findings::views::admissions::ConnectionLimit;
 use crate::analysis::findings::views::relays::Relays;
 use crate::analysis::findings::views::timers::{INSTANT, JointEnding};
 use crate::capture::ConnectionEnd;
@@ -32,6 +33,8 @@ pub(super) static KIND: Kind = Kind {
     codes: Codes::NONE,
     proof: Proof::fields("request_api_key").with("pair").examples(3),
 };
+
+static AT_LIMIT: Kind = KIND.titled(ConnectionLimit::TITLE);
 
 /// Requests that brokers answer later. They have no response when a broker shuts down.
 const LONG_POLLS: [i16; 4] = [FETCH, SHARE_FETCH, JOIN_GROUP, SYNC_GROUP];
@@ -78,6 +81,7 @@ struct Unanswered {
     request: Stamp,
     version: i16,
     connection: u64,
+    is_encrypted: bool,
     /// The end of its connection with the time since the request, and the silence before the request.
     end: Option<ConnectionEnd>,
     idle: Option<Duration>,
@@ -107,6 +111,23 @@ struct Closing<'s> {
     is_once: bool,
     /// Set if their connections ended in one instant with others.
     joint: Option<JointEnding>,
+}
+
+/// Why the requests got no response, or else what is unusual about them.
+#[derive(Clone, Copy)]
+enum Cause {
+    NetworkReset,
+    /// The listener closed this many connections right after its ApiVersions response.
+    ClosedAfterVersions(u64),
+    Malformed,
+    RemovedVersion,
+    Limit(ConnectionLimit),
+    ControlledShutdown,
+    JointEnding,
+    WrittenLate,
+    LargeRequest,
+    FirstRequest,
+    Unknown,
 }
 
 impl Observer for State {
@@ -146,6 +167,7 @@ impl Observer for State {
                         found.request = request;
                         found.version = exchange.version;
                         found.connection = exchange.connection;
+                        found.is_encrypted = exchange.is_encrypted;
                         found.end = Some(end);
                         found.idle = turn.idle;
                     }
@@ -235,11 +257,8 @@ fn joint_ending(episode: &[Part<'_>], all: &[JointEnding]) -> Option<JointEnding
 }
 
 /// `unprompted` has the number of connections that each listener closed right after its ApiVersions response.
-fn judge(
-    report: &mut Report<'_>,
-    &Closing { ref parts, is_once, joint }: &Closing<'_>,
-    unprompted: &foldhash::HashMap<Endpoint, u64>,
-) {
+fn judge(report: &mut Report<'_>, closing: &Closing<'_>, unprompted: &foldhash::HashMap<Endpoint, u64>) {
+    let Closing { ref parts, is_once, joint } = *closing;
     let Report { cluster, availability, relays, .. } = *report;
     let Some(main) = parts.iter().copied().rev().max_by_key(|part| part.evidence.count) else { return };
     let route @ (host, broker) = main.route;
@@ -277,11 +296,13 @@ fn judge(
     } else {
         format!("The most common request was {api} v{version} (up to {size} bytes).")
     };
+    let closed_after_versions = unprompted.get(&broker).copied().unwrap_or(0);
+    let cause = find_cause(closing, main, &evidence, closed_after_versions, has_handed_over, report);
+    let kind = if matches!(cause, Cause::Limit(_)) { &AT_LIMIT } else { &KIND };
     let finding = report
-        .add(&KIND, route, &evidence, detail)
+        .add(kind, route, &evidence, detail)
         .and(requests)
         .contrasted()
-        .lacks_cause(KIND.action)
         .involves([main].into_iter().chain(parts.iter().copied()).map(|part| Key::Client(part.client)))
         .involves(parts.iter().flat_map(|part| [Key::Host(part.route.0), Key::Broker(part.route.1)]))
         .may_begin_at(closed)
@@ -319,27 +340,47 @@ fn judge(
     if let Some(relief) = relief {
         finding.and(relief).rate(Warning, true).rate(Info, is_once);
     }
+    explain(finding, cause, main, cluster);
+}
+
+/// `main` is the part with the most requests, and `evidence` that of all parts.
+fn find_cause(
+    closing: &Closing<'_>,
+    main: &Part<'_>,
+    evidence: &Evidence,
+    closed_after_versions: u64,
+    has_handed_over: bool,
+    report: &Report<'_>,
+) -> Cause {
+    let Unanswered { request, version, is_encrypted, .. } = *main.facts;
+    let never_worked = main.answered.is_none();
+    let is_joint = closing.joint.is_some();
+    // Otherwise the broker may have read the request, and objected to it.
+    let is_acceptable = !never_worked || main.api == API_VERSIONS && !main.is_anonymous(report.cluster);
     if main.reset == Some(ResetOrigin::Network) {
-        finding.and(lacks_reset(main.facts.connection)).because(
-            "A network device between the two capture points sent the reset.",
-            "Check the NAT gateways, firewalls and load balancers between the two capture points.",
-        );
-    } else if let Some(&count) = unprompted.get(&broker)
-        && count >= evidence.count.max(HABIT)
-        && main.answered.is_none()
-        && joint.is_none()
+        Cause::NetworkReset
+    } else if never_worked && !is_joint && closed_after_versions >= evidence.count.max(HABIT) {
+        Cause::ClosedAfterVersions(closed_after_versions)
+    } else if never_worked && request.has_error {
+        Cause::Malformed
+    } else if never_worked && is_removed(main.api, version) {
+        Cause::RemovedVersion
+    } else if is_acceptable
+        && let Some(limit) = report.cohorts.admissions.limit(main.route, is_encrypted, evidence)
     {
-        finding
-            .and(format!("The broker side closed {count} connections right after its ApiVersions response, before any further request."))
-            .because(
-                "The broker or a proxy closes each connection after one response.",
-                "Fix the broker or proxy: it must keep the connection open and read the next request.",
-            );
+        Cause::Limit(limit)
+    } else if has_handed_over && closing.is_once {
+        Cause::ControlledShutdown
+    } else if is_joint {
+        Cause::JointEnding
+    } else if main.is_written_late() {
+        Cause::WrittenLate
+    } else if request.size >= SMALL && main.accepted < request.size {
+        Cause::LargeRequest
+    } else if main.api == API_VERSIONS {
+        Cause::FirstRequest
     } else {
-        explain(finding, main, joint.is_some(), cluster);
-        if has_handed_over && is_once && finding.is_unexplained {
-            finding.action = "Check the broker log for a controlled shutdown at that time.".to_owned();
-        }
+        Cause::Unknown
     }
 }
 
@@ -379,6 +420,11 @@ pub(super) fn who_closed_first(backend: Option<Endpoint>) -> String {
 }
 
 impl Part<'_> {
+    /// Whether its client sent a null client id.
+    fn is_anonymous(&self, cluster: &Cluster) -> bool {
+        self.facts.request.is_whole && cluster.client(self.client).id.is_none()
+    }
+
     /// Whether its request was sent on a connection whose end had long arrived.
     fn is_written_late(&self) -> bool {
         self.facts
@@ -393,41 +439,52 @@ pub(super) fn lacks_reset(connection: u64) -> String {
     format!("The capture nearer to the broker has connection {connection} without gaps, but not its reset.")
 }
 
-/// Adds what is unusual about the requests, and the advice that follows from it.
-fn explain(finding: &mut Finding, part: &Part<'_>, is_joint: bool, cluster: &Cluster) {
-    let Unanswered { request, version, .. } = *part.facts;
-    let never_worked = part.answered.is_none();
-    if never_worked && request.has_error {
-        finding.and("The request was malformed.").because(
+/// Adds the cause with its evidence, and the advice that follows from it.
+fn explain(finding: &mut Finding, cause: Cause, part: &Part<'_>, cluster: &Cluster) {
+    match cause {
+        Cause::NetworkReset => finding.and(lacks_reset(part.facts.connection)).because(
+            "A network device between the two capture points sent the reset.",
+            "Check the NAT gateways, firewalls and load balancers between the two capture points.",
+        ),
+        Cause::ClosedAfterVersions(count) => finding
+            .and(format!(
+                "The broker side closed {count} connections right after its ApiVersions response, before any \
+                 further request."
+            ))
+            .because(
+                "The broker or a proxy closes each connection after one response.",
+                "Fix the broker or proxy: it must keep the connection open and read the next request.",
+            ),
+        Cause::Malformed => finding.and("The request was malformed.").because(
             "The broker could not parse the request.",
             "Fix the client, or any proxy that modifies its requests.",
-        );
-    } else if never_worked && is_removed(part.api, version) {
-        finding
+        ),
+        Cause::RemovedVersion => finding
             .and("Kafka 4 removed this API version.")
-            .because("The broker no longer supports this version.", super::removed_version::REFUSED);
-    } else if is_joint {
-        finding.lacks_cause(
+            .because("The broker no longer supports this version.", super::removed_version::REFUSED),
+        Cause::Limit(limit) => limit.explain(finding),
+        Cause::ControlledShutdown => {
+            finding.lacks_cause("Check the broker log for a controlled shutdown at that time.")
+        }
+        Cause::JointEnding => finding.lacks_cause(
             "Check whether the broker, or a load balancer or proxy at its address, was restarted or reloaded \
              at that time.",
-        );
-    } else if part.is_written_late() {
-        finding.lacks_cause(
+        ),
+        Cause::WrittenLate => finding.lacks_cause(
             "The client did not notice the end of the connection. Check the idle timeouts and the logs of the \
              broker and of any load balancer or proxy.",
-        );
-    } else if request.size >= SMALL && part.accepted < request.size {
-        finding.lacks_cause(
-            "Check the broker log for that time, and compare the request size with \
-                             socket.request.max.bytes.",
-        );
-    } else if part.api == API_VERSIONS {
-        finding.lacks_cause(
-            "Check the broker log for connections rejected by max.connections.per.ip. If \
-                             there is a proxy or a forwarded port, check that it can reach the broker.",
-        );
-    }
-    if never_worked && request.is_whole && cluster.client(part.client).id.is_none() {
+        ),
+        Cause::LargeRequest => finding.lacks_cause(
+            "Check the broker log for that time, and compare the request size with socket.request.max.bytes.",
+        ),
+        Cause::FirstRequest => finding.lacks_cause(
+            "Check the broker log for connections rejected by max.connections.per.ip. If there is a proxy or a \
+             forwarded port, check that it can reach the broker.",
+        ),
+        Cause::Unknown => finding.lacks_cause(KIND.action),
+    };
+    let is_about_request = !matches!(cause, Cause::NetworkReset | Cause::ClosedAfterVersions(_));
+    if is_about_request && part.answered.is_none() && part.is_anonymous(cluster) {
         finding.and("The client sent a null client id.");
         finding.action += " Not every server accepts a null client.id.";
     }
@@ -533,5 +590,24 @@ mod tests {
         talk.send_records(50001, &[(RECORDS, records(1, 9000, |_| {}))]);
         talk.reset(50001, false);
         assert!(talk.findings()[0].action.ends_with(super::KIND.action));
+    }
+
+    #[test]
+    fn a_limit_drops_new_connections_and_serves_older_ones() {
+        let is_limit = |meanwhile: fn(&mut Talk, u16)| {
+            let mut talk = checked();
+            talk.ping(50000);
+            let talk = talk.repeat(8, 1000, |talk, round| {
+                talk.request(51000 + round, "ApiVersions", 3, &[]);
+                talk.reset(51000 + round, false);
+                meanwhile(talk, round);
+            });
+            let found = talk.findings().into_iter().find(|found| found.kind.id == "no-response").unwrap();
+            assert_eq!(found.kind.title.contains("limit"), found.detail.contains("a connection limit"));
+            found.kind.title.contains("limit")
+        };
+        assert!(is_limit(|talk, _| talk.ping(50000)));
+        assert!(!is_limit(|_, _| {}));
+        assert!(!is_limit(|talk, round| [50000, 52000 + round].into_iter().for_each(|port| talk.ping(port))));
     }
 }

@@ -1,6 +1,7 @@
 //! The connections that have ended, sorted into cohorts: those of one client that showed the same identity to the
 //! same listener, and had the same fate. The rules about failing connections read these.
 
+use super::admissions::Admissions;
 use crate::analysis::cluster::ClientKey;
 use crate::analysis::connections::{ConnectionHistory, ConnectionIdentity, Fate, Phase};
 use crate::analysis::findings::Evidence;
@@ -19,6 +20,7 @@ const COHORT_MEMORY: usize = 128;
 pub struct Cohorts {
     all: Table<Traits, Cohort>,
     slow: Rows<(Route, PhaseKind), SlowPhases>,
+    pub admissions: Admissions,
 }
 
 /// What the connections of a cohort have in common.
@@ -90,6 +92,7 @@ impl Cohorts {
         Cohorts {
             all: budget.table(crate::analysis::findings::tools::rows::MISSING).with_value_heap(COHORT_MEMORY),
             slow: Rows::new(budget),
+            admissions: Admissions::new(budget),
         }
     }
 
@@ -104,6 +107,7 @@ impl Cohorts {
         if !may_be_kafka || history.closed.legs.is_repeated && !connection.has_proxy_header {
             return;
         }
+        self.admissions.add(history);
         if is_selected {
             self.add_phases(history);
         }

@@ -12,6 +12,7 @@
 //! | `timers` | At what age, and after what idle time, did connections end? |
 
 pub mod absences;
+pub mod admissions;
 pub mod availability;
 pub mod cohorts;
 pub mod failures;
