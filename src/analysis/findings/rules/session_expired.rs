@@ -1,7 +1,11 @@
 //! Member removed for missing heartbeats.
 
+mod silent;
+
+use silent::SilentMembers;
+
 use super::prelude::*;
-use crate::analysis::Protocol;
+use crate::analysis::findings::Finding;
 use crate::analysis::findings::tools::members::session_timeout_config;
 use crate::analysis::findings::views::failures::MAX_MESSAGE;
 use crate::analysis::names::shortened;
@@ -15,6 +19,8 @@ pub(super) static KIND: Kind = Kind {
         any_of: [
             "A member sends no heartbeat within its session timeout (6 s if unknown), then gets \
              UNKNOWN_MEMBER_ID or drops its member id.",
+            "A member stays connected, but sends no further heartbeat for longer than its session timeout (45 s \
+             if unknown). Its client is silent too, or another member gets a new assignment.",
         ],
         severity: "Always a warning.",
     },
@@ -42,6 +48,7 @@ pub(super) struct State {
     found: Rows<(ClientKey, GroupKey), Expired, 512>,
     /// The first request of a removed member whose last heartbeat the capture can lack.
     unexplained: Rows<(ClientKey, GroupKey), Option<Time>, 0>,
+    silent: SilentMembers,
 }
 
 struct Expired {
@@ -57,7 +64,15 @@ struct Expired {
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State { found: Rows::new(budget), unexplained: Rows::new(budget) }
+        State { found: Rows::new(budget), unexplained: Rows::new(budget), silent: SilentMembers::new(budget) }
+    }
+
+    fn member(&mut self, exchange: &Exchange, group: GroupKey, member: &Membership, _: &Cluster) {
+        self.silent.member(exchange, group, member);
+    }
+
+    fn closed(&mut self, closed: &Closed<'_>, cluster: &Cluster) {
+        self.silent.closed(closed, cluster);
     }
 
     /// librdkafka notices the end of its session by itself.
@@ -115,39 +130,63 @@ impl State {
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
+    report_removed(state, report);
+    for member in state.silent.expired(report) {
+        if state.found.get((member.presence.client, member.group)).is_none() {
+            member.describe(report);
+        }
+    }
+}
+
+/// The members that have learned of their removal.
+fn report_removed(state: &State, report: &mut Report<'_>) {
     for ((client, group), Expired { evidence, member, coordinator, silence, message }) in state.found.iter() {
         let name = report.cluster.group_name(group);
         let detail = format!("Sent no heartbeat for {silence} and dropped out of group {name}.");
         let unexplained = state.unexplained.get((client, group)).copied().flatten();
-        let mut action = advice(report.library(client), member.protocol);
-        if member.is_static() && report.library(client).has("max.poll.interval.ms") {
-            action.insert_str(
-                0,
-                "First check the client log for a poll timeout: a static member stops sending heartbeats \
-                 when it exceeds max.poll.interval.ms. ",
-            );
-        }
-        let finding = report
-            .add(&KIND, client, evidence, detail)
-            .advise(action)
-            .may_begin_at(member.seen.time)
+        let member = Presence { client, ..*member };
+        let finding = add(report, (group, *coordinator), &member, *silence, evidence, detail)
             .may_begin_at(unexplained.min(member.seen.time))
-            .lasts_until(evidence.last().map(|last| last + REJOINING))
-            .involves([Key::Group(group), Key::Broker(*coordinator)])
-            .in_brief(format!("Session expired, no heartbeat for {silence}"))
-            .with_figure(silence.as_nanos())
-            .fact("silenceMs", silence.as_millis())
-            .fact("groupId", name);
-        if let Some(timeout) = member.session_timeout_ms {
-            finding.and(format!("The session timeout is {timeout} ms.")).fact("sessionTimeoutMs", timeout);
-        }
+            .lasts_until(evidence.last().map(|last| last + REJOINING));
         if let Some(text) = message {
             finding.quote(text);
         }
     }
 }
 
-fn advice(library: Library, protocol: Protocol) -> String {
+/// Adds what both triggers have in common.
+fn add<'r>(
+    report: &'r mut Report<'_>,
+    (group, coordinator): (GroupKey, Endpoint),
+    member: &Presence,
+    silence: Duration,
+    evidence: &Evidence,
+    symptom: String,
+) -> &'r mut Finding {
+    let name = report.cluster.group_name(group);
+    let action = advice(report.library(member.client), member);
+    let finding = report
+        .add(&KIND, member.client, evidence, symptom)
+        .advise(action)
+        .may_begin_at(member.seen.time)
+        .involves([Key::Group(group), Key::Broker(coordinator)])
+        .in_brief(format!("Session expired, no heartbeat for {silence}"))
+        .with_figure(silence.as_nanos())
+        .fact("silenceMs", silence.as_millis())
+        .fact("groupId", name);
+    if let Some(timeout) = member.session_timeout_ms {
+        finding.and(format!("The session timeout is {timeout} ms.")).fact("sessionTimeoutMs", timeout);
+    }
+    finding
+}
+
+fn advice(library: Library, member: &Presence) -> String {
+    let first = if member.is_static() && library.has("max.poll.interval.ms") {
+        "First check the client log for a poll timeout: a static member stops sending heartbeats when it exceeds \
+         max.poll.interval.ms. "
+    } else {
+        ""
+    };
     let cause = match library {
         Library::Kafkajs => "Call heartbeat() during long processing, and do not block the event loop.",
         Library::Aiokafka => "Move blocking work off the event loop, which also sends the heartbeats.",
@@ -157,8 +196,8 @@ fn advice(library: Library, protocol: Protocol) -> String {
              client sends heartbeats in the background."
         }
     };
-    let timeout = session_timeout_config(protocol);
-    format!("{cause} Alternatively, increase {timeout}, which delays failover when a member dies.")
+    let timeout = session_timeout_config(member.protocol);
+    format!("{first}{cause} Alternatively, increase {timeout}, which delays failover when a member dies.")
 }
 
 #[cfg(test)]
