@@ -9,7 +9,8 @@ use crate::analysis::events::{Closed, Event, Sent};
 use crate::analysis::ledger::Ledger;
 use crate::analysis::rows::{Counts, RowLimit, Rows, account};
 use crate::analysis::{Table, TlsParameters};
-use crate::capture::{ConnectionEnd, Duration, Endpoint};
+use crate::capture::tcp::EndFlag;
+use crate::capture::{ConnectionEnd, Duration, Endpoint, Side};
 use crate::query::Filter;
 use crate::support::budget::{self, Budget};
 
@@ -41,6 +42,8 @@ pub struct ConnectionCounts {
     pub full_windows: [u64; 2],
     /// The side that ended it; `None` if it was open at the end of the capture.
     pub(crate) end: Option<ConnectionEnd>,
+    /// The endings that the sum of several rows must not hide.
+    pub(crate) endings: Endings,
     /// The parameters of TLS, if it was used.
     pub(crate) tls: Option<TlsParameters>,
     /// Whether it used TLS and was not decrypted, so that its messages are unknown.
@@ -65,8 +68,30 @@ pub struct ConnectionCounts {
     pub idle_at_end: Option<i64>,
 }
 
+/// The numbers of connections that did not end in the usual way, with a FIN of the client.
+#[derive(Clone, Copy, Default, Debug)]
+pub(crate) struct Endings {
+    pub broker_resets: u64,
+    pub broker_closes: u64,
+    pub client_resets: u64,
+}
+
+impl Endings {
+    fn of(end: Option<ConnectionEnd>) -> Endings {
+        let count = |by, flag| u64::from(end.is_some_and(|end| end.by == by && end.flag == flag));
+        Endings {
+            broker_resets: count(Side::Broker, EndFlag::Reset),
+            broker_closes: count(Side::Broker, EndFlag::Fin),
+            client_resets: count(Side::Client, EndFlag::Reset),
+        }
+    }
+}
+
 impl Counts for ConnectionCounts {
     fn merge(&mut self, other: &ConnectionCounts) {
+        self.endings.broker_resets += other.endings.broker_resets;
+        self.endings.broker_closes += other.endings.broker_closes;
+        self.endings.client_resets += other.endings.client_resets;
         self.messages += other.messages;
         self.bytes += other.bytes;
         self.missing += other.missing;
@@ -186,6 +211,7 @@ impl Counter for Connections {
             spurious_retransmissions: flows[0].spurious.count + flows[1].spurious.count,
             full_windows: flows.map(|flow| flow.full_windows.count),
             end: connection.end,
+            endings: Endings::of(connection.end),
             tls: closed.tls.or(is_encrypted.then(TlsParameters::default)),
             is_encrypted,
             tcp_phase: history.tcp,

@@ -136,7 +136,10 @@ pub(super) fn connection(row: &mut Columns, connection: Option<&u64>, counts: &C
         EndFlag::Reset => "RST",
     });
     let by = counts.end.map(|end| end.by.word().to_owned());
-    row.single("ended by", "endedBy", with_remark(by, flag == Some("RST"), " (RST)"));
+    match connection {
+        Some(_) => row.add("ended by", "endedBy", with_remark(by, flag == Some("RST"), " (RST)")),
+        None => endings(row, counts),
+    }
     row.single_json("endFlag", flag);
 
     let version = counts.tls.map(|tls| version_name(tls.version));
@@ -144,6 +147,23 @@ pub(super) fn connection(row: &mut Columns, connection: Option<&u64>, counts: &C
     row.single_json("tlsSuite", counts.tls.and_then(|tls| tls.suite).map(|suite| suite.to_string()));
     row.single_json("encrypted", counts.is_encrypted);
     super::history::connection(row, counts);
+}
+
+/// Adds how the connections in the sum of several rows have ended.
+fn endings(row: &mut Columns, counts: &ConnectionCounts) {
+    let all = [
+        ("broker (RST)", "brokerResets", counts.endings.broker_resets),
+        ("broker", "brokerCloses", counts.endings.broker_closes),
+        ("client (RST)", "clientResets", counts.endings.client_resets),
+    ];
+    let mut parts = Vec::new();
+    for (words, key, count) in all {
+        row.json(key, count);
+        if count > 0 {
+            parts.push(format!("{words}: {count}"));
+        }
+    }
+    row.text("ended by", Cell::plain(parts.join(", ")));
 }
 
 pub(super) fn failed_connection(row: &mut Columns, failed: Option<&FailedConnection>, attempts: &u64) {
