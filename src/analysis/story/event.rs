@@ -62,7 +62,9 @@ pub(super) enum Routine {
     },
     /// An unusually long wait for a response. The text of its event is the broker.
     Wait,
-    /// The same for a response that has not come by the end of the capture, with a digest of the broker.
+    /// A response with a throttle time. The text of its event is the broker.
+    Throttle,
+    /// A wait for a response that has not come by the end of the capture, with a digest of the broker.
     Pending {
         broker: u64,
     },
@@ -87,6 +89,8 @@ pub(super) struct Step {
     pub topics: Vec<String>,
     /// The numbers of records of a share consumer, by [`ACKNOWLEDGMENTS`].
     pub acknowledged: [u64; 5],
+    /// The time that a quota imposes after it.
+    pub throttle: Option<Duration>,
 }
 
 impl Step {
@@ -135,9 +139,11 @@ impl Fold {
     }
 
     pub fn add(&mut self, step: Step) {
-        let Step { event, records, repeated, topics, acknowledged, .. } = step;
-        if let Some(times) = event.times.filter(|times| times.duration() > self.longest.0) {
-            self.longest = (times.duration(), event.text.clone());
+        let Step { event, records, repeated, topics, acknowledged, throttle, .. } = step;
+        if let Some(length) = throttle.or(event.times.map(Period::duration))
+            && length > self.longest.0
+        {
+            self.longest = (length, event.text.clone());
         }
         self.event.extend(&event);
         self.event.text = event.text;
@@ -160,6 +166,11 @@ impl Fold {
                 self.topics.push(topic);
             }
         }
+    }
+
+    /// The length of its longest step.
+    pub fn longest(&self) -> Duration {
+        self.longest.0
     }
 
     /// Returns the event with a sentence about all of them.
@@ -224,6 +235,10 @@ impl Fold {
                 };
                 let time = if longest > Duration::ZERO { &time } else { "" };
                 format!("sent {sent}, and was still waiting at the end of the capture{time}")
+            }
+            Routine::Throttle if count == 1 => format!("was throttled for {longest} by a quota of {broker}"),
+            Routine::Throttle => {
+                format!("was throttled by a quota{times}, for up to {longest}, the longest by {broker}")
             }
             Routine::Wait if count == 1 => format!("waited {longest} for a response from {broker}"),
             Routine::Wait => {

@@ -23,21 +23,21 @@ use std::io;
 use std::net::IpAddr;
 use std::time::Instant;
 
-use super::Api;
 use super::applications::Ties;
 use super::cluster::{ClientKey, Cluster, GroupKey, TopicKey};
 use super::connections::{ConnectionHistories, ConnectionHistory};
-use super::events::{self, Details, Exchange, Outcome, Stamp};
+use super::events::{self, Details, Exchange, MemberAction, Membership, Outcome, Stamp};
 use super::ledger::{Ledger, LedgerEntry, Move};
 use super::omissions::Omissions;
 use super::pipeline::{Counting, EventReceiver, EventSink, Patience};
 use super::waits::{Wait, Waits};
+use super::{Api, Protocol};
 use crate::capture::tcp::Opening;
 use crate::capture::{
     CaptureNote, ClosedConnection, Duration, Endpoint, Message, Note, Period, Reach, SessionSink, Side, Sink,
     Time, TopicNames,
 };
-use crate::protocol::api_keys::{FETCH, JOIN_GROUP, SASL_AUTHENTICATE};
+use crate::protocol::api_keys::{FETCH, SASL_AUTHENTICATE};
 use crate::protocol::layout::Catalogue;
 use crate::protocol::schema::Direction;
 use crate::query::Filter;
@@ -98,7 +98,7 @@ struct Teller<'c> {
     hosts: Table<IpAddr, ()>,
     names: Names,
     /// The last generation of each group.
-    generations: Table<Option<GroupKey>, i32>,
+    generations: Table<Option<GroupKey>, Option<i32>>,
     omissions: Omissions,
     histories: ConnectionHistories,
     waits: Waits,
@@ -124,6 +124,25 @@ fn broker_of(exchange: &Exchange, cluster: &Cluster) -> String {
         Some(node) => format!("broker {node}"),
         None => exchange.broker.to_string(),
     }
+}
+
+fn throttling(exchange: &Exchange, cluster: &Cluster) -> Option<Step> {
+    (exchange.throttle_ms > 0).then(|| Step {
+        throttle: Some(Duration::from_millis(exchange.throttle_ms.into())),
+        ..routine(Routine::Throttle, broker_of(exchange, cluster))
+    })
+}
+
+/// Updates the last generation of a group. Returns the new one if the exchange of a member shows that it began.
+fn advance(known: &mut Option<i32>, member: &Membership) -> Option<i32> {
+    let before = *known;
+    *known = before.max(member.generation).max(member.sent_generation);
+    // A static member that is restarted takes the place of its predecessor without a rebalance (KIP-345).
+    let may_be_rejoin = before.is_none() && member.is_new && member.member.instance_id.is_some();
+    if member.action != MemberAction::Joins || may_be_rejoin {
+        return None;
+    }
+    member.generation.filter(|generation| *generation > before.unwrap_or(0))
 }
 
 fn has_whole_answer(exchange: &Exchange) -> bool {
@@ -407,6 +426,9 @@ impl Teller<'_> {
             _ => None,
         };
         self.tell(step, exchange, cluster);
+        if self.members.get(&exchange.client).is_some() {
+            self.tell(throttling(exchange, cluster), exchange, cluster);
+        }
     }
 
     /// Adds steps of an exchange, whose connection need not be part of the story.
@@ -484,7 +506,9 @@ impl Teller<'_> {
         let (api, mut last) = (self.catalogue.api_name(exchange.api), exchange.last());
         let text = match exchange.outcome {
             Outcome::Answered | Outcome::Malformed | Outcome::NotExpected => {
-                for step in self.answered(exchange, &api, cluster) {
+                for step in
+                    self.answered(exchange, &api, cluster).into_iter().chain(throttling(exchange, cluster))
+                {
                     self.narrator.add(self.placed(step, client, exchange.api, [exchange.request, last]));
                 }
                 return;
@@ -522,12 +546,10 @@ impl Teller<'_> {
                 }
             }
             _ if !exchange.succeeded() => {}
-            Details::Membership(member) if exchange.api == JOIN_GROUP => {
-                if let Some((known, generation)) =
-                    self.generations.get_or_default(&exchange.group()).zip(member.generation)
-                    && generation > *known
+            Details::Membership(member) if member.protocol == Protocol::Classic => {
+                if let Some(known) = self.generations.get_or_default(&exchange.group())
+                    && let Some(generation) = advance(known, member)
                 {
-                    *known = generation;
                     let text = format!("began generation {generation} of {}", sentences.group());
                     self.narrator.add(Step::of("the coordinator", text, exchange.last().time));
                 }

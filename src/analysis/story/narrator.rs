@@ -5,7 +5,7 @@
 //! | work: records, commits and acknowledgments | anything else happens |
 //! | heartbeats, and questions for offsets | something else happens to their client |
 //! | lookups | their client gets another answer or an error from that API |
-//! | long waits | there has been none for a while |
+//! | long waits, and throttling | there has been none for a while |
 //! | requests without a response at the end | the end, for each broker |
 //! | failed attempts to connect | the broker is back |
 //!
@@ -148,7 +148,7 @@ impl Narrator {
                 let open = if fold.routine.is_work() { &self.work } else { &self.background };
                 let key = (fold.event.api.clone(), fold.routine);
                 // Lookups and long waits are news, which their repetitions only add a count to.
-                !matches!(fold.routine, Routine::Lookup { .. } | Routine::Wait)
+                !matches!(fold.routine, Routine::Lookup { .. } | Routine::Wait | Routine::Throttle)
                     && open.get(&fold.event.client).and_then(|folds| folds.get(&key)) == Some(&place)
             }
             Line::Outage(outage) => !outage.is_over(),
@@ -160,7 +160,7 @@ impl Narrator {
         if let Some(folds) = self.background.get_mut(&event.client) {
             folds.retain(|(api, routine), _| match routine {
                 Routine::Lookup { .. } => *api != event.api,
-                Routine::Wait | Routine::Pending { .. } => true,
+                Routine::Wait | Routine::Throttle | Routine::Pending { .. } => true,
                 _ => false,
             });
         }
@@ -188,7 +188,7 @@ impl Narrator {
             fold.add(step);
             self.reposition(place)
         } else {
-            if routine == Routine::Wait {
+            if matches!(routine, Routine::Wait | Routine::Throttle) {
                 self.interrupt_work();
             }
             self.insert(Line::Folded(Fold::new(routine, step)))
@@ -242,8 +242,11 @@ impl Line {
 fn continues(fold: &Fold, step: &Step) -> bool {
     match fold.routine {
         Routine::Lookup { .. } => fold.event.text == step.event.text,
-        Routine::Wait => {
-            let is_near = |(earlier, later): (Period, Period)| later.start <= earlier.end + WAITS_APART;
+        Routine::Wait | Routine::Throttle => {
+            // A throttled client is silent for its throttle time.
+            let pause =
+                if fold.routine == Routine::Throttle { fold.longest() + WAITS_APART } else { WAITS_APART };
+            let is_near = |(earlier, later): (Period, Period)| later.start <= earlier.end + pause;
             fold.event.times.zip(step.event.times).is_none_or(is_near)
         }
         _ => true,

@@ -304,3 +304,40 @@ fn a_truncation_that_grows_is_not_told_as_a_second_one() {
     assert_eq!(truncations(7), [false, true]);
     assert_eq!(truncations(12), [false, false]);
 }
+
+#[test]
+fn throttling_is_folded_while_it_lasts() {
+    let throttled = |times: &[i64]| {
+        let mut found = told(Selection::default(), |talk| {
+            for time in times {
+                talk.exchange(50000, ("Metadata", 9), 1, &[], &[("ThrottleTimeMs", Value::Int(*time))]);
+                talk.wait(*time);
+            }
+        });
+        found.retain(|line| line.contains("throttled"));
+        found
+    };
+    assert_eq!(
+        throttled(&[15_000, 2000]),
+        ["order-service was throttled by a quota 2 times, for up to 15.00 s, the longest by 10.0.0.2:9092"]
+    );
+    assert!(throttled(&[0, 0]).is_empty());
+}
+
+#[test]
+fn the_rejoin_of_a_static_member_begins_no_generation() {
+    let begins = |earlier: Option<i64>| {
+        let found = told(Selection::default(), |talk| {
+            let group = ("GroupId", Value::from("billing"));
+            if let Some(generation) = earlier {
+                let request = [group.clone(), ("GenerationId", Value::Int(generation))];
+                talk.exchange(50000, ("Heartbeat", 4), 1, &request, &[]);
+            }
+            let request =
+                [group, ("MemberId", Value::from("")), ("GroupInstanceId", Value::from("billing-0"))];
+            talk.exchange(50001, ("JoinGroup", 5), 1, &request, &[("GenerationId", Value::Int(4))]);
+        });
+        found.iter().any(|line| line.contains("began generation 4"))
+    };
+    assert_eq!([Some(3), Some(4), None].map(begins), [true, false, false]);
+}
