@@ -1,12 +1,13 @@
-//! Trouble that has no error code: connections that ended badly or cannot be read, and requests that got no timely
-//! response. Attempts to connect that failed have a [table](super::Table::FailedConnections) of their own.
+//! Trouble that no error code shows: connections that ended badly or cannot be read, and requests that were held
+//! up. Attempts to connect that failed have a [table](super::Table::FailedConnections) of their own.
 
-use super::cluster::Cluster;
+use super::cluster::{ClientKey, Cluster, TransactionKey};
 use super::connections::{ConnectionHistories, ConnectionHistory, Fate};
 use super::events::{Event, Exchange, Outcome};
 use super::waits::{Wait, Waits};
 use crate::capture::tcp::EndFlag;
-use crate::capture::{Duration, Endpoint, Side};
+use crate::capture::{Duration, Endpoint, Side, Time, elapsed};
+use crate::protocol::error_codes::CONCURRENT_TRANSACTIONS;
 use crate::support::budget::{Budget, HeapSize, Table};
 
 /// The wait from which a response is overdue. `check` calls a silence of this length an outage.
@@ -23,6 +24,10 @@ pub(super) enum TroubleKind {
     Overtaken,
     /// A request was answered after it was overdue.
     Late,
+    /// A response had a throttle time.
+    Throttled,
+    /// A request was still refused with CONCURRENT_TRANSACTIONS when its success was overdue.
+    TransactionBlocked,
     /// A ClientHello was overdue.
     HelloUnanswered,
     /// The broker closed a connection after a SASL token without a header, which has no room for an error code.
@@ -48,6 +53,22 @@ pub(super) struct Occurrences {
 #[derive(Default)]
 pub struct Trouble(pub(super) Vec<((TroubleKind, Endpoint), Occurrences)>);
 
+impl Trouble {
+    pub(super) fn has(&self, kind: TroubleKind) -> bool {
+        self.0.iter().any(|((own, _), _)| *own == kind)
+    }
+}
+
+/// A request that a client repeats while the coordinator completes its previous transaction.
+#[derive(PartialEq, Eq, Hash, Clone, Copy)]
+struct Retried {
+    client: ClientKey,
+    transaction: Option<TransactionKey>,
+    api: i16,
+}
+
+impl HeapSize for Retried {}
+
 impl Occurrences {
     pub fn merge(&mut self, other: Occurrences) {
         self.count += other.count;
@@ -61,6 +82,8 @@ pub(super) struct Troubles {
     found: Table<(TroubleKind, Endpoint), Occurrences>,
     waits: Waits,
     histories: ConnectionHistories,
+    /// The first of the refusals with CONCURRENT_TRANSACTIONS that nothing else has followed yet.
+    blocked: Table<Retried, Option<Time>>,
 }
 
 impl Troubles {
@@ -69,6 +92,7 @@ impl Troubles {
             found: budget.table("the trouble of some brokers was not counted"),
             waits: Waits::new(budget),
             histories: ConnectionHistories::new(budget),
+            blocked: budget.table("some blocked transactions were not counted"),
         }
     }
 
@@ -80,6 +104,9 @@ impl Troubles {
             let first_message = Some(exchange.request.number);
             let longest_wait = wait.map(|wait| wait.period.duration());
             self.add(kind, exchange.broker, Occurrences { count: 1, first_message, longest_wait });
+        }
+        if let Event::Completed(exchange, _) | Event::Unmatched(exchange, _) = event {
+            self.add_delays(exchange);
         }
         if let Some(history) = self.histories.event(event, cluster) {
             for kind in trouble_of_connection(&history, cluster) {
@@ -94,6 +121,27 @@ impl Troubles {
 
     pub fn finish(mut self) -> Trouble {
         Trouble(self.found.take())
+    }
+
+    /// Adds the delays that a response imposes on its client.
+    fn add_delays(&mut self, exchange: &Exchange) {
+        let Some(response) = exchange.response else { return };
+        let once =
+            |wait| Occurrences { count: 1, first_message: Some(response.number), longest_wait: Some(wait) };
+        if exchange.throttle_ms > 0 {
+            let throttle = Duration::from_millis(exchange.throttle_ms.into());
+            self.add(TroubleKind::Throttled, exchange.broker, once(throttle));
+        }
+        let key =
+            Retried { client: exchange.client, transaction: exchange.transactional_id, api: exchange.api };
+        if !exchange.errors.iter().any(|error| error.code == CONCURRENT_TRANSACTIONS) {
+            self.blocked.remove(&key);
+        } else if let Some(since) = self.blocked.get_or_insert_with(&key, || (key, response.time))
+            && let Some(wait) = elapsed(*since, response.time)
+            && wait >= OVERDUE
+        {
+            self.add(TroubleKind::TransactionBlocked, exchange.broker, once(wait));
+        }
     }
 
     fn add(&mut self, kind: TroubleKind, broker: Endpoint, occurrences: Occurrences) {

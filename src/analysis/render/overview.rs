@@ -7,8 +7,10 @@ use std::io::{self, Write};
 use super::trouble;
 use crate::analysis::counts::merge_error_codes;
 use crate::analysis::names::counted;
+use crate::analysis::trouble::{Trouble, TroubleKind};
 use crate::analysis::{Api, ApiCounts, Client, Row, StatisticsReport, Table, TableKind};
 use crate::inspect::error_meaning::Meaning;
+use crate::protocol::error_codes::CONCURRENT_TRANSACTIONS;
 use crate::protocol::layout::Catalogue;
 use crate::query::about::plain;
 use crate::render::fit::columns;
@@ -65,9 +67,10 @@ impl Overview<'_> {
                 Table::Clients(rows) => {
                     lines.push(("clients", clients(rows.iter().filter_map(|row| row.key.as_ref()))))
                 }
-                Table::Apis(rows) => {
-                    lines.extend([("APIs", apis(rows, catalogue)), ("errors", errors(rows))])
-                }
+                Table::Apis(rows) => lines.extend([
+                    ("APIs", apis(rows, catalogue)),
+                    ("errors", errors(rows, &self.report.trouble)),
+                ]),
                 _ => {}
             }
         }
@@ -164,10 +167,14 @@ fn apis(rows: &[Row<Api, ApiCounts>], catalogue: &Catalogue) -> Vec<String> {
 }
 
 /// The number of messages with each error code, the most frequent first. Codes of normal operation are left out.
-fn errors(rows: &[Row<Api, ApiCounts>]) -> Vec<String> {
+fn errors(rows: &[Row<Api, ApiCounts>], trouble: &Trouble) -> Vec<String> {
     let mut codes = Vec::new();
     for row in rows {
         codes.extend(row.counts.error_codes.iter().filter(|error| is_failure(row.key, error.code)).cloned());
+    }
+    // A producer gets this code whenever it begins a transaction right after the last one.
+    if !trouble.has(TroubleKind::TransactionBlocked) {
+        codes.retain(|error| error.code != i64::from(CONCURRENT_TRANSACTIONS));
     }
     merge_error_codes(&mut codes);
     let mut texts = Vec::from_iter(codes.iter().map(|error| match &error.name {
@@ -186,5 +193,34 @@ fn is_failure(api: Option<Api>, code: i64) -> bool {
             matches!(Meaning::of_response(key, code), Meaning::Retriable | Meaning::Final)
         }
         _ => true,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::analysis::testing::{CATALOGUE, Conversation};
+    use crate::analysis::{Statistics, TableChoice};
+    use crate::protocol::layout::value::Value;
+    use crate::query::Filter;
+    use crate::support::budget::Budget;
+
+    #[test]
+    fn concurrent_transactions_are_an_error_only_if_they_last() {
+        let errors_of = |codes: &[i64]| {
+            let budget = Budget::default();
+            let tables = TableChoice::new(&[TableKind::Api], usize::MAX);
+            let statistics = Statistics::with_catalogue(&CATALOGUE, &Filter::default(), &tables, &budget);
+            let mut talk = Conversation::new(statistics.with_trouble(&budget));
+            for code in codes {
+                talk.exchange(50000, ("AddOffsetsToTxn", 3), 1, &[], &[("ErrorCode", Value::Int(*code))]);
+                talk.wait(1000);
+            }
+            let report = talk.finish().report();
+            let Table::Apis(rows) = &report.tables[0].table else { panic!("another table") };
+            errors(rows, &report.trouble)
+        };
+        assert!(errors_of(&[51, 0, 51, 0, 51, 0]).is_empty());
+        assert_eq!(errors_of(&[51, 51, 51, 0]), ["CONCURRENT_TRANSACTIONS 3 (first in message 2)"]);
     }
 }

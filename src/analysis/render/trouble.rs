@@ -47,6 +47,10 @@ impl Spread {
             }
             TroubleKind::Overtaken => ("request", "got no response, although later ones did".to_owned()),
             TroubleKind::Late => ("request", format!("waited {wait} for a response")),
+            TroubleKind::Throttled => ("request", format!("{were} throttled by a quota for {wait}")),
+            TroubleKind::TransactionBlocked => {
+                ("request", format!("still got CONCURRENT_TRANSACTIONS after {wait}"))
+            }
             TroubleKind::HelloUnanswered => {
                 ("connection", "failed: no answer to the TLS ClientHello".to_owned())
             }
@@ -185,5 +189,19 @@ mod tests {
         ];
         assert_eq!(to_port(9092), expected);
         assert!(to_port(443).is_empty());
+    }
+
+    #[test]
+    fn a_throttle_time_is_trouble() {
+        let throttled = |time| {
+            trouble(|talk| {
+                talk.exchange(50000, ("Metadata", 9), 1, &[], &[("ThrottleTimeMs", Value::Int(time))])
+            })
+        };
+        assert_eq!(
+            throttled(4000),
+            ["1 request to 10.0.0.2:9092 was throttled by a quota for 4.00 s (message 4)"]
+        );
+        assert!(throttled(0).is_empty());
     }
 }
