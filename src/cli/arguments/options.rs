@@ -227,6 +227,10 @@ pub struct PartArgs {
 #[derive(clap::Args, Debug)]
 #[command(next_help_heading = "Output")]
 pub struct OutputArgs {
+    /// Whether a finding chose the fields. It names those of all APIs that it can be about.
+    #[arg(skip)]
+    pub has_fields_of_finding: bool,
+
     /// Parts of each message to show
     #[arg(long, value_enum, default_value_t = ViewArg::Page)]
     #[arg(default_value_if("literal", clap::builder::ArgPredicate::IsPresent, "annotated"))]

@@ -61,6 +61,9 @@ impl Presenter<'_> {
 
     /// Says which names of `--fields` none of the shown messages has.
     pub(super) fn note_missing_fields(&self) {
+        if self.args.output.has_fields_of_finding {
+            return;
+        }
         let (Some(fields), 1..) = (&self.args.output.fields, self.shown) else { return };
         for name in fields.missing() {
             let advice = match Names::new(self.printer.catalogue).column(name, &mut Vec::new()) {

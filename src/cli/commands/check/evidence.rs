@@ -41,8 +41,9 @@ pub fn show(
     if terminal.no_pager {
         words.push("--no-pager".to_owned());
     }
-    let command = Args::try_parse_from(["kdissect".to_owned()].into_iter().chain(words))
+    let mut command = Args::try_parse_from(["kdissect".to_owned()].into_iter().chain(words))
         .map_err(|error| Error(format!("--show: {}", error.kind())))?;
+    command.output.has_fields_of_finding = true;
     match &command.command {
         Some(other) => other.run(account),
         None => dissect::run(&command, account),
