@@ -1,6 +1,7 @@
 //! TLS connection not accepted.
 
 use super::prelude::*;
+use crate::analysis::findings::views::admissions::ConnectionLimit;
 
 pub(super) static KIND: Kind = Kind {
     id: "tls-refused",
@@ -11,7 +12,8 @@ pub(super) static KIND: Kind = Kind {
             "A client starts a TLS handshake, and its ClientHello gets no response.",
         ],
         severity: "Error if the port never answers a handshake. Warning if the port answers some handshakes, but \
-                   those without a server name (SNI) keep failing for 3 s. Otherwise info.",
+                   those without a server name (SNI) keep failing for 3 s, or the host seems to be at a connection \
+                   limit. Otherwise info.",
     },
     why: "The client cannot send requests until the handshake completes.",
     action: "Check that this listener uses TLS: compare security.protocol on the client with the broker's \
@@ -24,12 +26,24 @@ pub(super) static KIND: Kind = Kind {
     proof: Proof::EXCHANGE,
 };
 
+static AT_LIMIT: Kind = KIND.titled(ConnectionLimit::TITLE);
+
 /// The advice if a ClientHello that failed had no server name.
 pub(super) const SERVER_NAME: &str = " If a proxy routes by server name, connect by host name instead of \
                                       IP address, and enable SNI in the client.";
 
 /// Hellos that fail for this long, at a listener that is up, are refused on purpose.
 const LASTING: Duration = Duration::from_secs(3);
+
+/// What the other connections show about a listener.
+#[derive(Clone, Copy)]
+enum Cause {
+    Plaintext,
+    Limit(ConnectionLimit),
+    /// It completes other handshakes.
+    Selective,
+    Unknown,
+}
 
 pub(super) fn report(report: &mut Report<'_>) {
     let unanswered = report
@@ -50,29 +64,34 @@ pub(super) fn report(report: &mut Report<'_>) {
             && report.availability.at(route.1).is_some_and(|uptime| uptime.failed_connects.is_empty())
             && found.lacks_server_name()
             && evidence.duration() >= LASTING;
+        let cause = match report.cohorts.admissions.limit(route, true, evidence) {
+            _ if is_plaintext => Cause::Plaintext,
+            Some(limit) => Cause::Limit(limit),
+            None if has_tls => Cause::Selective,
+            None => Cause::Unknown,
+        };
+        let kind = if matches!(cause, Cause::Limit(_)) { &AT_LIMIT } else { &KIND };
         let connections = counted(evidence.count, "connection");
         let detail = format!("The TLS ClientHello got no response on {connections}.");
-        let finding = report.add(&KIND, route, evidence, detail).contrasted();
-        finding.in_brief(format!("TLS handshake unanswered on {connections}"));
-        // If other handshakes are answered, the silence can have a cause that begins during the capture.
-        if !has_tls {
-            finding.configured();
-        }
-        if is_plaintext {
-            finding.and("The same port answered plaintext Kafka requests.").because(
+        let finding = report
+            .add(kind, route, evidence, detail)
+            .contrasted()
+            .in_brief(format!("TLS handshake unanswered on {connections}"));
+        match cause {
+            Cause::Plaintext => finding.configured().and("The same port answered plaintext Kafka requests.").because(
                 "The client is configured for TLS, but the listener is plaintext.",
                 "Connect to a listener that uses SSL in listener.security.protocol.map. Or turn off TLS in \
                  security.protocol, which sends records and passwords unencrypted.",
-            );
-            continue;
-        }
-        if has_tls {
-            finding
+            ),
+            Cause::Limit(limit) => limit.explain(finding).rate(Warning, true),
+            // The silence can have a cause that begins during the capture.
+            Cause::Selective => finding
                 .and("The same port answered other TLS handshakes.")
-                .advise(super::no_response::KIND.action);
-            finding.rate(Info, true).rate(Warning, is_shut_out);
-        }
-        if found.lacks_server_name() {
+                .advise(super::no_response::KIND.action)
+                .rate(if is_shut_out { Warning } else { Info }, true),
+            Cause::Unknown => finding.configured(),
+        };
+        if found.lacks_server_name() && !matches!(cause, Cause::Plaintext) {
             finding.and("The ClientHello had no server name (SNI).").action += SERVER_NAME;
         }
     }
@@ -122,5 +141,24 @@ mod tests {
         };
         // The extensions server_name and padding.
         assert_eq!([0, 21].map(is_named), [false, true]);
+    }
+
+    #[test]
+    fn a_limit_leaves_older_connections_alone() {
+        let is_limit = |is_served: bool| {
+            let mut talk = checked();
+            talk.join_midway(50000);
+            let talk = talk.repeat(6, 1000, |talk, round| {
+                if is_served || round == 0 {
+                    talk.send_encrypted(50000, true);
+                    talk.send_encrypted(50000, false);
+                }
+                talk.wait(10);
+                talk.send(51000 + round, true, &hello(0));
+                talk.reset(51000 + round, false);
+            });
+            talk.findings().iter().any(|found| found.kind.title.contains("connection limit"))
+        };
+        assert_eq!([true, false].map(is_limit), [true, false]);
     }
 }
