@@ -28,6 +28,8 @@ pub struct ClosedConnection {
     /// The side that ended it, with the time since the first packet. `None` if it was open at the end of the
     /// capture.
     pub end: Option<ConnectionEnd>,
+    /// The end of the captures that have it, if others went on for longer.
+    pub(crate) watched_until: Option<Time>,
     /// The number of bytes that were sent but not captured, in both directions.
     pub missing: u64,
     /// Whether the broker can have sent a last response that is not in the capture.

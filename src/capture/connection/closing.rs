@@ -71,6 +71,7 @@ impl SessionConnection {
             is_encrypted: self.encryption.is_used && !was_decrypted,
             has_only_tls_handshake: self.encryption.has_only_handshake() || self.only_closes_tls(),
             end: self.ended(self.opening.packet.time),
+            watched_until: None,
             missing: self.missing,
             may_lack_response: self.may_lack_response(),
             is_out_of_order: self.doubts.is_out_of_order,

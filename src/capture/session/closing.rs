@@ -27,7 +27,8 @@ impl StreamHandler<'_, '_> {
         }
 
         let is_for_broker = self.is_meant_for_broker(&conn);
-        let closed = conn.closed(is_for_broker || self.state.brokers.is_expected_at(conn.broker()));
+        let mut closed = conn.closed(is_for_broker || self.state.brokers.is_expected_at(conn.broker()));
+        closed.watched_until = self.state.flaws.early_ends.get(&[closed.client, closed.broker]).copied();
         if conn.had_only_other_data() && !(closed.is_encrypted && closed.is_kafka_port) {
             self.state.foreign_connections += 1;
         }

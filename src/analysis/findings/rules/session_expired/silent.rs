@@ -78,7 +78,9 @@ impl SilentMembers {
 
     pub fn closed(&mut self, closed: &Closed<'_>, cluster: &Cluster) {
         let Some(&Sender { key, presence: Some(member), .. }) = cluster.sender() else { return };
-        let Some(until) = closed.time().or(cluster.last_packet()) else { return };
+        let Some(until) = closed.time().or(closed.connection.watched_until).or(cluster.last_packet()) else {
+            return;
+        };
         // A member that waits for a response is not at fault.
         let is_answered = member.seen.time > member.asked;
         if member.connection != closed.connection.number || !is_answered {
