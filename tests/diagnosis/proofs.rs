@@ -213,3 +213,11 @@ fn the_story_of_a_group_tells_where_it_reads() {
     assert_eq!(story(&["--group", "other"]), "");
     assert_eq!(story(&["--group", "billing704466", "--client-id", "other"]), "");
 }
+
+#[test]
+fn only_fields_that_the_user_chose_get_a_note_if_they_are_missing() {
+    let capture = incidents::path("reported/shared_instance_id.librdkafka");
+    let has_note = |arguments: &[&str]| kdissect(arguments).arg(&capture).run().errors.contains("--fields");
+    assert!(!has_note(&["check", "--show", "instance-fenced"]));
+    assert!(has_note(&["--message", "1", "--fields", "InstanceId"]));
+}

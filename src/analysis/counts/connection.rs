@@ -300,4 +300,20 @@ mod tests {
             }
         }
     }
+
+    #[test]
+    fn the_sum_of_rows_keeps_their_unusual_endings() {
+        let mut talk = counted(TableKind::Connection);
+        for port in 50000..50003 {
+            talk.exchange(port, ("Metadata", 9), 1, &[], &[]);
+        }
+        talk.reset(50000, false);
+        talk.reset(50001, false);
+        talk.close(50002, true);
+        let Table::Connections(rows) = talk.table() else { panic!("another table") };
+        let mut sum = super::ConnectionCounts::default();
+        rows.iter().for_each(|row| super::Counts::merge(&mut sum, &row.counts));
+        let super::Endings { broker_resets, broker_closes, client_resets } = sum.endings;
+        assert_eq!([broker_resets, broker_closes, client_resets], [2, 0, 0]);
+    }
 }
