@@ -57,11 +57,13 @@ pub struct Config {
 }
 
 #[derive(Deserialize, Debug)]
-#[serde(deny_unknown_fields)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
 struct EarlierDefault {
     /// The release that changed it.
     before: Release,
-    default: Value,
+    /// `None` if it is not a whole number, such as librdkafka's linger time of 0.5 ms.
+    default: Option<Value>,
+    consumer_default: Option<Value>,
 }
 
 /// A value as requests have it: times in milliseconds, -1 for `acks=all`, 1 for `read_committed`, and assignors
@@ -109,7 +111,14 @@ impl Config {
             Role::Consumer => self.consumer_default.as_ref(),
         };
         let earlier = release.and_then(|release| self.earlier.iter().find(|one| release < one.before));
-        special.or(earlier.map(|one| &one.default)).or(self.default.as_ref())
+        let general = match earlier {
+            Some(EarlierDefault { consumer_default: Some(value), .. }) if role == Role::Consumer => {
+                Some(value)
+            }
+            Some(earlier) => earlier.default.as_ref(),
+            None => self.default.as_ref(),
+        };
+        special.or(general)
     }
 
     /// Whether a client with the default sends this value. `None` if there is no default to compare it with, or if
@@ -145,7 +154,9 @@ impl Config {
     }
 
     fn was_default(&self, value: &Value) -> bool {
-        self.earlier.iter().any(|one| one.default == *value)
+        self.earlier
+            .iter()
+            .any(|one| [&one.default, &one.consumer_default].into_iter().flatten().any(|old| old == value))
     }
 }
 
@@ -168,8 +179,11 @@ mod tests {
         assert_eq!(Library::all().count(), 8);
         for (key, setting) in &TABLE.settings {
             assert!(setting.libraries.keys().copied().eq(Library::all()), "{key}");
-            let earlier =
-                setting.libraries.values().flat_map(|config| &config.earlier).map(|one| &one.default);
+            let earlier = setting
+                .libraries
+                .values()
+                .flat_map(|config| &config.earlier)
+                .filter_map(|one| one.default.as_ref());
             let defaults =
                 setting.libraries.values().filter_map(|config| config.default.as_ref()).chain(earlier);
             assert!(
@@ -237,5 +251,30 @@ mod tests {
         let note = |hash: KeyHash, release| hash.upgrade_note(Library::Sarama, Release::parse(release));
         assert!(note(KeyHash::Murmur2, "1.49.0").ends_with("upgrade to 1.50.0 or later first."));
         assert_eq!([note(KeyHash::Murmur2, "1.50.0"), note(KeyHash::Fnv1a, "1.30.0")], ["", ""]);
+    }
+
+    #[test]
+    fn an_earlier_default_can_be_that_of_consumers_or_no_whole_number() {
+        let default = |library: Library, key, role, release| {
+            library.config(key).unwrap().default_for(role, Release::parse(release)).cloned()
+        };
+        let timeout = |role, release| default(Library::KafkaPython, "request.timeout.ms", role, release);
+        assert_eq!(
+            [
+                timeout(Role::Consumer, "2.3.0"),
+                timeout(Role::Producer, "2.3.0"),
+                timeout(Role::Consumer, "3.0.0")
+            ],
+            [305_000, 30_000, 30_000].map(|ms| Some(Value::Number(ms)))
+        );
+        assert_eq!(
+            ["1.1.0", "1.4.4", "1.5.0"].map(|release| default(
+                Library::Librdkafka,
+                "linger.ms",
+                Role::Producer,
+                release
+            )),
+            [Some(Value::Number(0)), None, Some(Value::Number(5))]
+        );
     }
 }

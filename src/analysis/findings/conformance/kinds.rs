@@ -120,8 +120,8 @@ pub static UNFINISHED: Kind = Kind {
         severity: "Always info.",
     },
     why: "This is normal for an active producer, but a hanging transaction blocks read_committed consumers.",
-    action: "If the records are older than transaction.max.timeout.ms, run kafka-transactions.sh find-hanging. \
-             Abort only what it lists, because read_committed consumers never receive aborted records.",
+    action: "If the records are older than transaction.max.timeout.ms, run kafka-transactions.sh find-hanging \
+             --topic NAME. Abort only what it lists, because read_committed consumers never receive aborted records.",
     reference: "KIP-664",
     explains: &[],
     harm: Harm::Own,

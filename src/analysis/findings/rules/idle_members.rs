@@ -163,43 +163,75 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     }
 }
 
+enum Cause {
+    /// The coordinator of a streams group states it.
+    Stated,
+    NoSubscription,
+    Surplus,
+    /// A sentence on a topic for which the member gets no metadata.
+    NoMetadata(String),
+    RangeAssignor,
+    UnknownInShareGroup,
+    Unknown,
+}
+
+fn find_cause(idle: &Idle, refusal: Option<String>) -> Cause {
+    let is_share = idle.protocol == Protocol::Share;
+    match (idle.partitions, refusal) {
+        _ if !idle.status.is_empty() => Cause::Stated,
+        (Some(0), _) if idle.topics == 0 => Cause::NoSubscription,
+        (Some(partitions @ 1..), _) if idle.members > partitions && !is_share => Cause::Surplus,
+        (_, Some(refusal)) => Cause::NoMetadata(refusal),
+        _ if is_share => Cause::UnknownInShareGroup,
+        (Some(_), _) if idle.topics > 1 && idle.members > 1 && !idle.has_other_assignor => {
+            Cause::RangeAssignor
+        }
+        _ => Cause::Unknown,
+    }
+}
+
 /// `refusal` is a sentence on a topic for which the member gets no metadata.
 fn explain(finding: &mut Finding, idle: &Idle, refusal: Option<String>) {
-    let config = if idle.protocol == Protocol::Classic {
-        "partition.assignment.strategy"
-    } else {
-        "group.remote.assignor"
-    };
-    match (idle.partitions, refusal) {
-        _ if !idle.status.is_empty() => finding.quote(&idle.status).advise(
-            "Fix the problem that the coordinator reports, such as a missing source topic. No \
-                     tasks are assigned until then.",
+    match find_cause(idle, refusal) {
+        Cause::Stated => finding.quote(&idle.status).advise(
+            "Fix the problem that the coordinator reports, such as a missing source topic. No tasks are \
+             assigned until then.",
         ),
-        (Some(0), _) if idle.topics == 0 => finding.and("The member's subscription was empty.").advise(
-            "Check the consumer's topic list. A pattern matches only topics that exist and that \
-                     the client may describe.",
+        Cause::NoSubscription => finding.and("The member's subscription was empty.").advise(
+            "Check the consumer's topic list. A pattern matches only topics that exist and that the client \
+             may describe.",
         ),
-        (Some(partitions @ 1..), _) if idle.members > partitions && idle.protocol != Protocol::Share => {
-            finding.configured().because(
-                "The group has more members than partitions.",
-                "Run fewer members, or add partitions. Adding partitions cannot be undone and moves keys, \
-                 so their records can be consumed out of order.",
-            )
-        }
-        (_, Some(refusal)) => finding.and(refusal).because(
+        Cause::Surplus => finding.configured().because(
+            "The group has more members than partitions.",
+            "Run fewer members, or add partitions. Adding partitions cannot be undone and moves keys, so \
+             their records can be consumed out of order.",
+        ),
+        Cause::NoMetadata(refusal) => finding.and(refusal).because(
             "The topic cannot be assigned because its metadata is unavailable.",
             "Fix the Metadata error first.",
         ),
-        _ if idle.protocol == Protocol::Share => finding.lacks_cause(
-            "Check that the topics exist and that the share coordinator is available. A share \
-                          group can have more members than partitions.",
-        ),
-        (Some(_), _) if idle.topics > 1 && idle.members > 1 && !idle.has_other_assignor => finding.because(
+        Cause::RangeAssignor => finding.because(
             "The range assignor distributes each topic separately, which leaves some members out.",
-            format!("Check {config}. If the group uses the range assignor, replace it in a rolling restart."),
+            advice_on_range(idle.protocol),
         ),
-        _ => finding.lacks_cause(KIND.action),
+        Cause::UnknownInShareGroup => finding.lacks_cause(
+            "Check that the topics exist and that the share coordinator is available. A share group can have \
+             more members than partitions.",
+        ),
+        Cause::Unknown => finding.lacks_cause(KIND.action),
     };
+}
+
+fn advice_on_range(protocol: Protocol) -> String {
+    match protocol {
+        // Round-robin is eager like range, so every library can list the two together.
+        Protocol::Classic => format!(
+            "Check partition.assignment.strategy. If the group uses the range assignor, switch to round-robin: {}.",
+            super::no_common_assignor::IN_TWO_RESTARTS
+        ),
+        _ => "If the group uses the range assignor, set group.remote.assignor to uniform on all members."
+            .to_owned(),
+    }
 }
 
 #[cfg(test)]
@@ -263,7 +295,7 @@ mod tests {
             advice_of(&finding)
         };
         assert!(action(3, 1, Some(2), false).starts_with("Run fewer members"));
-        assert!(action(3, 2, Some(4), false).contains("range assignor"));
+        assert!(action(3, 2, Some(4), false).contains("round-robin: list both assignors"));
         assert!(action(1, 0, Some(0), false).starts_with("Check the consumer's topic list"));
         for unknown in [action(3, 2, Some(4), true), action(1, 2, Some(4), false), action(1, 1, None, false)]
         {

@@ -18,8 +18,8 @@ pub(super) static KIND: Kind = Kind {
     },
     why: "Other brokers carry this broker's load. By default, the controller restores preferred leaders \
           every 5 minutes.",
-    action: "Run `kafka-leader-election.sh --election-type preferred`, and check \
-             auto.leader.rebalance.enable.",
+    action: "Run `kafka-leader-election.sh --bootstrap-server HOST:PORT --election-type preferred \
+             --all-topic-partitions`, and check auto.leader.rebalance.enable.",
     reference: "Kafka documentation, balancing leadership",
     explains: &[],
     harm: Harm::Own,

@@ -137,7 +137,8 @@ fn add_distant_reads<'r>(client: ClientKey, reads: &Reads, report: &'r mut Repor
         .rate(Info, true)
         .advise(
             "To enable follower fetching, set the broker's replica.selector.class to \
-             RackAwareReplicaSelector. Records then reach the consumer slightly later.",
+             org.apache.kafka.common.replica.RackAwareReplicaSelector. Records then \
+             reach the consumer slightly later.",
         )
 }
 

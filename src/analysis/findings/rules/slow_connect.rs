@@ -116,10 +116,12 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         } else {
             format!("On {connections}, {phase} took {length} on average.")
         };
+        let clients = Vec::from_iter(all().filter_map(|slow| slow.client));
+        let has_setup_timeout = report.common_library(&clients).has("socket.connection.setup.timeout.ms");
         let finding = report
             .add(&KIND, route, &evidence, detail)
             .involves(group.iter().map(|(route, ..)| Key::Broker(route.1)))
-            .involves(all().filter_map(|slow| slow.client).map(Key::Client))
+            .involves(clients.into_iter().map(Key::Client))
             .may_begin_at(evidence.first().map(|first| first - length))
             .lasts_until(all().filter_map(|slow| slow.last_end).max())
             .in_brief(format!("Slow connection setup, {length} on average"))
@@ -153,7 +155,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                 advice(kind, is_broker_slow, first.mechanism.as_deref().unwrap_or_default());
             finding.because(cause, remedy);
         }
-        if abandoned > 0 {
+        if abandoned > 0 && has_setup_timeout {
             finding.action += " A longer socket.connection.setup.timeout.ms lets the client wait for a \
                                slow handshake.";
         }

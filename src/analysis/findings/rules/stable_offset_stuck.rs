@@ -24,7 +24,7 @@ pub(super) static KIND: Kind = Kind {
     },
     why: "A read_committed consumer cannot read past an open transaction, even to other producers' records.",
     action: "Find out why the producer has not committed. Abort the transaction only if \
-             `kafka-transactions.sh find-hanging` lists it: aborting discards its records.",
+             `kafka-transactions.sh find-hanging --topic NAME` lists it: aborting discards its records.",
     reference: "KIP-98 and KIP-664",
     explains: &[(Link::Topic, &[Id::GrowingLag]), (Link::Transaction, &[Id::TransactionOpen])],
     harm: Harm::Own,
