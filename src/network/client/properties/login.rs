@@ -104,4 +104,16 @@ mod tests {
         };
         assert_eq!(["tokenauth=\"true\"", "tokenauth=false", ""].map(is_token), [true, false, false]);
     }
+
+    #[test]
+    fn a_latin_1_character_needs_an_escape_where_there_are_escapes() {
+        let error = |line: &str| Properties::parse(line).login().err().unwrap();
+        let java = error("sasl.jaas.config=M required username=a password=gr\u{fffd}n;");
+        assert!(
+            java.starts_with(r"sasl.jaas.config: invalid character; write it as an escape, such as \u00fc"),
+            "{java}"
+        );
+        let native = error("sasl.password=gr\u{fffd}n");
+        assert!(native.starts_with("sasl.password: invalid character; save the file as UTF-8"), "{native}");
+    }
 }

@@ -13,7 +13,6 @@ use crate::network::tls::{KEY_PASSWORD, KEYSTORE_PASSWORD, TRUSTSTORE_PASSWORD};
 use crate::network::{Address, variable_for};
 use crate::protocol::schema::text_has_secret;
 use crate::support::escape;
-use crate::support::text_file::ACCEPTED_ENCODINGS;
 use syntax::Entry;
 
 /// The settings in a file, and the variables of the environment that override them.
@@ -59,13 +58,7 @@ impl Properties {
     pub fn parse(text: &str) -> Properties {
         let entries = syntax::client_entries(text).into_iter().map(|entry| (entry.key.clone(), entry));
         let entries = BTreeMap::from_iter(entries);
-        let value = |key: &str, entry: &Entry| {
-            if entry.value.contains(char::REPLACEMENT_CHARACTER) {
-                return Err(format!("{}: invalid character; {ACCEPTED_ENCODINGS}", escape::line(key)));
-            }
-            Ok(entry.value.clone())
-        };
-        let settings = entries.iter().map(|(key, entry)| (key.clone(), value(key, entry))).collect();
+        let settings = entries.iter().map(|(key, entry)| (key.clone(), readable_value(entry))).collect();
         Properties { settings, variables: BTreeMap::new(), entries }
     }
 
@@ -170,6 +163,17 @@ impl Properties {
         }
         Ok(())
     }
+}
+
+/// The value of an entry, unless it has a character that is not UTF-8.
+fn readable_value(entry: &Entry) -> Result<String, String> {
+    if !entry.value.contains(char::REPLACEMENT_CHARACTER) {
+        return Ok(entry.value.clone());
+    }
+    // Kafka's tools read the file as Latin-1, so another encoding would change the value for them.
+    let remedy =
+        if entry.is_literal { "save the file as UTF-8" } else { r"write it as an escape, such as \u00fc" };
+    Err(format!("invalid character; {remedy}"))
 }
 
 /// Whether a value can be quoted. A stray backslash or a missing line break makes the next setting a part of it, and an

@@ -20,6 +20,8 @@ pub(super) struct Entry {
     pub line: usize,
     /// Whether it goes on in further lines.
     pub is_continued: bool,
+    /// Whether it is a setting of librdkafka, in which a backslash begins no escape.
+    pub is_literal: bool,
 }
 
 /// The keys and values in the file of a client, each read as that client would.
@@ -57,7 +59,7 @@ pub(super) fn entries(text: &str, literal: &[&str]) -> Vec<Entry> {
         let value = rest.strip_prefix(['=', ':']).unwrap_or(rest);
         let value = if is_literal { value.to_owned() } else { unescape(value) };
         let value = value.trim_matches(|letter| letter <= ' ').to_owned();
-        all.push(Entry { key, value, line: number, is_continued });
+        all.push(Entry { key, value, line: number, is_continued, is_literal });
     }
     all
 }
