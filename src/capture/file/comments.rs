@@ -9,6 +9,9 @@ const OPT_END: u16 = 0;
 const OPT_COMMENT: u16 = 1;
 /// The option of a section header that names the program which wrote it.
 const SHB_USERAPPL: u16 = 4;
+/// An empty option of a section header, from the range for local use. Wireshark's tools keep the application when they
+/// rewrite a file, but drop the options that they do not know.
+const SHB_AS_WRITTEN: u16 = 0x806b;
 
 /// The comment on a copy of selected messages. It is for people, since the packets say what is omitted.
 pub(crate) const PARTIAL_COPY: &[u8] =
@@ -29,12 +32,11 @@ pub struct Comments {
 }
 
 impl Comments {
-    /// Whether they say that messages were omitted from the capture, but not where. `mergecap` appends to a comment.
+    /// Whether they say that messages were omitted from the capture, but not where. `mergecap` adds lines to a comment.
     pub(crate) fn announce_unmarked_omissions(&self) -> bool {
-        self.on_capture
-            .iter()
-            .chain(&self.on_packet)
-            .any(|comment| comment.starts_with(UNMARKED_PARTIAL_COPY))
+        let comments = self.on_capture.iter().chain(&self.on_packet);
+        let mut lines = comments.flat_map(|comment| comment.split(|byte| *byte == b'\n'));
+        lines.any(|line| line.starts_with(UNMARKED_PARTIAL_COPY))
     }
 
     #[inline]
@@ -52,6 +54,11 @@ pub(super) fn read(block: &[u8], start: usize, big_endian: bool) -> Vec<Comment>
 /// The program that a whole section header names.
 pub(super) fn application(block: &[u8], start: usize, big_endian: bool) -> Option<Vec<u8>> {
     values(block, start, big_endian, SHB_USERAPPL).pop()
+}
+
+/// Whether a whole section header is as kdissect wrote it.
+pub(super) fn is_as_written(block: &[u8], start: usize, big_endian: bool) -> bool {
+    !values(block, start, big_endian, SHB_AS_WRITTEN).is_empty()
 }
 
 #[inline]
@@ -83,7 +90,9 @@ fn option(input: &[u8], order: Endianness) -> nom::IResult<&[u8], (u16, &[u8]), 
 pub(super) fn options(comments: &[Comment], application: Option<&str>) -> Vec<u8> {
     let mut options = Vec::new();
     let comments = comments.iter().map(|comment| (OPT_COMMENT, &comment[..]));
-    for (code, value) in comments.chain(application.map(|name| (SHB_USERAPPL, name.as_bytes()))) {
+    let origin =
+        application.into_iter().flat_map(|name| [(SHB_USERAPPL, name.as_bytes()), (SHB_AS_WRITTEN, &[])]);
+    for (code, value) in comments.chain(origin) {
         let length = value.len().try_into().unwrap_or(u16::MAX);
         options.extend(code.to_le_bytes());
         options.extend(length.to_le_bytes());
@@ -94,4 +103,18 @@ pub(super) fn options(comments: &[Comment], application: Option<&str>) -> Vec<u8
         options.extend(u32::from(OPT_END).to_le_bytes());
     }
     options
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_mark_of_a_partial_copy_can_be_any_line_of_a_comment() {
+        let is_marked = |before: &str| {
+            let comment = [before.as_bytes(), UNMARKED_PARTIAL_COPY, b"\nFile created by merging"].concat();
+            Comments { on_capture: vec![comment], on_packet: Vec::new() }.announce_unmarked_omissions()
+        };
+        assert_eq!(["", "From the night shift\n", "It lacks the line "].map(is_marked), [true, true, false]);
+    }
 }

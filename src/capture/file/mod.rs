@@ -49,7 +49,7 @@ pub use merge::{Merge, Merged};
 pub use note::{FileNote, FileNoteKind};
 pub(super) use notes::Notes;
 pub use packet::Packet;
-pub use pcapng::application;
+pub use pcapng::{application, is_as_written};
 pub use reader::PacketReader;
 pub use recognize::{is_capture, recognize};
 pub use writer::PacketWriter;

@@ -48,10 +48,22 @@ pub(super) fn is_byte_order(bytes: &[u8]) -> bool {
 
 /// The program that has written a pcapng file, if the first bytes of the file name it.
 pub fn application(first: &[u8]) -> Option<Vec<u8>> {
+    let (block, big_endian) = first_section_header(first)?;
+    comments::application(block, SECTION_OPTIONS, big_endian)
+}
+
+/// Whether the first bytes of a file show that kdissect wrote it, and that no tool has rewritten it since.
+#[doc(hidden)]
+pub fn is_as_written(first: &[u8]) -> bool {
+    first_section_header(first)
+        .is_some_and(|(block, big_endian)| comments::is_as_written(block, SECTION_OPTIONS, big_endian))
+}
+
+/// The whole block with which a file begins, and whether it is big-endian.
+fn first_section_header(first: &[u8]) -> Option<(&[u8], bool)> {
     let head = first.first_chunk::<HEAD>().filter(|head| is_magic(*head))?;
     let big_endian = is_big_endian(&head[8..])?;
-    let block = first.get(..word(head, 4, big_endian) as usize)?;
-    comments::application(block, SECTION_OPTIONS, big_endian)
+    Some((first.get(..word(head, 4, big_endian) as usize)?, big_endian))
 }
 
 fn is_big_endian(magic: &[u8]) -> Option<bool> {

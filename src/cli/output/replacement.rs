@@ -7,7 +7,7 @@ use std::path::Path;
 
 use crate::cli::exit::Error;
 use crate::cli::inputs::rows::{has_records, log_file};
-use kdissect::capture::file::{application, recognize};
+use kdissect::capture::file::{application, is_as_written, recognize};
 use kdissect::input::log::LogFile;
 use kdissect::input::packed_files::PackedFile;
 use kdissect::learn::tour::TOURS;
@@ -35,7 +35,10 @@ pub fn check(path: &Path, new: NewContent<'_>) -> Result<(), Error> {
             NewContent::Capture(command)
                 if application(&head) == Some(format!("kdissect {command}").into()) =>
             {
-                return Ok(());
+                if is_as_written(&head) {
+                    return Ok(());
+                }
+                "a packet capture that may have been edited since this command wrote it"
             }
             // These are copies of recordings, which are written as they are.
             NewContent::Capture("tour") if TOURS.iter().any(|tour| tour.capture == head) => return Ok(()),

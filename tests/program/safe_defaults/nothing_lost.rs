@@ -30,6 +30,24 @@ fn no_command_replaces_a_foreign_capture_or_a_segment() {
 }
 
 #[test]
+fn a_copy_that_was_edited_is_not_replaced() {
+    let mut place = Workplace::new();
+    let value = place.word();
+    place.write("in.pcap", &capture(&[produce(1, &[("parcels", json!([{"value": value}]))])]));
+    let cut = || place.run(&["cut", "in.pcap", "-o", "copy"]).status;
+    assert_eq!([cut(), cut()], [0, 0]);
+
+    // Like editcap, keep the application, and drop the unknown option that follows it.
+    let mut edited = place.read("copy");
+    let application = b"kdissect cut";
+    let end =
+        edited.windows(application.len()).position(|bytes| bytes == application).unwrap() + application.len();
+    edited[end..end + 4].fill(0);
+    place.write("copy", &edited);
+    assert!(cut() == 2 && place.read("copy") == edited);
+}
+
+#[test]
 fn a_segment_is_replaced_only_if_something_was_repaired() {
     let mut place = Workplace::new();
     let [old, new] = [(); 2].map(|()| segment(&[&place.word()]));
