@@ -8,6 +8,7 @@ pub mod commands;
 pub mod conversation;
 pub mod cut_captures;
 pub mod hostile;
+pub mod kafka_jars;
 pub mod limited;
 pub mod messages;
 pub mod misses;

@@ -108,6 +108,7 @@ def main() -> None:
     libraries = probe("java", "-cp", classpath, "Probe.java") | {"librdkafka": librdkafka()} | python_libraries()
     libraries |= probe("node", "probe.cjs") | probe("go", "run", ".")
     (HERE / "server_configs.txt").write_text("".join(f"{name}\n" for name in libraries["java"].server_configs))
+    (HERE / "client_configs.txt").write_text("".join(f"{name}\n" for name in sorted(libraries["java"].defaults)))
     placed = ",\n".join(f'"{name}": {json.dumps(each.partitions)}' for name, each in libraries.items())
     keys = json.dumps([list(key) for key in KEYS])
     (HERE / "partitions.json").write_text(f'{{"count": {PARTITIONS},\n"keys": {keys},\n"libraries": {{\n{placed}}}}}\n')
