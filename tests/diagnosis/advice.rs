@@ -31,10 +31,10 @@ static CONFIG: LazyLock<Regex> = LazyLock::new(|| {
 });
 /// A full name in Kafka's packages, or a simple name that ends as those of its plugins do.
 static CLASS: LazyLock<Regex> = LazyLock::new(|| {
-    let full = r"org\.apache\.kafka(\.[a-z]+)*\.[A-Z]\w+";
+    let full = r"org\.apache\.kafka(\.[a-z]+)*\.[A-Z]\w*";
     let simple =
         r"\b[A-Z]\w+(Assignor|Authorizer|Builder|Handler|LoginModule|Partitioner|Provider|Selector)\b";
-    Regex::new(&format!("{full}|{simple}")).unwrap()
+    Regex::new(&format!("(?-u){full}|{simple}")).unwrap()
 });
 
 /// The strings of a source file, without its tests.
