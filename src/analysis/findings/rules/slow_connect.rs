@@ -235,4 +235,23 @@ mod tests {
         );
         assert!(talk(400, 400).found().iter().all(|(id, _)| *id != "slow-connect"));
     }
+
+
+    #[test]
+    fn a_longer_timeout_is_advised_only_if_the_library_has_one() {
+        let action = |client_id| {
+            let mut talk = checked();
+            talk.client_id = client_id;
+            let talk = talk.repeat(2, 100, |talk, number| {
+                let port = 50000 + number;
+                talk.exchange(port, ("SaslHandshake", 1), 1, &[text("Mechanism", "OAUTHBEARER")], &[]);
+                talk.request(port, "SaslAuthenticate", 1, &[]);
+                talk.wait(3000);
+                talk.close(port, true);
+            });
+            talk.action("slow-connect")
+        };
+        assert!(action("kafkajs").contains("A longer connectionTimeout"));
+        assert!(!action("kafka-python-2.2.15").contains("A longer"));
+    }
 }
