@@ -236,7 +236,6 @@ mod tests {
         assert!(talk(400, 400).found().iter().all(|(id, _)| *id != "slow-connect"));
     }
 
-
     #[test]
     fn a_longer_timeout_is_advised_only_if_the_library_has_one() {
         let action = |client_id| {

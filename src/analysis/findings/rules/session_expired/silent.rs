@@ -153,10 +153,10 @@ impl SilentMember {
         evidence.extend_to(Some(silence.until));
         let name = short(cluster.group_name(group));
         let symptom =
-            format!("Sent no heartbeat to group {name} for {}, but did not disconnect.", silence.length);
+            format!("Sent no heartbeat to group {name} for {} while it stayed connected.", silence.length);
         let finding =
             super::add(report, (group, silence.coordinator), &presence, silence.length, &evidence, symptom);
-        if presence.session_timeout_ms.is_none() {
+        if presence.session_timeout_ms.is_none() && silence.length > DEFAULT_TIMEOUT {
             finding.and("The capture does not show the session timeout, which is 45 s by default.");
         }
         match sign {
@@ -212,7 +212,7 @@ mod tests {
         let talk = |generation| {
             let mut talk = stopped(|_| {}, 12);
             let request = [text("MemberId", "member-2"), int("GenerationId", generation)];
-            talk.group(51000, ("SyncGroup", 3), &request, &[]);
+            talk.group(51001, ("SyncGroup", 3), &request, &[]);
             talk
         };
         talk(5).assert_cause("session-expired", Warning, "Client neighbor got a new assignment");
