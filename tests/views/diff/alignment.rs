@@ -36,7 +36,7 @@ fn capture(connections: &[Vec<Step>], rng: &mut fastrand::Rng) -> Vec<u8> {
                 ["request", "response"].map(|direction| frame(direction, "Metadata", id, json!({})))
             }
             None => {
-                waiting.remove(turn);
+                _ = waiting.remove(turn);
                 continue;
             }
         };
