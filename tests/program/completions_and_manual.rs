@@ -148,7 +148,7 @@ fn only_the_short_help_leaves_options_out() {
 
 #[test]
 fn the_help_of_a_command_offers_only_what_it_supports() {
-    for (command, unsupported) in [("check", "delta"), ("diff", "--topic"), ("diff", "for captures, only")] {
+    for (command, unsupported) in [("check", "delta"), ("diff", "10-20"), ("diff", "for captures, only")] {
         assert!(!printed(&["help", command]).contains(unsupported), "{command}: {unsupported}");
         assert!(printed(&["--help"]).contains(unsupported), "{unsupported}");
     }

@@ -57,7 +57,9 @@ fn only_a_decimal_offset_that_looks_like_a_printed_one_gets_a_note() {
 #[test]
 fn diff_ignores_a_path_that_it_prints() {
     let shows_records = |ignored: &str| {
-        run(&format!("diff --message 31,42 --ignore {ignored} CAPTURE")).text().contains(".Records")
+        run(&format!("diff --format json --message 31,42 --ignore {ignored} CAPTURE"))
+            .text()
+            .contains(".Records")
     };
     assert!(shows_records("TopicData[0].Records"));
     assert!(!shows_records("Acks,TopicData[0].PartitionData[0].Records"));

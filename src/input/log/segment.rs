@@ -345,6 +345,7 @@ impl RawPart {
         tree.close(root, bytes.len());
         if self.is_doubtful && !decoder.limits.shows_secrets {
             tree.hide(bytes, &runs(bytes, 0..bytes.len()));
+            tree.hide_decompressed();
         }
     }
 }

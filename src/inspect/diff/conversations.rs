@@ -294,9 +294,8 @@ impl Pairer<'_> {
                 .min(b.len().saturating_sub(CANDIDATES));
             for (y, other) in b.iter().enumerate().skip(first).take(CANDIDATES) {
                 let shared = own.intersection(other).count();
-                if shared > 0 {
-                    candidates.push((1000 * (own.len() + other.len()) / shared, x, y));
-                }
+                let distance = (1000 * (own.len() + other.len())).checked_div(shared);
+                candidates.extend(distance.map(|distance| (distance, x, y)));
             }
         }
         candidates.sort_unstable();

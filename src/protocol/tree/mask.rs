@@ -21,6 +21,15 @@ impl Tree {
         }
     }
 
+    /// Hides all that was decompressed. A mask covers only the bytes of the frame.
+    pub(crate) fn hide_decompressed(&mut self) {
+        for index in 0..self.nodes.len() {
+            if !self.nodes[index].is_in_frame() && self.is_leaf(index) {
+                self.nodes[index] = self.nodes[index].hidden();
+            }
+        }
+    }
+
     /// Makes exactly those leaves secret that have a byte in `mask`. Records keep their own secrets too.
     pub(crate) fn set_mask(&mut self, frame: &[u8], mask: Vec<Range<usize>>) {
         let mut records_end = 0;

@@ -33,7 +33,7 @@ fn no_command_replaces_a_foreign_capture_or_a_segment() {
 fn a_copy_that_was_edited_is_not_replaced() {
     let mut place = Workplace::new();
     let value = place.word();
-    place.write("in.pcap", &capture(&[produce(1, &[("parcels", json!([{"value": value}]))])]));
+    place.write("in.pcap", capture(&[produce(1, &[("parcels", json!([{"value": value}]))])]));
     let cut = || place.run(&["cut", "in.pcap", "-o", "copy"]).status;
     assert_eq!([cut(), cut()], [0, 0]);
 

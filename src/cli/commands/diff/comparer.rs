@@ -101,7 +101,8 @@ impl<'c, 'd> Comparer<'c, 'd> {
         if !self.unmatched.is_empty() {
             self.names.extend(field_names([&a.tree, &b.tree]));
         }
-        let differs = !has_same_bytes && !(a.is_sound() && b.is_sound() && comparison.is_equal());
+        let is_equal = a.is_sound() && b.is_sound() && comparison.is_equal();
+        let differs = !has_same_bytes && !is_equal;
         let is_shown = differs || !comparison.encodings.is_empty();
         for message in [&a, &b] {
             let causes =

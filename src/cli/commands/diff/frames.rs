@@ -114,7 +114,10 @@ impl FrameSide {
             let stated = args.part.stated(&input, catalogue)?;
             return Ok(FrameSide { dump, options: FrameOptions { stated, ..FrameOptions::default() } });
         }
-        let others = args.common_filter();
+        let mut others = args.common_filter();
+        if is_beside_capture {
+            (others.host, others.slower_than, others.from, others.to) = Default::default();
+        }
         let filter = messages.filter(&others, catalogue)?;
         let selectors = Selectors {
             task: Task::Compare,
@@ -125,9 +128,7 @@ impl FrameSide {
         };
         let mut inputs =
             Inputs { others: vec![Input::Frames(dump.clone().into_frames())], ..Inputs::default() };
-        if !is_beside_capture {
-            selectors.check(&inputs.kinds(false))?;
-        }
+        selectors.check(&inputs.kinds(false))?;
         let stated = Stated { no_size: args.input.no_size, ..Stated::default() };
         inputs.settle_frames(
             &selectors,
@@ -138,7 +139,11 @@ impl FrameSide {
     }
 
     pub fn message(self, reading: Reading<'_>, number: usize) -> Result<Message, Error> {
-        read(reading.decoder, &self.dump, self.options.stated, number, &mut |_, _| {})
+        let message = read(reading.decoder, &self.dump, self.options.stated.clone(), number, &mut |_, _| {})?;
+        if self.selected(reading)?.is_some_and(|selected| !selected.contains(&message.number)) {
+            return Err(Error(format!("{}: frame {number} does not match the filters", message.name)));
+        }
+        Ok(message)
     }
 
     pub fn all(self, reading: Reading<'_>) -> Result<AllFrames, Error> {

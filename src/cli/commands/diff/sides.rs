@@ -135,7 +135,7 @@ fn two_inputs(
     let open = |side: usize, origin: Origin| match origin {
         Origin::Capture(capture) => Ok(Input::Capture(capture)),
         Origin::Dumps(dumps) => {
-            FrameSide::new(reading, side, dumps.joined(), is_beside_capture).map(Input::Frames)
+            FrameSide::new(reading, side, dumps.joined(), is_beside_capture).map(Box::new).map(Input::Frames)
         }
     };
     let [a, b] = [open(0, a)?, open(1, b)?];
@@ -163,7 +163,7 @@ fn two_inputs(
 }
 
 enum Input {
-    Frames(FrameSide),
+    Frames(Box<FrameSide>),
     Capture(CaptureInput),
 }
 
