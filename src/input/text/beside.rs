@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use super::decoded::Found;
+use super::exports::is_reassembled;
 use super::lex::hex;
 use super::limits::TextLimits;
 use super::packets::ip_packet;
@@ -30,7 +31,9 @@ pub(super) fn packets(text: &str, found: &[Found]) -> Vec<PlacedError> {
     let has_times = found.iter().any(|found| found.time.is_some());
     // A packet without IP, such as ARP, has the time that the others have.
     let is_other = |found: &&Found| {
-        ip_packet(&found.bytes).is_none() && (is_message(&found.bytes) || has_times && found.time.is_none())
+        ip_packet(&found.bytes).is_none()
+            && !is_reassembled(text, found)
+            && (is_message(&found.bytes) || has_times && found.time.is_none())
     };
     let mut places = Vec::from_iter(found.iter().filter(is_other).map(|found| found.at));
     let ends = BTreeMap::from_iter(found.iter().map(|found| (found.at, found.end)));

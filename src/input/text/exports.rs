@@ -38,11 +38,19 @@ pub(super) fn is_json(text: &str) -> bool {
     text.contains(RAW_KEY) && text.contains("\"layers\"")
 }
 
+/// The line above a message that Wireshark has reassembled begins with this.
+const REASSEMBLED_TITLE: &str = "Reassembled TCP (";
+
+/// Whether a dump only repeats the data of the packets before it.
+pub(super) fn is_reassembled(text: &str, dump: &Found) -> bool {
+    text[..dump.at].trim_end().lines().next_back().is_some_and(|title| title.starts_with(REASSEMBLED_TITLE))
+}
+
 /// The note for the first packet that completes a message whose earlier packets are missing. Wireshark has
 /// reassembled that message, so its capture had them.
 pub(super) fn filtered_out(text: &str, packets: &[Found]) -> Option<PlacedError> {
     /// What comes after such a packet in text, in `json` and in `ek`.
-    const REASSEMBLED: [&str; 3] = ["Reassembled TCP (", "\"tcp.reassembled.data", "_tcp_reassembled_data"];
+    const REASSEMBLED: [&str; 3] = [REASSEMBLED_TITLE, "\"tcp.reassembled.data", "_tcp_reassembled_data"];
     let mark = REASSEMBLED.into_iter().find(|mark| text.contains(mark))?;
     let segments = Vec::from_iter(packets.iter().filter_map(DataSegment::of));
     let ends = HashSet::<_>::from_iter(segments.iter().map(|segment| (segment.endpoints, segment.end)));
