@@ -30,6 +30,8 @@ pub(super) struct Fields {
     /// The values that their own form confirms: sentences, error codes, random UUIDs and the like. In a valid guess, they
     /// are no sign of a secret.
     pub evident: Vec<Range<usize>>,
+    /// The contents of bytes fields that were not decoded any further. Any bytes are valid there.
+    pub opaque: Vec<Range<usize>>,
     /// The offset of the first name of a config.
     pub first_config: Option<usize>,
     /// Whether a value suggests that it was misread.
@@ -67,6 +69,9 @@ impl Fields {
             }
             if tree.field_of(node).secrecy == Secrecy::IfNoConfigName {
                 fields.first_config.get_or_insert(range.start);
+            }
+            if matches!(node.kind(), Kind::Bytes | Kind::Raw) {
+                fields.opaque.push(node.secret_content(frame));
             }
             if is_evident(frame, tree, node) {
                 fields.evident.push(range);

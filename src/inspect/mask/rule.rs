@@ -89,6 +89,12 @@ impl Doubtful<'_> {
             let own = tree_fit(self.tree, bytes).map_or(i32::MIN, |fit| fit.evidence);
             suspected.extend(secrets_of_others(self.catalogue, bytes, own.saturating_sub(RIVAL_MARGIN)));
         }
+        // After a size that is too large, the next message can pass for a bytes field, with its size as the length.
+        for field in &fields.opaque {
+            let secrets = secrets_of_others(self.catalogue, &bytes[field.clone()], i32::MIN);
+            suspected
+                .extend(secrets.iter().map(|secret| field.start + secret.start..field.start + secret.end));
+        }
         let mut public = Vec::new();
         if self.is_harmless() {
             let open = without(&without(std::slice::from_ref(&(0..len)), &fields.records), &fields.evident);
