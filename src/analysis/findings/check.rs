@@ -119,6 +119,7 @@ impl<'c, L: Listener> Check<'c, L> {
     /// Returns the findings, and what `finish` makes of the listener.
     pub fn finish<T>(mut self, finish: impl FnOnce(L, &Cluster, &Ledger) -> T) -> (Findings, T) {
         self.sink.finish();
+        self.sink.receiver.conformance.finish_relays(self.sink.events.cluster());
         if !self.quotes_keys {
             self.sink.receiver.judge.profiles.forget_key_texts();
         }
@@ -241,7 +242,7 @@ impl<L: Listener> EventReceiver for Checked<'_, L> {
         }
         self.judge.event(event, cluster, ledger);
         if let Event::Closed(closed) | Event::Skipped(closed) = event {
-            self.conformance.relays.closed(closed.connection);
+            self.conformance.relays.closed(closed);
         }
     }
 

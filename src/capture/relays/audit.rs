@@ -11,8 +11,12 @@ use crate::support::budget::{Budget, Table};
 const NO_ROOM: &str = "some messages of a relay were not paired";
 /// The number of exchanges that are kept of a connection without a second leg, and of finished ones with it.
 const RECENT: usize = 8;
+/// The number of requests that a client can send before the relay has opened the second leg.
+const BURST: u64 = 64;
 /// The number of later requests that a relay has passed on when an earlier one is given up.
 const OVERTAKEN: u64 = 64;
+/// The most requests of a connection that wait to be passed on. Its second leg may have gone out of sight.
+const MAX_WAITING: usize = 4096;
 /// The time after which a relay that has not passed on a message is taken to have dropped it.
 const PATIENCE: Duration = Duration::from_secs(1);
 
@@ -40,6 +44,8 @@ pub enum Relayed<T> {
     Split(T),
     /// It has sent a request of its own.
     Added(T),
+    /// It has sent a request whose origin can be among those that were not seen.
+    Unpaired,
     /// It has answered a request that it has not passed on as such, or without waiting for the broker.
     Answered(T),
     /// It has neither passed on nor answered a request, or has kept a response from the client.
@@ -61,6 +67,7 @@ struct Connection<T> {
     /// Its ends and the number of its second leg, once that has shown itself.
     legs: Option<(FirstLeg, u64)>,
     exchanges: VecDeque<Exchange<T>>,
+    responses: u64,
     /// The number of its requests so far, and the rank of the latest that was passed on.
     requests: u64,
     progress: u64,
@@ -99,7 +106,15 @@ struct Forwarded<T> {
 impl<T> Default for Connection<T> {
     fn default() -> Self {
         let exchanges = VecDeque::new();
-        Connection { legs: None, exchanges, requests: 0, progress: 0, is_doubtful: false, keeps_ids: false }
+        Connection {
+            legs: None,
+            exchanges,
+            responses: 0,
+            requests: 0,
+            progress: 0,
+            is_doubtful: false,
+            keeps_ids: false,
+        }
     }
 }
 
@@ -173,11 +188,6 @@ impl<T> Audit<T> {
         self.now = self.now.max(closed.ended_at());
     }
 
-    /// Drops a connection without a word about what it has left open.
-    pub fn forget(&mut self, connection: u64) {
-        self.connections.remove(&connection);
-    }
-
     /// Ends the remaining connections.
     pub fn finish(&mut self, receiver: Receiver<'_, T>) {
         self.connections.take().into_iter().for_each(|(_, connection)| connection.end(self.now, receiver));
@@ -188,10 +198,14 @@ impl<T> Connection<T> {
     fn add_request(&mut self, request: &Message<'_>, is_selected: bool, keep: impl FnOnce() -> T) {
         self.requests += 1;
         // Most connections have no second leg, and following them would only cost time.
-        if self.legs.is_none() && self.requests > RECENT as u64 {
+        if self.legs.is_none() && (self.responses > RECENT as u64 || self.requests > BURST) {
             self.exchanges = VecDeque::new();
             self.is_doubtful = true;
             return;
+        }
+        if self.exchanges.len() == MAX_WAITING {
+            self.exchanges.pop_front();
+            self.is_doubtful = true;
         }
         self.exchanges.push_back(Exchange {
             number: request.number,
@@ -216,9 +230,11 @@ impl<T> Connection<T> {
         keep: impl FnOnce() -> T,
         receiver: Receiver<'_, T>,
     ) -> bool {
-        let is_its = |exchange: &&mut Exchange<T>| Some(exchange.number) == response.response_to;
-        let Some(exchange) = self.exchanges.iter_mut().find(is_its) else { return false };
+        let found =
+            self.exchanges.binary_search_by_key(&response.response_to, |exchange| Some(exchange.number));
+        let Some(exchange) = found.ok().and_then(|index| self.exchanges.get_mut(index)) else { return false };
         exchange.is_answered = true;
+        self.responses += 1;
         exchange.is_selected |= is_selected;
         if let (Some(copy), Some((first, _))) = (&mut exchange.copy, self.legs) {
             let found = match copy.response.take() {
@@ -257,7 +273,7 @@ impl<T> Connection<T> {
                 Some(_) if !exchange.is_answered && exchange.expects_response => Origin::PartlyPassedOn,
                 _ => return None,
             };
-            Some((rank, !(self.keeps_ids && exchange.correlation_id == id), index))
+            Some((self.keeps_ids && exchange.correlation_id != id, rank, index))
         };
         let mut best = None;
         for found in
@@ -265,12 +281,13 @@ impl<T> Connection<T> {
         {
             best = Some(best.map_or(found, |best| found.min(best)));
             // Thousands of requests can wait behind it.
-            if found.0 == Origin::SameBody && (!found.1 || !self.keeps_ids) {
+            if (found.0, found.1) == (false, Origin::SameBody) {
                 break;
             }
         }
-        let Some((origin, _, index)) = best else {
-            return (is_selected && !self.is_doubtful).then_some(Relayed::Added(sent));
+        let Some((_, origin, index)) = best else {
+            return is_selected
+                .then(|| if self.is_doubtful { Relayed::Unpaired } else { Relayed::Added(sent) });
         };
         let exchange = &mut self.exchanges[index];
         exchange.is_selected |= is_selected;

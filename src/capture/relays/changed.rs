@@ -9,7 +9,7 @@ use crate::capture::{Message, Time};
 
 /// The most requests that are followed, in all and on one connection.
 const MAX_OPEN: usize = 4096;
-const MAX_OF_CONNECTION: usize = 16;
+const MAX_OF_CONNECTION: usize = 128;
 /// The number of new connections among which a first leg is looked for.
 const MAX_NEWCOMERS: usize = 16;
 

@@ -29,6 +29,8 @@ const BOOTSTRAP: [i16; 7] = [
     FIND_COORDINATOR,
     GET_TELEMETRY_SUBSCRIPTIONS,
 ];
+/// The most requests that are expected before the first of their responses.
+const BURST: u32 = 1024;
 /// The number of unanswered requests that are followed.
 const MAX_OPEN: usize = 16;
 
@@ -50,6 +52,8 @@ pub struct Comparison {
     exceptions: i32,
     /// Whether some requests were taken for the same although they are not equal.
     has_changes: bool,
+    /// The writes with the same records on both legs for which the second one expects no response.
+    unanswered_writes: u32,
     open: Vec<OpenExchange>,
 }
 
@@ -98,6 +102,7 @@ impl Comparison {
             has_same_write: false,
             exceptions,
             has_changes: false,
+            unanswered_writes: 0,
             open: Vec::new(),
         }
     }
@@ -118,6 +123,8 @@ impl Comparison {
         };
         self.fitting += u32::from(likeness != Likeness::Api);
         self.has_changes |= likeness != Likeness::Bytes;
+        let is_same_write = likeness != Likeness::Api && request.summary.record_bytes > 0;
+        self.unanswered_writes += u32::from(is_same_write && !request.expects_response());
         if request.expects_response() && self.open.len() < MAX_OPEN {
             self.open.push(OpenExchange {
                 first_request,
@@ -184,6 +191,13 @@ impl Comparison {
                 self.distinctive += u32::from(self.fleet == 1 && has_counted && !is_bootstrap(api));
                 self.has_same_write |= api == PRODUCE && !has_error;
             }
+            // A relay that renames topics changes both messages, but not the records.
+            Some(inner)
+                if api == PRODUCE && open.likeness == Likeness::Content && !inner.has_error && !has_error =>
+            {
+                self.nested += 1;
+                self.distinctive += 1;
+            }
             // Some relays replace the addresses of brokers by their own.
             Some(_) if matches!(api, METADATA | FIND_COORDINATOR | DESCRIBE_CLUSTER) => {}
             // Others cap versions or transform records.
@@ -229,7 +243,12 @@ impl Comparison {
         is_route_proven && self.fitting > 0
             || self.is_witness()
             || self.route.kind == RouteKind::Chained && is_flawless
-            || self.has_same_write && self.route.admits_changes()
+            || (self.has_same_write || self.unanswered_writes >= FEW) && self.route.admits_changes()
+    }
+
+    /// Whether responses are still to come that can prove it. A producer can send many requests before the first one.
+    pub fn awaits_proof(&self) -> bool {
+        self.route.admits_changes() && !self.open.is_empty() && self.fitting < BURST
     }
 
     /// Whether it makes its route likely. It stays a witness for as long as it is possible.

@@ -131,7 +131,7 @@ impl Suspect {
 
     /// Whether more exchanges would not help.
     pub fn has_shown_enough(&self) -> bool {
-        self.comparisons.iter().any(|comparison| comparison.fitting >= ENOUGH)
+        self.comparisons.iter().any(|comparison| comparison.fitting >= ENOUGH && !comparison.awaits_proof())
             || self.crowds.iter().any(|crowd| crowd.fitting >= ENOUGH)
     }
 

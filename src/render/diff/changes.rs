@@ -142,13 +142,10 @@ impl Changes {
 impl Occurrences {
     pub fn add(&mut self, number: u64) {
         self.count += 1;
-        if self.numbers.last() == Some(&number) {
-            return;
-        }
-        if self.numbers.len() < NUMBERS_SHOWN {
-            self.numbers.push(number);
-        } else {
-            self.has_more_numbers = true;
+        if let Err(place) = self.numbers.binary_search(&number) {
+            self.numbers.insert(place, number);
+            self.has_more_numbers |= self.numbers.len() > NUMBERS_SHOWN;
+            self.numbers.truncate(NUMBERS_SHOWN);
         }
     }
 

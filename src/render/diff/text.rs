@@ -187,6 +187,9 @@ fn summary(comparison: &Comparison, messages: &Messages<'_>) -> String {
         };
     }
     let (changed, only_a, only_b) = comparison.counts();
+    if comparison.is_of_fetched_records && equal + changed == 0 {
+        return "the response has none of the produced records".to_owned();
+    }
     let mut text = format!("{fields} equal");
     for (number, state) in
         [(changed, "changed"), (only_a, "only in a"), (only_b, "only in b"), (comparison.ignored, "ignored")]

@@ -148,12 +148,17 @@ fn a_relay_that_transforms_every_record_is_found() {
 fn only_whole_legs_show_that_a_request_was_dropped() {
     let (_, text) = compared(&relay([FIRST, CHAINED], 0, &[(6, Habit::Drops)]), &[]);
     assert!(text.contains("- dropped: ProduceRequest v9, message 21"), "{text}");
+    assert_eq!(
+        warnings(&relay([FIRST, CHAINED], 0, &[(6, Habit::Drops)])),
+        ["relay-drop {relay:10.0.2.1:19092}"]
+    );
     let mut script = relay([FIRST, CHAINED], 0, &[]);
     // The sixth exchange of the second leg.
     script.packets.drain(27..29);
     let (status, text) = compared(&script, &[]);
     assert!(status == 1 && text.contains("some legs have gaps"), "{text}");
     assert!(!text.contains("- dropped") && !text.contains("- answered"), "{text}");
+    assert_eq!(warnings(&script), [""; 0]);
 }
 
 #[test]
@@ -169,4 +174,35 @@ fn a_producer_that_writes_to_two_brokers_is_no_relay() {
     let (status, text) = compared(&script, &[]);
     assert!(status == 1 && text.contains("found no two legs of a relay"), "{text}");
     assert_eq!(script.requests_from("127.0.0.1"), 2 * WRITES as u64);
+}
+
+#[test]
+fn a_burst_of_equal_writes_is_paired_by_its_correlation_ids() {
+    const BURST: i32 = 40;
+    let burst = |acks: [i16; 2], repeated: Option<i32>| {
+        let [first, second] = ON_LOOPBACK;
+        let mut script = Script::connected(&ON_LOOPBACK);
+        script.nested(ON_LOOPBACK, 200);
+        let copies =
+            Vec::from_iter((1..=BURST).flat_map(|id| vec![id; 1 + usize::from(repeated == Some(id))]));
+        for (ends, acks, ids) in [(first, acks[0], &Vec::from_iter(1..=BURST)), (second, acks[1], &copies)] {
+            ids.iter()
+                .for_each(|id| script.packet(ends, true, TcpSegment::v4(&produce(*id, acks, &["same"]))));
+        }
+        for (ends, acks, ids) in [(second, acks[1], &copies), (first, acks[0], &Vec::from_iter(1..=BURST))] {
+            ids.iter()
+                .filter(|_| acks != 0)
+                .for_each(|id| script.packet(ends, false, TcpSegment::v4(&produced(*id, &[0]))));
+        }
+        script
+    };
+    for acks in [-1, 0] {
+        let (status, text) = compared(&burst([acks; 2], None), &[]);
+        assert!(status == 0 && !text.contains("different"), "{acks}: {text}");
+    }
+    for lowered in [1, 0] {
+        assert_eq!(warnings(&burst([-1, lowered], None)), ["relay-lowers-acks {relay:127.0.0.1:19092}"]);
+    }
+    let (_, text) = compared(&burst([-1; 2], Some(3)), &[]);
+    assert!(text.contains("sent twice: ProduceRequest v9, message 48") && !text.contains('~'), "{text}");
 }

@@ -10,10 +10,13 @@ use crate::analysis::findings::report::Report;
 use crate::analysis::findings::tools::episode_log::note;
 use crate::analysis::findings::{Evidence, Id, Kind, Severity, Subject};
 use crate::analysis::settings::Library;
-use crate::capture::{Endpoint, Time};
+use crate::capture::{Duration, Endpoint, Time};
 use crate::input::log::{LogFile, LogFileKind};
 use crate::protocol::schema::Direction;
 use crate::protocol::schema::error_codes::described;
+
+/// The default of `request.timeout.ms`, and a moment for the retry.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(35);
 
 /// An input that is not a capture.
 pub(super) struct InputFile {
@@ -228,8 +231,10 @@ impl Conformance<'_> {
                 FaultSender::Broker(broker) => report
                     .add(kind, broker, evidence, text.symptom.as_str())
                     .involves(receivers.iter().copied().map(Key::Client)),
+                // Clients notice only when their requests time out.
                 FaultSender::Relay(relay) => report
                     .add(kind, Subject::Relay(relay.into()), evidence, text.symptom.as_str())
+                    .lasts_until(evidence.last().map(|last| last + REQUEST_TIMEOUT))
                     .involves(receivers.iter().copied().map(Key::Client).chain([Key::Broker(relay)])),
                 FaultSender::File(index) => {
                     let InputFile { name, log_file } = &self.inputs[index];

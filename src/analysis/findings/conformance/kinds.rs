@@ -187,6 +187,26 @@ pub static RELAY_LOWERS_ACKS: Kind = Kind {
     ..RELAY_DAMAGE
 };
 
+pub static RELAY_DROP: Kind = Kind {
+    id: "relay-drop",
+    severity: Severity::Warning,
+    title: "Relay drops messages",
+    when: when! {
+        any_of: [
+            "A relay neither passes on nor answers a request, or keeps a response from the client. It has had \
+             1 s and a connection to the broker, and the capture has no gap on either leg.",
+        ],
+        severity: "Always a warning.",
+    },
+    why: "The client waits until its timeout. Its retry can then reorder or duplicate records.",
+    action: "Fix the relay: it must pass on or answer each request, and pass on each response.",
+    explains: &[
+        (Link::Client, DISCONNECTS),
+        (Link::Client, &[Id::RetryDuplicates, Id::RetryReordered, Id::InvalidSequence]),
+    ],
+    ..RELAY_DAMAGE
+};
+
 /// The messages that break the order of a conversation, each with its counterpart.
 const OUT_OF_STEP: Proof = Proof::fields("correlation_id,size,Acks").with("pair").examples(2);
 

@@ -2,11 +2,15 @@
 
 use super::Conformance;
 use super::faults::{FaultDetail, FaultPlace, FaultSender};
-use super::kinds::{RELAY_DAMAGE, RELAY_DUPLICATE, RELAY_LOWERS_ACKS};
+use super::kinds::{RELAY_DAMAGE, RELAY_DROP, RELAY_DUPLICATE, RELAY_LOWERS_ACKS};
 use super::text::FaultText;
-use crate::analysis::cluster::ClientKey;
+use crate::analysis::cluster::{ClientKey, Cluster};
+use crate::analysis::events::Closed;
 use crate::analysis::findings::Severity;
-use crate::capture::{Audit, ClosedConnection, Endpoint, Gap, Message, Relayed, lasting_bytes};
+use crate::analysis::findings::tools::rows::Rows;
+use crate::capture::{
+    Audit, Endpoint, FirstLeg, Gap, Message, Relayed, SECOND, Time, elapsed, lasting_bytes,
+};
 use crate::protocol::api_keys::{
     CREATE_PARTITIONS, CREATE_TOPICS, DELETE_RECORDS, DELETE_TOPICS, END_TXN, INIT_PRODUCER_ID, JOIN_GROUP,
     OFFSET_COMMIT, PRODUCE, SHARE_ACKNOWLEDGE, TXN_OFFSET_COMMIT,
@@ -30,6 +34,8 @@ const WRITES: [i16; 11] = [
     CREATE_PARTITIONS,
     SHARE_ACKNOWLEDGE,
 ];
+/// The number of dropped messages that are counted.
+const DROPPED: usize = 10_000;
 /// The number of damaged batches that are recognized when they are fetched.
 const BATCHES: usize = 64;
 
@@ -37,12 +43,20 @@ pub(in crate::analysis::findings) struct RelayFaults {
     audit: Audit<Witness>,
     /// The lasting bytes of batches that were damaged on their way to a broker, each with its relay.
     damaged: Vec<(Vec<u8>, Endpoint)>,
+    /// The messages that were not passed on, each with its legs. They count unless those turn out to have gaps.
+    dropped: Vec<(FirstLeg, u64, Witness)>,
+    /// The times at which second legs have ended.
+    ends: Rows<u64, Time, 0>,
 }
 
 /// What is compared of a message on its two legs.
 #[derive(Clone, Copy)]
 struct Witness {
     number: u64,
+    time: Option<Time>,
+    api: Option<i16>,
+    direction: Direction,
+    client: ClientKey,
     /// `None` if the capture lacks some of its bytes.
     is_malformed: Option<bool>,
     acks: Option<i64>,
@@ -50,15 +64,33 @@ struct Witness {
 
 impl RelayFaults {
     pub fn new(budget: &Budget) -> RelayFaults {
-        RelayFaults { audit: Audit::new(budget), damaged: Vec::new() }
+        RelayFaults {
+            audit: Audit::new(budget),
+            damaged: Vec::new(),
+            dropped: Vec::new(),
+            ends: Rows::new(budget),
+        }
     }
 
     pub fn gap(&mut self, gap: &Gap) {
         self.audit.add_gap(gap);
     }
 
-    pub fn closed(&mut self, connection: &ClosedConnection) {
-        self.audit.forget(connection.number);
+    pub fn closed(&mut self, closed: &Closed<'_>) {
+        if let Some((_, time)) = closed.legs.first.zip(closed.time()) {
+            self.ends.set(closed.connection.number, time);
+        }
+        self.audit.close(closed.connection, &mut keep_dropped(&mut self.dropped));
+    }
+}
+
+fn keep_dropped(dropped: &mut Vec<(FirstLeg, u64, Witness)>) -> impl FnMut(FirstLeg, u64, Relayed<Witness>) {
+    |first, second, relayed| {
+        if let Relayed::Dropped(message) = relayed
+            && dropped.len() < DROPPED
+        {
+            dropped.push((first, second, message));
+        }
     }
 }
 
@@ -73,14 +105,18 @@ impl Conformance<'_> {
     ) -> bool {
         let witness = || Witness {
             number: message.number,
+            time: message.last.time,
+            api: message.heading.api_key,
+            direction: message.direction,
+            client,
             is_malformed: (message.missing + message.not_kept == 0).then_some(is_malformed),
             acks: acks(message),
         };
         let mut found = None;
-        self.relays.audit.add(message, is_selected, witness, &mut |first, _, relayed| {
-            if matches!(relayed, Relayed::Passed { .. } | Relayed::Twice { .. }) {
-                found = Some((first.relay, relayed));
-            }
+        let RelayFaults { audit, dropped, .. } = &mut self.relays;
+        audit.add(message, is_selected, witness, &mut |first, second, relayed| match relayed {
+            Relayed::Passed { .. } | Relayed::Twice { .. } => found = Some((first.relay, relayed)),
+            _ => keep_dropped(dropped)(first, second, relayed),
         });
         let place = |relay: Endpoint, api| FaultPlace {
             message: Some(message.number),
@@ -135,6 +171,32 @@ impl Conformance<'_> {
             _ => {}
         }
         is_malformed && message.direction == Direction::Response && self.has_damaged_batch(message, client)
+    }
+
+    /// Adds the messages that relays have dropped, once the capture has shown its gaps.
+    pub(in crate::analysis::findings) fn finish_relays(&mut self, cluster: &Cluster) {
+        self.relays.audit.finish(&mut keep_dropped(&mut self.relays.dropped));
+        for (first, second, message) in std::mem::take(&mut self.relays.dropped) {
+            let Witness { number, time, api, direction, client, .. } = message;
+            let is_covered = |leg: u64| cluster.coverage().has_all_messages(leg, None, None);
+            // A relay that has lost its broker cannot pass on anything, and other findings say so.
+            let had_broker =
+                self.relays.ends.get(second).is_none_or(|end| elapsed(time, *end) >= Some(SECOND));
+            if is_covered(first.connection) && is_covered(second) && had_broker {
+                let sender = FaultSender::Relay(first.relay);
+                let place = FaultPlace {
+                    message: Some(number),
+                    time,
+                    api,
+                    receiver: Some(client),
+                    ..FaultPlace::of(sender)
+                };
+                let name = format!("{} {}", self.catalogue.api_name(api.unwrap_or(-1)), direction.word());
+                self.add(place, &RELAY_DROP, Severity::Warning, FaultDetail::None, || {
+                    format!("the relay received a {name} in message {number}, and did not pass it on")
+                });
+            }
+        }
     }
 
     fn add_damage(&mut self, message: &Message<'_>, place: FaultPlace, words: String) {

@@ -318,6 +318,7 @@ rules! {
         RelayDamage: RELAY_DAMAGE,
         RelayDuplicate: RELAY_DUPLICATE,
         RelayLowersAcks: RELAY_LOWERS_ACKS,
+        RelayDrop: RELAY_DROP,
         ResponseOutOfOrder: RESPONSE_OUT_OF_ORDER,
         WrongCorrelationId: WRONG_CORRELATION_ID,
         ResponseToAcks0: RESPONSE_TO_ACKS_0,

@@ -44,6 +44,7 @@ pub fn run(
             out: &mut out,
             result: Ok(()),
             counts: [0; 2],
+            uncompared: 0,
             delays: Default::default(),
             absences: Vec::new(),
         },
@@ -108,6 +109,8 @@ struct Tally<'t, 'd> {
     result: io::Result<()>,
     /// The numbers of messages that the relay has received and sent.
     counts: [usize; 2],
+    /// The number of messages that it has sent, and whose partners were not kept or not captured.
+    uncompared: u64,
     /// Those of requests and of responses, in nanoseconds.
     delays: [Vec<i64>; 2],
     /// The messages that lack a partner unless their legs turn out to have gaps, each with its side and its fate.
@@ -127,7 +130,7 @@ impl Tally<'_, '_> {
                     self.result = self.comparer.pair(self.out, *a, *b);
                 }
             }
-            Relayed::Passed { .. } => {}
+            Relayed::Passed { .. } | Relayed::Unpaired => self.uncompared += 1,
             Relayed::Twice { sent, .. } => self.unpaired(Which::B, sent, "sent twice"),
             Relayed::Resent(sent) => self.unpaired(Which::B, sent, "sent again after a failure"),
             Relayed::Split(sent) => absent(Which::B, "split off", sent),
@@ -178,6 +181,10 @@ impl RelaySink<'_, '_> {
             lines.push(format!(
                 "{name}: not compared: {connections} to the relay without a certain second leg, first connection {first}"
             ));
+        }
+        if self.tally.uncompared > 0 {
+            let messages = string(|text| count(text, self.tally.uncompared, "message"));
+            lines.push(format!("{name}: not compared: {messages} of the relay whose origin is not certain"));
         }
         if self.legs.iter().any(|leg| self.gaps.are_in(*leg)) {
             lines.push(format!("{name}: some legs have gaps, so nothing on them is called dropped or added"));
