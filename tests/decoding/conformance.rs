@@ -62,11 +62,13 @@ fn each_rule_is_violated_by_a_test() {
         json!({"attributes": {"timestampType": "logAppendTime"}, "maxTimestamp": -1, "records": [{}]});
     let now = 1_770_000_000_000_i64;
     let absolute = json!({"baseTimestamp": now, "maxTimestamp": now, "records": [{"timestampDelta": now}]});
+    let in_seconds = json!({"baseTimestamp": now / 1000, "maxTimestamp": now / 1000, "records": [{}]});
     let range = json!([{"partitions": [{"acknowledgementBatches": [{"firstOffset": 1, "lastOffset": 0}]}]}]);
     let cases: [(Message, Value, &[&str]); _] = [
         ((Request, 0, 9), produce(1, &compacted), &["base-offset", "last-offset-delta", "offset-delta"]),
         ((Request, 0, 9), produce(1, &stamped), &["timestamp-type"]),
         ((Request, 0, 9), produce(1, &absolute), &["timestamp-delta"]),
+        ((Request, 0, 9), produce(1, &in_seconds), &["timestamp-seconds"]),
         ((Request, 0, 3), produce(1, &json!({"magic": 1})), &["magic"]),
         ((Request, 0, 2), produce(1, &json!({"magic": 1})), &[]),
         ((Response, 1, 4), fetched(&[&compacted]), &[]),

@@ -237,7 +237,8 @@ fn summaries_and_copies_note_other_topics_and_partitions() {
             let errors = [some, all]
                 .map(|filter| kdissect([*command, filter, "-o"]).arg(&output).arg(&input).run().errors);
             let are_noted = errors.each_ref().map(|text| text.contains("other topics or partitions"));
-            assert_eq!(are_noted, [true, false], "{command} {some}: {errors:?}");
+            // The filters of `check` select findings, so nothing else is counted in them.
+            assert_eq!(are_noted, [*command != "check", false], "{command} {some}: {errors:?}");
         }
     }
     let is_loose =
@@ -266,15 +267,13 @@ fn matching_rows_of_one_message_do_not_replace_each_other() {
     let folder = tempfile::tempdir().unwrap();
     let export = |filter: &str| {
         let options = format!("export --format ndjson --tables records,partitions,errors {filter} - -o");
-        kdissect(options.split_whitespace()).arg(folder.path()).run_with(&two_topics()).ok();
-        files_below(folder.path())
-            .iter()
-            .map(|file| fs::read_to_string(file).unwrap().lines().count())
-            .sum::<usize>()
+        let status = kdissect(options.split_whitespace()).arg(folder.path()).run_with(&two_topics()).status;
+        let tables =
+            files_below(folder.path()).into_iter().filter(|file| file.extension().unwrap() == "ndjson");
+        (status, tables.map(|file| fs::read_to_string(file).unwrap().lines().count()).sum::<usize>())
     };
     let filters = ["--matching-rows --topic orders", "--matching-rows --topic payroll", ""];
-    assert_eq!(filters.map(export), [3, 6, 6]);
-    assert_eq!(filters.map(export), [6, 6, 6]);
+    assert_eq!(filters.map(export), [(0, 3), (2, 3), (2, 3)]);
 }
 
 #[test]

@@ -31,9 +31,9 @@ fn values_are_compared_and_named() {
     ] {
         let text = diff(&output(name));
         let lines = [
-            format!("a: standard input, {a}, "),
-            format!("b: standard input, {b}, "),
-            format!("GenerationId = {change} "),
+            format!("a: standard input, {a}\n"),
+            format!("b: standard input, {b}\n"),
+            format!("GenerationId = {change}\n"),
         ];
         assert!(
             lines.iter().all(|line| text.contains(line)) && text.ends_with("6 fields equal, 1 changed\n"),
@@ -56,7 +56,7 @@ fn other_wordings_name_the_values_too() {
     ] {
         let fill = |text: &str| text.replace("Actual", "\0").replace('A', &frame(3)).replace('\0', "Actual");
         let text = diff(&fill(wording).replace('B', &frame(4)));
-        assert!(text.contains("input, expected, ") && text.contains("3 -> 4"), "{wording}: {text}");
+        assert!(text.contains("input, expected\n") && text.contains("3 -> 4"), "{wording}: {text}");
     }
 }
 
@@ -71,7 +71,7 @@ fn node_compares_strings_of_hex() {
         format!("{marked} {{\n  actual: {actual},\n  expected: {expected},\n  operator: 'strictEqual'\n}}\n");
     for (text, change) in [(marked, "3 -> 4"), (properties, "4 -> 3")] {
         let printed = diff(&text);
-        assert!(printed.contains("input, expected, ") && printed.contains(change), "{text}: {printed}");
+        assert!(printed.contains("input, expected\n") && printed.contains(change), "{text}: {printed}");
     }
 }
 
@@ -82,7 +82,7 @@ fn the_value_before_to_equal_is_the_actual_one() {
         [format!("expected {a} to deeply equal {b}"), format!("Expected\n    {a}\nto equal\n    {b}\n")]
     {
         let printed = diff(&text);
-        assert!(printed.contains("a: standard input, actual, ") && printed.contains("3 -> 4"), "{printed}");
+        assert!(printed.contains("a: standard input, actual\n") && printed.contains("3 -> 4"), "{printed}");
     }
 }
 
@@ -94,7 +94,7 @@ fn raw_bytes_in_the_diff_of_strings_do_not_matter() {
                 Diff:\n    --- Expected\n    +++ Actual\n    @@ -1,2 +1,2 @@\n     \0\0\0\n";
     let raw = b"    -\0\x12\0\0\0\0\0\x03\xff\xff\n    +\0\x12\0\0\0\0\0\x1b\xff\xff\nFAIL\n";
     let ran = kdissect(["diff", "-"]).run_with(&[text.as_bytes(), raw].concat());
-    assert!(ran.text().contains("input, expected, ") && ran.text().contains("3 -> 27"), "{}", ran.errors);
+    assert!(ran.text().contains("input, expected\n") && ran.text().contains("3 -> 27"), "{}", ran.errors);
 }
 
 #[test]
@@ -116,7 +116,7 @@ fn a_dump_is_read_to_its_last_row() {
     };
     let text =
         diff(&format!("    a_test.go:9: expected:\n{}        \n        actual:\n{}FAIL\n", dump(3), dump(4)));
-    assert!(text.contains("input, actual, ") && text.ends_with(" 1 changed\n"), "{text}");
+    assert!(text.contains("input, actual\n") && text.ends_with(" 1 changed\n"), "{text}");
 }
 
 #[test]

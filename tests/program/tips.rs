@@ -53,6 +53,8 @@ impl Desk {
             let line = tip.replace("FILE", "c.pcap")
                 + if waits && !tip.ends_with("--help") { " --help" } else { "" };
             let ran = self.run(&line);
+            // Each tip is followed in a clean folder, since one export does not go on top of another.
+            _ = fs::remove_dir_all(self.0.path().join("DIR"));
             assert!(ran.status < 2, "kdissect {mistake}\n{errors}\n{line}\n{}", ran.errors);
         }
         tips

@@ -654,7 +654,8 @@ fn messages_of_captures() {
     let (folder, file) = (crate::common::samples().join("captures"), "java_errors.pcap");
     let (printed, _, status) = diff(&folder, &["--message", "14,12", file]);
     assert!(
-        printed.contains("a: java_errors.pcap, message 14, ") && printed.contains("~ correlation_id"),
+        printed.contains("a: java_errors.pcap, message 14\n")
+            && printed.contains("runs: correlation_id 6 -> 5"),
         "{printed}"
     );
     assert_eq!((status, diff(&folder, &["--message", "12", file, file]).2), (1, 0));

@@ -583,7 +583,7 @@ fn a_large_page_is_compressed_and_says_what_it_lacks() {
 }
 
 #[test]
-fn text_in_a_file_named_html_gets_a_hint() {
+fn a_file_named_html_gets_html_unless_text_is_asked_for() {
     let (file, capture) =
         (concat!(env!("CARGO_TARGET_TMPDIR"), "/hint.html"), "samples/captures/java_sasl_plain.pcap");
     for command in [
@@ -593,11 +593,11 @@ fn text_in_a_file_named_html_gets_a_hint() {
         &["page", "Heartbeat"],
         &["tour", "sasl-scram"],
     ] {
-        let has_hint = |more: &[&str]| {
-            String::from_utf8(kdissect(&[command, &["-o", file], more].concat()).stderr)
-                .unwrap()
-                .contains("add --format html")
+        let is_html = |more: &[&str]| {
+            _ = std::fs::remove_file(file);
+            kdissect(&[command, &["-o", file], more].concat());
+            std::fs::read(file).unwrap().starts_with(b"<!DOCTYPE html>")
         };
-        assert!(has_hint(&[]) && !has_hint(&["--format=text"]), "{command:?}");
+        assert!(is_html(&[]) && !is_html(&["--format=text"]), "{command:?}");
     }
 }

@@ -84,12 +84,15 @@ fn tshark_finds_comments_and_valid_checksums() {
     let all = messages(&[path.to_str().unwrap()]);
     let text = Command::new("tshark")
         .args(["-o", "tcp.check_checksum:TRUE", "-T", "fields"])
-        .args(["-e", "frame.comment", "-e", "tcp.checksum.status", "-e", "tcp.analysis.flags", "-r"])
+        .args(["-e", "frame.comment", "-e", "tcp.checksum.status", "-e", "tcp.analysis.flags"])
+        .args(["-e", "tcp.options", "-r"])
         .arg(&path)
         .run()
         .ok();
     assert_eq!(text.lines().filter(|line| line.starts_with("kdissect: #")).count(), all.len(), "{text}");
-    assert!(text.lines().all(|line| line.ends_with("\t1\t")), "{text}");
+    // The marks of omissions have no data, so Wireshark takes them for duplicate ACKs.
+    let is_mark = |line: &str| line.starts_with("\t1\t") && line.contains("\tfe186b643a4f");
+    assert!(text.lines().all(|line| line.ends_with("\t1\t\t") || is_mark(line)), "{text}");
 }
 
 #[test]

@@ -327,7 +327,8 @@ fn keys_and_values_are_decoded_if_there_are_schemas() {
     for capture in [path.to_str().unwrap(), &capture("java_codecs")] {
         kdissect(&["export", capture, "-o", to, "--tables", "records", "--value-schema", &schema]);
     }
-    let files: Vec<Vec<u8>> = files(&folder).iter().map(|file| fs::read(file).unwrap()).collect();
+    let files: Vec<Vec<u8>> =
+        files(&folder.join("records")).iter().map(|file| fs::read(file).unwrap()).collect();
     assert_eq!(files.len(), 2);
     assert!(files.iter().all(|file| file.windows(10).any(|part| part == b"value_json")));
 }

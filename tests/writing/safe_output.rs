@@ -131,8 +131,9 @@ fn every_command_writes_safely(sweep: &Sweep) {
         failures_change_nothing(&folder, line);
         let (out, is_private) =
             (folder.path("out"), line.contains("--keylog") || line.contains("--show-secrets"));
-        let written = if out.is_dir() { files(&out).pop().unwrap() } else { out.clone() };
-        assert_eq!(mode(&written), if is_private { 0o600 } else { 0o640 }, "{line}");
+        let mut all = if out.is_dir() { files(&out) } else { vec![out.clone()] };
+        assert!(all.iter().all(|file| mode(file) == if is_private { 0o600 } else { 0o640 }), "{line}");
+        let written = all.pop().unwrap();
         // A link stays a link, and a file keeps its permissions unless it gets secrets.
         let expected = fs::read(&written).unwrap();
         symlink("out", folder.path("link")).unwrap();
@@ -143,7 +144,8 @@ fn every_command_writes_safely(sweep: &Sweep) {
         }
         folder.command(line, "link").run();
         assert!(folder.path("link").is_symlink() && fs::read(&written).unwrap() == expected, "{line}");
-        assert_eq!(mode(&written), if is_private { 0o600 } else { 0o664 }, "{line}");
+        // A repeated export does not touch its files.
+        assert_eq!(mode(&written), if is_private && !out.is_dir() { 0o600 } else { 0o664 }, "{line}");
     }
     // A whole site takes long to write.
     let (folder, line) = (Folder::new(), "site --wasm names.key -o");

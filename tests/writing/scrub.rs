@@ -309,7 +309,12 @@ fn filters_select_the_same_as_those_of_cut() {
         run(&[&["scrub", "--key", &key, "-o", &scrubbed], filters].concat());
         let list = run(&["list", &scrubbed]);
         assert_eq!(list, run(&["list", &both]), "{filters:?}");
-        assert!(fs::read(&scrubbed).unwrap() == fs::read(&both).unwrap(), "{filters:?}");
+        // The first block of a partial copy has a comment, and `scrub` copies no comments.
+        let [direct, after_cut] = [&scrubbed, &both].map(|path| {
+            let mut file = fs::read(path).unwrap();
+            file.split_off(u32::from_le_bytes(file[4..8].try_into().unwrap()) as usize)
+        });
+        assert!(direct == after_cut, "{filters:?}");
         assert!(!list.contains("countries") && !list.contains("orders"), "{list}");
     }
     // The last one has the messages of its connection and no others.

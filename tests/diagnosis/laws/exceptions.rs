@@ -4,7 +4,7 @@
 use super::Violation;
 use super::less_evidence::VANTAGES;
 use super::recording::Recording;
-use super::vantage::Vantage::{Blackout, OneBroker, SnapLength};
+use super::vantage::Vantage::{Blackout, Drops, OneBroker, SnapLength};
 use super::vantage::{self, Vantage};
 
 struct Exception {
@@ -21,6 +21,9 @@ const EXCEPTIONS: &[Exception] = &[
         vantage: SnapLength(128),
         id: "log-truncated",
     },
+    // So are these. With all packets, `broker-frozen` names the follower that the writes wait for.
+    Exception { recording: "slow/broker_fenced.librdkafka", vantage: Drops(5), id: "replication-stalled" },
+    Exception { recording: "slow/broker_fenced.librdkafka", vantage: OneBroker, id: "replication-stalled" },
     // These are true too. With the broker's own traffic, `broker-down` reports the same crash.
     gone("encrypted/killed_broker.librdkafka"),
     gone("further/unclean_election.librdkafka"),

@@ -193,8 +193,11 @@ fn a_change_takes_one_line_if_it_fits() {
     let arguments =
         ["diff", "--no-pager", "--response", "--api=ApiVersions", "--api-version=3", "old.bin", "new.bin"];
     let in_pipe = text(&kdissect(&folder).args(arguments).output().unwrap());
-    let changes = Vec::from_iter(in_pipe.lines().filter(|line| line.starts_with('~')));
-    assert!(changes.len() > 40 && changes[0].starts_with("~ ApiKeys[Produce].MaxVersion "), "{in_pipe}");
+    let changes = Vec::from_iter(in_pipe.lines().filter(|line| line.starts_with("  ~")));
+    assert!(
+        changes.len() > 40 && in_pipe.contains("ApiKeys[Produce]\n  ~ MaxVersion = 99 -> 13\n"),
+        "{in_pipe}"
+    );
     let unpadded = |line: &str| Vec::from_iter(line.split_whitespace()).join(" ");
     for width in WIDTHS {
         let diff = in_terminal(&folder, (width, 24), &arguments, &[("NO_COLOR", "1")], "").0;

@@ -141,6 +141,13 @@ def answered_again(claim: Claim) -> None:
     require(any(abs(each - expected) < 1 for each in answers(claim, claim.broker)), "it answered nothing then")
 
 
+@says("broker-down", r"The broker came back: Metadata listed it again after [\d.]+ m?s")
+def is_listed_again(claim: Claim) -> None:
+    stops = claim.truth.events(BROKER_STOPS, claim.around, claim.broker)
+    # A broker is listed a moment before its start is noticed.
+    require(any(each.ended and each.ended < claim.truth.capture.last + 2 for each in stops), "it stayed down")
+
+
 @says("broker-down", r"The broker had been silent for {time:sinceCloseMs} by then, since it last closed a connection")
 def was_silent_since_close(claim: Claim) -> None:
     back = claim.span.first + claim.seconds("backAfterMs")
