@@ -19,8 +19,8 @@ mod tests;
 
 pub(crate) use framer::MAX_MISCOUNT;
 pub use framer::{FrameLimits, Framer};
-pub use receiver::{CapturedFrame, Expected, Foreign, FrameReceiver, Plausibility, Skipped};
-pub(crate) use receiver::{Completeness, SkipReason};
+pub(crate) use receiver::Completeness;
+pub use receiver::{CapturedFrame, Expected, Foreign, FrameReceiver, Plausibility, SkipReason, Skipped};
 
 /// Whether the bytes consist of complete frames with headers, judging by their sizes.
 pub(crate) fn are_frames(mut bytes: &[u8]) -> bool {

@@ -86,6 +86,20 @@ fn gaps_count_only_in_the_compared_connections() {
 }
 
 #[test]
+fn a_message_within_which_its_connection_ends_is_no_gap() {
+    let ending_after = |len: usize| {
+        let mut traffic = traffic(&[4000], 1, 1, &["p"]);
+        traffic.send(4000, &produce(2, 1, &["q"])[..len]);
+        traffic.close(4000);
+        traffic.file()
+    };
+    let (short, long) = (ending_after(40), ending_after(50));
+    let ran = run(&short, &short, &[]);
+    assert_eq!((ran.status, &*ran.errors), (0, ""));
+    assert_eq!(run(&short, &long, &[]).status, 1);
+}
+
+#[test]
 fn undecrypted_data_and_no_pairs_are_not_equal() {
     let path = samples().join("captures/java_sasl_tls.pcap");
     let (file, keys) = (std::fs::read(&path).unwrap(), path.with_extension("keys"));

@@ -10,6 +10,7 @@ use crate::cli::account::RunAccount;
 use crate::cli::exit::Error;
 use crate::cli::inputs::capture_reader::read;
 use crate::cli::terminal::streams::written;
+use kdissect::capture::framing::SkipReason;
 use kdissect::capture::{
     self, CaptureNote, ClosedConnection, Gap, GapKind, Identity, NeededNames, SessionSink, TopicNames,
 };
@@ -115,8 +116,15 @@ impl<'c> Copier<'c> {
         let diagnosis = message
             .suspect()
             .and_then(|suspect| self.hints.diagnose_frame(self.catalogue, &suspect, message.lacks_size()));
-        Message { names, diagnosis: diagnosis.map(Box::new), ..own.undecoded(message.tree) }
+        let mut own = own.undecoded(message.tree);
+        own.was_sound |= is_cut_short(message) && !message.is_malformed();
+        Message { names, diagnosis: diagnosis.map(Box::new), ..own }
     }
+}
+
+/// Whether the connection or the capture ended within a message. Its rest was not missed, since it never came.
+fn is_cut_short(message: &capture::Message<'_>) -> bool {
+    message.interrupted_by.is_some() || message.is_unfinished
 }
 
 /// Takes messages out of a capture by their numbers.
@@ -168,7 +176,9 @@ struct ConnectionPicker<'p, const N: usize> {
 impl<const N: usize> Sink for ConnectionPicker<'_, N> {
     fn message(&mut self, message: &mut capture::Message<'_>, names: &TopicNames) -> io::Result<()> {
         self.of_kafka.insert(message.connection);
-        self.gaps.add_message(message);
+        if !is_cut_short(message) || message.not_kept > 0 {
+            self.gaps.add_message(message);
+        }
         for (number, conversation) in &mut self.picked {
             if number.is_none_or(|number| number == message.connection) && conversation.has_room() {
                 let turn = Turn::of(side(message), message.connection, message.client_id);
@@ -203,7 +213,7 @@ impl<const N: usize> SessionSink for ConnectionPicker<'_, N> {
     }
 
     fn see_note(&mut self, note: &CaptureNote) -> bool {
-        self.gaps.add_note(note)
+        matches!(note, CaptureNote::Skipped { reason: SkipReason::Midway, .. }) || self.gaps.add_note(note)
     }
 
     fn see_closed(&mut self, connection: &ClosedConnection) {
