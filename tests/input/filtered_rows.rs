@@ -237,8 +237,9 @@ fn summaries_and_copies_note_other_topics_and_partitions() {
             let errors = [some, all]
                 .map(|filter| kdissect([*command, filter, "-o"]).arg(&output).arg(&input).run().errors);
             let are_noted = errors.each_ref().map(|text| text.contains("other topics or partitions"));
-            // The filters of `check` select findings, so nothing else is counted in them.
-            assert_eq!(are_noted, [*command != "check", false], "{command} {some}: {errors:?}");
+            // With --topic, `check` selects the findings about that topic.
+            let is_exact = (*command, some) == ("check", "--topic=orders");
+            assert_eq!(are_noted, [!is_exact, false], "{command} {some}: {errors:?}");
         }
     }
     let is_loose =

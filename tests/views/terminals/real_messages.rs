@@ -195,7 +195,9 @@ fn a_change_takes_one_line_if_it_fits() {
     let in_pipe = text(&kdissect(&folder).args(arguments).output().unwrap());
     let changes = Vec::from_iter(in_pipe.lines().filter(|line| line.starts_with("  ~")));
     assert!(
-        changes.len() > 40 && in_pipe.contains("ApiKeys[Produce]\n  ~ MaxVersion = 99 -> 13\n"),
+        changes.len() == 5
+            && changes[4].contains(" more places")
+            && in_pipe.contains("ApiKeys[Produce]\n  ~ MaxVersion = 99 -> 13\n"),
         "{in_pipe}"
     );
     let unpadded = |line: &str| Vec::from_iter(line.split_whitespace()).join(" ");
