@@ -36,36 +36,35 @@ pub fn is_capture_name(path: &Path) -> bool {
 
 /// The program with another default for `--format`, if the name of the output stands for one that the command has.
 pub fn with_named_format(matches: &ArgMatches) -> Option<Command> {
-    let program = Args::command();
-    let output = TextOutput::of(&program, matches)?;
+    let output = TextOutput::of(matches)?;
     if output.option_for_text().is_some() {
         return None;
     }
-    let value = value_for(output.command, output.named_format()?)?;
+    let value = value_for(output.command(), output.named_format()?)?;
     let with_default = |command: Command| command.mut_arg("format", |format| format.default_value(value));
     Some(match matches.subcommand_name() {
-        Some(name) => program.mut_subcommand(name, with_default),
-        None => with_default(program),
+        Some(name) => output.program.mut_subcommand(name, with_default),
+        None => with_default(output.program),
     })
 }
 
 /// Says how to get what the name of the output stands for, if it gets plain text all the same.
 pub fn advice(matches: &ArgMatches) -> Option<String> {
-    let program = Args::command();
-    let output = TextOutput::of(&program, matches)?;
-    let reads_captures = output.command.get_arguments().any(|argument| argument.get_id() == "keylog");
-    let way = if is_capture_name(output.path) && output.command.get_name() == "proxy" {
+    let output = TextOutput::of(matches)?;
+    let command = output.command();
+    let reads_captures = command.get_arguments().any(|argument| argument.get_id() == "keylog");
+    let way = if is_capture_name(output.path) && command.get_name() == "proxy" {
         "-w records the traffic".to_owned()
     } else if is_capture_name(output.path) && reads_captures {
         "kdissect cut writes a capture".to_owned()
     } else {
         let format = output.named_format()?;
         match output.option_for_text() {
-            Some(option) if value_for(output.command, format).is_some() => {
+            Some(option) if value_for(command, format).is_some() => {
                 format!("--{option} has no other format")
             }
             _ if reads_captures => {
-                let value = value_for(program.find_subcommand("export")?, format)?;
+                let value = value_for(output.program.find_subcommand("export")?, format)?;
                 format!("kdissect export --format {value} writes {}", format.what)
             }
             _ => return None,
@@ -76,13 +75,15 @@ pub fn advice(matches: &ArgMatches) -> Option<String> {
 
 /// A file that would get plain text, although no option asks for that.
 struct TextOutput<'o> {
-    command: &'o Command,
+    program: Command,
+    /// The name of the subcommand, or an empty one.
+    name: &'o str,
     matches: &'o ArgMatches,
     path: &'o Path,
 }
 
 impl<'o> TextOutput<'o> {
-    fn of(program: &'o Command, matches: &'o ArgMatches) -> Option<TextOutput<'o>> {
+    fn of(matches: &'o ArgMatches) -> Option<TextOutput<'o>> {
         let (name, matches) = matches.subcommand().unwrap_or(("", matches));
         let path = matches.try_get_one::<PathBuf>("output").ok()??;
         let is_text = matches.try_get_raw("format").ok()??.all(|format| format == "text");
@@ -91,7 +92,12 @@ impl<'o> TextOutput<'o> {
         if !is_text || has_own_format || matches.value_source("format") != Some(ValueSource::DefaultValue) {
             return None;
         }
-        Some(TextOutput { command: program.find_subcommand(name).unwrap_or(program), matches, path })
+        // Most runs have no such file, and need not build the command line again.
+        Some(TextOutput { program: Args::command(), name, matches, path })
+    }
+
+    fn command(&self) -> &Command {
+        self.program.find_subcommand(self.name).unwrap_or(&self.program)
     }
 
     fn named_format(&self) -> Option<&'static NamedFormat> {
@@ -99,14 +105,14 @@ impl<'o> TextOutput<'o> {
     }
 
     /// A given option that cannot be used with `--format`, such as `--literal`.
-    fn option_for_text(&self) -> Option<&'o str> {
+    fn option_for_text(&self) -> Option<&str> {
         let is_given = |option: &&Arg| {
             self.matches.value_source(option.get_id().as_str()) == Some(ValueSource::CommandLine)
         };
         let needs_text = |option: &&Arg| {
-            self.command.get_arg_conflicts_with(option).iter().any(|other| other.get_id() == "format")
+            self.command().get_arg_conflicts_with(option).iter().any(|other| other.get_id() == "format")
         };
-        self.command.get_arguments().filter(is_given).find(needs_text)?.get_long()
+        self.command().get_arguments().filter(is_given).find(needs_text)?.get_long()
     }
 }
 
