@@ -57,6 +57,59 @@ try {
   await page.click("#undo");
   assert.deepEqual([await frame(), await canUndo()], [original, false]);
 
+  // Each way to open another frame is a step, and Undo brings back the frame with all that is around it.
+  const state = () => page.run(() => ({
+    bytes: steps[shown].draft.bytes,
+    hash: location.hash,
+    menus: ["start", "frames"].map((id) => document.getElementById(id).value),
+    texts: ["title", "status"].map((id) => document.getElementById(id).textContent),
+    visible: ["frame", "frames", "exercise", "failure"].filter((id) => document.getElementById(id).offsetHeight > 0),
+  }));
+  const follow = (hash) => page.run((hash) => new Promise((resolve) => {
+    addEventListener("hashchange", () => resolve(), { once: true });
+    location.hash = hash;
+  }), hash);
+  const ways = [
+    () => page.choose("#start", "#exercise=rebalance-2"),
+    () => page.choose("#start", "clients/java_sasl_plain.bin"),
+    () => page.run(() => Object.assign(document.getElementById("frames"), { selectedIndex: 2 }).dispatchEvent(new Event("change"))),
+    () => follow("exercise=first-messages-1"),
+    async () => {
+      await page.click("#own");
+      await page.send("Input.insertText", { text: "0000000e 0041 0000 00000000 0000 00 0201 00" });
+      await page.click("#paste");
+      await page.until(() => !document.querySelector("dialog[open]"));
+    },
+  ];
+  const states = [await state()];
+  for (const way of ways) {
+    await page.click("#byte-7");
+    await page.type("5a");
+    states.push(await state());
+    await way();
+    states.push(await state());
+    // Another frame is not an edit of the one before it.
+    assert.deepEqual([await page.texts(".changed"), await page.run(() => document.getElementById("reset").disabled)], [[], true]);
+  }
+  for (const [button, expected] of [["#undo", states.slice(0, -1).reverse()], ["#redo", states.slice(1)]]) {
+    for (const one of expected) {
+      await page.click(button);
+      assert.deepEqual(await state(), one);
+    }
+  }
+  // Reset stays with the present frame, and a damaged link loses nothing.
+  await page.click("#undo");
+  await page.click("#reset");
+  assert.deepEqual(await state(), states.at(-3));
+  await page.click("#redo");
+  await follow("exercise=lost");
+  assert.deepEqual((await state()).visible, ["failure"]);
+  await page.click("#undo");
+  assert.deepEqual(await state(), states.at(-2));
+  await open("#exercise=lost");
+  assert.equal(await canUndo(), false);
+  await open();
+
   // The cursor passes the last byte.
   await page.click(`#byte-${original.length - 1}`);
   await page.press("ArrowRight");
@@ -87,6 +140,11 @@ try {
   await page.run(() => Object.assign(document.getElementById("frames"), { selectedIndex: 4 }).dispatchEvent(new Event("change")));
   await page.click("#secrets");
   assert.match(await text(".tree"), /alice-secret/);
+  // It is hidden again when Undo returns to its frame.
+  await page.choose("#start", "metadata_response_v12.bin");
+  await page.click("#undo");
+  assert.doesNotMatch(await text(".tree"), /alice-secret/);
+  await page.click("#secrets");
   const stored = await page.run(() => [Object.values(sessionStorage).join(), localStorage.length, location.hash]);
   assert.deepEqual(stored.slice(1), [0, ""]);
   assert.match(Buffer.from(JSON.parse(stored[0]).fragment.split("bytes=")[1], "base64url").toString("latin1"), /alice\0A{12}/);

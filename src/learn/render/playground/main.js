@@ -5,7 +5,9 @@
  * @typedef {{bytes: number[], reading: {kind: string}}} Draft A `Draft` of `playground/draft.rs`.
  * @typedef {{id: string, tour: string, title: string, task: string, hint: string, lesson: string}} Exercise
  * @typedef {{draft: Draft, title: string, notes: string[], exercise: Exercise | null, overwritten?: number}} Opened
- * @typedef {{draft: Draft, notes: string[], typed?: [number, number]}} Step A draft, and the bytes typed for it.
+ * @typedef {Opened & {frames: Opened[], index: number, choice: string, hash: string}} Origin A frame as it was opened,
+ *   with all frames of its input, its entry of the menu, and the fragment of its address.
+ * @typedef {{origin: Origin, draft: Draft, notes: string[], typed?: [number, number]}} Step A draft, and the bytes typed for it.
  */
 
 const FIRST_SAMPLE = "produce_request_v11.bin";
@@ -20,11 +22,9 @@ const VERDICTS = {
 
 /** @type {Exports} */
 let instance;
-/** @type {Opened[]} The frames of the input. */
-let inputFrames = [];
-/** @type {Opened} */
+/** @type {Origin | undefined} The origin of the frame on the page; `undefined` while a failure is shown instead. */
 let current;
-/** @type {Step[]} */
+/** @type {Step[]} Each edit is a step, and so is opening another frame. */
 let steps = [];
 /** The index of the step that is shown. */
 let shown = 0;
@@ -58,10 +58,10 @@ const readingKey = (reading) => JSON.stringify(reading, ["kind", "api", "version
 
 /** What follows a solved exercise. The first exercise of a tour needs what that tour explains. */
 const nextStep = () => {
-  const next = exercises[exercises.findIndex(({ id }) => id === current.exercise?.id) + 1];
+  const next = exercises[exercises.findIndex(({ id }) => id === current?.exercise?.id) + 1];
   if (!next) return ["This was the last exercise. ", element("a", { href: "tours.html" }, "All tours")];
   const link = element("a", { id: "next-exercise", href: `#exercise=${next.id}` }, `Next exercise: ${next.title}`);
-  if (next.tour === current.exercise?.tour) return [link];
+  if (next.tour === current?.exercise?.tour) return [link];
   return [link, ". It belongs to ", element("a", { href: `tour/${next.tour}.html` }, "the next tour"), "."];
 };
 
@@ -70,17 +70,51 @@ const showStatus = ({ verdict, problems, hint, help }, notes) => {
   const lines = problems.map((problem) => element("p.error", {}, problem));
   if (verdict?.kind === "solved") {
     lines.push(element("p", {}, element("span.solved", {}, "Solved."), " ", ...nextStep()));
-    lines.push(element("p", {}, current.exercise?.lesson));
+    lines.push(element("p", {}, current?.exercise?.lesson));
   } else if (verdict) lines.unshift(element("p", {}, VERDICTS[verdict.kind], verdict.path));
   else if (problems.length === 0) lines.push(element("p", {}, "The frame is well-formed."));
   byId("status").replaceChildren(...lines, ...[hint && `hint: ${hint}`, help && `help: ${help}`, ...notes].filter(Boolean).map((note) => element("p", {}, note)));
 };
 
-/** Shows the present step. @param {"field" | "byte" | "new"} keep What stays selected. */
+/** Shows what is around the frame: the menus, the notes, the exercise and the address. @param {Origin} origin */
+const showOrigin = (origin) => {
+  current = origin;
+  const { exercise, frames, overwritten } = origin;
+  // A link can open a frame while somebody types. An input with the focus would keep its field and its text.
+  for (const id of ["text", "hex", "byte"]) byId(id).blur();
+  history.replaceState(history.state, "", location.href.split("#")[0] + origin.hash);
+  selectById("start").value = exercise ? `#exercise=${exercise.id}` : origin.choice;
+  selectById("frames").replaceChildren(...frames.map(({ title }, index) => new Option(`${index + 1}: ${title}`)));
+  selectById("frames").selectedIndex = origin.index;
+  selectById("frames").hidden = frames.length < 2;
+  byId("failure").hidden = true;
+  const notes = [...origin.notes];
+  if (overwritten) notes.push(`Secrets are not kept across a reload: ${counted(overwritten, "byte")} of this frame became the letter A.`);
+  byId("notice").textContent = notes.join(" ");
+  byId("notice").hidden = notes.length === 0;
+  byId("secrets").checked = false;
+  byId("exercise").hidden = !exercise;
+  byId("exercise-help").removeAttribute("open");
+  if (exercise) {
+    byId("exercise-title").textContent = `${exercise.title}.`;
+    byId("exercise-task").textContent = exercise.task;
+    byId("exercise-hint").textContent = exercise.hint;
+    byId("exercise-tour").setAttribute("href", `tour/${exercise.tour}.html`);
+  }
+};
+
+/** The index of the step that has opened the present frame. */
+const firstStep = () => steps.findIndex(({ origin }) => origin === current);
+
+/** Shows the present step. @param {"field" | "byte"} keep What stays selected, unless the step has another origin. */
 const draw = (keep) => {
-  const { draft, notes, typed } = steps[shown], before = keep === "new" ? undefined : panes;
+  const { origin, draft, notes, typed } = steps[shown], before = origin === current ? panes : undefined;
+  if (origin !== current) showOrigin(origin);
+  const isEdited = shown > firstStep();
   /** @type {View} */
-  const view = ask("view", { draft, before: steps[shown - 1]?.draft, exercise: current.exercise?.id, secrets: byId("secrets").checked });
+  const view = ask("view", {
+    draft, before: isEdited ? steps[shown - 1].draft : undefined, exercise: origin.exercise?.id, secrets: byId("secrets").checked,
+  });
   // The names of the old lines are gone once the new ones are there.
   const wanted = [], cursor = before?.grid.cursor ?? 0;
   for (let line = before?.selected ?? -1; before && line >= 0; line = before.message.parents[line]) {
@@ -97,11 +131,11 @@ const draw = (keep) => {
   }
   panes = made;
   if (before && (keep === "byte" || before.grid.isAtEnd)) made.grid.moveToOffset(before.grid.offset);
-  else if (keep === "field") {
+  else if (before) {
     const line = wanted.map((path) => made.lineAt(path)).find((index) => index >= 0);
     made.grid.cursor = Math.min(cursor, Math.max(0, made.message.size - 1));
     if (line !== undefined) made.selectLine(line);
-  } else if (current.exercise && view.firstProblem !== null) made.grid.moveTo(view.firstProblem);
+  } else if (origin.exercise && view.firstProblem !== null) made.grid.moveTo(view.firstProblem);
   else {
     const error = made.message.lines.findIndex((/** @type {unknown} */ _, /** @type {number} */ line) => made.message.kind(line) === ERROR);
     if (!made.selectMark() && error >= 0) made.tree.reveal(error);
@@ -109,7 +143,7 @@ const draw = (keep) => {
   editor.attach(made);
   const { fragment, hidden } = ask("share", { draft });
   const isKept = keepFrame({
-    fragment, hidden: Math.max(hidden, current.overwritten ?? 0), notes: current.notes, exercise: current.exercise?.id, choice: byId("start").value,
+    fragment, hidden: Math.max(hidden, origin.overwritten ?? 0), notes: origin.notes, exercise: origin.exercise?.id, choice: origin.choice,
   });
   showStatus(view, isKept ? notes : [...notes, "The browser does not store this frame, so a reload loses it."]);
 
@@ -120,7 +154,8 @@ const draw = (keep) => {
   selectById("reading").selectedIndex = readings.findIndex(([, reading]) => readingKey(reading) === readingKey(draft.reading));
   byId("secrets-label").hidden = !view.hasSecrets;
   byId("repair").hidden = !view.hasRepair;
-  byId("undo").disabled = byId("reset").disabled = shown === 0;
+  byId("undo").disabled = shown === 0;
+  byId("reset").disabled = !isEdited;
   byId("redo").disabled = shown === steps.length - 1;
 };
 
@@ -144,12 +179,12 @@ const cancelGroup = () => {
  */
 const apply = (edit, name = "") => {
   if (!name || group?.name !== name) group = { name, steps, shown, keep: edit.kind === "bytes" ? "byte" : "field" };
-  const before = group.steps.slice(0, group.shown + 1), { draft } = before[group.shown];
+  const before = group.steps.slice(0, group.shown + 1), { origin, draft } = before[group.shown];
   // A byte after the last one replaces none.
   if (edit.kind === "bytes" && edit.at === draft.bytes.length) edit.delete = 0;
   try {
     /** @type {Step} */
-    const step = edit.kind === "repair" ? ask("repair", { draft }) : ask("edit", { draft, edit });
+    const step = { origin, ...(edit.kind === "repair" ? ask("repair", { draft }) : ask("edit", { draft, edit })) };
     if (edit.kind === "bytes") {
       const at = Number(edit.at);
       step.typed = [at, at + Number(edit.delete) + step.draft.bytes.length - draft.bytes.length];
@@ -184,46 +219,28 @@ const goTo = (index) => {
   if (document.activeElement?.matches(":disabled")) panes?.tree.element.focus();
 };
 
-/** @param {Opened} opened */
-const begin = (opened) => {
-  [current, steps, shown] = [opened, [{ draft: opened.draft, notes: [] }], 0];
-  const { exercise } = opened;
-  editor.endByte();
-  // A link can open a frame while somebody types. An input with the focus would keep its field and its text.
-  for (const id of ["text", "hex", "byte"]) byId(id).blur();
-  byId("failure").hidden = true;
-  const notes = [...opened.notes];
-  if (opened.overwritten) {
-    notes.push(`Secrets are not kept across a reload: ${counted(opened.overwritten, "byte")} of this frame became the letter A.`);
-  }
-  byId("notice").textContent = notes.join(" ");
-  byId("notice").hidden = notes.length === 0;
-  byId("secrets").checked = false;
-  byId("exercise").hidden = !exercise;
-  byId("exercise-help").removeAttribute("open");
-  if (exercise) {
-    byId("exercise-title").textContent = `${exercise.title}.`;
-    byId("exercise-task").textContent = exercise.task;
-    byId("exercise-hint").textContent = exercise.hint;
-    byId("exercise-tour").setAttribute("href", `tour/${exercise.tour}.html`);
-  }
-  draw("new");
-};
+/** A failure is no step, so the one before it is the present step. */
+const undo = () => goTo(current ? shown - 1 : shown);
 
-/** @param {Opened[]} frames @param {string} [choice] The entry of the menu that they come from. */
-const openFrames = (frames, choice = "") => {
-  inputFrames = frames;
-  selectById("start").value = frames[0].exercise ? `#exercise=${frames[0].exercise.id}` : choice;
-  selectById("frames").replaceChildren(...frames.map(({ title }, index) => new Option(`${index + 1}: ${title}`)));
-  selectById("frames").hidden = frames.length < 2;
-  begin(frames[0]);
+/** Opens one frame of an input as the next step. @param {Opened[]} frames @param {Partial<Origin>} place */
+const openFrame = (frames, { index = 0, choice = "", hash = "" }) => {
+  const origin = { ...frames[index], frames, index, choice, hash };
+  steps = [...steps.slice(0, shown + 1), { origin, draft: origin.draft, notes: [] }];
+  shown = steps.length - 1;
+  editor.endByte();
+  draw("field");
 };
 
 /** Opens something, or shows why not. The frame before must not pass for it. @param {() => void} action */
 const opening = (action) => {
+  const before = { steps, shown };
   try {
     action();
   } catch (error) {
+    ({ steps, shown } = before);
+    current = undefined;
+    endGroup();
+    byId("undo").disabled = steps.length === 0;
     document.body.classList.remove("has-frame");
     byId("exercise").hidden = byId("frames").hidden = true;
     byId("failure").hidden = false;
@@ -232,7 +249,9 @@ const opening = (action) => {
 };
 
 /** @param {string} name */
-const openSample = (name) => openFrames(ask("sample", { name }), name);
+const openSample = (name) => openFrame(ask("sample", { name }), { choice: name });
+/** @param {string} hash */
+const openLink = (hash) => openFrame(ask("link", { fragment: hash.slice(1) }), { hash });
 
 // The fragment of the address names the frame, so this link must not change it.
 byId("skip").addEventListener("click", (event) => {
@@ -241,7 +260,7 @@ byId("skip").addEventListener("click", (event) => {
 });
 
 const followLink = () => opening(() => {
-  if (location.hash.length > 1) openFrames(ask("link", { fragment: location.hash.slice(1) }));
+  if (location.hash.length > 1) openLink(location.hash);
   else openSample(FIRST_SAMPLE);
 });
 
@@ -249,14 +268,11 @@ const followLink = () => opening(() => {
 const restore = ({ fragment, hidden, notes, exercise, choice }) => opening(() => {
   /** @type {Opened[]} */
   const [opened] = ask("link", { fragment }), [start] = exercise ? ask("link", { fragment: `exercise=${exercise}` }) : [opened];
-  openFrames([{ ...start, notes, overwritten: hidden }], choice);
+  openFrame([{ ...start, notes, overwritten: hidden }], { choice, hash: location.hash });
   if (isSame(start.draft, opened.draft)) return;
-  steps.push({ draft: opened.draft, notes: [] });
+  steps.push({ ...steps[0], draft: opened.draft });
   goTo(1);
 });
-
-/** @param {string} fragment */
-const setAddress = (fragment) => history.replaceState(history.state, "", location.href.split("#")[0] + fragment);
 
 /** @param {string} id */
 const dialog = (id) => /** @type {HTMLDialogElement} */ (document.querySelector(`dialog#${id}`));
@@ -265,8 +281,8 @@ const dialog = (id) => /** @type {HTMLDialogElement} */ (document.querySelector(
 const openOwn = async (input, name) => {
   try {
     if (input.size > MAX_FILE) throw new Error(`The input has ${input.size} bytes, which is too much for the playground.`);
-    openFrames(ask("input", { bytes: [...new Uint8Array(await input.arrayBuffer())], name }));
-    setAddress("");
+    const frames = ask("input", { bytes: [...new Uint8Array(await input.arrayBuffer())], name });
+    opening(() => openFrame(frames, {}));
     dialog("own-dialog").close();
   } catch (error) {
     byId("own-failure").textContent = reason(error);
@@ -293,12 +309,12 @@ const listen = () => {
   const on = (id, type, action) => byId(id).addEventListener(type, action);
   on("start", "change", () => {
     const { value } = byId("start");
-    if (!value) return;
-    setAddress(value.startsWith("#") ? value : "");
-    if (value.startsWith("#")) followLink();
-    else opening(() => openSample(value));
+    if (value) opening(() => (value.startsWith("#") ? openLink(value) : openSample(value)));
   });
-  on("frames", "change", () => opening(() => begin(inputFrames[selectById("frames").selectedIndex])));
+  on("frames", "change", () => opening(() => {
+    const { origin } = steps[shown];
+    openFrame(origin.frames, { ...origin, index: selectById("frames").selectedIndex });
+  }));
   on("own", "click", () => {
     byId("own-failure").textContent = byId("file").value = "";
     dialog("own-dialog").showModal();
@@ -322,9 +338,9 @@ const listen = () => {
   on("secrets", "change", () => draw("field"));
   // The button goes away with the mistake, and cannot keep the focus.
   on("repair", "click", () => { if (apply({ kind: "repair" })) panes?.tree.element.focus(); });
-  on("undo", "click", () => goTo(shown - 1));
+  on("undo", "click", undo);
   on("redo", "click", () => goTo(shown + 1));
-  on("reset", "click", () => goTo(0));
+  on("reset", "click", () => goTo(firstStep()));
   on("share", "click", share);
   on("copy", "click", async () => {
     byId("link").select();
@@ -338,7 +354,8 @@ const listen = () => {
     // Text fields have their own undo.
     if (!(event.ctrlKey || event.metaKey) || !["z", "y"].includes(key) || document.activeElement?.matches("input:not([type=checkbox]), dialog *")) return;
     event.preventDefault();
-    if (document.body.classList.contains("has-frame")) goTo(key === "y" || event.shiftKey ? shown + 1 : shown - 1);
+    if (key === "z" && !event.shiftKey) undo();
+    else if (current) goTo(shown + 1);
   });
 };
 
