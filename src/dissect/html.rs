@@ -1,6 +1,7 @@
 //! Any input as an HTML page.
 
 use std::io;
+use std::path::Path;
 
 use super::definitions::Definitions;
 use super::error::{Error, Result};
@@ -10,7 +11,7 @@ use crate::capture::{self, NeededNames, Note, SessionSink, Sink, TopicNames};
 use crate::input::frame_stream::FrameStream;
 use crate::input::frames::{LOST, Stated};
 use crate::input::log::content::is_segment;
-use crate::input::log::{LogFile, LogFileKind};
+use crate::input::log::{Index, LogFile, LogFileKind};
 use crate::input::text::{self, Content, join};
 use crate::inspect::matching::names::alternatives;
 use crate::protocol::decode::Frame;
@@ -26,11 +27,15 @@ use crate::render::message::repair::{Diagnosis, Hints};
 use crate::render::printer::{AboutFrame, Form, Printer};
 use crate::render::{Options, Theme};
 
+/// The number of index entries in one row of the list.
+const ENTRIES: usize = 1024;
+
 /// Converts an input to a self-contained HTML page. The input can have frames, a packet capture, a log segment,
-/// or text with bytes, such as a hex dump. `name` is the title of the page.
+/// or text with bytes, such as a hex dump. `name` is the title of the page. If it is the name of a broker's file,
+/// such as `00000000000000000000.index`, the input is read as that file.
 ///
 /// # Errors
-/// Returns an error if the input is text that does not represent bytes.
+/// Returns an error if the input is text that does not represent bytes, or too long for a broker's text file.
 ///
 /// ```
 /// let page = kdissect::to_html(b"0000000e 0041 0000 00000000 0000 00 0201 00", "pasted")?;
@@ -55,14 +60,18 @@ fn write_page(input: &[u8], name: &str, is_in_site: bool) -> Result<String> {
     }
     let mut page = Page { printer: &printer, name, is_in_site, out: Vec::new() };
     printer.begin(&mut page.out, name)?;
-    match text::read(input).map_err(|error| Error::Text(error.to_string()))? {
-        None => page.bytes(input, &[])?,
-        Some(decoded) => match decoded.content {
+    if let Some(file) = LogFile::named(Path::new(name)) {
+        // The input is not in any directory, so the files and the name of one say nothing about it.
+        page.log_file(input, &LogFile { directory: None, topic: None, partition: None, ..file })?;
+    } else if let Some(decoded) = text::read(input).map_err(|error| Error::Text(error.to_string()))? {
+        match decoded.content {
             Content::Capture(packets) => page.capture(&packets)?,
             Content::Dumps(dumps) => {
                 join(dumps).iter().try_for_each(|dump| page.bytes(&dump.bytes, &dump.line_ends))?
             }
-        },
+        }
+    } else {
+        page.bytes(input, &[])?;
     }
     printer.finish(&mut page.out)?;
     Ok(String::from_utf8_lossy(&page.out).into_owned())
@@ -81,7 +90,7 @@ impl Page<'_> {
         if is_capture(bytes) {
             self.capture(bytes)
         } else if is_segment(bytes) {
-            self.segment(bytes)
+            self.log_file(bytes, &LogFile::unnamed(LogFileKind::Segment))
         } else {
             self.frames(bytes, line_ends)
         }
@@ -135,10 +144,29 @@ impl Page<'_> {
         }
     }
 
-    fn segment(&mut self, bytes: &[u8]) -> io::Result<()> {
-        let file = LogFile::unnamed(LogFileKind::Segment);
-        let mut writer = LogPrinter::new(self.printer, self.name, &file);
+    fn log_file(&mut self, mut bytes: &[u8], file: &LogFile) -> io::Result<()> {
+        let mut writer = LogPrinter::new(self.printer, self.name, file);
         writer.begin(&mut self.out, Some(bytes.len() as u64))?;
+        if let LogFileKind::Text(kind) = file.kind {
+            return writer.lines(&mut self.out, &kind.read(&mut bytes)?);
+        }
+        match file.index(bytes, self.printer.catalogue) {
+            Some(index) => self.index(index, &mut writer),
+            None => self.segment(bytes, file, &mut writer),
+        }
+    }
+
+    fn index(&mut self, mut index: Index<&[u8]>, writer: &mut LogPrinter<'_>) -> io::Result<()> {
+        let mut tree = Tree::new();
+        while let Some(part) = index.next_part(ENTRIES, &mut tree)? {
+            self.report_limits(&tree);
+            let view = self.printer.view(&tree, Frame::unsized_bytes(index.bytes()), &HEADING);
+            writer.part(&mut self.out, part, view)?;
+        }
+        writer.entries(&mut self.out, index.entries)
+    }
+
+    fn segment(&mut self, bytes: &[u8], file: &LogFile, writer: &mut LogPrinter<'_>) -> io::Result<()> {
         let (mut decoder, mut tree) = (Definitions::embedded().decoder(), Tree::new());
         let mut segment = file.segment(bytes, &mut decoder);
         while let Some(part) = segment.next_part(&mut decoder, &mut tree)? {

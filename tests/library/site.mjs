@@ -24,8 +24,8 @@ const point = async (selector, text) => {
   }, selector, text);
   await page.send("Input.dispatchMouseEvent", { type: "mouseMoved", x, y });
 };
-const drop = async (file) => {
-  const data = { items: [], files: [join(samples, file)], dragOperationsMask: 1 };
+const drop = async (...files) => {
+  const data = { items: [], files: files.map((file) => join(samples, file)), dragOperationsMask: 1 };
   for (const type of ["dragEnter", "dragOver", "drop"]) await page.send("Input.dispatchDragEvent", { type, x: 600, y: 400, data });
 };
 
@@ -111,6 +111,21 @@ try {
     assert.match(await page.run(() => document.getElementById("result").contentDocument.querySelector(".status").textContent), new RegExp(`^${count} of`), text);
   }
 
+  // The files of a broker are detected by their names, also the first of several.
+  for (const [files, expected] of [
+    [["00000000000000000004.index"], "OffsetIndexEntry"],
+    [["00000000000000000004.timeindex", "00000000000000000004.log"], "TimeIndexEntry"],
+    [["leader-epoch-checkpoint"], "epoch"],
+  ]) {
+    await drop(...files.map((file) => `payments-0/${file}`));
+    await page.until((name) => {
+      const result = document.getElementById("result")?.contentDocument;
+      return result?.querySelector("h1")?.textContent === name && !result.querySelector(".loading");
+    }, files[0]);
+    const shown = await page.run(() => document.getElementById("result").contentDocument.querySelector("main").innerText);
+    assert.ok(shown.includes(expected) && !/malformed|Metadata/.test(shown), shown);
+  }
+
   await drop("heartbeat_request_v4.hex");
   await page.until(() => document.getElementById("result")?.contentDocument.querySelector("h2")?.textContent.includes("HeartbeatRequest"));
   await page.run(() => document.getElementById("result").contentDocument.querySelector(".line .link").click());
@@ -124,6 +139,9 @@ try {
   await page.until(() => !document.getElementById("loading"));
   await drop("heartbeat_request_v4.hex");
   await page.until(() => document.getElementById("title").textContent.startsWith("HeartbeatRequest v4"));
+  await drop("payments-0/00000000000000000004.index");
+  await page.until(() => document.getElementById("own-failure").textContent.includes("broker's file"));
+  assert.match((await page.texts("#title"))[0], /^HeartbeatRequest v4/);
 
   await open("types.html", "#encode");
   await page.click("#typed");

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::process::Command;
 
 use crate::common;
-use crate::common::program::Run;
+use crate::common::program::{self, Run};
 use kdissect::learn::render::playground::answer;
 use kdissect::learn::render::site::{Page, Site};
 use kdissect::render::message::html::without_options;
@@ -76,6 +76,30 @@ fn every_kind_of_input_becomes_a_page() {
 
 #[test]
 #[ignore = "slow"]
+fn a_broker_file_is_detected_by_its_name_as_in_the_program() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    for path in [
+        "samples/payments-0/00000000000000000004.index",
+        "samples/payments-0/00000000000000000004.timeindex",
+        "samples/payments-0/00000000000000000004.txnindex",
+        "samples/payments-0/00000000000000000028.snapshot",
+        "samples/payments-0/leader-epoch-checkpoint",
+        "samples/payments-0/partition.metadata",
+        "tests/cli/damaged-0/replication-offset-checkpoint",
+        "tests/kafka/recorded/__cluster_metadata-0/00000000000000000000-0000000000.checkpoint",
+    ] {
+        let (input, name) = (fs::read(root.join(path)).unwrap(), path.rsplit('/').next().unwrap());
+        let folder = tempfile::tempdir().unwrap();
+        fs::write(folder.path().join(name), &input).unwrap();
+        let ran = program::kdissect(["--format", "html", name]).current_dir(folder.path()).run();
+        assert!(to_html(&input, name).unwrap() == ran.text(), "{name}");
+    }
+    let frame = fs::read(common::samples().join("metadata_response_v12.bin")).unwrap();
+    assert!(to_html(&frame, "frames.index").unwrap().contains("MetadataResponse"));
+}
+
+#[test]
+#[ignore = "slow"]
 fn only_the_page_of_a_capture_has_findings() {
     let page =
         |name: &str| to_html_with_findings(&fs::read(common::samples().join(name)).unwrap(), name).unwrap();
@@ -133,10 +157,13 @@ fn the_module_encodes_what_is_typed() {
 const SCRIPT: &str = r#"
 const fs = require("fs");
 WebAssembly.instantiate(fs.readFileSync(process.argv[1]), {}).then(({ instance: { exports } }) => {
-  const input = fs.readFileSync(process.argv[2]);
-  const address = exports.allocate(input.length);
-  new Uint8Array(exports.memory.buffer, address, input.length).set(input);
-  const result = exports.dissect(address, input.length) >>> 0;
+  const pass = (bytes) => {
+    const address = exports.allocate(bytes.length);
+    new Uint8Array(exports.memory.buffer, address, bytes.length).set(bytes);
+    return [address, bytes.length];
+  };
+  const name = Buffer.from(require("path").basename(process.argv[2]));
+  const result = exports.dissect(...pass(fs.readFileSync(process.argv[2])), ...pass(name)) >>> 0;
   const length = new DataView(exports.memory.buffer, result).getUint32(0, true);
   process.stdout.write(Buffer.from(exports.memory.buffer, result + 5, length));
 });
@@ -218,11 +245,13 @@ fn the_module_gives_the_same_pages() {
     for name in [
         "metadata_response_v12.bin",
         "captures/java_codecs.pcap",
+        "payments-0/00000000000000000004.index",
         "../tests/compatibility/0.1.0-c56568f2/secrets.pcapng",
     ] {
         let path = samples.join(name);
         let output = Command::new("node").args(["-e", SCRIPT]).arg(module).arg(&path).output().unwrap();
-        let expected = to_html_with_findings(&fs::read(&path).unwrap(), "kdissect").unwrap();
+        let file_name = name.rsplit('/').next().unwrap();
+        let expected = to_html_with_findings(&fs::read(&path).unwrap(), file_name).unwrap();
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
         assert!(output.stdout == expected.as_bytes(), "{name}: {} bytes", output.stdout.len());
     }

@@ -2,7 +2,7 @@
 //! how to build it. The JSON that [`play`] exchanges can change in any release.
 
 use std::cell::RefCell;
-use std::mem;
+use std::{mem, slice};
 
 use kdissect::learn::playground::Samples;
 
@@ -20,17 +20,24 @@ pub extern "C" fn allocate(len: usize) -> *mut u8 {
 }
 
 /// Converts an input to an HTML page, and returns the address of the result: the length as a little-endian
-/// uint32, a byte that is 1 if the text after it is an error message, and the text in UTF-8.
+/// uint32, a byte that is 1 if the text after it is an error message, and the text in UTF-8. `name` is
+/// the file name of the input, in UTF-8.
 ///
 /// Neither the input nor the result is released, so a caller creates an instance for each input.
 ///
 /// # Safety
-/// `input` must be the result of [`allocate`] for the same `len`.
+/// `input` and `name` must be the results of [`allocate`] for `len` and `name_len`.
 #[unsafe(no_mangle)]
-pub unsafe extern "C" fn dissect(input: *const u8, len: usize) -> *const u8 {
+pub unsafe extern "C" fn dissect(
+    input: *const u8,
+    len: usize,
+    name: *const u8,
+    name_len: usize,
+) -> *const u8 {
     // SAFETY: the memory was initialized by `allocate`, and only `play` releases it.
-    let input = unsafe { std::slice::from_raw_parts(input, len) };
-    let page = kdissect::to_html_with_findings(input, "kdissect").map_err(|error| error.to_string());
+    let (input, name) = unsafe { (slice::from_raw_parts(input, len), slice::from_raw_parts(name, name_len)) };
+    let name = String::from_utf8_lossy(name);
+    let page = kdissect::to_html_with_findings(input, &name).map_err(|error| error.to_string());
     mem::ManuallyDrop::new(encoded(page)).as_ptr()
 }
 

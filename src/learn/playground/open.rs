@@ -1,5 +1,7 @@
 //! Drafts from files and pasted text.
 
+use std::path::Path;
+
 use serde::Serialize;
 
 use super::draft::decoder;
@@ -8,6 +10,7 @@ use crate::capture::file::is_capture;
 use crate::input::conversation::Reason;
 use crate::input::frame_stream::FrameStream;
 use crate::input::frames::Stated;
+use crate::input::log::LogFile;
 use crate::input::text::{self, Content, Dump, join};
 use crate::query::frames::{FrameReader, Next, NumberedFrame};
 use crate::support::budget::Budget;
@@ -18,7 +21,8 @@ const MAX_INPUT: usize = 8 * MAX_FRAME;
 const MAX_FRAMES: usize = 200;
 const CAPTURE: &str =
     "This is a packet capture. The playground takes frames; the page \"Dissect\" takes captures.";
-
+const LOG_FILE: &str =
+    "This is a broker's file. The playground takes frames; the page \"Dissect\" takes such files.";
 const PART: &str =
     "This looks like a part of a message. The playground takes frames; the page \"Dissect\" takes parts too.";
 const GUESS: &str =
@@ -49,8 +53,11 @@ impl Opened {
 /// `name` of the file begins like `heartbeat_response_v4`.
 ///
 /// # Errors
-/// If the input is empty, too large, a packet capture, or text that does not represent bytes.
+/// If the input is empty, too large, a packet capture, a broker's file, or text that does not represent bytes.
 pub fn frames(input: &[u8], name: &str) -> Result<Vec<Opened>, String> {
+    if LogFile::named(Path::new(name)).is_some() {
+        return Err(LOG_FILE.to_owned());
+    }
     if input.len() > MAX_INPUT {
         return Err(format!("The input has {} bytes; the playground takes up to {MAX_INPUT}.", input.len()));
     }

@@ -71,6 +71,9 @@ fn other_inputs_are_refused_with_a_reason() {
             .contains("packet capture")
     );
     assert!(error(b"no bytes at all").contains("line 1"));
+    let frame = fs::read(common::samples().join("metadata_response_v12.bin")).unwrap();
+    assert!(frames(&frame, "00000000000000000004.index").unwrap_err().contains("broker's file"));
+    assert!(frames(&frame, "frames.index").is_ok());
     assert!(error(b"").contains("no bytes"));
     assert!(error(&vec![0; 3 << 20]).contains("takes up to"));
 }

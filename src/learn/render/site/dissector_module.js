@@ -5,7 +5,7 @@
  * @typedef {object} Exports The exports of `web/src/lib.rs`.
  * @property {WebAssembly.Memory} memory
  * @property {(length: number) => number} allocate
- * @property {(address: number, length: number) => number} dissect
+ * @property {(address: number, length: number, nameAddress: number, nameLength: number) => number} dissect
  * @property {(address: number, length: number) => number} [play]
  */
 
@@ -25,15 +25,17 @@ async function instantiate() {
 }
 
 /**
- * Passes an input to a function of the module, and returns its text or throws its error.
+ * Passes inputs to a function of the module, and returns its text or throws its error.
  * @param {Exports} exports
- * @param {Exports["dissect"]} exported
- * @param {Uint8Array} input
+ * @param {(...addressesAndLengths: number[]) => number} exported
+ * @param {...Uint8Array} inputs
  */
-function call(exports, exported, input) {
-  const address = exports.allocate(input.length) >>> 0;
-  new Uint8Array(exports.memory.buffer, address, input.length).set(input);
-  const result = exported(address, input.length) >>> 0;
+function call(exports, exported, ...inputs) {
+  const result = exported(...inputs.flatMap((input) => {
+    const address = exports.allocate(input.length) >>> 0;
+    new Uint8Array(exports.memory.buffer, address, input.length).set(input);
+    return [address, input.length];
+  })) >>> 0;
   const head = new DataView(exports.memory.buffer, result, 5);
   const text = new TextDecoder().decode(new Uint8Array(exports.memory.buffer, result + 5, head.getUint32(0, true)));
   if (head.getUint8(4)) throw new Error(text);

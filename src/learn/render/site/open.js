@@ -15,12 +15,12 @@ const loadModule = () => moduleLoaded ??= new Promise((resolve, reject) => {
   document.head.append(script);
 });
 
-/** Dissects a `Blob`, and shows the result in a dialog that fills the window. */
-const openInput = async (input, name) => {
+/** Dissects a `Blob`, and shows the result in a dialog that fills the window. A broker's files are detected by `name`. */
+const openInput = async (input, name, title = name) => {
   const status = made("p", { id: "status", role: "status" }, "Dissecting …");
   const close = made("button", { type: "button", onclick: () => dialog.close() }, "Close");
-  const dialog = made("dialog", { id: "opened-file", ariaLabel: name, onclose: () => dialog.remove() },
-    made("header", {}, made("b", {}, name), close), status);
+  const dialog = made("dialog", { id: "opened-file", ariaLabel: title, onclose: () => dialog.remove() },
+    made("header", {}, made("b", {}, title), close), status);
   // A file that was dropped on the last result belongs to that window, and could not be read once it is gone.
   const blob = new Blob([input]);
   document.getElementById("opened-file")?.remove();
@@ -30,7 +30,7 @@ const openInput = async (input, name) => {
     await loadModule();
     // Each input has an instance of its own, so that its memory is released.
     const exports = await instantiate();
-    const srcdoc = call(exports, exports.dissect, new Uint8Array(await blob.arrayBuffer()));
+    const srcdoc = call(exports, exports.dissect, new Uint8Array(await blob.arrayBuffer()), new TextEncoder().encode(name));
     const frame = made("iframe", { id: "result", title: "Result", srcdoc, onload: () => adopt(frame.contentWindow) });
     status.textContent = "";
     dialog.append(frame);
@@ -61,7 +61,8 @@ const acceptFiles = (target) => {
     mark(false);
     if (files.length === 0) return;
     event.preventDefault();
-    openInput(files[0], files.length === 1 ? files[0].name : `${files[0].name} (only the first of ${files.length} files)`);
+    const { name } = files[0];
+    openInput(files[0], name, files.length === 1 ? name : `${name} (only the first of ${files.length} files)`);
   });
 };
 acceptFiles(window);
