@@ -22,13 +22,33 @@ const made = (tag, properties, ...children) => {
   const errorStem = (name) => plain(name).replace(/(error|exception)+$/, "");
   const errorStems = (name, text) => [name, ...(/ Other names: (.*)\.$/.exec(text)?.[1].split(", ") ?? [])].map(errorStem);
 
+  /** Of a question, only the subject counts. */
+  const subjectOf = (query) => query.trim().toLowerCase()
+    .replace(/^(what(['\u2019]?s| is| are| does)|which) (an? |the )?(?=-?[a-z0-9])/, "").replace(/(?<=[a-z0-9]) mean\??$/, "");
+
+  /** The kinds of the entries with a number that is alone, or follows a word such as "error" anywhere in a sentence. */
+  const numberedKinds = (subject) => {
+    const [, alone] = /^#?(-?\d+)\??$/.exec(subject) ?? [];
+    if (alone) return [`error ${alone}`, `API ${alone}`];
+    const [, isApi, number] = /(?:(api[ _-]?key|\bapi|\bkey)|error[ _-]?code|\berr(?:or|code)?|\bcode)(?: number| no\.?| is)?[\s:=#"(]*(-?\d+|0x[\da-f]+)\b/
+      .exec(subject) ?? [];
+    return number ? [`${isApi ? "API" : "error"} ${Number(number)}`] : [];
+  };
+
   /** A test for the entry that a query identifies: by its code or key, or by an exception anywhere in a pasted line. */
-  const identifies = (query) => {
-    const [, isApi, isError, number] = /^\s*(?:(api[ _]?(?:key)?|key)|(err(?:or)?[ _]?(?:code)?|code))?[\s:=#]*(-?\d+)\s*$/i.exec(query) ?? [];
-    if (number !== undefined) return ({ kind }) => (!isApi && kind === `error ${number}`) || (!isError && kind === `API ${number}`);
-    const names = (query.match(/\w+(Exception|Error)\b/gi) ?? []).map(errorStem);
-    return ({ group, name, text }) => group === "error"
-      && errorStems(name, text).some((stem, place) => names.includes(stem) || (place > 0 && stem === plain(query)));
+  const identifies = (subject) => {
+    const kinds = numberedKinds(subject), names = (subject.match(/\w+(exception|error)\b/g) ?? []).map(errorStem);
+    return ({ group, kind, name, text }) => kinds.includes(kind) || (group === "error"
+      && errorStems(name, text).some((stem, place) => names.includes(stem) || (place > 0 && stem === plain(subject))));
+  };
+
+  /** The request or response with a name such as `FetchResponse v12`, as a part of the page of its API or version. */
+  const namedMessages = (all, bare) => {
+    // The ending may still be being typed, or be that of a plural or of Java's class.
+    const [, api, ending, version = ""] = /^(?:kafka)?(.+)(re[qs][a-z]*?)(?:s|data)?(v\d+)?$/.exec(bare) ?? [];
+    const direction = ["request", "response"].find((word) => word.startsWith(ending));
+    const page = direction && all.find((entry) => ["API", "version"].includes(entry.group) && entry.bare === api + version);
+    return page ? [{ ...page, name: `${page.name} ${direction}`, address: `${page.address}#${direction}` }] : [];
   };
 
   let entries;
@@ -41,9 +61,8 @@ const made = (tag, properties, ...children) => {
 
   /** The entries that match: by name before by prose, and things before their many fields and versions. */
   const find = (all, query) => {
-    // Of a question, only the subject counts.
-    const words = query.toLowerCase().replace(/^(what('s| is| are)|which) (an? |the )?(?=[a-z0-9])/, "").match(/(?<![a-z0-9])-\d+|[a-z0-9]+/g);
-    const isIdentified = identifies(query);
+    const subject = subjectOf(query), words = subject.match(/(?<![a-z0-9])-\d+|[a-z0-9]+/g);
+    const isIdentified = identifies(subject);
     const bare = words.join(""), abbreviation = new RegExp(`\\b${bare.toUpperCase()}\\b`);
     const beginning = (word) => new RegExp(`(?<![a-z0-9])${word}${/^-?\d+$/.test(word) ? "(?!\\d)" : ""}`, "i");
     const whole = words.map(beginning), stems = words.map(stem).map(beginning);
@@ -61,7 +80,7 @@ const made = (tag, properties, ...children) => {
       return stems.every((word) => word.test(entry.all)) ? 9 : -1;
     };
     const found = all.map((entry) => [rank(entry), entry]).filter(([place]) => place >= 0).sort((a, b) => a[0] - b[0]);
-    const first = [], later = [], counts = {};
+    const first = namedMessages(all, bare), later = [], counts = {};
     for (const [, entry] of found) {
       counts[entry.group] = (counts[entry.group] ?? 0) + 1;
       (counts[entry.group] <= MOST_OF_A_KIND ? first : later).push(entry);
