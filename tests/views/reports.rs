@@ -1,7 +1,9 @@
 //! The charts of a report agree with each other, and with its tables.
 
 use regex::Regex;
+use serde_json::json;
 
+use crate::common::conversation::Conversation;
 use crate::common::program::{self, Run};
 use crate::common::samples;
 
@@ -30,6 +32,34 @@ fn all_charts_have_one_time_axis_from_zero_with_ticks() {
     let times = axes(&report(&["--time", "absolute"]), r"[0-9][0-9]:[0-9][0-9]:[0-9.]+");
     assert!(times.len() == seconds.len() && times.iter().all(|axis| *axis == times[0]), "{times:?}");
     assert!(times[0].iter().all(|(place, _)| (0.0..=100.0).contains(place)), "{times:?}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_time_axis_of_any_length_has_several_labels_with_room_between_them() {
+    // From 12 microseconds to 74 days.
+    for length in (3..15).flat_map(|power| [12, 16, 32, 64].map(|factor| factor * 10_i64.pow(power))) {
+        let mut talk = Conversation::default();
+        let request = json!({"GroupId": "ovens", "GenerationId": 1, "MemberId": "kiln-1"});
+        talk.exchange((50000, "kiln"), ("Heartbeat", 3), request, json!({}));
+        // The start is no round time, and only the response comes later.
+        let start = 1_700_000_001_111_111_000;
+        for packet in &mut talk.packets {
+            packet.time = start;
+        }
+        talk.packets.last_mut().unwrap().time += length;
+        for (form, label) in [("relative", r"[-0-9.]+ s"), ("absolute", r"[0-9]+[-:][-0-9:.]+")] {
+            let arguments = ["check", "--format=html", "--time", form, "-"];
+            let axes = axes(program::kdissect(arguments).run_with(&talk.file()).text(), label);
+            let ticks = &axes[0];
+            assert!((2..=6).contains(&ticks.len()), "{length} ns: {ticks:?}");
+            let min_distance = if form == "absolute" { 33.0 } else { 19.9 };
+            for pair in ticks.windows(2) {
+                assert!(pair[1].0 - pair[0].0 >= min_distance, "{length} ns: {ticks:?}");
+                assert_ne!(pair[0].1, pair[1].1, "{length} ns");
+            }
+        }
+    }
 }
 
 #[test]

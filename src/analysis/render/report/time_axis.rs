@@ -9,8 +9,8 @@ const MAX_STEPS: i128 = 5;
 /// How many times longer than the selected messages the empty start of an axis may be.
 const MAX_EMPTY: i64 = 4;
 /// The shortest step, a second and a day, in nanoseconds.
-const MILLISECOND: i128 = 1_000_000;
-const SECOND: i128 = 1_000 * MILLISECOND;
+const MICROSECOND: i128 = 1_000;
+const SECOND: i128 = 1_000_000 * MICROSECOND;
 const DAY: i128 = 86_400 * SECOND;
 
 /// The times from the left edge of a chart to its right edge.
@@ -52,9 +52,21 @@ impl TimeAxis {
     pub fn ticks(&self) -> Vec<(f64, String)> {
         // Times of day have longer labels.
         let max_steps = if self.clock.start.is_some() { MAX_STEPS } else { MAX_STEPS - 2 };
-        let mut steps =
-            (0..15).flat_map(|power| [1, 2, 5].map(|factor| factor * 10_i128.pow(power) * MILLISECOND));
-        let step = steps.find(|step| step * max_steps >= self.length()).unwrap_or(self.length());
+        let steps =
+            (0..18).flat_map(|power| [1, 2, 5].map(|factor| factor * 10_i128.pow(power) * MICROSECOND));
+        let is_long_enough = |step: &i128| step * max_steps >= self.length();
+        let mut ticks = self.ticks_every(steps.clone().find(is_long_enough).unwrap_or(self.length()));
+        // One label gives no scale. Of the next shorter step, only the outer labels are sure to have room.
+        if ticks.len() < 2
+            && let Some(shorter) = steps.take_while(|step| !is_long_enough(step)).last()
+            && let [first, .., last] = &self.ticks_every(shorter)[..]
+        {
+            ticks = vec![first.clone(), last.clone()];
+        }
+        ticks
+    }
+
+    fn ticks_every(&self, step: i128) -> Vec<(f64, String)> {
         let zero = i128::from(self.clock.start.map_or(0, |zero| zero.0));
         let [start, end] = [self.period.start, self.period.end].map(|time| i128::from(time.0) - zero);
         let numbers = (start + step - 1).div_euclid(step)..=end.div_euclid(step);
