@@ -1,7 +1,7 @@
 //! `--format html` of `kdissect stats` and `kdissect check`: the report has the findings, the tables, and the
 //! messages that it links to, and nothing in a capture can become markup.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 use std::process::Output;
@@ -31,20 +31,29 @@ fn between<'t>(text: &'t str, start: &str, end: &str) -> Vec<&'t str> {
     text.split(start).skip(1).map(|rest| rest.split_once(end).unwrap().0).collect()
 }
 
+/// The numbers of the messages in a report. A response has the number of its request.
+fn embedded(html: &str) -> BTreeMap<u64, Option<u64>> {
+    let entries = between(html, "<script type=\"application/json\">", "\n");
+    let entries = entries.iter().map(|entry| serde_json::from_str::<Json>(entry).unwrap());
+    entries.map(|entry| (entry["number"].as_u64().unwrap(), entry["responseTo"].as_u64())).collect()
+}
+
+fn linked(html: &str) -> BTreeSet<u64> {
+    let targets = between(html, "href=\"#", "\"");
+    targets.iter().filter_map(|target| target.split(':').next()?.parse().ok()).collect()
+}
+
 #[test]
 fn a_report_has_its_evidence() {
     let html = report(&["check"], &errors());
-    let scripts = between(&html, "<script type=\"application/json\">", "\n");
-    let embedded: BTreeSet<u64> = scripts
-        .iter()
-        .map(|entry| serde_json::from_str::<Json>(entry).unwrap()["number"].as_u64().unwrap())
-        .collect();
-    let linked = between(&html, "href=\"#", "\"");
-    let linked: BTreeSet<u64> =
-        linked.iter().filter_map(|target| target.split(':').next()?.parse().ok()).collect();
-    // The requests of failed responses are there, too.
+    let embedded = BTreeSet::from_iter(embedded(&html).into_keys());
+    let linked = linked(&html);
+    // The requests of responses are there, too.
     let others: Vec<&u64> = embedded.difference(&linked).collect();
-    assert_eq!((linked.is_subset(&embedded), others), (true, vec![&13, &15, &31, &51, &135, &141]));
+    assert_eq!(
+        (linked.is_subset(&embedded), others),
+        (true, vec![&13, &15, &31, &51, &117, &129, &135, &139, &141])
+    );
 
     let findings = kdissect(&["check", "--format", "json"], &errors()).stdout;
     let findings: Json = serde_json::from_slice(&findings).unwrap();
@@ -59,6 +68,27 @@ fn a_report_has_its_evidence() {
         assert!(html.contains(&format!("id=\"{id}\"")), "{id}");
     }
     assert!(!html.contains("src=") && !html.contains("url(") && !html.contains("href=\"http"));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_cited_response_has_its_request_unless_the_report_must_omit_it() {
+    let capture = common::samples().join("walkthroughs/stuck.pcap.zst");
+    let html = report(&["check"], &capture);
+    let (messages, cited) = (embedded(&html), linked(&html));
+    let requests = BTreeSet::from_iter(cited.iter().filter_map(|number| messages[number]));
+    assert!(requests.difference(&cited).count() > 2, "{requests:?}");
+    assert_eq!(BTreeSet::from_iter(messages.into_keys()), &cited | &requests);
+
+    // Message 31 is a Produce request with records, and 32 is its response.
+    let has = |arguments: &[&str]| {
+        let messages = embedded(&report(arguments, &errors()));
+        [31, 32].map(|number| messages.contains_key(&number))
+    };
+    assert_eq!(has(&["check", "--api", "Produce"]), [true, true]);
+    assert_eq!(has(&["check", "--message", "32"]), [false, true]);
+    assert_eq!(has(&["check", "--message", "31"]), [false, false]);
+    assert_eq!(has(&["stats"]), [false, true]);
 }
 
 #[test]

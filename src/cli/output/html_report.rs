@@ -1,7 +1,7 @@
 //! `--format html` of `kdissect stats` and `kdissect check`: a report with both, and the messages that it refers
 //! to.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::BTreeSet;
 use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
 
@@ -45,9 +45,8 @@ use kdissect::{Note, Sink};
 const MAX_MESSAGE: usize = 256 << 10;
 /// The maximum size of all messages in a report, as HTML. The same holds beyond it.
 const MAX_MESSAGES: usize = 16 << 20;
-
-/// The maximum number of failed requests that are remembered, to be shown besides the evidence.
-const MAX_FAILED: usize = 10_000;
+/// The size from which the rest is kept for cited messages, and their requests are no longer added.
+const MAX_WITH_REQUESTS: usize = MAX_MESSAGES / 2;
 
 /// Where to write a report.
 #[derive(clap::Args, Debug)]
@@ -131,7 +130,6 @@ pub fn write(
         filter: filter.clone(),
         basis: Basis::new(catalogue, budget::get()),
         charts: Charts::new(interval.unwrap_or(INTERVAL), &filter, budget::get()),
-        failed: HashMap::new(),
         selected: MessageNumbers::default(),
         account: account.clone(),
     };
@@ -139,27 +137,21 @@ pub fn write(
     check.ignored = ignored.to_vec();
     check.quotes_keys = shows_records;
     let (outcome, origin) = read_into(&mut check, inputs, args, extent, (catalogue, &filter), account)?;
-    let (findings, (tables, charts, failed, selected)) =
-        check.finish(|Collected { tables, charts, failed, selected, .. }, cluster, ledger| {
-            (
-                tables.finish(cluster, ledger, catalogue),
-                charts.finish(choice.top, cluster, ledger),
-                failed,
-                selected,
-            )
+    let (findings, (tables, charts, selected)) =
+        check.finish(|Collected { tables, charts, selected, .. }, cluster, ledger| {
+            (tables.finish(cluster, ledger, catalogue), charts.finish(choice.top, cluster, ledger), selected)
         });
     let printer = Printer::new(catalogue, Form::Html, Options::default(), Theme::plain());
     let messages = match is_kept {
         None => Messages::default(),
         Some(true) => {
-            let mut wanted = evidence(&findings, &charts);
-            // What the client asked for often explains an error.
-            wanted.extend(wanted.clone().iter().filter_map(|response| failed.get(response)));
-            // The others can have what the filter was to keep out of the report.
-            if filter != Filter::default() {
-                wanted.retain(|number| selected.has(*number));
-            }
-            messages(args, (catalogue, &filter), &printer, &findings, (wanted, shows_records), account)?
+            let wanted = Wanted {
+                cited: evidence(&findings, &charts),
+                requests: BTreeSet::new(),
+                selected: (filter != Filter::default()).then_some(selected),
+                shows_records,
+            };
+            messages(args, (catalogue, &filter), &printer, &findings, wanted, account)?
         }
         Some(false) => {
             say("note: the report has no messages, since its input cannot be read twice");
@@ -185,8 +177,6 @@ struct Collected {
     filter: Filter,
     basis: Basis<'static>,
     charts: Charts,
-    /// The numbers of failed requests by those of their responses.
-    failed: HashMap<u64, u64>,
     selected: MessageNumbers,
     account: RunAccount,
 }
@@ -214,12 +204,6 @@ impl Listener for Collected {
         self.tables.event(event, cluster, ledger);
         self.charts.event(event, cluster);
         self.charts.booked(event, ledger);
-        if let Event::Completed(exchange, _) = event
-            && !exchange.errors.is_empty()
-            && self.failed.len() < MAX_FAILED
-        {
-            self.failed.insert(exchange.last().number, exchange.request.number);
-        }
     }
 }
 
@@ -229,33 +213,69 @@ fn messages(
     (catalogue, filter): (&'static Catalogue, &Filter),
     printer: &Printer<'_>,
     findings: &Findings,
-    (wanted, shows_records): (BTreeSet<u64>, bool),
+    mut wanted: Wanted,
     account: &RunAccount,
 ) -> Result<Messages, Error> {
-    let Some(last) = wanted.last().copied() else { return Ok(Messages::default()) };
+    let Some(last) = wanted.cited.iter().copied().rfind(|number| wanted.is_selected(*number)) else {
+        return Ok(Messages::default());
+    };
+    let read = |sink: &mut (dyn Sink + Send)| {
+        let mut inputs =
+            Inputs::resolve(Task::Follow, args, &ExtentArgs::default(), (catalogue, filter), account)?;
+        inputs.message_options.first = Some(last);
+        // All messages are numbered, whatever the filter.
+        written(inputs.read_messages((catalogue, &Filter::default()), true, sink).1)
+    };
+    // A request comes before the response that names it. To remember all pairs instead would take unlimited memory.
+    read(&mut wanted)?;
     let mut decoder = Decoder::new(catalogue);
     decoder.limits = Limits { nodes: capture_reader::NODES, rules: true, ..Limits::default() };
     let mut evidence = Evidence {
         wanted,
-        shows_records,
         printer,
         decoder,
         clock: Clock::new(TimeForm::Absolute),
         tree: Tree::new(),
         messages: Messages::of(findings),
     };
-    // All messages are numbered, whatever the filter.
-    let mut inputs =
-        Inputs::resolve(Task::Follow, args, &ExtentArgs::default(), (catalogue, filter), account)?;
-    inputs.message_options.first = Some(last);
-    written(inputs.read_messages((catalogue, &Filter::default()), true, &mut evidence).1)?;
+    read(&mut evidence)?;
     Ok(evidence.messages)
+}
+
+/// Decides which messages a report has. As a sink, it finds the requests of the cited responses.
+struct Wanted {
+    /// The messages that findings and charts refer to.
+    cited: BTreeSet<u64>,
+    requests: BTreeSet<u64>,
+    /// The messages that the filter selects, if there is one. The others can have what it was to keep out.
+    selected: Option<MessageNumbers>,
+    shows_records: bool,
+}
+
+impl Wanted {
+    fn is_selected(&self, number: u64) -> bool {
+        self.selected.as_ref().is_none_or(|selected| selected.has(number))
+    }
+
+    fn allows(&self, message: &Message<'_>) -> bool {
+        self.is_selected(message.number)
+            && message.frame.bytes.len() <= MAX_MESSAGE
+            && (self.shows_records || !may_have_records(message))
+    }
+}
+
+impl Sink for Wanted {
+    fn message(&mut self, message: &mut Message<'_>, _: &TopicNames) -> io::Result<()> {
+        if self.cited.contains(&message.number) && self.allows(message) {
+            self.requests.extend(message.response_to);
+        }
+        Ok(())
+    }
 }
 
 /// Writes messages of a report.
 struct Evidence<'e> {
-    wanted: BTreeSet<u64>,
-    shows_records: bool,
+    wanted: Wanted,
     printer: &'e Printer<'e>,
     decoder: Decoder<'e>,
     clock: Clock,
@@ -288,11 +308,14 @@ impl Sink for Evidence<'_> {
     }
 
     fn message(&mut self, message: &mut Message<'_>, names: &TopicNames) -> io::Result<()> {
-        let is_large = message.frame.bytes.len() > MAX_MESSAGE || self.messages.html.len() > MAX_MESSAGES;
-        if is_large || !self.wanted.contains(&message.number) {
+        let max_size = if self.wanted.cited.contains(&message.number) {
+            MAX_MESSAGES
+        } else if self.wanted.requests.contains(&message.number) {
+            MAX_WITH_REQUESTS
+        } else {
             return Ok(());
-        }
-        if !self.shows_records && may_have_records(message) {
+        };
+        if self.messages.html.len() > max_size || !self.wanted.allows(message) {
             return Ok(());
         }
         let entry = entry(message, self.printer.context(names), &mut self.clock, None);

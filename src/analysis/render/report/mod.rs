@@ -142,7 +142,7 @@ pub(crate) fn write_report(
     };
     let messages = html! {
         @if !evidence.numbers.is_empty() {
-            p.prose { "The messages that the findings and charts refer to. Select one to see its bytes and fields." }
+            p.prose { "The messages that the findings and charts refer to, and their requests. Select one to see its bytes and fields." }
             div.evidence { (PreEscaped(String::from_utf8_lossy(&evidence.html))) }
         }
     };
