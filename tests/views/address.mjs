@@ -83,9 +83,22 @@ try {
   // A filter hides the open message for a while.
   await filterApi("ApiVersions");
   assert.deepEqual(await page.texts(".list .selected"), []);
+  assert.match(await text(".filtered-out"), /filter hides message 136/);
   await filterApi("");
+  assert.equal(await text(".filtered-out"), "");
   assert.equal(await text(".list .selected .number"), "136");
   assert.ok(await isInView(".list .selected"));
+
+  // It also says so if it hides the request that a response links to.
+  await visit("capture.html", "#32?errors=only");
+  await opens(32);
+  await page.click(".partner");
+  await opens(31);
+  assert.match(await text(".filtered-out"), /filter hides message 31/);
+  assert.ok(await isInView(".filtered-out"));
+  await page.click(".partner");
+  await opens(32);
+  assert.equal(await text(".filtered-out"), "");
 
   // What the page lacks is named.
   assert.equal(await text(".missing"), "");
@@ -109,7 +122,10 @@ try {
   for (let time = 0; time < 2; time += 1) {
     await page.click('.finding a[href^="#32"]');
     await opens(32);
-    await page.until(() => Math.abs(document.querySelector(".opened").getBoundingClientRect().top) < innerHeight / 4);
+    await page.until(() => {
+      const { top, bottom } = document.querySelector(".opened").getBoundingClientRect();
+      return top >= 0 && bottom <= innerHeight;
+    });
     await page.run(() => scrollTo(0, 0));
   }
   await page.click(".to-finding");
@@ -118,6 +134,21 @@ try {
   await visit("report.html", "#31");
   await opens(31);
   assert.deepEqual(await page.texts(".to-finding"), []);
+
+  // A message that is selected in the list of a report opens in the window, and the list stays there for the next one.
+  for (const [width, height] of [[390, 844], [800, 600], [1366, 768], [1920, 1080]]) {
+    await page.resize(width, height);
+    await visit("report.html");
+    await page.click("#message-1");
+    await opens(14);
+    for (const selector of [".list .selected", "#opened", ".line.selected", ".byte.selected"]) {
+      assert.ok(await isInView(selector), `${selector} at ${width}`);
+    }
+    const scrolled = await page.run(() => scrollY);
+    await page.press("ArrowDown");
+    await opens(15);
+    assert.equal(await page.run(() => scrollY), scrolled);
+  }
 
   assert.deepEqual(page.problems, []);
 } finally {

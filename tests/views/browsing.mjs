@@ -40,6 +40,76 @@ try {
     assert.equal((await numbers("number"))[0], first);
   }
 
+  // A sorted list reloads at its top, until a message is selected in it.
+  const reload = async () => {
+    await page.reload();
+    await page.until(() => document.querySelector(".line"));
+  };
+  await page.click(".heading button", "size");
+  const top = await numbers("number");
+  assert.ok(!top.includes(32));
+  await reload();
+  assert.deepEqual([await numbers("number"), await page.run(() => view.message.entry.number)], [top, 32]);
+  await page.click("#message-0");
+  await page.press("End");
+  await page.until(() => view.message.entry === list.shown.at(-1));
+  const end = await numbers("number");
+  await reload();
+  assert.deepEqual(await numbers("number"), end);
+  await page.run(() => { location.hash = "#?sort=-size"; });
+  await page.until((number) => view.message.entry.number === number, top[0]);
+  assert.deepEqual(await numbers("number"), top);
+
+  // All bytes of a selected field come into view, or the first ones if they do not fit. If they are in view, nothing moves.
+  await page.run(() => { location.hash = "#31"; });
+  await page.until(() => view.message.entry.number === 31);
+  for (const [width, height] of [[390, 844], [1920, 1080], [1366, 768]]) {
+    await page.resize(width, height);
+    const faults = await page.run(async () => {
+      await new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve)));
+      const { grid, message } = view, scroller = grid.element, faults = [];
+      const isInView = (position) => {
+        const box = document.getElementById(`byte-${position}`)?.getBoundingClientRect(), top = scroller.getBoundingClientRect().top;
+        return box?.top >= top + grid.rows.head && box.bottom <= top + scroller.clientHeight + 2;
+      };
+      for (const line of message.lines.keys()) {
+        const [start, end] = message.range(line);
+        if (start === end || grid.rowOf(start) === grid.rowOf(end - 1)) continue;
+        // The first row of the field is at the bottom of the view, or its last row is at the top.
+        for (const [top, row] of [[0, grid.rowOf(start)], [scroller.scrollHeight, grid.rowOf(end - 1)]]) {
+          scroller.scrollTop = top;
+          grid.rows.reveal(row);
+          const before = scroller.scrollTop, wasInView = isInView(start) && isInView(end - 1);
+          view.selectLine(line);
+          const fits = (grid.rowOf(end - 1) - grid.rowOf(start) + 1) * grid.rows.height <= scroller.clientHeight - grid.rows.head;
+          const hasJumped = wasInView && Math.abs(scroller.scrollTop - before) > 3;
+          if (!isInView(start) || (fits && !isInView(end - 1)) || hasJumped) faults.push(`${message.path(line)} from row ${row}`);
+        }
+      }
+      return faults;
+    });
+    assert.deepEqual(faults.slice(0, 3), [], `${faults.length} faults at ${width}`);
+  }
+
+  // A pointer that rests on the tree does not scroll the bytes away from what the keys select. One that moves does.
+  const settle = () => page.run(() => new Promise((resolve) => setTimeout(resolve, 300)));
+  await page.click(".line .name", "correlation_id");
+  await page.press("End");
+  await settle();
+  assert.deepEqual([await page.texts(".byte.selected"), await page.texts(".byte.lit")], [["00"], []]);
+  await page.send("Input.dispatchMouseEvent", { type: "mouseMoved", x: 200, y: 600 });
+  await page.until(() => document.querySelector(".byte.lit"));
+
+  // The last of many rows comes into view as exactly as the first.
+  const below = await page.run(() => {
+    const { rows, element } = view.grid;
+    rows.build = () => Object.assign(document.createElement("div"), { className: "row" });
+    rows.reset(20000);
+    rows.reveal(19999);
+    return rows.made.get(19999).getBoundingClientRect().bottom - element.getBoundingClientRect().bottom;
+  });
+  assert.ok(below <= 0 && below > -10, `${below} px`);
+
   // An ApiVersions response is large enough to open folded.
   await page.run(() => { location.hash = "#2"; });
   await page.until(() => document.querySelector(".tree").textContent.includes("= Metadata "));

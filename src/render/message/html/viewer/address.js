@@ -1,7 +1,7 @@
 // The state of the viewer as the fragment of its address: `#12:Topics[0].Name?api=Fetch&view=sequence`.
 
 /** The start of the list's choices. A question mark before anything else belongs to the path. */
-const CHOICES = /\?(?=(?:api|client|connection|text|errors|view|sort)=)/;
+const CHOICES = /\?(?=(?:api|client|connection|text|errors|view|sort|scroll)=)/;
 
 /** The number of the message, the path of the field, and the choices of the list. Each can be missing. */
 const readAddress = (hash) => {

@@ -15,6 +15,20 @@ const element = (name, attributes = {}, ...children) => {
 /** `1 byte`, `2 bytes`. */
 const counted = (number, noun) => `${number} ${noun}${number === 1 ? "" : "s"}`;
 
+/**
+ * Calls `onpoint` with the index that `indexOf` gives for an event, or -1 when the pointer leaves. What scrolls under a
+ * resting pointer is not pointed at, since that would scroll the other pane away from the selection.
+ */
+const trackPointer = (area, indexOf, onpoint) => {
+  let pointed = -1;
+  const point = (index) => {
+    if (index !== pointed) onpoint(index);
+    pointed = index;
+  };
+  area.addEventListener("pointermove", (event) => { if (event.pointerType !== "touch") point(indexOf(event)); });
+  area.addEventListener("pointerleave", () => point(-1));
+};
+
 /** The most rows that are printed. */
 const MOST_PRINTED = 4096;
 
@@ -41,6 +55,8 @@ class Rows {
     else if (this.made.size === 0) this.make(0, 1);
     const [row] = this.body.children;
     this.height = row?.getBoundingClientRect().height || this.height || 22;
+    // The browser rounds the height. Rows that are placed by the unrounded one would drift from where `reveal` scrolls.
+    this.body.style.setProperty("--measured", `${this.height}px`);
     this.body.style.height = `${this.height * this.count}px`;
     this.render();
   }
@@ -67,7 +83,7 @@ class Rows {
       let row = this.made.get(index);
       if (!row) {
         row = this.build(index);
-        row.style.top = `calc(${index} * var(--row))`;
+        row.style.top = `calc(${index} * var(--measured))`;
         this.made.set(index, row);
         isNew = true;
       }

@@ -22,10 +22,7 @@ class Grid {
     this.element.setAttribute("aria-rowcount", count + 1);
     this.rows = new Rows(this.element, count, (index) => this.row(index));
     this.rows.onchange = () => this.paint();
-    this.element.addEventListener("pointerover", (event) => {
-      if (event.pointerType !== "touch") onpoint(event.target.position ?? -1);
-    });
-    this.element.addEventListener("pointerleave", () => onpoint(-1));
+    trackPointer(this.element, ({ target }) => target.position ?? -1, onpoint);
     this.element.addEventListener("click", ({ target }) => {
       if (target.position !== undefined) this.moveTo(target.position);
     });
@@ -101,12 +98,11 @@ class Grid {
     this.paint();
   }
 
-  /** Scrolls to the first byte of a range, if none of it is in view. */
+  /** Brings all bytes of a range into view, or its first ones if they do not fit. */
   reveal([start, end]) {
     if (start >= end) return;
-    const first = Math.ceil(this.element.scrollTop / this.rows.height);
-    const last = first + Math.floor((this.element.clientHeight - this.rows.head) / this.rows.height) - 1;
-    if (this.rowOf(end - 1) < first || this.rowOf(start) > last) this.rows.reveal(this.rowOf(start));
+    this.rows.reveal(this.rowOf(end - 1));
+    this.rows.reveal(this.rowOf(start));
   }
 
   get lastPosition() { return this.message.size - 1; }

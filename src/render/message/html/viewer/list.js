@@ -44,6 +44,8 @@ class List {
     for (const entry of messages) [entry.client, entry.broker] = entry.ends ?? [];
     const has = (key) => messages.some((entry) => entry[key] !== undefined);
     Object.assign(this, { onopen, onchoose, messages, menus: {}, selected: -1, isSequence: false });
+    /** Whether the list stays at its top, as after sorting, instead of scrolling to the selected message. */
+    this.isAtTop = false;
     this.columns = LIST_COLUMNS.filter(([, key]) => has(key));
     // The date is left out if it is the same for all.
     const date = /^\d{4}-\d\d-\d\dT/.exec(messages[0].time)?.[0];
@@ -59,7 +61,9 @@ class List {
     if (!("inSite" in document.body.dataset)) {
       this.advice.append(" For those, make the page with ", element("code", {}, "kdissect --format html --where 'latency > 400ms'"), ".");
     }
-    this.element = element("section.messages", { "aria-label": "messages" }, this.filters(has), this.advice, this.table);
+    this.filteredOut = element("p.filtered-out", { role: "status" });
+    this.element = element("section.messages", { "aria-label": "messages" },
+      this.filters(has), this.advice, this.table, this.filteredOut);
     this.table.addEventListener("click", ({ target }) => {
       const row = target.closest("[data-row]");
       if (row) this.select(Number(row.dataset.row), "click");
@@ -131,6 +135,7 @@ class List {
       errors: this.errors.checked ? "only" : "",
       view: this.isSequence ? "sequence" : "",
       sort: this.order.text,
+      scroll: this.isAtTop ? "top" : "",
     };
   }
 
@@ -146,6 +151,7 @@ class List {
     this.errors.checked = Boolean(choices.errors);
     this.isSequence = choices.view === "sequence" && Boolean(this.diagramButton);
     this.order.text = choices.sort ?? "";
+    this.isAtTop = choices.scroll === "top";
     if (JSON.stringify(this.choices) !== before) this.filter();
     return unknown;
   }
@@ -186,7 +192,6 @@ class List {
     this.shown = isAll ? entries : entries.filter(matches);
     // A sequence diagram makes sense only in the order of the capture.
     this.shown = this.isSequence ? this.shown.filter((entry) => entry.ends) : this.order.apply(this.shown);
-    this.selected = this.shown.indexOf(this.current);
     const count = isAll ? this.messages.length : this.shown.length;
     this.status.textContent = isAll ? counted(count, this.noun) : `${count} of ${counted(this.messages.length, this.noun)}`;
     if (!this.inValues.isDone) this.status.append(", searching \u2026");
@@ -207,13 +212,13 @@ class List {
     }
     this.table.scrollTop = 0;
     this.rows.reset(this.shown.length);
-    if (this.selected >= 0) this.rows.reveal(this.selected);
+    this.follow(this.current);
   }
 
   /** Shows the top of the list in its new order. The selected message stays selected, and can be out of view. */
   reorder() {
+    this.isAtTop = true;
     this.filter();
-    this.rows.reveal(0);
     this.head.querySelector("[aria-sort] button").focus({ preventScroll: true });
     this.onchoose("click");
   }
@@ -295,19 +300,21 @@ class List {
 
   /** Selects a row, and opens its message. */
   select(index, cause) {
-    this.selected = index;
-    this.current = this.shown[index] ?? this.current;
-    this.rows.reveal(index);
-    this.mark();
-    if (this.shown[index] && this.shown[index].remark === undefined) this.onopen(this.shown[index], cause);
+    const entry = this.shown[index];
+    if (!entry) return;
+    this.isAtTop = false;
+    this.follow(entry);
+    if (entry.remark === undefined) this.onopen(entry, cause);
   }
 
-  /** Selects the row of an entry that was opened in another way. It stays the current one while a filter hides it. */
+  /** Selects the row of an entry without opening it. It stays the current one while a filter hides it. */
   follow(entry) {
     this.current = entry;
     this.selected = this.shown.indexOf(entry);
-    if (this.selected >= 0) this.rows.reveal(this.selected);
+    if (this.selected >= 0 && !this.isAtTop) this.rows.reveal(this.selected);
     this.mark();
+    const isFilteredOut = entry?.number !== undefined && this.selected < 0;
+    this.filteredOut.textContent = isFilteredOut ? `The filter hides ${this.noun} ${entry.number}, which is open below.` : "";
   }
 
   onkey(event) {

@@ -94,11 +94,14 @@ const follow = async (scrolls) => {
   missing.replaceChildren(...(list?.choose(choices) ?? []).map((choice) => `No message has ${choice}, so that filter is off. `));
   let entry = messages.find((found) => found.number === number);
   if (number !== undefined && !entry) missing.append(`This page has no message ${number}. `);
-  if (!list || (number === undefined && !report)) [entry] = messages;
-  if (!(await open(entry, field))) return;
+  if (!list || (number === undefined && !report)) entry = list?.shown.find(({ remark }) => remark === undefined) ?? messages[0];
+  // The list comes first, since its note can take room from the panes.
   list?.follow(entry);
+  if (!(await open(entry, field))) return;
   if (!report || !scrolls || (number === undefined && Object.keys(choices).length === 0)) return;
-  (missing.hasChildNodes() || !opened ? main : opened).scrollIntoView();
+  main.scrollIntoView();
+  // A low window has no room for both the list and the message.
+  if (!missing.hasChildNodes()) opened?.scrollIntoView({ block: "nearest" });
   view?.tree.element.focus({ preventScroll: true });
 };
 
@@ -109,19 +112,23 @@ const followLink = (event) => {
   event.preventDefault();
   // The links of the opened message keep the filters. Others clear them, so that the list has their message.
   const keepsChoices = opened?.contains(link) && !partAt(link.hash);
-  writeAddress(keepsChoices ? addressOf({ ...readAddress(link.hash), choices: list?.choices }) : link.hash, true);
+  const choices = { ...list?.choices, scroll: "" };
+  writeAddress(keepsChoices ? addressOf({ ...readAddress(link.hash), choices }) : link.hash, true);
   follow(true);
 };
 
 const onopen = async (entry, cause) => {
-  if (entry === wanted && entry === view?.message.entry) return;
-  if (await open(entry)) remember(cause);
+  const isOpen = entry === wanted && entry === view?.message.entry;
+  if (!isOpen && !(await open(entry))) return;
+  remember(cause);
+  // In a report or a low window, the page scrolls too. It shows as much of the message as leaves the list in view.
+  for (const part of [opened, list.table]) part.scrollIntoView({ block: "nearest" });
 };
 
 const onchoose = (cause) => {
   remember(cause);
   // The list may have taken room from the fields.
-  if (view?.selected >= 0) view.tree.reveal(view.selected);
+  view?.revealSelected();
 };
 
 const loading = document.querySelector(".loading");

@@ -60,11 +60,18 @@ class Panes {
     this.grid.reveal(this.range(index));
   }
 
+  /** Brings the selected field and its bytes back into view, after the panes have changed their size. */
+  revealSelected() {
+    if (this.selected < 0) return;
+    this.tree.reveal(this.selected);
+    this.grid.reveal(this.range(this.selected));
+  }
+
   /** Selects the field with the first wrong or repaired byte, and scrolls to that. Returns whether there is one. */
   selectMark() {
     const { firstMark, owners } = this.message;
     if (!(owners[firstMark] >= 0)) return false;
-    this.select(owners[firstMark]);
+    this.selectLine(owners[firstMark]);
     this.grid.reveal([firstMark, firstMark + 1]);
     return true;
   }
@@ -102,7 +109,8 @@ class Panes {
       button.setAttribute("aria-pressed", String(tree.isAnnotated));
       this.element.classList.toggle("annotated", tree.isAnnotated);
       tree.build();
-      if (this.selected >= 0) tree.select(this.selected);
+      this.grid.rows.measure();
+      this.revealSelected();
     });
     return button;
   }

@@ -16,10 +16,7 @@ class Tree {
       for (const { target, isIntersecting } of seen) if (isIntersecting) this.fill(target);
     }, { root: this.element, rootMargin: "600px" });
     const lineOf = ({ target }) => Number(target.closest?.(".line")?.id.split("-").at(-1) ?? -1);
-    this.element.addEventListener("pointerover", (event) => {
-      if (event.pointerType !== "touch") onpoint(lineOf(event));
-    });
-    this.element.addEventListener("pointerleave", () => onpoint(-1));
+    trackPointer(this.element, lineOf, onpoint);
     this.element.addEventListener("click", (event) => {
       const index = lineOf(event);
       if (index < 0 || event.target.closest("a")) return;
