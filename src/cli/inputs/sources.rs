@@ -526,13 +526,23 @@ fn folder(path: &Path, args: &InputArgs, account: &RunAccount) -> Result<Vec<Sou
         return Err(named(&"this is a data directory of Redpanda, whose disk format kdissect does not read"));
     }
     if files.is_empty() {
-        return Err(named(&"directory without log files; specify a file"));
+        let mut advice = "specify a file".to_owned();
+        if let Some(partition) = first_partition_in(path) {
+            advice += &format!(", or its partition directories, such as {}", name(&partition));
+        }
+        return Err(named(&format!("directory without log files; {advice}")));
     }
     let mut sources = Vec::with_capacity(files.len());
     for file in files {
         sources.extend(source(&file, args, TextContent::of(args), account)?);
     }
     Ok(sources)
+}
+
+/// The first directory in a directory that has log files.
+fn first_partition_in(folder: &Path) -> Option<PathBuf> {
+    let paths = fs::read_dir(folder).ok()?.flatten().map(|entry| entry.path());
+    paths.filter(|path| Listing::of(path).is_ok_and(|listing| !listing.files.is_empty())).min()
 }
 
 /// The log files in a directory. Other files are skipped, with a note if they have records.
