@@ -163,7 +163,10 @@ fn a_size_field_that_is_written_twice_is_named(sweep: &Sweep) {
             kdissect(["--repair", "--show-secrets", "--format", "raw", "-"]).run_with(&sized(&request));
         assert!(alone.errors.contains("written twice") && alone.bytes == request, "{name}: {}", alone.errors);
         let both = kdissect(["--view", "tree", "-"]).run_with(&[sized(&request), sized(&response)].concat());
-        let named = both.errors.lines().filter(|line| line.ends_with(": the size field is written twice"));
+        let named = both
+            .errors
+            .lines()
+            .filter(|line| line.contains("size field at 0x0004 seems to be written twice"));
         assert!(
             named.count() == 2 && !both.text().contains("the request is unknown"),
             "{name}: {}",

@@ -105,7 +105,7 @@ impl LogFilePrinter<'_, '_> {
     /// Searches the mistake in the batches of a file. Also returns what the views of the file show of it, if it is known.
     pub(super) fn examine_batches(&mut self, input: &LogInput, bytes: &[u8]) -> (Examined, Option<FileFlaw>) {
         let found = self.with_batches(input, bytes, |this, suspect| {
-            let examined = this.presenter.examine(suspect, false);
+            let mut examined = this.presenter.examine(suspect, false);
             // Without a cause, the pieces of the file have their errors.
             let Some(diagnosis) = examined.diagnosis.as_deref().filter(|found| found.is_explanation()) else {
                 return (examined, None);
@@ -116,7 +116,9 @@ impl LogFilePrinter<'_, '_> {
             if this.presenter.at.is_none() {
                 // Writing to memory does not fail.
                 _ = this.presenter.printer.diagnosis(&mut flaw.opening, view, &input.name);
-                this.presenter.keep_cause(view, &input.name);
+                if this.presenter.keep_cause(view, &input.name) {
+                    examined.hint = None;
+                }
             }
             (examined, Some(flaw))
         });

@@ -27,6 +27,15 @@ impl Diagnostics {
         self.texts.len() as u64 + self.more
     }
 
+    /// One line for an output that shows the fields.
+    pub(super) fn summary(&self) -> Option<String> {
+        match self.texts.first() {
+            Some(first) => Some(first_of(first, self.count())),
+            None if self.more > 0 => Some(format!("{} more malformed fields", self.more)),
+            None => None,
+        }
+    }
+
     /// Adds the malformed fields of a tree.
     pub(super) fn add(&mut self, tree: &Tree) {
         tree.report_limits(budget::get());
@@ -36,6 +45,16 @@ impl Diagnostics {
         texts.truncate(room);
         self.texts.append(&mut texts);
     }
+}
+
+/// One line for the malformed fields of a part of a log file.
+pub(super) fn summary_of(tree: &Tree) -> Option<String> {
+    let texts = malformed_texts(tree);
+    Some(first_of(texts.first()?, texts.len() as u64))
+}
+
+fn first_of(first: &str, count: u64) -> String {
+    if count == 1 { first.to_owned() } else { format!("{first} (the first of {count} malformed fields)") }
 }
 
 impl Presenter<'_> {

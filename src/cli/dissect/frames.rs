@@ -120,14 +120,12 @@ impl FramePrinter<'_, '_> {
         } else {
             self.presenter.examine(&suspect, found.is_unsized)
         };
-        let mut short_hint = None;
+        let mut is_repeated = false;
         if let Some(diagnosis) = examined.diagnosis.as_deref_mut()
             && self.presenter.printer.has_blocks()
         {
             self.presenter.repeats.link(&suspect, diagnosis, label);
-            if diagnosis.is_explanation() {
-                short_hint.clone_from(&diagnosis.reference);
-            }
+            is_repeated = diagnosis.is_explanation() && diagnosis.reference.is_some();
             if self.opened_with == Some(frame.number) {
                 diagnosis.reference = Some("see the diagnosis at the top".to_owned());
             }
@@ -136,7 +134,7 @@ impl FramePrinter<'_, '_> {
         if hint.is_none() && frame.number == 1 {
             hint = found.advice().map(str::to_owned);
         }
-        Comments { examined, hint, short_hint }
+        Comments { examined, hint, is_repeated }
     }
 
     /// What the printer shows around a frame: its place, the doubts about it, and the other interpretations.
@@ -246,32 +244,49 @@ impl FramePrinter<'_, '_> {
         Ok(true)
     }
 
-    /// Says on standard error what is wrong with a frame, unless the terminal shows that already.
+    /// Says on standard error what is wrong with a frame: in one line if the output has the diagnosis, and not at all if
+    /// the terminal shows that already.
     fn report_frame(&mut self, place: &str, flaws: FrameFlaws, comments: &Comments) -> io::Result<()> {
-        let Comments { examined, hint, short_hint } = comments;
-        if !flaws.is_on_screen {
-            // Whoever has found that the size is missing has said so.
-            if flaws.lacks_size
-                && !self.sender.omits_size
-                && !std::mem::replace(&mut self.presenter.has_told_of_size, true)
-            {
+        let Comments { examined, hint, is_repeated } = comments;
+        let FrameFlaws { diagnostics, lacks_size, is_on_screen } = flaws;
+        let has_errors = diagnostics.count() > 0;
+        // Whoever has found that the size is missing has said so.
+        let tells_of_size = lacks_size
+            && !is_on_screen
+            && !self.sender.omits_size
+            && !std::mem::replace(&mut self.presenter.has_told_of_size, true);
+        let is_hint_shown = is_on_screen && examined.hint.is_some() || examined.repaired.is_some();
+        let hint = match hint {
+            Some(hint) if !is_hint_shown => Some(format!("hint: {hint}")),
+            _ => None,
+        };
+        if self.presenter.at.is_some() || self.presenter.gives_bytes() {
+            if tells_of_size {
                 self.presenter.complain(place, NO_SIZE)?;
             }
-            self.presenter.report(place, flaws.diagnostics, examined.is_explained())?;
-        } else if flaws.diagnostics.count() > 0 {
-            self.presenter.set_malformed();
+            self.presenter.report(place, diagnostics, examined.is_explained())?;
+            hint.iter().try_for_each(|hint| self.presenter.remark(place, hint))?;
+        } else {
+            if has_errors {
+                self.presenter.set_malformed();
+            }
+            let mut parts = Vec::new();
+            if tells_of_size {
+                parts.push(NO_SIZE.to_owned());
+            }
+            // The cause is enough, since the errors follow from it.
+            let has_cause = is_on_screen || examined.is_explained() && hint.is_some();
+            if !has_cause {
+                parts.extend(diagnostics.summary());
+            }
+            if has_errors || !tells_of_size {
+                parts.extend(hint);
+            }
+            if !parts.is_empty() && (tells_of_size || !is_repeated) {
+                self.presenter.remark(place, &parts.join("; "))?;
+            }
         }
-        let is_hint_shown = flaws.is_on_screen && examined.hint.is_some();
-        if let Some(hint) = hint
-            && examined.repaired.is_none()
-            && !is_hint_shown
-        {
-            self.presenter.remark(place, &format!("hint: {}", short_hint.as_ref().unwrap_or(hint)))?;
-        }
-        if let Some(remark) = &examined.remark {
-            self.presenter.remark(place, remark)?;
-        }
-        Ok(())
+        examined.remark.iter().try_for_each(|remark| self.presenter.remark(place, remark))
     }
 }
 
@@ -280,8 +295,8 @@ struct Comments {
     examined: Examined,
     /// The hint of its diagnosis, or else advice about the options.
     hint: Option<String>,
-    /// The line on standard error for a mistake that has been explained.
-    short_hint: Option<String>,
+    /// Whether an earlier frame has the same mistake.
+    is_repeated: bool,
 }
 
 /// What is wrong with a frame as it is shown.

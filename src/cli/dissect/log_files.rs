@@ -4,6 +4,7 @@ use std::fs::File;
 use std::io::{self, Read, Write};
 
 use super::batch_files::MAX_FOR_HINT;
+use super::diagnostics::summary_of;
 use super::{Presenter, RunError};
 use crate::cli::budget;
 use crate::cli::exit::Error;
@@ -15,7 +16,6 @@ use kdissect::protocol::tree::Tree;
 use kdissect::render::View;
 use kdissect::render::log::text::HEADING;
 use kdissect::render::log::{FileFlaw, LogPrinter};
-use kdissect::render::message::diagnostics::malformed_texts;
 use kdissect::render::printer::{AboutFrame, Form};
 
 /// The number of index entries that are read at once.
@@ -86,7 +86,10 @@ impl<'p, 'a> LogFilePrinter<'p, 'a> {
         let taken = read.take(MAX_FOR_HINT as u64 + 1).read_to_end(&mut start);
         let is_whole = taken.map_err(|error| unreadable(&input.name, &error))? <= MAX_FOR_HINT;
         let (found, flaw) = if is_whole { self.examine_batches(input, &start) } else { Default::default() };
-        self.errors_left = if found.is_explained() { 1 } else { usize::MAX };
+        if found.is_explained() {
+            // The output has the errors, unless it explains one place.
+            self.errors_left = usize::from(self.presenter.at.is_some());
+        }
         self.show_log(input, &mut start.chain(read), flaw.as_ref())?;
         if let Some(hint) = found.hint {
             self.presenter.remark(&input.name, &format!("hint: {hint}"))?;
@@ -164,9 +167,12 @@ impl<'p, 'a> LogFilePrinter<'p, 'a> {
 
     pub(super) fn report_malformed(&mut self, name: &str, tree: &Tree) -> Result<(), RunError> {
         report_limits(tree);
-        for diagnostic in malformed_texts(tree).into_iter().take(self.errors_left) {
-            self.errors_left -= 1;
-            self.presenter.complain(name, &diagnostic)?;
+        if let Some(diagnostic) = summary_of(tree) {
+            self.presenter.set_malformed();
+            if self.errors_left > 0 {
+                self.errors_left -= 1;
+                self.presenter.remark(name, &diagnostic)?;
+            }
         }
         Ok(())
     }

@@ -7,6 +7,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::thread;
 
 use super::RunError;
+use super::diagnostics::summary_of;
 use super::log_files::{LogFilePrinter, report_limits, unreadable};
 use super::wanted_batches::WantedBatches;
 use crate::cli::budget;
@@ -20,7 +21,6 @@ use kdissect::protocol::tree::{Limits, Tree};
 use kdissect::query::reader::workers::{Work, Workers};
 use kdissect::render::log::LogPrinter;
 use kdissect::render::log::text::{HEADING, Progress};
-use kdissect::render::message::diagnostics::malformed_texts;
 use kdissect::render::printer::Printer;
 
 /// The number of bytes in batches that is worth passing to a thread.
@@ -324,7 +324,7 @@ impl Work for Batches<'_> {
                 continue;
             }
             let (before, writer, number) = (text.len(), self.writer.clone(), self.number);
-            let malformed = malformed_texts(&tree);
+            let malformed = summary_of(&tree);
             malformed_len += malformed.iter().map(String::len).sum::<usize>();
             let max_len = self.max_text.saturating_sub(malformed_len);
             if self.next(&tree, &mut Bounded { text, max_len }).is_err() {
@@ -362,7 +362,7 @@ impl Work for Batches<'_> {
                 continue;
             }
             self.next(&tree, out)?;
-            malformed_texts(&tree).iter().try_for_each(|diagnostic| self.shared.complain(diagnostic, out))?;
+            summary_of(&tree).iter().try_for_each(|diagnostic| self.shared.complain(diagnostic, out))?;
         }
         *self.shared.progress() = self.writer.progress();
         Ok(())

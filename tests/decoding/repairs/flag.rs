@@ -36,8 +36,8 @@ const RAW: &str = "--repair --format raw";
 #[test]
 fn the_cause_is_reported_once_and_names_the_flag() {
     let ran = run("--view tree", &plan(Carrier::Produce(9)).frame(Some(Bug::HeaderCountInt32)));
-    let [error, hint] = Vec::from_iter(ran.errors.lines())[..] else { panic!("{}", ran.errors) };
-    assert!(ran.status == 1 && error.contains("Record[0]"), "{error}");
+    let [hint] = Vec::from_iter(ran.errors.lines())[..] else { panic!("{}", ran.errors) };
+    assert!(ran.status == 1 && ran.text().contains("Record[0]"), "{ran:?}");
     assert!(hint.contains("an int32 instead of a zigzag varint") && hint.contains("--repair"), "{hint}");
 }
 
@@ -249,7 +249,7 @@ fn a_batch_is_repaired_alone_and_in_a_capture() {
     let plan = plan(Carrier::Produce(7));
     let [faulty, sound] = [Some(Bug::LengthsInt32), None].map(|bug| plan.frame(bug));
     let ran = run("--view tree", &faulty[BATCH..]);
-    assert!(ran.errors.lines().count() == 2 && ran.errors.contains("seems to be an int32"), "{}", ran.errors);
+    assert!(ran.errors.lines().count() == 1 && ran.errors.contains("seems to be an int32"), "{}", ran.errors);
     assert_eq!(digits(&run(RAW, &faulty[BATCH..]).bytes), digits(&sound[BATCH..]));
 
     let capture = capture(&faulty);

@@ -55,8 +55,9 @@ fn a_repair_is_a_guess_without_the_request_and_sure_with_it() {
     // ApiVersions v4 responses whose count is n instead of n+1. With one byte less, zeros fit other APIs as well.
     for api in ["0003 0000 000c", "0000 0000 0000"] {
         let response = format!("00000013 00000009 0000 01 {api} 00 00000000 00");
-        let alone = kdissect(["--hex", &response]).run().errors;
-        assert!(alone.contains("a guess") && alone.contains("ApiVersions"), "{alone}");
+        let ran = kdissect(["--hex", &response]).run();
+        let alone = &ran.errors;
+        assert!(alone.contains("a guess") && ran.text().contains("ApiVersionsResponse v"), "{alone}");
         assert!(!alone.contains("was requested"), "{alone}");
         let request = digits(&valid_frame((Request, 18, 4), 9, "shop", 0));
         let paired = kdissect(["--hex", &format!("{request} {response}")]).run();

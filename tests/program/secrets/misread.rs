@@ -153,7 +153,7 @@ fn a_value_is_not_shown_as_its_missing_name() {
 fn configs_without_a_secret_keep_their_values_and_their_error() {
     let configs = [&string("listeners")[..], &string("SSL://:9093"), &string("log.dirs"), b"\x01\x04/data"];
     let ran = kdissect(["-"]).run_with(&alter_configs(2, &configs));
-    assert!(ran.text().contains("\"SSL://:9093\"") && ran.errors.contains("length 260 exceeds"), "{ran:?}");
+    assert!(ran.text().contains("\"SSL://:9093\"") && ran.text().contains("length 260 exceeds"), "{ran:?}");
 }
 
 #[test]
@@ -255,5 +255,5 @@ fn no_character_of_a_value_is_shown_as_a_tag() {
 fn an_error_quotes_the_wrong_length_of_a_secret() {
     let input = alter_configs(1, &[&string("ssl.key.password"), b"\0\x1f", PASSWORDS[0].as_bytes()]);
     let ran = kdissect(["-"]).run_with(&input);
-    assert!(ran.errors.contains("length 31 exceeds the 17 bytes left"), "{ran:?}");
+    assert!(ran.text().contains("length 31 exceeds the 17 bytes left"), "{ran:?}");
 }

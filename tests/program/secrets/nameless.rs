@@ -177,5 +177,5 @@ fn zeros_that_a_wrong_count_makes_a_config_hide_nothing() {
     // CreateTopics v7 counts one config, but has none.
     let input = request(b"\0\x13\0\x07", b"\0\x02\x07orders\0\0\0\x01\0\x03\x01\x02\0\0\0\x75\x30\0\0");
     let ran = kdissect(["-"]).run_with(&input);
-    assert!(ran.errors.contains("Configs[0].Name") && !all_output(&ran).contains("hidden"), "{ran:?}");
+    assert!(ran.text().contains("Configs[0].Name") && !all_output(&ran).contains("hidden"), "{ran:?}");
 }
