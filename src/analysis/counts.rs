@@ -132,6 +132,15 @@ impl<'c> Tables<'c> {
         self.choice.kinds.iter().any(|kind| !matches!(kind, Api | Client | Connection | FailedConnection))
     }
 
+    /// Whether a table has the names of topics.
+    pub(super) fn name_topics(&self) -> bool {
+        use TableKind::{Flow, Follower, Leader, Ledger, Partition, Profile, Topic};
+        self.choice
+            .kinds
+            .iter()
+            .any(|kind| matches!(kind, Topic | Partition | Leader | Follower | Ledger | Flow | Profile))
+    }
+
     /// Whether a table needs the TCP segments.
     pub fn needs_segments(&self) -> bool {
         self.choice.kinds.contains(&TableKind::Connection) || self.choice.kinds.contains(&TableKind::Profile)

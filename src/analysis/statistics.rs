@@ -199,8 +199,10 @@ impl<'d> Statistics<'d> {
         for text in omissions.iter().flat_map(|omissions| omissions.notes(&filter.topics, cluster)) {
             on_note(&Note::new(text));
         }
-        if tables.are_scoped() {
+        if tables.name_topics() {
             cluster.inference_note().iter().for_each(&mut on_note);
+        }
+        if tables.are_scoped() {
             // With a filter by topic, the omissions say what was left out.
             for mix_up in cluster.report_mix_ups(filter.topics.is_empty()) {
                 let text =

@@ -1,5 +1,6 @@
 //! The totals of what captures lack. [`Gap`](super::Gap) has the times, for the analysis.
 
+use super::note::PROVIDE_KEY_LOG;
 use super::{Duration, Period};
 
 /// The reason why a connection can lack messages.
@@ -80,22 +81,29 @@ pub struct Missing {
     between_files: Duration,
     /// Whether a connection, of any protocol, shows that the capture tool has paused.
     has_pause: bool,
+    /// Whether a connection uses TLS, and there are no secrets at all.
+    pub(super) lacks_key_log: bool,
 }
 
 impl Missing {
     /// One sentence for each reason why messages can be missing. There is none for a complete capture.
     pub fn sentences(&self) -> Vec<String> {
         let mut sentences = Vec::new();
-        let is_unsorted = !self.connections[Lack::OutOfOrder as usize].lowest.is_empty();
+        let is_unsorted = self.has(Lack::OutOfOrder);
         for (lack, affected) in Lack::ALL.into_iter().zip(&self.connections) {
             // Only the sorted file can show which packets are missing, rather than late.
             let may_be_late = is_unsorted && matches!(lack, Lack::Missed | Lack::OneWay);
-            if !affected.lowest.is_empty() && !may_be_late {
-                sentences.push(lack.sentence(&affected.phrase()));
+            if !self.has(lack) || may_be_late {
+                continue;
             }
+            let mut sentence = lack.sentence(&affected.phrase());
+            if lack == Lack::Encrypted && self.lacks_key_log {
+                sentence += &format!("; {PROVIDE_KEY_LOG}");
+            }
+            sentences.push(sentence);
         }
         // Otherwise the missed packets are the evidence for the pause, and have been named.
-        if self.has_pause && self.connections[Lack::Missed as usize].lowest.is_empty() {
+        if self.has_pause && !self.has(Lack::Missed) {
             sentences.push("the capture seems to have been paused, so messages can be missing".to_owned());
         }
         if self.between_files > Duration::ZERO {
@@ -103,6 +111,11 @@ impl Missing {
             sentences.push(format!("{time} between the files were not captured, so messages can be missing"));
         }
         sentences
+    }
+
+    /// Whether any connection lacks messages for this reason.
+    pub fn has(&self, lack: Lack) -> bool {
+        !self.connections[lack as usize].lowest.is_empty()
     }
 
     pub(super) fn add_connection(&mut self, number: u64, lacks: Lacks) {

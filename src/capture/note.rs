@@ -10,12 +10,15 @@ use super::layers::{LayerNote, LayerNoteKind};
 use super::tcp::{CloseReason, EndFlag, PacketRef, TcpNote};
 use super::tls::{Alert, Hello, KeyLogNote, Parameters, Reason};
 use super::{
-    ConnectFailure, ConversationRule, Duration, Endpoint, FailedHandshake, ForeignResponse, PendingRequest,
-    PointsNote, Preamble, RefusedTunnel, RequestInfo, Side, Time, Violation, duration,
+    ConnectFailure, ConversationRule, Duration, Endpoint, FailedHandshake, ForeignResponse, Lack,
+    PendingRequest, PointsNote, Preamble, RefusedTunnel, RequestInfo, Side, Time, Violation, duration,
 };
 
 /// The time that the response to a long poll may take beyond the wait that its request allows.
 pub(crate) const LONG_POLL_GRACE: Duration = Duration::from_secs(1);
+
+/// The advice for TLS without any secrets.
+pub(super) const PROVIDE_KEY_LOG: &str = "provide a key log (--keylog FILE)";
 
 /// The first end of a connection.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -136,6 +139,8 @@ pub enum CaptureNote {
         to: Endpoint,
         /// The name of the protocol, if it was identified.
         name: Option<&'static str>,
+        /// Whether it has had Kafka messages.
+        was_kafka: bool,
         /// The packet.
         packet: u64,
     },
@@ -161,6 +166,8 @@ pub enum CaptureNote {
         is_out_of_order: bool,
         /// The end of the captures that have the connection, if others went on for longer.
         watched_until: Option<Time>,
+        /// The time from the request to the end of the connection, or else to the latest packet.
+        waited: Option<Duration>,
         /// Whether it is a Fetch request that was still within its MaxWaitMs when the capture ended.
         is_held: bool,
     },
@@ -228,6 +235,17 @@ pub enum CaptureNote {
     Points(Box<PointsNote>),
 }
 
+/// What a note is about, which decides where it is shown.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum NoteSubject {
+    /// Any result can be incomplete, guessed or counted twice.
+    Answer,
+    /// One of the places that [`Missing`](super::Missing) sums up.
+    Loss(Lack),
+    /// Something that happened on the wire. It takes nothing from a result.
+    Traffic,
+}
+
 /// The kind of a note. Notes of the same kind differ only in places and numbers.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct CaptureNoteKind(Discriminant<CaptureNote>, Option<Detail>);
@@ -244,6 +262,7 @@ enum Detail {
     File(Discriminant<FileNoteKind>),
     Layer(Discriminant<LayerNoteKind>),
     Tcp(Discriminant<TcpNote>),
+    Foreign { was_kafka: bool },
     Skipped(Discriminant<SkipReason>),
     Unanswered(Discriminant<CloseReason>),
     Hello { is_client: bool },
@@ -259,6 +278,7 @@ impl CaptureNote {
             CaptureNote::File { note, .. } => Detail::File(discriminant(&note.kind)),
             CaptureNote::Layer(note) => Detail::Layer(discriminant(&note.kind)),
             CaptureNote::Tcp { note, .. } => Detail::Tcp(discriminant(note)),
+            CaptureNote::Foreign { was_kafka, .. } => Detail::Foreign { was_kafka: *was_kafka },
             CaptureNote::Skipped { reason, .. } => Detail::Skipped(discriminant(reason)),
             CaptureNote::Unanswered { reason, .. } => Detail::Unanswered(discriminant(reason)),
             CaptureNote::Tls { hello, .. } => Detail::Hello { is_client: hello.is_client },
@@ -277,6 +297,32 @@ impl CaptureNote {
             _ => return CaptureNoteKind(discriminant(self), None),
         };
         CaptureNoteKind(discriminant(self), Some(detail))
+    }
+
+    /// What the note is about.
+    pub fn subject(&self) -> NoteSubject {
+        match self {
+            CaptureNote::Tcp { note, .. } => match note {
+                TcpNote::Conflict { .. } | TcpNote::Late { .. } => NoteSubject::Answer,
+                _ => NoteSubject::Loss(Lack::Ignored),
+            },
+            CaptureNote::Skipped { reason: SkipReason::Gap, .. } => NoteSubject::Loss(Lack::Missed),
+            CaptureNote::Tls { hello, .. } if hello.is_client => NoteSubject::Loss(Lack::Encrypted),
+            CaptureNote::Decryption { note, .. } => match **note {
+                TlsNote::Established(_, Some(_)) | TlsNote::Unreadable(_) => NoteSubject::Answer,
+                TlsNote::Established(_, None) | TlsNote::Ended { .. } => NoteSubject::Traffic,
+            },
+            CaptureNote::Points(note) if matches!(**note, PointsNote::Path(_)) => NoteSubject::Traffic,
+            CaptureNote::File { note, .. } if !note.kind.is_error() => NoteSubject::Traffic,
+            CaptureNote::Tls { .. }
+            | CaptureNote::Foreign { was_kafka: false, .. }
+            | CaptureNote::ForeignConnections { messages: 1.., .. }
+            | CaptureNote::Unanswered { .. }
+            | CaptureNote::ForeignResponse { .. }
+            | CaptureNote::HelloUnanswered { .. }
+            | CaptureNote::Connection { .. } => NoteSubject::Traffic,
+            _ => NoteSubject::Answer,
+        }
     }
 
     /// The violation of a rule, if it reports one.
@@ -330,7 +376,7 @@ impl CaptureNote {
     /// Advice that applies to all notes of this kind.
     pub(crate) fn advice(&self) -> Option<&'static str> {
         match self {
-            CaptureNote::Tls { hello, .. } if hello.is_client => Some("provide a key log (--keylog FILE)"),
+            CaptureNote::Tls { hello, .. } if hello.is_client => Some(PROVIDE_KEY_LOG),
             _ => None,
         }
     }
@@ -459,7 +505,7 @@ impl fmt::Display for CaptureNote {
             }
             CaptureNote::KeyLog(note) => note.fmt(f),
             CaptureNote::Points(note) => note.fmt(f),
-            CaptureNote::Foreign { connection, from, to, name, packet } => {
+            CaptureNote::Foreign { connection, from, to, name, packet, .. } => {
                 let protocol = name.map(|name| format!(" ({name})")).unwrap_or_default();
                 write!(
                     f,

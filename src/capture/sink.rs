@@ -3,7 +3,7 @@
 use std::{fmt, io};
 
 use super::tcp::Opening;
-use super::{CaptureNote, ClosedConnection, Gap, LegUse, Message, Segment, TopicNames};
+use super::{CaptureNote, ClosedConnection, Gap, LegUse, Message, NoteSubject, Segment, TopicNames};
 use crate::protocol::decode::Frame;
 use crate::protocol::tree::Tree;
 
@@ -184,9 +184,9 @@ pub struct Note {
     /// The number of such notes that it stands for.
     #[doc(hidden)]
     pub count: u64,
-    /// Whether it is about the end of the input, so that it belongs after the output.
+    /// What it is about.
     #[doc(hidden)]
-    pub is_about_end: bool,
+    pub subject: NoteSubject,
 }
 
 impl Note {
@@ -198,7 +198,7 @@ impl Note {
             failed_input: None,
             kind: None,
             count: 1,
-            is_about_end: false,
+            subject: NoteSubject::Answer,
         }
     }
 

@@ -146,7 +146,7 @@ fn the_rows_are_those_for_which_the_expression_is_true(sweep: &Sweep) {
         }
         let listed = run(&format!("list -f %o --where {text}"), &capture);
         assert_eq!(
-            listed.errors.contains(" matches\n"),
+            listed.errors.contains(" matches: "),
             offsets.is_empty() && !listed.errors.contains("have no records"),
             "{text}: {}",
             listed.errors
@@ -294,8 +294,7 @@ fn every_command_explains_an_empty_result() {
     ] {
         let output = command.ends_with("-o").then(|| folder.path().join(command));
         let ran = kdissect(command.split_whitespace()).args(output).args(["--message", "999", ERRORS]).run();
-        let expected =
-            "no message matches\nkdissect: note: --message rejects all 142 messages; numbers: 1 to 142\n";
+        let expected = "no message matches: --message rejects all 142 messages; numbers: 1 to 142\n";
         assert!(ran.errors.contains(expected), "{command}: {}", ran.errors);
     }
 }

@@ -29,9 +29,9 @@ fn snapped(length: u32) -> Vec<u8> {
 
 #[test]
 fn notes_follow_the_result_and_are_counted() {
-    let file = "samples/walkthroughs/stuck.pcap.zst";
-    let count = kdissect(["list", file]).run().text().matches("has no response").count();
-    let shown = on_terminal(&format!("stats {file}"));
+    let question = "--slower-than 1us samples/walkthroughs/stuck.pcap.zst";
+    let count = kdissect(["list"]).args(question.split(' ')).run().text().matches("has no response").count();
+    let shown = on_terminal(&format!("stats {question}"));
     assert!(shown.lines().nth(3).unwrap().trim_end().ends_with("errors"), "{shown}");
     let words = crate::common::folded(&shown);
     assert_eq!(words.matches("has no response").count(), 1);
@@ -150,8 +150,8 @@ fn only_the_docs_of_the_documentation_page_are_truncated() {
 #[test]
 fn encrypted_connections_are_counted_once_and_are_not_malformed() {
     let errors = kdissect(["stats", "samples/captures/java_tls_suites.pcap"]).run().errors;
-    assert_eq!(errors.matches("; not decrypted").count(), 1, "{errors}");
-    assert!(errors.contains("for all such connections") && !errors.contains("malformed"), "{errors}");
+    assert_eq!(errors.matches("not decrypted").count(), 1, "{errors}");
+    assert!(errors.contains("--keylog") && !errors.contains("malformed"), "{errors}");
 }
 
 #[test]

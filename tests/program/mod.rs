@@ -11,6 +11,7 @@ mod live_captures;
 mod named_inputs;
 mod no_secrets;
 mod obvious_guesses;
+mod quiet;
 mod quoting;
 mod safe_defaults;
 mod saved_files;

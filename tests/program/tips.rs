@@ -228,8 +228,11 @@ fn a_part_of_a_name_gets_the_names_that_have_it() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[cfg(target_os = "linux")]
+#[ignore = "needs script"]
 fn the_name_of_an_output_leads_to_its_format() {
+    use crate::common::terminal::Terminal;
+
     let desk = Desk::new();
     for (line, expected) in [
         ("-o x.json", ""),
@@ -245,8 +248,12 @@ fn the_name_of_an_output_leads_to_its_format() {
         ("cut --requests -o x.pcap", ""),
     ] {
         let ran = desk.run(&format!("kdissect {line} c.pcap"));
-        assert_eq!(ran.errors.contains("gets plain text"), !expected.is_empty(), "{line}: {}", ran.errors);
-        assert!(ran.status == 0 && ran.errors.contains(expected), "{line}: {}", ran.errors);
+        assert!(ran.status == 0 && !ran.errors.contains("hint:"), "{line}: {}", ran.errors);
+        let end =
+            Terminal::run(&format!("cd '{}' && \"$KDISSECT\" {line} c.pcap", desk.0.path().display()), 200)
+                .end();
+        assert_eq!(end.sent.contains("gets plain text"), !expected.is_empty(), "{line}: {}", end.sent);
+        assert!(end.status == 0 && end.sent.contains(expected), "{line}: {}", end.sent);
     }
 }
 

@@ -102,20 +102,20 @@ fn related_messages_are_added_to_those_of_any_filter() {
 }
 
 #[test]
-fn hidden_notes_are_mentioned_if_they_can_be_about_matching_messages() {
+fn a_filtered_list_names_what_can_hide_matching_messages() {
     let capture = "samples/captures/franz_go_tls.pcap";
     assert!(run(&format!("list {capture}")).text().contains("note: connection 1"));
     assert!(run(&format!("list --connection 2 {capture}")).text().contains("note: connection 2"));
     let filtered = run(&format!("list --api Fetch {capture}"));
     assert!(!filtered.text().contains("note:"));
     assert!(
-        filtered.errors.contains("hide some notes") && filtered.errors.contains("--keylog"),
+        filtered.errors.contains("was not decrypted") && filtered.errors.contains("--keylog"),
         "{filtered:?}"
     );
     // A refused connection has no messages.
     let refused = "samples/walkthroughs/unclean_election.pcap.zst";
     assert!(run(&format!("list {refused}")).text().contains("refused (RST"));
-    assert!(!run(&format!("list --api Fetch {refused}")).errors.contains("hide some notes"));
+    assert_eq!(run(&format!("list --api Fetch {refused}")).errors, "");
 }
 
 #[test]

@@ -101,7 +101,7 @@ fn nothing_is_written_if_nothing_matches() {
     let path = folder.path().join("none.pcapng");
     let capture = sample("java_errors.pcap");
     let ran = kdissect(["cut", "--topic", "nothing", &capture, "-o"]).arg(&path).run();
-    assert_eq!((ran.status, ran.errors.lines().count()), (2, 2));
-    assert!(ran.errors.starts_with("kdissect: no message matches\nkdissect: note: --"), "{}", ran.errors);
+    assert_eq!((ran.status, ran.errors.lines().count()), (2, 1));
+    assert!(ran.errors.starts_with("kdissect: note: no message matches: --"), "{}", ran.errors);
     assert!(!path.exists());
 }

@@ -335,8 +335,8 @@ fn nothing_is_written_if_no_message_matches() {
         .arg(&path)
         .arg(capture)
         .run();
-    assert_eq!((ran.status, ran.errors.lines().count()), (2, 2));
-    assert!(ran.errors.starts_with("kdissect: no message matches\nkdissect: note: --"), "{}", ran.errors);
+    assert_eq!((ran.status, ran.errors.lines().count()), (2, 1));
+    assert!(ran.errors.starts_with("kdissect: note: no message matches: --"), "{}", ran.errors);
     assert!(!path.exists() && !key.exists());
 }
 

@@ -157,6 +157,7 @@ impl FrameReceiver for FrameHandler<'_, '_> {
                 from,
                 to,
                 name,
+                was_kafka,
                 packet: foreign.packet.number,
             });
         }

@@ -94,6 +94,7 @@ impl SessionState<'_> {
             may_be_missing: conn.may_lack_response(),
             is_out_of_order: conn.doubts.is_out_of_order,
             watched_until,
+            waited: ended.and_then(|ended| ended.after).map(Duration::from_nanos).or(waited),
             is_held: waited.zip(allowed).is_some_and(|(waited, allowed)| waited <= allowed),
         }
     }

@@ -66,6 +66,7 @@ impl SessionState<'_> {
             self.add_tls_connection(conn);
         }
         let hello = hello?;
+        self.flaws.missing.lacks_key_log |= hello.is_client;
         let (from, to) = conn.endpoints(flow);
         Some(CaptureNote::Tls { connection: conn.number, from, to, hello })
     }

@@ -1,7 +1,8 @@
-//! Notes that wait until a report has been written, so that its answer is on the first screen.
+//! Notes that wait until the answer has been written, so that it is on the first screen and each kind takes one line.
 
 use crate::cli::terminal::streams::say_wrapped;
 use kdissect::Note;
+use kdissect::capture::{Lack, NoteSubject};
 
 /// Further kinds of notes are shown at once, so that memory stays bounded.
 const MAX_HELD: usize = 1000;
@@ -26,9 +27,12 @@ impl HeldNotes {
         true
     }
 
-    /// Prints one line for each kind.
-    pub fn say(self) {
-        for note in self.0 {
+    /// Prints one line for each kind, except for the places of a loss that `is_summed_up` anyway.
+    pub fn say(&self, is_summed_up: impl Fn(Lack) -> bool) {
+        for note in &self.0 {
+            if matches!(note.subject, NoteSubject::Loss(lack) if is_summed_up(lack)) {
+                continue;
+            }
             match note.count {
                 1 => say_wrapped(format!("note: {note}")),
                 count => say_wrapped(format!(

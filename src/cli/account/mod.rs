@@ -1,12 +1,15 @@
 //! The account of a run: what there is to say about its inputs, beside the result.
 //!
-//! [`crate::cli::main`] owns the account and passes it to the command, whose readers add to it. Notes about single
-//! places are shown as they come, unless a report holds them back. The rest is printed by [`RunAccount::close`], so
-//! that all commands end in the same words.
+//! [`crate::cli::main`] owns the account and passes it to the command, whose readers add to it. It is printed by
+//! [`RunAccount::close`], so that all commands end in the same words.
+//!
+//! Standard error is about the answer: that it is incomplete, guessed, hidden or counted twice, why it is empty, or what
+//! was not written. Notes about the [traffic](NoteSubject::Traffic) are for the commands that describe it.
 
 mod held_notes;
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::fmt::Display;
 use std::process::ExitCode;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -17,7 +20,7 @@ use super::exit::{self, Error, Outcome};
 use super::terminal::progress;
 use super::terminal::streams::{say, say_wrapped, write_error};
 use kdissect::Note;
-use kdissect::capture::Missing;
+use kdissect::capture::{Missing, NoteSubject};
 use kdissect::inspect::error_text::ErrorText;
 use kdissect::protocol::layout::record_schemas::RecordSchemas;
 use kdissect::query::{Filter, SelectedHalves};
@@ -30,10 +33,13 @@ pub struct RunAccount(Arc<Mutex<Entries>>);
 
 #[derive(Default)]
 struct Entries {
-    /// `None` unless a report is being made.
-    held: Option<HeldNotes>,
-    /// The notes about the end of the input. A table that waits for the widths of its columns would follow them.
-    last_notes: Vec<Note>,
+    held: HeldNotes,
+    /// Whether an input is a stream, whose end may be far away.
+    is_live: bool,
+    /// Whether the output is a report, which is written at the end even for a stream.
+    is_report: bool,
+    /// The statement that the result is empty, followed by the reasons.
+    emptiness: Vec<String>,
     /// The lines of [`RunAccount::say_once`].
     said: HashSet<String>,
     /// The numbers of malformed and truncated messages, as a phrase.
@@ -71,20 +77,61 @@ struct CapturesRead {
 }
 
 impl RunAccount {
-    /// Shows a note of a reader on standard error, or holds it back for the end of a report.
+    /// Adds a note of a reader, unless it is about the traffic.
     pub fn note(&self, note: &Note) {
+        if note.subject != NoteSubject::Traffic {
+            self.any_note(note);
+        }
+    }
+
+    /// Adds a note of a reader, for a question that is also about the traffic.
+    pub fn any_note(&self, note: &Note) {
         let mut entries = self.entries();
         entries.has_error_note |= note.is_error;
         let is_failure = note.failed_input.is_some();
-        if !is_failure && entries.held.as_mut().is_some_and(|held| held.keep(note)) {
+        let can_wait = entries.is_report || !entries.is_live && note.subject != NoteSubject::Traffic;
+        if !is_failure && can_wait && entries.held.keep(note) {
             return;
-        }
-        if note.is_about_end {
-            return entries.last_notes.push(note.clone());
         }
         drop(entries);
         let label = if is_failure { "" } else { "note: " };
         progress::aside(|| say_wrapped(format!("{label}{note}")));
+    }
+
+    /// Records that an input is a stream.
+    pub fn set_live(&self) {
+        self.entries().is_live = true;
+    }
+
+    /// Records that the output is a report.
+    pub fn set_report(&self) {
+        self.entries().is_report = true;
+    }
+
+    /// Records that the result is empty, in words such as "no message matches". The first of them count.
+    pub fn set_empty(&self, statement: impl Display) {
+        let mut entries = self.entries();
+        if entries.emptiness.is_empty() {
+            entries.emptiness.push(statement.to_string());
+        }
+    }
+
+    /// Says why the result may not be the expected one. For an empty result, all of that goes into one line.
+    pub fn explain(&self, notes: impl IntoIterator<Item = impl Display>) {
+        for note in notes {
+            if !self.add_reason(note.to_string()) {
+                say_wrapped(format!("note: {note}"));
+            }
+        }
+    }
+
+    /// Adds a reason why the result is empty. Returns `false` if it is not empty.
+    pub fn add_reason(&self, reason: String) -> bool {
+        let emptiness = &mut self.entries().emptiness;
+        if !emptiness.is_empty() && !emptiness.contains(&reason) {
+            emptiness.push(reason);
+        }
+        !emptiness.is_empty()
     }
 
     /// Names a flaw of an input, which is the reason for exit status 1.
@@ -98,15 +145,6 @@ impl RunAccount {
         if self.entries().said.insert(line.clone()) {
             say(line);
         }
-    }
-
-    /// Writes a report, and then the notes about its input, with one line for each kind.
-    pub fn with_notes_after<T>(&self, report: impl FnOnce() -> T) -> T {
-        self.entries().held = Some(HeldNotes::default());
-        let result = report();
-        let held = self.entries().held.take();
-        held.unwrap_or_default().say();
-        result
     }
 
     /// Adds the result of reading messages.
@@ -158,17 +196,9 @@ impl RunAccount {
         self.entries().are_flaws_shown = true;
     }
 
-    /// Gives the reason for exit status 1, unless the output or a note has done so.
-    pub fn say_flaws(&self) {
-        let mut entries = self.entries();
-        if std::mem::replace(&mut entries.are_flaws_shown, true) {
-            return;
-        }
-        match &entries.flawed_messages {
-            Some(messages) => say_wrapped(format!("note: found {messages} (see `kdissect list --errors`)")),
-            None if entries.has_error_note => {}
-            None => say_wrapped("note: the input is partly malformed (see `kdissect list --errors`)"),
-        }
+    /// Records that the output does not show the flaws for which the run fails.
+    pub fn flaws_are_hidden(&self) {
+        self.entries().has_flaws = true;
     }
 
     /// Records that bytes of a text are missing or left out. The run then fails, even if the others are valid.
@@ -224,12 +254,17 @@ impl RunAccount {
 
     /// Prints what is left to say, and the error of a run that has failed. `shown` is the result of the pager.
     pub fn close(self, result: Result<Outcome, Error>, shown: Result<(), Error>) -> ExitCode {
-        if matches!(result, Ok(Outcome::Malformed)) && self.entries().has_flaws {
-            self.say_flaws();
-        }
         let entries = std::mem::take(&mut *self.entries());
-        for note in &entries.last_notes {
-            say_wrapped(format!("note: {note}"));
+        match &entries.emptiness[..] {
+            [] => {}
+            [statement] => say_wrapped(format!("note: {statement}")),
+            [statement, reasons @ ..] => say_wrapped(format!("note: {statement}: {}", reasons.join("; "))),
+        }
+        entries
+            .held
+            .say(|lack| result.is_ok() && entries.captures.values().any(|read| read.missing.has(lack)));
+        if matches!(result, Ok(Outcome::Malformed)) && entries.has_flaws && !entries.are_flaws_shown {
+            entries.say_flaws();
         }
         if let Some(cause) = &entries.first_cause {
             say_wrapped(cause);
@@ -250,6 +285,15 @@ impl RunAccount {
 }
 
 impl Entries {
+    /// Gives the reason for exit status 1, unless a note has done so.
+    fn say_flaws(&self) {
+        match &self.flawed_messages {
+            Some(messages) => say_wrapped(format!("note: found {messages} (see `kdissect list --errors`)")),
+            None if self.has_error_note => {}
+            None => say_wrapped("note: the input is partly malformed (see `kdissect list --errors`)"),
+        }
+    }
+
     /// Says what the result lacks. Returns whether that makes the run fail.
     fn say_omissions(&self) -> Outcome {
         // The result has all that the captures have, so this is no failure.

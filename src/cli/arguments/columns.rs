@@ -138,11 +138,14 @@ impl ColumnArgs {
         }
         let context =
             Context { catalogue: names.catalogue(), budget: budget::get(), names: &TopicNames::default() };
-        let column = |option: &str, name: &str| {
+        let mut said = Vec::new();
+        let mut column = |option: &str, name: &str| {
             let mut notes = Vec::new();
             let column =
                 names.column(name, &mut notes).map_err(|error| invalid_name(option, name, &error))?;
+            notes.retain(|note| !said.contains(note));
             say_notes(notes.iter().map(|note| format!("{option}: {note}")));
+            said.append(&mut notes);
             Ok::<Column, Error>(column.borrowing(filter, rows == RowKind::Records, context))
         };
         let mut chosen = Vec::new();

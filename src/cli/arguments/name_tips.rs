@@ -3,8 +3,7 @@
 use super::similar_names::did_you_mean;
 use crate::cli::account::RunAccount;
 use crate::cli::commands::stats::tables_with_heading;
-use crate::cli::inputs::capture_reader::say_notes;
-use crate::cli::terminal::streams::say;
+use crate::cli::terminal::streams::{say, terminal};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::query::Filter;
 use kdissect::query::corrections::{Correction, Question, Term};
@@ -45,7 +44,7 @@ pub fn explain(columns: &[Column], (catalogue, filter): (&Catalogue, &Filter), a
             notes.push(format!("no selected message has a field {}{tips}", column.name()));
         }
     }
-    say_notes(notes);
+    account.explain(notes);
 }
 
 /// Says which names mislead in a list of the rows of a table.
@@ -64,13 +63,17 @@ pub fn correct_list(
         needs_records: table == Table::Records,
         needed_halves: &[],
     };
-    correct(&[question], |_| None);
+    correct(&[question], |_| None, account);
 }
 
 /// Says in one note which names mislead. `command` makes the command with the better names, if it can.
-pub fn correct(questions: &[Question<'_>], command: impl FnOnce(&[Correction]) -> Option<String>) {
+pub fn correct(
+    questions: &[Question<'_>],
+    command: impl FnOnce(&[Correction]) -> Option<String>,
+    account: &RunAccount,
+) {
     if questions.iter().any(|question| question.misses_fetched_records()) {
-        say_notes([
+        account.explain([
             "Fetch names no group, so its messages and records have none; for what a group has read, use \
                     kdissect stats --by ledger, or select its members with --client-id",
         ]);
@@ -93,7 +96,7 @@ pub fn correct(questions: &[Question<'_>], command: impl FnOnce(&[Correction]) -
         names.extend(better.as_deref().filter(|name| !names.contains(name)));
     }
     if names.is_empty() {
-        return say_notes(reasons.into_iter().map(escape::line));
+        return account.explain(reasons.into_iter().map(escape::line));
     }
     let has_option = corrections.iter().any(|one| matches!(one.term, Term::Errors | Term::SlowerThan));
     let advice = match command(&corrections) {
@@ -101,8 +104,11 @@ pub fn correct(questions: &[Question<'_>], command: impl FnOnce(&[Correction]) -
         None if has_option => format!("use --where with {}", escape::line(&names.join(" and "))),
         None => format!("use {}", escape::line(&names.join(" and "))),
     };
+    let note = format!("{}; {advice}", escape::line(&reasons.join("; ")));
     // A wrapped command could not be copied.
-    say(format!("note: {}; {advice}", escape::line(&reasons.join("; "))));
+    if terminal().is_some() || !account.add_reason(note.clone()) {
+        say(format!("note: {note}"));
+    }
 }
 
 fn is_empty_field(column: &Column, names: Names<'_>) -> bool {

@@ -17,7 +17,7 @@ use super::{api_versions, guesses, leading_options, output_names, short_help, wi
 use crate::cli::exit::{self, Outcome};
 use crate::cli::output::output_files;
 use crate::cli::terminal::colors::has_colors;
-use crate::cli::terminal::streams::{forbid_styles, print, say, write_error};
+use crate::cli::terminal::streams::{forbid_styles, print, say, tip, write_error};
 use crate::cli::{budget, commands};
 use kdissect::support::escape;
 
@@ -38,7 +38,7 @@ pub fn arguments() -> Result<Args, ExitCode> {
     budget::set(&matches);
     output_files::begin(&matches).map_err(|error| exit::status(Err(error)))?;
     if let Some(advice) = output_names::advice(&matches) {
-        say(format!("hint: {advice}"));
+        tip(advice);
     }
     if !is_text(&matches) {
         forbid_styles();

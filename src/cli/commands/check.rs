@@ -150,7 +150,8 @@ pub fn judge(
     if_padded: Outcome,
     account: &RunAccount,
 ) -> Result<(Findings, Outcome), Error> {
-    let result = account.with_notes_after(|| match args.format.for_reports() {
+    account.set_report();
+    let (findings, outcome) = match args.format.for_reports() {
         ReportForm::Html => html_report::write(
             inputs,
             definitions,
@@ -166,14 +167,13 @@ pub fn judge(
             account,
         ),
         ReportForm::List(form) => write(inputs, definitions, form, args, account),
-    });
-    let (findings, outcome) = result?;
+    }?;
     let outcome = if findings.is_only_padded { if_padded } else { outcome };
     // If there is no message, the reason has already been reported.
     let is_reported =
         findings.messages == 0 || findings.list.iter().any(|found| found.kind.is_about_malformed_input());
     if outcome == Outcome::Malformed && !is_reported {
-        account.say_flaws();
+        account.flaws_are_hidden();
     } else {
         account.flaws_are_shown();
     }
@@ -250,7 +250,7 @@ struct Notes<'a>(&'a RunAccount);
 
 impl Listener for Notes<'_> {
     fn note(&mut self, note: &Note) -> io::Result<()> {
-        self.0.note(note);
+        self.0.any_note(note);
         Ok(())
     }
 }

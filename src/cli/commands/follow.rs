@@ -10,9 +10,10 @@ use crate::cli::arguments::settings;
 use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::inputs::Inputs;
+use crate::cli::inputs::capture_reader::NO_MESSAGE;
 use crate::cli::inputs::message_reader::definitions;
 use crate::cli::inputs::selectors::Task;
-use crate::cli::terminal::streams::{Output, say, written};
+use crate::cli::terminal::streams::{Output, written};
 use kdissect::Note;
 use kdissect::analysis::story::{Audience, Event, Selection, Story};
 use kdissect::capture::Time;
@@ -91,15 +92,14 @@ pub fn run(args: &FollowArgs, account: &RunAccount) -> Result<Outcome, Error> {
     let (mut lines, result) = story.finish();
     written(result.and_then(|()| lines.out.flush()))?;
     if has_messages && !lines.has_events {
-        say("no message matches");
-        if args.transactional_id.is_empty() && args.producer_id.is_empty() {
-            say("note: the selected messages have no timeline events; kdissect list shows them");
+        account.set_empty(NO_MESSAGE);
+        account.explain([if args.transactional_id.is_empty() && args.producer_id.is_empty() {
+            "the selected messages have no timeline events; kdissect list shows them"
         } else {
-            say("note: no selected message belongs to that producer; see kdissect stats --by \
-                 transactional-id,producer-id");
-        }
+            "no selected message belongs to that producer; see kdissect stats --by transactional-id,producer-id"
+        }]);
     }
-    notes.iter().for_each(|note| say(format!("note: {note}")));
+    account.explain(notes);
     Ok(outcome)
 }
 

@@ -18,7 +18,7 @@ use crate::cli::inputs::selectors::Task;
 use crate::cli::output::html_report::ReportArgs;
 use crate::cli::output::output_files;
 use crate::cli::terminal::streams::{Output, say, written};
-use kdissect::capture::{Message, NeededNames, SessionSink, TopicNames};
+use kdissect::capture::{Message, NeededNames, NoteSubject, SessionSink, TopicNames};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::query::Filter;
 use kdissect::query::expression::{Basis, Column, Names};
@@ -194,7 +194,9 @@ pub fn show(
         account.flaws_are_shown();
     }
     let basis = Basis::new(catalogue, budget::get());
-    let mut lines = Lines { out, account, basis, filter, form, needed_names: layout.needed_names(), hints };
+    let is_about_traffic = is_about_traffic(filter, layout);
+    let needed_names = layout.needed_names();
+    let mut lines = Lines { out, account, basis, filter, form, needed_names, hints, is_about_traffic };
     let (outcome, result) = inputs.read_messages((catalogue, filter), false, &mut lines);
     let result = result.and_then(|()| lines.out.finish()).map(|()| {
         name_tips::correct_list(Table::Messages, &layout.columns(), (catalogue, filter), account);
@@ -205,6 +207,12 @@ pub fn show(
         None => written(result)?,
     }
     Ok(outcome)
+}
+
+/// Whether a list asks what happened to connections: it names them, or shows all traffic as it came.
+fn is_about_traffic(filter: &Filter, layout: &Layout) -> bool {
+    let is_plain = !layout.is_exact && !layout.order.holds_rows();
+    filter.selects_whole_connections() && (is_plain || !filter.connections.is_empty())
 }
 
 /// What the line of a message has.
@@ -226,6 +234,7 @@ struct Lines<'l> {
     needed_names: Option<NeededNames>,
     /// The search for mistakes, if they are shown.
     hints: Option<Hints>,
+    is_about_traffic: bool,
 }
 
 impl Lines<'_> {
@@ -277,17 +286,22 @@ impl Sink for Lines<'_> {
     }
 
     fn note(&mut self, note: &Note) -> io::Result<()> {
-        match &self.form {
-            LineForm::Usual(list) if note.failed_input.is_none() && !self.out.is_sorted() => {
-                list.note(&mut self.out.text, &note.text);
-                self.out.write_if_full()
-            }
-            _ => {
-                self.out.flush()?;
-                self.account.note(note);
-                Ok(())
-            }
+        let is_summed_up = matches!(note.subject, NoteSubject::Loss(_)) && !self.is_about_traffic;
+        if let LineForm::Usual(list) = &self.form
+            && note.failed_input.is_none()
+            && !self.out.is_sorted()
+            && !is_summed_up
+        {
+            list.note(&mut self.out.text, &note.text);
+            return self.out.write_if_full();
         }
+        self.out.flush()?;
+        if self.is_about_traffic {
+            self.account.any_note(note);
+        } else {
+            self.account.note(note);
+        }
+        Ok(())
     }
 
     fn flush(&mut self) -> io::Result<()> {

@@ -170,30 +170,23 @@ pub fn run(args: &StatsArgs, account: &RunAccount) -> Result<Outcome, Error> {
     let apis = filter.selected_apis();
     let choice = args.choice(names.in_apis(&apis), list, &filter)?;
     let keys = Vec::from_iter(choice.groupings.iter().flat_map(|grouping| grouping.keys.clone()));
-    let result = account.with_notes_after(|| {
-        let mut inputs = Inputs::resolve(
-            Task::List,
-            &args.capture,
-            &ExtentArgs::default(),
-            (catalogue, &filter),
-            account,
-        )?;
-        if !inputs.has_logs() {
-            inputs.message_options.columns.clone_from(&keys);
-            inputs.message_options.is_sorted = args.sort.is_some();
-            return report_messages(args, inputs, (catalogue, filter.clone()), &choice, account);
-        }
-        if list != Some(rows::Table::Records) || args.interval.is_some() || args.format.is_report() {
-            return Err(Error(NO_MESSAGES.to_owned()));
-        }
-        write(args, catalogue, count_records(args, inputs, (catalogue, filter.clone()), &choice, account)?)
-    });
-
-    if result.is_ok() && !are_segments {
+    account.set_report();
+    let mut inputs =
+        Inputs::resolve(Task::List, &args.capture, &ExtentArgs::default(), (catalogue, &filter), account)?;
+    let outcome = if !inputs.has_logs() {
+        inputs.message_options.columns.clone_from(&keys);
+        inputs.message_options.is_sorted = args.sort.is_some();
+        report_messages(args, inputs, (catalogue, filter.clone()), &choice, account)?
+    } else if list != Some(rows::Table::Records) || args.interval.is_some() || args.format.is_report() {
+        return Err(Error(NO_MESSAGES.to_owned()));
+    } else {
+        write(args, catalogue, count_records(args, inputs, (catalogue, filter.clone()), &choice, account)?)?
+    };
+    if !are_segments {
         args.correct_names(names.in_apis(&filter.apis), &filter, &choice, account);
     }
     name_tips::explain(&keys, (catalogue, &filter), account);
-    result
+    Ok(outcome)
 }
 
 const NO_MESSAGES: &str = "log files have records but no messages; count the records with --records or by a \

@@ -14,7 +14,7 @@ use crate::cli::inputs::related_messages;
 use crate::cli::inputs::sources::CaptureInput;
 use crate::cli::output::output_files;
 use crate::cli::terminal::streams::say;
-use kdissect::capture::{CaptureNote, Message, NeededNames, SessionSink, TopicNames};
+use kdissect::capture::{CaptureNote, Message, NeededNames, NoteSubject, SessionSink, TopicNames};
 use kdissect::protocol::decode::{Decoder, Frame, Heading};
 use kdissect::protocol::tree::Tree;
 use kdissect::query::Filter;
@@ -82,6 +82,7 @@ impl Presenter<'_> {
                 workers: Workers::new(scope),
                 batch: Batch::new(printer),
                 spare: Spare::default(),
+                has_whole_connections: filter.selects_whole_connections(),
             };
             read(reader, inputs, &mut trees, account)
         });
@@ -147,6 +148,8 @@ struct Trees<'t, 'scope, 'env, 'a> {
     /// Messages that have not been passed to the workers.
     batch: Batch<'a>,
     spare: Spare,
+    /// Whether the messages around a loss are shown, so that its place says something.
+    has_whole_connections: bool,
 }
 
 impl<'scope, 'a: 'scope> Trees<'_, 'scope, '_, 'a> {
@@ -371,7 +374,15 @@ impl<'scope, 'a: 'scope> Sink for Trees<'_, 'scope, '_, 'a> {
         if note.is_error && self.presenter.args.output.repair.is_some() {
             self.presenter.set_malformed();
         }
-        let Some(name) = &note.failed_input else { return self.show_note(&note.text) };
+        let Some(name) = &note.failed_input else {
+            let has_no_place =
+                matches!(self.presenter.printer.form, Form::Json | Form::Nodes | Form::Svg | Form::Raw);
+            if has_no_place || matches!(note.subject, NoteSubject::Loss(_)) && !self.has_whole_connections {
+                self.presenter.account.note(note);
+                return Ok(());
+            }
+            return self.show_note(&note.text);
+        };
         if self.presenter.printer.form.is_document() {
             self.show_note(&note.to_string())?;
         }

@@ -34,13 +34,12 @@ use crate::cli::arguments::options::{Args, InputArg, ViewArg};
 use crate::cli::arguments::settings;
 use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
-use crate::cli::inputs::capture_reader::{say_notes, say_unsearched};
+use crate::cli::inputs::capture_reader::{NO_RECORD, say_unsearched};
 use crate::cli::inputs::frame_reader::explain_selection;
 use crate::cli::inputs::selectors::{InputKind, Selectors, Task};
 use crate::cli::inputs::sources::Input;
 use crate::cli::inputs::{FrameOptions, Inputs};
 use crate::cli::output::output_files;
-use crate::cli::terminal::streams::say;
 use kdissect::capture::TopicNames;
 use kdissect::input::frames::Stated;
 use kdissect::protocol::layout::Catalogue;
@@ -188,7 +187,7 @@ fn print(
     } else if captures.is_empty() {
         output_files::keep_existing();
     }
-    explain_matches(presenter.query.as_ref(), reader, has_logs, !captures.is_empty());
+    explain_matches(presenter, reader, has_logs, !captures.is_empty());
     if !captures.is_empty() {
         presenter.captures(captures, given.live)?;
     }
@@ -198,15 +197,15 @@ fn print(
 }
 
 /// Says what the filters have missed in frames and log files.
-fn explain_matches(query: Option<&Query>, reader: &FrameReader<'_>, has_logs: bool, has_captures: bool) {
-    if let (Some(query), true) = (query, has_logs) {
+fn explain_matches(presenter: &Presenter<'_>, reader: &FrameReader<'_>, has_logs: bool, has_captures: bool) {
+    if let (Some(query), true) = (&presenter.query, has_logs) {
         if !query.has_matched() && !has_captures {
-            say("no record matches");
-            say_notes(query.absences());
+            presenter.account.set_empty(NO_RECORD);
+            presenter.account.explain(query.absences());
         }
         say_unsearched(query);
     }
-    explain_selection(reader, has_logs || has_captures);
+    explain_selection(reader, has_logs || has_captures, presenter.account);
 }
 
 /// The names of the first inputs, and the number of the others.

@@ -54,7 +54,7 @@ impl Presenter<'_> {
                 Input::Log(_) => {}
             }
         }
-        explain_matches(self.query.as_ref(), reader, has_logs, !inputs.captures.is_empty());
+        explain_matches(self, reader, has_logs, !inputs.captures.is_empty());
         if !inputs.captures.is_empty() {
             let (reader, _) = self.capture_reader(&inputs.captures, live)?;
             let (read, result) = read(reader, inputs.captures, &mut counter, self.account);

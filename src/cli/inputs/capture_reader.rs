@@ -9,7 +9,7 @@ use crate::cli::exit::Error;
 use crate::cli::output::output_files;
 use crate::cli::terminal::pager;
 use crate::cli::terminal::progress::Progress;
-use crate::cli::terminal::streams::{say, say_wrapped};
+use crate::cli::terminal::streams::say_wrapped;
 use crate::cli::{budget, signals};
 use kdissect::capture::tls::KeyLog;
 use kdissect::input::frames::Stated;
@@ -18,6 +18,10 @@ use kdissect::query::expression::Query;
 use kdissect::query::frames::FrameInput;
 pub use kdissect::query::reader::NODES;
 use kdissect::{CaptureInput, Outcome, Reader, Sink};
+
+/// The statements for an empty result.
+pub const NO_MESSAGE: &str = "no message matches";
+pub const NO_RECORD: &str = "no record matches";
 
 /// A reader with the ports and key logs of the options.
 ///
@@ -53,7 +57,11 @@ pub fn read(
     let progress = Progress::new(&mut inputs);
     // A pipe may be a live capture, so its messages are shown immediately.
     let is_live = inputs.iter().any(|input| input.size.is_none());
-    let left = if is_live { pager::leave() } else { Ok(()) };
+    let mut left = Ok(());
+    if is_live {
+        account.set_live();
+        left = pager::leave();
+    }
     let (outcome, result) = reader.read_until_error(inputs, sink);
     drop(progress);
     // Ctrl-C also ends the program that writes to the pipe, which must not look like the end of the capture.
@@ -87,10 +95,13 @@ fn explain(outcome: &Outcome, is_written: bool, account: &RunAccount) {
         output_files::keep_existing();
     }
     if is_written {
-        if outcome.is_filtered_out {
-            say("no message matches");
+        // An input without any message has been reported.
+        if outcome.is_filtered_out
+            && (outcome.messages > 0 || outcome.failed_inputs == 0 && !outcome.is_malformed)
+        {
+            account.set_empty(NO_MESSAGE);
         }
-        say_notes(&outcome.filter_notes);
+        account.explain(&outcome.filter_notes);
     }
 }
 

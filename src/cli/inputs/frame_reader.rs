@@ -2,12 +2,12 @@
 
 use std::io::Read;
 
-use super::capture_reader::say_notes;
+use super::capture_reader::NO_MESSAGE;
 use super::sources::Input;
 use super::{FrameOptions, Inputs};
+use crate::cli::account::RunAccount;
 use crate::cli::budget;
 use crate::cli::exit::Error;
-use crate::cli::terminal::streams::say;
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::tree::Limits;
 use kdissect::query::Filter;
@@ -37,16 +37,16 @@ impl Inputs {
 }
 
 /// Says why no frame was selected, or fewer than were asked for. Other kinds of input can have matches of their own.
-pub fn explain_selection(reader: &FrameReader<'_>, has_other_inputs: bool) {
+pub fn explain_selection(reader: &FrameReader<'_>, has_other_inputs: bool, account: &RunAccount) {
     let Some(outcome) = reader.outcome() else { return };
     if reader.count() == 0 || outcome.is_filtered_out && has_other_inputs {
         return;
     }
     if outcome.is_filtered_out {
-        say("no message matches");
+        account.set_empty(NO_MESSAGE);
     }
-    say_notes(outcome.filter_notes);
-    say_notes(outcome.looseness);
+    account.explain(outcome.filter_notes);
+    account.explain(outcome.looseness);
 }
 
 /// Reads all of a stream of frames into memory.

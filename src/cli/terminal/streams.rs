@@ -49,6 +49,13 @@ pub fn say_wrapped(message: impl Display) {
     }
 }
 
+/// Gives a tip beside a successful answer. Only a person wants one, so it needs a terminal.
+pub fn tip(text: impl Display) {
+    if io::stderr().is_terminal() {
+        say_wrapped(format!("hint: {text}"));
+    }
+}
+
 fn say_escaped(message: &str) {
     write_error(&format!("kdissect: {message}\n"));
 }

@@ -57,7 +57,7 @@ fn a_repair_is_a_guess_without_the_request_and_sure_with_it() {
         let response = format!("00000013 00000009 0000 01 {api} 00 00000000 00");
         let ran = kdissect(["--hex", &response]).run();
         let alone = &ran.errors;
-        assert!(alone.contains("a guess") && ran.text().contains("ApiVersionsResponse v"), "{alone}");
+        assert!(alone.contains("a guess") && ran.text().contains("ApiVersions"), "{alone}");
         assert!(!alone.contains("was requested"), "{alone}");
         let request = digits(&valid_frame((Request, 18, 4), 9, "shop", 0));
         let paired = kdissect(["--hex", &format!("{request} {response}")]).run();

@@ -213,7 +213,7 @@ fn a_change_takes_one_line_if_it_fits() {
 #[test]
 #[ignore = "needs script"]
 fn the_notes_of_statistics_are_broken_between_words() {
-    let arguments = ["stats", "--by", "topic", "walkthroughs/stuck.pcap.zst"];
+    let arguments = ["stats", "--by", "topic", "--slower-than", "1us", "walkthroughs/stuck.pcap.zst"];
     let in_pipe = piped(&arguments);
     let notes = Vec::from_iter(in_pipe.lines().filter(|line| line.starts_with("kdissect: note:")));
     assert!(notes.iter().any(|note| note.len() > 80), "{in_pipe}");

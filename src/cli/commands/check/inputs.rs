@@ -56,7 +56,7 @@ pub fn read_into(
         inputs.frame_reader(catalogue, Limits { records: filter.is_about_flaws(), ..limits() })?;
     let has_logs = inputs.has_logs();
     let others = read_others(inputs.others, &mut reader, catalogue, check.conformance(), account)?;
-    explain_selection(&reader, has_logs);
+    explain_selection(&reader, has_logs, account);
     if others.has_pasted_secret {
         origin.arguments.clear();
     }

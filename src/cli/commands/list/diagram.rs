@@ -66,7 +66,11 @@ impl Sink for Arrows<'_> {
     }
 
     fn note(&mut self, note: &Note) -> io::Result<()> {
-        self.account.note(note);
+        if self.filter.selects_whole_connections() {
+            self.account.any_note(note);
+        } else {
+            self.account.note(note);
+        }
         Ok(())
     }
 

@@ -76,7 +76,7 @@ impl StatsArgs {
             });
         }
         questions.extend(self.interval.map(|_| of_messages));
-        name_tips::correct(&questions, |corrections| corrected_command(names, corrections));
+        name_tips::correct(&questions, |corrections| corrected_command(names, corrections), account);
     }
 }
 

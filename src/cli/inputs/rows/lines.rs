@@ -10,7 +10,7 @@ use crate::cli::exit::{Error, Outcome};
 use crate::cli::inputs::Inputs;
 use crate::cli::output::html_report::ReportArgs;
 use crate::cli::output::output_files;
-use crate::cli::terminal::streams::{Output, say, written};
+use crate::cli::terminal::streams::{Output, say, tip, written};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::query::Filter;
 use kdissect::query::expression::{Column, Query};
@@ -173,10 +173,16 @@ impl RecordListArgs {
             ));
         }
         if undecided > 0 && !has_column {
-            say(format!(
-                "note: some records ({undecided}) may have been aborted: their message or log does not show how \
-                 their transaction ended"
-            ));
+            let text = format!(
+                "some records ({undecided}) may have been aborted: their message or log does not show how their \
+                 transaction ended"
+            );
+            // Only such output passes for what a read_committed consumer gets.
+            if self.skip_aborted || self.record_format.is_some() {
+                say(format!("note: {text}"));
+            } else {
+                tip(text);
+            }
         }
     }
 }

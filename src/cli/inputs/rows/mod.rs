@@ -11,7 +11,7 @@ use segments::read_segments;
 pub use segments::{are_segments, find_segments, has_records, log_file};
 
 use super::Inputs;
-use super::capture_reader::{say_notes, say_unsearched};
+use super::capture_reader::{NO_RECORD, say_unsearched};
 use super::message_reader::Product;
 use crate::cli::account::RunAccount;
 use crate::cli::arguments::filter::CaptureArgs;
@@ -73,11 +73,11 @@ impl Inputs {
                 ));
             }
             if is_log {
-                explain_segments(counts, query, outcome);
+                explain_segments(counts, query, outcome, account);
             } else if counts.damaged + counts.limited == 0
                 || counts.written + counts.unmatched + counts.rejected > 0
             {
-                explain_captures(counts, selection, tables, args.filter.first);
+                explain_captures(counts, selection, tables, args.filter.first, account);
             }
             if !is_log && let [table @ (Table::Records | Table::Partitions)] = tables {
                 name_tips::correct_list(*table, &columns, (catalogue, &selection.filter), account);
@@ -96,18 +96,24 @@ pub fn with_damage(outcome: Outcome, damaged: u64) -> Outcome {
     Outcome::Malformed
 }
 
-fn explain_segments(counts: RowCounts, query: Option<&Query>, outcome: Outcome) {
+fn explain_segments(counts: RowCounts, query: Option<&Query>, outcome: Outcome, account: &RunAccount) {
     if counts.messages == 0 && outcome == Outcome::Fine {
-        say("note: the segments have no records");
+        account.set_empty("the segments have no records");
     } else if let Some(query) = query.filter(|query| !query.has_matched()) {
-        say("no record matches");
-        say_notes(query.absences());
+        account.set_empty(NO_RECORD);
+        account.explain(query.absences());
     }
     query.into_iter().for_each(say_unsearched);
 }
 
 /// Says why the selected messages have no rows, or more than the filter names.
-fn explain_captures(counts: RowCounts, selection: &RowSelection, tables: &[Table], first: Option<u64>) {
+fn explain_captures(
+    counts: RowCounts,
+    selection: &RowSelection,
+    tables: &[Table],
+    first: Option<u64>,
+    account: &RunAccount,
+) {
     let RowCounts { messages, written, unmatched, rejected, aborted, .. } = counts;
     if unmatched > 0 && !selection.is_strict {
         say(format!(
@@ -121,16 +127,16 @@ fn explain_captures(counts: RowCounts, selection: &RowSelection, tables: &[Table
     let names = Vec::from_iter(tables.iter().map(|table| table.name())).join(" or ");
     let left_out = unmatched + rejected;
     if left_out == 0 {
-        say(format!("note: the selected messages ({messages}) have no {names}"));
+        account.set_empty(format!("the selected messages ({messages}) have no {names}"));
     } else {
-        say(if tables == [Table::Records] { "no record matches" } else { "no row matches" });
-        say(format!(
-            "note: none of the {names} ({left_out}) of the selected messages meets all conditions itself"
-        ));
-        say_notes(selection.filter.query.iter().flat_map(Query::absences));
+        account.set_empty(if tables == [Table::Records] { NO_RECORD } else { "no row matches" });
+        account.explain([format!(
+            "none of the {names} ({left_out}) of the selected messages meets all conditions itself"
+        )]);
+        account.explain(selection.filter.query.iter().flat_map(Query::absences));
     }
     if first == Some(messages) {
-        say(format!("note: --first counts messages, not {names}"));
+        account.explain([format!("--first counts messages, not {names}")]);
     }
 }
 

@@ -17,13 +17,13 @@ use super::topic_ids::ShownIds;
 use super::{Outcome, Sieve};
 use crate::capture::tcp::Opening;
 use crate::capture::{
-    CaptureFile, CaptureNote, CaptureNoteKind, ClosedConnection, Gap, Message, Note, RequestId, Segment,
-    SessionSink, Sink, TopicNames, Unanswered,
+    CaptureFile, CaptureNote, CaptureNoteKind, ClosedConnection, Gap, Message, Note, NoteSubject, RequestId,
+    Segment, SessionSink, Sink, TopicNames, Unanswered,
 };
 use crate::query::Filter;
 use crate::query::expression::{Basis, Column, Query, Row};
 use legs::{Arrival, Legs};
-use open_fetches::{OpenFetches, is_about_end};
+use open_fetches::OpenFetches;
 use tls_notes::{Folding, TlsNotes};
 
 /// The number of notes of one kind that are passed on as text. A capture may cause one for each packet. The others
@@ -188,7 +188,6 @@ impl<'c> Selection<'c> {
         }
         filter_notes.extend(sieve.into_iter().flat_map(Sieve::topic_notes));
         filter_notes.extend(self.shown_ids.as_ref().and_then(ShownIds::note));
-        filter_notes.extend(self.scope.as_ref().and_then(|scope| scope.summary()));
         Outcome {
             messages,
             matched: self.matched,
@@ -245,7 +244,7 @@ impl<'c> Selection<'c> {
     }
 
     /// Whether a note is one of the first of its kind. If not, it is counted.
-    fn is_shown(&mut self, note: &CaptureNote) -> bool {
+    fn is_shown(&mut self, note: &CaptureNote, subject: NoteSubject) -> bool {
         let kind = note.kind();
         let index = self.counts.iter().position(|notes| notes.kind == kind).unwrap_or_else(|| {
             self.counts.push(NoteCount { kind, count: 0, example: None });
@@ -254,7 +253,7 @@ impl<'c> Selection<'c> {
         let notes = &mut self.counts[index];
         notes.count += 1;
         if notes.count > MAX_NOTES_PER_KIND {
-            notes.example.get_or_insert_with(|| describe(note));
+            notes.example.get_or_insert_with(|| describe(note, subject));
         }
         notes.count <= MAX_NOTES_PER_KIND
     }
@@ -266,12 +265,12 @@ impl<'c> Selection<'c> {
     }
 }
 
-fn describe(note: &CaptureNote) -> Note {
+fn describe(note: &CaptureNote, subject: NoteSubject) -> Note {
     Note {
         is_error: note.is_error(),
         connection: note.connection(),
         kind: Some(note.kind()),
-        is_about_end: is_about_end(note),
+        subject,
         ..Note::new(note.to_string())
     }
 }
@@ -446,16 +445,21 @@ impl Selected<'_, '_> {
         if self.sink.session_sink().is_some_and(|sink| !sink.see_note(note)) {
             return;
         }
-        if state.scope.as_mut().is_some_and(|scope| !scope.admits(note)) {
-            return;
-        }
+        let subject = match &state.scope {
+            Some(scope) => scope.subject_of(note, &state.filter),
+            None => Some(note.subject()),
+        };
+        let Some(subject) = subject else { return };
         // Whoever selects connections wants the details of each.
         let folding =
             if state.filter.connections.is_empty() { state.tls_notes.add(note) } else { Folding::Alone };
         if let Some(more) = note.omitted() {
             state.omitted += more;
-        } else if folding != Folding::Hidden && !state.open_fetches.add(note) && state.is_shown(note) {
-            let mut described = describe(note);
+        } else if folding != Folding::Hidden
+            && !state.open_fetches.add(note, subject)
+            && state.is_shown(note, subject)
+        {
+            let mut described = describe(note, subject);
             if let Some(advice) = note.advice().filter(|advice| !state.given_advice.contains(advice)) {
                 state.given_advice.push(advice);
                 described.text = format!("{described}: {advice}");
@@ -488,7 +492,7 @@ impl Selected<'_, '_> {
 
     fn pass_closed(&mut self, connection: &ClosedConnection) {
         if let Some(scope) = &mut self.state.scope {
-            scope.close(connection, &self.state.filter);
+            scope.close(connection.number);
         }
         while let Some(request) =
             self.state.of_interest.range(RequestId::all_of(connection.number)).next().copied()

@@ -2,7 +2,7 @@
 //! are overdue, and then they share one.
 
 use crate::capture::tcp::CloseReason;
-use crate::capture::{CaptureNote, Note};
+use crate::capture::{CaptureNote, Note, NoteSubject};
 use crate::protocol::api_keys::{FETCH, SHARE_FETCH};
 
 #[derive(Default)]
@@ -14,11 +14,19 @@ pub(super) struct OpenFetches {
 
 impl OpenFetches {
     /// Returns whether the note is about such a request.
-    pub fn add(&mut self, note: &CaptureNote) -> bool {
-        let CaptureNote::Unanswered { request, may_be_missing: false, is_held, .. } = note else {
+    pub fn add(&mut self, note: &CaptureNote, subject: NoteSubject) -> bool {
+        let CaptureNote::Unanswered {
+            request,
+            reason: CloseReason::EndOfCapture,
+            ended: None,
+            may_be_missing: false,
+            is_held,
+            ..
+        } = note
+        else {
             return false;
         };
-        if !is_about_end(note) || !matches!(request.api_key, FETCH | SHARE_FETCH) {
+        if !matches!(request.api_key, FETCH | SHARE_FETCH) {
             return false;
         }
         if *is_held {
@@ -26,7 +34,7 @@ impl OpenFetches {
         }
         self.count += 1;
         if self.oldest.as_ref().is_none_or(|(oldest, _)| request.number < *oldest) {
-            self.oldest = Some((request.number, super::describe(note)));
+            self.oldest = Some((request.number, super::describe(note, subject)));
         }
         true
     }
@@ -40,11 +48,6 @@ impl OpenFetches {
             "{} Fetch requests had no response when the capture ended; the oldest is #{oldest}",
             self.count
         );
-        Some(Note { is_about_end: true, ..Note::new(text) })
+        Some(Note { subject: note.subject, ..Note::new(text) })
     }
-}
-
-/// Whether a note is about a request that was still waiting when the capture ended.
-pub(super) fn is_about_end(note: &CaptureNote) -> bool {
-    matches!(note, CaptureNote::Unanswered { reason: CloseReason::EndOfCapture, ended: None, .. })
 }

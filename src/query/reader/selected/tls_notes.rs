@@ -31,7 +31,7 @@ impl TlsNotes {
                 TlsNote::Established(_, Some(_)) => self.add_undecrypted(note),
                 TlsNote::Established(_, None) => {
                     self.decrypted += 1;
-                    self.first.get_or_insert_with(|| super::describe(note));
+                    self.first.get_or_insert_with(|| super::describe(note, note.subject()));
                     Folding::Hidden
                 }
                 _ if note.is_regular_tls() => Folding::Hidden,
@@ -51,7 +51,7 @@ impl TlsNotes {
             1 => first.text,
             count => format!("{count} connections use TLS (see --connection N); the first: {first}"),
         };
-        Some(Note { is_about_end: true, ..Note::new(text) })
+        Some(Note { subject: first.subject, ..Note::new(text) })
     }
 
     fn add_undecrypted(&mut self, note: &CaptureNote) -> Folding {
