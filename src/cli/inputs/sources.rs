@@ -526,11 +526,13 @@ fn folder(path: &Path, args: &InputArgs, account: &RunAccount) -> Result<Vec<Sou
         return Err(named(&"this is a data directory of Redpanda, whose disk format kdissect does not read"));
     }
     if files.is_empty() {
-        let mut advice = "specify a file".to_owned();
-        if let Some(partition) = first_partition_in(path) {
-            advice += &format!(", or its partition directories, such as {}", name(&partition));
-        }
-        return Err(named(&format!("directory without log files; {advice}")));
+        let Some(partition) = first_partition_in(path) else {
+            return Err(named(&"directory without log files; specify a file"));
+        };
+        let example = name(&partition);
+        return Err(named(&format!(
+            "no log files here; specify its partition directories, such as {example}"
+        )));
     }
     let mut sources = Vec::with_capacity(files.len());
     for file in files {
