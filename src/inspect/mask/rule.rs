@@ -71,13 +71,16 @@ impl Doubtful<'_> {
 
         let suspected = self.suspected(&fields, &signs, &open);
         let runs_beside = |shown: &[Range<usize>]| self.runs_in(&without(&open, &without(shown, &suspected)));
-        // Reason 2: names and ids.
-        let beside_names = runs_beside(&self.names(fields));
         // Reasons 1 and 3 hold for the whole message.
-        let only_suspected = runs_beside(all);
-        let is_cleared =
-            beside_names == only_suspected || self.is_settled() || self.has_harmless_repair(work);
-        hidden.extend(if is_cleared { only_suspected } else { beside_names });
+        let mut runs = runs_beside(all);
+        if !self.is_settled() {
+            // Reason 2: names and ids.
+            let beside_names = runs_beside(&self.names(fields));
+            if beside_names != runs && !self.has_harmless_repair(work) {
+                runs = beside_names;
+            }
+        }
+        hidden.extend(runs);
         Some(merged(hidden))
     }
 

@@ -4,11 +4,13 @@ use std::ops::Range;
 
 use super::runs::{leading_text, text_runs};
 use crate::inspect::matching::evidence::{BIT, body_fit, is_text};
+use crate::inspect::matching::repair::Message;
 use crate::protocol::api_keys::{PRODUCE, SASL_AUTHENTICATE};
 use crate::protocol::codec::frame::client_id;
 use crate::protocol::codec::primitive::{uint32, uvarint};
+use crate::protocol::decode::fast::extent::fills;
 use crate::protocol::decode::payload::token_sender;
-use crate::protocol::decode::{Decoder, Frame, fills};
+use crate::protocol::decode::{Decoder, Frame};
 use crate::protocol::layout::{Catalogue, Kind, Layout};
 use crate::protocol::schema::configs::{ConfigValue, is_defined, is_in_names};
 use crate::protocol::schema::{Bindings, Direction, Secrecy};
@@ -111,41 +113,49 @@ pub(crate) fn secrets_of_others(catalogue: &Catalogue, bytes: &[u8], min_evidenc
     if bytes.len() > MAX_COMPARED {
         return found;
     }
-    let mut decoder = Decoder::for_judging(catalogue);
-    let mut tree = Tree::new();
-    for api in catalogue.sensitive_apis().iter().filter_map(|key| catalogue.api(*key)) {
-        for direction in [Direction::Request, Direction::Response] {
-            for version in api.versions.iter() {
-                let Some(body) = catalogue.body_layout(direction, api.key, version) else { continue };
-                if !body.has_secret_field() {
-                    continue;
-                }
-                for start in
-                    body_starts(bytes, direction, body).filter(|start| fills(&[body], &bytes[*start..]))
-                {
-                    let rival = &bytes[start..];
-                    // The header is not weighed, so it gets the most evidence that its bytes can have.
-                    if body_fit(rival, body).evidence.saturating_add(8 * BIT * start as i32) < min_evidence {
-                        continue;
-                    }
-                    decoder.body(rival, direction, (api.key, version), &mut tree);
-                    if tree.is_sound()
-                        && has_plausible_numbers(rival, &tree)
-                        && !has_sentence_as_key(rival, &tree)
-                    {
-                        let secrets = tree.secret_ranges(rival).into_iter();
-                        let secrets = secrets.map(|secret| start + secret.start..start + secret.end);
-                        // No token or key has wide numbers in it.
-                        found.extend(
-                            secrets
-                                .filter(|secret| !bytes[secret.clone()].windows(2).any(|two| two == [0, 0])),
-                        );
-                    }
-                }
+    let header_ends = HeaderEnds::of(bytes);
+    for bodies in catalogue.secret_bodies() {
+        for start in header_ends.body_starts(bodies.direction, &bodies.layout) {
+            if start >= bytes.len() || !fills(&bodies.layout, &bytes[start..]) {
+                continue;
+            }
+            // The header is not weighed, so it gets the most evidence that its bytes can have.
+            let of_header = 8 * BIT * start as i32;
+            for version in bodies.versions.clone() {
+                let message = (bodies.direction, bodies.api_key, version);
+                let secrets = secrets_of_body(
+                    catalogue,
+                    &bytes[start..],
+                    message,
+                    min_evidence.saturating_sub(of_header),
+                );
+                found.extend(secrets.iter().map(|secret| start + secret.start..start + secret.end));
             }
         }
     }
     found
+}
+
+/// The secrets of bytes that fill the layout of a body, if they are valid and plausible as that.
+fn secrets_of_body(
+    catalogue: &Catalogue,
+    body: &[u8],
+    (direction, key, version): Message,
+    min_evidence: i32,
+) -> Vec<Range<usize>> {
+    let layout = catalogue.body_layout(direction, key, version);
+    if layout.is_none_or(|layout| body_fit(body, layout).evidence < min_evidence) {
+        return Vec::new();
+    }
+    let mut tree = Tree::new();
+    Decoder::for_judging(catalogue).body(body, direction, (key, version), &mut tree);
+    if !tree.is_sound() || !has_plausible_numbers(body, &tree) || has_sentence_as_key(body, &tree) {
+        return Vec::new();
+    }
+    let mut secrets = tree.secret_ranges(body);
+    // No token or key has wide numbers in it.
+    secrets.retain(|secret| !body[secret.clone()].windows(2).any(|two| two == [0, 0]));
+    secrets
 }
 
 /// Whether a text consists of several words, and has no secret that announces itself.
@@ -167,19 +177,34 @@ fn has_plausible_numbers(body: &[u8], tree: &Tree) -> bool {
     times.all(|time| matches!(time.bytes(body), [0, 0, ..] | [0xff | 0x7f, 0xff, ..]))
 }
 
-/// The offsets at which a body can begin. The API key and the version in its header may be wrong.
-fn body_starts(bytes: &[u8], direction: Direction, body: &Layout) -> impl Iterator<Item = usize> + use<> {
-    let after_header = move |header_at: usize| {
-        let end = match direction {
-            Direction::Request => bytes.len() - client_id(bytes.get(header_at..)?).ok()?.0.len(),
-            Direction::Response => header_at + size_of::<i32>(),
+/// The offsets after a header without tagged fields, if the bytes lack a size field and if they have one. The API key
+/// and the version in the header may be wrong.
+struct HeaderEnds {
+    request: [Option<usize>; 2],
+    response: [Option<usize>; 2],
+}
+
+impl HeaderEnds {
+    const STARTS: [usize; 2] = [0, 4];
+
+    fn of(bytes: &[u8]) -> HeaderEnds {
+        HeaderEnds {
+            request: Self::STARTS.map(|at| Some(bytes.len() - client_id(bytes.get(at..)?).ok()?.0.len())),
+            response: Self::STARTS.map(|at| Some(at + size_of::<i32>())),
+        }
+    }
+
+    /// The offsets at which a body can begin.
+    fn body_starts(&self, direction: Direction, body: &Layout) -> impl Iterator<Item = usize> + use<> {
+        let ends = match direction {
+            Direction::Request => self.request,
+            Direction::Response => self.response,
         };
-        Some(end + usize::from(body.flexible))
-    };
-    // Without a header, a length and opaque bytes say nothing, since every frame is that.
-    let bare = if body.steps.len() == 1 { [None; 2] } else { [Some(0), Some(4)] };
-    let len = bytes.len();
-    [after_header(0), after_header(4)].into_iter().chain(bare).flatten().filter(move |start| *start < len)
+        let [first, second] = ends.map(|end| Some(end? + usize::from(body.flexible)));
+        // Without a header, a length and opaque bytes say nothing, since every frame is that.
+        let [third, fourth] = if body.steps.len() == 1 { [None; 2] } else { Self::STARTS.map(Some) };
+        [first, second, third, fourth].into_iter().flatten()
+    }
 }
 
 /// Whether a request may be a login under another API key, or may have taken one in after it was truncated. It can be

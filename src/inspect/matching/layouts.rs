@@ -7,11 +7,9 @@ use super::judge::rarity;
 use crate::protocol::codec::frame::response_header;
 use crate::protocol::codec::primitive::{int16, parsed};
 use crate::protocol::decode::Frame;
-use crate::protocol::decode::cursor::{Cursor, Scope};
-use crate::protocol::decode::fields::{FieldDecoder, Route};
-use crate::protocol::decode::receiver::Probe;
+use crate::protocol::decode::fast::extent;
+use crate::protocol::layout::Catalogue;
 use crate::protocol::layout::responses::Responses;
-use crate::protocol::layout::{Catalogue, Flags, Layout, LayoutId};
 
 /// The number of the [`nearest`] responses whose APIs are worth a search for mistakes, in all their versions.
 pub(super) const PROMISING: usize = 8;
@@ -36,21 +34,13 @@ pub(super) fn nearest<'c>(catalogue: &'c Catalogue, frame: Frame<'_>) -> Vec<(&'
 
 /// The responses whose last field ends with the last byte of a frame. Only lengths are read, not values or records.
 pub(super) fn filling<'c>(catalogue: &'c Catalogue, frame: Frame<'_>) -> Vec<&'c Responses> {
-    let (content, scope, mut probe) =
-        (frame.content(), Scope { records: false, ..Scope::FIELDS }, Probe::default());
-    let mut fields = FieldDecoder::new(Cursor::new(content, 0, &scope, &mut probe));
-    let mut after = |layout: &Layout, rest| {
-        fields.cursor.rest = rest;
-        fields
-            .message(&Route { layout, id: LayoutId::FIRST, flags: Flags::empty() })
-            .ok()
-            .map(|()| fields.cursor.rest)
-    };
+    let content = frame.content();
     // The bytes after each of the two headers.
     let mut bodies = [None; 2];
     let fills = |Responses { header, body, min_size, .. }: &&Responses| {
-        let rest = *bodies[usize::from(header.flexible)].get_or_insert_with(|| after(header, content));
-        *min_size <= content.len() && rest.and_then(|rest| after(body, rest)).is_some_and(<[u8]>::is_empty)
+        let rest =
+            *bodies[usize::from(header.flexible)].get_or_insert_with(|| extent::after(header, content));
+        *min_size <= content.len() && rest.is_some_and(|rest| extent::fills(body, rest))
     };
     possible(catalogue, frame).filter(fills).collect()
 }

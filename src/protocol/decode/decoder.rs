@@ -8,10 +8,11 @@ use foldhash::fast::RandomState;
 use serde::{Deserialize, Serialize};
 
 use super::cursor::{Cursor, Scope, Stopped};
+use super::fast::extent;
 use super::fields::{FieldDecoder, Route};
 use super::frame::{Frame, MIN_REQUEST_SIZE, MIN_RESPONSE_SIZE, bad_size};
 use super::message::{
-    fills, framed, known_body, known_header, layout_id, layout_ids, second_size, size_field, whole,
+    framed, known_body, known_header, layout_id, layout_ids, second_size, size_field, whole,
 };
 use super::payload::schema_registry;
 use super::placement::Placement;
@@ -426,7 +427,9 @@ impl<'c> Decoder<'c> {
             (None, Ok((_, header))) => self.layout(Direction::Request, header.api_key, header.api_version),
             (None, Err(_)) => None,
         };
-        layout.is_some_and(|layout| fills(&[layout.header, layout.body], frame.content()))
+        layout.is_some_and(|layout| {
+            extent::after(layout.header, frame.content()).is_some_and(|body| extent::fills(layout.body, body))
+        })
     }
 
     /// Decodes a frame whose header begins with `content`.

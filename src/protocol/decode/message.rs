@@ -6,7 +6,7 @@ use super::cursor::{Cursor, Scope, Stopped};
 use super::decoder::{Heading, MessageLayout};
 use super::fields::{FieldDecoder, Route};
 use super::frame::{Frame, MIN_REQUEST_SIZE, MIN_RESPONSE_SIZE, bad_size};
-use super::receiver::{Probe, Receiver};
+use super::receiver::Receiver;
 use crate::protocol::codec;
 use crate::protocol::layout::{Flags, Kind, Layout, LayoutId, Node, NodeType, builtin};
 use crate::protocol::schema::{Direction, HeaderVersion, Rules, Unanswered};
@@ -77,16 +77,6 @@ pub(super) fn second_size(fields: &mut FieldDecoder<'_, Tree>) {
     cursor.leaf(NodeType::new(Kind::Int, Flags::empty(), builtin::SIZE), 4);
     cursor.report(builtin::SIZE, start, DiagnosticKind::SizeTwice);
     cursor.receiver.close(mark, cursor.pos());
-}
-
-/// Whether the last field of some consecutive layouts ends with the last byte. Only lengths are read.
-pub(crate) fn fills(layouts: &[&Layout], bytes: &[u8]) -> bool {
-    let (scope, mut probe) = (Scope { records: false, ..Scope::FIELDS }, Probe::default());
-    let mut fields = FieldDecoder::new(Cursor::new(bytes, 0, &scope, &mut probe));
-    let fits = |layout: &&Layout| {
-        fields.message(&Route { layout, id: LayoutId::FIRST, flags: Flags::empty() }).is_ok()
-    };
-    layouts.iter().all(fits) && fields.cursor.left() == 0
 }
 
 /// Decodes the header.

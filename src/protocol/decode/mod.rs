@@ -34,5 +34,4 @@ pub use decoder::{Decoder, Heading};
 pub use frame::Frame;
 pub(crate) use interpretation::FrameKind;
 pub use interpretation::Interpretation;
-pub(crate) use message::fills;
 pub use placement::{Placement, Rival};

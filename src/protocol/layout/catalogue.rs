@@ -8,6 +8,7 @@ use super::compiled::Layout;
 use super::record_schemas::RecordSchemas;
 use super::record_types::RecordTypes;
 use super::responses::{self, Responses};
+use super::secret_bodies::{self, SecretBodies};
 use crate::protocol::schema::source::DefinitionFile;
 use crate::protocol::schema::{Bindings, Definition, Definitions, Direction, SchemaError};
 
@@ -29,6 +30,7 @@ pub struct Catalogue {
     layouts: Vec<OnceLock<Box<[Compiled]>>>,
     record_types: OnceLock<RecordTypes>,
     responses: OnceLock<Vec<Responses>>,
+    secret_bodies: OnceLock<Vec<SecretBodies>>,
     sensitive_apis: OnceLock<Vec<i16>>,
     /// The user's schemas for keys and values, if there are any.
     record_schemas: Option<Box<RecordSchemas>>,
@@ -50,12 +52,13 @@ impl Deref for Catalogue {
 impl From<Definitions> for Catalogue {
     fn from(definitions: Definitions) -> Catalogue {
         let layouts = definitions.definitions().iter().map(|_| OnceLock::new()).collect();
-        let (record_types, responses, sensitive_apis) = Default::default();
+        let (record_types, responses, secret_bodies, sensitive_apis) = Default::default();
         Catalogue {
             definitions,
             layouts,
             record_types,
             responses,
+            secret_bodies,
             sensitive_apis,
             record_schemas: None,
             topic_names: None,
@@ -137,6 +140,11 @@ impl Catalogue {
     /// The layouts of all responses.
     pub(crate) fn responses(&self) -> &[Responses] {
         self.responses.get_or_init(|| responses::all(self))
+    }
+
+    /// The layouts of all bodies with a secret field.
+    pub(crate) fn secret_bodies(&self) -> &[SecretBodies] {
+        self.secret_bodies.get_or_init(|| secret_bodies::all(self))
     }
 
     /// The definitions for the records of internal topics.

@@ -14,6 +14,7 @@ pub(crate) mod other_names;
 pub mod record_schemas;
 mod record_types;
 pub(crate) mod responses;
+pub(crate) mod secret_bodies;
 pub mod value;
 
 pub use catalogue::Catalogue;

@@ -47,7 +47,7 @@ pub(super) fn all(catalogue: &Catalogue) -> Vec<Responses> {
     all
 }
 
-fn have_same_fields(one: &Layout, other: &Layout) -> bool {
+pub(super) fn have_same_fields(one: &Layout, other: &Layout) -> bool {
     let field =
         |field: &Field| (Arc::clone(&field.name), field.versions, field.meaning.map(std::ptr::from_ref));
     let step = |step: &Step| (step.op, step.compact, step.nullable, step.field, step.target);

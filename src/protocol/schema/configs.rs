@@ -4,9 +4,10 @@ use std::sync::LazyLock;
 
 use super::Bindings;
 
-/// The configs of brokers, topics, groups and client metrics, in ascending order. `tests/kafka/ConfigNames.java` prints
+/// The configs of brokers, topics, groups and client metrics. `tests/kafka/ConfigNames.java` prints
 /// those of the newest release; the others are from earlier releases.
-static DEFINED: LazyLock<Vec<&str>> = LazyLock::new(|| include_str!("config_names.txt").lines().collect());
+static DEFINED: LazyLock<foldhash::HashSet<&str>> =
+    LazyLock::new(|| include_str!("config_names.txt").lines().collect());
 
 const LISTENER_PREFIX: &str = "listener.name.";
 const LOG_LEVELS: [&str; 8] = ["ALL", "TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL", "OFF"];
@@ -48,7 +49,7 @@ fn is_scalar(value: &[u8]) -> bool {
 /// Whether Kafka defines a config. Its name may have the prefix of a listener and a mechanism.
 pub(crate) fn is_defined(name: &[u8]) -> bool {
     let Ok(name) = str::from_utf8(name) else { return false };
-    let is_listed = |name: &str| DEFINED.binary_search(&name).is_ok();
+    let is_listed = |name: &str| DEFINED.contains(name);
     match name.strip_prefix(LISTENER_PREFIX) {
         Some(rest) => rest.match_indices('.').take(2).any(|(dot, _)| is_listed(&rest[dot + 1..])),
         None => is_listed(name),
@@ -77,7 +78,7 @@ mod tests {
 
     #[test]
     fn the_names_are_sorted() {
-        assert!(DEFINED.is_sorted() && DEFINED.len() > 400);
+        assert!(include_str!("config_names.txt").lines().is_sorted() && DEFINED.len() > 400);
     }
 
     #[test]
