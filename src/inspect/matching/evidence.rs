@@ -529,14 +529,25 @@ fn magnitude(number: i64) -> i32 {
 }
 
 /// Returns the weight of a byte of text, in quarters of a bit.
+#[inline]
 fn letter(byte: u8) -> i64 {
-    match byte {
-        b'a'..=b'z' | b'0'..=b'9' | b'-' | b'.' | b'_' => 11,
-        b'A'..=b'Z' | b' ' | b'/' | b':' => 8,
-        0x21..=0x7e => 4,
-        0x80.. => 2,
-        _ => -60,
-    }
+    // The cases of a match are hard to predict for the text of records.
+    static WEIGHTS: [i8; 256] = {
+        let mut weights = [0; 256];
+        let mut byte = 0;
+        while byte < weights.len() {
+            weights[byte] = match byte as u8 {
+                b'a'..=b'z' | b'0'..=b'9' | b'-' | b'.' | b'_' => 11,
+                b'A'..=b'Z' | b' ' | b'/' | b':' => 8,
+                0x21..=0x7e => 4,
+                0x80.. => 2,
+                _ => -60,
+            };
+            byte += 1;
+        }
+        weights
+    };
+    WEIGHTS[usize::from(byte)].into()
 }
 
 impl Receiver for Scorer<'_> {

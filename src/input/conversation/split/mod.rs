@@ -181,3 +181,58 @@ pub(super) fn sizes_agree(mut bytes: &[u8], count: usize) -> bool {
     }
     true
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::protocol::layout::Catalogue;
+
+    /// A Produce v7 request of 3 KB with a size field.
+    fn produce(id: u8, size: fn(u32) -> u32) -> Vec<u8> {
+        let header = [&b"\0\0\0\x07\0\0\0"[..], &[id], b"\0\x03toy"].concat();
+        let fields = b"\xff\xff\0\x01\0\0\x75\x30\0\0\0\x01\0\x06orders\0\0\0\x01\0\0\0\0";
+        let content = [&header[..], fields, &3000_u32.to_be_bytes(), &[b'x'; 3000]].concat();
+        [&size(content.len() as u32).to_be_bytes()[..], &content].concat()
+    }
+
+    /// The length of the first message, if it ends within the bytes of some packets, and the steps of that decision.
+    fn decide(habit: Framing, bytes: &[u8], last_packet_at: usize) -> (Option<usize>, u64) {
+        let catalogue = Catalogue::embedded();
+        let context = Context {
+            catalogue: &catalogue,
+            sender: Some(Direction::Request),
+            request_of: &|_| None,
+            in_turn: None,
+            guesses: false,
+            client_id: Some(b"toy"),
+            last_ids: [Some(1), Some(1)],
+        };
+        let mut splitter = Splitter::default();
+        splitter.learn(Direction::Request, habit);
+        let breaks = [last_packet_at];
+        let window = Window { breaks: &breaks, ..Window::new(bytes, WindowEnd::Packet) };
+        let mut search = Search::new(splitter.outlook(context), window, u64::MAX);
+        match search.decide() {
+            Outcome::Message(split) => (Some(split.len), search.steps()),
+            _ => (None, search.steps()),
+        }
+    }
+
+    #[test]
+    fn a_repeated_mistake_takes_no_scan_unless_it_stops_fitting() {
+        let mistakes: [fn(u32) -> u32; 4] = [|size| size + 4, |size| size - 1, u32::swap_bytes, |_| 0];
+        for size in mistakes {
+            let [first, second] = [2, 3].map(|id| produce(id, size));
+            let habit = Framing::of(Frame { bytes: &first, sized: true });
+            for (len, expected) in [(2000, None), (first.len(), Some(first.len()))] {
+                let (found, steps) = decide(habit, &first[..len], 1000);
+                assert_eq!(found, expected, "{habit:?}");
+                assert!(steps < 4 * len as u64, "{habit:?}: {steps}");
+            }
+            // The sender gives up a message, and begins the next one in a new packet or in the same one.
+            let interrupted = [&first[..1000], &second].concat();
+            assert_eq!(decide(habit, &interrupted[..2000], 1000).0, Some(1000), "{habit:?}");
+            assert_eq!(decide(habit, &interrupted, 3000).0, Some(1000), "{habit:?}");
+        }
+    }
+}

@@ -98,11 +98,13 @@ pub(super) struct Search<'c> {
     allowance: u64,
     /// The best score of a message that goes on after the window.
     unfinished: Option<i32>,
+    /// Whether a header [has its sender's framing](Self::has_usual_framing). That also holds against weaker headers.
+    is_as_usual: bool,
 }
 
 impl<'c> Search<'c> {
     pub fn new(outlook: Outlook<'c>, window: Window<'c>, allowance: u64) -> Search<'c> {
-        Search { outlook, window, steps: 0, allowance, unfinished: None }
+        Search { outlook, window, steps: 0, allowance, unfinished: None, is_as_usual: false }
     }
 
     pub fn steps(&self) -> u64 {
@@ -328,16 +330,13 @@ impl<'c> Search<'c> {
                 && (Some(candidate.len) == habitual || candidate.body == Body::Complete)
         };
         if !found.iter().any(is_expected) {
-            let familiar =
-                [Framing::Off(4), Framing::LittleEndian].map(|framing| framing.predict(header.from));
-            self.propose(&header, familiar.into_iter().flatten(), &mut found);
-            if !matches!(self.window.end, WindowEnd::Buffer | WindowEnd::Limit) {
-                self.propose(&header, [available], &mut found);
+            self.is_as_usual |= self.has_usual_framing(&header, unbounded, &found);
+            if self.is_as_usual {
+                // As with a correct size field, only a new packet can interrupt the message.
+                self.scan(&header, self.breaks_after(header.earliest_end()), &mut found);
+            } else {
+                self.propose_unusual(&header, natural.or(stated.filter(|len| *len <= available)), &mut found);
             }
-            let line = self.breaks_after(header.min_len()).next().filter(|_| header.api.is_none());
-            self.propose(&header, line, &mut found);
-            let expected = natural.or(stated.filter(|len| *len <= available)).unwrap_or(0);
-            self.scan(&header, expected, &mut found);
         }
         let next =
             found.iter().filter(|other| other.sequel.evidence >= CONVINCING).map(|other| other.len).min();
@@ -349,6 +348,28 @@ impl<'c> Search<'c> {
             }
         }
         found
+    }
+
+    /// Whether a message in a capture is framed like its sender's previous one, as far as its packets have arrived. Looking
+    /// for the next header at each of its bytes would take many times as long as all else.
+    fn has_usual_framing(&self, header: &Header<'c>, fit: Option<Fit>, found: &[Candidate<'c>]) -> bool {
+        if self.window.end != WindowEnd::Packet {
+            return false;
+        }
+        let available = self.window.bytes.len();
+        let habit = self.outlook.habits.of(header.sender());
+        let is_short = fit.is_some_and(|fit| matches!(fit.end, End::Short(_)));
+        match (habit.predict(header.from), fit.and_then(|fit| natural_len(header, fit))) {
+            (_, Some(natural)) => found.iter().any(|candidate| {
+                candidate.len == natural
+                    && self.is_habitual(candidate)
+                    && candidate.sequel.evidence >= NOTABLE
+            }),
+            // This sender's size fields were right so far, so there is another reason for the doubt.
+            (Some(len), None) if habit == Framing::Correct => len > available && is_short,
+            (Some(len), None) => (available..USUAL_SIZE).contains(&len),
+            (None, None) => Framing::of(header.from) == habit && is_short,
+        }
     }
 
     /// Finds a line or packet within a frame that certainly begins another message. A truncated frame can take that for
@@ -392,18 +413,43 @@ impl<'c> Search<'c> {
         self.unfinished = self.unfinished.max(Some(header.evidence + of_size + values(fit) + LIKELY - tail));
     }
 
-    /// Proposes the offsets at which another header begins, up to the first that is convincing.
-    fn scan(&mut self, header: &Header<'c>, expected: usize, found: &mut Vec<Candidate<'c>>) {
+    /// Proposes the ends of a message whose size field says little. The search for the next header reaches beyond the
+    /// `expected` end.
+    fn propose_unusual(
+        &mut self,
+        header: &Header<'c>,
+        expected: Option<usize>,
+        found: &mut Vec<Candidate<'c>>,
+    ) {
         let Window { bytes, end, offset, breaks } = self.window;
+        let familiar = [Framing::Off(4), Framing::LittleEndian].map(|framing| framing.predict(header.from));
+        self.propose(header, familiar.into_iter().flatten(), found);
+        if !matches!(end, WindowEnd::Buffer | WindowEnd::Limit) {
+            self.propose(header, [bytes.len()], found);
+        }
+        let line = self.breaks_after(header.min_len()).next().filter(|_| header.api.is_none());
+        self.propose(header, line, found);
         let mut first = header.earliest_end();
-        // The earlier packets of a long message have been scanned.
+        // The earlier packets of a long message have been scanned, unless its sender's habit made that seem needless.
         if end == WindowEnd::Packet
+            && self.outlook.habits.of(header.sender()) == Framing::Correct
             && let Some(last) = breaks.last()
         {
             first = first.max((last - offset).saturating_sub(MIN_AFTER));
         }
+        self.scan(header, first..expected.unwrap_or(0).max(first) + LOOKAHEAD, found);
+    }
+
+    /// Proposes those `offsets` at which another header begins, up to the first that is convincing.
+    fn scan(
+        &mut self,
+        header: &Header<'c>,
+        offsets: impl Iterator<Item = usize>,
+        found: &mut Vec<Candidate<'c>>,
+    ) {
+        let bytes = self.window.bytes;
         let after = self.outlook.after(header, Framing::Correct);
-        for len in first..bytes.len().min(expected.max(first) + LOOKAHEAD) {
+        for len in offsets.take_while(|len| *len < bytes.len()) {
             self.steps += STEPS_PER_OFFSET;
             if self.steps > self.allowance {
                 return;
