@@ -251,8 +251,10 @@ impl<'c> Repairer<'c> {
         let scope = Scope { is_single, is_inside: self.is_inside, least: other_extent.veto, work };
         let mut found = search(&starts, &differences(first.subject), scope);
         self.work += found.work;
+        // Trying other content takes longer than reading the message, so the limit for the input ends that too.
+        let is_given_up = work == 0 && found.is_limited;
         // Without a known end, or a known API, other content would explain anything.
-        let may_be_other = lacking == Some(0) && !self.is_guess && !self.is_inside;
+        let may_be_other = lacking == Some(0) && !self.is_guess && !self.is_inside && !is_given_up;
         let others = if may_be_other {
             Hypotheses::of(first.subject, unedited.evidence)
         } else {
