@@ -59,10 +59,14 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for (partition, log) in ledger.logs().filter(|(_, log)| log.records > 0) {
         written.entry(partition.topic).or_default().push((partition, log));
     }
+    // A group can read thousands of topics.
+    let mut assignments: BTreeMap<Option<GroupKey>, BTreeSet<PartitionKey>> = BTreeMap::new();
     for found in report.readings() {
         let group = found.reader.group().and_then(|key| cluster.group(key));
         let members = || group.into_iter().flat_map(|group| group.members.iter().map(|(_, member)| member));
-        let assigned: BTreeSet<_> = members().flat_map(|member| member.assignment.iter().flatten()).collect();
+        let assigned = assignments.entry(found.reader.group()).or_insert_with(|| {
+            members().flat_map(|member| member.assignment.iter().flatten().copied()).collect()
+        });
         let last = found.parts.iter().filter_map(|(account, ())| ledger.last_fetch(account)).max();
         let began = found.parts.iter().filter_map(|(account, ())| account.start?.request.time).min();
         let client = found.parts[0].0.client;
