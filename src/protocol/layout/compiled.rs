@@ -175,6 +175,7 @@ impl Field {
     }
 
     /// Returns the value of a leaf of the kind [`Kind::Scalar`] or [`Kind::Protobuf`].
+    #[inline]
     pub(crate) fn scalar<'b>(&self, kind: Kind, bytes: &'b [u8]) -> Scalar<'b> {
         let value = match kind {
             Kind::Protobuf => protobuf::field(bytes).map(|(_, value)| value.typed(&self.type_name)),

@@ -370,6 +370,7 @@ impl Tree {
     }
 
     /// Returns the value of a leaf that was decoded with a user's schema.
+    #[inline]
     pub(crate) fn scalar<'d>(&self, index: usize, data: Data<'d>) -> Scalar<'d> {
         let node = &self.nodes[index];
         let bytes = node.bytes(data);

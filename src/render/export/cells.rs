@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::cell::OnceCell;
 
+use crate::protocol::codec::text::utf8_lossy;
 use crate::query::expression::vocabulary::Property;
 use crate::query::expression::{Datum, Row, Type, Unit};
 use crate::query::rows::{COMMON, Column, ColumnType, Table};
@@ -113,7 +114,7 @@ impl Cells {
                 .map_or(Cell::DistantTime(time), |nanoseconds| Cell::Int(nanoseconds / 1000)),
             (Datum::Integer(number), _) => Cell::Int(number),
             (Datum::Bytes(bytes), _) if source.column_type == ColumnType::Bytes => Cell::Bytes(bytes),
-            (Datum::Bytes(bytes), _) => kept(String::from_utf8_lossy(bytes)),
+            (Datum::Bytes(bytes), _) => kept(utf8_lossy(bytes)),
             (Datum::Endpoint(end), _) => kept(end.ip().to_string().into()),
             // Programs rely on a number in this column.
             (Datum::Absent, _) if source.property.name() == "records" => Cell::Int(0),

@@ -226,7 +226,8 @@ impl RecordLines {
                 self.line.extend(b" (starts with a byte order mark)");
             }
             (_, Cell::Bytes(bytes)) => self.bytes(bytes),
-            (_, Cell::Text(text)) => self.bytes(text.as_bytes()),
+            (_, Cell::Text(text)) if self.is_escaped => self.line.extend(escape::line(text).as_bytes()),
+            (_, Cell::Text(text)) => self.line.extend(text.as_bytes()),
             (_, Cell::Headers(headers)) => {
                 for (index, header) in headers.iter().enumerate() {
                     self.line.extend(if index > 0 { Some(b',') } else { self.is_default.then_some(b' ') });
@@ -276,7 +277,9 @@ impl RecordLines {
         is_damaged: bool,
         assigned_offset: Option<i64>,
     ) -> &[u8] {
-        let get = |index: usize| common.iter().chain(own).nth(index).copied().unwrap_or(Cell::Null);
+        let get = |index: usize| {
+            common.get(index).or_else(|| own.get(index - common.len())).copied().unwrap_or(Cell::Null)
+        };
         let [is_control, key_size, value_size, key_json, value_json] = self.columns.map(get);
         let is_control = is_control == Cell::Bool(true);
         // Consumers do not see control records either.

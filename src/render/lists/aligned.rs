@@ -59,7 +59,7 @@ impl Aligned {
     /// Takes the line that begins at `start` out of a text. Appends the lines that are no longer held back.
     pub fn take_line(&mut self, text: &mut Vec<u8>, start: usize) {
         let Some(line) = text[start..].strip_suffix(b"\n") else { return };
-        let mut cells = line.split(|byte| *byte == SEPARATOR);
+        let mut cells = line.splitn(self.headings.len(), |byte| *byte == SEPARATOR);
         for (heading, width) in self.headings.iter().zip(&mut self.widths) {
             let cell = cells.next().unwrap_or_default();
             let needed = if !self.is_aligned || cell.is_ascii() { cell.len() } else { columns(cell) };

@@ -3,8 +3,6 @@
 //! The tree has the fields as they are on the wire. In Protocol Buffers, a field can occur several times: the last
 //! scalar counts, arrays and messages are merged, and a member of a oneof replaces the others.
 
-use std::collections::HashMap;
-
 use crate::protocol::codec::scalar::Scalar;
 use crate::protocol::layout::record_schemas::Detail;
 use crate::protocol::layout::{Field, Flags, Kind};
@@ -30,9 +28,10 @@ pub(crate) struct Values<'t> {
 
 impl<'t> Values<'t> {
     /// The value of a node. Tags, counts, unknown fields and diagnostics have none.
+    #[inline]
     pub fn at(self, index: usize) -> Option<Value<'t>> {
         let (tree, node) = (self.tree, &self.tree.nodes[index]);
-        let detail = tree.field_of(node).detail.as_deref().filter(|_| node.kind().covers_bytes())?;
+        let detail = self.detail_at(index)?;
         let elements = || {
             tree.children(index).filter(|child| tree.nodes[*child].flags().contains(Flags::ELEMENT)).collect()
         };
@@ -42,6 +41,32 @@ impl<'t> Values<'t> {
             Kind::Array => Value::Array(elements()),
             _ => Value::Scalar(tree.scalar(index, self.data), detail),
         })
+    }
+
+    /// The names and nodes of a structure's fields, unless some have to be merged by [`Values::members`]. That is never
+    /// so in Avro.
+    #[inline]
+    pub fn distinct_members(self, index: usize) -> Option<impl Iterator<Item = (&'t str, usize)>> {
+        let tree = self.tree;
+        if tree.nodes[index].kind() != Kind::Struct || self.detail_at(index).is_none() {
+            return None;
+        }
+        let fields =
+            move || tree.children(index).filter_map(move |child| Some((child, self.detail_at(child)?)));
+        let mut previous = None;
+        let are_distinct = fields().all(|(child, detail)| {
+            let field = Some(tree.nodes[child].field());
+            std::mem::replace(&mut previous, field) < field && !detail.repeated && detail.oneof.is_none()
+        });
+        are_distinct
+            .then(|| fields().map(move |(child, _)| (&*tree.field_of(&tree.nodes[child]).name, child)))
+    }
+
+    /// The details of a node that has a value.
+    #[inline]
+    fn detail_at(self, index: usize) -> Option<&'t Detail> {
+        let node = &self.tree.nodes[index];
+        if node.kind().covers_bytes() { self.tree.field_of(node).detail.as_deref() } else { None }
     }
 
     /// The fields that are present in a structure.
@@ -107,7 +132,10 @@ impl<'t> Values<'t> {
         let part = move |entry: usize, name: &str| match self.at(entry) {
             Some(entry) => self.member(&entry, name),
             // The entries of Avro are not fields of the schema.
-            None => self.members(&[entry]).find(|(found, _)| *found == name).map(|(_, value)| value),
+            None => {
+                let is_named = |child: &usize| &*self.tree.field_of(&self.tree.nodes[*child]).name == name;
+                self.tree.children(entry).filter(is_named).find_map(|child| self.at(child))
+            }
         };
         let key = move |entry: usize| match part(entry, "key") {
             Some(Value::Scalar(Scalar::Text(text), _)) => String::from_utf8_lossy(text).into_owned(),
@@ -116,7 +144,8 @@ impl<'t> Values<'t> {
             Some(Value::Scalar(Scalar::Uint(key), _)) => key.to_string(),
             _ => String::new(),
         };
-        let last: HashMap<String, usize> = nodes.iter().map(|entry| (key(*entry), *entry)).collect();
+        let last: foldhash::HashMap<String, usize> =
+            nodes.iter().map(|entry| (key(*entry), *entry)).collect();
         let mut entries = Vec::from_iter(last);
         entries.sort_unstable_by_key(|(_, entry)| *entry);
         entries.into_iter().map(move |(key, entry)| (key, part(entry, "value")))

@@ -133,6 +133,7 @@ pub struct Parts<'b> {
 
 impl Detail {
     /// Reads the bytes of a leaf. Returns `None` if they are invalid, which the decoder has excluded.
+    #[inline]
     pub fn read<'b>(&self, bytes: &'b [u8]) -> Option<Parts<'b>> {
         let (mut encoded, mut branch) = (bytes, None);
         if self.in_union {

@@ -12,14 +12,19 @@ const MAX_DECIMAL: usize = 1024;
 
 /// The decimal number with an unscaled value, which is a big-endian integer in two's complement.
 pub(crate) fn decimal(unscaled: &[u8], scale: i64) -> Option<String> {
-    let value =
-        (1..=MAX_DECIMAL).contains(&unscaled.len()).then(|| BigInt::from_signed_bytes_be(unscaled))?;
+    if !(1..=MAX_DECIMAL).contains(&unscaled.len()) {
+        return None;
+    }
+    let value = BigInt::from_signed_bytes_be(unscaled);
     Some(match usize::try_from(scale) {
         Ok(0) => value.to_string(),
         Ok(scale @ ..=MAX_DECIMAL) => {
-            let digits = format!("{:0width$}", value.magnitude(), width = scale + 1);
-            let (whole, fraction) = digits.split_at(digits.len() - scale);
-            format!("{}{whole}.{fraction}", if value.sign() == Sign::Minus { "-" } else { "" })
+            let mut text = value.to_str_radix(10);
+            let first_digit = usize::from(value.sign() == Sign::Minus);
+            let zeros = (first_digit + scale + 1).saturating_sub(text.len());
+            text.insert_str(first_digit, &"0".repeat(zeros));
+            text.insert(text.len() - scale, '.');
+            text
         }
         _ => format!("{value}E{:+}", scale.checked_neg()?),
     })
@@ -45,9 +50,14 @@ mod tests {
 
     #[test]
     fn decimals_have_a_sign_and_a_scale() {
-        for (bytes, scale, expected) in
-            [(&[0xfb, 0x2e][..], 2, "-12.34"), (&[5], 2, "0.05"), (&[0xff; 17], 0, "-1"), (&[5], -3, "5E+3")]
-        {
+        for (bytes, scale, expected) in [
+            (&[0xfb, 0x2e][..], 2, "-12.34"),
+            (&[5], 2, "0.05"),
+            (&[0xfb], 2, "-0.05"),
+            (&[0], 1, "0.0"),
+            (&[0xff; 17], 0, "-1"),
+            (&[5], -3, "5E+3"),
+        ] {
             assert_eq!(decimal(bytes, scale).as_deref(), Some(expected));
         }
         assert_eq!([decimal(&[], 2), decimal(&[1; MAX_DECIMAL + 1], 2)], [None, None]);

@@ -1,5 +1,6 @@
 //! Keys and values decoded with a user's schema, as JSON.
 
+use std::borrow::Cow;
 use std::io::{self, Write};
 
 use crate::protocol::codec::scalar::Scalar;
@@ -18,7 +19,8 @@ pub(crate) fn value_as_json(tree: &Tree, data: Data<'_>, index: usize) -> Option
         {
             return None;
         }
-        let mut text = Vec::new();
+        // The names of the fields make it several times as long.
+        let mut text = Vec::with_capacity(128 + 4 * tree.nodes[root].len() as usize);
         let written = SchemaValue { tree, data, json: &mut JsonText::new(&mut text) }.value(root);
         return written.ok().and_then(|()| String::from_utf8(text).ok());
     }
@@ -36,7 +38,11 @@ pub(super) struct SchemaValue<'r, W> {
 
 impl<'r, W: Write> SchemaValue<'r, W> {
     pub fn value(&mut self, index: usize) -> io::Result<()> {
-        self.write(self.values().at(index))
+        let values = self.values();
+        match values.distinct_members(index) {
+            Some(members) => self.object(members, Self::value),
+            None => self.write(values.at(index)),
+        }
     }
 
     fn values(&self) -> Values<'r> {
@@ -47,9 +53,9 @@ impl<'r, W: Write> SchemaValue<'r, W> {
         match value {
             None => self.json.null(),
             Some(Value::Struct(nodes, ..)) => {
-                self.object(self.values().members(&nodes).map(|(name, value)| (name, Some(value))))
+                self.object(self.values().members(&nodes), |json, value| json.write(Some(value)))
             }
-            Some(Value::Map(entries)) => self.object(self.values().entries(&entries)),
+            Some(Value::Map(entries)) => self.object(self.values().entries(&entries), Self::write),
             Some(Value::Array(elements)) => {
                 self.json.open(b'[')?;
                 elements.into_iter().try_for_each(|element| self.value(element))?;
@@ -58,8 +64,8 @@ impl<'r, W: Write> SchemaValue<'r, W> {
             Some(Value::Scalar(value, detail)) => {
                 // Enums have their names, and bytes of a logical type its notation.
                 let text = match value {
-                    Scalar::Int(number) => detail.symbol(number).map(str::to_owned),
-                    _ => detail.meaning(value),
+                    Scalar::Int(number) => detail.symbol(number).map(Cow::Borrowed),
+                    _ => detail.meaning(value).map(Cow::Owned),
                 };
                 match text {
                     Some(text) => self.json.string(&text),
@@ -69,14 +75,15 @@ impl<'r, W: Write> SchemaValue<'r, W> {
         }
     }
 
-    fn object(
+    fn object<V>(
         &mut self,
-        members: impl Iterator<Item = (impl AsRef<str>, Option<Value<'r>>)>,
+        members: impl Iterator<Item = (impl AsRef<str>, V)>,
+        write: impl Fn(&mut Self, V) -> io::Result<()>,
     ) -> io::Result<()> {
         self.json.open(b'{')?;
         for (name, value) in members {
             self.json.key(name.as_ref())?;
-            self.write(value)?;
+            write(self, value)?;
         }
         self.json.close(b'}')
     }
