@@ -229,10 +229,16 @@ mod tests {
                 assert_eq!(found, expected, "{habit:?}");
                 assert!(steps < 4 * len as u64, "{habit:?}: {steps}");
             }
-            // The sender gives up a message, and begins the next one in a new packet or in the same one.
-            let interrupted = [&first[..1000], &second].concat();
-            assert_eq!(decide(habit, &interrupted[..2000], 1000).0, Some(1000), "{habit:?}");
-            assert_eq!(decide(habit, &interrupted, 3000).0, Some(1000), "{habit:?}");
+            // The sender gives up a message, and begins the next one in a new packet. Only a count shows that so soon.
+            let interrupted = [&first[..1000], &second[..1000]].concat();
+            if let Framing::Off(_) = habit {
+                assert_eq!(decide(habit, &interrupted, 1000).0, Some(1000), "{habit:?}");
+            }
+            // Neither the size nor the layout leads to the next message, which began several packets ago.
+            let mut odd = first[..2000].to_vec();
+            odd[7] = 9;
+            let later = [odd, second, produce(4, size), produce(5, size)].concat();
+            assert_eq!(decide(habit, &later, 10_000).0, Some(2000), "{habit:?}");
         }
     }
 }
