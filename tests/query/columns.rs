@@ -39,6 +39,7 @@ fn a_truncated_value_is_no_tombstone() {
     let cut = &request[..request.len() - 10];
     let record = run(&["list", "--records", "--format", "json"], cut).json();
     assert!(!record["value"].is_null() && !record["value_size"].is_null(), "{record}");
+    assert_eq!(run(&["list", "-f", "%S %s"], cut).text(), "19 a value that \n");
     assert_eq!(run(&["list", "--records", "--format", "json", "--where", "value is null"], cut).text(), "");
 }
 

@@ -4,7 +4,7 @@ use std::cell::OnceCell;
 
 use super::RowPlace;
 use crate::inspect::values::Datum;
-use crate::protocol::codec::primitive::parsed;
+use crate::protocol::codec::primitive::{parsed, varint};
 use crate::protocol::codec::record::control_key;
 use crate::protocol::decode::records::DecodedRecord;
 use crate::protocol::layout::{Kind, LayoutId, builtin};
@@ -130,13 +130,31 @@ impl<'r> Record<'r> {
 
     /// The bytes of the key, the value or a header at a node.
     pub fn content(&self, index: usize, shows_secrets: bool) -> Datum<'r> {
-        self.batch.place.content(index, shows_secrets)
+        match self.truncated(index) {
+            Some((_, start)) => Datum::Bytes(start),
+            None => self.batch.place.content(index, shows_secrets),
+        }
+    }
+
+    /// The stated size and the first bytes of a key, a value or a header within which the input ends. Its node is the
+    /// undecoded rest of the record, which begins with the length.
+    fn truncated(&self, index: usize) -> Option<(usize, &'r [u8])> {
+        let DecodedRecord { tree, data, .. } = self.decoded;
+        if !tree.nodes[index].is_builtin(builtin::PARTIAL) || tree.holds_secret(index) {
+            return None;
+        }
+        let (start, size) = varint(tree.content(index, data)?).ok()?;
+        Some((usize::try_from(size).ok()?, start))
     }
 
     /// The size of the key or the value, which is given by its builtin field.
     pub fn size(&self, field: u16) -> Option<Datum<'r>> {
         let DecodedRecord { tree, data, .. } = self.decoded;
-        tree.content(self.part(field)?, data).map_or(Some(Datum::Null), |bytes| Datum::integer(bytes.len()))
+        let part = self.part(field)?;
+        if let Some((size, _)) = self.truncated(part) {
+            return Datum::integer(size);
+        }
+        tree.content(part, data).map_or(Some(Datum::Null), |bytes| Datum::integer(bytes.len()))
     }
 
     pub fn headers(&self) -> impl Iterator<Item = HeaderNodes> {
