@@ -125,8 +125,12 @@ fn segments_with_common_offsets_are_refused_in_any_order() {
 
 #[test]
 fn files_without_a_record_are_never_deleted() {
+    ["1.7.0-b4b7ea2b", "2.0.0-1782904c"].into_iter().for_each(export_beside_files_of);
+}
+
+fn export_beside_files_of(release: &str) {
     let place = Workplace::new();
-    let stored = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/compatibility/1.7.0-b4b7ea2b");
+    let stored = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/compatibility").join(release);
     let input = samples().join("orders-0");
     for format in ["csv", "parquet"] {
         fs::create_dir(place.path(format)).unwrap();
