@@ -246,7 +246,7 @@ impl Message<'_> {
     }
 
     /// Whether its connection or the capture ended before it. That is also how a size field that is too large appears.
-    fn lacks_end(&self) -> bool {
+    pub(crate) fn lacks_end(&self) -> bool {
         self.interrupted_by.is_some() || self.is_unfinished
     }
 

@@ -107,6 +107,22 @@ fn recordings_get_no_note_on_traffic_and_one_on_tls(sweep: &Sweep) {
 }
 
 #[test]
+fn records_that_the_end_of_a_capture_cuts_off_get_a_note() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut talk = eventful();
+    let last = produce(7, 1, &["a"]);
+    talk.send(50000, &last[..last.len() - 3]);
+    let capture = save(folder.path(), &talk.file());
+    for (question, lines) in
+        [("list --records", 1), ("export --format csv --tables records", 1), ("stats", 0)]
+    {
+        let ran = ask(question, &capture);
+        assert_eq!((ran.status, ran.errors.lines().count()), (0, lines), "{question}: {}", ran.errors);
+        assert_eq!(ran.errors.matches("ends within some messages (1)").count(), lines, "{question}");
+    }
+}
+
+#[test]
 fn an_empty_result_gets_one_line_with_its_reason() {
     let folder = tempfile::tempdir().unwrap();
     let capture = save(folder.path(), &eventful().file());

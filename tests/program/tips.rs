@@ -245,6 +245,7 @@ fn the_name_of_an_output_leads_to_its_format() {
         ("list --format json -o x.json", ""),
         ("list --format text -o x.json", ""),
         ("list -f %k,%s -o x.csv", ""),
+        ("--literal rust --first 1 -o y.json", "--literal has no other format"),
         ("cut --requests -o x.pcap", ""),
     ] {
         let ran = desk.run(&format!("kdissect {line} c.pcap"));

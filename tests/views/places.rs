@@ -80,9 +80,6 @@ fn the_extension_of_the_output_chooses_the_format() {
     }
     for line in ["--format text", "--literal rust", "--fields Name", "list -f %k"] {
         let line = format!("{line} {PRODUCE}");
-        assert!(written(&line, "e.json").0 == run(&line).bytes, "{line}");
+        assert!(written(&line, "e.json") == (run(&line).bytes, String::new()), "{line}");
     }
-    assert!(
-        written(&format!("--literal rust {PRODUCE}"), "e.json").1.contains("--literal has no other format")
-    );
 }

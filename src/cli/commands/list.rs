@@ -190,7 +190,7 @@ pub fn show(
         LineForm::Usual(Box::new(list))
     };
     let drops_rows = layout.order.holds_rows() && layout.order.top.is_some();
-    if !layout.is_exact && !drops_rows {
+    if layout.format == ListFormat::Text && !layout.is_exact && !drops_rows {
         account.flaws_are_shown();
     }
     let basis = Basis::new(catalogue, budget::get());

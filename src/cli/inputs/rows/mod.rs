@@ -72,6 +72,12 @@ impl Inputs {
                      {in_stream}only as long as --max-memory allows"
                 ));
             }
+            if let unfinished @ 1.. = counts.unfinished {
+                say(format!(
+                    "note: the capture or a connection ends within some messages ({unfinished}), so their records can be \
+                     missing or truncated"
+                ));
+            }
             if is_log {
                 explain_segments(counts, query, outcome, account);
             } else if counts.damaged + counts.limited == 0
