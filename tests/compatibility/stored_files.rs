@@ -65,7 +65,9 @@ fn extend(data_set: &Path) {
             kdissect(["export", "--tables", "messages", "--replace", "--host-name", host, "-o"]);
         command.arg(folder.path()).arg(samples().join("captures").join(name)).run()
     };
-    assert_eq!((rows(), export("java_errors.pcap", "sample").status, rows()), (142, 2, 142));
+    // Without a record of the earlier export, the same one might double rows.
+    let status = if data_set.join("_exports").exists() { 0 } else { 2 };
+    assert_eq!((rows(), export("java_errors.pcap", "sample").status, rows()), (142, status, 142));
     let ran = export("java_codecs.pcap", "other");
     // The earliest releases have fewer columns.
     if ran.errors.contains("has other columns") {
