@@ -113,10 +113,16 @@ fn one_after_another(
         }
         let view = printer.view(&tree, Frame::unsized_bytes(segment.bytes()), &HEADING).with_number(number);
         writer.part(&mut out, part, view).unwrap();
-        for diagnostic in malformed_texts(&tree) {
-            writeln!(out, "kdissect: {name}: {diagnostic}").unwrap();
-            malformed += 1;
+        let diagnostics = malformed_texts(&tree);
+        match &diagnostics[..] {
+            [] => {}
+            [only] => writeln!(out, "kdissect: {name}: {only}").unwrap(),
+            [first, ..] => {
+                let count = diagnostics.len();
+                writeln!(out, "kdissect: {name}: {first} (the first of {count} malformed fields)").unwrap()
+            }
         }
+        malformed += diagnostics.len();
     }
     writer.summary(&mut out, &segment.summary).unwrap();
     (out, malformed)

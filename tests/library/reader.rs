@@ -5,6 +5,7 @@ use std::{fs, io};
 use crate::common::program::{Run, kdissect};
 use crate::common::sweep::{Sweep, sweep_tests};
 use crate::common::{self, samples};
+use kdissect::capture::{Missing, NoteSubject};
 use kdissect::protocol::tree::Limits;
 use kdissect::{
     Capture, CaptureInput, Collector, Definitions, Direction, Dissector, Error, MessageRef, Note, Reader,
@@ -83,6 +84,30 @@ fn threads_and_fast_paths_change_nothing(sweep: &Sweep) {
 }
 sweep_tests!(threads_and_fast_paths_change_nothing);
 
+/// The first note of each kind that concerns the answer, and then what the capture lacks.
+fn on_standard_error(notes: &[Note], missing: &Missing) -> Vec<String> {
+    let is_said = |note: &&Note| match note.subject {
+        NoteSubject::Answer => true,
+        NoteSubject::Loss(lack) => !missing.has(lack),
+        NoteSubject::Traffic => false,
+    };
+    let mut said = Vec::from_iter(notes.iter().filter(is_said));
+    let mut lines = Vec::new();
+    while let Some(&first) = said.first() {
+        let before = said.len();
+        said.retain(|note| note.kind != first.kind || note.kind.is_none() && note.text != first.text);
+        lines.push(match before - said.len() {
+            _ if first.failed_input.is_some() => format!("kdissect: {first}"),
+            1 => format!("kdissect: note: {first}"),
+            count => {
+                format!("kdissect: note: {first} (the first of {count} similar notes; see `kdissect list`)")
+            }
+        });
+    }
+    lines.extend(missing.sentences().iter().map(|sentence| format!("kdissect: note: {sentence}")));
+    lines
+}
+
 fn the_program_the_library_and_the_page_agree(sweep: &Sweep) {
     let with_secrets = fs::read("tests/compatibility/0.1.0-c56568f2/secrets.pcapng").unwrap();
     let folder = tempfile::tempdir().unwrap();
@@ -102,10 +127,7 @@ fn the_program_the_library_and_the_page_agree(sweep: &Sweep) {
         let body = |json: &serde_json::Value| (json["correlationId"].clone(), json["body"].clone());
         let bodies = found.messages.iter().map(|found| body(&found.message.to_json().parse().unwrap()));
         assert!(ran.json_lines().iter().map(|line| body(&line["message"])).eq(bodies));
-        let mut notes: Vec<_> = found.notes.iter().map(|note| format!("kdissect: {note}")).collect();
-        notes
-            .extend(outcome.missing.sentences().iter().map(|sentence| format!("kdissect: note: {sentence}")));
-        assert_eq!(ran.errors.lines().collect::<Vec<_>>(), notes);
+        assert_eq!(Vec::from_iter(ran.errors.lines()), on_standard_error(&found.notes, &outcome.missing));
 
         let iterated =
             Capture::new(&bytes[..], Definitions::embedded()).flatten().map(|found| format!("{found:?}"));
