@@ -202,7 +202,7 @@ fn captures(sweep: &Sweep) {
         // The sizes have no text from the input.
         let has_text = String::from_utf8_lossy(&ran.stdout).contains("evil");
         assert_eq!(has_text, !arguments.contains(&"sizes"), "{arguments:?}: {}", text(&ran));
-        send(&folder, &arguments, true);
+        send(&folder, &arguments, has_text);
     }
     send(&folder, &["--full-values", "--docs", "full", &name], true);
     send(&folder, &["list", &format!("{HARMFUL}.cut")], true);
