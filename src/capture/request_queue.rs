@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
-use super::{CaptureNote, HeldMessage, Message, TopicNames};
+use super::{CaptureNote, Message, OwnedMessage, TopicNames};
 
 /// An estimate of the memory for the small allocations of an item in a queue, in bytes.
 pub(crate) const QUEUE_OVERHEAD: usize = 512;
@@ -65,7 +65,7 @@ impl<T> Default for RequestQueue<T> {
 
 /// The memory that an item with a copy of a message takes in a queue, in bytes.
 pub(crate) fn queued_memory(message: &Message<'_>) -> usize {
-    HeldMessage::memory_for(message) + QUEUE_OVERHEAD
+    OwnedMessage::memory_for(message) + QUEUE_OVERHEAD
 }
 
 impl<T> RequestQueue<T> {

@@ -22,7 +22,7 @@ impl<'m> Diagnostic<'m> {
     }
 
     fn diagnostic(&self) -> &'m tree::Diagnostic {
-        &self.message.tree.diagnostics[self.place]
+        &self.message.owned.tree.diagnostics[self.place]
     }
 
     /// Whether it is an error or a note.
@@ -48,7 +48,7 @@ impl<'m> Diagnostic<'m> {
         let node = self.diagnostic().node as usize;
         let mut parent = 0;
         while let Some(child) =
-            self.message.tree.children(parent).find(|child| self.message.tree.end(*child) > node)
+            self.message.owned.tree.children(parent).find(|child| self.message.owned.tree.end(*child) > node)
         {
             if child == node {
                 break;
@@ -61,7 +61,7 @@ impl<'m> Diagnostic<'m> {
 
 impl fmt::Display for Diagnostic<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let text = DiagnosticTexts::new(&self.message.tree).of(self.diagnostic().node as usize);
+        let text = DiagnosticTexts::new(&self.message.owned.tree).of(self.diagnostic().node as usize);
         f.write_str(&text.unwrap_or_default())
     }
 }

@@ -129,6 +129,6 @@ impl LogBatch {
             Context { catalogue: &self.content.definitions.catalogue, budget: &budget, names: &names };
         let batch =
             LoggedBatch { bytes: self.content.bytes(), topic: None, partition: None, is_aborted: None };
-        Some(query.matches_batch(context, &self.content.tree, &batch))
+        Some(query.matches_batch(context, &self.content.owned.tree, &batch))
     }
 }

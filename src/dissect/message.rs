@@ -6,7 +6,7 @@ use super::definitions::Definitions;
 use super::diagnosis::Diagnosis;
 use super::diagnostic::Diagnostic;
 use super::node::Node;
-use crate::capture::{Summary, TopicNames};
+use crate::capture::{OwnedMessage, Summary, TopicNames};
 use crate::inspect::matching::repair::{Circumstances, Suspect};
 use crate::inspect::paths::Path;
 use crate::protocol::decode::{Frame, Heading};
@@ -23,10 +23,7 @@ use crate::render::{Options, Theme, View};
 /// Secrets are concealed there and in JSON, but not in [`Node::value`].
 pub struct Message {
     pub(super) definitions: Definitions,
-    bytes: Vec<u8>,
-    sized: bool,
-    heading: Heading,
-    pub(super) tree: Tree,
+    pub(super) owned: OwnedMessage,
     /// Only a flawed message has them.
     circumstances: Option<Box<Circumstances>>,
     is_guess: bool,
@@ -45,8 +42,8 @@ impl Message {
         tree: Tree,
         circumstances: Option<Box<Circumstances>>,
     ) -> Message {
-        let (definitions, bytes) = (definitions.clone(), frame.bytes.to_vec());
-        Message { definitions, bytes, sized: frame.sized, heading, tree, circumstances, is_guess: false }
+        let owned = OwnedMessage::of_frame(frame, heading, tree);
+        Message { definitions: definitions.clone(), owned, circumstances, is_guess: false }
     }
 
     pub(super) fn guessed(self, is_guess: bool) -> Message {
@@ -54,44 +51,43 @@ impl Message {
     }
 
     pub(super) fn view(&self) -> View<'_> {
-        let frame = Frame { bytes: &self.bytes, sized: self.sized };
-        View::new(&self.tree, frame, &self.heading, &self.definitions.catalogue)
+        View::of(&self.owned, &self.definitions.catalogue)
     }
 
     /// The name in Kafka, such as `FetchRequest`.
     pub fn name(&self) -> &str {
-        &self.tree.field_of(&self.tree.nodes[0]).name
+        &self.owned.tree.field_of(&self.owned.tree.nodes[0]).name
     }
 
     /// Whether it is a request or a response.
     pub fn direction(&self) -> Direction {
-        self.heading.direction
+        self.owned.heading.direction
     }
 
     /// The API key; for a response, that of its request. `None` if it is unknown.
     pub fn api_key(&self) -> Option<i16> {
-        self.heading.api_key
+        self.owned.heading.api_key
     }
 
     /// The version.
     pub fn api_version(&self) -> Option<i16> {
-        self.heading.api_version
+        self.owned.heading.api_version
     }
 
     /// The correlation id.
     pub fn correlation_id(&self) -> Option<i32> {
-        self.heading.correlation_id
+        self.owned.heading.correlation_id
     }
 
     /// The client id of a request. `None` if it is null or not valid UTF-8.
     pub fn client_id(&self) -> Option<&str> {
-        let range = self.heading.client_id.clone()?;
-        std::str::from_utf8(self.bytes.get(range)?).ok()
+        let range = self.owned.heading.client_id.clone()?;
+        std::str::from_utf8(self.owned.bytes.get(range)?).ok()
     }
 
     /// Its bytes, including the size field.
     pub fn bytes(&self) -> &[u8] {
-        &self.bytes
+        &self.owned.bytes
     }
 
     /// The root node. Its children are the size field, the header and the body.
@@ -105,13 +101,13 @@ impl Message {
     /// underscores do not matter, indexes can be left out, and `topics`, `partitions`, `name` and `index` work in every
     /// API: `topics.partitions.error_code`.
     pub fn field(&self, path: &str) -> Option<Node<'_>> {
-        let index = self.tree.find(path).or_else(|| Path::parse(path).first_field(&self.tree))?;
+        let index = self.owned.tree.find(path).or_else(|| Path::parse(path).first_field(&self.owned.tree))?;
         Some(Node::new(self, index))
     }
 
     /// The errors and notes about the message, in the order of its bytes.
     pub fn diagnostics(&self) -> impl Iterator<Item = Diagnostic<'_>> {
-        (0..self.tree.diagnostics.len()).map(|place| Diagnostic::new(self, place))
+        (0..self.owned.tree.diagnostics.len()).map(|place| Diagnostic::new(self, place))
     }
 
     /// Whether its API and version are a guess, so that faulty bytes can have passed for another message. That is so for a
@@ -125,7 +121,7 @@ impl Message {
     /// if the capture or the request shows that the sender left it out; otherwise there is only a
     /// [diagnosis](Message::diagnosis).
     pub fn is_malformed(&self) -> bool {
-        self.tree.severity() == Some(Severity::Malformed) || self.heading.placement.lacks_size
+        self.owned.tree.severity() == Some(Severity::Malformed) || self.owned.heading.placement.lacks_size
     }
 
     /// Searches for mistakes, which can take a second. Returns `None` if the message is well-formed, or if it is
@@ -151,16 +147,16 @@ impl Message {
     /// Whether all of it was decoded. Otherwise it exceeds the limit of memory or of decompression, and a part of it
     /// is a node with undecoded bytes.
     pub fn is_complete(&self) -> bool {
-        !self.tree.is_limited() && !self.tree.has_next_section()
+        !self.owned.tree.is_limited() && !self.owned.tree.has_next_section()
     }
 
     /// The topics in the message, without duplicates. Topics without a name are given by id.
     pub fn topics(&self) -> Vec<String> {
-        let data = self.tree.data(&self.bytes);
+        let data = self.owned.tree.data(&self.owned.bytes);
         let mut names = TopicNames::default();
-        names.learn(&self.tree, data);
+        names.learn(&self.owned.tree, data);
         let mut summary = Summary::default();
-        summary.take(&self.tree, data, &names);
+        summary.take(&self.owned.tree, data, &names);
         summary.topics.into()
     }
 

@@ -25,17 +25,17 @@ impl<'m> Node<'m> {
     }
 
     fn node(&self) -> &'m crate::protocol::layout::Node {
-        &self.message.tree.nodes[self.index]
+        &self.message.owned.tree.nodes[self.index]
     }
 
     /// Its children, in the order of their bytes.
     pub fn children(&self) -> Children<'m> {
-        Children { message: self.message, next: self.index + 1, end: self.message.tree.end(self.index) }
+        Children { message: self.message, next: self.index + 1, end: self.message.owned.tree.end(self.index) }
     }
 
     /// All nodes in its subtree except itself, parents before their children.
     pub fn descendants(&self) -> impl Iterator<Item = Node<'m>> + use<'m> {
-        let (message, indices) = (self.message, self.index + 1..self.message.tree.end(self.index));
+        let (message, indices) = (self.message, self.index + 1..self.message.owned.tree.end(self.index));
         let is_shown = |node: &Node<'_>| node.node().kind() != Kind::Diagnostic;
         indices.map(|index| Node { message, index }).filter(is_shown)
     }
@@ -45,14 +45,14 @@ impl<'m> Node<'m> {
         if self.node().flags().contains(Flags::ELEMENT) {
             ""
         } else {
-            &self.message.tree.field_of(self.node()).name
+            &self.message.owned.tree.field_of(self.node()).name
         }
     }
 
     /// The path from the message, such as `Topics[0].Name`. The time to build it is proportional to the
     /// number of preceding elements.
     pub fn path(&self) -> String {
-        let tree = &self.message.tree;
+        let tree = &self.message.owned.tree;
         let (mut path, mut parent) = (FieldPath::new(), 0);
         while parent != self.index {
             let mut place = 0;
@@ -71,12 +71,12 @@ impl<'m> Node<'m> {
     /// The type, such as `int32`, `nullable_string` or `[]Topic`; empty for parts of a message without a
     /// type.
     pub fn type_name(&self) -> &'m str {
-        &self.message.tree.field_of(self.node()).type_name
+        &self.message.owned.tree.field_of(self.node()).type_name
     }
 
     /// The value.
     pub fn value(&self) -> Value<'m> {
-        let (node, tree) = (self.node(), &self.message.tree);
+        let (node, tree) = (self.node(), &self.message.owned.tree);
         let data = tree.data(self.message.bytes());
         match node.kind() {
             Kind::NullStruct
@@ -120,25 +120,25 @@ impl<'m> Node<'m> {
 
     /// The range of its bytes in the message, or in the data decompressed from [`Node::decompressed_from`].
     pub fn range(&self) -> Range<usize> {
-        let (node, tree) = (self.node(), &self.message.tree);
+        let (node, tree) = (self.node(), &self.message.owned.tree);
         let base = tree.buffer_at(node.start()).map_or(0, |buffer| buffer.start);
         (node.start() - base) as usize..(node.stop() - base) as usize
     }
 
     /// The node with the compressed bytes that contain this one, or `None` if it is not compressed.
     pub fn decompressed_from(&self) -> Option<Node<'m>> {
-        let buffer = self.message.tree.buffer_at(self.node().start())?;
+        let buffer = self.message.owned.tree.buffer_at(self.node().start())?;
         Some(Node { message: self.message, index: buffer.node as usize })
     }
 
     /// Its bytes.
     pub fn bytes(&self) -> &'m [u8] {
-        self.node().bytes(self.message.tree.data(self.message.bytes()))
+        self.node().bytes(self.message.owned.tree.data(self.message.bytes()))
     }
 
     /// The meaning of the field, in one or two sentences; may be empty.
     pub fn doc(&self) -> &'m str {
-        &self.message.tree.field_of(self.node()).doc
+        &self.message.owned.tree.field_of(self.node()).doc
     }
 
     /// Whether the value is secret, such as a password.
@@ -148,8 +148,8 @@ impl<'m> Node<'m> {
 
     /// The diagnostics about the node and its subtree.
     pub fn diagnostics(&self) -> impl Iterator<Item = Diagnostic<'m>> + use<'m> {
-        let (message, range) = (self.message, self.index..self.message.tree.end(self.index));
-        let diagnostics = message.tree.diagnostics.iter().enumerate();
+        let (message, range) = (self.message, self.index..self.message.owned.tree.end(self.index));
+        let diagnostics = message.owned.tree.diagnostics.iter().enumerate();
         let own = diagnostics.filter(move |(_, diagnostic)| range.contains(&(diagnostic.node as usize)));
         own.map(|(place, _)| Diagnostic::new(message, place))
     }
@@ -158,7 +158,7 @@ impl<'m> Node<'m> {
 impl fmt::Debug for Node<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} {} = ", self.path(), self.type_name())?;
-        let tree = &self.message.tree;
+        let tree = &self.message.owned.tree;
         let has_secret = || {
             tree.holds_secret(self.index)
                 || tree.may_hide_secret(self.index, tree.data(self.message.bytes()), usize::MAX)
@@ -185,7 +185,7 @@ impl<'m> Iterator for Children<'m> {
     fn next(&mut self) -> Option<Node<'m>> {
         while self.next < self.end {
             let node = Node { message: self.message, index: self.next };
-            self.next = self.message.tree.end(self.next);
+            self.next = self.message.owned.tree.end(self.next);
             // Diagnostics are not part of the message's structure.
             if node.node().kind() != Kind::Diagnostic {
                 return Some(node);

@@ -33,7 +33,7 @@ use self::message::marks::ByteMarks;
 use self::message::repair::Diagnosis;
 use self::message::tree::ShownDocs;
 use self::theme::Text;
-use crate::capture::TopicNames;
+use crate::capture::{OwnedMessage, TopicNames};
 use crate::inspect::explain::Explainer;
 use crate::protocol::decode::{Frame, Heading};
 use crate::protocol::layout::{Catalogue, Node};
@@ -91,6 +91,11 @@ impl<'v> View<'v> {
             shown_docs: None,
             part: None,
         }
+    }
+
+    /// Like [`new`](View::new), for a message that was kept.
+    pub fn of(message: &'v OwnedMessage, catalogue: &'v Catalogue) -> View<'v> {
+        View::new(&message.tree, message.frame(), &message.heading, catalogue)
     }
 
     /// Sets whether to show secrets.

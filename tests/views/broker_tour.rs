@@ -11,7 +11,7 @@ use std::process::{Child, Command, Stdio};
 use std::sync::LazyLock;
 use std::time::Duration;
 
-use kdissect::learn::tour::{BuiltinTour, Message, Part, Span, Tour, find};
+use kdissect::learn::tour::{BuiltinTour, Part, Span, Tour, TourMessage, find};
 use kdissect::protocol::decode::Decoder;
 use kdissect::protocol::encode::realistic;
 use kdissect::protocol::schema::Direction;
@@ -29,8 +29,8 @@ fn tour() -> Tour {
     BuiltinTour::find("broker").unwrap().tour(common::catalogue()).unwrap()
 }
 
-fn range(message: &Message, node: usize) -> Range<usize> {
-    let node = &message.tree.nodes[node];
+fn range(message: &TourMessage, node: usize) -> Range<usize> {
+    let node = &message.owned.tree.nodes[node];
     node.start() as usize..node.stop() as usize
 }
 
@@ -41,7 +41,8 @@ fn shown_responses(tour: &Tour) -> BTreeMap<usize, Vec<u8>> {
         let Part::Excerpt(excerpt) = part else { continue };
         let message = &tour.messages[excerpt.message];
         if !message.is_request() {
-            let bytes = excerpt.fields.iter().flat_map(|field| &message.bytes[range(message, field.node)]);
+            let bytes =
+                excerpt.fields.iter().flat_map(|field| &message.owned.bytes[range(message, field.node)]);
             responses.entry(excerpt.message).or_default().extend(bytes);
         }
     }
@@ -54,11 +55,11 @@ fn every_byte_of_every_response_is_shown_once_and_in_order() {
     let shown = shown_responses(&tour);
     assert_eq!(shown.len(), 9);
     for (index, bytes) in &shown {
-        assert_eq!(*bytes, tour.messages[*index].bytes, "message {}", index + 1);
+        assert_eq!(*bytes, tour.messages[*index].owned.bytes, "message {}", index + 1);
     }
     // The others in the recording differ only in their correlation id.
     for message in tour.messages.iter().filter(|message| !message.is_request()) {
-        let body = &message.bytes[RESPONSE_ID.end..];
+        let body = &message.owned.bytes[RESPONSE_ID.end..];
         assert!(shown.values().any(|bytes| bytes[RESPONSE_ID.end..] == *body), "{}", message.title());
     }
 }
@@ -121,14 +122,14 @@ impl Drop for ToyBroker {
     }
 }
 
-fn first_request<'t>(tour: &'t Tour, api: &str) -> &'t Message {
+fn first_request<'t>(tour: &'t Tour, api: &str) -> &'t TourMessage {
     tour.messages.iter().find(|message| message.api == api).unwrap()
 }
 
 /// The bytes of a message with another value in an integer field.
-fn with_value(message: &Message, path: &str, value: i64) -> Vec<u8> {
-    let mut bytes = message.bytes.clone();
-    let field = &mut bytes[range(message, find(&message.tree, path).expect(path))];
+fn with_value(message: &TourMessage, path: &str, value: i64) -> Vec<u8> {
+    let mut bytes = message.owned.bytes.clone();
+    let field = &mut bytes[range(message, find(&message.owned.tree, path).expect(path))];
     let width = field.len();
     field.copy_from_slice(&value.to_be_bytes()[8 - width..]);
     bytes
@@ -143,10 +144,10 @@ fn the_responses_of_the_tour_are_those_of_the_example() {
     for response in tour.messages.iter().filter(|message| !message.is_request()) {
         let expected = match response.api.as_str() {
             "Metadata" => with_value(response, "Brokers[0].Port", broker.address.port().into()),
-            _ => response.bytes.clone(),
+            _ => response.owned.bytes.clone(),
         };
         assert_eq!(
-            broker.send(&tour.messages[response.request.unwrap()].bytes),
+            broker.send(&tour.messages[response.request.unwrap()].owned.bytes),
             expected,
             "{}",
             response.title()
@@ -184,7 +185,7 @@ fn the_example_sets_offsets_and_reports_errors() {
         broker.ask(&request, "Responses[0].PartitionResponses[0].ErrorCode")
     };
     assert_eq!(write("Index", 0), 3);
-    broker.send(&metadata.bytes);
+    broker.send(&metadata.owned.bytes);
     assert_eq!([write("Index", 0), write("Index", 1)], [0, 3]);
     for (field, value) in [("magic", 1), ("lastOffsetDelta", -1), ("batchLength", 60), ("batchLength", 62)] {
         assert_eq!(write(&format!("Records.RecordBatch.{field}"), value), 87, "{field}");
@@ -215,7 +216,7 @@ fn the_example_survives_truncated_and_damaged_requests() {
     let tour = tour();
     let broker = ToyBroker::start();
     for api in ["ApiVersions", "Metadata", "InitProducerId", "Produce", "ListOffsets", "Fetch"] {
-        let request = &first_request(&tour, api).bytes;
+        let request = &first_request(&tour, api).owned.bytes;
         assert!(!broker.send(request).is_empty(), "{api}");
         for at in 0..request.len() {
             assert!(broker.send(&request[..at]).is_empty(), "{api}");

@@ -123,7 +123,7 @@ fn every_page_renders_as_text_and_as_html(sweep: &Sweep) {
             check_well_formed(&html).unwrap_or_else(|diagnostic| panic!("{what}: {diagnostic}"));
             let mut trees = outlines(&html).into_iter();
             for sample in page.samples() {
-                assert_ne!(sample.tree.severity(), Some(Severity::Malformed), "{what}");
+                assert_ne!(sample.owned.tree.severity(), Some(Severity::Malformed), "{what}");
                 let mut tree = Vec::new();
                 let options = Options { docs: Docs::None, full_values: true, ..Options::default() };
                 write_tree(&mut tree, page.view(sample), &options, &Theme::plain()).unwrap();
@@ -136,7 +136,7 @@ fn every_page_renders_as_text_and_as_html(sweep: &Sweep) {
                     assert!(shown.starts_with(line), "{what}: {shown:?} and {line:?}");
                 }
                 assert!(text.contains(sample.definition.trim_end()), "{what}");
-                assert!(html.contains(&format!("{} bytes on the wire", sample.bytes.len())), "{what}");
+                assert!(html.contains(&format!("{} bytes on the wire", sample.owned.bytes.len())), "{what}");
             }
             assert_eq!(text.matches(DEFINITION_HEADING).count(), 2, "{what}");
         }

@@ -312,7 +312,7 @@ fn pages_have_their_messages_for_the_panes_and_tours_link_to_them() {
     let page = ApiPage::new(catalogue, catalogue.find_api("Fetch").unwrap(), 12).unwrap();
     assert_eq!(
         embedded_bytes(&file(&site, "api/Fetch-v12.html")),
-        Vec::from_iter(page.samples().map(|sample| sample.bytes.clone()))
+        Vec::from_iter(page.samples().map(|sample| sample.owned.bytes.clone()))
     );
     assert_eq!(embedded_bytes(&file(&site, "structure/MessageSet.html")).len(), 2);
     let tour = file(&site, "tour/first-messages.html");
@@ -339,7 +339,7 @@ fn the_front_page_has_a_recorded_frame() {
     let tour = BuiltinTour::find("first-messages").unwrap().tour(common::catalogue()).unwrap();
     let frames = embedded_bytes(&page);
     assert_eq!(frames.len(), 1);
-    assert!(tour.messages.iter().any(|message| message.bytes == frames[0]));
+    assert!(tour.messages.iter().any(|message| message.owned.bytes == frames[0]));
     assert!(text(&page).contains("ProduceRequest v"));
     let links = attributes(&page, "href");
     for way in [&format!("tour/{}.html", TOURS[0].name), "playground.html", "dissector.html"] {

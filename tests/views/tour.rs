@@ -281,10 +281,10 @@ fn first_messages_introduces_each_term_once() {
 #[test]
 fn the_tour_of_the_encoding_shows_every_byte_of_its_request_once_and_in_order() {
     let tour = tours().remove(0);
-    assert!(tour.messages[excerpts(&tour)[0].1].bytes.len() < 30);
+    assert!(tour.messages[excerpts(&tour)[0].1].owned.bytes.len() < 30);
     let request = excerpts(&tour)[1].1;
     let message = &tour.messages[request];
-    assert_eq!(message.bytes.len(), 698);
+    assert_eq!(message.owned.bytes.len(), 698);
     let mut end = 0;
     for part in tour.steps.iter().flat_map(|step| &step.parts) {
         let Part::Excerpt(excerpt) = part else { continue };
@@ -292,12 +292,12 @@ fn the_tour_of_the_encoding_shows_every_byte_of_its_request_once_and_in_order() 
             continue;
         }
         for field in &excerpt.fields {
-            let node = &message.tree.nodes[field.node];
+            let node = &message.owned.tree.nodes[field.node];
             assert_eq!(node.start() as usize, end, "{field:?}");
             end = node.stop() as usize;
         }
     }
-    assert_eq!((tour.name.as_str(), end), ("encoding", message.bytes.len()));
+    assert_eq!((tour.name.as_str(), end), ("encoding", message.owned.bytes.len()));
 }
 
 #[test]
@@ -432,14 +432,15 @@ fn html_has_every_byte_of_each_message_but_those_of_secrets() {
         let mut with_secrets = 0;
         for (found, (_, index)) in found.iter().zip(shown) {
             let message = &tour.messages[index];
-            let mut expected = message.bytes.clone();
+            let mut expected = message.owned.bytes.clone();
             message
+                .owned
                 .tree
-                .secret_ranges(&message.bytes)
+                .secret_ranges(&message.owned.bytes)
                 .into_iter()
                 .for_each(|secret| expected[secret].fill(0));
             assert_eq!(*found, expected, "{}", message.title());
-            with_secrets += usize::from(expected != message.bytes);
+            with_secrets += usize::from(expected != message.owned.bytes);
         }
         assert_eq!(with_secrets, if tour.name == "sasl-scram" { 2 } else { 0 }, "{}", tour.name);
     }

@@ -14,8 +14,10 @@ use crate::cli::inputs::related_messages;
 use crate::cli::inputs::sources::CaptureInput;
 use crate::cli::output::output_files;
 use crate::cli::terminal::streams::say;
-use kdissect::capture::{CaptureNote, Message, NeededNames, NoteSubject, SessionSink, TopicNames};
-use kdissect::protocol::decode::{Decoder, Frame, Heading};
+use kdissect::capture::{
+    CaptureNote, Message, NeededNames, NoteSubject, OwnedMessage, SessionSink, TopicNames,
+};
+use kdissect::protocol::decode::Decoder;
 use kdissect::protocol::tree::Tree;
 use kdissect::query::Filter;
 use kdissect::query::expression::Context;
@@ -222,7 +224,7 @@ impl<'scope, 'a: 'scope> Trees<'_, 'scope, '_, 'a> {
                 return self.add(Part { about, piece: Some(Piece { message: taken, from, end }) });
             }
             let mut next = from.clone();
-            next.go_to(&taken.tree, end);
+            next.go_to(&taken.owned.tree, end);
             let piece = Piece { message: Arc::clone(&taken), from, end };
             self.add(Part { about: std::mem::replace(&mut about, About::Nothing), piece: Some(piece) })?;
             from = next;
@@ -447,7 +449,7 @@ impl<'a> Batch<'a> {
             let from = piece.from.node();
             self.nodes += piece.end - from;
             // All pieces share the message.
-            self.memory += if from == 0 { piece.message.memory() } else { 0 };
+            self.memory += if from == 0 { piece.message.owned.memory() } else { 0 };
         }
         self.parts.push(part);
     }
@@ -463,8 +465,9 @@ impl Work for Batch<'_> {
         for part in &self.parts {
             part.about.write(text, self.printer)?;
             if let Some(Piece { message: taken, from, end }) = &part.piece {
-                let frame = Frame { bytes: &taken.frame, sized: taken.sized };
-                let view = self.printer.view(&taken.tree, frame, &taken.heading).with_names(&taken.names);
+                let owned = &taken.owned;
+                let view =
+                    self.printer.view(&owned.tree, owned.frame(), &owned.heading).with_names(&taken.names);
                 let view = Flaw::add(taken.flaw.as_ref(), view.with_number(taken.number));
                 if from.node() == 0 {
                     write_block(text, self.printer, view)?;
@@ -515,21 +518,12 @@ impl Flaw {
 
 /// A message that was taken out of the capture.
 struct Taken {
-    tree: Tree,
-    frame: Vec<u8>,
-    sized: bool,
-    heading: Heading,
+    owned: OwnedMessage,
     /// The topic names that it refers to.
     names: TopicNames,
     /// The number of the message in the capture.
     number: u64,
     flaw: Option<Flaw>,
-}
-
-impl Taken {
-    fn memory(&self) -> usize {
-        self.tree.memory() + self.frame.capacity()
-    }
 }
 
 /// Shown messages, whose memory is reused. They stay in place, since moving a tree copies about a kilobyte.
@@ -544,12 +538,12 @@ impl Spare {
         for mut message in batch.parts.into_iter().filter_map(|part| Some(part.piece?.message)) {
             // The last piece to return is the only owner of the message.
             let Some(taken) = Arc::get_mut(&mut message) else { continue };
-            taken.frame.clear();
+            taken.owned.bytes.clear();
             // The layouts of each message are then numbered alike, so that its nodes can be reused for the
             // next one in another tree.
-            taken.tree.clear_layouts();
-            if self.memory + taken.memory() <= KEPT {
-                self.memory += taken.memory();
+            taken.owned.tree.clear_layouts();
+            if self.memory + taken.owned.memory() <= KEPT {
+                self.memory += taken.owned.memory();
                 self.kept.push(message);
             }
         }
@@ -558,23 +552,16 @@ impl Spare {
     /// Takes a message out of the capture, and leaves it another tree.
     fn take(&mut self, message: &mut Message<'_>, names: TopicNames, flaw: Option<Flaw>) -> Arc<Taken> {
         let mut shared =
-            self.kept.pop().inspect(|taken| self.memory -= taken.memory()).unwrap_or_else(|| {
-                let (tree, frame, sized, names, number) = Default::default();
-                Arc::new(Taken {
-                    tree,
-                    frame,
-                    sized,
-                    heading: message.heading.clone(),
-                    names,
-                    number,
-                    flaw: None,
-                })
+            self.kept.pop().inspect(|taken| self.memory -= taken.owned.memory()).unwrap_or_else(|| {
+                let owned = OwnedMessage::new(Vec::new(), true, message.heading.clone(), Tree::new());
+                Arc::new(Taken { owned, names: TopicNames::default(), number: 0, flaw: None })
             });
         let taken = Arc::get_mut(&mut shared).expect("only messages without another owner are kept");
-        std::mem::swap(&mut taken.tree, message.tree);
-        taken.frame.extend_from_slice(message.frame.bytes);
-        (taken.sized, taken.number) = (message.frame.sized, message.number);
-        taken.heading.clone_from(message.heading);
+        std::mem::swap(&mut taken.owned.tree, message.tree);
+        taken.owned.bytes.extend_from_slice(message.frame.bytes);
+        taken.owned.is_sized = message.frame.sized;
+        taken.number = message.number;
+        taken.owned.heading.clone_from(message.heading);
         taken.names = names;
         taken.flaw = flaw;
         shared

@@ -28,17 +28,17 @@ impl Space<'_> {
 impl Opened {
     /// The bytes that an offset lies in.
     pub fn space(&self, offset: u32) -> Space<'_> {
-        match self.tree.buffer_at(offset) {
+        match self.owned.tree.buffer_at(offset) {
             Some(buffer) => {
                 Space { bytes: &buffer.bytes, codec: Some(buffer.codec), start: buffer.start, origin: 0 }
             }
-            None => Space { bytes: &self.bytes, codec: None, start: 0, origin: self.tree.origin },
+            None => Space { bytes: &self.owned.bytes, codec: None, start: 0, origin: self.owned.tree.origin },
         }
     }
 
     /// The range of the selected node, as nodes have it.
     pub fn selected_range(&self) -> Range<u32> {
-        let node = self.node().and_then(|node| self.tree.nodes.get(node));
+        let node = self.node().and_then(|node| self.owned.tree.nodes.get(node));
         node.map_or(0..0, |node| node.start()..node.stop())
     }
 
@@ -47,7 +47,7 @@ impl Opened {
         let covers = |node: &kdissect::protocol::layout::Node| {
             node.kind() != Kind::Diagnostic && (node.start()..node.stop()).contains(&offset)
         };
-        self.tree.nodes.iter().rposition(covers)
+        self.owned.tree.nodes.iter().rposition(covers)
     }
 
     /// Whether any byte of a range is secret.

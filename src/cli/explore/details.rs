@@ -23,9 +23,11 @@ pub type Paragraph = (Option<Role>, String);
 /// The details of the selected field. `heading` describes the message, and is shown with its root and body.
 pub fn details(opener: &Opener, opened: &Opened, heading: &str) -> Vec<Paragraph> {
     let Some(node) = opened.node() else { return Vec::new() };
-    let is_short = opened.tree.end(node) > node + 1 || opened.tree.nodes[node].len() <= LONG_VALUE;
+    let is_short =
+        opened.owned.tree.end(node) > node + 1 || opened.owned.tree.nodes[node].len() <= LONG_VALUE;
     let mut paragraphs = Vec::new();
-    let is_about_flaw = opened.mistake() == Some(node) || opened.tree.nodes[node].kind() == Kind::Diagnostic;
+    let is_about_flaw =
+        opened.mistake() == Some(node) || opened.owned.tree.nodes[node].kind() == Kind::Diagnostic;
     if is_about_flaw && let Some(hint) = opened.diagnosis.as_ref().and_then(Diagnosis::words) {
         paragraphs.push((Some(Role::Diagnostic), format!("hint: {}", escape::line(&hint))));
     }

@@ -8,7 +8,7 @@ use super::bytes::secrets;
 use super::entry::{Form, IndexedMessage};
 use super::index::{Index, Shared};
 use super::read::logs::ENTRIES;
-use kdissect::capture::TopicNames;
+use kdissect::capture::{OwnedMessage, TopicNames};
 use kdissect::input::log::{Index as LogIndex, LogFile, LogFileKind, Segment};
 use kdissect::inspect::explain;
 use kdissect::inspect::matching::repair::{Batches, is_flawed};
@@ -38,13 +38,10 @@ pub struct Opened {
     pub index: usize,
     /// What is known without decoding it.
     pub entry: IndexedMessage,
-    /// Its bytes.
-    pub bytes: Vec<u8>,
-    /// Its nodes.
-    pub tree: Tree,
+    /// Its bytes and its nodes.
+    pub owned: OwnedMessage,
     /// Whether it is a batch that no broker has written.
     is_of_sender: bool,
-    heading: Heading,
     /// The names of its topic ids.
     pub names: TopicNames,
     /// The first node that is shown. The root of a part of a log file stands for the file.
@@ -93,14 +90,13 @@ impl Opener {
         drop(known);
         let first = usize::from(matches!(entry.form, Form::Part { .. }) && tree.nodes.len() > 1);
         let secrets = if self.show_secrets { Vec::new() } else { secrets(&tree, &bytes) };
+        let is_sized = matches!(entry.form, Form::Frame { is_sized: true, .. });
         let mut opened = Opened {
             index,
             colors: Vec::new(),
             entry,
-            bytes,
-            tree,
+            owned: OwnedMessage::new(bytes, is_sized, heading, tree),
             is_of_sender,
-            heading,
             names,
             first,
             folded: HashSet::new(),
@@ -109,7 +105,7 @@ impl Opener {
             secrets,
             diagnosis: None,
         };
-        if opened.tree.nodes.len() > MANY_NODES {
+        if opened.owned.tree.nodes.len() > MANY_NODES {
             opened.fold_elements();
         }
         opened.arrange();
@@ -118,8 +114,12 @@ impl Opener {
 
     /// Finds the colors and the mistake of a message that is about to be shown. A search opens many others.
     pub fn prepare(&mut self, opened: &mut Opened) {
-        opened.colors = color_runs(&opened.tree, opened.entry.message.facts.direction, true);
-        opened.colors.extend(unpacked_color_runs(&opened.tree, opened.entry.message.facts.direction, true));
+        opened.colors = color_runs(&opened.owned.tree, opened.entry.message.facts.direction, true);
+        opened.colors.extend(unpacked_color_runs(
+            &opened.owned.tree,
+            opened.entry.message.facts.direction,
+            true,
+        ));
         opened.diagnosis = match opened.entry.form {
             Form::Frame { .. } => self.diagnose_frame(opened),
             Form::Part { start, .. } => self.diagnose_batch(opened, start),
@@ -134,10 +134,10 @@ impl Opener {
 
     /// Searches the mistake in a batch at an offset of a file that a sender has written.
     fn diagnose_batch(&mut self, opened: &Opened, start: u64) -> Option<Diagnosis> {
-        if !opened.is_of_sender || !is_flawed(&opened.tree) {
+        if !opened.is_of_sender || !is_flawed(&opened.owned.tree) {
             return None;
         }
-        let batches = Batches::decode(&mut self.decoder, &opened.bytes, None)?;
+        let batches = Batches::decode(&mut self.decoder, &opened.owned.bytes, None)?;
         let mut found = Hints::default().diagnose(self.decoder.catalogue(), &batches.suspect())?;
         if start > 0 {
             found.hint = found.hint.map(|hint| hint.prefixed("counted from the start of the batch, "));
@@ -180,9 +180,7 @@ impl Opener {
 
     /// The view for renderers.
     pub fn view<'v>(&self, opened: &'v Opened) -> View<'v> {
-        let is_sized = !matches!(opened.entry.form, Form::Frame { is_sized: false, .. } | Form::Part { .. });
-        let frame = Frame { bytes: &opened.bytes, sized: is_sized };
-        View::new(&opened.tree, frame, &opened.heading, self.decoder.catalogue())
+        View::of(&opened.owned, self.decoder.catalogue())
             .with_secrets(self.show_secrets)
             .with_names(&opened.names)
             .with_marks(opened.marks())
@@ -199,7 +197,7 @@ impl Opener {
         let nodes = opened.nodes.get(places).unwrap_or_default();
         let mut lines = Vec::with_capacity(nodes.len());
         for node in nodes {
-            place.go_to(&opened.tree, *node as usize);
+            place.go_to(&opened.owned.tree, *node as usize);
             if let Some(line) = Lines::from(view, &place, false).next() {
                 lines.push(Line { depth: line.depth - opened.first.min(line.depth), ..line });
             }
@@ -211,8 +209,8 @@ impl Opener {
     pub fn find(&self, opened: &Opened, text: &str, nodes: Range<usize>, last: bool) -> Option<usize> {
         let start = nodes.start.max(opened.first);
         let mut place = Place::first();
-        place.go_to(&opened.tree, start);
-        let lines = Lines::from(self.view(opened), &place, opened.bytes.len() <= LARGE);
+        place.go_to(&opened.owned.tree, start);
+        let lines = Lines::from(self.view(opened), &place, opened.owned.bytes.len() <= LARGE);
         let in_range = lines.take_while(|line| line.node < nodes.end);
         let mut found =
             in_range.filter(|line| contains(&[&line.title(), &line.value], text)).map(|line| line.node);
@@ -247,34 +245,35 @@ impl Opened {
         if let Some(node) = self.mistake() {
             return Some(node);
         }
-        let malformed = self.tree.diagnostics.iter().find(|found| found.severity() == Severity::Malformed);
+        let malformed =
+            self.owned.tree.diagnostics.iter().find(|found| found.severity() == Severity::Malformed);
         let codes = self
             .entry
             .message
             .summary
             .error
             .iter()
-            .flat_map(|error| explain::place::Place::parse(&error.path).find(&self.tree));
+            .flat_map(|error| explain::place::Place::parse(&error.path).find(&self.owned.tree));
         codes.chain(malformed.map(|found| found.node as usize)).min()
     }
 
     /// The node of the body, if this is a message.
     pub fn body(&self) -> Option<usize> {
-        self.tree.nodes.iter().position(|node| node.kind() == Kind::Body)
+        self.owned.tree.nodes.iter().position(|node| node.kind() == Kind::Body)
     }
 
     /// The first node in a range whose value `--grep` would find; with `last`, the last one.
     pub fn grep(&self, search: &Search, nodes: Range<usize>, last: bool) -> Option<usize> {
-        let data = self.tree.data(&self.bytes);
+        let data = self.owned.tree.data(&self.owned.bytes);
         let has_name =
             |id: &[u8]| self.names.name(id).is_some_and(|name| !search.places(name.as_bytes()).is_empty());
-        let records = DecodedRecord::within(&self.tree, data, 0..self.tree.nodes.len());
-        let records = records.filter(|record| search.in_position(record, &self.heading).is_some());
+        let records = DecodedRecord::within(&self.owned.tree, data, 0..self.owned.tree.nodes.len());
+        let records = records.filter(|record| search.in_position(record, &self.owned.heading).is_some());
         let records = Vec::from_iter(records.map(|record| record.index));
         let mut found = nodes.filter(|index| {
-            let node = &self.tree.nodes[*index];
+            let node = &self.owned.tree.nodes[*index];
             let is_id = node.kind() == Kind::Uuid && !node.is_secret();
-            search.in_node(&self.tree, data, *index).is_some()
+            search.in_node(&self.owned.tree, data, *index).is_some()
                 || is_id && has_name(node.bytes(data))
                 || records.binary_search(index).is_ok()
         });
@@ -283,7 +282,7 @@ impl Opened {
 
     /// Whether a search sees only a part of it.
     pub fn is_searched_in_part(&self) -> bool {
-        self.tree.has_next_section()
+        self.owned.tree.has_next_section()
     }
 
     /// Folds or unfolds the selected node.
@@ -297,7 +296,7 @@ impl Opened {
 
     /// Whether a node has children, and whether they are hidden.
     pub fn fold_of(&self, node: usize) -> Option<bool> {
-        (self.tree.end(node) > node + 1).then(|| self.folded.contains(&node))
+        (self.owned.tree.end(node) > node + 1).then(|| self.folded.contains(&node))
     }
 
     /// Determines the nodes that are shown. The selected node stays selected, or else the one that hides it.
@@ -305,18 +304,18 @@ impl Opened {
         let selected = self.node().unwrap_or(self.first);
         self.nodes.clear();
         let mut next = self.first;
-        while next < self.tree.nodes.len() {
+        while next < self.owned.tree.nodes.len() {
             self.nodes.push(next as u32);
-            next = if self.folded.contains(&next) { self.tree.end(next) } else { next + 1 };
+            next = if self.folded.contains(&next) { self.owned.tree.end(next) } else { next + 1 };
         }
         self.selected = self.nodes.partition_point(|node| *node as usize <= selected).saturating_sub(1);
     }
 
     fn fold_elements(&mut self) {
-        let nodes = self.tree.nodes.iter().enumerate();
+        let nodes = self.owned.tree.nodes.iter().enumerate();
         let folds = nodes.filter(|(index, node)| {
             let is_element = node.flags().contains(Flags::ELEMENT) || node.kind() == Kind::Record;
-            is_element && self.tree.end(*index) > index + 1
+            is_element && self.owned.tree.end(*index) > index + 1
         });
         self.folded = folds.map(|(index, _)| index).collect();
     }
@@ -324,7 +323,7 @@ impl Opened {
     /// Selects a node, and unfolds those above it.
     pub fn select(&mut self, node: usize) {
         let before = self.folded.len();
-        let tree = &self.tree;
+        let tree = &self.owned.tree;
         self.folded.retain(|above| *above >= node || tree.end(*above) <= node);
         if self.folded.len() != before {
             self.arrange();
@@ -351,7 +350,7 @@ impl Opened {
             self.folded.insert(node);
             return self.arrange();
         }
-        let parent = self.tree.ancestors(node).next().filter(|parent| *parent >= self.first);
+        let parent = self.owned.tree.ancestors(node).next().filter(|parent| *parent >= self.first);
         if let Some(parent) = parent {
             self.select(parent);
         }
@@ -360,11 +359,12 @@ impl Opened {
     /// Unfolds the selected node and everything below it, or folds its children if nothing is folded.
     pub fn toggle_all(&mut self) {
         let Some(node) = self.node() else { return };
-        let below = node..self.tree.end(node);
+        let below = node..self.owned.tree.end(node);
         let before = self.folded.len();
         self.folded.retain(|folded| !below.contains(folded));
         if self.folded.len() == before {
-            let children = self.tree.children(node).filter(|child| self.tree.end(*child) > child + 1);
+            let children =
+                self.owned.tree.children(node).filter(|child| self.owned.tree.end(*child) > child + 1);
             let children: Vec<usize> = children.collect();
             self.folded.extend(children);
         }

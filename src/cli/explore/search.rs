@@ -47,7 +47,7 @@ impl Explorer {
         self.open();
         if in_fields && let Some(opened) = &self.opened {
             let selected = opened.node().unwrap_or(0);
-            let nodes = if is_forward { selected + 1..opened.tree.nodes.len() } else { 0..selected };
+            let nodes = if is_forward { selected + 1..opened.owned.tree.nodes.len() } else { 0..selected };
             if let Some(found) = self.find(opened, nodes, is_forward, true) {
                 return self.select_node(found);
             }
@@ -108,10 +108,10 @@ impl Explorer {
             search.partial += 1;
             return false;
         };
-        let nodes = 0..opened.tree.nodes.len();
+        let nodes = 0..opened.owned.tree.nodes.len();
         let Some(found) = self.find(&opened, nodes, search.is_forward, search.in_fields) else {
             search.partial += usize::from(opened.is_searched_in_part());
-            self.spare = opened.tree;
+            self.spare = opened.owned.tree;
             return false;
         };
         self.list.selected = place;

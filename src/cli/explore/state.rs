@@ -153,7 +153,7 @@ impl Explorer {
             return;
         }
         if let Some(opened) = self.opened.take() {
-            self.spare = opened.tree;
+            self.spare = opened.owned.tree;
         }
         (self.unreadable, self.byte) = (None, None);
         let Some(index) = index else { return };

@@ -284,7 +284,7 @@ fn batches_of_a_segment() {
     assert!(screen.contains("message 24 of 24"), "{screen}");
     assert!(screen.contains("RecordBatch v2") && screen.contains("offset 27, 1 record"), "{screen}");
     // Offsets are those in the file.
-    let start = explorer.opened.as_ref().unwrap().tree.origin;
+    let start = explorer.opened.as_ref().unwrap().owned.tree.origin;
     assert!(
         start > 0 && screen.contains(&format!("[{start:#06x}, "))
             || screen.contains(&format!("{start:#06x}"))

@@ -201,7 +201,10 @@ impl Exercise {
             let after = |draft: Draft, edits: &[Edit]| {
                 edits.iter().try_fold(draft, |draft, edit| edit.apply(&draft).map(|edited| edited.draft))
             };
-            let start = after(Draft::of(message.frame(), &message.heading, &message.tree), &self.setup)?;
+            let start = after(
+                Draft::of(message.owned.frame(), &message.owned.heading, &message.owned.tree),
+                &self.setup,
+            )?;
             Ok([start.clone(), after(start, &self.solution)?])
         };
         self.drafts.get_or_init(make).as_ref().map_err(String::clone)

@@ -13,7 +13,7 @@ mod script;
 use thiserror::Error;
 
 pub use path::find;
-pub use recording::Message;
+pub use recording::TourMessage;
 
 use crate::protocol::layout::Catalogue;
 use recording::Recording;
@@ -76,7 +76,7 @@ pub struct Tour {
     /// The steps.
     pub steps: Vec<Step>,
     /// The messages of the conversation.
-    pub messages: Vec<Message>,
+    pub messages: Vec<TourMessage>,
 }
 
 /// A step of a tour.

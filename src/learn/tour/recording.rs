@@ -2,21 +2,15 @@
 
 use std::io;
 
-use crate::capture::{self, Note, Sink, TopicNames};
-use crate::protocol::decode::{Frame, Heading};
+use crate::capture::{self, Note, OwnedMessage, Sink, TopicNames};
 use crate::protocol::layout::Catalogue;
 use crate::protocol::schema::Direction;
-use crate::protocol::tree::Tree;
 use crate::query::reader::Reader;
 
-/// A message of a conversation.
-pub struct Message {
-    /// Its bytes, including the size field.
-    pub bytes: Vec<u8>,
-    /// Its nodes.
-    pub tree: Tree,
-    /// Its API, version and other fields of the header.
-    pub heading: Heading,
+/// A message of a conversation, with what a tour says about it.
+pub struct TourMessage {
+    /// Its bytes and its nodes.
+    pub owned: OwnedMessage,
     /// The name of its API.
     pub api: String,
     /// The client id of the request. It stands for the client in the text.
@@ -31,27 +25,23 @@ pub struct Message {
     pub names: TopicNames,
 }
 
-impl Message {
-    /// Its frame.
-    pub fn frame(&self) -> Frame<'_> {
-        Frame { bytes: &self.bytes, sized: true }
-    }
-
+impl TourMessage {
     /// `Fetch request v12`.
     pub fn title(&self) -> String {
-        let version = self.heading.api_version.map(|version| format!(" v{version}")).unwrap_or_default();
-        format!("{} {}{version}", self.api, self.heading.direction.word())
+        let version =
+            self.owned.heading.api_version.map(|version| format!(" v{version}")).unwrap_or_default();
+        format!("{} {}{version}", self.api, self.owned.heading.direction.word())
     }
 
     /// Whether a client sent it.
     pub fn is_request(&self) -> bool {
-        self.heading.direction == Direction::Request
+        self.owned.heading.direction == Direction::Request
     }
 }
 
 /// A recorded conversation.
 pub struct Recording {
-    pub messages: Vec<Message>,
+    pub messages: Vec<TourMessage>,
 }
 
 impl Recording {
@@ -66,17 +56,16 @@ impl Recording {
 
 struct Found<'c> {
     catalogue: &'c Catalogue,
-    messages: Vec<Message>,
+    messages: Vec<TourMessage>,
 }
 
 impl Sink for Found<'_> {
     fn message(&mut self, message: &mut capture::Message<'_>, names: &TopicNames) -> io::Result<()> {
         let tree = std::mem::take(message.tree);
-        let bytes = message.frame.bytes.to_vec();
         let number = message.response_to.and_then(|number| usize::try_from(number).ok());
-        self.messages.push(Message {
-            names: names.of_message(&tree, tree.data(&bytes)),
-            heading: message.heading.clone(),
+        self.messages.push(TourMessage {
+            names: names.of_message(&tree, tree.data(message.frame.bytes)),
+            owned: OwnedMessage::of_frame(message.frame, message.heading.clone(), tree),
             api: message
                 .heading
                 .api_key
@@ -86,8 +75,6 @@ impl Sink for Found<'_> {
             // Messages are numbered from 1, without gaps.
             request: number.and_then(|number| number.checked_sub(1)),
             latency: message.latency.map(|latency| latency.last),
-            bytes,
-            tree,
         });
         Ok(())
     }

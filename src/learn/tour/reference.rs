@@ -12,7 +12,7 @@ use std::ops::Range;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 
-use super::recording::{Message, Recording};
+use super::recording::{Recording, TourMessage};
 use super::script::{PartText, Script, Selector, StepText};
 use super::{Excerpt, Field, Part, ScriptError, Span, Step, find};
 use crate::capture::duration;
@@ -23,7 +23,7 @@ use crate::support::escape;
 
 /// Finds what references refer to.
 pub struct Resolver<'r> {
-    messages: &'r [Message],
+    messages: &'r [TourMessage],
     catalogue: &'r Catalogue,
     /// The messages that have a name.
     names: HashMap<&'r str, usize>,
@@ -50,7 +50,7 @@ impl<'r> Resolver<'r> {
         let messages = self.messages.iter();
         let found = match selector {
             Selector::Request(api, number, client) => {
-                let is_it = |message: &Message| {
+                let is_it = |message: &TourMessage| {
                     message.is_request()
                         && message.api == *api
                         && client.is_none_or(|client| message.client == client)
@@ -108,7 +108,7 @@ impl<'r> Resolver<'r> {
 
     fn node(&self, message: usize, path: &str) -> Result<usize, String> {
         let message = &self.messages[message];
-        find(&message.tree, path).ok_or_else(|| format!("{} has no field {path}", message.title()))
+        find(&message.owned.tree, path).ok_or_else(|| format!("{} has no field {path}", message.title()))
     }
 
     fn paragraph(&self, text: &str, message: Option<usize>) -> Result<Vec<Span>, String> {
@@ -183,9 +183,9 @@ impl<'r> Resolver<'r> {
     fn fact(&self, message: usize, fact: &str) -> Result<String, String> {
         let message = &self.messages[message];
         let text = match fact {
-            "size" => Some(message.bytes.len().to_string()),
+            "size" => Some(message.owned.bytes.len().to_string()),
             "api" => Some(message.api.clone()),
-            "version" => message.heading.api_version.map(|version| version.to_string()),
+            "version" => message.owned.heading.api_version.map(|version| version.to_string()),
             "client" => Some(escape::line(&message.client).into_owned()),
             "latency" => message.latency.map(duration),
             _ => None,
@@ -195,7 +195,7 @@ impl<'r> Resolver<'r> {
 
     fn text(&self, message: usize, index: usize, form: &str) -> Option<String> {
         let message = &self.messages[message];
-        let (tree, data) = (&message.tree, message.tree.data(&message.bytes));
+        let (tree, data) = (&message.owned.tree, message.owned.tree.data(&message.owned.bytes));
         let node = &tree.nodes[index];
         // What a secret is, its excerpt decides. Prose has no business with it.
         if tree.holds_secret(index) && form != "size" {
@@ -250,9 +250,9 @@ impl<'r> Resolver<'r> {
         }
     }
 
-    fn element_text(&self, message: &Message, index: usize) -> Option<String> {
-        let data = message.tree.data(&message.bytes);
-        let node = &message.tree.nodes[index];
+    fn element_text(&self, message: &TourMessage, index: usize) -> Option<String> {
+        let data = message.owned.tree.data(&message.owned.bytes);
+        let node = &message.owned.tree.nodes[index];
         match node.kind() {
             Kind::Int => Some(node.int(data).to_string()),
             Kind::String => {

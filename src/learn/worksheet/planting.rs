@@ -5,8 +5,9 @@
 
 use std::ops::Range;
 
+use crate::capture::OwnedMessage;
 use crate::inspect::matching::repair::Suspect;
-use crate::protocol::decode::{Decoder, Frame, Heading};
+use crate::protocol::decode::{Decoder, Frame};
 use crate::protocol::layout::{Flags, Kind, builtin};
 use crate::protocol::tree::Tree;
 use crate::render::View;
@@ -19,10 +20,7 @@ const MAX_SHORT: u8 = 0x7f;
 
 /// A message with a mistake.
 pub struct Planted {
-    bytes: Vec<u8>,
-    is_sized: bool,
-    tree: Tree,
-    heading: Heading,
+    owned: OwnedMessage,
     /// The offsets of the bytes that stand for the message, or for its part.
     pub extent: Range<usize>,
     /// The mistake and its repair.
@@ -32,9 +30,8 @@ pub struct Planted {
 impl Planted {
     /// The faulty message, given the valid one.
     pub fn view<'v>(&'v self, valid: View<'v>) -> View<'v> {
-        let frame = Frame { bytes: &self.bytes, sized: self.is_sized };
         // Its mistake can put harmless bytes in the place of a secret field.
-        View::new(&self.tree, frame, &self.heading, valid.catalogue).with_secrets(true)
+        View::of(&self.owned, valid.catalogue).with_secrets(true)
     }
 }
 
@@ -186,5 +183,6 @@ fn diagnosed(valid: View<'_>, bytes: Vec<u8>) -> Option<Planted> {
     }
     let extent = valid.extent();
     let extent = extent.start..extent.end + bytes.len() - valid.frame.bytes.len();
-    (!extent.is_empty()).then_some(Planted { bytes, is_sized, tree, heading, extent, diagnosis })
+    let owned = OwnedMessage::new(bytes, is_sized, heading, tree);
+    (!extent.is_empty()).then_some(Planted { owned, extent, diagnosis })
 }

@@ -11,7 +11,7 @@ use foldhash::HashMap;
 
 use crate::capture::tcp::Opening;
 use crate::capture::{
-    CaptureNote, ClosedConnection, Gap, HeldMessage, OtherHalf, QUEUE_OVERHEAD, RequestId, RequestQueue,
+    CaptureNote, ClosedConnection, Gap, OtherHalf, OwnedMessage, QUEUE_OVERHEAD, RequestId, RequestQueue,
     Unanswered, queued_memory,
 };
 use crate::protocol::schema::Direction;
@@ -23,7 +23,7 @@ const QUEUE_DIVISOR: usize = 8;
 
 /// What a session has reported.
 pub(super) enum Event {
-    Message(Box<HeldMessage>),
+    Message(Box<OwnedMessage>),
     Note(Box<CaptureNote>),
     Opened(u64, Box<Opening>),
     Gap(Box<Gap>),
@@ -139,7 +139,7 @@ impl Exchanges {
         if response.is_none() {
             self.budget.report("some requests could not wait for their responses");
         }
-        held.other_half = response;
+        held.set_other_half(response);
     }
 
     pub fn is_empty(&self) -> bool {
@@ -157,7 +157,7 @@ impl Exchanges {
     }
 
     /// A request in the queue.
-    pub fn held(&mut self, request: RequestId) -> Option<&mut HeldMessage> {
+    pub fn held(&mut self, request: RequestId) -> Option<&mut OwnedMessage> {
         match &mut self.queue.get_mut(request)?.event {
             Event::Message(held) => Some(held),
             _ => None,

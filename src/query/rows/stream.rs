@@ -8,7 +8,7 @@ use super::outcome::Outcomes;
 use super::selection::{RowCounts, RowSelection};
 use super::table::Table;
 use crate::capture::{
-    Duration, HeldMessage, Message, RequestId, RequestQueue, Time, TopicNames, elapsed, queued_memory,
+    Duration, Message, OwnedMessage, RequestId, RequestQueue, Time, TopicNames, elapsed, queued_memory,
 };
 use crate::input::log::LogFile;
 use crate::protocol::api_keys::PRODUCE;
@@ -89,7 +89,7 @@ pub struct Rows<'c> {
 
 /// A message whose records are not passed on yet.
 struct WaitingMessage {
-    held: Box<HeldMessage>,
+    held: Box<OwnedMessage>,
     /// `None` while a response can still come.
     outcomes: Option<Outcomes>,
 }
@@ -157,7 +157,7 @@ impl<'c> Rows<'c> {
         };
         self.make_room(room, out)?;
         self.convert(message, names, Step::WithoutRecords, &outcomes, out)?;
-        let held = Box::new(HeldMessage::of(message));
+        let held = Box::new(OwnedMessage::of(message));
         if expects_response {
             self.waiting.push(WaitingMessage { held, outcomes: None }, memory, Some(RequestId::of(message)));
         } else {

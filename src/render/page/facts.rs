@@ -17,7 +17,7 @@ pub fn facts(
         let definition = catalogue.message(api, direction, version);
         definition.map_or(Versions::NONE, |definition| definition.flexible_versions)
     };
-    let header = |sample: &Sample<'_>| sample.heading.header_version.unwrap_or(0);
+    let header = |sample: &Sample<'_>| sample.owned.heading.header_version.unwrap_or(0);
     vec![
         ("API key", api.key.to_string()),
         ("Encoded at", format!("v{version}")),
@@ -45,5 +45,5 @@ fn versions(catalogue: &Catalogue, api: &Api, direction: Direction) -> Versions 
 }
 
 fn bytes(sample: &Sample<'_>) -> String {
-    bytes_counted(sample.bytes.len() as u64)
+    bytes_counted(sample.owned.bytes.len() as u64)
 }

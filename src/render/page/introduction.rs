@@ -172,7 +172,7 @@ fn encoding(who: &str, flexible: bool, has: Contents) -> String {
 /// Explains a header version that does not follow from the flexibility of the body.
 fn header(catalogue: &Catalogue, api: &Api, sample: &Sample<'_>) -> Option<String> {
     let Layout { version, flexible, .. } = *sample.layout;
-    let direction = sample.heading.direction;
+    let direction = sample.owned.heading.direction;
     let found = catalogue.header_version(direction, api.key, version, flexible);
     let usual = match direction {
         Direction::Request => 1 + i16::from(flexible),

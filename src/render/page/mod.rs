@@ -16,6 +16,7 @@ use super::message::page::write_message;
 use super::message::region::Region;
 use super::theme::{Role, Text, Theme};
 use super::{Options, View};
+use crate::capture::OwnedMessage;
 use crate::protocol::decode::{Decoder, Frame, Heading};
 use crate::protocol::encode::frame::{HeaderValues, assemble};
 use crate::protocol::encode::realistic;
@@ -92,7 +93,7 @@ impl Documented for ApiPage<'_> {
     fn content(&self) -> Content<'_> {
         let parts = self.samples().map(|sample| Part {
             heading: sample.part(),
-            remark: match (sample.kind, sample.heading.direction) {
+            remark: match (sample.kind, sample.owned.heading.direction) {
                 // The parts before it have a documented layout.
                 (SampleKind::Realistic, Direction::Request) => self.refusal.as_deref(),
                 (SampleKind::Error { about }, _) => Some(about),
@@ -159,12 +160,8 @@ pub enum SampleKind {
 
 /// An example of a message.
 pub struct Sample<'c> {
-    /// The bytes, including the size field.
-    pub bytes: Vec<u8>,
-    /// The nodes.
-    pub tree: Tree,
-    /// API, version and headers.
-    pub heading: Heading,
+    /// The bytes and the nodes.
+    pub owned: OwnedMessage,
     /// The text of its definition file.
     pub definition: &'c str,
     /// The values that it has.
@@ -220,10 +217,8 @@ impl<'c> ApiPage<'c> {
 
     /// Creates the view of a message for renderers.
     pub fn view<'v>(&'v self, sample: &'v Sample<'_>) -> View<'v> {
-        let frame = Frame { bytes: &sample.bytes, sized: true };
-        let catalogue = self.catalogue;
         let has_labels = sample.kind != SampleKind::Smallest;
-        View { has_all_docs: true, has_labels, ..View::new(&sample.tree, frame, &sample.heading, catalogue) }
+        View { has_all_docs: true, has_labels, ..View::of(&sample.owned, self.catalogue) }
     }
 }
 
@@ -239,12 +234,12 @@ impl<'c> Sample<'c> {
         let definition = decoder.catalogue().message(api, direction, version)?.text();
         let layout = Arc::clone(decoder.catalogue().body_layout(direction, api.key, version)?);
         let (tree, heading) = decode(decoder, &bytes, direction, (api.key, version));
-        Some(Sample { bytes, tree, heading, definition, kind, layout })
+        Some(Sample { owned: OwnedMessage::new(bytes, true, heading, tree), definition, kind, layout })
     }
 
     /// The heading of its part of the page.
     pub fn part(&self) -> &'static str {
-        match (self.kind, self.heading.direction) {
+        match (self.kind, self.owned.heading.direction) {
             (SampleKind::Smallest, Direction::Request) => "Request",
             (SampleKind::Smallest, Direction::Response) => "Response",
             (SampleKind::Realistic, Direction::Request) => "Realistic request",

@@ -2,7 +2,7 @@
 //! values are zero or empty.
 
 use super::Sample;
-use crate::protocol::decode::{Decoder, Frame};
+use crate::protocol::decode::Decoder;
 use crate::protocol::layout::Catalogue;
 use crate::protocol::tree::{DiagnosticKind, Tree};
 
@@ -11,7 +11,7 @@ pub fn refusal(catalogue: &Catalogue, request: &Sample<'_>) -> Option<String> {
     // The tree on the page has no notes about rules, so the request is decoded again.
     let (mut decoder, mut tree) = (Decoder::new(catalogue), Tree::new());
     decoder.limits.rules = true;
-    decoder.request(Frame { bytes: &request.bytes, sized: true }, &mut tree);
+    decoder.request(request.owned.frame(), &mut tree);
     let violation = tree.diagnostics.iter().find_map(|diagnostic| match &diagnostic.kind {
         DiagnosticKind::Violation(violation) if !violation.rule.is_tolerated => Some(violation),
         _ => None,

@@ -53,12 +53,16 @@ fn a_link_opens_the_same_frame_but_for_its_secrets() {
 fn every_message_of_the_tours_opens() {
     for entry in TOURS {
         for message in entry.tour(common::catalogue()).unwrap().messages {
-            let href =
-                href("../", View::new(&message.tree, message.frame(), &message.heading, common::catalogue()));
+            let href = href("../", View::of(&message.owned, common::catalogue()));
             let draft = link::open(href.strip_prefix("../playground.html#").unwrap()).unwrap().draft;
-            let (decoded, secrets) = (draft.decode().unwrap(), message.tree.secret_ranges(&message.bytes));
-            assert!(decoded.tree.is_sound() && decoded.heading == message.heading, "{}", message.title());
-            assert_eq!(draft.bytes == message.bytes, secrets.is_empty());
+            let (decoded, secrets) =
+                (draft.decode().unwrap(), message.owned.tree.secret_ranges(&message.owned.bytes));
+            assert!(
+                decoded.tree.is_sound() && decoded.heading == message.owned.heading,
+                "{}",
+                message.title()
+            );
+            assert_eq!(draft.bytes == message.owned.bytes, secrets.is_empty());
         }
     }
 }

@@ -4,7 +4,7 @@ use super::exchanges::ExchangeCounter;
 use super::parts::{Half, PartCounter};
 use super::sums::Sums;
 use crate::analysis::{ArrangedTable, TableChoice};
-use crate::capture::{HeldMessage, Message, RequestId, RequestQueue, TopicNames, queued_memory};
+use crate::capture::{Message, OwnedMessage, RequestId, RequestQueue, TopicNames, queued_memory};
 use crate::query::Filter;
 use crate::query::expression::{Basis, Row};
 use crate::support::budget::Share;
@@ -15,7 +15,7 @@ enum ValueCounter<'c> {
 }
 
 struct OpenRequest {
-    held: Box<HeldMessage>,
+    held: Box<OwnedMessage>,
     is_selected: bool,
 }
 
@@ -70,7 +70,7 @@ impl<'c> ValueTables<'c> {
     fn pair(&mut self, message: &Message<'_>, is_selected: bool, names: &TopicNames) {
         let half = Half { message, is_selected };
         if message.expects_response() {
-            let request = OpenRequest { held: Box::new(HeldMessage::of(message)), is_selected };
+            let request = OpenRequest { held: Box::new(OwnedMessage::of(message)), is_selected };
             self.requests.push(request, queued_memory(message), Some(RequestId::of(message)));
             self.give_up_beyond(self.basis.budget.limit(Share::Buffers), names);
         } else if let Some(mut request) =

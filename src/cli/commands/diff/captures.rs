@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::io;
 
 use super::conversation::Conversation;
-use super::message::Message;
+use super::message::Compared;
 use super::sides::Reading;
 use crate::cli::account::RunAccount;
 use crate::cli::exit::Error;
@@ -27,7 +27,7 @@ pub fn messages<const N: usize>(
     Reading { args, decoder, account }: Reading<'_>,
     input: CaptureInput,
     numbers: [u64; N],
-) -> Result<[Message; N], Error> {
+) -> Result<[Compared; N], Error> {
     let (name, catalogue) = (input.name.clone(), decoder.catalogue());
     let filter = args.filter(catalogue)?;
     let picked = Vec::from_iter(numbers.map(|number| (number, None)));
@@ -107,18 +107,18 @@ impl<'c> Copier<'c> {
         Copier { capture, catalogue, hints: Hints::default() }
     }
 
-    pub fn copy(&mut self, message: &capture::Message<'_>, names: &TopicNames) -> Message {
+    pub fn copy(&mut self, message: &capture::Message<'_>, names: &TopicNames) -> Compared {
         let guess =
             if matches!(message.identity, Identity::Unmatched(_)) { " (its API is a guess)" } else { "" };
         let name = format!("{}, message {}{guess}", self.capture, message.number);
-        let own = Message::new(name, message.number, message.frame, message.heading.clone());
+        let own = Compared::new(name, message.number, message.frame, message.heading.clone());
         let names = names.of_message(message.tree, message.tree.data(message.frame.bytes));
         let diagnosis = message
             .suspect()
             .and_then(|suspect| self.hints.diagnose_frame(self.catalogue, &suspect, message.lacks_size()));
         let mut own = own.undecoded(message.tree);
         own.was_sound |= is_cut_short(message) && !message.is_malformed();
-        Message { names, diagnosis: diagnosis.map(Box::new), ..own }
+        Compared { names, diagnosis: diagnosis.map(Box::new), ..own }
     }
 }
 
@@ -130,7 +130,7 @@ fn is_cut_short(message: &capture::Message<'_>) -> bool {
 /// Takes messages out of a capture by their numbers.
 struct MessagePicker<'p> {
     copier: Copier<'p>,
-    picked: Vec<(u64, Option<Message>)>,
+    picked: Vec<(u64, Option<Compared>)>,
     account: &'p RunAccount,
 }
 

@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::io::{self, Write};
 
 use super::DiffArgs;
-use super::message::{GUESS, Message};
+use super::message::{Compared, GUESS};
 use super::output::DiffForm;
 use super::pair::{field_names, note_unmatched, with_remedy};
 use crate::cli::exit::{Error, Outcome};
@@ -30,7 +30,7 @@ pub struct Comparer<'c, 'd> {
     has_flaws: bool,
     has_guess: bool,
     /// The pair for a picture: the first that differs, or else the first of all.
-    pictured: Option<([Message; 2], Comparison)>,
+    pictured: Option<([Compared; 2], Comparison)>,
     /// The values of `--ignore` that have matched no field, and the names of the fields so far.
     unmatched: Vec<String>,
     names: BTreeSet<String>,
@@ -61,18 +61,18 @@ impl<'c, 'd> Comparer<'c, 'd> {
         }
     }
 
-    fn decode(&mut self, message: &mut Message) {
+    fn decode(&mut self, message: &mut Compared) {
         message.decode(self.decoder);
         self.has_flaws |= !message.is_sound();
     }
 
     /// `ProduceRequest v9`.
-    pub fn title(&mut self, message: &mut Message) -> String {
+    pub fn title(&mut self, message: &mut Compared) -> String {
         self.decode(message);
         name_and_version(message.view(self.decoder.catalogue(), false))
     }
 
-    pub fn pair(&mut self, out: &mut dyn Write, mut a: Message, mut b: Message) -> io::Result<()> {
+    pub fn pair(&mut self, out: &mut dyn Write, mut a: Compared, mut b: Compared) -> io::Result<()> {
         let (args, catalogue) = (self.args, self.decoder.catalogue());
         self.has_guess |= a.is_guess() || b.is_guess();
         let has_same_bytes = a.has_bytes_of(&b, self.skips_correlation_ids);
@@ -99,7 +99,7 @@ impl<'c, 'd> Comparer<'c, 'd> {
         self.unmatched
             .retain(|text| comparison.unmatched.contains(text) || comparison.equal == 0 && has_same_bytes);
         if !self.unmatched.is_empty() {
-            self.names.extend(field_names([&a.tree, &b.tree]));
+            self.names.extend(field_names([&a.owned.tree, &b.owned.tree]));
         }
         let is_equal = a.is_sound() && b.is_sound() && comparison.is_equal();
         let differs = !has_same_bytes && !is_equal;
@@ -122,7 +122,7 @@ impl<'c, 'd> Comparer<'c, 'd> {
     fn show(
         &mut self,
         out: &mut dyn Write,
-        messages: [&Message; 2],
+        messages: [&Compared; 2],
         comparison: &Comparison,
     ) -> io::Result<()> {
         let catalogue = self.decoder.catalogue();
@@ -144,7 +144,7 @@ impl<'c, 'd> Comparer<'c, 'd> {
         &mut self,
         out: &mut dyn Write,
         which: Which,
-        mut message: Message,
+        mut message: Compared,
         fate: Option<&str>,
     ) -> io::Result<()> {
         let catalogue = self.decoder.catalogue();
@@ -161,7 +161,12 @@ impl<'c, 'd> Comparer<'c, 'd> {
     }
 
     /// Adds a pair of requests that have different places on their connections.
-    pub fn moved(&mut self, out: &mut dyn Write, [a, b]: [&mut Message; 2], words: String) -> io::Result<()> {
+    pub fn moved(
+        &mut self,
+        out: &mut dyn Write,
+        [a, b]: [&mut Compared; 2],
+        words: String,
+    ) -> io::Result<()> {
         self.totals.moved += 1;
         if self.args.form() != DiffForm::Json {
             self.report.add_remark(None, words, a.number);

@@ -4,7 +4,7 @@ use std::io::{self, Write};
 
 use super::DiffArgs;
 use super::comparer::Comparer;
-use super::message::Message;
+use super::message::Compared;
 use super::output::DiffForm;
 use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
@@ -21,7 +21,7 @@ const PAIRING_MEMORY: usize = 256;
 pub struct Conversation {
     name: String,
     is_captured: bool,
-    messages: Vec<Message>,
+    messages: Vec<Compared>,
     turns: Vec<Turn>,
     /// Whether messages or parts of them are missing, or were not decrypted.
     pub has_gaps: bool,
@@ -52,7 +52,7 @@ impl Conversation {
         self.room.is_some()
     }
 
-    pub fn add(&mut self, message: Message, turn: Turn) {
+    pub fn add(&mut self, message: Compared, turn: Turn) {
         self.room = self.room.and_then(|room| room.checked_sub(message.memory() + PAIRING_MEMORY));
         if self.has_room() {
             self.messages.push(message);
@@ -61,11 +61,11 @@ impl Conversation {
     }
 
     /// Puts the first frame of an input before the others, if it is selected.
-    pub fn after(mut self, mut first: Message, is_selected: bool) -> Conversation {
+    pub fn after(mut self, mut first: Compared, is_selected: bool) -> Conversation {
         self.stray_bytes = first.stray_bytes.take();
         if is_selected {
             self.turns.insert(0, Turn::of(first.side(), 0, None));
-            self.messages.insert(0, Message { name: format!("{}, frame 1", first.name), ..first });
+            self.messages.insert(0, Compared { name: format!("{}, frame 1", first.name), ..first });
         }
         self
     }
@@ -122,7 +122,7 @@ fn compare(
     comparer: &mut Comparer<'_, '_>,
     out: &mut dyn Write,
     partners: &Partners,
-    [mut a, mut b]: [Vec<Message>; 2],
+    [mut a, mut b]: [Vec<Compared>; 2],
 ) -> io::Result<()> {
     for Move { earlier, later } in &partners.moves {
         let [first, second] = [earlier.0, later.0].map(|index| comparer.title(&mut a[index]));

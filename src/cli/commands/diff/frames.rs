@@ -6,7 +6,7 @@ use std::io;
 
 use super::FrameNumbers;
 use super::conversation::Conversation;
-use super::message::Message;
+use super::message::Compared;
 use super::sides::{Reading, Sides};
 use crate::cli::arguments::filter::MessageArgs;
 use crate::cli::arguments::options::{InputArg, InputArgs};
@@ -37,7 +37,7 @@ pub struct FrameSide {
 
 /// The first frame of an input, and the selected ones after it.
 pub struct AllFrames {
-    first: Message,
+    first: Compared,
     rest: Conversation,
     /// The numbers of the frames that a filter selects, if there is one.
     selected: Option<HashSet<u64>>,
@@ -76,8 +76,8 @@ pub fn one_input(
         .message(reading, if first == second { 2 } else { second })?;
     // The bytes after a may be b, and any others are reported once.
     let is_told = b.number == a.number + 1 && a.has_tail || a.stray_bytes == b.stray_bytes;
-    let a = if is_told { Message { stray_bytes: None, ..a } } else { a };
-    Ok(Sides::Pair(Box::new([a, b].map(|one| Message {
+    let a = if is_told { Compared { stray_bytes: None, ..a } } else { a };
+    Ok(Sides::Pair(Box::new([a, b].map(|one| Compared {
         name: format!("{}, frame {}", one.name, one.number),
         frames: 1,
         has_tail: false,
@@ -138,7 +138,7 @@ impl FrameSide {
         Ok(FrameSide { dump, options: inputs.frame_options })
     }
 
-    pub fn message(self, reading: Reading<'_>, number: usize) -> Result<Message, Error> {
+    pub fn message(self, reading: Reading<'_>, number: usize) -> Result<Compared, Error> {
         let message = read(reading.decoder, &self.dump, self.options.stated.clone(), number, &mut |_, _| {})?;
         if self.selected(reading)?.is_some_and(|selected| !selected.contains(&message.number)) {
             return Err(Error(format!("{}: frame {number} does not match the filters", message.name)));
@@ -155,13 +155,17 @@ impl FrameSide {
                 return;
             }
             let own = message_of(&format!("{name}, frame {}", frame.number), frame, &mut hints);
-            let side = Side { tree: frame.tree, data: frame.tree.data(&own.bytes), heading: &own.heading };
+            let side = Side {
+                tree: frame.tree,
+                data: frame.tree.data(&own.owned.bytes),
+                heading: &own.owned.heading,
+            };
             let turn = Turn::of(side, 0, None);
             // What is wrong with a frame can depend on the bytes around it, which are not kept.
             if frame.tree.is_sound() && frame.tree.payload().is_none() {
                 rest.add(own.undecoded(frame.tree), turn);
             } else {
-                rest.add(Message { tree: std::mem::take(frame.tree), ..own }, turn);
+                rest.add(own.with_tree(std::mem::take(frame.tree)), turn);
             }
         })?;
         Ok(AllFrames { first, rest, selected })
@@ -193,7 +197,7 @@ impl AllFrames {
         !self.first.is_one_of_several() && self.has_first()
     }
 
-    pub fn first(self) -> Message {
+    pub fn first(self) -> Compared {
         self.first
     }
 
@@ -221,7 +225,7 @@ fn read(
     stated: Stated,
     number: usize,
     rest: &mut dyn FnMut(&str, &mut NumberedFrame<'_, '_>),
-) -> Result<Message, Error> {
+) -> Result<Compared, Error> {
     let mut reader = FrameReader::new(decoder.catalogue(), decoder.limits, stated, budget::get());
     let (name, stream) = input.clone().into_frames().open(budget::get());
     let mut hints = Hints::default();
@@ -232,7 +236,7 @@ fn read(
         let is_tail = frame.place.is_last && is_incomplete && !frame.tree.is_sound();
         if frame.number == number as u64 {
             let own = message_of(&name, &frame, &mut hints);
-            message = Some(Message { tree: std::mem::take(frame.tree), ..own });
+            message = Some(own.with_tree(std::mem::take(frame.tree)));
         } else if is_tail && frame.number == number as u64 + 1 {
             tail_len = Some(frame.found.len);
         } else {
@@ -256,16 +260,16 @@ fn read(
         let holds = if frames == 1 { "1 frame".to_owned() } else { format!("{frames} frames") };
         return Err(Error(format!("{name}: no frame {number}: the input has {holds}")));
     };
-    Ok(Message { frames, has_tail: tail_len.is_some(), stray_bytes, ..message })
+    Ok(Compared { frames, has_tail: tail_len.is_some(), stray_bytes, ..message })
 }
 
 /// A frame without its tree.
-fn message_of(name: &str, frame: &NumberedFrame<'_, '_>, hints: &mut Hints) -> Message {
+fn message_of(name: &str, frame: &NumberedFrame<'_, '_>, hints: &mut Hints) -> Compared {
     let catalogue = frame.decoder.catalogue();
     let found = &frame.found;
     let note = found.about_parts(catalogue).or(found.is_unsized.then(|| NO_SIZE.to_owned()));
     let suspect = Suspect { topic: frame.decoder.topic, ..found.suspect(frame.tree) };
     let diagnosis = hints.diagnose_frame(catalogue, &suspect, found.is_unsized).map(Box::new);
-    let message = Message::new(name.to_owned(), frame.number, found.frame, found.heading.clone());
-    Message { reason: found.reason.clone(), note, diagnosis, ..message }
+    let message = Compared::new(name.to_owned(), frame.number, found.frame, found.heading.clone());
+    Compared { reason: found.reason.clone(), note, diagnosis, ..message }
 }

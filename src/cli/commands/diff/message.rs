@@ -2,7 +2,7 @@
 
 use super::DiffArgs;
 use crate::cli::budget;
-use kdissect::capture::TopicNames;
+use kdissect::capture::{OwnedMessage, TopicNames};
 use kdissect::input::conversation::Reason;
 use kdissect::input::same_api::of_same_api;
 use kdissect::inspect::diff::{Comparison, Mistakes, NotComparable, Rules, Side, compare_with};
@@ -18,19 +18,17 @@ use kdissect::render::message::repair::{Block, Diagnosis, Hints};
 
 pub const GUESS: &str = "the API of a response is a guess, and others match too; specify it with --response --api NAME --api-version N";
 
-pub struct Message {
+/// A message with what a comparison says about it.
+pub struct Compared {
     pub name: String,
-    pub bytes: Vec<u8>,
-    pub is_sized: bool,
+    pub owned: OwnedMessage,
     /// Its number in its input, from 1.
     pub number: u64,
     pub frames: usize,
-    pub tree: Tree,
-    /// How to decode it, if `tree` is still empty. The trees of a conversation would take far more memory than its bytes.
+    /// How to decode it, if its tree is still empty. The trees of a conversation would take far more memory than its bytes.
     pub interpretation: Option<Interpretation>,
     /// Whether it is known to be well-formed without being decoded again.
     pub was_sound: bool,
-    pub heading: Heading,
     /// The names that a capture has for its topic ids.
     pub names: TopicNames,
     pub reason: Reason,
@@ -44,18 +42,15 @@ pub struct Message {
     pub stray_bytes: Option<String>,
 }
 
-impl Message {
-    pub fn new(name: String, number: u64, frame: Frame<'_>, heading: Heading) -> Message {
-        Message {
+impl Compared {
+    pub fn new(name: String, number: u64, frame: Frame<'_>, heading: Heading) -> Compared {
+        Compared {
             name,
-            bytes: frame.bytes.to_vec(),
-            is_sized: frame.sized,
+            owned: OwnedMessage::of_frame(frame, heading, Tree::new()),
             number,
             frames: 1,
-            tree: Tree::new(),
             interpretation: None,
             was_sound: false,
-            heading,
             names: TopicNames::default(),
             reason: Reason::Certain,
             note: None,
@@ -65,45 +60,54 @@ impl Message {
         }
     }
 
+    pub fn with_tree(mut self, tree: Tree) -> Compared {
+        self.owned.tree = tree;
+        self
+    }
+
     /// The message with what it takes to decode it like `tree`.
-    pub fn undecoded(self, tree: &Tree) -> Message {
-        let was_sound = tree.is_sound() && !tree.has_next_section() && !self.heading.placement.lacks_size;
-        Message { interpretation: Some(Interpretation::of(&self.heading, tree)), was_sound, ..self }
+    pub fn undecoded(self, tree: &Tree) -> Compared {
+        let was_sound =
+            tree.is_sound() && !tree.has_next_section() && !self.owned.heading.placement.lacks_size;
+        Compared { interpretation: Some(Interpretation::of(&self.owned.heading, tree)), was_sound, ..self }
     }
 
     /// Its size in memory, in bytes.
     pub fn memory(&self) -> usize {
-        size_of::<Message>() + self.name.len() + self.bytes.len() + self.tree.memory()
+        size_of::<Compared>() + self.name.len() + self.owned.memory()
     }
 
     /// Whether it has the bytes of another one, apart from the correlation id if that is skipped.
-    pub fn has_bytes_of(&self, other: &Message, skips_correlation_ids: bool) -> bool {
-        let id = match self.heading.direction {
-            _ if !skips_correlation_ids || self.heading.correlation_id.is_none() || !self.is_sized => 0..0,
+    pub fn has_bytes_of(&self, other: &Compared, skips_correlation_ids: bool) -> bool {
+        let id = match self.owned.heading.direction {
+            _ if !skips_correlation_ids
+                || self.owned.heading.correlation_id.is_none()
+                || !self.owned.is_sized =>
+            {
+                0..0
+            }
             Direction::Request => 8..12,
             Direction::Response => 4..8,
         };
-        let [own, others] = [self, other].map(|one| (one.bytes.get(..id.start), one.bytes.get(id.end..)));
+        let [own, others] =
+            [self, other].map(|one| (one.owned.bytes.get(..id.start), one.owned.bytes.get(id.end..)));
         // The version of a response is that of its request, and not in its bytes.
-        own == others && self.heading.api_version == other.heading.api_version
+        own == others && self.owned.heading.api_version == other.owned.heading.api_version
     }
 
     pub fn decode(&mut self, decoder: &mut Decoder<'_>) {
         if let Some(interpretation) = self.interpretation.take() {
-            let frame = Frame { bytes: &self.bytes, sized: self.is_sized };
-            let heading = decoder.interpreted(frame, &interpretation, &mut self.tree);
-            let lacks_size = self.heading.placement.lacks_size;
-            self.heading = heading;
-            self.heading.placement.lacks_size = lacks_size;
+            let frame = Frame { bytes: &self.owned.bytes, sized: self.owned.is_sized };
+            let heading = decoder.interpreted(frame, &interpretation, &mut self.owned.tree);
+            let lacks_size = self.owned.heading.placement.lacks_size;
+            self.owned.heading = heading;
+            self.owned.heading.placement.lacks_size = lacks_size;
         }
-        self.tree.report_limits(budget::get());
+        self.owned.tree.report_limits(budget::get());
     }
 
     pub fn view<'s>(&'s self, catalogue: &'s Catalogue, show_secrets: bool) -> View<'s> {
-        let frame = Frame { bytes: &self.bytes, sized: self.is_sized };
-        View::new(&self.tree, frame, &self.heading, catalogue)
-            .with_secrets(show_secrets)
-            .with_number(self.number)
+        View::of(&self.owned, catalogue).with_secrets(show_secrets).with_number(self.number)
     }
 
     pub fn shown<'s>(&'s self, catalogue: &'s Catalogue, show_secrets: bool) -> Shown<'s> {
@@ -113,7 +117,7 @@ impl Message {
     /// Compares it with a message of the second side.
     pub fn compare(
         &self,
-        other: &Message,
+        other: &Compared,
         args: &DiffArgs,
         catalogue: &Catalogue,
         skips_correlation_ids: bool,
@@ -130,7 +134,11 @@ impl Message {
     }
 
     pub fn side(&self) -> Side<'_> {
-        Side { tree: &self.tree, data: self.tree.data(&self.bytes), heading: &self.heading }
+        Side {
+            tree: &self.owned.tree,
+            data: self.owned.tree.data(&self.owned.bytes),
+            heading: &self.owned.heading,
+        }
     }
 
     fn mistakes(&self) -> Mistakes<'_> {
@@ -141,9 +149,9 @@ impl Message {
     }
 
     /// Decodes two responses without their requests again, as the API that fits both.
-    pub fn agree_on_api(&mut self, other: &mut Message, decoder: &mut Decoder<'_>) {
+    pub fn agree_on_api(&mut self, other: &mut Compared, decoder: &mut Decoder<'_>) {
         if let Some([mine, theirs]) =
-            of_same_api((&self.heading, &self.reason), (&other.heading, &other.reason))
+            of_same_api((&self.owned.heading, &self.reason), (&other.owned.heading, &other.reason))
         {
             self.decode_again(decoder, mine);
             other.decode_again(decoder, theirs);
@@ -151,18 +159,14 @@ impl Message {
     }
 
     fn decode_again(&mut self, decoder: &mut Decoder<'_>, (key, version): (i16, i16)) {
-        if (self.heading.api_key, self.heading.api_version) != (Some(key), Some(version)) {
-            let secrets = self.tree.secret_ranges(&self.bytes);
-            self.heading = decoder.response(
-                Frame { bytes: &self.bytes, sized: self.is_sized },
-                key,
-                version,
-                &mut self.tree,
-            );
-            let frame = Frame { bytes: &self.bytes, sized: self.is_sized };
-            kdissect::inspect::mask::conceal(decoder, frame, &mut self.heading, &mut self.tree);
-            self.tree.hide(&self.bytes, &secrets);
-            let suspect = Suspect::certain(frame, &self.heading, &self.tree);
+        let OwnedMessage { bytes, is_sized, heading, tree, .. } = &mut self.owned;
+        if (heading.api_key, heading.api_version) != (Some(key), Some(version)) {
+            let secrets = tree.secret_ranges(bytes);
+            let frame = Frame { bytes, sized: *is_sized };
+            *heading = decoder.response(frame, key, version, tree);
+            kdissect::inspect::mask::conceal(decoder, frame, heading, tree);
+            tree.hide(bytes, &secrets);
+            let suspect = Suspect::certain(frame, heading, tree);
             self.diagnosis = Hints::default().diagnose(decoder.catalogue(), &suspect).map(Box::new);
         }
     }
@@ -176,7 +180,7 @@ impl Message {
     }
 
     pub fn is_sound(&self) -> bool {
-        self.tree.is_sound() && !self.heading.placement.lacks_size
+        self.owned.tree.is_sound() && !self.owned.heading.placement.lacks_size
     }
 
     /// Its diagnosis, if that has found the mistake.
@@ -189,7 +193,7 @@ impl Message {
         if let Some(block) = Block::of(self.view(catalogue, false).with_diagnosis(self.explanation())) {
             return vec![block.summary()];
         }
-        let mut causes = malformed_texts(&self.tree);
+        let mut causes = malformed_texts(&self.owned.tree);
         causes
             .extend(self.diagnosis.as_deref().and_then(Diagnosis::words).map(|hint| format!("hint: {hint}")));
         causes

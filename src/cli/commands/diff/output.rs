@@ -4,7 +4,7 @@ use std::io::{self, BufWriter, Write};
 use std::path::PathBuf;
 
 use super::DiffArgs;
-use super::message::Message;
+use super::message::Compared;
 use crate::cli::arguments::options::{ColorArg, format};
 use crate::cli::arguments::settings;
 use crate::cli::budget;
@@ -87,7 +87,7 @@ impl DiffArgs {
     }
 
     /// The mistakes of a message that the output of its pair does not begin with.
-    pub(super) fn causes_beside(&self, message: &Message, catalogue: &Catalogue) -> Vec<String> {
+    pub(super) fn causes_beside(&self, message: &Compared, catalogue: &Catalogue) -> Vec<String> {
         if self.form() == DiffForm::Annotated && message.explanation().is_some() {
             return Vec::new();
         }
@@ -95,8 +95,8 @@ impl DiffArgs {
     }
 
     /// Refuses two messages whose rows would not fit into memory, if they are to be shown side by side.
-    pub(super) fn check_size(&self, messages: [&Message; 2]) -> Result<(), String> {
-        let nodes: usize = messages.iter().map(|message| message.tree.nodes.len()).sum();
+    pub(super) fn check_size(&self, messages: [&Compared; 2]) -> Result<(), String> {
+        let nodes: usize = messages.iter().map(|message| message.owned.tree.nodes.len()).sum();
         let most = budget::get().bytes() / 2 / side_by_side::MEMORY_PER_NODE;
         if nodes <= most || matches!(self.form(), DiffForm::Changes | DiffForm::Json) {
             return Ok(());
@@ -111,7 +111,7 @@ impl DiffArgs {
     pub(super) fn write_side_by_side(
         &self,
         out: &mut dyn Write,
-        messages: [&Message; 2],
+        messages: [&Compared; 2],
         comparison: &Comparison,
         catalogue: &Catalogue,
         theme: &Theme,

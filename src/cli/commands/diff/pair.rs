@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::io::{self, Write};
 
 use super::DiffArgs;
-use super::message::{GUESS, Message};
+use super::message::{Compared, GUESS};
 use super::output::DiffForm;
 use crate::cli::arguments::similar_names::did_you_mean;
 use crate::cli::exit::{Error, Outcome};
@@ -24,7 +24,7 @@ use kdissect::support::escape;
 
 pub fn run(
     args: &DiffArgs,
-    [mut a, mut b]: [Message; 2],
+    [mut a, mut b]: [Compared; 2],
     decoder: &mut Decoder<'_>,
 ) -> Result<Outcome, Error> {
     let catalogue = decoder.catalogue();
@@ -54,7 +54,7 @@ pub fn run(
     comparison.has_stray_bytes = !stray_bytes.is_empty();
     let mut out = args.output()?;
     written(write(&mut out, args, catalogue, [&a, &b], &comparison).and_then(|()| out.flush()))?;
-    note_unmatched(&comparison.unmatched, &field_names([&a.tree, &b.tree]));
+    note_unmatched(&comparison.unmatched, &field_names([&a.owned.tree, &b.owned.tree]));
     stray_bytes.iter().for_each(say);
     let has_compared = !comparison.is_of_fetched_records || !comparison.equal_records.is_empty();
     let is_fine =
@@ -66,7 +66,7 @@ fn write(
     out: &mut dyn Write,
     args: &DiffArgs,
     catalogue: &Catalogue,
-    messages: [&Message; 2],
+    messages: [&Compared; 2],
     comparison: &Comparison,
 ) -> io::Result<()> {
     let theme = args.theme();
@@ -90,7 +90,7 @@ fn write(
 }
 
 /// Puts the name of each message before its lines.
-fn named_lines(messages: [&Message; 2], lines: impl Fn(&Message) -> Vec<String>) -> Vec<String> {
+fn named_lines(messages: [&Compared; 2], lines: impl Fn(&Compared) -> Vec<String>) -> Vec<String> {
     let mut named = Vec::new();
     for message in messages {
         named.extend(lines(message).iter().map(|line| format!("{}: {line}", message.name)));
@@ -99,10 +99,10 @@ fn named_lines(messages: [&Message; 2], lines: impl Fn(&Message) -> Vec<String>)
 }
 
 /// Says how the messages were selected and identified.
-fn notes(messages: [&Message; 2]) -> Vec<String> {
+fn notes(messages: [&Compared; 2]) -> Vec<String> {
     let mut notes = Vec::new();
     for message in messages.iter().filter(|message| message.is_one_of_several()) {
-        let Message { name, number, .. } = message;
+        let Compared { name, number, .. } = message;
         let frames = message.frames - usize::from(message.has_tail);
         notes.push(format!("{name} has {frames} frames; comparing frame {number} (see --frame)"));
     }
@@ -149,16 +149,16 @@ pub fn with_remedy(error: NotComparable) -> String {
 }
 
 /// Reports why two messages cannot be compared.
-fn refuse(a: &Message, b: &Message, catalogue: &Catalogue, error: NotComparable) {
-    let title_of = |message: &Message| title(message.view(catalogue, false));
+fn refuse(a: &Compared, b: &Compared, catalogue: &Catalogue, error: NotComparable) {
+    let title_of = |message: &Compared| title(message.view(catalogue, false));
     if matches!(error, NotComparable::TooLarge(_) | NotComparable::TooDifferent(_)) {
         return say(with_remedy(error));
     }
     say(&error);
     let side =
-        |letter: char, message: &Message| format!("  {letter}: {}, {}", message.name, title_of(message));
+        |letter: char, message: &Compared| format!("  {letter}: {}, {}", message.name, title_of(message));
     let mut lines = vec![side('a', a), side('b', b)];
-    let response = [a, b].iter().any(|message| message.heading.direction == Direction::Response);
+    let response = [a, b].iter().any(|message| message.owned.heading.direction == Direction::Response);
     if response && !matches!(error, NotComparable::Directions { .. }) {
         lines.push("  (specify the API of responses with --response --api NAME --api-version N)".to_owned());
     }

@@ -6,7 +6,7 @@ use std::io::{self, Write};
 use super::DiffArgs;
 use super::captures::{Copier, Gaps};
 use super::comparer::Comparer;
-use super::message::Message;
+use super::message::Compared;
 use crate::cli::account::RunAccount;
 use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
@@ -87,7 +87,7 @@ fn delay_line((noun, delays): (&str, &mut Vec<i64>)) -> Option<String> {
 }
 
 /// A message that waits for its partner. `None` if it had no room.
-type Kept = Option<(Box<Message>, Account)>;
+type Kept = Option<(Box<Compared>, Account)>;
 
 struct RelaySink<'s, 'd> {
     audit: Audit<Kept>,
@@ -124,7 +124,7 @@ impl Tally<'_, '_> {
         match found {
             Relayed::Passed { received: Some((a, _)), sent: Some((b, _)), delay } => {
                 self.counts = self.counts.map(|count| count + 1);
-                let delays = &mut self.delays[usize::from(a.heading.direction == Direction::Response)];
+                let delays = &mut self.delays[usize::from(a.owned.heading.direction == Direction::Response)];
                 delays.extend(delay.map(|delay| delay.as_nanos()));
                 if self.result.is_ok() {
                     self.result = self.comparer.pair(self.out, *a, *b);
@@ -136,10 +136,12 @@ impl Tally<'_, '_> {
             Relayed::Split(sent) => absent(Which::B, "split off", sent),
             Relayed::Added(sent) => absent(Which::B, "added", sent),
             Relayed::Dropped(received) => absent(Which::A, "dropped", received),
-            Relayed::Answered(kept) => match kept.as_ref().map(|(message, _)| message.heading.direction) {
-                Some(Direction::Request) => absent(Which::A, "answered, but not passed on as such", kept),
-                _ => absent(Which::B, "sent without a response of the broker", kept),
-            },
+            Relayed::Answered(kept) => {
+                match kept.as_ref().map(|(message, _)| message.owned.heading.direction) {
+                    Some(Direction::Request) => absent(Which::A, "answered, but not passed on as such", kept),
+                    _ => absent(Which::B, "sent without a response of the broker", kept),
+                }
+            }
         }
     }
 

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::io;
 
 use super::captures::{Copier, side};
-use super::message::Message;
+use super::message::Compared;
 use super::sides::Reading;
 use crate::cli::account::RunAccount;
 use crate::cli::exit::Error;
@@ -18,10 +18,10 @@ use kdissect::{CaptureInput, Note, Sink};
 /// Returns the most similar message of the frame's API and direction, on one connection or on any.
 pub fn most_similar(
     Reading { args, decoder, account }: Reading<'_>,
-    frame: &Message,
+    frame: &Compared,
     capture: CaptureInput,
     connection: Option<u64>,
-) -> Result<Message, Error> {
+) -> Result<Compared, Error> {
     let (name, catalogue) = (capture.name.clone(), decoder.catalogue());
     let mut search = Search {
         frame: frame.side(),
@@ -36,8 +36,8 @@ pub fn most_similar(
         read(args.reader(catalogue, &args.filter(catalogue)?, account)?, vec![capture], &mut search, account)
             .1,
     )?;
-    let direction = frame.heading.direction;
-    let Some(api) = frame.heading.api_key else {
+    let direction = frame.owned.heading.direction;
+    let Some(api) = frame.owned.heading.api_key else {
         return Err(Error(format!("{}: the type of a message must be known to compare it", frame.name)));
     };
     let kind = format!("{} {}", catalogue.api_name(api), direction.word());
@@ -54,7 +54,7 @@ pub fn most_similar(
         1 => format!("the only {kind}"),
         all => format!("the most similar of {all} {kind}s (see --message)"),
     };
-    Ok(Message { note: Some(note), ..best })
+    Ok(Compared { note: Some(note), ..best })
 }
 
 /// The number of equal fields, of which the version is one, and that of the differences. The greatest is the best.
@@ -66,7 +66,7 @@ struct Search<'s> {
     connection: Option<u64>,
     copier: Copier<'s>,
     candidates: u64,
-    best: Option<(Score, Message)>,
+    best: Option<(Score, Compared)>,
     account: &'s RunAccount,
 }
 

@@ -6,7 +6,7 @@ use std::slice;
 
 use super::conversation::Conversation;
 use super::frames::FrameSide;
-use super::message::Message;
+use super::message::Compared;
 use super::{DiffArgs, FrameNumbers, captures, frames, search};
 use crate::cli::account::RunAccount;
 use crate::cli::arguments::filter::FilterArgs;
@@ -22,7 +22,7 @@ use kdissect::{CaptureInput, Reader};
 
 /// What is compared.
 pub enum Sides {
-    Pair(Box<[Message; 2]>),
+    Pair(Box<[Compared; 2]>),
     Conversations(Box<[Conversation; 2]>),
     /// A capture that may have both legs of a relay.
     Relay(CaptureInput),
@@ -174,7 +174,7 @@ enum Scanned {
 }
 
 impl Input {
-    fn message(self, reading: Reading<'_>, number: usize) -> Result<Message, Error> {
+    fn message(self, reading: Reading<'_>, number: usize) -> Result<Compared, Error> {
         match self {
             Input::Frames(frames) => frames.message(reading, number),
             Input::Capture(capture) => {

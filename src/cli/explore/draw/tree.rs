@@ -81,15 +81,15 @@ fn line(
         None => "  ",
     };
     let mut spans = vec![Span::raw(format!("{:indent$}{fold}", "", indent = 2 * line.depth))];
-    match opened.tree.nodes[node].kind() {
+    match opened.owned.tree.nodes[node].kind() {
         Kind::Diagnostic => {
-            let severity = opened.tree.diagnostic(node).map(|diagnostic| diagnostic.severity());
+            let severity = opened.owned.tree.diagnostic(node).map(|diagnostic| diagnostic.severity());
             let role = if severity == Some(Severity::Malformed) { Role::Diagnostic } else { Role::Note };
             spans.push(Span::styled(line.name, palette.style(role)));
             return Line::from(spans);
         }
         Kind::Folded => {
-            let number = opened.tree.fold(node).map_or(0, |fold| fold.siblings);
+            let number = opened.owned.tree.fold(node).map_or(0, |fold| fold.siblings);
             let text = format!("… {number} more, not in memory {}", line.location);
             spans.push(Span::styled(text, palette.style(Role::Doc)));
             return Line::from(spans);

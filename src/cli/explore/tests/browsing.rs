@@ -21,7 +21,7 @@ impl Explorer {
     fn offers(&mut self) -> Vec<String> {
         self.open();
         let mut offers = Vec::new();
-        for node in 0..self.opened.as_ref().unwrap().tree.nodes.len() {
+        for node in 0..self.opened.as_ref().unwrap().owned.tree.nodes.len() {
             self.select_node(node);
             self.filter_by_field();
             if let Mode::Prompt(prompt) = std::mem::replace(&mut self.mode, Mode::Browse) {

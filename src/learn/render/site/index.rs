@@ -69,10 +69,7 @@ fn recorded_frame(site: &Site<'_>) -> io::Result<Markup> {
     let tour =
         BuiltinTour::find(RECORDING).ok_or_else(missing)?.tour(&catalogue).map_err(io::Error::other)?;
     let message = tour.messages.iter().find(|message| message.api == "Produce").ok_or_else(missing)?;
-    let view = View {
-        has_all_docs: true,
-        ..View::new(&message.tree, message.frame(), &message.heading, &catalogue)
-    };
+    let view = View { has_all_docs: true, ..View::of(&message.owned, &catalogue) };
     let part = Part { heading: "Request", remark: None, view: Some(view), around: None, definition: None };
     Ok(html! { div.recorded { (documentation::parts(site, "", &[part])?) (legend()) } })
 }

@@ -10,7 +10,7 @@ use crate::learn::glossary::Term;
 use crate::learn::playground::Exercise;
 use crate::learn::render::tour::TourView;
 use crate::learn::render::tour::html::{Surroundings, article};
-use crate::learn::tour::{Message, TOURS};
+use crate::learn::tour::{TOURS, TourMessage};
 use crate::protocol::layout::Catalogue;
 use crate::render::View;
 
@@ -46,12 +46,12 @@ pub fn page(site: &Site<'_>, index: usize) -> io::Result<String> {
 }
 
 impl Surroundings for Site<'_> {
-    fn api(&self, message: &Message) -> Option<String> {
+    fn api(&self, message: &TourMessage) -> Option<String> {
         Some(format!("../{}", self.path(Page::Api(api_of(self, message)?))))
     }
 
-    fn version(&self, message: &Message) -> Option<String> {
-        let (api, version) = (api_of(self, message)?, message.heading.api_version?);
+    fn version(&self, message: &TourMessage) -> Option<String> {
+        let (api, version) = (api_of(self, message)?, message.owned.heading.api_version?);
         let number = self.apis[api].versions.iter().position(|known| *known == version)?;
         Some(format!("../{}", self.path(Page::Version(api, number))))
     }
@@ -74,6 +74,6 @@ impl Surroundings for Site<'_> {
 }
 
 /// The index of a message's API.
-fn api_of(site: &Site<'_>, message: &Message) -> Option<usize> {
-    site.apis.iter().position(|entry| Some(entry.api.key) == message.heading.api_key)
+fn api_of(site: &Site<'_>, message: &TourMessage) -> Option<usize> {
+    site.apis.iter().position(|entry| Some(entry.api.key) == message.owned.heading.api_key)
 }

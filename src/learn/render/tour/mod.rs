@@ -7,7 +7,7 @@ pub(crate) mod markdown;
 mod skips;
 pub mod text;
 
-use crate::learn::tour::{Excerpt, Message, Part, Tour};
+use crate::learn::tour::{Excerpt, Part, Tour, TourMessage};
 use crate::protocol::layout::Catalogue;
 use crate::render::View;
 use excerpt::Row;
@@ -28,15 +28,13 @@ impl<'t> TourView<'t> {
         excerpt::rows(self, excerpt)
     }
 
-    fn message(self, index: usize) -> &'t Message {
+    fn message(self, index: usize) -> &'t TourMessage {
         &self.tour.messages[index]
     }
 
     /// The view of a message for renderers.
-    fn view(self, message: &'t Message) -> View<'t> {
-        View::new(&message.tree, message.frame(), &message.heading, self.catalogue)
-            .with_secrets(self.show_secrets)
-            .with_names(&message.names)
+    fn view(self, message: &'t TourMessage) -> View<'t> {
+        View::of(&message.owned, self.catalogue).with_secrets(self.show_secrets).with_names(&message.names)
     }
 
     /// All excerpts, each with the number of its step.
@@ -60,12 +58,12 @@ struct Caption {
 }
 
 impl Caption {
-    fn of(view: TourView<'_>, message: &Message) -> Caption {
+    fn of(view: TourView<'_>, message: &TourMessage) -> Caption {
         let is_only = view.tour.messages.iter().all(|other| other.broker == message.broker);
         let broker = if is_only { "broker".to_owned() } else { format!("broker {}", message.broker) };
         let client = message.client.clone();
         let (from, to) = if message.is_request() { (client, broker) } else { (broker, client) };
-        let size = crate::render::text::bytes_counted(message.bytes.len() as u64);
+        let size = crate::render::text::bytes_counted(message.owned.bytes.len() as u64);
         let latency = message.latency.map(crate::capture::duration);
         let latency = latency.map(|latency| format!(", after {latency}")).unwrap_or_default();
         Caption { from, to, message: format!("{}, {size}{latency}", message.title()) }

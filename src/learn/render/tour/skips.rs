@@ -26,7 +26,7 @@ impl ShownFields<'_> {
                 nodes.extend(excerpt.fields.iter().map(|field| field.node));
             }
         }
-        ShownFields::new(&tour.messages[message].tree, nodes)
+        ShownFields::new(&tour.messages[message].owned.tree, nodes)
     }
 
     pub fn new(tree: &Tree, nodes: BTreeSet<usize>) -> ShownFields<'_> {

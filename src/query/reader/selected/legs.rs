@@ -9,7 +9,7 @@ use super::Selected;
 use crate::capture::relays::{Leg, Pairing};
 use crate::capture::tcp::Opening;
 use crate::capture::{
-    CaptureNote, ClosedConnection, Gap, HeldMessage, LegUse, Message, Note, PointsNote, QUEUE_OVERHEAD,
+    CaptureNote, ClosedConnection, Gap, LegUse, Message, Note, OwnedMessage, PointsNote, QUEUE_OVERHEAD,
     Segment, SessionSink, TopicNames, queued_memory,
 };
 use crate::support::budget::{Budget, Share};
@@ -34,7 +34,7 @@ struct Waiting {
 /// What waits in the queue.
 pub(super) enum Arrival {
     /// A message, with what its connection was when it arrived.
-    Message(Box<HeldMessage>, Leg),
+    Message(Box<OwnedMessage>, Leg),
     Segment(Segment<'static>),
     Text(Box<Note>),
     Note(Box<CaptureNote>),
@@ -93,7 +93,7 @@ impl Selected<'_, '_> {
             return self.enter_as(leg, message, names);
         }
         let heap = queued_memory(message);
-        legs.push(Arrival::Message(Box::new(HeldMessage::of(message)), leg), heap);
+        legs.push(Arrival::Message(Box::new(OwnedMessage::of(message)), leg), heap);
         self.release_legs(false);
     }
 

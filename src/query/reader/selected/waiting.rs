@@ -1,7 +1,7 @@
 //! The way through the selection for a question about both halves of an exchange.
 
 use super::Selected;
-use crate::capture::{CaptureNote, HeldMessage, Message, RequestId, TopicNames, Unanswered};
+use crate::capture::{CaptureNote, Message, OwnedMessage, RequestId, TopicNames, Unanswered};
 use crate::query::reader::exchanges::Event;
 
 impl Selected<'_, '_> {
@@ -36,7 +36,7 @@ impl Selected<'_, '_> {
                 || request.is_some_and(|request| exchanges.holds(request))
                 || filter.wants(&filter.row(&message, context)));
         if must_wait || must_stay_behind {
-            let held = Event::Message(Box::new(HeldMessage::of(&message)));
+            let held = Event::Message(Box::new(OwnedMessage::of(&message)));
             exchanges.push(held, Some(message.connection), must_wait);
             self.release();
         } else {

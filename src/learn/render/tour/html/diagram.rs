@@ -84,12 +84,13 @@ fn arrow(view: TourView<'_>, arrow: &Arrow, lanes: &[(&str, bool)]) -> Markup {
     let lane = |name: &str, is_broker| lanes.iter().position(|lane| *lane == (name, is_broker)).unwrap_or(0);
     let (from, to) = (lane(&caption.from, !message.is_request()), lane(&caption.to, message.is_request()));
     let mut summary = Summary::default();
-    summary.take(&message.tree, message.tree.data(&message.bytes), &message.names);
-    let frame = (&message.bytes[..], &message.heading);
-    let about = AboutLine::of_frame(&message.tree, frame, &summary, (view.catalogue, &message.names), false);
+    summary.take(&message.owned.tree, message.owned.tree.data(&message.owned.bytes), &message.names);
+    let frame = (&message.owned.bytes[..], &message.owned.heading);
+    let about =
+        AboutLine::of_frame(&message.owned.tree, frame, &summary, (view.catalogue, &message.names), false);
     let ending = about.ending();
     html! {
-        a.(message.heading.direction.word()).leftward[to < from].outer[from.max(to) + 1 == lanes.len()]
+        a.(message.owned.heading.direction.word()).leftward[to < from].outer[from.max(to) + 1 == lanes.len()]
             href={ "#step-" (arrow.step) } style={ "--left:" (from.min(to)) ";--span:" (from.abs_diff(to)) }
             title={ (Escaped(&caption.from)) " to " (Escaped(&caption.to)) ": " (caption.message) }
         {

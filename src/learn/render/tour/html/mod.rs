@@ -12,7 +12,7 @@ use maud::{Markup, PreEscaped, html};
 use super::TourView;
 use crate::learn::glossary::Term;
 use crate::learn::playground::Exercise;
-use crate::learn::tour::Message;
+use crate::learn::tour::TourMessage;
 use crate::protocol::schema::History;
 use crate::render::View;
 use crate::render::message::html::{Head, VIEWER_STYLE, embedded, legend};
@@ -23,12 +23,12 @@ pub(crate) const STYLE: &str = include_str!("tour.css");
 /// The pages around a tour, to which it links. Each method returns an address, if there is such a page.
 pub(crate) trait Surroundings {
     /// The page of a message's API.
-    fn api(&self, _: &Message) -> Option<String> {
+    fn api(&self, _: &TourMessage) -> Option<String> {
         None
     }
 
     /// The page of a message's version.
-    fn version(&self, _: &Message) -> Option<String> {
+    fn version(&self, _: &TourMessage) -> Option<String> {
         None
     }
 
@@ -99,7 +99,7 @@ pub(crate) fn article(view: TourView<'_>, around: &dyn Surroundings) -> io::Resu
 
 /// The APIs of the tour with their purposes.
 fn apis(view: TourView<'_>, around: &dyn Surroundings) -> Markup {
-    let mut messages: Vec<&Message> = Vec::new();
+    let mut messages: Vec<&TourMessage> = Vec::new();
     for message in view.excerpts().map(|(_, excerpt)| view.message(excerpt.message)) {
         if messages.iter().all(|known| api_id(known) != api_id(message)) {
             messages.push(message);
@@ -109,7 +109,7 @@ fn apis(view: TourView<'_>, around: &dyn Surroundings) -> Markup {
         section #apis aria-labelledby="heading-apis" {
             h2 #heading-apis { "APIs in this tour" }
             dl.prose { @for message in messages {
-                @let version = message.heading.api_version.unwrap_or_default();
+                @let version = message.owned.heading.api_version.unwrap_or_default();
                 dt id=(api_id(message)) {
                     @if let Some(page) = around.api(message) { a href=(page) { (message.api) } } @else { (message.api) }
                     " "
@@ -127,6 +127,6 @@ fn apis(view: TourView<'_>, around: &dyn Surroundings) -> Markup {
 }
 
 /// The id of a message's API and version in the list of them.
-fn api_id(message: &Message) -> String {
-    format!("{}-v{}", message.api, message.heading.api_version.unwrap_or_default())
+fn api_id(message: &TourMessage) -> String {
+    format!("{}-v{}", message.api, message.owned.heading.api_version.unwrap_or_default())
 }

@@ -82,7 +82,7 @@ impl<'t> Steps<'t> {
         let page = self.around.version(message).unwrap_or_else(|| format!("#{}", api_id(message)));
         self.excerpts += 1;
         Ok(html! {
-            figure.(message.heading.direction.word()) {
+            figure.(message.owned.heading.direction.word()) {
                 figcaption {
                     span.route { (Escaped(&caption.from)) " \u{2192} " (Escaped(&caption.to)) } " "
                     span { a href=(page) { (title) } (caption.message.strip_prefix(&title).unwrap_or_default()) }
@@ -93,7 +93,7 @@ impl<'t> Steps<'t> {
                 div.more {
                     @if let Some(address) = self.around.playground(view) { a href=(address) { "Open in the playground" } }
                     details {
-                        summary { "All " (bytes_counted(message.bytes.len() as u64)) }
+                        summary { "All " (bytes_counted(message.owned.bytes.len() as u64)) }
                         (self.embedded.message(&format!("message-{}", self.excerpts), view)?)
                     }
                 }
