@@ -99,6 +99,9 @@
 pub mod analysis;
 #[doc(hidden)]
 pub mod capture;
+#[cfg(feature = "export")]
+#[doc(hidden)]
+pub mod data_set;
 mod dissect;
 #[doc(hidden)]
 pub mod input;

@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 
 /// The parts of the library in order, and its public API. They are described in `docs/architecture.md`.
 const PARTS: &[&str] = &[
-    "support", "protocol", "inspect", "input", "capture", "query", "render", "analysis", "learn", "network",
-    "dissect",
+    "support", "protocol", "inspect", "input", "capture", "query", "render", "data_set", "analysis", "learn",
+    "network", "dissect",
 ];
 
 /// The modules of `protocol` in order.

@@ -18,12 +18,11 @@ use crate::cli::output::output_files;
 use crate::cli::terminal::streams::{Output, print, say, written};
 use crate::cli::{budget, signals};
 use kdissect::capture::{NeededNames, Reach};
+use kdissect::data_set::{Changes, DataSet, Export, FileFormat, Written};
 use kdissect::query::Filter;
 use kdissect::query::expression::Names;
 use kdissect::query::rows::{RowSelection, Table};
-use kdissect::render::export::{
-    CellRows, Changes, DataSet, Export, FileFormat, Shape, TextFormat, TextRows, Written,
-};
+use kdissect::render::export::{CellRows, Shape, TextFormat, TextRows};
 use kdissect::render::lists::record_as_json;
 use kdissect::support::escape;
 

@@ -13,15 +13,15 @@ use crate::query::rows::{EachRow, GROUP_ID, InputPiece, RowReceiver, Table};
 #[derive(Clone, Copy)]
 pub struct Origin<'o> {
     /// The number of the segment, from 1; 0 for captures.
-    pub(super) segment: u64,
-    pub(super) number: u64,
-    pub(super) time: Option<Time>,
+    pub(crate) segment: u64,
+    pub(crate) number: u64,
+    pub(crate) time: Option<Time>,
     /// The timestamp of the first record of the input.
     pub(super) first_timestamp: Option<Time>,
     /// Whether the row can have secrets or decrypted data.
-    pub(super) is_private: bool,
+    pub(crate) is_private: bool,
     /// The name of a file that begins with it.
-    pub(super) id: &'o dyn Fn() -> String,
+    pub(crate) id: &'o dyn Fn() -> String,
     /// The row itself, from which further columns can be read.
     pub(super) row: &'o Row<'o>,
 }

@@ -11,7 +11,7 @@ const PREFIX: usize = 4 << 10;
 
 /// An id for a message: 16 hexadecimal digits. It depends on what the message is, not on its place in the capture,
 /// and on `options`, which determine the messages that are exported.
-pub(super) fn id_of(message: &Message<'_>, options: &str) -> String {
+pub(crate) fn id_of(message: &Message<'_>, options: &str) -> String {
     let mut hash = Sha256::new();
     hash.update(message.first.time.map_or(i64::MIN, |time| time.0).to_be_bytes());
     for Endpoint { address, port } in [message.from, message.to] {
@@ -27,13 +27,13 @@ pub(super) fn id_of(message: &Message<'_>, options: &str) -> String {
 }
 
 /// The same for a log segment with its first batch.
-pub(super) fn id_of_segment(file: &LogFile, batch: &[u8], options: &str) -> String {
+pub(crate) fn id_of_segment(file: &LogFile, batch: &[u8], options: &str) -> String {
     let place =
         format!("{}-{} {options}", file.topic.as_deref().unwrap_or_default(), file.partition.unwrap_or(-1));
     digits(&Sha256::new().chain_update(place).chain_update(&batch[..batch.len().min(PREFIX)]).finalize()[..8])
 }
 
 /// An id for the options of an export.
-pub(super) fn id_of_options(options: &str) -> String {
+pub(crate) fn id_of_options(options: &str) -> String {
     digits(&Sha256::digest(options)[..8])
 }

@@ -1,29 +1,22 @@
 //! Messages of captures as tables, for databases: one row for each message, partition, record and error code.
 //!
-//! [`CellRows`] reads the cells of rows, and passes them to a [`CellReceiver`]: [`DataSet`], which writes files into
-//! the folders of a data set, or [`TextRows`], which writes a single table. `docs/reference/columns.md`
-//! describes the layout.
+//! [`CellRows`] reads the cells of rows, and passes them to a [`CellReceiver`]: [`TextRows`], which writes a single
+//! table, or the files of `data_set/`. `docs/reference/columns.md` describes the layout.
 
 mod cell_rows;
 mod cells;
 mod columns;
-mod data_set;
 mod identity;
-mod input_extent;
 mod lines;
-mod manifest;
 mod parquet;
-mod publication;
 mod record_list;
-mod stored;
 mod text;
 
+pub(crate) use self::parquet::ParquetFile;
 pub use cell_rows::{CellReceiver, CellRows, Origin};
 pub use cells::{Cell, Header};
-pub use data_set::{DataSet, Export, FileFormat};
+pub(crate) use identity::{id_of, id_of_options, id_of_segment};
 pub use lines::{RecordFormat, RecordLines};
-pub use manifest::is_manifest;
-pub use publication::{Changes, Written};
 pub use record_list::{RecordForm, RecordList};
 pub use text::{Shape, TextFormat, TextRows};
 

@@ -23,7 +23,7 @@ const GROUP_BYTES: usize = 8 << 20;
 const GROUPS: usize = 1000;
 
 /// Writes a file with the rows of a table.
-pub(super) struct ParquetFile<W: Write + Send> {
+pub(crate) struct ParquetFile<W: Write + Send> {
     writer: SerializedFileWriter<W>,
     columns: Vec<ColumnBuffer>,
     /// The number of rows in memory, and the bytes that they take.

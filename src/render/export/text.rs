@@ -66,7 +66,7 @@ impl<W: Write> TextRows<W> {
     }
 
     /// Writes a row.
-    pub(super) fn write<'c>(&mut self, cells: impl Iterator<Item = &'c Cell<'c>>) -> io::Result<()> {
+    pub(crate) fn write<'c>(&mut self, cells: impl Iterator<Item = &'c Cell<'c>>) -> io::Result<()> {
         let cells = self.table.present(self.shape.has_schemas, cells);
         self.line.clear();
         match self.format {

@@ -2,13 +2,13 @@
 
 use std::io;
 
+use kdissect::data_set::is_manifest;
 use kdissect::query::expression::{Basis, Order};
 use kdissect::query::rows::{RowSelection, Rows, Table};
 use kdissect::render::Theme;
 use kdissect::render::capture::clock::TimeForm;
 use kdissect::render::export::{
     CellReceiver, CellRows, RecordForm, RecordFormat, RecordLines, RecordList, Shape, TextFormat, TextRows,
-    is_manifest,
 };
 use kdissect::render::lists::{Chosen, ListFormat, record_as_json};
 use kdissect::support::budget::Budget;

@@ -4,22 +4,29 @@
 //! messages/date=2026-12-17/hour=13/host=broker-1/3f2a9c01d2e4b5a6.parquet
 //! ```
 //!
-//! A file is named after its first message, so the folders of several data sets can be merged.
+//! A file is named after its first message, so the folders of several data sets can be merged. [`DataSet`] passes rows
+//! to the writers of `render/export/`, and `publication` decides whether their files are added.
+
+mod input_extent;
+mod manifest;
+mod publication;
+mod stored;
 
 use std::fmt::Write as _;
 use std::fs::{self, File};
 use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
 
-use super::cell_rows::{CellReceiver, Origin};
-use super::cells::Cell;
-use super::identity::id_of_options;
-use super::manifest::FileContent;
-use super::parquet::ParquetFile;
-use super::publication::{Changes, NewFile, Publication};
-use super::text::{Shape, TextFormat, TextRows};
+pub use self::manifest::is_manifest;
+pub use self::publication::{Changes, Written};
+
+use self::manifest::FileContent;
+use self::publication::{NewFile, Publication};
 use crate::protocol::codec::dates::nanoseconds;
 use crate::query::rows::{InputPiece, Table};
+use crate::render::export::{
+    Cell, CellReceiver, Origin, ParquetFile, Shape, TextFormat, TextRows, id_of_options,
+};
 use crate::support::budget::Budget;
 use crate::support::output_file::{self, Access, PendingFile};
 
@@ -33,7 +40,7 @@ pub enum FileFormat {
 }
 
 impl FileFormat {
-    pub(super) fn extension(self) -> &'static str {
+    fn extension(self) -> &'static str {
         match self {
             FileFormat::Parquet => "parquet",
             FileFormat::Text(TextFormat::Csv) => "csv",
@@ -72,16 +79,16 @@ pub struct Export {
 }
 
 impl Export {
-    pub(super) fn host_folder(&self) -> String {
+    fn host_folder(&self) -> String {
         partition_value(&self.host)
     }
 
-    pub(super) fn options_id(&self) -> String {
+    fn options_id(&self) -> String {
         id_of_options(&self.options)
     }
 
     /// The folder for the rows of a table at a time, in nanoseconds since 1970.
-    pub(super) fn folder_of(&self, table: Table, time: Option<i64>) -> PathBuf {
+    fn folder_of(&self, table: Table, time: Option<i64>) -> PathBuf {
         let text = time.and_then(nanoseconds);
         let date = text.as_ref().and_then(|text| text.split_once('T')).map_or(NULL, |(date, _)| date);
         // Without a leading zero, all engines recognize a number.
@@ -262,7 +269,7 @@ impl CellReceiver for DataSet {
 }
 
 /// An error with the path of the file.
-pub(super) fn about(path: &Path, error: &io::Error) -> io::Error {
+fn about(path: &Path, error: &io::Error) -> io::Error {
     io::Error::new(error.kind(), format!("{}: {error}", crate::support::escape::file_name(path)))
 }
 

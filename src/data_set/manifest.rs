@@ -7,7 +7,7 @@ use std::path::{Component, Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
-use super::data_set::about;
+use super::about;
 use super::input_extent::InputExtent;
 use crate::support::output_file::{self, Access};
 use crate::support::text_file::has_extension;

@@ -6,7 +6,8 @@ use std::path::{Path, PathBuf};
 
 use parquet::file::reader::{FileReader, SerializedFileReader};
 
-use super::{FileFormat, TextFormat};
+use super::FileFormat;
+use crate::render::export::TextFormat;
 
 /// Whether a file has the name that an export gives it.
 fn is_of_export(path: &Path, format: FileFormat) -> bool {

@@ -5,9 +5,9 @@ use std::ops::RangeInclusive;
 
 use serde::{Deserialize, Serialize};
 
-use super::identity::{id_of, id_of_segment};
 use crate::protocol::codec::record_batch::{batch_header, entry_start};
 use crate::query::rows::InputPiece;
+use crate::render::export::{id_of, id_of_segment};
 
 /// The start of an input, and its times or offsets.
 #[derive(Clone, Default, Debug, Serialize, Deserialize)]

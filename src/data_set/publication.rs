@@ -9,10 +9,9 @@ use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 
-use super::data_set::{Export, about};
 use super::input_extent::{InputExtent, Overlap};
 use super::manifest::{self, FileContent, ListedFile, Manifest};
-use super::stored;
+use super::{Export, about, stored};
 use crate::query::rows::Table;
 use crate::support::escape;
 use crate::support::output_file::{Access, PendingFile};
