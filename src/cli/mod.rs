@@ -56,7 +56,7 @@ pub fn main() -> ExitCode {
     if let (Some(commands::Command::List(_)), Ok(exit::Outcome::Malformed)) = (&args.command, &result) {
         account.say_readings();
     }
-    let result = output_files::finish(result);
+    let result = output_files::finish(result, account.yielded());
     // An error is shown after the pager has ended, so that it remains on the terminal.
     let shown = streams::written(pager::end());
     account.close(result, shown)

@@ -17,6 +17,7 @@ use self::held_notes::HeldNotes;
 use super::arguments::{settings, usage};
 use super::budget;
 use super::exit::{self, Error, Outcome};
+use super::output::output_files::Yield;
 use super::terminal::progress;
 use super::terminal::streams::{say, say_wrapped, write_error};
 use kdissect::Note;
@@ -60,6 +61,7 @@ struct Entries {
     lacks_text: bool,
     /// Whether an input was left out, because it has no bytes or is another kind of file.
     has_refusal: bool,
+    yielded: Option<Yield>,
     /// How the inputs that are text were read, by their names.
     readings: BTreeMap<String, String>,
     /// The cause of the first malformed message that a terminal has shown.
@@ -210,6 +212,17 @@ impl RunAccount {
     pub fn refuse(&self, line: String) {
         self.entries().has_refusal = true;
         self.say_once(line);
+    }
+
+    /// Records what an input has given to write.
+    pub fn add_yield(&self, yielded: Yield) {
+        let mut entries = self.entries();
+        entries.yielded = Some(entries.yielded.unwrap_or(yielded).max(yielded));
+    }
+
+    /// What the run has had to write. Most commands say so only if it is nothing.
+    pub fn yielded(&self) -> Yield {
+        self.entries().yielded.unwrap_or(Yield::Content)
     }
 
     /// Records how a text was read.

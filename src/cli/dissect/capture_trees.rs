@@ -12,7 +12,7 @@ use crate::cli::exit::Error;
 use crate::cli::inputs::capture_reader::{read, reader, say_notes};
 use crate::cli::inputs::related_messages;
 use crate::cli::inputs::sources::CaptureInput;
-use crate::cli::output::output_files;
+use crate::cli::output::output_files::Yield;
 use crate::cli::terminal::streams::say;
 use kdissect::capture::{
     CaptureNote, Message, NeededNames, NoteSubject, OwnedMessage, SessionSink, TopicNames,
@@ -93,7 +93,7 @@ impl Presenter<'_> {
             self.set_malformed();
         }
         if read.messages == 0 {
-            output_files::keep_existing();
+            account.add_yield(Yield::Nothing);
         }
         result?;
         // A page is passed on without what was said on standard error.

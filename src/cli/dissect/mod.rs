@@ -39,7 +39,7 @@ use crate::cli::inputs::frame_reader::explain_selection;
 use crate::cli::inputs::selectors::{InputKind, Selectors, Task};
 use crate::cli::inputs::sources::Input;
 use crate::cli::inputs::{FrameOptions, Inputs};
-use crate::cli::output::output_files;
+use crate::cli::output::output_files::Yield;
 use kdissect::capture::TopicNames;
 use kdissect::input::frames::Stated;
 use kdissect::protocol::layout::Catalogue;
@@ -182,10 +182,10 @@ fn print(
         })?;
     }
     if has_logs || reader.count() > 0 {
-        output_files::replace_existing();
+        presenter.account.add_yield(Yield::Content);
         presenter.out.flush()?;
     } else if captures.is_empty() {
-        output_files::keep_existing();
+        presenter.account.add_yield(Yield::Nothing);
     }
     explain_matches(presenter, reader, has_logs, !captures.is_empty());
     if !captures.is_empty() {

@@ -5,7 +5,7 @@ use std::io::{self, IsTerminal};
 
 use super::Presenter;
 use crate::cli::arguments::options::RepairArg;
-use crate::cli::output::output_files;
+use crate::cli::output::output_files::Yield;
 use kdissect::inspect::matching::repair::{Repaired, Suspect};
 use kdissect::protocol::tree::Tree;
 use kdissect::render::View;
@@ -72,7 +72,7 @@ impl Presenter<'_> {
             }
             Err(reason) => return self.without_repair(Some(diagnosis), &reason),
         };
-        output_files::has_repaired();
+        self.account.add_yield(Yield::Repaired);
         let defaults =
             if repaired.has_defaults() { "; missing fields have their default values" } else { "" };
         let hint = if is_sure { description } else { format!("a guess: {description}") };

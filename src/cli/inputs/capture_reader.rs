@@ -6,7 +6,7 @@ use super::key_log::{key_log, named_key_log};
 use crate::cli::account::RunAccount;
 use crate::cli::arguments::filter::FilterArgs;
 use crate::cli::exit::Error;
-use crate::cli::output::output_files;
+use crate::cli::output::output_files::{self, Yield};
 use crate::cli::terminal::pager;
 use crate::cli::terminal::progress::Progress;
 use crate::cli::terminal::streams::say_wrapped;
@@ -92,7 +92,7 @@ fn explain(outcome: &Outcome, is_written: bool, account: &RunAccount) {
     // Findings and statistics also describe connections without messages.
     let has_connections = outcome.failed_inputs == 0 && outcome.has_segments;
     if outcome.messages == 0 && !has_connections {
-        output_files::keep_existing();
+        account.add_yield(Yield::Nothing);
     }
     if is_written {
         // An input without any message has been reported.

@@ -11,7 +11,7 @@ use crate::cli::account::RunAccount;
 use crate::cli::arguments::filter::CaptureArgs;
 use crate::cli::arguments::settings;
 use crate::cli::exit::{Error, Outcome};
-use crate::cli::output::output_files;
+use crate::cli::output::output_files::Yield;
 use crate::cli::terminal::streams::say;
 use crate::cli::{budget, signals};
 use kdissect::Sink;
@@ -136,7 +136,7 @@ impl Inputs {
             read_frames(reader, frames, self.frame_options.stated, sink, &options.account)
         };
         if options.product == Product::Messages && read.messages == 0 {
-            output_files::keep_existing();
+            options.account.add_yield(Yield::Nothing);
         }
         if signals::has_stopped() {
             say(format!("interrupted after {} messages; this is the result so far", read.messages));

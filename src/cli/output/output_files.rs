@@ -32,10 +32,17 @@ static INPUTS: OnceLock<HashMap<FileId, String>> = OnceLock::new();
 /// The outputs, including a redirected standard output.
 static OUTPUT_IDS: OnceLock<Vec<FileId>> = OnceLock::new();
 static PENDING: Mutex<Vec<PendingFile>> = Mutex::new(Vec::new());
-static KEEPS_EXISTING: AtomicBool = AtomicBool::new(false);
-static HAS_READ: AtomicBool = AtomicBool::new(false);
-static HAS_REPAIRED: AtomicBool = AtomicBool::new(false);
 static IS_PRIVATE: AtomicBool = AtomicBool::new(false);
+
+/// What a run has had to write, which decides whether its outputs may replace files. Of several, the greatest counts.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Yield {
+    /// Nothing of an input could be read.
+    Nothing,
+    Content,
+    /// A repair was applied, without which the output is no repaired segment.
+    Repaired,
+}
 
 /// Collects the inputs of the run.
 ///
@@ -125,21 +132,6 @@ pub fn keep_private() {
     IS_PRIVATE.store(true, Relaxed);
 }
 
-/// Records that nothing of the input could be read, so that the outputs do not replace any files.
-pub fn keep_existing() {
-    KEEPS_EXISTING.store(true, Relaxed);
-}
-
-/// Records that some input was read, which overrides [`keep_existing`] for the others.
-pub fn replace_existing() {
-    HAS_READ.store(true, Relaxed);
-}
-
-/// Records that a repair was applied, without which the output is no repaired segment.
-pub fn has_repaired() {
-    HAS_REPAIRED.store(true, Relaxed);
-}
-
 /// Who may read the outputs.
 pub fn access() -> Access {
     if IS_PRIVATE.load(Relaxed) { Access::Private } else { Access::Usual }
@@ -149,17 +141,16 @@ pub fn access() -> Access {
 ///
 /// # Errors
 /// That of the run, or if a file cannot be renamed.
-pub fn finish(result: Result<Outcome, Error>) -> Result<Outcome, Error> {
+pub fn finish(result: Result<Outcome, Error>, yielded: Yield) -> Result<Outcome, Error> {
     signals::handle();
     let files = std::mem::take(&mut *PENDING.lock().unwrap_or_else(PoisonError::into_inner));
     let outcome = result?;
     for file in files {
         let has_failed = match outcome {
             Outcome::Fine => false,
-            // Nothing of the input could be read.
             Outcome::Malformed => {
                 file.target().exists()
-                    && (KEEPS_EXISTING.load(Relaxed) && !HAS_READ.load(Relaxed)
+                    && (yielded == Yield::Nothing
                         || fs::metadata(file.path()).is_ok_and(|new| new.len() == 0))
             }
             Outcome::Refused => true,
@@ -169,7 +160,7 @@ pub fn finish(result: Result<Outcome, Error>) -> Result<Outcome, Error> {
         let name = escape::file_name(file.target());
         if !has_failed {
             if file.path() != file.target() {
-                replacement::check_written(file.target(), file.path(), HAS_REPAIRED.load(Relaxed))?;
+                replacement::check_written(file.target(), file.path(), yielded == Yield::Repaired)?;
             }
             file.commit(access()).map_err(|error| Error(format!("{name}: {error}")))?;
         } else if outcome == Outcome::Malformed && file.path() != file.target() {

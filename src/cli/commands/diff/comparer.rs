@@ -7,8 +7,9 @@ use super::DiffArgs;
 use super::message::{Compared, GUESS};
 use super::output::DiffForm;
 use super::pair::{field_names, note_unmatched, with_remedy};
+use crate::cli::account::RunAccount;
 use crate::cli::exit::{Error, Outcome};
-use crate::cli::output::output_files;
+use crate::cli::output::output_files::Yield;
 use crate::cli::terminal::streams::{say, written};
 use kdissect::inspect::diff::{Comparison, PER_RUN, Which};
 use kdissect::protocol::decode::Decoder;
@@ -185,6 +186,7 @@ impl<'c, 'd> Comparer<'c, 'd> {
         sides: [(&str, usize); 2],
         more: &[String],
         omissions: &[String],
+        account: &RunAccount,
     ) -> Result<Outcome, Error> {
         let Comparer { args, theme, noun, report, totals, causes, pictured, .. } = self;
         let is_text = matches!(args.form(), DiffForm::Changes | DiffForm::Annotated);
@@ -210,7 +212,7 @@ impl<'c, 'd> Comparer<'c, 'd> {
             say(format!("note: {}; a picture has one pair, here that of {numbers}", totals.text(noun)));
         } else if totals.pairs == 0 && !is_text {
             say(totals.text(noun));
-            output_files::keep_existing();
+            account.add_yield(Yield::Nothing);
         }
         if self.has_guess {
             say(format!("note: {GUESS}"));

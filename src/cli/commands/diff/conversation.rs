@@ -6,6 +6,7 @@ use super::DiffArgs;
 use super::comparer::Comparer;
 use super::message::Compared;
 use super::output::DiffForm;
+use crate::cli::account::RunAccount;
 use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::terminal::streams::written;
@@ -94,7 +95,12 @@ fn room() -> usize {
     budget::get().limit(Share::Tables)
 }
 
-pub fn run(args: &DiffArgs, [a, b]: [Conversation; 2], decoder: &mut Decoder<'_>) -> Result<Outcome, Error> {
+pub fn run(
+    args: &DiffArgs,
+    [a, b]: [Conversation; 2],
+    decoder: &mut Decoder<'_>,
+    account: &RunAccount,
+) -> Result<Outcome, Error> {
     let theme = args.theme();
     let noun = if a.is_captured || b.is_captured { "message" } else { "frame" };
     let mut omissions = [a.omissions(), b.omissions()].concat();
@@ -115,7 +121,7 @@ pub fn run(args: &DiffArgs, [a, b]: [Conversation; 2], decoder: &mut Decoder<'_>
         written(write_sides(&mut out, sides, noun, &theme))?;
     }
     written(compare(&mut comparer, &mut out, &partners, [a.messages, b.messages]))?;
-    comparer.finish(&mut out, sides, &[], &omissions)
+    comparer.finish(&mut out, sides, &[], &omissions, account)
 }
 
 fn compare(

@@ -146,7 +146,7 @@ pub fn run(args: &DiffArgs, account: &RunAccount) -> Result<Outcome, Error> {
     account.flaws_are_shown();
     match sides {
         Sides::Pair(messages) => pair::run(args, *messages, &mut decoder),
-        Sides::Conversations(sides) => conversation::run(args, *sides, &mut decoder),
+        Sides::Conversations(sides) => conversation::run(args, *sides, &mut decoder, account),
         Sides::Relay(capture) => relay::run(args, capture, decoder, account),
     }
 }

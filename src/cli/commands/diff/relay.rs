@@ -11,7 +11,7 @@ use crate::cli::account::RunAccount;
 use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::inputs::capture_reader::read;
-use crate::cli::output::output_files;
+use crate::cli::output::output_files::Yield;
 use crate::cli::terminal::streams::{say, written};
 use kdissect::capture::{
     self, Audit, CaptureNote, ClosedConnection, Endpoint, FirstLeg, Gap, LegUse, NeededNames, Relayed,
@@ -57,7 +57,7 @@ pub fn run(
     written(read(reader, vec![capture], &mut sink, account).1)?;
     sink.audit.finish(&mut |first, second, found| sink.tally.add(first, second, found));
     let Some(front) = sink.fronts.first() else {
-        output_files::keep_existing();
+        account.add_yield(Yield::Nothing);
         say(format!(
             "{name}: found no two legs of a relay that are certain; to compare other parts of a capture, select two \
              messages with --message N,M, or two connections with --connection N,M"
@@ -76,7 +76,7 @@ pub fn run(
     let Tally { comparer, out, result, counts, mut delays, .. } = tally;
     written(result)?;
     let more = Vec::from_iter(["request", "response"].into_iter().zip(&mut delays).filter_map(delay_line));
-    comparer.finish(out, [(&received, counts[0]), ("what it sent", counts[1])], &more, &omissions)
+    comparer.finish(out, [(&received, counts[0]), ("what it sent", counts[1])], &more, &omissions, account)
 }
 
 /// `the relay delays a request by 120 us (median), and by at most 17.0 ms`.
