@@ -12,7 +12,7 @@ use super::{
 };
 
 /// A kind of table. The docs of the variants are also the help of `stats --by`.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 #[cfg_attr(feature = "cli", derive(clap::ValueEnum))]
 #[non_exhaustive]
 pub enum TableKind {

@@ -216,6 +216,19 @@ fn names_cannot_become_markup() {
 }
 
 #[test]
+fn a_report_names_its_filter_also_after_an_option_before_the_command() {
+    let filter_of = |arguments: &[&str]| {
+        let html = kdissect(&[arguments, &["--format", "html"]].concat(), &errors()).stdout;
+        between(&String::from_utf8(html).unwrap(), "Filter: <code>", "</code>").join("|")
+    };
+    for command in ["check", "stats"] {
+        assert_eq!(filter_of(&[command, "--topic", "orders"]), "--topic orders");
+        assert_eq!(filter_of(&["--no-pager", command, "--topic", "orders"]), "--topic orders");
+        assert_eq!(filter_of(&["--no-pager", command]), "");
+    }
+}
+
+#[test]
 fn a_report_of_a_pipe_has_no_messages() {
     let ran = program::kdissect(["check", "--format", "html", "-"]).run_with(&fs::read(errors()).unwrap());
     let html = ran.text();

@@ -2,6 +2,7 @@
 
 use super::Id;
 use super::diagnosis::Link;
+use crate::analysis::TableKind;
 
 /// How serious a finding is.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -165,30 +166,41 @@ impl Codes {
     }
 }
 
-/// The arguments of the command that shows the proof of a finding.
+/// Messages to show beside those of the evidence.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub enum Related {
+    /// The request or the response of each.
+    Pair,
+    /// The client's last exchange of this API before the first message.
+    Previous(&'static str),
+    /// The client's first exchange of this API after the first message.
+    Next(&'static str),
+}
+
+/// The fields or tables that prove a finding.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct Proof {
-    /// The names for `--fields`. Links in reports open at the first one that a message has.
+    /// The names of fields, with commas between them. Links in reports open at the first one that a message has.
     pub fields: &'static str,
-    /// The value of `--with`.
-    pub with: Option<&'static str>,
+    /// The messages that belong to them.
+    pub related: &'static [Related],
     /// The number of messages of the evidence to show.
     pub examples: usize,
-    /// The value of `stats --by`, if the proof is a sum over many messages.
-    pub tables: Option<&'static str>,
+    /// The tables of the statistics, if the proof is a sum over many messages.
+    pub tables: Option<&'static [TableKind]>,
 }
 
 impl Proof {
     /// All fields of a request and of its response.
-    pub const EXCHANGE: Proof = Proof::fields("body").with("pair");
+    pub const EXCHANGE: Proof = Proof::fields("body").with(&[Related::Pair]);
 
     /// Some fields of one message of the evidence.
     pub const fn fields(fields: &'static str) -> Proof {
-        Proof { fields, with: None, examples: 1, tables: None }
+        Proof { fields, related: &[], examples: 1, tables: None }
     }
 
     /// The rows of the finding's subject in tables of `stats`.
-    pub const fn tables(tables: &'static str) -> Proof {
+    pub const fn tables(tables: &'static [TableKind]) -> Proof {
         Proof { tables: Some(tables), ..Proof::fields("body") }
     }
 
@@ -198,8 +210,8 @@ impl Proof {
     }
 
     /// Adds related messages.
-    pub const fn with(self, relations: &'static str) -> Proof {
-        Proof { with: Some(relations), ..self }
+    pub const fn with(self, related: &'static [Related]) -> Proof {
+        Proof { related, ..self }
     }
 
     /// Shows several messages of the evidence, if one is not enough.

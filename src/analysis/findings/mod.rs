@@ -27,7 +27,7 @@ mod views;
 pub use check::Check;
 pub use conformance::Conformance;
 pub(crate) use conformance::{RepairHint, Wording};
-pub use kind::{Kind, Severity};
+pub use kind::{Kind, Related, Severity};
 pub use listener::Listener;
 pub use report::evidence::Evidence;
 pub use report::finding::{Fact, Finding, Findings, Subject};

@@ -7,6 +7,7 @@ use std::sync::Once;
 
 use unicode_width::UnicodeWidthStr;
 
+use super::given::GivenArguments;
 use super::name_tips::suggestion;
 use super::options::{ColorArgs, InputArgs, RecordSchemaArgs, SchemaArgs, TimeArg};
 use super::{api_versions, settings};
@@ -41,6 +42,10 @@ pub struct CaptureArgs {
 
     #[command(flatten)]
     pub values: RecordSchemaArgs,
+
+    // Only for `check` and `stats`, which repeat their options.
+    #[arg(skip)]
+    pub given: Option<GivenArguments>,
 }
 
 /// Options that select messages of a capture.

@@ -6,7 +6,7 @@
 pub mod api_versions;
 pub mod columns;
 pub mod filter;
-pub mod given_filters;
+pub mod given;
 mod guesses;
 mod leading_options;
 pub mod message_parts;

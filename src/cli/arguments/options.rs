@@ -6,6 +6,7 @@ use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use clap::{Parser, ValueEnum};
 
 use super::filter::{FilterArgs, MessageArgs};
+use super::given::GivenArguments;
 use crate::cli::budget::LimitArgs;
 use crate::cli::commands::Command;
 use crate::cli::exit::Error;
@@ -69,6 +70,10 @@ pub struct Args {
 
     #[command(flatten)]
     pub limits: LimitArgs,
+
+    // `None` if another command has made these arguments.
+    #[arg(skip)]
+    pub given: Option<GivenArguments>,
 }
 
 /// Options for message definitions.

@@ -12,6 +12,7 @@ use std::process::ExitCode;
 use clap::error::{ContextKind, ContextValue, Error};
 use clap::{ArgMatches, Command, CommandFactory, FromArgMatches, Parser};
 
+use super::given::GivenArguments;
 use super::options::Args;
 use super::{api_versions, guesses, leading_options, output_names, short_help, wildcards};
 use crate::cli::exit::{self, Outcome};
@@ -35,6 +36,14 @@ pub fn arguments() -> Result<Args, ExitCode> {
         matches = parse(program)?;
     }
     let mut args = Args::from_arg_matches(&matches).map_err(|error| end(&error, &arguments))?;
+    let given = Some(GivenArguments::of(&matches));
+    match &mut args.command {
+        None => args.given = given,
+        Some(commands::Command::Check(check)) => check.capture.given = given,
+        Some(commands::Command::Stats(stats)) => stats.capture.given = given,
+        Some(commands::Command::Explore(explore)) => explore.given = given,
+        Some(_) => {}
+    }
     budget::set(&matches);
     output_files::begin(&matches).map_err(|error| exit::status(Err(error)))?;
     if let Some(advice) = output_names::advice(&matches) {

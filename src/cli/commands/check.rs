@@ -2,6 +2,7 @@
 
 mod evidence;
 pub mod inputs;
+pub mod rerun;
 
 use std::io;
 
@@ -194,8 +195,9 @@ fn write(
 ) -> Result<(Findings, Outcome), Error> {
     let mut check = Check::new(catalogue, &filter, budget::get(), WORDING, Notes(account));
     check.ignored.clone_from(&args.ignore);
-    let (outcome, origin) =
+    let (outcome, rerun) =
         read_into(&mut check, inputs, &args.capture, Some(&args.extent), (catalogue, &filter), account)?;
+    let origin = rerun.origin(&args.capture, &args.ignore);
     let findings = check.findings();
     args.report.write(!args.capture.color.no_pager, |out| match form {
         ListForm::Json => json::write(out, &findings, &origin),

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use crate::cli::account::RunAccount;
 use crate::cli::arguments::filter::{FilterArgs, MessageArgs};
-use crate::cli::arguments::given_filters::{arguments_of, filter_options};
+use crate::cli::arguments::given::GivenArguments;
 use crate::cli::arguments::options::{ColorArgs, InputArg, InputArgs, RecordSchemaArgs, SchemaArgs};
 use crate::cli::arguments::settings;
 use crate::cli::exit::{Error, Outcome};
@@ -52,6 +52,9 @@ pub struct ExploreArgs {
 
     #[command(flatten)]
     pub values: RecordSchemaArgs,
+
+    #[arg(skip)]
+    pub given: Option<GivenArguments>,
 }
 
 /// Runs `kdissect explore`.
@@ -63,7 +66,7 @@ pub fn run(args: &ExploreArgs, account: &RunAccount) -> Result<Outcome, Error> {
     let options = Options {
         filter: args.messages.filter(&args.filter, catalogue)?,
         first: args.filter.first,
-        given: arguments_of("explore").as_ref().map(filter_options).unwrap_or_default(),
+        given: args.given.as_ref().map(GivenArguments::filters).unwrap_or_default(),
         time: args.filter.time_form(),
         show_secrets: args.show_secrets,
         theme: settings::message_theme(&args.color, Form::Page),

@@ -136,6 +136,7 @@ pub fn run(args: &ProxyArgs, account: &RunAccount) -> Result<Outcome, Error> {
         color: ColorArgs { no_pager: true, ..args.color },
         schemas: args.schemas.clone(),
         values: args.values.clone(),
+        given: None,
     };
     // Malformed requests are Kafka's too.
     capture.filter.port.extend(brokers.iter().map(|broker| broker.port));

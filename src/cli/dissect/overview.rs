@@ -2,11 +2,8 @@
 
 use std::io::Read;
 
-use clap::parser::ValueSource;
-
 use crate::cli::account::RunAccount;
 use crate::cli::arguments::filter::FilterArgs;
-use crate::cli::arguments::given_filters::{command_line, options_of, plain_arguments};
 use crate::cli::arguments::options::{Args, RecordSchemaArgs, SchemaArgs};
 use crate::cli::budget;
 use crate::cli::inputs::capture_reader::reader;
@@ -37,9 +34,8 @@ pub(super) fn overview(
     catalogue: &Catalogue,
     account: &RunAccount,
 ) -> Option<Overview<'static>> {
-    let given = plain_arguments()?;
-    let has_view =
-        ["view", "format"].iter().any(|id| given.value_source(id) == Some(ValueSource::CommandLine));
+    let given = args.given.as_ref()?;
+    let has_view = given.has("view") || given.has("format");
     let are_files =
         !args.files.is_empty() && args.files.iter().chain(&args.filter.keylog).all(|path| path.is_file());
     if has_view || !are_files {
@@ -68,11 +64,11 @@ pub(super) fn overview(
 
     let mut next = Vec::new();
     for (command, purpose) in NEXT {
-        let mut options = options_of::<FilterArgs>(&given);
+        let mut options = given.options::<FilterArgs>();
         options.retain(|option| matches!(&*option.long, "port" | "keylog"));
-        options.extend(options_of::<SchemaArgs>(&given));
-        options.extend(options_of::<RecordSchemaArgs>(&given));
-        next.extend(command_line(&[command], options, &given).map(|line| (line, purpose)));
+        options.extend(given.options::<SchemaArgs>());
+        options.extend(given.options::<RecordSchemaArgs>());
+        next.extend(given.command_line(&[command], options).map(|line| (line, purpose)));
     }
     let name = match inputs {
         [input] => input.name.clone(),

@@ -5,7 +5,7 @@ use super::list::LOGS_ARE_NOT_SEARCHED;
 use super::opened::Opened;
 use super::prompt::{ParsedFilter, Purpose, parse_filter};
 use super::state::Explorer;
-use crate::cli::arguments::given_filters::GivenOption;
+use crate::cli::arguments::given::GivenOption;
 use crate::cli::exit::Error;
 use kdissect::query::expression::{NoCondition, conditions_for};
 use kdissect::render::message::element_key::ElementKey;

@@ -39,7 +39,7 @@ use self::opened::Opener;
 use self::screen::Screen;
 use self::state::Explorer;
 use super::exit::{Error, Outcome};
-use crate::cli::arguments::given_filters::GivenOption;
+use crate::cli::arguments::given::GivenOption;
 use crate::cli::inputs::capture_reader::NODES;
 use kdissect::protocol::decode::Decoder;
 use kdissect::protocol::layout::Catalogue;

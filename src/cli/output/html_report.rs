@@ -136,7 +136,7 @@ pub fn write(
     let mut check = Check::new(catalogue, &filter, budget::get(), WORDING, collected);
     check.ignored = ignored.to_vec();
     check.quotes_keys = shows_records;
-    let (outcome, origin) = read_into(&mut check, inputs, args, extent, (catalogue, &filter), account)?;
+    let (outcome, rerun) = read_into(&mut check, inputs, args, extent, (catalogue, &filter), account)?;
     let (findings, (tables, charts, selected)) =
         check.finish(|Collected { tables, charts, selected, .. }, cluster, ledger| {
             (tables.finish(cluster, ledger, catalogue), charts.finish(choice.top, cluster, ledger), selected)
@@ -162,7 +162,7 @@ pub fn write(
     let report = Report {
         title: &title,
         findings: &findings,
-        origin: &origin,
+        origin: &rerun.origin(args, ignored),
         tables: &tables,
         charts: &charts,
         evidence: &messages,

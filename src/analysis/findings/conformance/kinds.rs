@@ -1,7 +1,7 @@
 //! The kinds of findings about the bytes themselves.
 
 use crate::analysis::findings::diagnosis::Link;
-use crate::analysis::findings::kind::{Codes, Harm, Proof, Role, when};
+use crate::analysis::findings::kind::{Codes, Harm, Proof, Related, Role, when};
 use crate::analysis::findings::tools::breaches::REACTIONS;
 use crate::analysis::findings::{Id, Kind, Severity};
 use crate::capture::ConversationRule;
@@ -208,7 +208,7 @@ pub static RELAY_DROP: Kind = Kind {
 };
 
 /// The messages that break the order of a conversation, each with its counterpart.
-const OUT_OF_STEP: Proof = Proof::fields("correlation_id,size,Acks").with("pair").examples(2);
+const OUT_OF_STEP: Proof = Proof::fields("correlation_id,size,Acks").with(&[Related::Pair]).examples(2);
 
 pub static RESPONSE_OUT_OF_ORDER: Kind = Kind {
     title: "Responses out of order",
@@ -279,7 +279,7 @@ pub static VERSION_NOT_OFFERED: Kind = Kind {
         severity: "Always an error.",
     },
     explains: &[(Link::Broker, DISCONNECTS)],
-    proof: Proof::fields("request_api_version,request_api_key").with("pair"),
+    proof: Proof::fields("request_api_version,request_api_key").with(&[Related::Pair]),
     action: "Fix the client: it must use only the APIs and versions in the broker's ApiVersions response.",
     ..described(ConversationRule::VersionNotOffered)
 };

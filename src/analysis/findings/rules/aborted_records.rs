@@ -22,7 +22,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Records,
     role: Role::Independent,
     codes: Codes::NONE,
-    proof: Proof::tables("ledger").and_fields("BaseOffset,HighWatermark,FetchOffset"),
+    proof: Proof::tables(&[TableKind::Ledger]).and_fields("BaseOffset,HighWatermark,FetchOffset"),
 };
 
 /// Any producer aborts a transaction now and then.

@@ -40,7 +40,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Independent,
     codes: Codes::NONE,
-    proof: Proof::fields("Host,Port,NodeId,BrokerId").with("previous:Metadata"),
+    proof: Proof::fields("Host,Port,NodeId,BrokerId").with(&[Previous("Metadata")]),
 };
 
 pub(super) struct State {

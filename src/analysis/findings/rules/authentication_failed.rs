@@ -27,7 +27,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Independent,
     codes: Codes::All(&[UNSUPPORTED_SASL_MECHANISM, ILLEGAL_SASL_STATE, SASL_AUTHENTICATION_FAILED]),
-    proof: Proof::fields("Mechanism,Mechanisms,AuthBytes").with("pair,previous:SaslHandshake"),
+    proof: Proof::fields("Mechanism,Mechanisms,AuthBytes").with(&[Pair, Previous("SaslHandshake")]),
 };
 
 /// The time within which a login makes the failures before it a short disturbance.

@@ -21,7 +21,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Independent,
     codes: Codes::NONE,
-    proof: Proof::fields("FetchOffset,baseOffset,lastOffsetDelta").with("pair"),
+    proof: Proof::fields("FetchOffset,baseOffset,lastOffsetDelta").with(&[Pair]),
 };
 
 pub(super) struct State(Rows<Endpoint, (Evidence, Breach<EarlyBatch>), 192>);

@@ -21,7 +21,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Symptom,
     codes: Codes::NONE,
-    proof: Proof::fields("MaxWaitMs,request_api_key").with("pair,previous:Fetch"),
+    proof: Proof::fields("MaxWaitMs,request_api_key").with(&[Pair, Previous("Fetch")]),
 };
 
 /// Less is lost in the noise of a busy client.

@@ -43,7 +43,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Outage,
     codes: Codes::NONE,
-    proof: Proof::fields("request_api_key").with("pair").examples(3),
+    proof: Proof::fields("request_api_key").with(&[Pair]).examples(3),
 };
 
 static MISSING: Kind = Kind { title: MISSING_TITLE, ..KIND };

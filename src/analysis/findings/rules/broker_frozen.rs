@@ -36,7 +36,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Passing,
     role: Role::Outage,
     codes: Codes::NONE,
-    proof: Proof::fields("TimeoutMs,MaxWaitMs,Acks,request_api_key").with("pair").examples(3),
+    proof: Proof::fields("TimeoutMs,MaxWaitMs,Acks,request_api_key").with(&[Pair]).examples(3),
 };
 
 /// The silence that is a warning.

@@ -27,7 +27,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Records,
     role: Role::Independent,
     codes: Codes::NONE,
-    proof: Proof::tables("ledger").and_fields("CommittedOffset,FetchOffset,HighWatermark"),
+    proof: Proof::tables(&[TableKind::Ledger]).and_fields("CommittedOffset,FetchOffset,HighWatermark"),
 };
 
 /// One or two can be a race between threads.

@@ -24,7 +24,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Passing,
     role: Role::Independent,
     codes: Codes::NONE,
-    proof: Proof::tables("connection"),
+    proof: Proof::tables(&[TableKind::Connection]),
 };
 
 /// The number of short connections of a client that are too many, and their period. Clients open one to each

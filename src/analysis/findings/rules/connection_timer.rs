@@ -38,7 +38,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Independent,
     codes: Codes::NONE,
-    proof: Proof::tables("connection").and_fields("SessionLifetimeMs,request_api_key"),
+    proof: Proof::tables(&[TableKind::Connection]).and_fields("SessionLifetimeMs,request_api_key"),
 };
 
 /// Brokers close idle connections after 10 minutes by default, and clients expect that.

@@ -40,7 +40,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Independent,
     codes: Codes::NONE,
-    proof: Proof::fields("FetchOffset,HighWatermark,baseOffset,recordCount").with("pair"),
+    proof: Proof::fields("FetchOffset,HighWatermark,baseOffset,recordCount").with(&[Pair]),
 };
 
 const STUCK: Duration = Duration::from_secs(2);

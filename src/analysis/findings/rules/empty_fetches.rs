@@ -21,7 +21,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Independent,
     codes: Codes::NONE,
-    proof: Proof::fields("MaxWaitMs,MinBytes,Records").with("pair").examples(2),
+    proof: Proof::fields("MaxWaitMs,MinBytes,Records").with(&[Pair]).examples(2),
 };
 
 /// By default there are two empty responses per second. A consumer that keeps up with a busy topic gets some.

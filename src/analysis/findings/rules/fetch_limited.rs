@@ -23,7 +23,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Independent,
     codes: Codes::NONE,
-    proof: Proof::tables("profile").and_fields("PartitionMaxBytes,MaxBytes"),
+    proof: Proof::tables(&[TableKind::Profile]).and_fields("PartitionMaxBytes,MaxBytes"),
 };
 
 /// A consumer that catches up after its start has a few full responses.

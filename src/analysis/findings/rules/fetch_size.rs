@@ -21,7 +21,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Independent,
     codes: Codes::NONE,
-    proof: Proof::fields("Records,PartitionMaxBytes,MaxBytes").with("pair"),
+    proof: Proof::fields("Records,PartitionMaxBytes,MaxBytes").with(&[Pair]),
 };
 
 /// Single large records are unavoidable.

@@ -20,7 +20,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Independent,
     codes: Codes::NONE,
-    proof: Proof::fields("maxTimestamp,baseTimestamp,timestamp").with("pair"),
+    proof: Proof::fields("maxTimestamp,baseTimestamp,timestamp").with(&[Pair]),
 };
 
 /// The difference between the clocks of a client and the capturing host that is not reported.

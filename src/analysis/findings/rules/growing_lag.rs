@@ -41,7 +41,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Passing,
     role: Role::Symptom,
     codes: Codes::NONE,
-    proof: Proof::tables("ledger").and_fields("HighWatermark,FetchOffset"),
+    proof: Proof::tables(&[TableKind::Ledger]).and_fields("HighWatermark,FetchOffset"),
 };
 
 /// A lag below this number of records, in all lagging partitions of a topic, is no finding.

@@ -26,7 +26,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Independent,
     codes: Codes::NONE,
-    proof: Proof::tables("partition").and_fields("recordCount"),
+    proof: Proof::tables(&[TableKind::Partition]).and_fields("recordCount"),
 };
 
 const PARTITIONS: usize = 3;

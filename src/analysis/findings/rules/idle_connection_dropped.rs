@@ -30,7 +30,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Independent,
     codes: Codes::NONE,
-    proof: Proof::fields("request_api_key").with("pair").examples(3),
+    proof: Proof::fields("request_api_key").with(&[Pair]).examples(3),
 };
 
 /// The time that a client takes to connect again after it has given up a request.

@@ -27,7 +27,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Independent,
     codes: Codes::NONE,
-    proof: Proof::fields("AssignedPartitions,TopicPartitions,MemberId").with("pair").examples(2),
+    proof: Proof::fields("AssignedPartitions,TopicPartitions,MemberId").with(&[Pair]).examples(2),
 };
 
 /// Incremental protocols leave a new member empty for up to two heartbeats.

@@ -27,7 +27,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Independent,
     codes: Codes::All(&[FENCED_INSTANCE_ID, UNRELEASED_INSTANCE_ID]),
-    proof: Proof::fields("GroupInstanceId,InstanceId,MemberId").with("pair"),
+    proof: Proof::fields("GroupInstanceId,InstanceId,MemberId").with(&[Pair]),
 };
 
 /// A client that has been silent for a default session timeout is only a former holder of its id.

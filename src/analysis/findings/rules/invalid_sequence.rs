@@ -25,7 +25,8 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Damage,
     codes: Codes::All(&[OUT_OF_ORDER_SEQUENCE_NUMBER, DUPLICATE_SEQUENCE_NUMBER, UNKNOWN_PRODUCER_ID]),
-    proof: Proof::fields("baseSequence,producerId,producerEpoch,recordCount").with("pair,previous:Produce"),
+    proof: Proof::fields("baseSequence,producerId,producerEpoch,recordCount")
+        .with(&[Pair, Previous("Produce")]),
 };
 
 /// A broker remembers this many batches of a producer in each partition.

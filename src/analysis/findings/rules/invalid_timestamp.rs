@@ -19,7 +19,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Independent,
     codes: Codes::All(&[INVALID_TIMESTAMP]),
-    proof: Proof::fields("maxTimestamp,baseTimestamp,timestamp").with("pair"),
+    proof: Proof::fields("maxTimestamp,baseTimestamp,timestamp").with(&[Pair]),
 };
 
 pub(super) fn report(report: &mut Report<'_>) {

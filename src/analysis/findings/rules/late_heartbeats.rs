@@ -22,7 +22,11 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Symptom,
     codes: Codes::NONE,
-    proof: Proof::fields("SessionTimeoutMs,MemberId").with("pair,previous:Heartbeat,previous:JoinGroup"),
+    proof: Proof::fields("SessionTimeoutMs,MemberId").with(&[
+        Pair,
+        Previous("Heartbeat"),
+        Previous("JoinGroup"),
+    ]),
 };
 
 /// The part of the session timeout after which a heartbeat is late. By default, clients send one after 7 % of it,

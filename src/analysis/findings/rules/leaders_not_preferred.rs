@@ -25,7 +25,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Independent,
     codes: Codes::NONE,
-    proof: Proof::tables("leader").and_fields("LeaderId,ReplicaNodes,IsrNodes"),
+    proof: Proof::tables(&[TableKind::Leader]).and_fields("LeaderId,ReplicaNodes,IsrNodes"),
 };
 
 /// Twice the default of `leader.imbalance.check.interval.seconds`.

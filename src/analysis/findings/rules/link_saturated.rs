@@ -55,7 +55,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Independent,
     codes: Codes::NONE,
-    proof: Proof::tables("connection"),
+    proof: Proof::tables(&[TableKind::Connection]),
 };
 
 /// The fewest acknowledgments of bulk data that show a rate, and the bytes of each: the default MSS.

@@ -43,7 +43,7 @@ pub(super) static KIND: Kind = Kind {
     role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::fields("BaseOffset,HighWatermark,EndOffset,Offset,partitionLeaderEpoch,recordCount")
-        .with("pair")
+        .with(&[Pair])
         .examples(2),
 };
 

@@ -23,7 +23,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Independent,
     codes: Codes::NONE,
-    proof: Proof::tables("api"),
+    proof: Proof::tables(&[TableKind::Api]),
 };
 
 const COMMITS: u64 = 500;

@@ -37,7 +37,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::OfConsequences,
     role: Role::Independent,
     codes: Codes::NONE,
-    proof: Proof::tables("connection").and_fields("MemberId,SessionTimeoutMs"),
+    proof: Proof::tables(&[TableKind::Connection]).and_fields("MemberId,SessionTimeoutMs"),
 };
 
 /// A member whose heartbeat has waited this long can have given up on its coordinator.

@@ -22,7 +22,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Passing,
     role: Role::Symptom,
     codes: Codes::NONE,
-    proof: Proof::tables("api"),
+    proof: Proof::tables(&[TableKind::Api]),
 };
 
 /// The number of Metadata requests of a connection that are too many, and their period. At its start, a client

@@ -128,6 +128,7 @@ mod zookeeper_unreachable;
 /// What most rules use.
 mod prelude {
     pub(super) use super::{Id, Observer, route};
+    pub(super) use crate::analysis::TableKind;
     pub(super) use crate::analysis::cluster::{
         ClientKey, Cluster, ClusterKey, GroupKey, MemberKey, NodeKey, PartitionKey, Presence, Sender,
         Standing, TopicKey, TransactionKey,
@@ -138,6 +139,7 @@ mod prelude {
         Closed, Details, Exchange, Fetch, Fetched, MemberAction, Membership, Metadata, Outcome, Produce,
         Sent, SlowAck, Stamp, Status, error_name, error_text,
     };
+    pub(super) use crate::analysis::findings::Related::{Next, Pair, Previous};
     pub(super) use crate::analysis::findings::Severity::{Error, Info, Warning};
     pub(super) use crate::analysis::findings::diagnosis::{Key, Link, Reach};
     pub(super) use crate::analysis::findings::kind::{Codes, Harm, Proof, Role, when};

@@ -22,7 +22,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Independent,
     codes: Codes::All(&[INCONSISTENT_GROUP_PROTOCOL, UNSUPPORTED_ASSIGNOR]),
-    proof: Proof::fields("Name,ProtocolType,ServerAssignor").with("pair"),
+    proof: Proof::fields("Name,ProtocolType,ServerAssignor").with(&[Pair]),
 };
 
 /// The advice for applications that share a group by mistake.

@@ -25,7 +25,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Symptom,
     codes: Codes::All(&[COORDINATOR_NOT_AVAILABLE]),
-    proof: Proof::fields("Key,CoordinatorKeys,Brokers").with("pair,previous:Metadata"),
+    proof: Proof::fields("Key,CoordinatorKeys,Brokers").with(&[Pair, Previous("Metadata")]),
 };
 
 /// The topic in which a coordinator keeps its state, and the configs for it.

@@ -24,7 +24,7 @@ pub(super) static KIND: Kind = Kind {
     role: Role::Symptom,
     codes: Codes::All(&[LEADER_NOT_AVAILABLE]),
     proof: Proof::fields("Acks,LeaderId,ReplicaNodes,IsrNodes,OfflineReplicas")
-        .with("pair,previous:Metadata"),
+        .with(&[Pair, Previous("Metadata")]),
 };
 
 pub(super) fn report(report: &mut Report<'_>) {

@@ -31,7 +31,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::PassingEvenAsError,
     role: Role::Independent,
     codes: Codes::NONE,
-    proof: Proof::fields("request_api_key").with("pair").examples(3),
+    proof: Proof::fields("request_api_key").with(&[Pair]).examples(3),
 };
 
 static AT_LIMIT: Kind = KIND.titled(ConnectionLimit::TITLE);

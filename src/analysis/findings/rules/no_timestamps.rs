@@ -22,7 +22,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Independent,
     codes: Codes::NONE,
-    proof: Proof::fields("maxTimestamp,baseTimestamp,timestamp").with("pair"),
+    proof: Proof::fields("maxTimestamp,baseTimestamp,timestamp").with(&[Pair]),
 };
 
 pub(super) struct State {

@@ -25,7 +25,7 @@ pub(super) static KIND: Kind = Kind {
     role: Role::Symptom,
     codes: Codes::All(&[NOT_ENOUGH_REPLICAS, NOT_ENOUGH_REPLICAS_AFTER_APPEND]),
     proof: Proof::fields("Acks,LeaderId,ReplicaNodes,IsrNodes,OfflineReplicas")
-        .with("pair,previous:Metadata"),
+        .with(&[Pair, Previous("Metadata")]),
 };
 
 pub(super) fn report(report: &mut Report<'_>) {

@@ -22,7 +22,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Records,
     role: Role::Independent,
     codes: Codes::NONE,
-    proof: Proof::tables("ledger").and_fields("CommittedOffset,BaseOffset"),
+    proof: Proof::tables(&[TableKind::Ledger]).and_fields("CommittedOffset,BaseOffset"),
 };
 
 /// A commit and the acknowledgment of its last record can cross.

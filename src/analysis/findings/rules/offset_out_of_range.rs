@@ -26,7 +26,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Records,
     role: Role::Independent,
     codes: Codes::Retriable(&[OFFSET_OUT_OF_RANGE]),
-    proof: Proof::fields("FetchOffset,Timestamp,Offset").with("pair,next:ListOffsets"),
+    proof: Proof::fields("FetchOffset,Timestamp,Offset").with(&[Pair, Next("ListOffsets")]),
 };
 
 /// The number of partitions that get an observation of their own.

@@ -21,7 +21,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Independent,
     codes: Codes::NONE,
-    proof: Proof::tables("connection"),
+    proof: Proof::tables(&[TableKind::Connection]),
 };
 
 pub(super) fn report(report: &mut Report<'_>) {

@@ -28,7 +28,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Passing,
     role: Role::Independent,
     codes: Codes::NONE,
-    proof: Proof::tables("connection"),
+    proof: Proof::tables(&[TableKind::Connection]),
 };
 
 /// The fewest segments that are reported as lost on a path, and the most that are sent for each.

@@ -19,7 +19,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Risk,
     role: Role::Independent,
     codes: Codes::NONE,
-    proof: Proof::fields("Mechanism,Mechanisms,AuthBytes").with("pair,previous:SaslHandshake"),
+    proof: Proof::fields("Mechanism,Mechanisms,AuthBytes").with(&[Pair, Previous("SaslHandshake")]),
 };
 
 /// SASL mechanisms that send a password or a token as it is.

@@ -40,7 +40,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Independent,
     codes: Codes::NONE,
-    proof: Proof::fields("Reason,RebalanceTimeoutMs,MemberId,MemberEpoch").with("previous:JoinGroup"),
+    proof: Proof::fields("Reason,RebalanceTimeoutMs,MemberId,MemberEpoch").with(&[Previous("JoinGroup")]),
 };
 
 /// A member that changes its subscription joins again within this time. It matters if the old one is unknown.

@@ -33,7 +33,7 @@ pub(super) static KIND: Kind = Kind {
     role: Role::Damage,
     codes: Codes::All(&[INVALID_PRODUCER_EPOCH, PRODUCER_FENCED, INVALID_TXN_STATE, TRANSACTION_ABORTABLE]),
     proof: Proof::fields("ProducerEpoch,ProducerId,TransactionalId,TransactionTimeoutMs")
-        .with("pair,previous:InitProducerId"),
+        .with(&[Pair, Previous("InitProducerId")]),
 };
 
 static TIMED_OUT: Kind = KIND.titled("Transaction exceeded its timeout");

@@ -24,7 +24,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Independent,
     codes: Codes::NONE,
-    proof: Proof::fields("recordCount,BaseOffset").with("pair").examples(3),
+    proof: Proof::fields("recordCount,BaseOffset").with(&[Pair]).examples(3),
 };
 
 const REQUESTS: u64 = 60;

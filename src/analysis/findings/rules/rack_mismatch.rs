@@ -28,7 +28,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Independent,
     codes: Codes::NONE,
-    proof: Proof::fields("RackId,Rack,PreferredReadReplica").with("pair,previous:Metadata"),
+    proof: Proof::fields("RackId,Rack,PreferredReadReplica").with(&[Pair, Previous("Metadata")]),
 };
 
 /// The responses with records that show where a consumer reads. It is sent to a follower with its first one.

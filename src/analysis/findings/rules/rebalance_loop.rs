@@ -24,7 +24,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Independent,
     codes: Codes::NONE,
-    proof: Proof::fields("GenerationId,MemberEpoch,Reason").with("pair").examples(3),
+    proof: Proof::fields("GenerationId,MemberEpoch,Reason").with(&[Pair]).examples(3),
 };
 
 /// The number of rebalances that are a loop, and their period. The capture may lack the connections of members that

@@ -27,7 +27,8 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Records,
     role: Role::Independent,
     codes: Codes::NONE,
-    proof: Proof::tables("ledger").and_fields("FetchOffset,CommittedOffset,Offset,LogStartOffset"),
+    proof: Proof::tables(&[TableKind::Ledger])
+        .and_fields("FetchOffset,CommittedOffset,Offset,LogStartOffset"),
 };
 
 /// The advice if DeleteRecords is the cause.

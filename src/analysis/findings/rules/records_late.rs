@@ -30,7 +30,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Symptom,
     codes: Codes::NONE,
-    proof: Proof::tables("flow").and_fields("MinBytes,baseTimestamp"),
+    proof: Proof::tables(&[TableKind::Flow]).and_fields("MinBytes,baseTimestamp"),
 };
 
 /// Above the defaults of linger.ms and fetch.max.wait.ms of most libraries, and just below a setting of a second.

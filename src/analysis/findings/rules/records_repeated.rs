@@ -31,7 +31,8 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Records,
     role: Role::Damage,
     codes: Codes::NONE,
-    proof: Proof::tables("ledger").and_fields("FetchOffset,CommittedOffset,Offset,LogStartOffset"),
+    proof: Proof::tables(&[TableKind::Ledger])
+        .and_fields("FetchOffset,CommittedOffset,Offset,LogStartOffset"),
 };
 
 /// Every restart and rebalance repeats a few records. They only stand out if the reader got few others.

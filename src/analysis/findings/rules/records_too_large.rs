@@ -30,7 +30,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Independent,
     codes: Codes::All(&[MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE]),
-    proof: Proof::fields("Records,recordCount,compression").with("pair"),
+    proof: Proof::fields("Records,recordCount,compression").with(&[Pair]),
 };
 
 /// The default of `max.message.bytes`.

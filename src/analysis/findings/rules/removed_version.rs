@@ -22,7 +22,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Independent,
     codes: Codes::NONE,
-    proof: Proof::fields("request_api_version,request_api_key").with("pair"),
+    proof: Proof::fields("request_api_version,request_api_key").with(&[Pair]),
 };
 
 /// The advice if the broker already rejects the version.

@@ -59,7 +59,8 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Symptom,
     codes: Codes::NONE,
-    proof: Proof::tables("follower,leader").and_fields("HighWatermark,FetchOffset,IsrNodes"),
+    proof: Proof::tables(&[TableKind::Follower, TableKind::Leader])
+        .and_fields("HighWatermark,FetchOffset,IsrNodes"),
 };
 
 static MISSING: Kind = Kind { title: MISSING_TITLE, ..KIND };

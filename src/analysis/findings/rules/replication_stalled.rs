@@ -28,7 +28,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Outage,
     codes: Codes::NONE,
-    proof: Proof::fields("Acks,TimeoutMs,request_api_key").with("pair").examples(3),
+    proof: Proof::fields("Acks,TimeoutMs,request_api_key").with(&[Pair]).examples(3),
 };
 
 pub(super) fn report(report: &mut Report<'_>) {

@@ -38,7 +38,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Independent,
     codes: Codes::NONE,
-    proof: Proof::tables("connection,ledger").and_fields("MemberId,FetchOffset"),
+    proof: Proof::tables(&[TableKind::Connection, TableKind::Ledger]).and_fields("MemberId,FetchOffset"),
 };
 
 /// A deployment replaces each process once, so one more abrupt end makes a loop.

@@ -38,7 +38,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Records,
     role: Role::Damage,
     codes: Codes::NONE,
-    proof: Proof::fields("crc,producerId,recordCount,BaseOffset").with("pair").examples(2),
+    proof: Proof::fields("crc,producerId,recordCount,BaseOffset").with(&[Pair]).examples(2),
 };
 
 /// The number of batches that can wait for a retry, for each producer and partition. Five are in flight by

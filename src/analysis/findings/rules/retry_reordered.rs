@@ -24,7 +24,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Records,
     role: Role::Damage,
     codes: Codes::NONE,
-    proof: Proof::fields("crc,BaseOffset").with("pair").examples(3),
+    proof: Proof::fields("crc,BaseOffset").with(&[Pair]).examples(3),
 };
 
 /// The number of failed batches that are kept for each producer and partition.

@@ -22,7 +22,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Independent,
     codes: Codes::NONE,
-    proof: Proof::fields("request_api_key").with("pair").examples(3),
+    proof: Proof::fields("request_api_key").with(&[Pair]).examples(3),
 };
 
 /// The number of connections. A single one can have met a broker that was stopping.

@@ -24,7 +24,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Independent,
     codes: Codes::NONE,
-    proof: Proof::tables("ledger").and_fields("BaseOffset,HighWatermark,FetchOffset"),
+    proof: Proof::tables(&[TableKind::Ledger]).and_fields("BaseOffset,HighWatermark,FetchOffset"),
 };
 
 const RECORDS: u64 = 10;

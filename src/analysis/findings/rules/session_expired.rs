@@ -38,7 +38,11 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Independent,
     codes: Codes::NONE,
-    proof: Proof::fields("SessionTimeoutMs,MemberId").with("pair,previous:Heartbeat,previous:JoinGroup"),
+    proof: Proof::fields("SessionTimeoutMs,MemberId").with(&[
+        Pair,
+        Previous("Heartbeat"),
+        Previous("JoinGroup"),
+    ]),
 };
 
 /// A member that wakes up can still fetch its former partitions, until it has joined again.

@@ -42,7 +42,7 @@ pub(super) static KIND: Kind = Kind {
     role: Role::Outage,
     codes: Codes::NONE,
     proof: Proof::fields("Acks,LeaderId,ReplicaNodes,IsrNodes,OfflineReplicas")
-        .with("pair,previous:Metadata"),
+        .with(&[Pair, Previous("Metadata")]),
 };
 
 /// Other signs of the lost link that has stopped a follower.

@@ -28,7 +28,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Independent,
     codes: Codes::NONE,
-    proof: Proof::fields("RebalanceTimeoutMs,SessionTimeoutMs,MemberId").with("pair"),
+    proof: Proof::fields("RebalanceTimeoutMs,SessionTimeoutMs,MemberId").with(&[Pair]),
 };
 
 /// Members learn of a rebalance by their next heartbeat, and a new group waits a few times 3 s for more of them.

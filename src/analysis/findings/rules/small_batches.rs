@@ -23,7 +23,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Independent,
     codes: Codes::NONE,
-    proof: Proof::tables("topic").and_fields("compression,recordCount"),
+    proof: Proof::tables(&[TableKind::Topic]).and_fields("compression,recordCount"),
 };
 
 /// Batches, each of which is weighed against its records. At lower rates a batch for each record costs little.

@@ -22,7 +22,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Independent,
     codes: Codes::NONE,
-    proof: Proof::tables("profile"),
+    proof: Proof::tables(&[TableKind::Profile]),
 };
 
 const TRANSACTIONS: u64 = 40;

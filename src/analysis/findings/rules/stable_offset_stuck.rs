@@ -31,7 +31,7 @@ pub(super) static KIND: Kind = Kind {
     role: Role::Symptom,
     codes: Codes::NONE,
     proof: Proof::fields("LastStableOffset,HighWatermark,IsolationLevel,FetchOffset")
-        .with("pair")
+        .with(&[Pair])
         .examples(2),
 };
 

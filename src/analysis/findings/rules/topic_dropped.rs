@@ -20,7 +20,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Independent,
     codes: Codes::NONE,
-    proof: Proof::tables("ledger").and_fields("CommittedOffset,FetchOffset,HighWatermark"),
+    proof: Proof::tables(&[TableKind::Ledger]).and_fields("CommittedOffset,FetchOffset,HighWatermark"),
 };
 
 const RECORDS: u64 = 10;

@@ -44,7 +44,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Records,
     role: Role::Independent,
     codes: Codes::NONE,
-    proof: Proof::fields("TopicId,FetchOffset").with("pair,previous:Metadata").examples(3),
+    proof: Proof::fields("TopicId,FetchOffset").with(&[Pair, Previous("Metadata")]).examples(3),
 };
 
 pub(super) struct State {

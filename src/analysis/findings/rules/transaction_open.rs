@@ -24,7 +24,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Independent,
     codes: Codes::NONE,
-    proof: Proof::tables("transactional-id"),
+    proof: Proof::tables(&[TableKind::TransactionalId]),
 };
 
 pub(super) struct State {

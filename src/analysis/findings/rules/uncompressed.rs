@@ -23,7 +23,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Independent,
     codes: Codes::NONE,
-    proof: Proof::tables("topic").and_fields("compression,recordCount"),
+    proof: Proof::tables(&[TableKind::Topic]).and_fields("compression,recordCount"),
 };
 
 /// The size of all batches from which on compression is worth it, and the size of one that compresses well.

@@ -26,7 +26,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Independent,
     codes: Codes::NONE,
-    proof: Proof::tables("profile"),
+    proof: Proof::tables(&[TableKind::Profile]),
 };
 
 const IDLE: Duration = Duration::from_secs(10);

@@ -20,7 +20,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Independent,
     codes: Codes::NONE,
-    proof: Proof::fields("AssignedPartitions,Topics").with("previous:JoinGroup"),
+    proof: Proof::fields("AssignedPartitions,Topics").with(&[Previous("JoinGroup")]),
 };
 
 pub(super) struct State {

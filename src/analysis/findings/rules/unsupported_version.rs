@@ -27,7 +27,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Independent,
     codes: Codes::All(&[UNSUPPORTED_VERSION]),
-    proof: Proof::fields("request_api_version,request_api_key").with("pair"),
+    proof: Proof::fields("request_api_version,request_api_key").with(&[Pair]),
 };
 
 /// By client and broker, the rejections of ApiVersions that leave no version to try.

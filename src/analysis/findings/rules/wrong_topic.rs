@@ -23,7 +23,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Independent,
     codes: Codes::NONE,
-    proof: Proof::tables("topic"),
+    proof: Proof::tables(&[TableKind::Topic]),
 };
 
 const RECORDS: u64 = 5;

@@ -20,7 +20,7 @@ pub(super) static KIND: Kind = Kind {
     harm: Harm::Own,
     role: Role::Symptom,
     codes: Codes::NONE,
-    proof: Proof::tables("connection"),
+    proof: Proof::tables(&[TableKind::Connection]),
 };
 
 const FULL: Threshold = Threshold::times(5).within(Duration::from_secs(60));

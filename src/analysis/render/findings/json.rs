@@ -61,7 +61,7 @@ impl Serialize for Entries<'_> {
             reference: finding.kind.reference,
             facts: &finding.facts,
             cause: finding.cause.map(|index| Cause { id: self.0[index].kind.id, index }),
-            command: self.1.command(finding),
+            command: self.1.commands.as_ref().and_then(|commands| commands.direct(finding)),
         }))
     }
 }

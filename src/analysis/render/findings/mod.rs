@@ -11,12 +11,11 @@ mod wrapped;
 
 pub use explanation::{write_explanation, write_reference};
 
-use crate::analysis::findings::{Evidence, Finding, Findings, RepairHint, Subject, Wording};
+use crate::analysis::findings::{Evidence, Finding, Findings, RepairHint, Wording};
 use crate::capture::{Duration, Period, Time};
 use crate::render::capture::clock::{Clock, TimeForm};
 use crate::render::message::diagnostics::DiagnosticTexts;
 use crate::render::message::repair::{Hints, NoRepair};
-use crate::support::escape;
 
 /// The same texts and hints as in the tree of a message.
 pub const WORDING: Wording = Wording {
@@ -31,52 +30,26 @@ pub const WORDING: Wording = Wording {
 };
 
 /// How findings refer to their input.
-#[derive(Clone, Default, Debug)]
+#[derive(Default)]
 pub struct Origin {
-    /// The arguments with which the program reads the same inputs again. Empty if it cannot.
-    pub arguments: Vec<String>,
-    /// The options that name definitions, and schemas of keys and values.
-    pub schemas: Vec<String>,
-    /// The argument for each log file, by its name in findings.
-    pub log_files: std::collections::HashMap<String, String>,
     /// Whether times are dates instead of seconds since the first message.
     pub has_dates: bool,
-    /// The other options with which `check` gets the same findings again. `None` if they should not be repeated.
-    pub check_options: Option<Vec<String>>,
     /// The filter as it is shown, if there is one.
     pub filter: Option<String>,
+    /// The commands that show evidence. Only the program has them.
+    pub commands: Option<Box<dyn EvidenceCommands>>,
+}
+
+/// Turns [what proves a finding](proof::shown) into commands for a shell. There are none if the inputs cannot be read again.
+pub trait EvidenceCommands {
+    /// The command that names the messages or the rows.
+    fn direct(&self, finding: &Finding) -> Option<String>;
+
+    /// The command that is easiest to type.
+    fn shortest(&self, finding: &Finding, findings: &Findings) -> Option<String>;
 }
 
 impl Origin {
-    /// The arguments of the command that shows the evidence of a finding. `None` if the inputs cannot be read again.
-    pub fn evidence(&self, finding: &Finding) -> Option<Vec<String>> {
-        let log_file =
-            if let Subject::File(name) = &finding.subject { self.log_files.get(name) } else { None };
-        let inputs = log_file.map_or(&*self.arguments, std::slice::from_ref);
-        let proof = proof::arguments(finding, self.has_dates);
-        (!inputs.is_empty()).then(|| [&proof[..], &self.schemas, inputs].concat())
-    }
-
-    /// The command that shows the evidence of a finding, quoted for the shells of this platform.
-    pub fn command(&self, finding: &Finding) -> Option<String> {
-        shell_command(&self.evidence(finding)?)
-    }
-
-    /// The command to type for the evidence of a finding.
-    fn shortest_command(&self, finding: &Finding, findings: &Findings) -> Option<String> {
-        let direct = shell_command(&self.evidence(finding)?);
-        let Some(options) = &self.check_options else { return direct };
-        let id = finding.kind.id;
-        let is_its_name =
-            |name: &String| named(findings, name).is_some_and(|first| std::ptr::eq(first, finding));
-        let names = [id.to_owned(), format!("{id}:{}", finding.severity.name())];
-        let Some(name) = names.into_iter().find(is_its_name) else { return direct };
-        let start = ["check".to_owned(), "--show".to_owned(), name];
-        let by_name = shell_command(&[&start[..], options, &self.schemas, &self.arguments].concat());
-        // This one has no names from the input, so it also works if one of those cannot be quoted.
-        [direct, by_name].into_iter().flatten().min_by_key(String::len)
-    }
-
     /// The clock of findings whose input began at `start`.
     pub(super) fn clock(&self, start: Option<Time>) -> Timescale {
         Timescale { start: start.filter(|_| !self.has_dates) }
@@ -103,11 +76,6 @@ pub fn named<'f>(findings: &'f Findings, name: &str) -> Option<&'f Finding> {
         None => name == finding.kind.id,
     };
     findings.list.iter().filter(is_named).min_by_key(|finding| finding.cause.is_some())
-}
-
-fn shell_command(arguments: &[String]) -> Option<String> {
-    let words: Vec<String> = arguments.iter().map(|word| escape::shell_word(word)).collect::<Option<_>>()?;
-    Some(format!("kdissect {}", words.join(" ")))
 }
 
 /// The form of times in findings, and in the charts beside them.

@@ -2,40 +2,54 @@
 
 use std::net::SocketAddr;
 
-use crate::analysis::findings::{Fact, Finding, Subject};
+use crate::analysis::TableKind;
+use crate::analysis::findings::{Fact, Finding, Related, Subject};
 use crate::support::escape;
 
-/// The number of lines of a screen.
-const SCREEN: usize = 40;
-/// The lines of a message besides its fields: the heading, the count of omitted lines, and an empty one.
-const AROUND: usize = 3;
 /// The maximum number of partitions that a command names. They are examples, like the messages.
 const PARTITIONS: usize = 3;
 
-/// The arguments that show the proof of a finding, without the inputs.
-pub(super) fn arguments(finding: &Finding, has_dates: bool) -> Vec<String> {
+/// The part of the input that proves a finding.
+#[derive(PartialEq, Eq, Debug)]
+#[expect(missing_docs, reason = "the variants describe their fields")]
+pub enum Shown<'f> {
+    /// Some [`fields`] of the file that is its subject.
+    File { fields: String },
+    /// Some [`fields`] of at least one message, and of related ones.
+    Messages { numbers: &'f [u64], related: &'static [Related], fields: String },
+    /// Rows of the statistics. Without filters, all rows.
+    Rows { tables: &'static [TableKind], filters: Vec<RowFilter<'f>> },
+}
+
+/// Selects the traffic that rows count.
+#[derive(PartialEq, Eq, Debug)]
+pub enum RowFilter<'f> {
+    /// That of a topic.
+    Topic(&'f str),
+    /// That of the clients with an id.
+    ClientId(&'f str),
+    /// That of an address, which can have a port.
+    Host(String),
+    /// That of a group.
+    Group(&'f str),
+}
+
+/// What to show as the proof of a finding.
+pub fn shown(finding: &Finding) -> Shown<'_> {
     let proof = finding.proof;
     let messages = &finding.evidence.messages;
     if matches!(finding.subject, Subject::File(_)) {
-        return option("--fields", fields(finding));
+        return Shown::File { fields: fields(finding) };
     }
     if proof.tables.is_some() || messages.is_empty() {
-        return rows(finding, proof.tables.unwrap_or_else(|| default_tables(finding)));
+        let tables = proof.tables.unwrap_or_else(|| default_tables(finding));
+        return Shown::Rows { tables, filters: row_filters(finding, tables) };
     }
-    let numbers: Vec<String> = messages.iter().take(proof.examples).map(u64::to_string).collect();
-    let relations = proof.with.iter().flat_map(|list| list.split(','));
-    let related: usize = relations.map(|relation| if relation == "pair" { numbers.len() } else { 2 }).sum();
-    let mut words = option("--message", numbers.join(","));
-    words.extend(proof.with.iter().flat_map(|list| option("--with", list)));
-    words.extend(option("--fields", fields(finding)));
-    words.extend(option("--max-lines", SCREEN / (numbers.len() + related) - AROUND));
-    if !has_dates {
-        words.extend(option("--time", "relative"));
-    }
-    words
+    let numbers = &messages[..proof.examples.min(messages.len())];
+    Shown::Messages { numbers, related: proof.related, fields: fields(finding) }
 }
 
-/// The fields that prove a finding in its messages, as `--fields` takes them.
+/// The fields that prove a finding in its messages, as the text of a selection in an outline.
 pub fn fields(finding: &Finding) -> String {
     let mut items = Vec::new();
     if let Some(offset) = finding.record {
@@ -49,55 +63,37 @@ pub fn fields(finding: &Finding) -> String {
     items.join(",")
 }
 
-fn default_tables(finding: &Finding) -> &'static str {
+fn default_tables(finding: &Finding) -> &'static [TableKind] {
     match finding.subject {
-        _ if topic(finding).is_some() => "ledger",
-        Subject::Client { .. } | Subject::Clients => "client",
-        Subject::Group(_) => "group",
-        Subject::TransactionalId(_) => "transactional-id",
-        _ => "failed-connection,connection",
+        _ if topic(finding).is_some() => &[TableKind::Ledger],
+        Subject::Client { .. } | Subject::Clients => &[TableKind::Client],
+        Subject::Group(_) => &[TableKind::Group],
+        Subject::TransactionalId(_) => &[TableKind::TransactionalId],
+        _ => &[TableKind::FailedConnection, TableKind::Connection],
     }
 }
 
-/// The arguments for the rows of a finding's topic, or else of its subject.
-fn rows(finding: &Finding, tables: &str) -> Vec<String> {
-    let is_by_topic =
-        tables.split(',').any(|table| matches!(table, "ledger" | "flow" | "topic" | "partition" | "leader"));
+/// The filters for the rows of a finding's topic, or else of its subject.
+fn row_filters<'f>(finding: &'f Finding, tables: &[TableKind]) -> Vec<RowFilter<'f>> {
+    use TableKind::{Flow, Leader, Ledger, Partition, Topic};
+    let is_by_topic = tables.iter().any(|table| matches!(table, Ledger | Flow | Topic | Partition | Leader));
+    if is_by_topic && let Some(name) = topic(finding) {
+        let mut names = vec![name];
+        if let Some(Fact::Text(other)) = fact(finding, "writtenTopic") {
+            names.push(other);
+        }
+        return names.into_iter().filter(|name| is_typable(name)).map(RowFilter::Topic).collect();
+    }
     let filter = match &finding.subject {
-        _ if is_by_topic && topic(finding).is_some() => {
-            topic(finding).map(|name| ("--topic", name.to_owned()))
-        }
-        Subject::Client { id: Some(id), .. } if is_typable(id) => Some(("--client-id", id.clone())),
-        Subject::Client { address, .. } => Some(("--host", address.to_string())),
-        Subject::Broker(address) if address.parse::<SocketAddr>().is_ok() => {
-            Some(("--host", address.clone()))
-        }
-        Subject::Connections(_, broker) => Some(("--host", broker.to_string())),
+        Subject::Client { id: Some(id), .. } if is_typable(id) => RowFilter::ClientId(id),
+        Subject::Client { address, .. } => RowFilter::Host(address.to_string()),
+        Subject::Broker(address) if address.parse::<SocketAddr>().is_ok() => RowFilter::Host(address.clone()),
+        Subject::Connections(_, broker) => RowFilter::Host(broker.to_string()),
         // Fetch requests do not name their group.
-        Subject::Group(name) if !is_by_topic => Some(("--group", name.clone())),
-        _ => None,
+        Subject::Group(name) if !is_by_topic && is_typable(name) => RowFilter::Group(name),
+        _ => return Vec::new(),
     };
-    let mut words = vec!["stats".to_owned()];
-    words.extend(option("--by", tables));
-    words.extend(
-        filter.iter().filter(|(_, value)| is_typable(value)).flat_map(|(name, value)| option(name, value)),
-    );
-    if let (Some(("--topic", _)), Some(Fact::Text(other))) = (&filter, fact(finding, "writtenTopic"))
-        && is_typable(other)
-    {
-        words.extend(option("--topic", other));
-    }
-    if tables.contains(',') {
-        words.extend(option("--top", SCREEN / tables.split(',').count() - 2 * AROUND));
-    }
-    words
-}
-
-fn option(name: &str, value: impl ToString) -> Vec<String> {
-    match value.to_string() {
-        value if value.starts_with('-') => vec![format!("{name}={value}")],
-        value => vec![name.to_owned(), value],
-    }
+    vec![filter]
 }
 
 /// Whether a name is whole and can be part of a command. Otherwise the command selects more.
@@ -147,11 +143,5 @@ mod tests {
         for fields in Kind::all().map(|kind| kind.proof.fields) {
             assert!(fields.parse::<Selection>().is_ok(), "{fields}");
         }
-    }
-
-    #[test]
-    fn names_do_not_become_options() {
-        assert_eq!(option("--group", "-o"), ["--group=-o"]);
-        assert_eq!(option("--group", "o"), ["--group", "o"]);
     }
 }

@@ -106,7 +106,8 @@ fn write_section(text: &mut Text<'_>, blocks: &[Block<'_>], findings: &Findings,
         text.paragraph(&format!("{subject}, {frequency}{}", messages(evidence)), "  ");
         write_block(text, block, &shown[..place], findings.is_lower_bound);
         if place == 0
-            && let Some(command) = origin.shortest_command(first, findings)
+            && let Some(commands) = &origin.commands
+            && let Some(command) = commands.shortest(first, findings)
         {
             // A wrapped command could not be pasted.
             text.label("show");

@@ -5,7 +5,6 @@ use clap::{Parser, ValueEnum};
 use super::CheckArgs;
 use super::inputs::read_into;
 use crate::cli::account::RunAccount;
-use crate::cli::arguments::given_filters::{GivenOption, arguments_of, filter_options};
 use crate::cli::arguments::options::Args;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::inputs::Inputs;
@@ -28,12 +27,12 @@ pub fn show(
 ) -> Result<Outcome, Error> {
     let mut check = Check::new(catalogue, &filter, budget::get(), WORDING, ());
     check.ignored.clone_from(&args.ignore);
-    let (_, origin) =
+    let (_, rerun) =
         read_into(&mut check, inputs, &args.capture, Some(&args.extent), (catalogue, &filter), account)?;
     let findings = check.findings();
     let finding =
         named(&findings, name).ok_or_else(|| Error(format!("--show: the input has no finding {name}")))?;
-    let mut words = origin
+    let mut words = rerun
         .evidence(finding)
         .ok_or_else(|| Error("--show reads the input twice, so it needs a file".to_owned()))?;
     let terminal = &args.capture.color;
@@ -41,6 +40,7 @@ pub fn show(
     if terminal.no_pager {
         words.push("--no-pager".to_owned());
     }
+    // The very words that a finding suggests are run, so that the two cannot differ.
     let mut command = Args::try_parse_from(["kdissect".to_owned()].into_iter().chain(words))
         .map_err(|error| Error(format!("--show: {}", error.kind())))?;
     command.output.has_fields_of_finding = true;
@@ -48,21 +48,4 @@ pub fn show(
         Some(other) => other.run(account),
         None => dissect::run(&command, account),
     }
-}
-
-/// The options of this run that change the findings in a capture, besides those for reading it. `None` if one searches
-/// the messages, since its text may be a secret and must not get into a report.
-pub fn check_options() -> Option<Vec<String>> {
-    let given = arguments_of("check")?;
-    let mut words = Vec::new();
-    for GivenOption { long, value } in filter_options(&given) {
-        match value {
-            _ if matches!(&*long, "where" | "grep") => return None,
-            Some(value) => words.push(format!("--{long}={value}")),
-            None => words.push(format!("--{long}")),
-        }
-    }
-    let ignored = given.get_many::<String>("ignore").into_iter().flatten();
-    words.extend(ignored.map(|id| format!("--ignore={id}")));
-    Some(words)
 }

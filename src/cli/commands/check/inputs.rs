@@ -4,9 +4,9 @@ use std::fs::File;
 use std::io::Read;
 use std::path::Path;
 
+use super::rerun::Rerun;
 use crate::cli::account::RunAccount;
 use crate::cli::arguments::filter::CaptureArgs;
-use crate::cli::arguments::given_filters::{GivenOption, arguments_of, filter_options};
 use crate::cli::arguments::message_parts::ExtentArgs;
 use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
@@ -15,7 +15,6 @@ use crate::cli::inputs::frame_reader::explain_selection;
 use crate::cli::inputs::sources::{Input, LogBytes, LogInput};
 use crate::cli::terminal::streams::{say, written};
 use kdissect::analysis::findings::{Check, Conformance, Listener};
-use kdissect::analysis::render::findings::Origin;
 use kdissect::input::conversation::Reason;
 use kdissect::input::frames::{LOST, NO_SIZE};
 use kdissect::protocol::codec::hex;
@@ -25,7 +24,6 @@ use kdissect::protocol::tree::Limits;
 use kdissect::query::Filter;
 use kdissect::query::frames::{FrameReader, InputEnd, Next, NumberedFrame};
 use kdissect::render::capture::clock::TimeForm;
-use kdissect::support::escape;
 
 /// Passes the inputs to a check. Also returns how findings can refer to them. Without an `extent`, frames are read
 /// like the messages of a connection.
@@ -39,12 +37,10 @@ pub fn read_into(
     extent: Option<&ExtentArgs>,
     (catalogue, filter): (&Catalogue, &Filter),
     account: &RunAccount,
-) -> Result<(Outcome, Origin), Error> {
+) -> Result<(Outcome, Rerun), Error> {
     let extent = if inputs.has_packets() { None } else { extent };
     let mut origin = origin(&inputs.others, args, extent);
     if extent.is_none() {
-        origin.check_options = super::evidence::check_options();
-        origin.filter = filter_text();
         inputs.message_options.rules = true;
         let (outcome, result) = inputs.read_messages((catalogue, filter), false, check);
         // The reader does not look into records.
@@ -65,17 +61,18 @@ pub fn read_into(
 }
 
 /// The arguments that show the same messages with the same numbers. Filters do not change these.
-fn origin(inputs: &[Input], args: &CaptureArgs, extent: Option<&ExtentArgs>) -> Origin {
+fn origin(inputs: &[Input], args: &CaptureArgs, extent: Option<&ExtentArgs>) -> Rerun {
     let option = |name: &str, value| [Some(name.to_owned()), value];
     let mut words: Vec<_> =
         args.filter.port.iter().flat_map(|port| option("--port", Some(port.to_string()))).collect();
     words.extend(args.filter.keylog.iter().flat_map(|path| option("--keylog", word(path))));
     // Without its definitions, a message would be shown as something else.
     words.extend(args.schemas.schemas.iter().map(|path| word(path)).filter(Option::is_none));
-    let mut origin = Origin {
+    let mut origin = Rerun {
         schemas: schema_options(args),
         has_dates: args.filter.time_form() == TimeForm::Absolute,
-        ..Origin::default()
+        is_of_messages: extent.is_none(),
+        ..Rerun::default()
     };
     let mut is_piped = args.files.is_empty();
     if let Some(extent) = extent {
@@ -105,22 +102,6 @@ fn origin(inputs: &[Input], args: &CaptureArgs, extent: Option<&ExtentArgs>) -> 
     words.extend(args.files.iter().map(|path| word(path)));
     origin.arguments = words.into_iter().collect::<Option<_>>().filter(|_| !is_piped).unwrap_or_default();
     origin
-}
-
-/// The filter options of this run, for a report. What a filter searches for may be a secret, and is left out.
-fn filter_text() -> Option<String> {
-    let given = arguments_of("check").or_else(|| arguments_of("stats"))?;
-    let mut words = Vec::new();
-    for GivenOption { long, value } in
-        filter_options(&given).into_iter().filter(|option| option.long != "time")
-    {
-        words.push(match value {
-            Some(_) if matches!(&*long, "where" | "grep") => format!("--{long} (not shown)"),
-            Some(value) => format!("--{long} {}", escape::line(&value)),
-            None => format!("--{long}"),
-        });
-    }
-    (!words.is_empty()).then(|| words.join(" "))
 }
 
 /// The options for definitions and for the schemas of records.

@@ -4,7 +4,7 @@ use super::StatsArgs;
 use super::tables::{are_names, keys_in, table_named};
 use crate::cli::account::RunAccount;
 use crate::cli::arguments::filter::{CaptureArgs, joined};
-use crate::cli::arguments::given_filters::{GivenOption, arguments_of, command_line, options_of};
+use crate::cli::arguments::given::{GivenArguments, GivenOption};
 use crate::cli::arguments::name_tips;
 use kdissect::analysis::{TableChoice, TableKind};
 use kdissect::protocol::layout::Catalogue;
@@ -32,9 +32,9 @@ impl StatsArgs {
             }
         }
         let tables = if tables.is_empty() { "topic".to_owned() } else { tables.join(",") };
-        let command = arguments_of("stats").and_then(|given| {
-            let options = options_of::<CaptureArgs>(&given);
-            command_line(&["stats", list, "--by", &tables], options, &given)
+        let command = self.capture.given.as_ref().and_then(|given| {
+            let options = given.options::<CaptureArgs>();
+            given.command_line(&["stats", list, "--by", &tables], options)
         });
         command.unwrap_or_else(|| format!("kdissect stats {list}, with the same filters"))
     }
@@ -76,12 +76,16 @@ impl StatsArgs {
             });
         }
         questions.extend(self.interval.map(|_| of_messages));
-        name_tips::correct(&questions, |corrections| corrected_command(names, corrections), account);
+        name_tips::correct(
+            &questions,
+            |corrections| corrected_command(self.capture.given.as_ref()?, names, corrections),
+            account,
+        );
     }
 }
 
 /// This run's command with the better names. `None` if that would not be valid.
-fn corrected_command(names: Names<'_>, corrections: &[Correction]) -> Option<String> {
+fn corrected_command(given: &GivenArguments, names: Names<'_>, corrections: &[Correction]) -> Option<String> {
     let better = |is_it: &dyn Fn(&Term) -> bool| {
         corrections.iter().find(|one| is_it(&one.term)).and_then(|one| one.better.as_deref())
     };
@@ -95,11 +99,10 @@ fn corrected_command(names: Names<'_>, corrections: &[Correction]) -> Option<Str
     let error = better(&|term| *term == Term::Errors);
     let latency = better(&|term| *term == Term::SlowerThan);
 
-    let given = arguments_of("stats")?;
     let mut options = Vec::new();
     let mut alternatives = Vec::new();
     let mut limit = None;
-    for GivenOption { long, value } in options_of::<StatsArgs>(&given) {
+    for GivenOption { long, value } in given.options::<StatsArgs>() {
         match (&*long, value) {
             ("errors", _) if error.is_some() => {}
             ("slower-than", time) if latency.is_some() => limit = time,
@@ -118,5 +121,5 @@ fn corrected_command(names: Names<'_>, corrections: &[Correction]) -> Option<Str
         names.query(&expression).ok()?;
         options.push(GivenOption { long: "where".to_owned(), value: Some(expression) });
     }
-    command_line(&["stats"], options, &given)
+    given.command_line(&["stats"], options)
 }

@@ -192,7 +192,7 @@ impl LeftOut {
                 .explains_nothing()
                 .fact("skipped", count as i64)
                 .known("offset", found.parts[0].1.0.ranges().first().map(|first| first.start));
-            finding.proof = Proof::fields("FetchOffset,baseOffset,recordCount").with("pair");
+            finding.proof = Proof::fields("FetchOffset,baseOffset,recordCount").with(&[Pair]);
         }
     }
 }

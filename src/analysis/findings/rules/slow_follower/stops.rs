@@ -223,7 +223,7 @@ fn describe(stops: &[Stop], report: &mut Report<'_>) {
         .fact("leader", leader.to_string())
         .fact("silenceMs", length.as_millis())
         .advise("Check that the follower is running and can reach the leader. Look for a GC pause or a stalled disk at that time.");
-    finding.proof = Proof::tables("follower").and_fields("HighWatermark,FetchOffset");
+    finding.proof = Proof::tables(&[TableKind::Follower]).and_fields("HighWatermark,FetchOffset");
     if silence.awaited >= AWAITED {
         finding.and("The high watermark stood still, although another follower had later records.");
     }
