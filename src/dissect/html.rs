@@ -122,7 +122,7 @@ impl Page<'_> {
             let about = AboutFrame {
                 alternatives,
                 hints: hint.into_iter().chain(found.unmatched.clone()).collect(),
-                notes: found.notes(self.printer.catalogue),
+                doubts: found.doubts(self.printer.catalogue),
                 response_to: found.response_to,
                 ..AboutFrame::default()
             };

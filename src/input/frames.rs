@@ -332,8 +332,13 @@ impl<'f> Identified<'f> {
         }
     }
 
-    /// The notes on a frame whose type is ambiguous, with the options that resolve it.
+    /// Its [doubts](Identified::doubts) as lines.
     pub fn notes(&self, catalogue: &Catalogue) -> Vec<String> {
+        self.doubts(catalogue).iter().map(|doubt| format!("note: {doubt}")).collect()
+    }
+
+    /// The doubts about a frame whose type is ambiguous, with the options that resolve them.
+    pub fn doubts(&self, catalogue: &Catalogue) -> Vec<String> {
         let (advice, tried) = if self.has_stated_api {
             ("specify the version with --api-version N", "version")
         } else {
@@ -375,7 +380,7 @@ impl<'f> Identified<'f> {
             _ => None,
         };
         let others = self.about_parts(catalogue);
-        self.unmatched.iter().chain(&doubt).chain(&others).map(|note| format!("note: {note}")).collect()
+        [self.unmatched.clone(), doubt, others].into_iter().flatten().collect()
     }
 
     /// Drops the other interpretations of a message, once a high-confidence repair has explained it.

@@ -118,6 +118,14 @@ impl AboutLine {
     pub fn urgent(&self) -> &str {
         if self.fault.is_empty() { &self.remarks } else { &self.fault }
     }
+
+    /// The line with its urgent part moved to the front. `None` if there is nothing to move.
+    pub fn urgent_first(&self) -> Option<String> {
+        let before =
+            if self.fault.is_empty() { self.point.clone() } else { joined([&self.point, &self.remarks]) };
+        let urgent = self.urgent();
+        (!before.is_empty() && !urgent.is_empty()).then(|| format!("{urgent}; {before}"))
+    }
 }
 
 impl fmt::Display for AboutLine {

@@ -76,14 +76,25 @@ pub struct AboutFrame {
     pub title: Option<String>,
     /// Where it is from, if it has a diagnosis.
     pub source: String,
-    /// Lines to print before the frame.
-    pub notes: Vec<String>,
+    /// Where it is in its input, for a [caption](Printer::caption) before it.
+    pub place: Option<String>,
+    /// Why it may be something other than what it is shown as.
+    pub doubts: Vec<String>,
     /// Other APIs and versions that match.
     pub alternatives: Vec<Alternative>,
     /// Hints, for a malformed message or a response without its request.
     pub hints: Vec<String>,
     /// The number of its request, if it is a response.
     pub response_to: Option<u64>,
+    /// Whether a repair is shown in its place that is only a guess.
+    pub has_guessed_repair: bool,
+}
+
+impl AboutFrame {
+    /// The lines for its doubts.
+    pub(crate) fn notes(&self) -> impl Iterator<Item = String> {
+        self.doubts.iter().map(|doubt| format!("note: {doubt}"))
+    }
 }
 
 impl<'p> Printer<'p> {
@@ -284,6 +295,19 @@ impl<'p> Printer<'p> {
     /// Writes a line that is not part of a message.
     pub fn note(&self, out: &mut dyn Write, text: &str) -> io::Result<()> {
         self.format.note(self, out, Role::Note, text)
+    }
+
+    /// Writes a line that introduces a message, or says what has happened between two.
+    pub fn caption(&self, out: &mut dyn Write, text: &str) -> io::Result<()> {
+        self.format.caption(self, out, text)
+    }
+
+    /// Writes the place of a frame and the doubts about it.
+    fn lines_before(&self, out: &mut dyn Write, about: &AboutFrame) -> io::Result<()> {
+        if let Some(place) = &about.place {
+            self.caption(out, place)?;
+        }
+        about.notes().try_for_each(|note| self.note(out, &note))
     }
 
     fn line(&self, out: &mut dyn Write, role: Role, text: &str) -> io::Result<()> {

@@ -312,7 +312,7 @@ impl<'scope, 'a: 'scope> Trees<'_, 'scope, '_, 'a> {
     fn explain(&mut self, message: &mut Message<'_>, names: &TopicNames) -> io::Result<()> {
         self.finish()?;
         let heading = heading_line(message, self.presenter.printer.catalogue, &mut self.clock);
-        let about = AboutFrame { notes: vec![format!("-- {heading}")], ..AboutFrame::default() };
+        let about = AboutFrame { place: Some(heading), ..AboutFrame::default() };
         let source = (message.frame, message.heading, message.number);
         self.presenter.explain(&mut self.decoder, source, Some(names), message.tree, about).map(|_| ())
     }
@@ -327,7 +327,7 @@ impl<'scope, 'a: 'scope> Trees<'_, 'scope, '_, 'a> {
                 Ok(())
             }
             Form::Page | Form::Markdown | Form::AsciiDoc => {
-                let about = About::Line { text: format!("-- {note}"), is_first: self.presenter.is_first() };
+                let about = About::Caption { text: note.to_owned(), is_first: self.presenter.is_first() };
                 self.add(Part { about, piece: None })
             }
         }

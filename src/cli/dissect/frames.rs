@@ -140,15 +140,12 @@ impl FramePrinter<'_, '_> {
     /// What the printer shows around a frame: its place, the doubts about it, and the other interpretations.
     fn about(&self, frame: &NumberedFrame<'_, '_>, comments: &Comments, place: Option<&str>) -> AboutFrame {
         let NumberedFrame { found, tree, .. } = frame;
-        let mut notes: Vec<String> = place.iter().map(|place| format!("-- {place}")).collect();
-        notes.extend(found.notes(self.presenter.printer.catalogue));
+        let mut doubts = found.doubts(self.presenter.printer.catalogue);
         let payloads = &found.alternatives;
         if !payloads.is_empty() {
             let others: Vec<&str> = payloads.iter().map(|other| &*other.name).collect();
             let others = others.join(", ");
-            notes.push(format!(
-                "note: ambiguous payload, also possible: {others} (specify one with --payload)"
-            ));
+            doubts.push(format!("ambiguous payload, also possible: {others} (specify one with --payload)"));
         }
         let alternatives = match found.reason.candidates() {
             [_, others @ ..] => alternatives(self.presenter.printer.catalogue, others),
@@ -157,10 +154,12 @@ impl FramePrinter<'_, '_> {
         let parts = found.about_parts(self.presenter.printer.catalogue);
         let hints = comments.hint.iter().chain(&found.unmatched).chain(&parts).cloned().collect();
         let mut about = AboutFrame {
-            notes,
+            place: place.map(str::to_owned),
+            doubts,
             alternatives,
             hints,
             response_to: found.response_to,
+            has_guessed_repair: comments.examined.repaired.is_some() && !comments.examined.is_confident,
             ..AboutFrame::default()
         };
         if comments.examined.diagnosis.is_some() || !tree.diagnostics.is_empty() {

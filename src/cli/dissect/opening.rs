@@ -47,17 +47,14 @@ impl Presenter<'_> {
         };
         let summary = match malformed {
             _ if only_unsized == frames => {
-                format!("-- all {frames} frames lack their size field, and are otherwise valid")
+                format!("all {frames} frames lack their size field, and are otherwise valid")
             }
-            1 => format!("-- 1 of {frames} frames is malformed: frame {}", first.number),
-            _ => format!(
-                "-- {malformed} of {frames} frames are malformed; the first is frame {}",
-                first.number
-            ),
+            1 => format!("1 of {frames} frames is malformed: frame {}", first.number),
+            _ => format!("{malformed} of {frames} frames are malformed; the first is frame {}", first.number),
         };
         // The reader may leave the pager before that frame.
         self.set_malformed();
-        self.printer.note(&mut self.out, &summary)?;
+        self.printer.caption(&mut self.out, &summary)?;
         self.out.write_all(&first.block)?;
         Ok(if first.block.is_empty() { None } else { Some(first.number) })
     }

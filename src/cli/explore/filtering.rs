@@ -7,7 +7,7 @@ use super::prompt::{ParsedFilter, Purpose, parse_filter};
 use super::state::Explorer;
 use crate::cli::arguments::given::GivenOption;
 use crate::cli::exit::Error;
-use kdissect::query::expression::{NoCondition, conditions_for};
+use kdissect::query::expression::{Equality, NoCondition, conditions_for};
 use kdissect::render::message::element_key::ElementKey;
 use kdissect::support::escape;
 
@@ -116,26 +116,28 @@ impl Explorer {
             conditions.push(self.condition(opened, field)?);
         }
         // Most topics have a partition with this number.
-        if matches!(&conditions[..], [only] if only.starts_with("partition == ")) {
+        if matches!(&conditions[..], [only] if only.name == "partition") {
             let around = view.tree.ancestors(node);
             let keys = around.filter_map(|element| ElementKey::of(view, element)).flat_map(|key| key.fields);
             let mut of_keys = keys.filter_map(|field| self.condition(opened, field).ok());
-            if let Some(topic) = of_keys.find(|condition| condition.starts_with("topic == ")) {
+            if let Some(topic) = of_keys.find(|condition| condition.name == "topic") {
                 conditions.insert(0, topic);
             }
         }
-        let all = conditions.join(" && ");
+        let all = Vec::from_iter(conditions.iter().map(Equality::to_string)).join(" && ");
         let of_one_partition = format!("any({all})");
-        let has_partition = conditions.iter().any(|condition| condition.starts_with("partition == "));
+        let has_partition = conditions.iter().any(|condition| condition.name == "partition");
         let is_joined = conditions.len() > 1 && has_partition && self.would_match(opened, &of_one_partition);
         Ok(if is_joined { of_one_partition } else { all })
     }
 
-    fn condition(&mut self, opened: &Opened, field: usize) -> Result<String, NoCondition> {
+    fn condition(&mut self, opened: &Opened, field: usize) -> Result<Equality, NoCondition> {
         let view = self.opener.view(opened);
         let path = view.explainer().path(field);
         let proposals = conditions_for(view.tree, view.data(), &opened.names, field, &path)?;
-        proposals.into_iter().find(|text| self.would_match(opened, text)).ok_or(NoCondition::NotComparable)
+        let matching =
+            proposals.into_iter().find(|condition| self.would_match(opened, &condition.to_string()));
+        matching.ok_or(NoCondition::NotComparable)
     }
 
     fn would_match(&mut self, opened: &Opened, expression: &str) -> bool {

@@ -74,8 +74,8 @@ pub struct Row {
     pub error: Option<String>,
     /// What the message is about.
     pub details: String,
-    /// The end of that which must stay visible.
-    pub urgent: String,
+    /// The same with its urgent part first, if that is not first anyway.
+    pub urgent_first: Option<String>,
     /// Whether it is malformed or has an error code that is not routine.
     pub is_bad: bool,
     /// Whether it is a request.
@@ -379,7 +379,7 @@ impl List {
             cells,
             error: entry.message.summary.error.as_ref().and_then(|error| error.name.clone()),
             details: about.to_string(),
-            urgent: about.urgent().to_owned(),
+            urgent_first: about.urgent_first(),
             is_bad: entry.message.is_malformed
                 || entry.message.summary.has_failure(entry.message.heading.api_key),
             is_request: entry.message.facts.direction == kdissect::protocol::schema::Direction::Request,

@@ -50,7 +50,7 @@ pub use column::Column;
 pub use error::QueryError;
 pub use moment::{Moment, TypedTime};
 pub use names::{Names, TableNames};
-pub use of_field::{NoCondition, conditions_for};
+pub use of_field::{Equality, NoCondition, conditions_for};
 pub(crate) use order::SortKey;
 pub use order::{Order, Rank, Sorter};
 pub use row::{Basis, Context, Row};

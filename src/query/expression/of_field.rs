@@ -1,5 +1,7 @@
 //! Writes the condition that a field has its value, such as `topic == "orders"` or `MaxWaitMs == 500`.
 
+use std::fmt;
+
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 
@@ -26,6 +28,21 @@ pub enum NoCondition {
     NotComparable,
 }
 
+/// The condition that a name has a value, both as an expression spells them.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Equality {
+    /// A name of the vocabulary, or the path of a field.
+    pub name: String,
+    /// A literal.
+    pub value: String,
+}
+
+impl fmt::Display for Equality {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} == {}", self.name, self.value)
+    }
+}
+
 /// The ways to write the condition for the node at `index`, whose path is `path`, with the most general first.
 ///
 /// They are proposals: a name can be unknown to expressions, or mean another field there. Use the first that parses and
@@ -39,14 +56,18 @@ pub fn conditions_for(
     topics: &TopicNames,
     index: usize,
     path: &str,
-) -> Result<Vec<String>, NoCondition> {
+) -> Result<Vec<Equality>, NoCondition> {
     // A header and its key stand for the header's value, which expressions reach by that key.
     let is_key = |key: &usize| tree.nodes[*key].is_builtin(builtin::HEADER_KEY);
     let key = (index..tree.end(index)).take(2).find(is_key);
     let index = key.map(|key| tree.end(key)).filter(|value| *value < tree.nodes.len()).unwrap_or(index);
     let values = literals(tree, data, topics, index)?;
     let names = names(tree, data, index, path);
-    Ok(names.iter().flat_map(|name| values.iter().map(move |value| format!("{name} == {value}"))).collect())
+    let mut conditions = Vec::new();
+    for name in names {
+        conditions.extend(values.iter().map(|value| Equality { name: name.clone(), value: value.clone() }));
+    }
+    Ok(conditions)
 }
 
 fn names(tree: &Tree, data: Data<'_>, index: usize, path: &str) -> Vec<String> {

@@ -21,7 +21,7 @@ use crate::render::text::string;
 /// Information about a captured message.
 pub enum About {
     /// A line before the message.
-    Line {
+    Caption {
         /// The line.
         text: String,
         /// Whether this is the first output, which needs no empty line before it.
@@ -53,11 +53,8 @@ impl About {
         match printer.form {
             Form::Nodes => About::Nothing,
             Form::Page | Form::Markdown | Form::AsciiDoc | Form::Svg => {
-                let text = string(|out| {
-                    out.extend_from_slice(b"-- ");
-                    write_heading_line(out, message, printer.catalogue, clock);
-                });
-                let line = About::Line { text, is_first };
+                let text = string(|out| write_heading_line(out, message, printer.catalogue, clock));
+                let line = About::Caption { text, is_first };
                 match printer.note_on_secrets(message.tree) {
                     Some(note) => About::Noted { line: Box::new(line), note },
                     None => line,
@@ -73,11 +70,11 @@ impl About {
     /// If `out` cannot be written to.
     pub fn write(&self, out: &mut dyn Write, printer: &Printer<'_>) -> io::Result<()> {
         match self {
-            About::Line { text, is_first } => {
+            About::Caption { text, is_first } => {
                 if !is_first {
                     printer.begin_input(out, false)?;
                 }
-                printer.note(out, text)
+                printer.caption(out, text)
             }
             About::Noted { line, note } => {
                 line.write(out, printer)?;
@@ -100,7 +97,7 @@ impl About {
         end: usize,
     ) -> io::Result<()> {
         match self {
-            About::Line { .. } | About::Noted { .. } | About::Nothing => {
+            About::Caption { .. } | About::Noted { .. } | About::Nothing => {
                 printer.append(text, view, from, end)
             }
             About::Facts(facts) => facts.write_line(text, view),

@@ -51,7 +51,7 @@ pub fn write_asciidoc(out: &mut dyn Write, view: View<'_>, options: &Options) ->
 /// # Errors
 /// If `out` cannot be written to.
 pub(crate) fn write_note(out: &mut dyn Write, text: &str) -> io::Result<()> {
-    write!(out, "{}\n\n", escaped(&escape::line(text.trim_start_matches("-- "))))
+    write!(out, "{}\n\n", escaped(&escape::line(text)))
 }
 
 /// A text in which no character is markup.

@@ -18,7 +18,7 @@ use std::ops::Range;
 
 use super::field_bytes::{FieldBytes, ROW};
 use super::field_rows::{FieldRow, RowKind, each_row, name_role};
-use super::page::title;
+use super::page::{self, title};
 use super::repair::Block;
 use super::svg::write_lines;
 use crate::inspect::diff::Comparison;
@@ -82,13 +82,8 @@ pub fn write_svg(
     budget: &Budget,
 ) -> io::Result<()> {
     let options = Options { width: PICTURE_COLUMNS, ..*options };
-    let title = format!("{} and {}", subject(a.view), subject(b.view));
+    let title = format!("{} and {}", page::name(a.view), page::name(b.view));
     write_lines(out, &title, budget, |sink| draw(sink, [a, b], comparison, &options, &Theme::for_pictures()))
-}
-
-/// `HeartbeatRequest v4`.
-fn subject(view: View<'_>) -> String {
-    title(view).split(", ").next().unwrap_or_default().to_owned()
 }
 
 fn draw(
@@ -185,7 +180,8 @@ impl PairWriter<'_> {
             self.sentence(Role::Heading, &format!("{label}: {name}{separator}{}", title(view)));
         }
         self.text.push(b'\n');
-        let mut headings = [0, 1].map(|side| format!("{}: {}", LABELS[side], subject(messages[side].view)));
+        let mut headings =
+            [0, 1].map(|side| format!("{}: {}", LABELS[side], page::name(messages[side].view)));
         let room = self.layout.bytes[1] - self.layout.bytes[0];
         if headings.iter().any(|heading| columns(heading.as_bytes()) >= room) {
             headings = LABELS.map(str::to_owned);

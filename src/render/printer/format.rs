@@ -38,6 +38,11 @@ pub trait MessageFormat: Send + Sync {
         printer.line(out, role, text)
     }
 
+    /// Writes a line that introduces a message, or says what has happened between two.
+    fn caption(&self, printer: &Printer<'_>, out: &mut dyn Write, text: &str) -> io::Result<()> {
+        printer.note(out, &["-- ", text].concat())
+    }
+
     /// Writes a frame with the information about it.
     fn frame(
         &self,
@@ -53,7 +58,7 @@ pub trait MessageFormat: Send + Sync {
         if !is_legend_late {
             self.separator(printer, out, about.is_first)?;
         }
-        about.notes.iter().try_for_each(|note| printer.note(out, note))?;
+        printer.lines_before(out, about)?;
         if let Some(note) = printer.note_on_secrets(view.tree) {
             printer.note(out, note)?;
         }
@@ -86,7 +91,7 @@ pub trait MessageFormat: Send + Sync {
         if !about.is_first {
             out.write_all(b"\n")?;
         }
-        about.notes.iter().try_for_each(|note| printer.note(out, note))?;
+        printer.lines_before(out, about)?;
         match &about.title {
             Some(title) => writeln!(out, "{title}")?,
             None => write_title(out, view, &printer.theme)?,

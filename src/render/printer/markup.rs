@@ -23,6 +23,10 @@ impl MessageFormat for Markdown {
         markdown::write_note(out, text)
     }
 
+    fn caption(&self, _: &Printer<'_>, out: &mut dyn Write, text: &str) -> io::Result<()> {
+        markdown::write_note(out, text)
+    }
+
     fn diagnosis(&self, _: &Printer<'_>, out: &mut dyn Write, block: Block<'_>) -> io::Result<()> {
         markdown::write_diagnosis(out, block)
     }
@@ -41,6 +45,10 @@ impl MessageFormat for AsciiDoc {
     }
 
     fn note(&self, _: &Printer<'_>, out: &mut dyn Write, _: Role, text: &str) -> io::Result<()> {
+        asciidoc::write_note(out, text)
+    }
+
+    fn caption(&self, _: &Printer<'_>, out: &mut dyn Write, text: &str) -> io::Result<()> {
         asciidoc::write_note(out, text)
     }
 }

@@ -169,10 +169,8 @@ fn line(row: &Row, columns: &[Column], width: usize, palette: Palette) -> Line<'
         spans.extend([Span::styled(padded(column, cell), style), Span::raw(" ")]);
     }
     // The error moves to the front together with its place, or it would seem to be that of the first topic.
-    let details = match row.details.strip_suffix(&format!(", {}", row.urgent)) {
-        Some(before) if used + kdissect::render::fit::columns(row.details.as_bytes()) > width => {
-            format!("{}; {before}", row.urgent)
-        }
+    let details = match &row.urgent_first {
+        Some(moved) if used + kdissect::render::fit::columns(row.details.as_bytes()) > width => moved.clone(),
         _ => row.details.clone(),
     };
     let style = if row.is_bad { palette.style(Role::Diagnostic) } else { Style::new() };

@@ -14,10 +14,11 @@ use kdissect::render::theme::Role;
 /// The columns beside the text: a free one and a border on each side.
 const MARGINS: u16 = 6;
 
+const MOVING_KEYS: &str = "arrows, Page Up/Down, Home, End";
 /// The keys and their effects.
 const KEYS: [(&str, &str); 20] = [
     ("Tab, Shift-Tab", "next or previous pane"),
-    ("arrows, Page Up/Down, Home, End", "move in the pane"),
+    (MOVING_KEYS, "move in the pane"),
     ("right, left", "unfold, fold; in the bytes: next, previous byte"),
     ("Enter", "from the list to the fields; fold or unfold"),
     ("*", "unfold everything below, or fold the children"),
@@ -44,7 +45,7 @@ pub fn help(frame: &mut Frame<'_>, palette: Palette) {
     let width = if is_wide { 32 } else { 15 };
     let lines = KEYS.iter().map(|(keys, effect)| {
         // The other keys are known to everybody.
-        let keys = if is_wide { keys } else { keys.split(", Page").next().unwrap_or(keys) };
+        let keys = if !is_wide && *keys == MOVING_KEYS { "arrows" } else { keys };
         Line::from(vec![
             Span::styled(format!("{keys:width$} "), palette.style(Role::Heading)),
             Span::raw(*effect),

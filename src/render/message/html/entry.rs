@@ -8,7 +8,7 @@ use super::without_options;
 use crate::capture::{Summary, TopicNames};
 use crate::protocol::schema::Direction;
 use crate::query::about::AboutLine;
-use crate::render::message::page::title;
+use crate::render::message::page::{self, title};
 use crate::render::message::repair::{Block, Diagnosis};
 use crate::render::printer::AboutFrame;
 use crate::render::{Theme, View};
@@ -95,20 +95,18 @@ impl ListedMessage {
             (view.catalogue, names),
             is_doubtful,
         );
-        let mut notes: Vec<String> =
-            about.notes.iter().map(|note| note.trim_start_matches("-- ").to_owned()).collect();
+        let mut notes = Vec::from_iter(about.place.iter().cloned().chain(about.notes()));
         for hint in &about.hints {
             // A hint may be among the notes already.
             if !notes.iter().any(|note| note.ends_with(hint)) {
                 notes.push(format!("hint: {hint}"));
             }
         }
-        let title = title(view);
         let api = heading.api_key.map(|key| view.catalogue.api_name(key).to_string());
         let name = api.as_ref().zip(heading.api_version).map(|(api, version)| format!("{api} v{version}"));
         ListedMessage {
-            name: name.unwrap_or_else(|| title.split(", ").next().unwrap_or_default().to_owned()),
-            title,
+            name: name.unwrap_or_else(|| page::name(view)),
+            title: title(view),
             notes: if is_repaired(view) { notes_of_repaired(about) } else { notes },
             response_to: about.response_to,
             number_in_input: Some(view.number),
@@ -155,12 +153,9 @@ fn is_repaired(view: View<'_>) -> bool {
 
 /// The notes and hints of a repaired frame are about the bytes that it replaces, and must not pass for its own.
 fn notes_of_repaired(about: &AboutFrame) -> Vec<String> {
-    let reworded = |note: &String| match note.strip_prefix("note: ") {
-        Some(text) => format!("note on the input before its repair: {text}"),
-        None => note.trim_start_matches("-- ").to_owned(),
-    };
-    let mut notes = Vec::from_iter(about.notes.iter().map(reworded));
-    if about.hints.iter().any(|hint| hint.starts_with("a guess")) {
+    let reworded = |doubt: &String| format!("note on the input before its repair: {doubt}");
+    let mut notes = Vec::from_iter(about.place.iter().cloned().chain(about.doubts.iter().map(reworded)));
+    if about.has_guessed_repair {
         notes.push("note: the repair is a guess".to_owned());
     }
     notes

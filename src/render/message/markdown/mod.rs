@@ -69,7 +69,7 @@ pub(crate) fn write_diagnosis(out: &mut dyn Write, block: Block<'_>) -> io::Resu
 /// # Errors
 /// If `out` cannot be written to.
 pub(crate) fn write_note(out: &mut dyn Write, text: &str) -> io::Result<()> {
-    write!(out, "{}\n\n", paragraph(&crate::support::escape::line(text.trim_start_matches("-- "))))
+    write!(out, "{}\n\n", paragraph(&crate::support::escape::line(text)))
 }
 
 /// Some bytes of a message in hex, as code.
