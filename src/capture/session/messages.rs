@@ -1,6 +1,7 @@
 //! The steps of each message, from its complete frame to the sink.
 
 use super::decoding::{DecodedFrame, SummaryScope};
+use super::rules::ViolationPlace;
 use super::{KeptSummaries, SessionSink, SessionState};
 use crate::capture::connection::{FrameExtent, SessionConnection};
 use crate::capture::dropped::Loss;
@@ -30,10 +31,13 @@ impl SessionState<'_> {
         self.current.summarize(&message, scope, &mut self.rules.partitions);
         self.check_rules(&message, conn);
         let own_client_id = message.heading.client_id(message.frame);
-        self.pass_on(&message, own_client_id, question, conn, output);
-        self.rules.report(&message, question, conn, output);
-        if message.side == Side::Client {
-            self.await_answer(&message, own_client_id, keeps_summary, conn, output);
+        let is_awaited =
+            message.side == Side::Client && self.await_answer(&message, own_client_id, keeps_summary, conn);
+        let place = ViolationPlace::of(&message, question);
+        self.pass_on(message, own_client_id, question, conn, output);
+        self.rules.report(place, conn, output);
+        if is_awaited {
+            self.limit_requests(conn, output);
         }
     }
 
@@ -105,11 +109,12 @@ impl SessionState<'_> {
         }
     }
 
-    /// Passes the message to the output, which may take its tree.
+    /// Passes the message to the output, which may swap its tree for another one. This consumes the frame, so that no
+    /// later step can read values through that tree.
     #[inline]
     fn pass_on(
         &mut self,
-        message: &DecodedFrame<'_>,
+        message: DecodedFrame<'_>,
         own_client_id: Option<&str>,
         question: Option<Question>,
         conn: &SessionConnection,
@@ -164,7 +169,7 @@ impl SessionState<'_> {
         _ = output.message(&mut shown, &self.current.names);
     }
 
-    /// Keeps what the broker's answer to a message of the client will need.
+    /// Keeps what the broker's answer to a message of the client will need. Returns whether a request is now pending.
     #[inline]
     fn await_answer(
         &mut self,
@@ -172,23 +177,24 @@ impl SessionState<'_> {
         client_id: Option<&str>,
         keeps_summary: bool,
         conn: &mut SessionConnection,
-        output: &mut dyn SessionSink,
-    ) {
+    ) -> bool {
         let end = message.extent.last.time;
         if matches!(message.identity, Identity::Token) {
-            return conn.exchange.remember_token(Question { number: message.number, end });
+            conn.exchange.remember_token(Question { number: message.number, end });
+            return false;
         }
         conn.doubts.is_garbled |= message.heading.correlation_id.is_none();
         if !matches!(message.identity, Identity::Request) {
-            return;
+            return false;
         }
         // If the request is truncated within its header, the client id is unknown.
         if conn.client_id.is_none() && (message.extent.missing == 0 || client_id.is_some()) {
             conn.client_id = Some(client_id.unwrap_or_default().into());
         }
-        let Some(request) = PendingRequest::of(&message.heading, message.number, end) else { return };
+        let Some(request) = PendingRequest::of(&message.heading, message.number, end) else { return false };
         if !message.heading.answered {
-            return conn.exchange.remember_unwanted(request);
+            conn.exchange.remember_unwanted(request);
+            return false;
         }
         let summary = keeps_summary.then_some(&self.current.summary);
         let mut info = conn.request_infos.create(client_id, summary, self.rules.partitions.asked());
@@ -196,7 +202,7 @@ impl SessionState<'_> {
             info.max_wait_ms = max_wait_ms(&self.current.tree, message.frame.bytes);
         }
         conn.exchange.remember(request.with(info));
-        self.limit_requests(conn, output);
+        true
     }
 }
 

@@ -6,7 +6,9 @@ use crate::capture::connection::SessionConnection;
 use crate::capture::exchange::{Irregularity, Question};
 use crate::capture::rules::abandoned;
 use crate::capture::rules::offers::Offers;
-use crate::capture::{ConnectionNote, ConversationRule, Identity, PendingRequest, RequestInfo, Violation};
+use crate::capture::{
+    ConnectionNote, ConversationRule, Identity, PendingRequest, RequestInfo, Side, Time, Violation,
+};
 use crate::inspect::matching::repair::size_hint;
 use crate::inspect::partitions::Partitions;
 use crate::protocol::api_keys::API_VERSIONS;
@@ -24,29 +26,39 @@ pub(super) struct RuleState {
     violations: Vec<(ConversationRule, String)>,
 }
 
+/// What all violations of a message have in common.
+#[derive(Clone, Copy)]
+pub(super) struct ViolationPlace {
+    by: Side,
+    message: u64,
+    request: Option<u64>,
+    time: Option<Time>,
+}
+
+impl ViolationPlace {
+    /// `question` is what the message answers.
+    #[inline]
+    pub fn of(message: &DecodedFrame<'_>, question: Option<Question>) -> ViolationPlace {
+        ViolationPlace {
+            by: message.side,
+            message: message.number,
+            request: question.map(|question| question.number),
+            time: message.extent.first.time,
+        }
+    }
+}
+
 impl RuleState {
     pub fn new(budget: &Budget) -> RuleState {
         RuleState { offers: Offers::new(budget), partitions: Partitions::new(budget), violations: Vec::new() }
     }
 
-    /// Passes on the violations of a message. `question` is what it answers.
+    /// Passes on the violations of a message.
     #[inline]
-    pub fn report(
-        &mut self,
-        message: &DecodedFrame<'_>,
-        question: Option<Question>,
-        conn: &SessionConnection,
-        output: &mut dyn SessionSink,
-    ) {
+    pub fn report(&mut self, place: ViolationPlace, conn: &SessionConnection, output: &mut dyn SessionSink) {
+        let ViolationPlace { by, message, request, time } = place;
         while let Some((rule, text)) = self.violations.pop() {
-            let violation = Violation {
-                rule,
-                by: message.side,
-                message: message.number,
-                request: question.map(|question| question.number),
-                time: message.extent.first.time,
-                text,
-            };
+            let violation = Violation { rule, by, message, request, time, text };
             output.see_note(&conn.note(ConnectionNote::Violation(violation)));
         }
     }
