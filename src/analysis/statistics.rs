@@ -6,11 +6,11 @@ use super::cluster::Cluster;
 use super::events::Event;
 use super::ledger::Ledger;
 use super::omissions::Omissions;
-use super::pipeline::{EventReceiver, EventSink, Patience};
+use super::pipeline::{EventReceiver, EventSink, Patience, forward_to_event_sink};
 use super::timeline::{OverTime, Timeline};
 use super::trouble::{Trouble, Troubles};
 use super::{ArrangedTable, Table, TableChoice, TableKind, Tables};
-use crate::capture::{CaptureNote, Message, Note, Period, SessionSink, Sink, TopicNames};
+use crate::capture::{CaptureNote, Message, Note, Period, Sink, TopicNames};
 use crate::protocol::layout::Catalogue;
 use crate::query::Filter;
 use crate::query::expression::Basis;
@@ -221,15 +221,5 @@ impl<'d> Statistics<'d> {
 }
 
 impl Sink for Statistics<'_> {
-    fn message(&mut self, message: &mut Message<'_>, names: &TopicNames) -> io::Result<()> {
-        self.sink.message(message, names)
-    }
-
-    fn note(&mut self, note: &Note) -> io::Result<()> {
-        self.sink.note(note)
-    }
-
-    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
-        Some(&mut self.sink)
-    }
+    forward_to_event_sink!();
 }

@@ -187,7 +187,7 @@ impl<O: Sink> Conversation<O> {
 
     /// Ends the capture.
     pub fn finish(mut self) -> O {
-        self.session.finish(self.output.session_sink().expect("it follows a session"));
+        self.session.finish(&mut self.output);
         self.output
     }
 
@@ -377,7 +377,7 @@ impl<O: Sink> Conversation<O> {
             original_length: packet.len() as u32,
             data: &packet[..packet.len().min(self.snap_length)],
         };
-        self.session.packet(&packet, self.output.session_sink().expect("it follows a session"));
+        self.session.packet(&packet, &mut self.output);
     }
 }
 

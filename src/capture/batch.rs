@@ -11,8 +11,8 @@ use std::sync::Arc;
 
 use super::tcp::Opening;
 use super::{
-    CaptureNote, ClosedConnection, Gap, Identity, Message, MessageFacts, RequestInfo, Segment, SessionSink,
-    Sink, Summary, TopicNames,
+    CaptureNote, ClosedConnection, Gap, Identity, Message, MessageFacts, RequestInfo, Segment, Sink, Summary,
+    TopicNames,
 };
 use crate::protocol::codec::text;
 use crate::protocol::decode::{Frame, Heading};
@@ -221,9 +221,7 @@ impl Sink for Recorder {
         self.batch.add(message, omits_records);
         Ok(())
     }
-}
 
-impl SessionSink for Recorder {
     fn needs_summary(&mut self, _: Frame<'_>, _: &Tree) -> bool {
         false
     }
@@ -278,7 +276,7 @@ impl Replay {
     }
 
     /// Passes on everything in a batch, or until `is_over`.
-    pub fn batch<O: SessionSink + ?Sized>(
+    pub fn batch<O: Sink + ?Sized>(
         &mut self,
         batch: &mut Batch,
         output: &mut O,
@@ -358,7 +356,7 @@ impl Replay {
 
     /// Passes on a message whose tree has been restored. `client_id` is that of a message without an own one.
     #[inline]
-    fn message<O: SessionSink + ?Sized>(
+    fn message<O: Sink + ?Sized>(
         &mut self,
         message: &Recorded,
         identity: &Identity<RequestInfo>,
@@ -381,7 +379,7 @@ impl Replay {
     }
 
     /// Passes on a message that was not recorded. All earlier ones must have been passed on.
-    pub fn unrecorded<O: SessionSink + ?Sized>(
+    pub fn unrecorded<O: Sink + ?Sized>(
         &mut self,
         message: &mut Message<'_>,
         names: &TopicNames,

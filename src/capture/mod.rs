@@ -98,7 +98,7 @@ pub(crate) use rules::Violation;
 pub use segment::{Endpoint, Segment, Serial};
 pub use selection::{SelectedConnections, Selection};
 pub use session::{KeptSummaries, Session, Settings};
-pub use sink::{NeededNames, Note, Reach, SessionSink, Sink};
+pub use sink::{NeededNames, Needs, Note, Reach, Sink};
 pub(crate) use summary::FirstError;
 pub use summary::Summary;
 pub use tcp::ConnectFailure;

@@ -47,7 +47,7 @@ use super::layers::LayerNote;
 use super::other_traffic::OtherTraffic;
 use super::points::EarlyEnds;
 use super::tcp::{Key, Limits as TcpLimits, Tcp};
-use super::{CaptureNote, Gap, Layers, MarkedOmission, Missing, Period, Segment, SessionSink, TopicNames};
+use super::{CaptureNote, Gap, Layers, MarkedOmission, Missing, Period, Segment, Sink, TopicNames};
 use crate::protocol::layout::Catalogue;
 use crate::support::budget::Share;
 
@@ -67,7 +67,7 @@ impl<'c> Session<'c> {
     }
 
     /// Processes the next packet.
-    pub fn packet(&mut self, packet: &Packet<'_>, output: &mut dyn SessionSink) {
+    pub fn packet(&mut self, packet: &Packet<'_>, output: &mut dyn Sink) {
         self.advance_to(packet.number.max(self.state.progress.read + 1));
         let mut handler = StreamHandler { state: &mut self.state, output };
         match self.layers.segment(packet) {
@@ -88,14 +88,14 @@ impl<'c> Session<'c> {
     /// Processes the next TCP segment. With [`Session::layer_note`] and [`Session::advance_to`], this is an
     /// alternative to [`Session::packet`] for callers that have their own [`Layers`], for example in another
     /// thread.
-    pub fn segment(&mut self, segment: &Segment<'_>, output: &mut dyn SessionSink) {
+    pub fn segment(&mut self, segment: &Segment<'_>, output: &mut dyn Sink) {
         self.advance_to(segment.packet);
         StreamHandler { state: &mut self.state, output }.segment(segment, &mut self.tcp);
         self.after_segment(output);
     }
 
     /// Processes a note of [`Layers`]. `packet` is the number of the packet that was read last.
-    pub(crate) fn layer_note(&mut self, packet: u64, note: LayerNote, output: &mut dyn SessionSink) {
+    pub(crate) fn layer_note(&mut self, packet: u64, note: LayerNote, output: &mut dyn Sink) {
         self.advance_to(packet);
         StreamHandler { state: &mut self.state, output }.report(CaptureNote::Layer(note));
     }
@@ -110,7 +110,7 @@ impl<'c> Session<'c> {
     }
 
     #[inline]
-    fn after_segment(&mut self, output: &mut dyn SessionSink) {
+    fn after_segment(&mut self, output: &mut dyn Sink) {
         if !self.state.waits.responses.is_empty() && self.state.waits.events.is_empty() {
             self.state.release_overdue(output);
         }
@@ -119,7 +119,7 @@ impl<'c> Session<'c> {
 
     /// Processes all events that wait for missing data, or for other connections to be recognized. To be called
     /// when a live capture pauses.
-    pub fn pause(&mut self, output: &mut dyn SessionSink) {
+    pub fn pause(&mut self, output: &mut dyn Sink) {
         let mut handler = StreamHandler { state: &mut self.state, output };
         self.tcp.skip_missed(&mut handler);
         handler.process_events(Wait::No);
@@ -136,13 +136,13 @@ impl<'c> Session<'c> {
     }
 
     /// Processes a time that no file covers.
-    pub(crate) fn interrupt(&mut self, period: Period, output: &mut dyn SessionSink) {
+    pub(crate) fn interrupt(&mut self, period: Period, output: &mut dyn Sink) {
         self.state.flaws.missing.add_interruption(period);
         output.see_gap(&Gap::Blackout(period));
     }
 
     /// Processes what the last segment says about the messages that a partial copy omits.
-    pub(crate) fn omit(&mut self, marked: &MarkedOmission, output: &mut dyn SessionSink) {
+    pub(crate) fn omit(&mut self, marked: &MarkedOmission, output: &mut dyn Sink) {
         if let Some(connection) = self.tcp.id_of(&Key::between(&marked.client, &marked.broker)) {
             self.state.omit(connection, marked, output);
         }
@@ -164,7 +164,7 @@ impl<'c> Session<'c> {
     }
 
     /// Processes the end of the capture.
-    pub fn finish(&mut self, output: &mut dyn SessionSink) {
+    pub fn finish(&mut self, output: &mut dyn Sink) {
         self.layers.finish();
         self.state.progress.is_at_end = true;
         let mut handler = StreamHandler { state: &mut self.state, output };

@@ -25,113 +25,98 @@ pub trait Sink {
         Ok(())
     }
 
-    /// Returns the sink itself if it is a `SessionSink`. This is not part of the API.
+    /// What it needs besides the messages. A reader asks once. This and the following methods are not part of the API.
     #[doc(hidden)]
-    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
-        None
-    }
-}
-
-/// A sink that also sees connections, segments and gaps, in the types of a session.
-///
-/// A reader takes any [`Sink`], and only finds these methods if `session_sink` returns the sink.
-pub trait SessionSink: Sink {
-    /// Whether it has found what it looks for, even if there is no message or none matches.
-    fn has_result_without_messages(&self) -> bool {
-        false
+    fn needs(&self) -> Needs {
+        Needs::default()
     }
 
     /// Sees each message that does not match the filter.
+    #[doc(hidden)]
     fn skip(&mut self, _message: &Message<'_>, _names: &TopicNames) {}
 
     /// Sees the end of each connection that does not match the filter.
+    #[doc(hidden)]
     fn skip_closed(&mut self, _connection: &ClosedConnection) {}
 
     /// Sees every new TCP connection with its number. It need not have any messages.
+    #[doc(hidden)]
     fn connection(&mut self, _number: u64, _opening: &Opening) {}
 
     /// Sees every note that matches the filter. Returns whether its text is to be passed to [`Sink::note`].
+    #[doc(hidden)]
     fn see_note(&mut self, _note: &CaptureNote) -> bool {
         true
     }
 
     /// Sees every connection at its end, after its messages.
+    #[doc(hidden)]
     fn see_closed(&mut self, _connection: &ClosedConnection) {}
 
     /// Sees what a connection lacks, before its later messages and whatever the filter.
+    #[doc(hidden)]
     fn see_gap(&mut self, _gap: &Gap) {}
 
-    /// Sees every TCP segment, possibly before the messages of earlier ones.
+    /// Sees every TCP segment if it [needs them](Needs::segments), possibly before the messages of earlier ones.
+    #[doc(hidden)]
     fn see_segment(&mut self, _segment: &Segment<'_>) {}
 
-    /// Whether [`SessionSink::see_segment`] needs to be called. A sink that implements it must say so here.
-    fn needs_segments(&self) -> bool {
-        false
-    }
-
-    /// What it does with the two legs of a relay. With `None`, relays are not looked for.
-    fn leg_use(&self) -> Option<LegUse> {
-        None
-    }
-
-    /// Which names of topic ids it needs before the messages that have them. Files are then searched for these.
-    fn needs_names(&self) -> Option<NeededNames> {
-        None
-    }
-
-    /// Whether it reads `request.…` and `response.…` for single partitions or records.
-    fn needs_rows(&self) -> bool {
-        false
-    }
-
-    /// Whether the bytes of records are needed. Otherwise they can be zeros.
-    fn needs_records(&self) -> bool {
-        true
-    }
-
-    /// Whether the summary of the next message is needed. Otherwise it can be empty.
-    fn needs_summary(&mut self, _frame: Frame<'_>, _tree: &Tree) -> bool {
-        true
-    }
-
-    /// Whether it relies on the order of all that it sees. Otherwise, what does not match the filter can overtake
-    /// requests that wait for their responses, which takes far less memory.
-    fn needs_order(&self) -> bool {
-        true
-    }
-
-    /// Whether it analyzes the messages that a filter by content rejects, and so needs to know which have no response.
-    fn analyzes_skipped(&self) -> bool {
-        false
-    }
-
-    /// Whether it needs the rest of the input once no further message can match the filter.
-    fn needs_rest(&self) -> bool {
-        true
-    }
-
-    /// Whether a request that waits long for its response may come later than the messages that follow it, though
-    /// before that response. Otherwise the wait is given up when those messages fill the memory.
-    fn accepts_late_requests(&self) -> bool {
-        false
-    }
-
-    /// Whether it holds back output until it has seen further messages. A reader then goes on beyond the last message
-    /// that is wanted.
-    fn is_waiting(&self) -> bool {
-        false
-    }
-
     /// Called after each packet of a stream, and ten times a second while it has none.
+    #[doc(hidden)]
     fn tick(&mut self) -> io::Result<()> {
         Ok(())
     }
 
+    /// Whether it holds back output until it has seen further messages. A reader then goes on beyond the last message
+    /// that is wanted.
+    #[doc(hidden)]
+    fn is_waiting(&self) -> bool {
+        false
+    }
+
+    /// Whether it has found what it looks for, even if there is no message or none matches.
+    #[doc(hidden)]
+    fn has_result_without_messages(&self) -> bool {
+        false
+    }
+
+    /// Whether a session is to summarize the next message. Otherwise its summary can be empty.
+    #[doc(hidden)]
+    fn needs_summary(&mut self, _frame: Frame<'_>, _tree: &Tree) -> bool {
+        true
+    }
+
     /// Whether no more messages are needed. A session only asks this, and ignores errors: the reader's filter, which
     /// stands before every other sink, keeps the first error and is done from then on.
+    #[doc(hidden)]
     fn is_done(&self) -> bool {
         false
     }
+}
+
+/// What a sink needs from its reader, and which costs it can do without. By default it gets the wire as it is.
+#[derive(Clone, Copy, Default, Debug)]
+pub struct Needs {
+    /// Whether it looks at TCP segments.
+    pub segments: bool,
+    /// What it does with the two legs of a relay. With `None`, relays are not looked for.
+    pub legs: Option<LegUse>,
+    /// Which names of topic ids it needs before the messages that have them. Files are then searched for these.
+    pub names: Option<NeededNames>,
+    /// Whether it reads `request.…` and `response.…` for single partitions or records.
+    pub rows: bool,
+    /// Whether it relies on the order of all that it sees. Otherwise, what does not match the filter can overtake
+    /// requests that wait for their responses, which takes far less memory.
+    pub order: bool,
+    /// Whether it analyzes the messages that a filter by content rejects, and so needs to know which have no response.
+    pub skipped: bool,
+    /// Whether a request that waits long for its response may come later than the messages that follow it, though
+    /// before that response. Otherwise the wait is given up when those messages fill the memory.
+    pub accepts_late_requests: bool,
+    /// Whether the bytes of records may be zeros.
+    pub skips_records: bool,
+    /// Whether reading may end once no further message can match the filter.
+    pub stops_early: bool,
 }
 
 /// What a sink needs the names of topic ids for.
@@ -139,7 +124,7 @@ pub trait SessionSink: Sink {
 pub struct NeededNames {
     /// How far ahead they are worth looking for.
     pub reach: Reach,
-    /// Whether it also needs them for the messages that it [skips](SessionSink::skip).
+    /// Whether it also needs them for the messages that it [skips](Sink::skip).
     pub is_for_skipped: bool,
     /// Whether it prints rows with topics, so that a name which comes too late gets a note.
     pub is_for_rows: bool,

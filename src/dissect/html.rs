@@ -7,7 +7,7 @@ use super::definitions::Definitions;
 use super::error::{Error, Result};
 use super::html_findings;
 use crate::capture::file::is_capture;
-use crate::capture::{self, NeededNames, Note, SessionSink, Sink, TopicNames};
+use crate::capture::{self, NeededNames, Needs, Note, Sink, TopicNames};
 use crate::input::frame_stream::FrameStream;
 use crate::input::frames::{LOST, Stated};
 use crate::input::log::content::is_segment;
@@ -221,13 +221,7 @@ impl Sink for Messages<'_> {
         self.printer.note(self.out, &note.to_string())
     }
 
-    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
-        Some(self)
-    }
-}
-
-impl SessionSink for Messages<'_> {
-    fn needs_names(&self) -> Option<NeededNames> {
-        Some(NeededNames::OF_MESSAGES)
+    fn needs(&self) -> Needs {
+        Needs { names: Some(NeededNames::OF_MESSAGES), ..Needs::default() }
     }
 }

@@ -7,8 +7,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use common::packets::{Layer, TcpSegment, wrap};
 use kdissect::capture::{
-    CaptureNote, KeptSummaries, Message, Packet, Session, SessionSink, Settings, Sink, Summary, Time,
-    TopicNames,
+    CaptureNote, KeptSummaries, Message, Packet, Session, Settings, Sink, Summary, Time, TopicNames,
 };
 use kdissect::input::json_frame::frame_from_json;
 use kdissect::protocol::compression::Codec;
@@ -48,9 +47,7 @@ impl Sink for Listed<'_> {
         self.summaries.push(message.summary.clone());
         Ok(())
     }
-}
 
-impl SessionSink for Listed<'_> {
     fn see_note(&mut self, note: &CaptureNote) -> bool {
         self.notes.push(note.to_string());
         true

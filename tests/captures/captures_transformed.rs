@@ -14,7 +14,6 @@ use common::capture_files::{
 };
 use common::packets::{GRE_CHECKSUM, GRE_KEY, GRE_SEQUENCE, Layer, TcpSegment, fragments, link_type, wrap};
 use fastrand::Rng;
-use kdissect::capture::SessionSink;
 use kdissect::capture::tcp::TcpNote;
 use kdissect::capture::{
     CaptureNote, Identity, Layers, Message, PacketReader, Session, Settings, Sink, TopicNames,
@@ -90,12 +89,6 @@ impl Sink for Collected {
         Ok(())
     }
 
-    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
-        Some(self)
-    }
-}
-
-impl SessionSink for Collected {
     fn see_note(&mut self, note: &CaptureNote) -> bool {
         self.notes.push(note.clone());
         true

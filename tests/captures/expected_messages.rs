@@ -8,7 +8,6 @@ use std::fs;
 use std::io::{Cursor, Read};
 use std::path::Path;
 
-use kdissect::capture::SessionSink;
 use kdissect::capture::{CaptureNote, Identity, Message, PacketReader, Session, Settings, Sink, TopicNames};
 use kdissect::protocol::layout::{Catalogue, Kind, Node};
 use kdissect::protocol::schema::Direction;
@@ -67,12 +66,6 @@ impl Sink for Collected {
         Ok(())
     }
 
-    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
-        Some(self)
-    }
-}
-
-impl SessionSink for Collected {
     fn see_note(&mut self, note: &CaptureNote) -> bool {
         self.notes.push(note.clone());
         true

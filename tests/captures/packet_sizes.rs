@@ -4,7 +4,7 @@ use std::io;
 
 use fastrand::Rng;
 use kdissect::capture::Side::{self, Broker, Client};
-use kdissect::capture::{CaptureNote, Message, Segment, Session, SessionSink, Settings, Sink, TopicNames};
+use kdissect::capture::{CaptureNote, Message, Segment, Session, Settings, Sink, TopicNames};
 use kdissect::protocol::decode::Placement;
 use serde_json::json;
 
@@ -40,9 +40,7 @@ impl Sink for Listing {
         });
         Ok(())
     }
-}
 
-impl SessionSink for Listing {
     fn see_note(&mut self, note: &CaptureNote) -> bool {
         self.notes.push(note.clone());
         true

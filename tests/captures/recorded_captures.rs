@@ -8,7 +8,6 @@ use crate::common::packets::{Layer, TcpSegment, link_type, wrap};
 use std::fs;
 use std::io::Cursor;
 
-use kdissect::capture::SessionSink;
 use kdissect::capture::batch::{Recorder, Replay};
 use kdissect::capture::tcp::Opening;
 use kdissect::capture::{
@@ -61,12 +60,6 @@ impl Sink for Received {
         Ok(())
     }
 
-    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
-        Some(self)
-    }
-}
-
-impl SessionSink for Received {
     fn see_note(&mut self, note: &CaptureNote) -> bool {
         let mut note = note.clone();
         if let CaptureNote::Unanswered { request, .. } = &mut note {
@@ -124,12 +117,6 @@ impl Sink for Replayed {
         Ok(())
     }
 
-    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
-        Some(self)
-    }
-}
-
-impl SessionSink for Replayed {
     fn needs_summary(&mut self, frame: Frame<'_>, tree: &Tree) -> bool {
         !self.recorder.can_record(frame, tree)
     }
@@ -152,7 +139,7 @@ impl SessionSink for Replayed {
     }
 }
 
-fn read(catalogue: &Catalogue, settings: &Settings, capture: &[u8], output: &mut impl SessionSink) {
+fn read(catalogue: &Catalogue, settings: &Settings, capture: &[u8], output: &mut impl Sink) {
     let mut session = Session::new(catalogue, settings.clone());
     let mut packets = PacketReader::new(Cursor::new(capture));
     while let Some(packet) = packets.next_packet() {

@@ -4,7 +4,6 @@ use std::fs;
 use std::io::{Read, Write};
 use std::process::{Command, Stdio};
 
-use kdissect::capture::SessionSink;
 use kdissect::capture::{CaptureNote, Message, PacketReader, Session, Settings, Sink, TopicNames};
 
 use crate::common;
@@ -43,12 +42,6 @@ impl Sink for Count {
         Ok(())
     }
 
-    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
-        Some(self)
-    }
-}
-
-impl SessionSink for Count {
     fn see_note(&mut self, note: &CaptureNote) -> bool {
         self.notes.push(note.to_string());
         true

@@ -1,6 +1,5 @@
 //! Writes conversations packet by packet, and collects what a session makes of them.
 
-use kdissect::capture::SessionSink;
 use kdissect::capture::tcp::SeqNumber;
 use kdissect::capture::{
     CaptureNote, ClosedConnection, Endpoint, Message, Segment, Session, Settings, Side, Sink, Summary, Time,
@@ -189,9 +188,7 @@ impl Sink for Found {
         self.summaries.push(message.summary.clone());
         Ok(())
     }
-}
 
-impl SessionSink for Found {
     fn see_note(&mut self, note: &CaptureNote) -> bool {
         self.notes.push(note.clone());
         true

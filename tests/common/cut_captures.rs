@@ -4,7 +4,6 @@ use std::fs;
 use std::net::SocketAddr;
 use std::path::Path;
 
-use kdissect::capture::SessionSink;
 use kdissect::capture::{Layers, Message, PacketReader, Session, Settings, Sink, TopicNames};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::schema::Direction;
@@ -79,8 +78,6 @@ impl Sink for Collected {
         Ok(())
     }
 }
-
-impl SessionSink for Collected {}
 
 /// Reads the segments of a capture.
 pub fn read(path: &Path) -> Vec<Sent> {

@@ -6,7 +6,6 @@ use std::io::Cursor;
 use std::path::PathBuf;
 use std::sync::OnceLock;
 
-use kdissect::capture::SessionSink;
 use kdissect::capture::{Identity, Message, PacketReader, Session, Settings, Sink, TopicNames};
 
 /// A response from a capture, with the API key and version of its request.
@@ -60,8 +59,6 @@ impl Sink for Collected {
         Ok(())
     }
 }
-
-impl SessionSink for Collected {}
 
 type RequestsAndResponses = (Vec<Vec<u8>>, Vec<Response>);
 

@@ -3,9 +3,7 @@
 use std::fs::File;
 use std::path::PathBuf;
 
-use kdissect::capture::{
-    KeptSummaries, Message, PacketReader, Session, SessionSink, Settings, Sink, TopicNames,
-};
+use kdissect::capture::{KeptSummaries, Message, PacketReader, Session, Settings, Sink, TopicNames};
 use kdissect::protocol::tree::Limits;
 use kdissect::query::Filter;
 use kdissect::query::expression::Query;
@@ -52,8 +50,6 @@ impl Sink for Selected<'_> {
         Ok(())
     }
 }
-
-impl SessionSink for Selected<'_> {}
 
 fn selected(name: &str, filters: &[Filter], nodes: usize) -> Vec<Vec<u64>> {
     let limits = Limits { records: false, nodes, ..Limits::default() };

@@ -4,7 +4,7 @@ use std::io;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 
 use fastrand::Rng;
-use kdissect::capture::{NeededNames, Reach, SessionSink};
+use kdissect::capture::{NeededNames, Needs, Reach};
 use kdissect::query::Filter;
 use kdissect::{CaptureInput, MessageRef, Reader, Sink, TopicNames};
 use serde_json::json;
@@ -101,18 +101,8 @@ impl Sink for Topics {
         Ok(())
     }
 
-    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
-        Some(self)
-    }
-}
-
-impl SessionSink for Topics {
-    fn needs_names(&self) -> Option<NeededNames> {
-        Some(NeededNames::of_rows(Reach::Near))
-    }
-
-    fn needs_rest(&self) -> bool {
-        false
+    fn needs(&self) -> Needs {
+        Needs { names: Some(NeededNames::of_rows(Reach::Near)), stops_early: true, ..Needs::default() }
     }
 }
 

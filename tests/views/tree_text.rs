@@ -10,7 +10,6 @@ use std::path::Path;
 
 use common::{all_messages, decode, make_frame, seed};
 use fastrand::Rng;
-use kdissect::capture::SessionSink;
 use kdissect::capture::{Message, PacketReader, Session, Settings, Sink, TopicNames};
 use kdissect::protocol::decode::{Decoder, Frame};
 use kdissect::protocol::encode::sample;
@@ -88,8 +87,6 @@ impl Sink for Checked<'_> {
         Ok(())
     }
 }
-
-impl SessionSink for Checked<'_> {}
 
 fn check_captures(folder: &Path) -> usize {
     let catalogue = Catalogue::embedded();

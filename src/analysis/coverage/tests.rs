@@ -3,7 +3,7 @@ use std::net::IpAddr;
 
 use super::*;
 use crate::analysis::testing::{Conversation, START};
-use crate::capture::{Message, SessionSink, Sink, TopicNames};
+use crate::capture::{Message, Sink, TopicNames};
 
 impl Sink for Coverage {
     fn message(&mut self, message: &mut Message<'_>, _: &TopicNames) -> io::Result<()> {
@@ -11,12 +11,6 @@ impl Sink for Coverage {
         Ok(())
     }
 
-    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
-        Some(self)
-    }
-}
-
-impl SessionSink for Coverage {
     fn see_gap(&mut self, gap: &Gap) {
         self.add_gap(gap, None);
     }

@@ -3,7 +3,7 @@
 
 use crate::analysis::testing::{Conversation, counted, records};
 use crate::analysis::{Api, Table, TableKind};
-use crate::capture::{Message, SessionSink, Sink, TopicNames};
+use crate::capture::{Message, Sink, TopicNames};
 use crate::protocol::layout::value::Value;
 use crate::protocol::schema::Direction;
 
@@ -19,13 +19,7 @@ impl Sink for Last {
         *self = Last { is_unfinished: message.is_unfinished, is_malformed: message.is_malformed() };
         Ok(())
     }
-
-    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
-        Some(self)
-    }
 }
-
-impl SessionSink for Last {}
 
 #[test]
 fn a_message_that_is_still_arriving_is_not_malformed() {

@@ -27,10 +27,10 @@ use crate::analysis::connections::ConnectionHistories;
 use crate::analysis::coverage::View;
 use crate::analysis::events::{Details, Event, Exchange, Outcome, Undecrypted};
 use crate::analysis::ledger::{Ledger, summary};
-use crate::analysis::pipeline::{Counting, EventReceiver, EventSink, Patience};
+use crate::analysis::pipeline::{Counting, EventReceiver, EventSink, Patience, forward_to_event_sink};
 use crate::analysis::profiles::{Profiles, Purpose};
 use crate::analysis::waits::Waits;
-use crate::capture::{CaptureNote, Gap, Message, Note, Period, SessionSink, Sink, TopicNames};
+use crate::capture::{CaptureNote, Gap, Message, Note, Period, Sink, TopicNames};
 use crate::protocol::layout::Catalogue;
 use crate::query::Filter;
 use crate::support::budget::Budget;
@@ -219,17 +219,7 @@ impl<'c, L: Listener> Check<'c, L> {
 }
 
 impl<L: Listener> Sink for Check<'_, L> {
-    fn message(&mut self, message: &mut Message<'_>, names: &TopicNames) -> io::Result<()> {
-        self.sink.message(message, names)
-    }
-
-    fn note(&mut self, note: &Note) -> io::Result<()> {
-        self.sink.note(note)
-    }
-
-    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
-        Some(&mut self.sink)
-    }
+    forward_to_event_sink!();
 }
 
 impl<L: Listener> EventReceiver for Checked<'_, L> {
@@ -261,7 +251,7 @@ impl<L: Listener> EventReceiver for Checked<'_, L> {
         self.focus.as_ref().map(|focus| &focus.filter)
     }
 
-    fn companion(&mut self) -> Option<&mut dyn SessionSink> {
+    fn companion(&mut self) -> Option<&mut dyn Sink> {
         match &mut self.listener {
             Listening::Shared(_) => None,
             Listening::Apart(sink) => Some(&mut **sink),

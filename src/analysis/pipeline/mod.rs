@@ -15,7 +15,7 @@ mod step;
 
 pub use backlog::Patience;
 pub(super) use legs::Counting;
-pub(super) use sink::{EventReceiver, EventSink};
+pub(super) use sink::{EventReceiver, EventSink, forward_to_event_sink};
 
 use super::cluster::{ClientKey, Cluster, Placement};
 use super::events::exposure::Exposure;

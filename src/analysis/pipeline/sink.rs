@@ -8,8 +8,8 @@ use crate::analysis::events::Event;
 use crate::analysis::ledger::Ledger;
 use crate::capture::tcp::Opening;
 use crate::capture::{
-    CaptureNote, ClosedConnection, Gap, LegUse, Message, NeededNames, Note, Reach, Segment, SessionSink,
-    Sink, TopicNames,
+    CaptureNote, ClosedConnection, Gap, LegUse, Message, NeededNames, Needs, Note, Reach, Segment, Sink,
+    TopicNames,
 };
 use crate::protocol::layout::Catalogue;
 use crate::query::Filter;
@@ -32,7 +32,7 @@ pub(in crate::analysis) trait EventReceiver {
     }
 
     /// Another sink that gets the same messages and connections.
-    fn companion(&mut self) -> Option<&mut dyn SessionSink> {
+    fn companion(&mut self) -> Option<&mut dyn Sink> {
         None
     }
 
@@ -71,7 +71,7 @@ pub(in crate::analysis) trait EventReceiver {
         Ok(())
     }
 
-    /// See [`SessionSink::tick`].
+    /// See [`Sink::tick`].
     fn tick(&mut self) -> io::Result<()> {
         Ok(())
     }
@@ -86,7 +86,7 @@ pub(in crate::analysis) trait EventReceiver {
         Reach::Whole
     }
 
-    /// See [`SessionSink::accepts_late_requests`].
+    /// See [`Needs::accepts_late_requests`].
     fn accepts_late_requests(&self) -> bool {
         false
     }
@@ -135,7 +135,7 @@ impl<'c, R: EventReceiver> EventSink<'c, R> {
         )
     }
 
-    fn share(&mut self, pass_on: impl FnOnce(&mut dyn SessionSink)) {
+    fn share(&mut self, pass_on: impl FnOnce(&mut dyn Sink)) {
         if let Some(companion) = self.receiver.companion() {
             pass_on(companion);
         }
@@ -158,12 +158,22 @@ impl<R: EventReceiver> Sink for EventSink<'_, R> {
         self.receiver.flush()
     }
 
-    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
-        Some(self)
+    fn needs(&self) -> Needs {
+        Needs {
+            order: true,
+            names: Some(NeededNames {
+                reach: self.receiver.reach(),
+                is_for_skipped: true,
+                is_for_rows: false,
+            }),
+            segments: self.receiver.needs_segments(),
+            skipped: self.receiver.deferred_filter().is_some(),
+            legs: self.receiver.needs_legs().then_some(LegUse::CountOnce),
+            accepts_late_requests: self.receiver.accepts_late_requests(),
+            ..Needs::default()
+        }
     }
-}
 
-impl<R: EventReceiver> SessionSink for EventSink<'_, R> {
     fn skip(&mut self, message: &Message<'_>, names: &TopicNames) {
         self.share(|companion| companion.skip(message, names));
         // An output that has failed fails again for the next selected message, or at the end.
@@ -201,28 +211,8 @@ impl<R: EventReceiver> SessionSink for EventSink<'_, R> {
         self.events.skip_closed(connection, &mut self.receiver);
     }
 
-    fn needs_names(&self) -> Option<NeededNames> {
-        Some(NeededNames { reach: self.receiver.reach(), is_for_skipped: true, is_for_rows: false })
-    }
-
-    fn needs_segments(&self) -> bool {
-        self.receiver.needs_segments()
-    }
-
-    fn analyzes_skipped(&self) -> bool {
-        self.receiver.deferred_filter().is_some()
-    }
-
     fn tick(&mut self) -> io::Result<()> {
         self.receiver.tick()
-    }
-
-    fn leg_use(&self) -> Option<LegUse> {
-        self.receiver.needs_legs().then_some(LegUse::CountOnce)
-    }
-
-    fn accepts_late_requests(&self) -> bool {
-        self.receiver.accepts_late_requests()
     }
 
     fn see_segment(&mut self, segment: &Segment<'_>) {
@@ -232,3 +222,32 @@ impl<R: EventReceiver> SessionSink for EventSink<'_, R> {
         }
     }
 }
+
+/// Implements [`Sink`] for a type whose field `sink` is an [`EventSink`].
+macro_rules! forward_to_event_sink {
+    () => {
+        forward_to_event_sink! {
+            message(message: &mut $crate::capture::Message<'_>, names: &$crate::TopicNames) -> std::io::Result<()>;
+            note(note: &$crate::Note) -> std::io::Result<()>;
+            flush() -> std::io::Result<()>;
+            tick() -> std::io::Result<()>;
+            skip(message: &$crate::capture::Message<'_>, names: &$crate::TopicNames);
+            skip_closed(connection: &$crate::capture::ClosedConnection);
+            connection(number: u64, opening: &$crate::capture::tcp::Opening);
+            see_note(note: &$crate::capture::CaptureNote) -> bool;
+            see_closed(connection: &$crate::capture::ClosedConnection);
+            see_gap(gap: &$crate::capture::Gap);
+            see_segment(segment: &$crate::capture::Segment<'_>);
+        }
+
+        fn needs(&self) -> $crate::capture::Needs {
+            self.sink.needs()
+        }
+    };
+    ($($method:ident($($name:ident: $type:ty),*) $(-> $result:ty)?;)+) => {
+        $(fn $method(&mut self, $($name: $type),*) $(-> $result)? {
+            self.sink.$method($($name),*)
+        })+
+    };
+}
+pub(in crate::analysis) use forward_to_event_sink;

@@ -29,13 +29,13 @@ use super::connections::{ConnectionHistories, ConnectionHistory};
 use super::events::{self, Details, Exchange, MemberAction, Membership, Outcome, Stamp};
 use super::ledger::{Ledger, LedgerEntry, Move};
 use super::omissions::Omissions;
-use super::pipeline::{Counting, EventReceiver, EventSink, Patience};
+use super::pipeline::{Counting, EventReceiver, EventSink, Patience, forward_to_event_sink};
 use super::waits::{Wait, Waits};
 use super::{Api, Protocol};
 use crate::capture::tcp::Opening;
 use crate::capture::{
-    CaptureNote, ClosedConnection, Duration, Endpoint, Message, Note, Period, Reach, SessionSink, Side, Sink,
-    Time, TopicNames,
+    CaptureNote, ClosedConnection, Duration, Endpoint, Message, Note, Period, Reach, Side, Sink, Time,
+    TopicNames,
 };
 use crate::protocol::api_keys::{FETCH, SASL_AUTHENTICATE};
 use crate::protocol::layout::Catalogue;
@@ -209,21 +209,7 @@ impl<'c, A: Audience> Story<'c, A> {
 }
 
 impl<A: Audience> Sink for Story<'_, A> {
-    fn message(&mut self, message: &mut Message<'_>, names: &TopicNames) -> io::Result<()> {
-        self.sink.message(message, names)
-    }
-
-    fn note(&mut self, note: &Note) -> io::Result<()> {
-        self.sink.note(note)
-    }
-
-    fn flush(&mut self) -> io::Result<()> {
-        self.sink.flush()
-    }
-
-    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
-        Some(&mut self.sink)
-    }
+    forward_to_event_sink!();
 }
 
 impl<A: Audience> Telling<'_, A> {

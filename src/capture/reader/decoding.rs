@@ -5,7 +5,7 @@ use super::items::{Item, Items, Other};
 use super::read_ahead::ReadAhead;
 use crate::capture::file::FileNoteKind;
 use crate::capture::file::{MaxWindow, Merged};
-use crate::capture::{CaptureNote, Note, PointsNote, Session, SessionSink, Settings};
+use crate::capture::{CaptureNote, Note, PointsNote, Session, Settings, Sink};
 use crate::protocol::layout::Catalogue;
 use crate::support::budget::Budget;
 
@@ -46,7 +46,7 @@ impl<'d> CaptureDecoder<'d> {
     }
 
     /// Reads files until they end or the output is done. With `has_thread`, another thread reads their packets.
-    pub fn files(&mut self, mut inputs: Vec<CaptureInput>, has_thread: bool, output: &mut dyn SessionSink) {
+    pub fn files(&mut self, mut inputs: Vec<CaptureInput>, has_thread: bool, output: &mut dyn Sink) {
         if has_thread {
             match ReadAhead::start(inputs, self.max_window()) {
                 Ok(items) => return items.for_each(|item| self.item(item, output)),
@@ -59,7 +59,7 @@ impl<'d> CaptureDecoder<'d> {
 
     /// Processes an item. Returns whether more are wanted.
     #[inline]
-    pub fn item(&mut self, item: Item<'_>, output: &mut dyn SessionSink) -> bool {
+    pub fn item(&mut self, item: Item<'_>, output: &mut dyn Sink) -> bool {
         match item {
             Item::Segment(segment) => {
                 self.has_segments = true;

@@ -1,7 +1,7 @@
 //! Processing the events of connections, either at once or in the order of the queue.
 
 use super::event_queue::{Event, Queued, Wait};
-use super::{SessionSink, SessionState, StreamHandler};
+use super::{SessionState, Sink, StreamHandler};
 use crate::capture::connection::{FinOrRst, SessionConnection, Side};
 use crate::capture::dropped::Loss;
 use crate::capture::missing::Lack;
@@ -25,7 +25,7 @@ impl SessionState<'_> {
     }
 
     /// Advances the current packet, and releases the responses that are due.
-    fn advance_to(&mut self, packet: u64, output: &mut dyn SessionSink) {
+    fn advance_to(&mut self, packet: u64, output: &mut dyn Sink) {
         while let Some(wait) = self.waits.responses.front().copied()
             && wait.due < packet
         {

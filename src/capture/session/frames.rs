@@ -1,7 +1,7 @@
 //! From the frames of a direction to messages.
 
 use super::state::Judge;
-use super::{SessionSink, SessionState};
+use super::{SessionState, Sink};
 use crate::capture::connection::{FrameExtent, MAX_RESPONSE_WAIT, ReleaseCondition, SessionConnection, Side};
 use crate::capture::framing::{
     CapturedFrame, Completeness, Expected, Foreign, FrameReceiver, Plausibility, SkipReason, Skipped,
@@ -19,7 +19,7 @@ use crate::protocol::decode::Frame;
 /// Receives the frames of a direction.
 pub(super) struct FrameHandler<'f, 'c> {
     pub state: &'f mut SessionState<'c>,
-    pub output: &'f mut dyn SessionSink,
+    pub output: &'f mut dyn Sink,
     pub conn: &'f mut SessionConnection,
     pub flow: Flow,
 }

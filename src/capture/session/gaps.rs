@@ -2,7 +2,7 @@
 
 use super::event_queue::{Event, Queued};
 use super::recognition::Reason;
-use super::{SessionSink, SessionState, StreamHandler};
+use super::{SessionState, Sink, StreamHandler};
 use crate::capture::connection::SessionConnection;
 use crate::capture::missing::{Lack, Lacks};
 use crate::capture::tcp::{ConnectionId, Flow, GapReason, StreamPosition};
@@ -21,7 +21,7 @@ impl SessionState<'_> {
         flow: Flow,
         kind: GapKind,
         period: Period,
-        output: &mut dyn SessionSink,
+        output: &mut dyn Sink,
     ) {
         if conn.is_foreign() && kind != GapKind::Undecrypted {
             return;
@@ -35,12 +35,7 @@ impl SessionState<'_> {
     }
 
     /// Tells the output that a partial copy omits messages.
-    pub(super) fn omit(
-        &mut self,
-        connection: ConnectionId,
-        marked: &MarkedOmission,
-        output: &mut dyn SessionSink,
-    ) {
+    pub(super) fn omit(&mut self, connection: ConnectionId, marked: &MarkedOmission, output: &mut dyn Sink) {
         let MarkedOmission { omission, client, broker, time } = *marked;
         let Some(conn) = self.connections.get_mut(connection) else { return };
         if conn.doubts.may_lack_anything {
@@ -73,7 +68,7 @@ impl SessionState<'_> {
         &mut self,
         connection: u64,
         segment: &Segment<'_>,
-        output: &mut dyn SessionSink,
+        output: &mut dyn Sink,
     ) {
         let (client, broker, sender) = if self.brokers.contains(&segment.destination) {
             (segment.source, segment.destination, Side::Client)
@@ -100,7 +95,7 @@ impl SessionState<'_> {
         connection: ConnectionId,
         segment: &Segment<'_>,
         later: Option<Time>,
-        output: &mut dyn SessionSink,
+        output: &mut dyn Sink,
     ) {
         if let Some(mut conn) = self.connections.take(connection) {
             conn.doubts.is_out_of_order = true;

@@ -4,7 +4,7 @@
 //! messages of idle connections, and last these connections themselves. Each loss is reported.
 
 use super::recognition::Reason;
-use super::{Session, SessionSink, SessionState, StreamHandler, Wait};
+use super::{Session, SessionState, Sink, StreamHandler, Wait};
 use crate::capture::connection::{ReleaseCondition, SessionConnection, Side};
 use crate::capture::dropped::Loss;
 use crate::capture::tcp::{CloseReason, ConnectionId, Flow};
@@ -33,7 +33,7 @@ impl SessionState<'_> {
     /// Reports the oldest request of a connection as unanswered if there are very many, as in a capture of one
     /// direction. It is only a loss if a response still comes.
     #[inline]
-    pub(super) fn limit_requests(&mut self, conn: &mut SessionConnection, output: &mut dyn SessionSink) {
+    pub(super) fn limit_requests(&mut self, conn: &mut SessionConnection, output: &mut dyn Sink) {
         let bytes_each = if conn.flows[conn.broker_flow()].has_begun { 4 << 10 } else { 64 << 10 };
         if conn.exchange.waiting() > (self.settings.budget.bytes() / bytes_each).max(16)
             && let Some(request) = conn.exchange.pop_overtaken().or_else(|| conn.exchange.pop())
@@ -57,7 +57,7 @@ impl SessionState<'_> {
 impl Session<'_> {
     /// Frees memory if the connections exceed their limit.
     #[inline]
-    pub(super) fn limit_memory(&mut self, output: &mut dyn SessionSink) {
+    pub(super) fn limit_memory(&mut self, output: &mut dyn Sink) {
         if self.memory() > self.limit() {
             self.free_memory(output);
         }
@@ -84,7 +84,7 @@ impl Session<'_> {
     }
 
     #[cold]
-    fn free_memory(&mut self, output: &mut dyn SessionSink) {
+    fn free_memory(&mut self, output: &mut dyn Sink) {
         self.pause(output);
         self.free_spare_buffers();
         if !self.has_room() {
@@ -110,7 +110,7 @@ impl Session<'_> {
     }
 
     /// Drops the data of connections until there is room, starting with the one idle for longest.
-    fn drop_buffered_data(&mut self, output: &mut dyn SessionSink) {
+    fn drop_buffered_data(&mut self, output: &mut dyn Sink) {
         let connections = self.tcp.by_idle_time();
         let kept_of_last = self.limit() / 8 * 3;
         for (index, (key, id)) in connections.iter().enumerate() {

@@ -2,7 +2,7 @@
 
 use super::decoding::{DecodedFrame, SummaryScope};
 use super::rules::ViolationPlace;
-use super::{KeptSummaries, SessionSink, SessionState};
+use super::{KeptSummaries, SessionState, Sink};
 use crate::capture::connection::{FrameExtent, SessionConnection};
 use crate::capture::dropped::Loss;
 use crate::capture::exchange::Question;
@@ -21,7 +21,7 @@ impl SessionState<'_> {
         extent: &FrameExtent,
         conn: &mut SessionConnection,
         flow: Flow,
-        output: &mut dyn SessionSink,
+        output: &mut dyn Sink,
     ) {
         let message = self.current.decode(bytes, extent, conn, flow);
         self.record_losses(&message, conn);
@@ -59,7 +59,7 @@ impl SessionState<'_> {
         &mut self,
         message: &DecodedFrame<'_>,
         conn: &mut SessionConnection,
-        output: &mut dyn SessionSink,
+        output: &mut dyn Sink,
     ) -> Option<Question> {
         let request = match &message.identity {
             Identity::Response(request) => request,
@@ -96,7 +96,7 @@ impl SessionState<'_> {
         &self,
         message: &DecodedFrame<'_>,
         keeps_summary: bool,
-        output: &mut dyn SessionSink,
+        output: &mut dyn Sink,
     ) -> SummaryScope {
         if output.needs_summary(message.frame, &self.current.tree) {
             SummaryScope::Everything
@@ -118,7 +118,7 @@ impl SessionState<'_> {
         own_client_id: Option<&str>,
         question: Option<Question>,
         conn: &SessionConnection,
-        output: &mut dyn SessionSink,
+        output: &mut dyn Sink,
     ) {
         let extent = message.extent;
         let (from, to) = conn.endpoints(message.flow);

@@ -1,7 +1,7 @@
 //! Responses that wait for their requests, and requests that get no response.
 
 use super::state::ResponseWait;
-use super::{SessionSink, SessionState};
+use super::{SessionState, Sink};
 use crate::capture::connection::{MAX_RESPONSE_WAIT, RESPONSE_WAIT, ReleaseCondition, SessionConnection};
 use crate::capture::missing::Lack;
 use crate::capture::tcp::{CloseReason, ConnectionId};
@@ -27,7 +27,7 @@ impl SessionState<'_> {
 
     /// Processes responses whose requests have not arrived in time.
     #[cold]
-    pub(super) fn release_overdue(&mut self, output: &mut dyn SessionSink) {
+    pub(super) fn release_overdue(&mut self, output: &mut dyn Sink) {
         while let Some(ResponseWait { due, connection }) = self.waits.responses.front().copied()
             && due <= self.progress.processed
         {
@@ -47,7 +47,7 @@ impl SessionState<'_> {
         &mut self,
         conn: &mut SessionConnection,
         condition: ReleaseCondition,
-        output: &mut dyn SessionSink,
+        output: &mut dyn Sink,
     ) {
         let flow = conn.broker_flow();
         while let Some(response) = conn.deferred.pop(condition, &conn.exchange) {
@@ -56,7 +56,7 @@ impl SessionState<'_> {
     }
 
     /// Reports the requests that have no response although later ones have.
-    pub(super) fn report_overtaken(&self, conn: &mut SessionConnection, output: &mut dyn SessionSink) {
+    pub(super) fn report_overtaken(&self, conn: &mut SessionConnection, output: &mut dyn Sink) {
         let broker = conn.broker_flow();
         while let Some(request) = conn.exchange.pop_overtaken() {
             conn.request_infos.release(&request.info);

@@ -1,7 +1,7 @@
 //! Checks each message against the rules of a conversation.
 
 use super::decoding::DecodedFrame;
-use super::{SessionSink, SessionState};
+use super::{SessionState, Sink};
 use crate::capture::connection::SessionConnection;
 use crate::capture::exchange::{Irregularity, Question};
 use crate::capture::rules::abandoned;
@@ -55,7 +55,7 @@ impl RuleState {
 
     /// Passes on the violations of a message.
     #[inline]
-    pub fn report(&mut self, place: ViolationPlace, conn: &SessionConnection, output: &mut dyn SessionSink) {
+    pub fn report(&mut self, place: ViolationPlace, conn: &SessionConnection, output: &mut dyn Sink) {
         let ViolationPlace { by, message, request, time } = place;
         while let Some((rule, text)) = self.violations.pop() {
             let violation = Violation { rule, by, message, request, time, text };

@@ -4,7 +4,7 @@ use super::event_queue::{Event, Queued, Wait};
 use super::frames::FrameHandler;
 use super::recognition::Reason;
 use super::tls::UNKNOWN_LENGTH;
-use super::{SessionSink, SessionState};
+use super::{SessionState, Sink};
 use crate::capture::connection::SessionConnection;
 use crate::capture::framing::{FrameLimits, Framer, are_frames};
 use crate::capture::tcp::{
@@ -22,7 +22,7 @@ const MANY_CONNECTIONS: usize = 64;
 /// Receives the streams of all connections.
 pub(super) struct StreamHandler<'f, 'c> {
     pub state: &'f mut SessionState<'c>,
-    pub output: &'f mut dyn SessionSink,
+    pub output: &'f mut dyn Sink,
 }
 
 impl Receiver for StreamHandler<'_, '_> {

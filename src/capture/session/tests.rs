@@ -3,7 +3,7 @@
 use std::net::Ipv4Addr;
 
 use super::*;
-use crate::capture::{Endpoint, Message, SessionSink, Sink};
+use crate::capture::{Endpoint, Message, Sink};
 use crate::support::budget::Budget;
 
 #[test]
@@ -16,9 +16,7 @@ fn idle_connections_are_dropped_if_they_do_not_fit() {
             self.0 += 1;
             Ok(())
         }
-    }
 
-    impl SessionSink for Count {
         fn see_note(&mut self, note: &CaptureNote) -> bool {
             if let CaptureNote::Dropped(dropped) = note {
                 self.1.push(*dropped);

@@ -1,6 +1,6 @@
 //! TLS between reassembly and framing: decrypted data is processed like that of other connections.
 
-use super::{Session, SessionSink, SessionState, StreamHandler};
+use super::{Session, SessionState, Sink, StreamHandler};
 use crate::capture::connection::{ClientHello, SessionConnection};
 use crate::capture::handshake::expiry;
 use crate::capture::missing::Lack;
@@ -36,13 +36,13 @@ pub(super) fn tls_end(conn: &SessionConnection) -> Option<CaptureNote> {
 
 impl Session<'_> {
     /// Decrypts TLS with the secrets of key logs.
-    pub(crate) fn set_key_log(&mut self, log: KeyLog, output: &mut dyn SessionSink) {
+    pub(crate) fn set_key_log(&mut self, log: KeyLog, output: &mut dyn Sink) {
         self.state.tls.get_or_insert_default().log = log;
         self.state.report_key_log(output);
     }
 
     /// Adds secrets in the format of key logs, such as those in pcapng files. `name` is the name for notes.
-    pub fn add_secrets(&mut self, name: &str, text: &[u8], output: &mut dyn SessionSink) {
+    pub fn add_secrets(&mut self, name: &str, text: &[u8], output: &mut dyn Sink) {
         if self.state.tls.is_none() {
             self.set_key_log(KeyLog::new(&self.state.settings.budget), output);
         }
@@ -86,7 +86,7 @@ impl SessionState<'_> {
     }
 
     /// Passes on the notes about key logs.
-    pub(super) fn report_key_log(&mut self, output: &mut dyn SessionSink) {
+    pub(super) fn report_key_log(&mut self, output: &mut dyn Sink) {
         for note in self.tls.iter_mut().flat_map(|tls| tls.log.take_notes()) {
             output.see_note(&CaptureNote::KeyLog(note));
         }

@@ -3,7 +3,7 @@
 //! Such segments need no buffers, and nothing else waits for them. They are processed without the steps in between,
 //! with the same result.
 
-use super::{SessionSink, SessionState, StreamHandler};
+use super::{SessionState, Sink, StreamHandler};
 use crate::capture::connection::{FrameExtent, SessionConnection, Side};
 use crate::capture::tcp::{PacketRef, StreamPosition};
 use crate::protocol::decode::{Frame, Placement};
@@ -38,7 +38,7 @@ impl SessionState<'_> {
         position: StreamPosition,
         bytes: &[u8],
         packet: PacketRef,
-        output: &mut dyn SessionSink,
+        output: &mut dyn Sink,
     ) {
         let size = bytes.len() as u64;
         let extent = FrameExtent {

@@ -23,8 +23,7 @@ use kdissect::capture::file::{Comments, PacketWriter};
 use kdissect::capture::tcp::{ConnectionId, Flow, Opening, PacketRef};
 use kdissect::capture::tls::{PlainReceiver, TlsStreams};
 use kdissect::capture::{
-    CaptureNote, ClosedConnection, FinOrRst, Gap, Message, Segment, SelectedConnections, SessionSink,
-    TopicNames,
+    CaptureNote, ClosedConnection, FinOrRst, Gap, Message, Needs, Segment, SelectedConnections, TopicNames,
 };
 use kdissect::protocol::layout::Catalogue;
 use kdissect::query::Filter;
@@ -233,18 +232,12 @@ impl<W: Write> Sink for Copy<'_, W> {
         Ok(())
     }
 
-    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
-        Some(self)
+    fn needs(&self) -> Needs {
+        Needs { order: true, segments: true, ..Needs::default() }
     }
-}
 
-impl<W: Write> SessionSink for Copy<'_, W> {
     fn connection(&mut self, number: u64, opening: &Opening) {
         self.replica.open(number, opening, [opening.from, opening.to]);
-    }
-
-    fn needs_segments(&self) -> bool {
-        true
     }
 
     fn see_segment(&mut self, segment: &Segment<'_>) {

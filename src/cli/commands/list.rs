@@ -18,7 +18,7 @@ use crate::cli::inputs::selectors::Task;
 use crate::cli::output::html_report::ReportArgs;
 use crate::cli::output::output_files;
 use crate::cli::terminal::streams::{Output, say, written};
-use kdissect::capture::{Message, NeededNames, NoteSubject, SessionSink, TopicNames};
+use kdissect::capture::{Message, NeededNames, Needs, NoteSubject, TopicNames};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::query::Filter;
 use kdissect::query::expression::{Basis, Column, Names};
@@ -308,25 +308,12 @@ impl Sink for Lines<'_> {
         self.out.flush()
     }
 
-    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
-        Some(self)
-    }
-}
-
-impl SessionSink for Lines<'_> {
-    fn needs_names(&self) -> Option<NeededNames> {
-        self.needed_names
-    }
-
-    fn needs_records(&self) -> bool {
-        self.hints.is_some()
-    }
-
-    fn needs_rest(&self) -> bool {
-        false
-    }
-
-    fn needs_order(&self) -> bool {
-        false
+    fn needs(&self) -> Needs {
+        Needs {
+            names: self.needed_names,
+            skips_records: self.hints.is_none(),
+            stops_early: true,
+            ..Needs::default()
+        }
     }
 }

@@ -17,8 +17,8 @@ use crate::cli::terminal::streams::{Output, say};
 use kdissect::capture::copy::Replica;
 use kdissect::capture::tcp::{Opening, PacketRef};
 use kdissect::capture::{
-    CaptureNote, ClosedConnection, Endpoint, Gap, Identity, Message, Segment, SelectedConnections,
-    SessionSink, TopicNames,
+    CaptureNote, ClosedConnection, Endpoint, Gap, Identity, Message, Needs, Segment, SelectedConnections,
+    TopicNames,
 };
 use kdissect::inspect::scrub::{Losses, Scrubber};
 use kdissect::protocol::layout::{Catalogue, Node};
@@ -299,21 +299,15 @@ impl Sink for Scrubbed<'_> {
         Ok(())
     }
 
-    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
-        Some(self)
+    fn needs(&self) -> Needs {
+        Needs { order: true, segments: true, ..Needs::default() }
     }
-}
 
-impl SessionSink for Scrubbed<'_> {
     fn connection(&mut self, number: u64, opening: &Opening) {
         if self.part.has_connection(&opening.from, &opening.to, opening.packet) {
             let ends = [opening.from, opening.to].map(|end| self.endpoint(end));
             self.replica.open(number, opening, ends);
         }
-    }
-
-    fn needs_segments(&self) -> bool {
-        true
     }
 
     fn see_segment(&mut self, segment: &Segment<'_>) {

@@ -14,9 +14,7 @@ use crate::cli::inputs::related_messages;
 use crate::cli::inputs::sources::CaptureInput;
 use crate::cli::output::output_files::Yield;
 use crate::cli::terminal::streams::say;
-use kdissect::capture::{
-    CaptureNote, Message, NeededNames, NoteSubject, OwnedMessage, SessionSink, TopicNames,
-};
+use kdissect::capture::{CaptureNote, Message, NeededNames, Needs, NoteSubject, OwnedMessage, TopicNames};
 use kdissect::protocol::decode::Decoder;
 use kdissect::protocol::tree::Tree;
 use kdissect::query::Filter;
@@ -397,14 +395,8 @@ impl<'scope, 'a: 'scope> Sink for Trees<'_, 'scope, '_, 'a> {
         self.presenter.out.flush()
     }
 
-    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
-        Some(self)
-    }
-}
-
-impl<'scope, 'a: 'scope> SessionSink for Trees<'_, 'scope, '_, 'a> {
-    fn needs_names(&self) -> Option<NeededNames> {
-        Some(NeededNames::OF_MESSAGES)
+    fn needs(&self) -> Needs {
+        Needs { names: Some(NeededNames::OF_MESSAGES), stops_early: true, ..Needs::default() }
     }
 
     fn see_note(&mut self, note: &CaptureNote) -> bool {
@@ -412,14 +404,6 @@ impl<'scope, 'a: 'scope> SessionSink for Trees<'_, 'scope, '_, 'a> {
         let is_excerpt =
             self.presenter.printer.is_outline() && !self.presenter.args.filter.message.is_empty();
         !is_excerpt || note.is_error() || matches!(note, CaptureNote::Unanswered { .. })
-    }
-
-    fn needs_rest(&self) -> bool {
-        false
-    }
-
-    fn needs_order(&self) -> bool {
-        false
     }
 }
 

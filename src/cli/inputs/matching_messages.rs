@@ -13,7 +13,7 @@ use crate::cli::exit::Error;
 use kdissect::capture::copy::CopyPlan;
 use kdissect::capture::tcp::Opening;
 use kdissect::capture::{
-    ClosedConnection, Message, MessageNumbers, SelectedConnections, Selection, SessionSink, TopicNames,
+    ClosedConnection, Message, MessageNumbers, Needs, SelectedConnections, Selection, TopicNames,
 };
 use kdissect::protocol::layout::Catalogue;
 use kdissect::query::Filter;
@@ -181,12 +181,10 @@ impl Sink for Search {
         Ok(())
     }
 
-    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
-        Some(self)
+    fn needs(&self) -> Needs {
+        Needs { order: true, ..Needs::default() }
     }
-}
 
-impl SessionSink for Search {
     fn connection(&mut self, _: u64, opening: &Opening) {
         if self.for_connections.take(CONNECTION) {
             self.connections.open(opening);
@@ -232,12 +230,10 @@ impl Sink for Planner<'_> {
         Ok(())
     }
 
-    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
-        Some(self)
+    fn needs(&self) -> Needs {
+        Needs { order: true, ..Needs::default() }
     }
-}
 
-impl SessionSink for Planner<'_> {
     fn see_closed(&mut self, connection: &ClosedConnection) {
         self.plan.add_closed(connection, self.first.is_none() && self.filter.wants_empty(connection));
     }

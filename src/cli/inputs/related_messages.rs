@@ -13,7 +13,7 @@ use crate::cli::arguments::options::Args;
 use crate::cli::arguments::settings;
 use crate::cli::budget;
 use crate::cli::exit::Error;
-use kdissect::capture::{CaptureNote, Identity, Message, SessionSink, TopicNames};
+use kdissect::capture::{CaptureNote, Identity, Message, Needs, TopicNames};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::query::Filter;
 use kdissect::support::budget::{Share, Table};
@@ -225,12 +225,10 @@ impl Sink for Search<'_> {
         Ok(())
     }
 
-    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
-        Some(self)
+    fn needs(&self) -> Needs {
+        Needs { order: true, ..Needs::default() }
     }
-}
 
-impl SessionSink for Search<'_> {
     fn skip(&mut self, message: &Message<'_>, _: &TopicNames) {
         self.relate(message);
     }

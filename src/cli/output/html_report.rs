@@ -27,7 +27,7 @@ use kdissect::analysis::render::findings::WORDING;
 use kdissect::analysis::render::report::{Messages, Report, evidence};
 use kdissect::analysis::{TableChoice, Tables};
 use kdissect::capture::{
-    CaptureNote, Identity, Message, MessageNumbers, NeededNames, Reach, SessionSink, TopicNames,
+    CaptureNote, Identity, Message, MessageNumbers, NeededNames, Needs, Reach, TopicNames,
 };
 use kdissect::protocol::decode::{Decoder, Heading, Interpretation};
 use kdissect::protocol::layout::Catalogue;
@@ -333,14 +333,12 @@ impl Sink for Evidence<'_> {
         Ok(())
     }
 
-    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
-        Some(self)
-    }
-}
-
-impl SessionSink for Evidence<'_> {
-    fn needs_names(&self) -> Option<NeededNames> {
-        Some(NeededNames { reach: Reach::Whole, ..NeededNames::OF_MESSAGES })
+    fn needs(&self) -> Needs {
+        Needs {
+            order: true,
+            names: Some(NeededNames { reach: Reach::Whole, ..NeededNames::OF_MESSAGES }),
+            ..Needs::default()
+        }
     }
 
     // The notes and errors were shown when the captures were read for the first time.

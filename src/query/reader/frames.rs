@@ -5,7 +5,7 @@ use std::io;
 use super::name_search::NameSource;
 use super::selected::{Selected, Selection};
 use super::{Outcome, Reader};
-use crate::capture::{Note, SessionSink, Sink};
+use crate::capture::{Note, Sink};
 use crate::input::conversation::Reason;
 use crate::input::frame_stream::FrameStream;
 use crate::input::frames::{LOST, NO_SIZE, Stated};
@@ -29,7 +29,7 @@ impl<'d> Reader<'d> {
         *reader.topic_names() = self.settings.topic_names(self.catalogue);
         let Reader { catalogue, settings, filter, columns, first, .. } = self;
         let mut selection = Selection::new(filter, &columns, first, Basis::new(catalogue, &settings.budget));
-        selection.prepare_for(sink);
+        selection.prepare_for(sink.needs());
         selection.search_names(search);
         let mut selected = selection.before(sink);
         let mut messages = 0;

@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use super::Reader;
 use crate::capture::reader::{CaptureDecoder, Item, Items};
-use crate::capture::{Message, NeededNames, Reach, SessionSink, Settings, Sink, TopicNames};
+use crate::capture::{Message, NeededNames, Reach, Settings, Sink, TopicNames};
 use crate::inspect::topic_names::{LaterNames, TopicId};
 use crate::protocol::decode::Frame;
 use crate::protocol::tree::{Limits, Tree};
@@ -59,8 +59,8 @@ pub(super) struct SecondReading<'c> {
 
 impl<'c> Reader<'c> {
     /// What the filter and a sink need the names of topic ids for, if anything.
-    pub(super) fn needed_names(&self, sink: &mut (dyn Sink + Send)) -> Option<NeededNames> {
-        let of_sink = sink.session_sink().and_then(|sink| sink.needs_names());
+    pub(super) fn needed_names(&self, sink: &dyn Sink) -> Option<NeededNames> {
+        let of_sink = sink.needs().names;
         if self.filter.needs_topic_names() {
             return Some(NeededNames { reach: Reach::Whole, ..of_sink.unwrap_or(NeededNames::OF_MESSAGES) });
         }
@@ -195,12 +195,6 @@ impl Sink for Discard {
         Ok(())
     }
 
-    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
-        Some(self)
-    }
-}
-
-impl SessionSink for Discard {
     fn needs_summary(&mut self, _: Frame<'_>, _: &Tree) -> bool {
         false
     }

@@ -12,7 +12,7 @@ use super::relay::relayed;
 use super::selected::Selection;
 use super::{Outcome, Reader};
 use crate::capture::reader::{CaptureDecoder, CaptureInput, Item, Items, Live, Other, Watcher};
-use crate::capture::{CaptureFile, KeptSummaries, Note, PointsNote, SessionSink, Sink};
+use crate::capture::{CaptureFile, KeptSummaries, Note, PointsNote, Sink};
 use crate::query::expression::{Basis, Column};
 
 /// The state of reading. The sink is passed to each step, so that its owner can use it in between.
@@ -56,7 +56,7 @@ impl<'d> Reading<'d> {
         let mut selection = Selection::new(filter, &columns, first, Basis::new(catalogue, &budget));
         selection.is_undivided = is_undivided;
         selection.files = files.into();
-        selection.prepare_for(sink);
+        selection.prepare_for(sink.needs());
         if let Some(mut keys) = keys {
             keys.is_growing = is_live;
             decoder.session.set_key_log(keys, &mut selection.before(sink));
@@ -136,7 +136,7 @@ impl<'d> Reading<'d> {
         let mut selected = self.selection.before(sink);
         if !selected.is_done() {
             self.decoder.session.finish(&mut selected);
-            has_result = sink.session_sink().is_some_and(|sink| sink.has_result_without_messages());
+            has_result = sink.has_result_without_messages();
             selected = self.selection.before(sink);
             // The content of a file that cannot be read is unknown.
             let is_unread = self.decoder.failed_inputs > 0

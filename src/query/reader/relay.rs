@@ -12,9 +12,7 @@ use std::{io, mem};
 use super::selected::Selected;
 use crate::capture::batch::{Batch, Recorder, Replay};
 use crate::capture::tcp::Opening;
-use crate::capture::{
-    CaptureNote, ClosedConnection, Gap, Message, Note, Segment, SessionSink, Sink, TopicNames,
-};
+use crate::capture::{CaptureNote, ClosedConnection, Gap, Message, Note, Segment, Sink, TopicNames};
 use crate::protocol::decode::Frame;
 use crate::protocol::tree::Tree;
 
@@ -25,7 +23,7 @@ const WAITING: usize = 8;
 /// Calls `read` with an output that passes everything on to `output`, in the same order. `names` is as for
 /// [`Replay::new`].
 pub(super) fn relayed(
-    mut output: Selected<'_, '_>,
+    output: Selected<'_, '_>,
     names: TopicNames,
     read: impl FnOnce(&mut Relay<'_, '_, '_, '_>),
 ) {
@@ -190,9 +188,7 @@ impl<'env, 't: 'env, 'c: 'env> Sink for Relay<'_, 'env, 't, 'c> {
     fn note(&mut self, note: &Note) -> io::Result<()> {
         self.directly(|target| target.output.note(note))
     }
-}
 
-impl<'env, 't: 'env, 'c: 'env> SessionSink for Relay<'_, 'env, 't, 'c> {
     #[inline]
     fn needs_summary(&mut self, frame: Frame<'_>, tree: &Tree) -> bool {
         self.can_record = self.recorder.can_record(frame, tree);

@@ -1,7 +1,6 @@
 //! Interprets any bytes as a capture, and as packets of any link type. Segments must not have more data than
 //! on the wire, and every byte of a message must be covered by exactly one leaf.
 
-use kdissect::capture::SessionSink;
 use kdissect::capture::file::is_capture;
 use kdissect::capture::tcp::SeqNumber;
 use kdissect::capture::{
@@ -31,12 +30,6 @@ impl Sink for Checked {
         Ok(())
     }
 
-    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
-        Some(self)
-    }
-}
-
-impl SessionSink for Checked {
     fn see_note(&mut self, note: &CaptureNote) -> bool {
         output::check(note.to_string().as_bytes());
         true

@@ -2,7 +2,6 @@
 
 use std::io::{self, Cursor};
 
-use kdissect::capture::SessionSink;
 use kdissect::capture::{CaptureNote, Message, PacketReader, Session, Settings, Sink, TopicNames};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::query::expression::{Basis, Row};
@@ -123,12 +122,6 @@ impl Sink for Shown<'_> {
         Ok(())
     }
 
-    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
-        Some(self)
-    }
-}
-
-impl SessionSink for Shown<'_> {
     fn see_note(&mut self, note: &CaptureNote) -> bool {
         self.out.extend(note.to_string().into_bytes());
         true

@@ -12,7 +12,7 @@ use crate::cli::inputs::capture_reader::read;
 use crate::cli::terminal::streams::written;
 use kdissect::capture::framing::SkipReason;
 use kdissect::capture::{
-    self, CaptureNote, ClosedConnection, Gap, GapKind, Identity, NeededNames, SessionSink, TopicNames,
+    self, CaptureNote, ClosedConnection, Gap, GapKind, Identity, NeededNames, Needs, TopicNames,
 };
 use kdissect::inspect::diff::{Side, Turn};
 use kdissect::protocol::layout::Catalogue;
@@ -147,14 +147,8 @@ impl Sink for MessagePicker<'_> {
         Ok(())
     }
 
-    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
-        Some(self)
-    }
-}
-
-impl SessionSink for MessagePicker<'_> {
-    fn needs_names(&self) -> Option<NeededNames> {
-        Some(NeededNames::OF_MESSAGES)
+    fn needs(&self) -> Needs {
+        Needs { order: true, names: Some(NeededNames::OF_MESSAGES), ..Needs::default() }
     }
 }
 
@@ -198,14 +192,8 @@ impl<const N: usize> Sink for ConnectionPicker<'_, N> {
         Ok(())
     }
 
-    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
-        Some(self)
-    }
-}
-
-impl<const N: usize> SessionSink for ConnectionPicker<'_, N> {
-    fn needs_names(&self) -> Option<NeededNames> {
-        Some(NeededNames::OF_MESSAGES)
+    fn needs(&self) -> Needs {
+        Needs { order: true, names: Some(NeededNames::OF_MESSAGES), ..Needs::default() }
     }
 
     fn skip(&mut self, message: &capture::Message<'_>, _: &TopicNames) {

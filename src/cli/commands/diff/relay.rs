@@ -14,8 +14,8 @@ use crate::cli::inputs::capture_reader::read;
 use crate::cli::output::output_files::Yield;
 use crate::cli::terminal::streams::{say, written};
 use kdissect::capture::{
-    self, Audit, CaptureNote, ClosedConnection, Endpoint, FirstLeg, Gap, LegUse, NeededNames, Relayed,
-    SessionSink, TopicNames, duration,
+    self, Audit, CaptureNote, ClosedConnection, Endpoint, FirstLeg, Gap, LegUse, NeededNames, Needs, Relayed,
+    TopicNames, duration,
 };
 use kdissect::inspect::diff::Which;
 use kdissect::protocol::decode::Decoder;
@@ -207,18 +207,13 @@ impl Sink for RelaySink<'_, '_> {
         Ok(())
     }
 
-    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
-        Some(self)
-    }
-}
-
-impl SessionSink for RelaySink<'_, '_> {
-    fn needs_names(&self) -> Option<NeededNames> {
-        Some(NeededNames::OF_MESSAGES)
-    }
-
-    fn leg_use(&self) -> Option<LegUse> {
-        Some(LegUse::CountOnce)
+    fn needs(&self) -> Needs {
+        Needs {
+            order: true,
+            names: Some(NeededNames::OF_MESSAGES),
+            legs: Some(LegUse::CountOnce),
+            ..Needs::default()
+        }
     }
 
     fn skip(&mut self, message: &capture::Message<'_>, names: &TopicNames) {

@@ -10,7 +10,7 @@ use crate::cli::account::RunAccount;
 use crate::cli::exit::Error;
 use crate::cli::inputs::capture_reader::read;
 use crate::cli::terminal::streams::written;
-use kdissect::capture::{self, CaptureNote, NeededNames, SessionSink, TopicNames};
+use kdissect::capture::{self, CaptureNote, NeededNames, Needs, TopicNames};
 use kdissect::inspect::diff::{PER_RUN, Side, compare};
 use kdissect::protocol::schema::Direction;
 use kdissect::{CaptureInput, Note, Sink};
@@ -93,14 +93,8 @@ impl Sink for Search<'_> {
         Ok(())
     }
 
-    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
-        Some(self)
-    }
-}
-
-impl SessionSink for Search<'_> {
-    fn needs_names(&self) -> Option<NeededNames> {
-        Some(NeededNames::OF_MESSAGES)
+    fn needs(&self) -> Needs {
+        Needs { order: true, names: Some(NeededNames::OF_MESSAGES), ..Needs::default() }
     }
 
     fn see_note(&mut self, note: &CaptureNote) -> bool {

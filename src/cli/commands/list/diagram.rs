@@ -10,7 +10,7 @@ use crate::cli::exit::{Error, Outcome};
 use crate::cli::inputs::Inputs;
 use crate::cli::output::html_report::ReportArgs;
 use crate::cli::terminal::streams::written;
-use kdissect::capture::{Message, NeededNames, SessionSink, TopicNames};
+use kdissect::capture::{Message, NeededNames, Needs, TopicNames};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::query::Filter;
 use kdissect::query::expression::Basis;
@@ -74,25 +74,7 @@ impl Sink for Arrows<'_> {
         Ok(())
     }
 
-    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
-        Some(self)
-    }
-}
-
-impl SessionSink for Arrows<'_> {
-    fn needs_names(&self) -> Option<NeededNames> {
-        self.needed_names
-    }
-
-    fn needs_records(&self) -> bool {
-        false
-    }
-
-    fn needs_rest(&self) -> bool {
-        false
-    }
-
-    fn needs_order(&self) -> bool {
-        false
+    fn needs(&self) -> Needs {
+        Needs { names: self.needed_names, skips_records: true, stops_early: true, ..Needs::default() }
     }
 }

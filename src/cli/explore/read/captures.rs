@@ -9,9 +9,7 @@ use crate::cli::account::RunAccount;
 use crate::cli::exit::Error;
 use crate::cli::inputs::capture_reader::read;
 use crate::cli::inputs::sources::CaptureInput;
-use kdissect::capture::{
-    CaptureFile, CaptureNote, Message, NeededNames, SessionSink, TopicNames, Unanswered,
-};
+use kdissect::capture::{CaptureFile, CaptureNote, Message, NeededNames, Needs, TopicNames, Unanswered};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::{Note, Sink};
 
@@ -57,14 +55,8 @@ impl Sink for Recorder<'_> {
         Ok(())
     }
 
-    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
-        Some(self)
-    }
-}
-
-impl SessionSink for Recorder<'_> {
-    fn needs_names(&self) -> Option<NeededNames> {
-        Some(NeededNames::OF_MESSAGES)
+    fn needs(&self) -> Needs {
+        Needs { order: true, names: Some(NeededNames::OF_MESSAGES), ..Needs::default() }
     }
 
     fn see_note(&mut self, note: &CaptureNote) -> bool {

@@ -19,7 +19,7 @@ use crate::cli::arguments::name_tips;
 use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::terminal::streams::say;
-use kdissect::capture::{ClosedConnection, LegUse, Message, NeededNames, SessionSink, TopicNames};
+use kdissect::capture::{ClosedConnection, LegUse, Message, NeededNames, Needs, TopicNames};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::query::expression::{Basis, Query};
 use kdissect::query::rows::{RowCounts, RowReceiver, RowSelection, Rows, Table};
@@ -189,35 +189,19 @@ impl Sink for Exported<'_, '_> {
         self.out.pause()
     }
 
-    fn session_sink(&mut self) -> Option<&mut dyn SessionSink> {
-        Some(self)
+    fn needs(&self) -> Needs {
+        Needs {
+            names: self.needed_names,
+            rows: true,
+            stops_early: true,
+            legs: Some(LegUse::KeepBoth),
+            ..Needs::default()
+        }
     }
-}
 
-impl SessionSink for Exported<'_, '_> {
     fn skip(&mut self, message: &Message<'_>, names: &TopicNames) {
         let result = self.rows.see(message, names, self.out);
         self.keep(result);
-    }
-
-    fn needs_names(&self) -> Option<NeededNames> {
-        self.needed_names
-    }
-
-    fn needs_rows(&self) -> bool {
-        true
-    }
-
-    fn needs_rest(&self) -> bool {
-        false
-    }
-
-    fn needs_order(&self) -> bool {
-        false
-    }
-
-    fn leg_use(&self) -> Option<LegUse> {
-        Some(LegUse::KeepBoth)
     }
 
     fn see_closed(&mut self, connection: &ClosedConnection) {

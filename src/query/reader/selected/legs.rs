@@ -10,7 +10,7 @@ use crate::capture::relays::{Leg, Pairing};
 use crate::capture::tcp::Opening;
 use crate::capture::{
     CaptureNote, ClosedConnection, Gap, LegUse, Message, Note, OwnedMessage, PointsNote, QUEUE_OVERHEAD,
-    Segment, SessionSink, TopicNames, queued_memory,
+    Segment, Sink, TopicNames, queued_memory,
 };
 use crate::support::budget::{Budget, Share};
 
@@ -132,7 +132,7 @@ impl Selected<'_, '_> {
                         legs.names = Some(names);
                     }
                 }
-                Arrival::Segment(segment) => self.pass_segment(&segment),
+                Arrival::Segment(segment) => self.sink.see_segment(&segment),
                 Arrival::Text(note) => self.tell(&note),
                 Arrival::Note(note) => self.enter_note(&note),
                 Arrival::Opened(number, opening) => self.enter_opened(number, &opening),

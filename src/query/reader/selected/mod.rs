@@ -17,8 +17,8 @@ use super::topic_ids::ShownIds;
 use super::{Outcome, Sieve};
 use crate::capture::tcp::Opening;
 use crate::capture::{
-    CaptureFile, CaptureNote, CaptureNoteKind, ClosedConnection, Gap, Message, Note, NoteSubject, RequestId,
-    Segment, SessionSink, Sink, TopicNames, Unanswered,
+    CaptureFile, CaptureNote, CaptureNoteKind, ClosedConnection, Gap, Message, Needs, Note, NoteSubject,
+    RequestId, Segment, Sink, TopicNames, Unanswered,
 };
 use crate::query::Filter;
 use crate::query::expression::{Basis, Column, Query, Row};
@@ -34,6 +34,7 @@ const MAX_NOTES_PER_KIND: u64 = 10;
 pub(in crate::query) struct Selection<'c> {
     filter: Filter,
     context: Basis<'c>,
+    needs: Needs,
     /// `None` if it has no conditions.
     sieve: Option<Sieve>,
     /// `None` unless names of topic ids are needed, and the input has more of them to find.
@@ -114,6 +115,7 @@ impl<'c> Selection<'c> {
             scope: NoteScope::of(&filter),
             filter,
             context,
+            needs: Needs::default(),
             first,
             apis: BTreeSet::new(),
             last_wanted: None,
@@ -138,22 +140,21 @@ impl<'c> Selection<'c> {
     }
 
     /// Adapts to what the sink needs.
-    pub fn prepare_for(&mut self, sink: &mut (dyn Sink + Send)) {
-        let Some(sink) = sink.session_sink() else { return };
-        if sink.needs_names().is_some_and(|needed| needed.is_for_rows) {
+    pub fn prepare_for(&mut self, needs: Needs) {
+        if needs.names.is_some_and(|needed| needed.is_for_rows) {
             self.shown_ids = Some(ShownIds::new(&self.filter));
         }
         if let Some(exchanges) = &mut self.exchanges {
-            exchanges.is_for_rows =
-                sink.needs_rows() || self.filter.query.as_ref().is_some_and(Query::is_for_rows);
+            exchanges.is_for_rows = needs.rows || self.filter.query.as_ref().is_some_and(Query::is_for_rows);
         }
-        if sink.analyzes_skipped() {
+        if needs.skipped {
             self.for_unanswered = Some(self.filter.scope());
         }
-        if !sink.needs_rest() {
+        if needs.stops_early {
             self.last_wanted = self.filter.numbers.iter().map(|range| *range.end()).max();
         }
-        self.legs = sink.leg_use().map(|purpose| Box::new(Legs::new(purpose, &self.context.budget)));
+        self.legs = needs.legs.map(|purpose| Box::new(Legs::new(purpose, &self.context.budget)));
+        self.needs = needs;
     }
 
     /// Whether the filter has rejected all messages.
@@ -283,20 +284,18 @@ pub(in crate::query) struct Selected<'s, 'c> {
 
 impl Selected<'_, '_> {
     /// Whether the sink looks at TCP segments.
-    pub fn passes_segments(&mut self) -> bool {
-        self.sink.session_sink().is_some_and(|sink| sink.needs_segments())
+    pub fn passes_segments(&self) -> bool {
+        self.state.needs.segments
     }
 
     /// Whether the sink or the filter looks at the bytes of records.
-    pub fn uses_records(&mut self) -> bool {
-        self.sink.session_sink().is_none_or(|sink| sink.needs_records()) || self.state.uses_records
+    pub fn uses_records(&self) -> bool {
+        !self.state.needs.skips_records || self.state.uses_records
     }
 
     /// Flushes the sink if it has received anything since the last time, and lets it pass on what has waited long enough.
     pub fn flush_news(&mut self) {
-        if let Some(sink) = self.sink.session_sink() {
-            self.state.keep(sink.tick());
-        }
+        self.state.keep(self.sink.tick());
         if std::mem::take(&mut self.state.has_news) {
             self.state.keep(self.sink.flush());
         }
@@ -339,7 +338,7 @@ impl Selected<'_, '_> {
     fn ask_if_waiting(&mut self) {
         // What it has held back may have been written.
         self.state.has_news |= self.state.is_sink_waiting;
-        self.state.is_sink_waiting = self.sink.session_sink().is_some_and(|sink| sink.is_waiting());
+        self.state.is_sink_waiting = self.sink.is_waiting();
         self.state.is_beyond_first |= self.state.is_sink_waiting && self.state.has_enough();
     }
 
@@ -375,13 +374,13 @@ impl Selected<'_, '_> {
 
     fn enter_opened(&mut self, number: u64, opening: &Opening) {
         if !self.holds_back(None, || Event::Opened(number, Box::new(*opening))) {
-            self.pass_opened(number, opening);
+            self.sink.connection(number, opening);
         }
     }
 
     fn enter_gap(&mut self, gap: &Gap) {
         if !self.holds_back(None, || Event::Gap(Box::new(*gap))) {
-            self.pass_gap(gap);
+            self.sink.see_gap(gap);
         }
     }
 
@@ -413,9 +412,7 @@ impl Selected<'_, '_> {
             shown_ids.see(message, names, is_wanted);
         }
         if !is_wanted {
-            if let Some(sink) = self.sink.session_sink() {
-                sink.skip(message, names);
-            }
+            self.sink.skip(message, names);
             return;
         }
         message.tree.report_limits(&self.state.context.budget);
@@ -442,7 +439,7 @@ impl Selected<'_, '_> {
             return;
         }
         state.is_malformed |= note.is_error();
-        if self.sink.session_sink().is_some_and(|sink| !sink.see_note(note)) {
+        if !self.sink.see_note(note) {
             return;
         }
         let subject = match &state.scope {
@@ -471,25 +468,6 @@ impl Selected<'_, '_> {
         }
     }
 
-    fn pass_opened(&mut self, number: u64, opening: &Opening) {
-        if let Some(sink) = self.sink.session_sink() {
-            sink.connection(number, opening);
-        }
-    }
-
-    fn pass_gap(&mut self, gap: &Gap) {
-        if let Some(sink) = self.sink.session_sink() {
-            sink.see_gap(gap);
-        }
-    }
-
-    #[inline]
-    fn pass_segment(&mut self, segment: &Segment<'_>) {
-        if let Some(sink) = self.sink.session_sink() {
-            sink.see_segment(segment);
-        }
-    }
-
     fn pass_closed(&mut self, connection: &ClosedConnection) {
         if let Some(scope) = &mut self.state.scope {
             scope.close(connection.number);
@@ -505,11 +483,10 @@ impl Selected<'_, '_> {
         if connection.is_encrypted && is_wanted && filter.selects_by_content() && filter.numbers.is_empty() {
             super::report_encrypted(connection, &self.state.context.budget);
         }
-        let Some(sink) = self.sink.session_sink() else { return };
         if is_wanted {
-            sink.see_closed(connection);
+            self.sink.see_closed(connection);
         } else {
-            sink.skip_closed(connection);
+            self.sink.skip_closed(connection);
         }
         self.ask_if_waiting();
     }
@@ -527,9 +504,7 @@ impl Sink for Selected<'_, '_> {
         self.enter_with_names(message, names);
         Ok(())
     }
-}
 
-impl SessionSink for Selected<'_, '_> {
     fn see_note(&mut self, note: &CaptureNote) -> bool {
         if !self.waits_for_legs(|| Arrival::Note(Box::new(note.clone()))) {
             self.enter_note(note);
@@ -564,7 +539,7 @@ impl SessionSink for Selected<'_, '_> {
     #[inline]
     fn see_segment(&mut self, segment: &Segment<'_>) {
         if !self.waits_for_legs(|| Arrival::Segment(segment.with_payload(&[]))) {
-            self.pass_segment(segment);
+            self.sink.see_segment(segment);
         }
     }
 

@@ -27,12 +27,11 @@ impl Selected<'_, '_> {
             self.release();
         }
 
-        let keeps_order = self.keeps_order();
         let filter = &self.state.filter;
         let context = self.state.context.with(names);
         let Some(exchanges) = &mut self.state.exchanges else { return };
         let must_stay_behind = !exchanges.is_empty()
-            && (keeps_order
+            && (self.state.needs.order
                 || request.is_some_and(|request| exchanges.holds(request))
                 || filter.wants(&filter.row(&message, context)));
         if must_wait || must_stay_behind {
@@ -66,10 +65,9 @@ impl Selected<'_, '_> {
         if self.state.exchanges.as_ref().is_none_or(|exchanges| exchanges.is_empty()) {
             return false;
         }
-        let keeps_order = self.keeps_order();
         let Some(exchanges) = &mut self.state.exchanges else { return false };
-        let is_held =
-            keeps_order || connection.is_some_and(|connection| exchanges.holds_connection(connection));
+        let is_held = self.state.needs.order
+            || connection.is_some_and(|connection| exchanges.holds_connection(connection));
         if is_held {
             exchanges.push(event(), connection, false);
             self.release();
@@ -77,13 +75,9 @@ impl Selected<'_, '_> {
         is_held
     }
 
-    fn keeps_order(&mut self) -> bool {
-        self.sink.session_sink().is_some_and(|sink| sink.needs_order())
-    }
-
     /// Lets a request go that has turned out not to match, so that it takes no memory while earlier ones wait.
     fn pass_if_rejected(&mut self, request: RequestId) {
-        if self.keeps_order() {
+        if self.state.needs.order {
             return;
         }
         let Some(exchanges) = &mut self.state.exchanges else { return };
@@ -101,9 +95,8 @@ impl Selected<'_, '_> {
 
     /// Passes on the first events of the queue, as far as they need not wait any longer.
     fn release(&mut self) {
-        let accepts_late_requests = self.sink.session_sink().is_some_and(|sink| sink.accepts_late_requests());
         while let Some(exchanges) = &mut self.state.exchanges {
-            if accepts_late_requests {
+            if self.state.needs.accepts_late_requests {
                 exchanges.make_way();
             }
             let Some(event) = exchanges.pop() else { return };
@@ -125,8 +118,8 @@ impl Selected<'_, '_> {
                 }
             }
             Event::Note(note) => self.pass_note(&note),
-            Event::Opened(number, opening) => self.pass_opened(number, &opening),
-            Event::Gap(gap) => self.pass_gap(&gap),
+            Event::Opened(number, opening) => self.sink.connection(number, &opening),
+            Event::Gap(gap) => self.sink.see_gap(&gap),
             Event::Closed(connection) => self.pass_closed(&connection),
         }
     }
