@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use kdissect::learn::playground::{Draft, Edit, Reading};
 use kdissect::learn::render::worksheet::write_html;
 use kdissect::learn::worksheet::{Refusal, Task, Worksheet};
 use kdissect::protocol::decode::{Decoder, Frame};
@@ -168,6 +169,35 @@ fn unsuitable_messages_are_refused() {
         "--message 1 captures/java_codecs.pcap",
     ] {
         assert!(run(&format!("exercise {line}")).ok().contains("Answer: "), "{line}");
+    }
+}
+
+#[test]
+fn a_credential_in_a_record_or_a_string_is_refused() {
+    let record = "TopicData[0].PartitionData[0].Records.RecordBatch";
+    let status = |field: &str, text: &str, codec: &str| {
+        let mut draft = Draft::new(sample(PRODUCE), Reading::Request).unwrap();
+        for (path, text) in [(field.to_owned(), text), (format!("{record}.attributes.compression"), codec)] {
+            draft = Edit::Value { path, text: text.to_owned() }.apply(&draft).unwrap().draft;
+        }
+        let ran = kdissect(["exercise", "-"]).run_with(&draft.bytes);
+        assert_eq!(ran.errors.contains("secret") && ran.bytes.is_empty(), ran.status != 0, "{}", ran.errors);
+        ran.status
+    };
+    let paths = Draft::new(sample(PRODUCE), Reading::Request).unwrap().decode().unwrap().paths;
+    let is_text = |path: &&String| path.ends_with(".key") || path.ends_with(".value") || *path == "client_id";
+    let fields = Vec::from_iter(paths.iter().filter(is_text));
+    let header = fields.iter().find(|path| path.contains("eaders") && path.ends_with(".key")).unwrap();
+    for codec in ["0", "1"] {
+        for field in &fields {
+            assert_eq!(status(field, "eyJhbGciOiJub25lIn0.eyJzdWIiOiJhbm4ifQ.", codec), 2, "{field}");
+            assert_eq!(
+                status(field, "surveyjob-1-550e8400-e29b-41d4-a716-446655440000", codec),
+                0,
+                "{field}"
+            );
+        }
+        assert_eq!(status(header, "x-api-key", codec), 2);
     }
 }
 

@@ -7,7 +7,8 @@ pub use planting::Planted;
 pub use reference::{Encoding, Entry, Reference};
 use thiserror::Error;
 
-use crate::protocol::layout::Node;
+use crate::protocol::layout::{Kind, Node, builtin};
+use crate::protocol::schema::Bindings;
 use crate::render::View;
 
 /// The maximum number of bytes on a sheet.
@@ -71,7 +72,10 @@ impl<'v> Worksheet<'v> {
         if !tree.is_sound() || tree.has_next_section() || tree.is_limited() {
             return Err(Refusal::Malformed);
         }
-        if tree.nodes.iter().any(Node::is_secret) || !tree.all_secret_ranges(frame.bytes).is_empty() {
+        if tree.nodes.iter().any(Node::is_secret)
+            || !tree.all_secret_ranges(frame.bytes).is_empty()
+            || has_credential(view)
+        {
             return Err(Refusal::Secret);
         }
         match view.extent().len() {
@@ -85,6 +89,27 @@ impl<'v> Worksheet<'v> {
         };
         Ok(Worksheet { view, task, reference: Reference::of(view), planted })
     }
+}
+
+/// Whether a key, a value, a header or a string has a credential. Other views show these, but a sheet is handed out.
+fn has_credential(view: View<'_>) -> bool {
+    let tree = view.tree;
+    let data = view.data();
+    let shapes = Bindings::get().shapes();
+    let content = |index: usize| match tree.nodes[index].kind() {
+        Kind::Payload => tree.content(index, data).unwrap_or_default(),
+        _ if tree.is_leaf(index) => data.slice(tree.nodes[index].secret_content(data)),
+        _ => &[],
+    };
+    (0..tree.nodes.len()).any(|index| {
+        if tree.nodes[index].is_builtin(builtin::HEADER_KEY) {
+            // The name of a header says what its value is.
+            let value = (index + 1..tree.nodes.len()).find(|next| tree.nodes[*next].kind().covers_bytes());
+            let header = [content(index), b"=", value.map(content).unwrap_or_default()].concat();
+            return shapes.has_credential(&header);
+        }
+        shapes.has_credential(content(index))
+    })
 }
 
 /// The path of the first of the largest structures that fit on a sheet.

@@ -8,6 +8,9 @@ use std::sync::OnceLock;
 use regex::bytes::{Regex, RegexBuilder};
 use serde::Deserialize;
 
+/// The minimum number of characters of a word that ends an explanation, since it may be a token.
+const MIN_TOKEN: usize = 8;
+
 /// The patterns for secrets, in groups.
 #[derive(Deserialize, Debug)]
 #[serde(deny_unknown_fields)]
@@ -26,6 +29,10 @@ pub(crate) struct ShapeTexts {
     after_listener: Vec<String>,
     /// Matches of `values` that begin an explanation in an error message, as in "invalid token: it has expired".
     explanations: Vec<String>,
+    /// Numbers and dates that have letters in them. They do not end an explanation.
+    figures: Vec<String>,
+    /// Formats of a whole value that neither a name nor binary data has by chance.
+    credentials: Vec<String>,
     /// Signs of a secret that is stored separately from its name, as in the bytes of a message.
     words: Vec<String>,
 }
@@ -41,12 +48,15 @@ pub(crate) struct Shapes {
     words: OnceLock<Regex>,
     listeners: OnceLock<Regex>,
     explanations: OnceLock<Regex>,
+    figures: OnceLock<Regex>,
+    credentials: OnceLock<Regex>,
 }
 
 impl Shapes {
     pub fn new(texts: &'static ShapeTexts) -> Shapes {
-        let [tokens, starts, values, words, listeners, explanations] = [const { OnceLock::new() }; 6];
-        Shapes { texts, tokens, starts, values, words, listeners, explanations }
+        let [tokens, starts, values, words, listeners, explanations, figures, credentials] =
+            [const { OnceLock::new() }; 8];
+        Shapes { texts, tokens, starts, values, words, listeners, explanations, figures, credentials }
     }
 
     /// Returns the position of the first PLAIN, SCRAM or OAuth token. Ordinary text with the same prefix does not count.
@@ -64,29 +74,71 @@ impl Shapes {
         self.token_at(text).is_some() || self.has_value(text)
     }
 
+    /// Whether a key, a value or a string has a recognizable credential. This is stricter than [`Shapes::has_secret`],
+    /// which errs on the safe side for configs.
+    pub fn has_credential(&self, value: &[u8]) -> bool {
+        let formats =
+            self.credentials.get_or_init(|| any_of(&[&self.texts.credentials, &self.texts.unmistakable]));
+        // The loose pattern for a JWT also matches a name such as "surveyjob-consumer".
+        let is_loose_jwt =
+            |at: usize| value[at..].get(..3).is_some_and(|start| start.eq_ignore_ascii_case(b"eyJ"));
+        formats.is_match(value) || self.value_offsets(value).into_iter().any(|at| !is_loose_jwt(at))
+    }
+
     /// The offset from which an error message is hidden, if it quotes a secret: its first `=`, quotation mark or secret.
     pub fn quoted_secret_at(&self, message: &[u8]) -> Option<usize> {
-        let secret = [self.token_at(message), self.value_at(message), rejected_value_at(message)];
-        let secret = secret.into_iter().flatten().min()?;
-        let is_letter = |at: usize| message.get(at).is_some_and(u8::is_ascii_alphabetic);
-        let opens_value = |at: &usize| match message[*at] {
-            b'\'' => !(*at > 0 && is_letter(at - 1) && is_letter(at + 1)),
-            byte => matches!(byte, b'=' | b'"' | b'`'),
-        };
+        let others = [self.token_at(message), rejected_value_at(message)];
+        let secret = others.into_iter().flatten().chain(self.value_offsets(message)).min()?;
+        let opens_value = |at: &usize| message[*at] == b'=' || is_quotation_mark(message, *at);
         Some((0..secret).find(opens_value).unwrap_or(secret))
     }
 
-    /// The offset of the first password or similar in an error message, after the word that introduces it.
-    fn value_at(&self, message: &[u8]) -> Option<usize> {
-        if !self.has_value(message) {
-            return None;
+    /// The offsets of passwords or similar in a text, after the word that introduces each, or after its explanation.
+    fn value_offsets(&self, text: &[u8]) -> Vec<usize> {
+        if !self.has_value(text) {
+            return Vec::new();
         }
         let values = self.values.get_or_init(|| any_of(&[&self.texts.values]));
         let explanations = self.explanations.get_or_init(|| any_of(&[&self.texts.explanations]));
-        let found =
-            values.find_iter(message).find(|found| !explanations.is_match(&message[found.start()..]))?;
-        let separator = found.as_bytes().iter().position(|byte| matches!(byte, b'=' | b':'));
-        Some(found.start() + separator.unwrap_or(0))
+        let mut offsets = Vec::new();
+        let mut first_explanation = None;
+        for found in values.find_iter(text) {
+            let separator = found.as_bytes().iter().position(|byte| matches!(byte, b'=' | b':'));
+            let at = found.start() + separator.unwrap_or(0);
+            if explanations.is_match(&text[found.start()..]) {
+                first_explanation.get_or_insert(at);
+            } else {
+                offsets.push(at);
+            }
+        }
+        offsets.extend(first_explanation.and_then(|start| self.end_of_explanation(text, start)));
+        offsets
+    }
+
+    /// The offset of the first quotation mark, or word that may be a token, from `start` on.
+    fn end_of_explanation(&self, text: &[u8], start: usize) -> Option<usize> {
+        let mut at = start;
+        for word in text[start..].split(u8::is_ascii_whitespace) {
+            if self.may_be_token(word) {
+                return Some(at);
+            }
+            if let Some(mark) = (at..at + word.len()).find(|at| is_quotation_mark(text, *at)) {
+                return Some(mark);
+            }
+            at += word.len() + 1;
+        }
+        None
+    }
+
+    /// Whether a word is long, and mixes letters with digits or has capitals inside.
+    fn may_be_token(&self, word: &[u8]) -> bool {
+        let word = String::from_utf8_lossy(word);
+        let word = word.trim_matches(|letter| ".,:;!?()[]{}<>".contains(letter));
+        let is_mixed = word.contains(char::is_alphabetic) && word.contains(char::is_numeric);
+        let has_capital = word.chars().skip(1).any(char::is_uppercase);
+        word.chars().count() >= MIN_TOKEN
+            && (is_mixed || has_capital)
+            && !self.figures.get_or_init(|| any_of(&[&self.texts.figures])).is_match(word.as_bytes())
     }
 
     /// Whether bytes of unknown type may contain a secret.
@@ -110,6 +162,15 @@ impl Shapes {
         // A letter before the colon separates it from the name, and leaves a URL a URL.
         values.is_match(&listeners.replace_all(text, &b"x${0}"[..]))
     }
+}
+
+/// Whether a quotation mark begins at an offset. An apostrophe within a word is none.
+fn is_quotation_mark(text: &[u8], at: usize) -> bool {
+    let is_letter = |at: usize| text.get(at).is_some_and(u8::is_ascii_alphabetic);
+    if text[at] == b'\'' {
+        return !(at > 0 && is_letter(at - 1) && is_letter(at + 1));
+    }
+    ["\"", "`", "‘", "“", "„", "«"].iter().any(|mark| text[at..].starts_with(mark.as_bytes()))
 }
 
 /// The offset of the value in Kafka's "Invalid value VALUE for configuration NAME", if that config is a secret.
@@ -252,6 +313,13 @@ mod tests {
             ("wrong passphrase: the cat is out", "wrong passphrase"),
             ("wrong password: correct horse", "wrong password"),
             ("cannot verify eyJhbGciOiJIUzI1NiJ9", "cannot verify "),
+            ("invalid token: could not parse 'tulip'", "invalid token: could not parse "),
+            ("invalid token: can't parse “tulip”", "invalid token: can't parse "),
+            ("invalid token: expired (hn4trw8z)", "invalid token: expired "),
+            ("invalid token: no such id HnxtRwyZ, sorry", "invalid token: no such id "),
+            ("invalid token: no id 550e8400-e29b-41d4", "invalid token: no id "),
+            ("wrong password: it is not `tulip`", "wrong password: it is not "),
+            ("invalid token: it is old; password: tulip", "invalid token: it is old; password"),
             ("Invalid value tulip for configuration db.password: it is short", "Invalid value "),
         ] {
             assert_eq!(shown(text), Some(start));
@@ -260,10 +328,40 @@ mod tests {
             "invalid token: the expiry time has passed",
             "Invalid credentials: user is locked",
             "invalid token: expired",
+            "invalid token: it isn't valid for the user's Organization (RS256).",
+            "invalid token: expired at 2026-03-01T12:00:00.250Z, 3600000ms ago (exp=1772366400)",
+            "invalid token: expired on 01-Mar-2026",
             "invalid password: it must have 8 characters",
             "Invalid value x for configuration retention.ms: Not a number",
         ] {
             assert_eq!(shown(text), None, "{text}");
+        }
+    }
+
+    #[test]
+    fn credentials_are_recognized_but_names_are_not() {
+        let has_credential = |text: &str| Bindings::get().shapes().has_credential(text.as_bytes());
+        for text in [
+            "eyJhbGciOiJIUzI1NiJ9",
+            "id%3DeyJhbGciOiJIUzI1NiJ9.eyJzdWIiOiJhbm4ifQ.c2ln",
+            "Bearer tulip",
+            "Authorization: Basic YW5uOnR1bGlw",
+            r#"{"password":"tulip"}"#,
+            "postgres://ann:tulip@db/shop",
+            "\0ann\0tulip",
+            "c=biws,r=abc,p=v0X8v3Bz",
+        ] {
+            assert!(has_credential(text), "{text:?}");
+        }
+        for text in [
+            "consumer-billing-1-550e8400-e29b-41d4-a716-446655440000",
+            "surveyJob-consumer-1-550e8400-e29b-41d4-a716-446655440000",
+            "/app.js?v=2026",
+            "invalid token: it has expired",
+            "TOKEN://kafka-1.shop.example:9094",
+            "\0\x01\0ab\0cd\0\0",
+        ] {
+            assert!(!has_credential(text), "{text:?}");
         }
     }
 
