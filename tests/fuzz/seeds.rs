@@ -86,6 +86,7 @@ pub fn of(entry: &str, random: &mut Rng) -> Vec<Vec<u8>> {
         "playground" => {
             let texts = [
                 "request&length=18&bytes=AAAADgBBAAAAAAAAAAAAAgEA",
+                "request&hidden=4-6.8-9&length=10&bytes=AAAABgAAAAEAGw",
                 "response&api=58&version=0&enveloped=19.7&hidden&length=10&bytes=AAAABgAAAAEAGw",
                 "exercise=transaction-1",
                 r#"{"ask":"edit","edit":{"kind":"bytes","at":4,"delete":1,"hex":"00 01"},

@@ -6,13 +6,13 @@ use std::ops::Range;
 use serde::{Deserialize, Serialize};
 
 use super::catalogue;
+use super::secrets::{Byte, conceal_decompressed, mark, mark_typed, ranges_of, show_scram_syntax};
 use crate::inspect::explain::Explainer;
 use crate::inspect::mask::conceal;
 use crate::protocol::decode::{Decoder, Frame, FrameKind, Heading};
-use crate::protocol::layout::{Kind, Node};
-use crate::protocol::schema::{Bindings, Direction};
+use crate::protocol::layout::Kind;
+use crate::protocol::schema::Direction;
 use crate::protocol::tree::{Data, Limits, Tree};
-use crate::support::ranges::within;
 
 /// The maximum size of a frame in bytes. Each keystroke decodes and draws all of it.
 pub const MAX_FRAME: usize = 256 << 10;
@@ -28,9 +28,8 @@ pub struct Draft {
     pub bytes: Vec<u8>,
     /// What it is decoded as.
     pub reading: Reading,
-    /// The hidden bytes. They stay hidden when an edit makes them look like something else. A mistake hides no others,
-    /// since the student has already seen them.
-    secrets: Vec<Range<usize>>,
+    /// The hidden bytes, which [move with the edits](super::secrets).
+    pub(super) secrets: Vec<Range<usize>>,
 }
 
 /// What a frame is decoded as.
@@ -67,33 +66,6 @@ impl Reading {
     }
 }
 
-/// A byte of a draft. Its secrecy moves with it.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) struct Byte {
-    pub value: u8,
-    pub is_secret: bool,
-    /// Whether the current edit has brought it in, so that it has never been shown.
-    pub is_typed: bool,
-}
-
-impl Byte {
-    pub fn all(values: &[u8], is_secret: bool) -> Vec<Byte> {
-        values.iter().map(|value| Byte { value: *value, is_secret, is_typed: false }).collect()
-    }
-
-    pub fn typed(values: &[u8], is_secret: bool) -> Vec<Byte> {
-        values.iter().map(|value| Byte { value: *value, is_secret, is_typed: true }).collect()
-    }
-
-    pub fn values(bytes: &[Byte]) -> Vec<u8> {
-        bytes.iter().map(|byte| byte.value).collect()
-    }
-
-    pub fn any_secret(bytes: &[Byte]) -> bool {
-        bytes.iter().any(|byte| byte.is_secret)
-    }
-}
-
 /// A draft with its tree.
 pub struct Decoded<'d> {
     /// The draft.
@@ -115,16 +87,19 @@ impl Draft {
             FrameKind::Token { sender, .. } => Reading::Token { sender },
             FrameKind::Unrecognized => Reading::Unknown { sized: frame.sized },
         };
-        Draft { bytes: frame.bytes.to_vec(), reading, secrets: tree.secret_ranges(frame.bytes) }
+        Draft::opened(frame.bytes, reading, tree)
     }
 
-    /// The draft of bytes that have been shown before, as those of a link or a sample. Only the secret fields of a valid
-    /// frame are hidden.
+    /// The draft of public bytes, as those of a sample. Only the secret fields of a valid frame are hidden.
     ///
     /// # Errors
     /// If they exceed the limits of the playground. This applies to all functions that decode a draft.
     pub fn new(bytes: Vec<u8>, reading: Reading) -> Result<Draft, String> {
-        Draft::edited(Byte::all(&bytes, false), reading)
+        let (tree, _) = decode(&bytes, reading, Doubt::Shows)?;
+        if tree.is_sound() {
+            return Ok(Draft::opened(&bytes, reading, &tree));
+        }
+        Ok(Draft { bytes, reading, secrets: Vec::new() })
     }
 
     /// A draft that has not been shown yet, with another reading. All that is in doubt stays hidden.
@@ -135,22 +110,21 @@ impl Draft {
         Draft::edited(marked, reading)
     }
 
+    /// The draft that hides what `tree` does.
+    fn opened(bytes: &[u8], reading: Reading, tree: &Tree) -> Draft {
+        let mut marked = Byte::all(bytes, false);
+        mark(&mut marked, &tree.secret_ranges(bytes));
+        show_scram_syntax(&mut marked, tree);
+        Draft { bytes: bytes.to_vec(), reading, secrets: ranges_of(&marked) }
+    }
+
     /// The draft that an edit has made.
     pub(super) fn edited(mut marked: Vec<Byte>, reading: Reading) -> Result<Draft, String> {
         let bytes = Byte::values(&marked);
-        let (tree, _) = decode(&bytes, reading, Doubt::Hides)?;
-        let secrets = tree.secret_ranges(&bytes);
-        if tree.is_sound() && tree.mask().is_none() {
-            mark(&mut marked, &secrets);
-        } else {
-            mark_typed_secrets(&mut marked, &tree, &secrets);
-        }
-        let (mut secrets, mut at) = (Vec::new(), 0);
-        for run in marked.chunk_by(|a, b| a.is_secret == b.is_secret) {
-            secrets.extend(run[0].is_secret.then_some(at..at + run.len()));
-            at += run.len();
-        }
-        Ok(Draft { bytes, reading, secrets })
+        let (tree, heading) = decode(&bytes, reading, Doubt::Shows)?;
+        mark_typed(&mut marked, &tree, &heading);
+        show_scram_syntax(&mut marked, &tree);
+        Ok(Draft { bytes, reading, secrets: ranges_of(&marked) })
     }
 
     /// The draft with a size field before its bytes.
@@ -172,52 +146,12 @@ impl Draft {
         if !self.secrets.iter().all(is_valid) || !self.secrets.is_sorted_by(|a, b| a.end <= b.start) {
             return Err("The secrets of the draft are not ranges of its bytes.".to_owned());
         }
-        if !self.secrets.is_empty() || tree.holds_secret(0) {
-            tree.set_mask(&self.bytes, self.secrets.clone());
-            heading.forget_hidden(self.reading.frame(&self.bytes), &tree);
-        }
+        tree.hide_only(&self.bytes, self.secrets.clone());
+        heading.forget_hidden(self.reading.frame(&self.bytes), &tree);
         conceal_decompressed(&mut tree, &self.secrets);
         let mut explainer = Explainer::new(&tree, tree.data(&self.bytes), &heading, catalogue());
         let paths = (0..tree.nodes.len()).map(|index| explainer.path(index)).collect();
         Ok(Decoded { draft: self, tree, heading, paths })
-    }
-}
-
-/// Conceals all that was decompressed from secret bytes. After an edit, the secret in it may look like any value.
-fn conceal_decompressed(tree: &mut Tree, secrets: &[Range<usize>]) {
-    for index in 0..tree.nodes.len() {
-        let (start, stop) = (tree.nodes[index].start() as usize, tree.nodes[index].stop() as usize);
-        let overlaps = |range: &Range<usize>| range.start < stop && start < range.end;
-        if tree.buffer_of(index).is_none() || !secrets.iter().any(overlaps) {
-            continue;
-        }
-        for inner in index + 1..tree.end(index) {
-            let node = tree.nodes[inner];
-            if node.kind() != Kind::Diagnostic && (tree.is_leaf(inner) || !node.kind().covers_bytes()) {
-                tree.nodes[inner] = node.hidden();
-            }
-        }
-    }
-}
-
-/// Marks what is typed into a frame whose fields are in doubt, if it may be in a secret field or looks like a secret.
-fn mark_typed_secrets(bytes: &mut [Byte], tree: &Tree, suspected: &[Range<usize>]) {
-    let typed = Vec::from_iter(bytes.iter().filter(|byte| byte.is_typed).map(|byte| byte.value));
-    let is_for_secrets = |node: &&Node| node.is_in_frame() && tree.field_of(node).secrecy.is_for_secrets();
-    let first = if Bindings::get().shapes().has_secret(&typed) {
-        0
-    } else {
-        tree.nodes.iter().find(is_for_secrets).map_or(bytes.len(), |node| node.start() as usize)
-    };
-    for range in within(suspected, first..bytes.len()) {
-        bytes[range].iter_mut().for_each(|byte| byte.is_secret |= byte.is_typed);
-    }
-}
-
-/// Marks ranges as secret.
-pub(super) fn mark(bytes: &mut [Byte], ranges: &[Range<usize>]) {
-    for range in ranges {
-        bytes.iter_mut().take(range.end).skip(range.start).for_each(|byte| byte.is_secret = true);
     }
 }
 

@@ -8,29 +8,29 @@
 //!
 //! `bytes` is URL-safe base64. `length` comes before it, so that a link that was cut off is not taken for a frame
 //! that was. `token=client` and `token=broker` are SASL tokens without a header, `enveloped=KEY.VERSION` is the
-//! request in an envelope, and `hidden` says that secrets were replaced. `unknown=frame` and `unknown=bytes` are
-//! unidentified bytes with and without a size field.
+//! request in an envelope, and `unknown=frame` and `unknown=bytes` are unidentified bytes with and without a size field.
+//! `hidden=44-56.60-64` has the ranges of the secrets, which were replaced. If a link has no ranges, the secret fields of a
+//! valid frame are hidden, unless it has `hidden=none`.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::str::FromStr;
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use serde::Serialize;
 
-use super::draft::{Byte, mark};
 use super::edit::reseal;
+use super::secrets::{Byte, range_of};
 use super::{Draft, Exercise, MAX_FRAME, Opened, Reading};
 use crate::protocol::codec::record_batch::has_valid_checksum;
-use crate::protocol::decode::payload::{SaslPart, sasl_part};
 use crate::protocol::layout::Kind;
 use crate::protocol::schema::Direction;
 use crate::protocol::tree::Tree;
+use crate::support::ranges::merged;
 
 /// What secrets become. It is valid base64 at any position.
 const FILLER: u8 = b'A';
-/// The maximum length of a fragment: the largest frame in base64, and the other parts.
-const MAX_FRAGMENT: usize = MAX_FRAME / 3 * 4 + 256;
 /// The maximum number of characters that an error quotes.
 const QUOTED: usize = 40;
 const KEYS: [&str; 11] = [
@@ -71,7 +71,11 @@ pub fn to_draft(draft: &Draft, tree: &Tree) -> Link {
         Reading::Unknown { sized: false } => "unknown=bytes".to_owned(),
     };
     if hidden > 0 {
-        fragment += "&hidden";
+        let ranges = draft.secrets.iter().map(|range| format!("{}-{}", range.start, range.end));
+        fragment += &format!("&hidden={}", Vec::from_iter(ranges).join("."));
+    } else if Draft::new(bytes.clone(), draft.reading).is_ok_and(|fresh| !fresh.secrets.is_empty()) {
+        // A typo in the name of a config makes its value look like a secret.
+        fragment += "&hidden=none";
     }
     fragment += &format!("&length={}&bytes={}", bytes.len(), URL_SAFE_NO_PAD.encode(&bytes));
     Link { fragment, hidden }
@@ -87,15 +91,15 @@ pub fn to_exercise(exercise: &Exercise) -> String {
 /// # Errors
 /// If it is not a link of the playground, is incomplete, or is too long.
 pub fn open(fragment: &str) -> Result<Opened, String> {
-    if fragment.len() > MAX_FRAGMENT {
-        return Err(format!("The link is too long: the playground takes frames of up to {MAX_FRAME} bytes."));
-    }
     let parts = Parts::read(fragment)?;
     if let Some(id) = parts.0.get("exercise") {
         let exercise = Exercise::find(id).ok_or_else(|| format!("There is no exercise {}.", quoted(id)))?;
         return Ok(Opened { exercise: Some(exercise), ..Opened::new(exercise.start()?.clone()) });
     }
     let (reading, length): (_, usize) = (parts.reading()?, parts.number("length")?);
+    if length > MAX_FRAME {
+        return Err(format!("The link is too long: the playground takes frames of up to {MAX_FRAME} bytes."));
+    }
     let text = parts.text("bytes")?;
     let expected = length.saturating_mul(4).div_ceil(3);
     if text.len() != expected {
@@ -108,7 +112,13 @@ pub fn open(fragment: &str) -> Result<Opened, String> {
         .decode(text)
         .map_err(|_| "The link is damaged: its bytes are not URL-safe base64.")?;
     let mut opened = Opened::new(Draft::new(bytes, reading)?);
-    if parts.0.contains_key("hidden") {
+    let hidden = parts.0.get("hidden").copied();
+    match hidden {
+        None | Some("") => {}
+        Some("none") => opened.draft.secrets.clear(),
+        Some(text) => opened.draft.secrets = hidden_ranges(text, length)?,
+    }
+    if hidden.is_some_and(|text| text != "none") {
         opened.notes.push(
             "The secrets of this frame were replaced with the letter A when its link was made.".to_owned(),
         );
@@ -118,24 +128,12 @@ pub fn open(fragment: &str) -> Result<Opened, String> {
 
 /// The bytes of a draft with filler for its secrets, and the number of these.
 fn without_secrets(draft: &Draft, tree: &Tree) -> (Vec<u8>, usize) {
-    let mut marked = draft.marked();
-    mark(&mut marked, &tree.secret_ranges(&draft.bytes));
-    let in_frame = || tree.nodes.iter().filter(|node| node.is_in_frame());
-    for node in in_frame() {
-        // Without the name of its attribute and its padding, the rest would not be a message of SCRAM.
-        let part = tree.layout(node.layout()).and_then(|layout| sasl_part(layout, node.field()));
-        if matches!(part, Some(SaslPart::Proof | SaslPart::Verifier))
-            && let [name, equals, .., last] = &mut marked[node.start() as usize..node.stop() as usize]
-        {
-            (name.is_secret, equals.is_secret) = (false, false);
-            last.is_secret &= last.value != b'=';
-        }
-    }
+    let marked = draft.marked();
     let mut bytes: Vec<u8> =
         marked.iter().map(|byte| if byte.is_secret { FILLER } else { byte.value }).collect();
     // A short secret could be guessed from the checksum of its batch.
-    for batch in in_frame().filter(|node| node.kind() == Kind::Batch) {
-        let range = batch.start() as usize..batch.stop() as usize;
+    for batch in tree.nodes.iter().filter(|node| node.is_in_frame() && node.kind() == Kind::Batch) {
+        let range = range_of(batch);
         if Byte::any_secret(&marked[range.clone()])
             && has_valid_checksum(&draft.bytes[range.clone()]).is_some()
         {
@@ -143,6 +141,20 @@ fn without_secrets(draft: &Draft, tree: &Tree) -> (Vec<u8>, usize) {
         }
     }
     (bytes, marked.iter().filter(|byte| byte.is_secret).count())
+}
+
+/// Reads the value of `hidden` in the link to a frame of `length` bytes.
+fn hidden_ranges(text: &str, length: usize) -> Result<Vec<Range<usize>>, String> {
+    let mut ranges = Vec::new();
+    for part in text.split('.') {
+        let (start, end) = part.split_once('-').unwrap_or((part, ""));
+        let range = number("hidden", start)?..number("hidden", end)?;
+        if range.is_empty() || range.end > length {
+            return Err(format!("The link is damaged: {} is not a range of its bytes.", quoted(part)));
+        }
+        ranges.push(range);
+    }
+    Ok(merged(ranges))
 }
 
 /// The parts of a fragment by name.

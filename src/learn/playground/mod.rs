@@ -11,6 +11,7 @@ pub mod link;
 mod open;
 mod replacement;
 mod request;
+mod secrets;
 
 use std::sync::LazyLock;
 

@@ -14,6 +14,7 @@ impl Tree {
             origin: self.origin,
             sensitive_records: self.sensitive_records,
             mask: self.mask.clone(),
+            is_mask_complete: self.is_mask_complete,
             section: self.section.clone(),
             next_section: self.next_section.clone(),
             read_as: self.read_as.clone(),

@@ -21,6 +21,19 @@ impl Tree {
         }
     }
 
+    /// Hides these ranges of the frame, and shows all else that the decoder has marked, also in records.
+    pub(crate) fn hide_only(&mut self, frame: &[u8], mask: Vec<Range<usize>>) {
+        self.is_mask_complete = true;
+        for node in &mut self.nodes {
+            *node = node.revealed();
+        }
+        if mask.is_empty() {
+            self.diagnostics.iter_mut().for_each(|diagnostic| diagnostic.is_hidden = false);
+        } else {
+            self.set_mask(frame, mask);
+        }
+    }
+
     /// Hides all that was decompressed. A mask covers only the bytes of the frame.
     pub(crate) fn hide_decompressed(&mut self) {
         for index in 0..self.nodes.len() {

@@ -53,6 +53,8 @@ pub struct Tree {
     /// The ranges of the message that are hidden, if it is malformed or guessed. They are in ascending order, and can
     /// extend beyond the frame.
     pub(crate) mask: Option<Box<[std::ops::Range<usize>]>>,
+    /// Whether nothing is hidden but the mask, whatever the other bytes look like.
+    is_mask_complete: bool,
     /// Memory of unused buffers, kept for reuse.
     pub(crate) spare: Vec<Vec<u8>>,
     /// The section of the message whose nodes are in memory.
@@ -181,6 +183,7 @@ impl Tree {
         self.nodes.clear();
         self.diagnostics.clear();
         self.mask = None;
+        self.is_mask_complete = false;
         self.carry_over();
         while let Some(buffer) = self.buffers.pop() {
             self.keep_spare(buffer.bytes);

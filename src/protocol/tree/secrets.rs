@@ -106,7 +106,7 @@ impl Tree {
         let has_sign = |bytes: &[u8]| {
             Bindings::get().shapes().may_have_secret_in_records(&bytes[..bytes.len().min(max_len)])
         };
-        is_unread && has_sign(node.bytes(data))
+        is_unread && !self.is_mask_complete && has_sign(node.bytes(data))
     }
 
     /// Conceals the parts of the compressed bytes at the node `mark` if anything decompressed from them is

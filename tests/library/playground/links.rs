@@ -185,6 +185,8 @@ fn a_bad_link_is_an_error() {
         ("request&response&length=0&bytes=", "expected one of request, response"),
         ("response&api=x&version=0&length=0&bytes=", "expected a number for \"api\", found \"x\""),
         ("request&length=0&length=0", "\"length\" twice"),
+        ("request&hidden=1-4&length=3&bytes=AAAA", "\"1-4\" is not a range of its bytes"),
+        ("request&hidden=1&length=3&bytes=AAAA", "expected a number for \"hidden\""),
         ("exercise=none", "no exercise \"none\""),
         ("top", "\"top\" is unknown"),
         (&format!("request&length=300000&bytes={}", "A".repeat(400_000)), "too long"),

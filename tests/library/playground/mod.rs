@@ -3,6 +3,7 @@
 mod edits;
 mod exercises;
 mod links;
+mod secrets;
 
 use std::fs;
 

@@ -49,15 +49,20 @@ impl Repaired {
         let (own, mut tree) = self.own_secrets(decoder);
         // A confident repair without secrets explains the bytes beyond the frame.
         let mask = faulty.hidden(if is_sure && own.is_empty() { 0 } else { written.len() });
-        let mut edits = replacements(&self.differences, written, &self.bytes, Cause::Recalculated);
-        let end = self.bytes.len();
-        edits.push(Difference::on_wire(written.len()..written.len(), end..end, Cause::Recalculated));
-        let forward = Vec::from_iter(edits.iter().map(|edit| [edit.written.range(), edit.meant.range()]));
-        let backward = Vec::from_iter(edits.iter().map(|edit| [edit.meant.range(), edit.written.range()]));
+        let forward = self.edits(written);
+        let backward = Vec::from_iter(forward.iter().cloned().map(|[before, after]| [after, before]));
         self.hidden_written = merged(carried(&own, &backward).into_iter().chain(mask.iter().cloned()));
         self.hidden = merged(carried(&mask, &forward).into_iter().chain(own));
         tree.hide(&self.bytes, &self.hidden);
         tree
+    }
+
+    /// Its edits, each with its range in `written` and in its own bytes. The last one is empty, and at the end.
+    pub(crate) fn edits(&self, written: &[u8]) -> Vec<[Range<usize>; 2]> {
+        let mut edits = replacements(&self.differences, written, &self.bytes, Cause::Recalculated);
+        let end = self.bytes.len();
+        edits.push(Difference::on_wire(written.len()..written.len(), end..end, Cause::Recalculated));
+        edits.iter().map(|edit| [edit.written.range(), edit.meant.range()]).collect()
     }
 }
 

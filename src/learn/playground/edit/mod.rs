@@ -11,10 +11,11 @@ use serde::{Deserialize, Serialize};
 pub use form::Form;
 pub(super) use patch::{length_of, reseal};
 
-use super::draft::Byte;
+use super::secrets::{Byte, Source, is_valid};
 use super::{Decoded, Draft, Reading};
 use crate::inspect::matching::repair::Repaired;
 use crate::protocol::codec::hex;
+use crate::protocol::schema::Bindings;
 use patch::Patch;
 
 /// A change of a draft. Fields are named by their paths.
@@ -92,17 +93,21 @@ impl Edited {
         if repaired.has_defaults() {
             notes.push("A field that was missing has its default.".to_owned());
         }
-        // The repair may have moved a secret, so from the first change on, any byte can be part of one.
         let marked = old.draft.marked();
-        let same =
-            marked.iter().zip(&repaired.bytes).skip(4).take_while(|(old, new)| old.value == **new).count()
-                + 4;
-        let is_secret = Byte::any_secret(marked.get(same..).unwrap_or_default());
-        let mut bytes = Byte::all(&repaired.bytes, is_secret);
-        for (byte, old) in bytes.iter_mut().zip(&marked).take(same) {
-            byte.is_secret = old.is_secret;
+        let (written, rest) = marked.split_at(repaired.replaces.min(marked.len()));
+        let edits = repaired.edits(&Byte::values(written));
+        // What one edit takes from a secret, another one can insert.
+        let moves_secret = edits.iter().any(|[before, _]| Byte::any_secret(&written[before.clone()]));
+        let mut bytes = Vec::new();
+        let mut at = 0;
+        for [before, after] in edits {
+            bytes.extend(&written[at..before.start]);
+            let new = &repaired.bytes[after];
+            // As typed bytes, the lengths among them show again.
+            bytes.extend(if moves_secret { Byte::typed(new, true) } else { Byte::all(new, false) });
+            at = before.end;
         }
-        bytes.extend(marked.get(repaired.replaces..).unwrap_or_default());
+        bytes.extend(rest);
         Ok(Edited { draft: Draft::edited(bytes, old.draft.reading)?, notes })
     }
 }
@@ -153,11 +158,25 @@ fn splice(draft: &Draft, at: usize, delete: usize, new: &[u8]) -> Result<Draft, 
     let mut bytes = draft.marked();
     let end = at.checked_add(delete).filter(|end| *end <= bytes.len());
     let end = end.ok_or_else(|| format!("The frame ends after {} bytes.", bytes.len()))?;
-    // What is inserted next to a secret may continue it.
-    let around = if delete > 0 { at..end } else { at.saturating_sub(1)..bytes.len().min(at + 1) };
-    let is_secret = Byte::any_secret(&bytes[around]);
-    bytes.splice(at..end, Byte::typed(new, is_secret));
+    let is_in_secret = if delete > 0 {
+        Byte::any_secret(&bytes[at..end])
+    } else {
+        at > 0 && matches!(bytes[at - 1..], [before, after, ..] if before.is_secret && after.is_secret)
+    };
+    let mut typed = Byte::typed(new, is_in_secret || ends_credential(&draft.bytes[..at], new));
+    if delete == new.len() && is_valid(&draft.decode()?.tree) {
+        typed.iter_mut().for_each(|byte| byte.source = Source::Overwritten);
+    }
+    bytes.splice(at..end, typed);
     Draft::edited(bytes, draft.reading)
+}
+
+/// Whether typed bytes are a credential, or continue one in the text before them. The page types one byte at a time.
+fn ends_credential(before: &[u8], typed: &[u8]) -> bool {
+    let shapes = Bindings::get().shapes();
+    let text = before.rsplit(u8::is_ascii_control).next().unwrap_or_default();
+    let is_text = !typed.iter().any(u8::is_ascii_control);
+    shapes.has_credential(typed) || is_text && shapes.has_credential(&[text, typed].concat())
 }
 
 fn at_field(

@@ -7,12 +7,12 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use crate::learn::playground::Decoded;
-use crate::learn::playground::draft::Byte;
+use crate::learn::playground::secrets::{Byte, Source, range_of};
 use crate::protocol::codec::primitive::write_uvarint;
 use crate::protocol::codec::record_batch as batch;
 use crate::protocol::compression::Codec;
 use crate::protocol::encode::records::varlong;
-use crate::protocol::layout::{Flags, Kind, Node, builtin};
+use crate::protocol::layout::{Flags, Kind, builtin};
 use crate::protocol::tree::Tree;
 
 /// The fields that have the number of bytes of their container.
@@ -90,10 +90,15 @@ impl<'p> Patch<'p> {
             let plain =
                 self.spliced(buffer.start as usize..buffer.start as usize + buffer.bytes.len(), pieces)?;
             let codec = Codec::ALL.into_iter().find(|codec| codec.name() == buffer.codec).ok_or(DAMAGED)?;
-            return Ok(Byte::all(
-                &codec.compress(&Byte::values(&plain)),
-                Byte::any_secret(&self.bytes_of(index)),
-            ));
+            let packed = codec.compress(&Byte::values(&plain));
+            let is_secret = Byte::any_secret(&self.bytes_of(index)) || Byte::any_secret(&plain);
+            // What is typed into compressed records can be in a secret field.
+            let is_typed = plain.iter().any(|byte| byte.source == Source::Typed);
+            return Ok(if is_typed {
+                Byte::typed(&packed, is_secret)
+            } else {
+                Byte::all(&packed, is_secret)
+            });
         }
         let growth: i64 =
             pieces.iter().map(|(node, new)| new.len() as i64 - i64::from(tree.nodes[*node].len())).sum();
@@ -157,8 +162,4 @@ pub fn reseal(entry: &mut [u8]) {
     if let Some((crc, covered)) = entry.get_mut(at..).and_then(<[u8]>::split_first_chunk_mut) {
         *crc = checksum(covered).to_be_bytes();
     }
-}
-
-fn range_of(node: &Node) -> Range<usize> {
-    node.start() as usize..node.stop() as usize
 }

@@ -3,7 +3,7 @@
 use super::form::{child_of, count_of, is_null, is_nullable, list_of, step_of};
 use super::patch::Patch;
 use super::value::prefix;
-use crate::learn::playground::draft::Byte;
+use crate::learn::playground::secrets::Byte;
 use crate::protocol::encode::message::encode_value;
 use crate::protocol::layout::compiled::Step;
 use crate::protocol::layout::default::empty;

@@ -4,12 +4,12 @@ use std::ops::RangeInclusive;
 
 use super::form::{child_of, content_of, is_null, parent_of};
 use super::patch::{Patch, length_of};
-use crate::learn::playground::draft::Byte;
+use crate::learn::playground::secrets::Byte;
 use crate::protocol::codec::primitive::write_uvarint;
 use crate::protocol::compression::Compression;
 use crate::protocol::encode::records::varlong;
 use crate::protocol::layout::{Flags, Kind, Node, builtin};
-use crate::protocol::schema::spelling;
+use crate::protocol::schema::{Bindings, Secrecy, spelling};
 
 const NO_VALUE: &str = "This field has no value that can be set. Change its bytes instead.";
 
@@ -52,7 +52,9 @@ pub fn set_content(patch: &mut Patch<'_>, index: usize, content: &[u8]) -> Resul
         _ => prefix(patch, index, Some(content.len()))?,
     };
     // The secret is the new content as a whole if the old one had a secret in it.
-    let is_secret = Byte::any_secret(&patch.bytes_of(index));
+    let is_secret = Byte::any_secret(&patch.bytes_of(index))
+        || patch.old.tree.field_of(node).secrecy == Secrecy::Always
+        || Bindings::get().shapes().has_credential(content);
     patch.replace(index, [prefix, Byte::typed(content, is_secret)].concat());
     Ok(())
 }

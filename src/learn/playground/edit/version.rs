@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 
 use super::Edited;
-use crate::learn::playground::draft::{Byte, mark};
+use crate::learn::playground::secrets::{Byte, mark};
 use crate::learn::playground::{Decoded, Draft, Reading, catalogue};
 use crate::protocol::encode::convert::{Converted, Losses, convert_message};
 use crate::protocol::layout::Kind;
@@ -37,21 +37,17 @@ fn with_secrets_of(old: &Decoded<'_>, bytes: &[u8], reading: Reading) -> Result<
     if !new.tree.is_sound() {
         return Err("These values would be malformed in that version.".to_owned());
     }
-    // Only bytes of the frame have marks, so compressed data stands for the secrets in it.
-    let is_secret = |index: &usize| {
-        old.tree.nodes[*index].is_secret()
-            || old.tree.buffer_of(*index).is_some() && old.tree.holds_secret(*index)
+    let paths_where = |is_wanted: &dyn Fn(usize) -> bool| -> HashSet<&String> {
+        (0..old.paths.len()).filter(|index| is_wanted(*index)).map(|index| &old.paths[index]).collect()
     };
-    let secret: HashSet<&String> =
-        (0..old.paths.len()).filter(is_secret).map(|index| &old.paths[index]).collect();
-    for (node, _) in new
-        .tree
-        .nodes
-        .iter()
-        .zip(&new.paths)
-        .filter(|(node, path)| node.kind() != Kind::Diagnostic && secret.contains(path))
-    {
-        mark(&mut marked, &[node.secret_content(new.data())]);
+    let secret = paths_where(&|index| old.tree.nodes[index].is_secret());
+    let with_secret = paths_where(&|index| old.tree.holds_secret(index));
+    for (node, path) in new.tree.nodes.iter().zip(&new.paths) {
+        // Compressed or undecoded data stands for the secrets in it.
+        let hidden = if node.kind().is_container() { &secret } else { &with_secret };
+        if node.kind() != Kind::Diagnostic && hidden.contains(path) {
+            mark(&mut marked, &[node.secret_content(new.data())]);
+        }
     }
     Draft::edited(marked, reading)
 }

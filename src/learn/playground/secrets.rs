@@ -1,0 +1,158 @@
+//! Which bytes of a draft are secret. `docs/reference/secrets.md` has the rule.
+//!
+//! That is decided once for each byte: when the frame is opened, or when the byte is typed. From then on, the mark
+//! only moves with its byte. A reload or a link overwrites what is marked, so a mistake must not add marks.
+
+use std::ops::Range;
+
+use super::catalogue;
+use crate::protocol::decode::Heading;
+use crate::protocol::decode::payload::{SaslPart, sasl_part};
+use crate::protocol::layout::{Kind, Node};
+use crate::protocol::schema::Secrecy;
+use crate::protocol::tree::{DiagnosticKind, Tree, bytes_of_number};
+use crate::support::ranges::{merged, overlaps, without};
+
+/// A byte of a draft. Its secrecy moves with it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) struct Byte {
+    pub value: u8,
+    pub is_secret: bool,
+    pub source: Source,
+}
+
+/// How a byte has come into the draft that an edit makes.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Source {
+    /// It was there, or follows from others. Its secrecy is settled.
+    Kept,
+    /// It is new, and its field may be in doubt.
+    Typed,
+    /// It takes the place of a byte of a valid frame, so its field is known even if it breaks the frame.
+    Overwritten,
+}
+
+impl Byte {
+    pub fn all(values: &[u8], is_secret: bool) -> Vec<Byte> {
+        values.iter().map(|value| Byte { value: *value, is_secret, source: Source::Kept }).collect()
+    }
+
+    pub fn typed(values: &[u8], is_secret: bool) -> Vec<Byte> {
+        values.iter().map(|value| Byte { value: *value, is_secret, source: Source::Typed }).collect()
+    }
+
+    pub fn values(bytes: &[Byte]) -> Vec<u8> {
+        bytes.iter().map(|byte| byte.value).collect()
+    }
+
+    pub fn any_secret(bytes: &[Byte]) -> bool {
+        bytes.iter().any(|byte| byte.is_secret)
+    }
+}
+
+/// Marks ranges as secret.
+pub(super) fn mark(bytes: &mut [Byte], ranges: &[Range<usize>]) {
+    for range in ranges {
+        bytes.iter_mut().take(range.end).skip(range.start).for_each(|byte| byte.is_secret = true);
+    }
+}
+
+/// The ranges of the secret bytes.
+pub(super) fn ranges_of(bytes: &[Byte]) -> Vec<Range<usize>> {
+    merged((0..bytes.len()).filter(|at| bytes[*at].is_secret).map(|at| at..at + 1))
+}
+
+/// Whether the fields of a frame are what they seem to be.
+pub(super) fn is_valid(tree: &Tree) -> bool {
+    tree.is_sound() && !tree.is_doubted() && tree.payload_misfits().is_empty()
+}
+
+/// Decides which of the new bytes are secret. `tree` has the marks of the decoder.
+pub(super) fn mark_typed(bytes: &mut [Byte], tree: &Tree, heading: &Heading) {
+    let frame = Byte::values(bytes);
+    let lengths = lengths(&frame, tree);
+    if is_valid(tree) {
+        // A config name with a typo is hidden elsewhere, but it is no field for a secret.
+        let is_name = |node: &&Node| tree.field_of(node).secrecy == Secrecy::IfNoConfigName;
+        let names = merged(tree.nodes.iter().filter(is_name).map(range_of));
+        let fields = without(&tree.secret_ranges(&frame), &names);
+        for (at, byte) in bytes.iter_mut().enumerate().filter(|(_, byte)| byte.source != Source::Kept) {
+            byte.is_secret &= !overlaps(&lengths, at..at + 1);
+            byte.is_secret |= overlaps(&fields, at..at + 1);
+        }
+        return;
+    }
+    let Some(first) = first_place_for_secret(bytes, tree, heading) else { return };
+    for at in first..bytes.len() {
+        let is_text = !bytes[at].value.is_ascii_control() && bytes[at].value != 0xff;
+        // Until its length is corrected, the new end of a secret passes for the length of the next field.
+        let continues_secret = at > 0 && bytes[at - 1].is_secret;
+        let is_length = overlaps(&lengths, at..at + 1) && !continues_secret;
+        bytes[at].is_secret |= bytes[at].source == Source::Typed && is_text && !is_length;
+    }
+}
+
+/// Shows the name and the padding of a SCRAM proof or signature. Without them, a link would have no message of SCRAM.
+pub(super) fn show_scram_syntax(bytes: &mut [Byte], tree: &Tree) {
+    for node in tree.nodes.iter().filter(|node| node.is_in_frame()) {
+        let part = tree.layout(node.layout()).and_then(|layout| sasl_part(layout, node.field()));
+        if matches!(part, Some(SaslPart::Proof | SaslPart::Verifier))
+            && let [name, equals, .., last] = &mut bytes[range_of(node)]
+        {
+            name.is_secret = false;
+            equals.is_secret = false;
+            last.is_secret &= last.value != b'=';
+        }
+    }
+}
+
+/// Conceals all that was decompressed from secret bytes. After an edit, the secret in it may look like any value.
+pub(super) fn conceal_decompressed(tree: &mut Tree, secrets: &[Range<usize>]) {
+    for index in 0..tree.nodes.len() {
+        let (start, stop) = (tree.nodes[index].start() as usize, tree.nodes[index].stop() as usize);
+        let overlaps = |range: &Range<usize>| range.start < stop && start < range.end;
+        if tree.buffer_of(index).is_none() || !secrets.iter().any(overlaps) {
+            continue;
+        }
+        for inner in index + 1..tree.end(index) {
+            let node = tree.nodes[inner];
+            if node.kind() != Kind::Diagnostic && (tree.is_leaf(inner) || !node.kind().covers_bytes()) {
+                tree.nodes[inner] = node.hidden();
+            }
+        }
+    }
+}
+
+pub(super) fn range_of(node: &Node) -> Range<usize> {
+    node.start() as usize..node.stop() as usize
+}
+
+/// The bytes of lengths, counts and tags, also of those that do not fit.
+fn lengths(frame: &[u8], tree: &Tree) -> Vec<Range<usize>> {
+    let mut found = Vec::new();
+    for node in tree.nodes.iter().filter(|node| node.is_in_frame() && !node.kind().is_container()) {
+        let end = if node.is_framing() { node.stop() as usize } else { node.secret_content(frame).start };
+        found.push(node.start() as usize..end);
+    }
+    for error in &tree.diagnostics {
+        if let DiagnosticKind::Length { stated, .. } | DiagnosticKind::Count { stated, .. } = error.kind {
+            found.push(bytes_of_number(frame, error.offset as usize, stated as i64));
+        }
+    }
+    merged(found)
+}
+
+/// The offset of the first secret, secret field, or name or value of a config in a malformed frame.
+fn first_place_for_secret(bytes: &[Byte], tree: &Tree, heading: &Heading) -> Option<usize> {
+    let field =
+        tree.nodes.iter().find(|node| node.is_in_frame() && tree.field_of(node).secrecy != Secrecy::None);
+    let secret = bytes.iter().position(|byte| byte.is_secret);
+    if field.is_none() && secret.is_none() {
+        // Decoding has stopped before such a field, so that can be anywhere in the rest.
+        let can_have_one =
+            catalogue().can_carry_secret(heading.direction, heading.api_key?, heading.api_version);
+        let last = tree.nodes.iter().rfind(|node| node.is_in_frame() && node.kind() == Kind::Raw)?;
+        return can_have_one.then_some(last.start() as usize);
+    }
+    field.map(|node| node.start() as usize).into_iter().chain(secret).min()
+}
