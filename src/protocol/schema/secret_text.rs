@@ -314,7 +314,7 @@ mod tests {
             ("wrong password: correct horse", "wrong password"),
             ("cannot verify eyJhbGciOiJIUzI1NiJ9", "cannot verify "),
             ("invalid token: could not parse 'tulip'", "invalid token: could not parse "),
-            ("invalid token: can't parse “tulip”", "invalid token: can't parse "),
+            ("invalid token: we can't parse “tulip”", "invalid token: we can't parse "),
             ("invalid token: expired (hn4trw8z)", "invalid token: expired "),
             ("invalid token: no such id HnxtRwyZ, sorry", "invalid token: no such id "),
             ("invalid token: no id 550e8400-e29b-41d4", "invalid token: no id "),
