@@ -20,10 +20,10 @@ use bugs::{Bug, Stage};
 use common::catalogue;
 use fastrand::Rng;
 use grown::Grown;
+use kdissect::capture::diagnosis::Hints;
 use kdissect::inspect::matching::repair::Suspect;
 use kdissect::protocol::decode::{Decoder, Frame};
 use kdissect::protocol::tree::Tree;
-use kdissect::render::message::repair::Hints;
 use sender::Plan;
 
 /// The first stands for the smallest messages, of a few hundred bytes.

@@ -13,6 +13,7 @@
 //! - [`ConversationRule`]: what requests and responses must have in common.
 //! - [`Session`]: combines all of these, and pairs each [`Message`] with its request.
 //! - `relays`: pairs the connections on both sides of a load balancer or another relay.
+//! - [`diagnosis`]: finds and words the mistake in a message, also in one from outside of a capture.
 //! - [`copy`]: writes messages or decrypted streams as new packets.
 //! - [`reader`]: takes the packets of files and streams to a session, which passes its messages to a [`Sink`].
 
@@ -22,6 +23,7 @@ mod closed;
 mod connection;
 pub mod copy;
 mod detached;
+pub mod diagnosis;
 mod dropped;
 mod endpoint_pair;
 mod exchange;

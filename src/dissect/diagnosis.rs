@@ -2,7 +2,8 @@
 
 use std::fmt;
 
-use crate::render::message::repair::{self, Block, Repair};
+use crate::capture::diagnosis::{self, Repair};
+use crate::render::message::repair::Block;
 use crate::render::{Theme, View};
 
 /// The mistakes in a message. Without a known cause, the place at which decoding stopped.
@@ -55,7 +56,7 @@ pub struct Edit {
 }
 
 impl Diagnosis {
-    pub(super) fn new(view: View<'_>, found: &repair::Diagnosis) -> Option<Diagnosis> {
+    pub(super) fn new(view: View<'_>, found: &diagnosis::Diagnosis) -> Option<Diagnosis> {
         let mut block = Vec::new();
         Block::of(view.with_diagnosis(Some(found)))?.write(&mut block, &Theme::plain()).ok()?;
         Some(Diagnosis {

@@ -4,8 +4,8 @@ use std::fmt;
 
 use super::message::Message;
 use super::node::Node;
+use crate::inspect::diagnostics::DiagnosticTexts;
 use crate::protocol::tree::{self, Severity};
-use crate::render::message::diagnostics::DiagnosticTexts;
 
 /// An error or a note about a message.
 ///

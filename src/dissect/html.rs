@@ -6,6 +6,7 @@ use std::path::Path;
 use super::definitions::Definitions;
 use super::error::{Error, Result};
 use super::html_findings;
+use crate::capture::diagnosis::{Diagnosis, Hints};
 use crate::capture::file::is_capture;
 use crate::capture::{self, NeededNames, Needs, Note, Sink, TopicNames};
 use crate::input::frame_stream::FrameStream;
@@ -23,7 +24,6 @@ use crate::render::capture::html::entry;
 use crate::render::log::LogPrinter;
 use crate::render::log::text::HEADING;
 use crate::render::message::html::Document;
-use crate::render::message::repair::{Diagnosis, Hints};
 use crate::render::printer::{AboutFrame, Form, Printer};
 use crate::render::{Options, Theme};
 

@@ -14,7 +14,6 @@ use crate::protocol::schema::Direction;
 use crate::protocol::tree::{Severity, Tree};
 use crate::render::message::json::write_json;
 use crate::render::message::page::write_message;
-use crate::render::message::repair;
 use crate::render::{Options, Theme, View};
 
 /// A decoded message with its bytes.
@@ -128,7 +127,7 @@ impl Message {
     /// malformed only because a capture lacks a part of it.
     pub fn diagnosis(&self) -> Option<Diagnosis> {
         let view = self.view();
-        Diagnosis::new(view, &repair::Diagnosis::of_kept(view, self.circumstances.as_deref()?)?)
+        Diagnosis::new(view, &view.diagnose(self.circumstances.as_deref()?)?)
     }
 
     /// Fails a test with the [diagnosis](Message::diagnosis) of the message, if it has one. This checks only the encoding, and

@@ -2,6 +2,7 @@
 //!
 //! - [`matching`]: what is it, if nothing says so, and which change would repair it?
 //! - [`mask`]: which of its bytes must stay hidden, if it is malformed or guessed?
+//! - [`diagnostics`]: what has the decoder objected to, in words?
 //! - [`diff`]: how does it differ from another one ([`Comparison`](diff::Comparison))?
 //! - [`explain`]: how does a value follow from its bytes ([`Explainer`](explain::Explainer))?
 //! - `error_meaning`: is its error code a failure?
@@ -13,6 +14,7 @@
 //! - [`sizes`]: what are its bytes spent on?
 //! - [`scrub`]: what is left without names and contents?
 
+pub mod diagnostics;
 pub mod diff;
 pub(crate) mod error_meaning;
 pub mod error_text;

@@ -29,10 +29,10 @@ pub use theme::Theme;
 
 use std::ops::Range;
 
-use self::message::marks::ByteMarks;
-use self::message::repair::Diagnosis;
 use self::message::tree::ShownDocs;
 use self::theme::Text;
+use crate::capture::diagnosis::ByteMarks;
+use crate::capture::diagnosis::Diagnosis;
 use crate::capture::{OwnedMessage, TopicNames};
 use crate::inspect::explain::Explainer;
 use crate::protocol::decode::{Frame, Heading};

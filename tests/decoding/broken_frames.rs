@@ -12,12 +12,12 @@ use std::cell::Cell;
 use std::fs;
 
 use kdissect::input::conversation::{Conversation, Wanted};
+use kdissect::inspect::diagnostics::malformed_texts;
 use kdissect::protocol::compression::Codec;
 use kdissect::protocol::decode::{Decoder, Frame, Heading};
 use kdissect::protocol::layout::{Catalogue, Flags, Kind, Node, builtin};
 use kdissect::protocol::schema::Direction;
 use kdissect::protocol::tree::{DiagnosticKind, Severity, Tree};
-use kdissect::render::message::diagnostics::malformed_texts;
 use kdissect::render::message::tree::write_tree;
 use kdissect::render::{Options, Theme, View};
 

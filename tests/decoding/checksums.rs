@@ -2,11 +2,11 @@
 
 use std::fs;
 
+use kdissect::inspect::diagnostics::malformed_texts;
 use kdissect::protocol::decode::records::Ending;
 use kdissect::protocol::decode::{Decoder, Frame};
 use kdissect::protocol::layout::Kind;
 use kdissect::protocol::tree::Tree;
-use kdissect::render::message::diagnostics::malformed_texts;
 
 use crate::common::{self, catalogue};
 

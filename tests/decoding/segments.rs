@@ -10,6 +10,7 @@ use std::process::Stdio;
 
 use kdissect::capture::TopicNames;
 use kdissect::input::log::{LogFile, PartKind, Segment};
+use kdissect::inspect::diagnostics::malformed_texts;
 use kdissect::protocol::compression::Codec;
 use kdissect::protocol::decode::{Decoder, Frame};
 use kdissect::protocol::encode::record_values::{Batch, Record, Records, RecordsEntry};
@@ -20,7 +21,6 @@ use kdissect::query::expression::Query;
 use kdissect::render::MessageView;
 use kdissect::render::log::LogPrinter;
 use kdissect::render::log::text::HEADING;
-use kdissect::render::message::diagnostics::malformed_texts;
 use kdissect::render::printer::{Form, Printer};
 use kdissect::render::{Options, Theme};
 

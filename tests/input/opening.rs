@@ -193,7 +193,7 @@ fn the_playground_and_the_program_agree_on_the_mistakes_of_the_corpus() {
                     _ => error.to_owned(),
                 };
                 let decoded = opened.draft.decode().unwrap();
-                let errors = kdissect::render::message::diagnostics::malformed_texts(&decoded.tree);
+                let errors = kdissect::inspect::diagnostics::malformed_texts(&decoded.tree);
                 let of_playground = (
                     [decoded.heading.api_key, decoded.heading.api_version]
                         .map(|number| number.map(i64::from)),

@@ -14,8 +14,9 @@ use kdissect::capture::{Message, PacketReader, Session, Settings, Sink, TopicNam
 use kdissect::protocol::decode::{Decoder, Frame};
 use kdissect::protocol::encode::sample;
 use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::tree::Place;
 use kdissect::protocol::tree::Tree;
-use kdissect::render::message::tree::{Place, append_tree, write_tree};
+use kdissect::render::message::tree::{append_tree, write_tree};
 use kdissect::render::{Docs, Options, Theme, View};
 
 /// Removes color codes from a text.

@@ -5,12 +5,12 @@ use serde_json::json;
 use crate::common::conversation::{Conversation, frame, produce, produced};
 use crate::common::program::{Run, kdissect};
 use crate::common::{self, catalogue};
+use kdissect::inspect::diagnostics::malformed_texts;
 use kdissect::inspect::scrub::Scrubber;
 use kdissect::protocol::decode::Decoder;
 use kdissect::protocol::encode::realistic;
 use kdissect::protocol::schema::Direction;
 use kdissect::protocol::tree::Tree;
-use kdissect::render::message::diagnostics::malformed_texts;
 
 /// Scrubs a request, checks that it keeps its faults, and returns the copy.
 fn scrub_alike(key: i16, version: i16, frame: &[u8]) -> Vec<u8> {

@@ -18,6 +18,7 @@ use crate::cli::inputs::selectors::Task;
 use crate::cli::output::html_report::ReportArgs;
 use crate::cli::output::output_files;
 use crate::cli::terminal::streams::{Output, say, written};
+use kdissect::capture::diagnosis::{Diagnosis, Hints};
 use kdissect::capture::{Message, NeededNames, Needs, NoteSubject, TopicNames};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::query::Filter;
@@ -27,7 +28,6 @@ use kdissect::render::capture::about::write_row;
 use kdissect::render::capture::clock::{Clock, TimeForm};
 use kdissect::render::capture::list::List;
 use kdissect::render::lists::{Chosen, ListFormat, ListOutput, RowKind};
-use kdissect::render::message::repair::{Diagnosis, Hints};
 use kdissect::support::escape;
 use kdissect::{Note, Sink};
 

@@ -24,10 +24,10 @@ use crate::cli::terminal::streams::{say, say_lines};
 use crate::cli::{budget, dissect, signals};
 use gate::GateArgs;
 use kdissect::CaptureInput;
+use kdissect::capture::diagnosis::Hints;
 use kdissect::network::proxy::{Proxy, ProxyUser, Settings};
 use kdissect::network::{Address, TlsSettings};
 use kdissect::render::lists::RowKind;
-use kdissect::render::message::repair::Hints;
 use kdissect::support::escape;
 
 const EXAMPLES: &str = "\

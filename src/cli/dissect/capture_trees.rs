@@ -14,8 +14,11 @@ use crate::cli::inputs::related_messages;
 use crate::cli::inputs::sources::CaptureInput;
 use crate::cli::output::output_files::Yield;
 use crate::cli::terminal::streams::say;
+use kdissect::capture::diagnosis::ByteMarks;
+use kdissect::capture::diagnosis::Diagnosis;
 use kdissect::capture::{CaptureNote, Message, NeededNames, Needs, NoteSubject, OwnedMessage, TopicNames};
 use kdissect::protocol::decode::Decoder;
+use kdissect::protocol::tree::Place;
 use kdissect::protocol::tree::Tree;
 use kdissect::query::Filter;
 use kdissect::query::expression::Context;
@@ -25,9 +28,6 @@ use kdissect::render::capture::about::About;
 use kdissect::render::capture::clock::Clock;
 use kdissect::render::capture::heading::heading_line;
 use kdissect::render::capture::html::entry;
-use kdissect::render::message::marks::ByteMarks;
-use kdissect::render::message::repair::Diagnosis;
-use kdissect::render::message::tree::Place;
 use kdissect::render::printer::{AboutFrame, Form, Printer};
 use kdissect::{Note, Reader, Sink};
 
@@ -366,7 +366,7 @@ impl<'scope, 'a: 'scope> Sink for Trees<'_, 'scope, '_, 'a> {
             _ => None,
         };
         let unexplained = diagnosis.as_ref().filter(|diagnosis| diagnosis.reference.is_none());
-        let hint = unexplained.and_then(|diagnosis| diagnosis.hint_in(self.presenter.printer.form));
+        let hint = unexplained.and_then(|diagnosis| self.presenter.printer.form.hint(diagnosis));
         self.present(message, names, hint, diagnosis.map(Box::new).map(Flaw::Diagnosed))
     }
 

@@ -4,8 +4,8 @@ use std::io;
 
 use super::Presenter;
 use crate::cli::budget;
+use kdissect::inspect::diagnostics::malformed_texts;
 use kdissect::protocol::tree::Tree;
-use kdissect::render::message::diagnostics::malformed_texts;
 
 /// The malformed fields of a message, as text.
 #[derive(Default)]

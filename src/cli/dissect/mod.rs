@@ -41,12 +41,12 @@ use crate::cli::inputs::sources::Input;
 use crate::cli::inputs::{FrameOptions, Inputs};
 use crate::cli::output::output_files::Yield;
 use kdissect::capture::TopicNames;
+use kdissect::capture::diagnosis::{Hints, Repeats};
 use kdissect::input::frames::Stated;
 use kdissect::protocol::layout::Catalogue;
 use kdissect::query::Filter;
 use kdissect::query::expression::{Names, Query};
 use kdissect::query::frames::FrameReader;
-use kdissect::render::message::repair::{Hints, Repeats};
 use kdissect::support::escape;
 
 /// Shows all inputs.

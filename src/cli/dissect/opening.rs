@@ -5,11 +5,11 @@ use std::io::{self, Write};
 use super::Presenter;
 use crate::cli::inputs::Inputs;
 use crate::cli::inputs::sources::{Input, SHORT};
+use kdissect::capture::diagnosis::{Diagnosis, Hints};
 use kdissect::input::frames::Identified;
 use kdissect::protocol::decode::Frame;
 use kdissect::protocol::tree::Tree;
 use kdissect::query::frames::{FrameReader, Next, NumberedFrame};
-use kdissect::render::message::repair::{Diagnosis, Hints};
 
 /// What a first pass over the frames has found.
 #[derive(Default)]

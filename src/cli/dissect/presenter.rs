@@ -11,12 +11,12 @@ use crate::cli::arguments::similar_names::did_you_mean;
 use crate::cli::exit::Outcome;
 use crate::cli::terminal::streams::{Output, say, say_wrapped};
 use kdissect::capture::TopicNames;
+use kdissect::capture::diagnosis::{Hints, Repeats};
 use kdissect::inspect::paths::Path;
 use kdissect::protocol::decode::{Decoder, Frame, Heading};
 use kdissect::protocol::tree::{Limits, Tree};
 use kdissect::query::expression::{Names, Query};
 use kdissect::render::View;
-use kdissect::render::message::repair::{Hints, Repeats};
 use kdissect::render::printer::{AboutFrame, Printer};
 use kdissect::support::escape;
 

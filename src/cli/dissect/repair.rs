@@ -6,11 +6,12 @@ use std::io::{self, IsTerminal};
 use super::Presenter;
 use crate::cli::arguments::options::RepairArg;
 use crate::cli::output::output_files::Yield;
+use kdissect::capture::diagnosis::ByteMarks;
+use kdissect::capture::diagnosis::{Diagnosis, Repair};
 use kdissect::inspect::matching::repair::{Repaired, Suspect};
 use kdissect::protocol::tree::Tree;
 use kdissect::render::View;
-use kdissect::render::message::marks::ByteMarks;
-use kdissect::render::message::repair::{Block, Diagnosis, Repair};
+use kdissect::render::message::repair::Block;
 use kdissect::render::printer::Form;
 
 /// What there is to say about a message besides its tree.
@@ -32,7 +33,7 @@ pub(super) struct Examined {
 impl Examined {
     /// For a message that is not to be repaired.
     fn of(diagnosis: Option<Diagnosis>, form: Form) -> Examined {
-        let hint = diagnosis.as_ref().and_then(|diagnosis| diagnosis.hint_in(form));
+        let hint = diagnosis.as_ref().and_then(|diagnosis| form.hint(diagnosis));
         let is_confident = diagnosis.as_ref().is_some_and(Diagnosis::is_confident);
         Examined { hint, is_confident, diagnosis: diagnosis.map(Box::new), ..Examined::default() }
     }

@@ -1,10 +1,10 @@
 //! Everything about the selected field: its value, where it is, its bytes and its documentation.
 
 use super::opened::{Opened, Opener};
+use kdissect::capture::diagnosis::Diagnosis;
 use kdissect::inspect::explain::Explanation;
 use kdissect::protocol::codec::hex;
 use kdissect::protocol::layout::Kind;
-use kdissect::render::message::repair::Diagnosis;
 use kdissect::render::message::tree::parts::line_of;
 use kdissect::render::theme::Role;
 use kdissect::support::escape;

@@ -8,6 +8,8 @@ use super::bytes::secrets;
 use super::entry::{Form, IndexedMessage};
 use super::index::{Index, Shared};
 use super::read::logs::ENTRIES;
+use kdissect::capture::diagnosis::ByteMarks;
+use kdissect::capture::diagnosis::{Diagnosis, Hints};
 use kdissect::capture::{OwnedMessage, TopicNames};
 use kdissect::input::log::{Index as LogIndex, LogFile, LogFileKind, Segment};
 use kdissect::inspect::explain;
@@ -15,14 +17,12 @@ use kdissect::inspect::matching::repair::{Batches, is_flawed};
 use kdissect::protocol::decode::records::DecodedRecord;
 use kdissect::protocol::decode::{Decoder, Frame, Heading};
 use kdissect::protocol::layout::{Flags, Kind};
+use kdissect::protocol::tree::Place;
 use kdissect::protocol::tree::{Severity, Tree};
 use kdissect::query::expression::Search;
 use kdissect::render::View;
 use kdissect::render::log::text::HEADING;
-use kdissect::render::message::marks::ByteMarks;
 use kdissect::render::message::region::{color_runs, unpacked_color_runs};
-use kdissect::render::message::repair::{Diagnosis, Hints};
-use kdissect::render::message::tree::Place;
 use kdissect::render::message::tree::parts::{Line, Lines};
 use kdissect::render::theme::Role;
 
@@ -129,7 +129,7 @@ impl Opener {
     fn diagnose_frame(&self, opened: &Opened) -> Option<Diagnosis> {
         // Only the first decoding has seen the messages around it.
         let view = View { heading: &opened.entry.message.heading, ..self.view(opened) };
-        Diagnosis::of_kept(view, opened.entry.circumstances.as_deref()?)
+        view.diagnose(opened.entry.circumstances.as_deref()?)
     }
 
     /// Searches the mistake in a batch at an offset of a file that a sender has written.

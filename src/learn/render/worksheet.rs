@@ -5,10 +5,10 @@ use std::io::{self, Write};
 use maud::{Markup, html};
 
 use super::tour::html::STYLE as TOUR_STYLE;
+use crate::capture::diagnosis::ByteMarks;
 use crate::learn::worksheet::{Entry, Planted, Reference, Task, Worksheet};
 use crate::render::message::html::Head;
 use crate::render::message::html::escape::Escaped;
-use crate::render::message::marks::ByteMarks;
 use crate::render::message::page::{name, title};
 use crate::render::message::repair::Block;
 use crate::render::message::svg::{Blank, draw_rows, draw_within, style_of_rows};

@@ -6,12 +6,12 @@
 use std::ops::Range;
 
 use crate::capture::OwnedMessage;
+use crate::capture::diagnosis::{Diagnosis, Hints};
 use crate::inspect::matching::repair::Suspect;
 use crate::protocol::decode::{Decoder, Frame};
 use crate::protocol::layout::{Flags, Kind, builtin};
 use crate::protocol::tree::Tree;
 use crate::render::View;
-use crate::render::message::repair::{Diagnosis, Hints};
 
 /// The number of places at which each kind of mistake is tried. Each takes a search for its repair.
 const PLACES: usize = 6;

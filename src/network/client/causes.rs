@@ -1,10 +1,10 @@
 //! Why a broker has not answered. It never says so itself.
 
 use super::{Target, is_malformed, login};
+use crate::inspect::diagnostics::malformed_texts;
 use crate::protocol::api_keys::{API_VERSIONS, SASL_HANDSHAKE};
 use crate::protocol::decode::{Decoder, Frame};
 use crate::protocol::tree::Tree;
-use crate::render::message::diagnostics::malformed_texts;
 
 /// The default of `socket.request.max.bytes`.
 const MAX_REQUEST: i32 = 100 << 20;

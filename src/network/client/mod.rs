@@ -17,6 +17,7 @@ pub use login::{Login, Mechanism};
 
 use super::link::Link;
 use super::{Address, Tls, tls};
+use crate::capture::diagnosis::Hints;
 use crate::input::conversation::split::{Window, WindowEnd};
 use crate::inspect::matching::repair::{Asked, Suspect};
 use crate::protocol::api_keys::API_VERSIONS;
@@ -29,7 +30,6 @@ use crate::protocol::layout::value::Value;
 use crate::protocol::layout::{Catalogue, Kind, default};
 use crate::protocol::schema::{Direction, ErrorCode, Versions};
 use crate::protocol::tree::Tree;
-use crate::render::message::repair::Hints;
 use crate::support::escape;
 
 const NAME: &str = "kdissect";

@@ -7,6 +7,7 @@ mod duplicate;
 mod expansion;
 mod mask;
 mod path;
+mod place;
 mod secret_configs;
 mod secrets;
 mod section;
@@ -22,6 +23,7 @@ pub use diagnostic::{ChecksumCause, Correction, Crc, Diagnostic, DiagnosticKind,
 pub(crate) use diagnostic::{FieldAt, Violation};
 pub(crate) use mask::bytes_of_number;
 pub(crate) use path::FieldPath;
+pub use place::Place;
 pub(crate) use section::Section;
 pub(crate) use section::{ComputedChecksum, Decompressed, OMITTED_RECORDS, Skip};
 

@@ -8,13 +8,13 @@ use serde_json::json;
 use super::clock::{Clock, write_exactly};
 use super::heading::{write_endpoint, write_heading_line};
 use crate::capture::{Endpoint, Identity, Message, NumberedPacket, OtherHalf, Side, Time};
+use crate::protocol::tree::Place;
 use crate::query::about::AboutLine;
 use crate::query::expression::Row;
 use crate::render::View;
 use crate::render::json_writer::JsonText;
 use crate::render::lists::Chosen;
 use crate::render::message::json::write_object;
-use crate::render::message::tree::Place;
 use crate::render::printer::{Form, Printer};
 use crate::render::text::string;
 

@@ -6,7 +6,6 @@ use crate::inspect::diff::{Change, length_child, wrong_length};
 use crate::protocol::layout::Kind;
 use crate::protocol::tree::bytes_of_number;
 use crate::render::View;
-use crate::render::message::tree::offset;
 use crate::render::text::string;
 use crate::render::theme::{Role, Text, Theme};
 use crate::support::ranges::{merged, overlaps};
@@ -85,7 +84,8 @@ impl<'v> Messages<'v> {
             let end = if self.full_values { content.end } else { content.end.min(from + SHOWN) };
             let first = if skipped > 0 { from } else { *start };
             Some(Excerpt {
-                offset: string(|text| offset(text, self.views[side].tree, first as u32)).replace("0x", ""),
+                offset: string(|text| self.views[side].tree.write_offset(text, first as u32))
+                    .replace("0x", ""),
                 prefix: slice(side, first..from).to_vec(),
                 content: slice(side, from..end).to_vec(),
                 omits_start: skipped > 0,

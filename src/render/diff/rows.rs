@@ -7,7 +7,6 @@ use crate::inspect::diff::{Change, Difference, Note, content};
 use crate::protocol::layout::Kind;
 use crate::render::View;
 use crate::render::fit::append_truncated;
-use crate::render::message::tree::offset;
 use crate::render::quoted::STRING_WHOLE;
 use crate::render::theme::{Role, Text};
 
@@ -140,9 +139,8 @@ pub(super) fn note_text(difference: &Difference, messages: &Messages<'_>) -> Opt
 /// The offset of a byte in the content of a node, which is at the end of the node.
 fn offset_text(view: View<'_>, index: usize, content: &[u8], at: usize) -> String {
     let (node, mut text) = (&view.tree.nodes[index], Vec::new());
-    offset(
+    view.tree.write_offset(
         &mut text,
-        view.tree,
         (node.start() + node.len()).saturating_sub(content.len() as u32) + at as u32,
     );
     String::from_utf8_lossy(&text).into_owned()

@@ -2,11 +2,11 @@
 
 use std::ops::Range;
 
+use crate::capture::diagnosis::ByteMarks;
+use crate::capture::diagnosis::Diagnosis;
 use crate::input::log::Part;
 use crate::inspect::matching::repair::Extent;
 use crate::protocol::tree::Tree;
-use crate::render::message::marks::ByteMarks;
-use crate::render::message::repair::Diagnosis;
 
 /// A known mistake in the batches of a file.
 pub struct FileFlaw {

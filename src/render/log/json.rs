@@ -5,17 +5,17 @@
 use std::io::{self, Write};
 
 use super::text::kind_name;
+use crate::capture::diagnosis::Diagnosis;
 use crate::input::log::text::{Leaf, Lines, TextPart, Value};
 use crate::input::log::{LogFile, Part, PartKind, Summary};
+use crate::inspect::diagnostics::{DiagnosticTexts, malformed_texts, note_text};
 use crate::protocol::layout::{Flags, Kind};
 use crate::protocol::schema::Role;
 use crate::protocol::tree::{Data, OMITTED_RECORDS, Severity, Tree};
 use crate::render::View;
 use crate::render::json_writer::JsonText;
-use crate::render::message::diagnostics::{DiagnosticTexts, malformed_texts, note_text};
 use crate::render::message::json::write_entry;
 use crate::render::message::json::write_suggestions;
-use crate::render::message::repair::Diagnosis;
 use crate::support::escape;
 
 /// An object that is being written.

@@ -4,6 +4,7 @@ use std::io::{self, Write};
 
 use crate::input::log::text::{Leaf, Lines, TextPart, Value};
 use crate::input::log::{LogFile, LogFileKind, OpenTransaction, Part, PartKind, Summary, TextKind};
+use crate::inspect::diagnostics::DiagnosticTexts;
 use crate::protocol::compression::Codec;
 use crate::protocol::decode::{Heading, Placement};
 use crate::protocol::layout::Kind;
@@ -11,7 +12,6 @@ use crate::protocol::schema::Direction;
 use crate::protocol::tree::Tree;
 use crate::render::dates::timestamp;
 use crate::render::message::byte_layout::write_byte_layout;
-use crate::render::message::diagnostics::DiagnosticTexts;
 use crate::render::message::region::Region;
 use crate::render::message::tree::{Fitting, Piece, write_piece};
 use crate::render::quoted::quoted;

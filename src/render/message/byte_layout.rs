@@ -4,9 +4,9 @@ use std::io::{self, Write};
 use std::ops::Range;
 
 use super::emphasis::Emphasis;
-use super::marks::ByteMarks;
 use super::region::{color_runs, unpacked_color_runs};
 use super::tree::Fitting;
+use crate::capture::diagnosis::ByteMarks;
 use crate::render::text::{count, hex, hex_byte};
 use crate::render::theme::{Role, Sink, Text, Theme};
 use crate::render::{Options, View};

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use super::marks::ByteMarks;
+use crate::capture::diagnosis::ByteMarks;
 use crate::protocol::layout::Kind;
 use crate::protocol::tree::Tree;
 use crate::render::theme::Role;

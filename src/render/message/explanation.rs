@@ -3,8 +3,8 @@
 use std::io::{self, Write};
 use std::ops::Range;
 
-use super::diagnostics::{DiagnosticTexts, note_text};
 use super::tree::parts::{Line, line_of};
+use crate::inspect::diagnostics::{DiagnosticTexts, note_text};
 use crate::inspect::explain::Subjects;
 use crate::protocol::layout::Kind;
 use crate::protocol::tree::Severity;

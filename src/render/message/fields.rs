@@ -3,7 +3,6 @@
 use std::ops::Range;
 
 use super::tree::parts::{Line, Lines, PRUNED};
-use crate::render::message::tree::offset;
 use crate::render::text::string;
 use crate::render::{Docs, Options, View};
 
@@ -51,7 +50,7 @@ fn row(view: View<'_>, line: &Line, docs: Docs) -> Row {
     if line.is_sentence() {
         return sentence(line.depth - 1, &line.name);
     }
-    let start = string(|text| offset(text, view.tree, line.bytes.start));
+    let start = string(|text| view.tree.write_offset(text, line.bytes.start));
     let size = line.bytes.len().to_string();
     let doc = if docs == Docs::None { String::new() } else { line.long_remark() };
     Row {

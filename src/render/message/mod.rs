@@ -2,8 +2,6 @@
 
 pub mod asciidoc;
 pub(crate) mod byte_layout;
-mod checksum;
-pub mod diagnostics;
 pub mod element_key;
 pub mod emphasis;
 pub(crate) mod explanation;
@@ -16,7 +14,6 @@ mod hidden_bytes;
 pub mod html;
 pub mod json;
 pub mod markdown;
-pub mod marks;
 pub mod nodes;
 pub mod outline;
 pub mod page;

@@ -3,9 +3,9 @@
 
 use std::io::{self, Write};
 
-use super::diagnostics::{DiagnosticTexts, note_text};
 use super::explanation::secrets_in;
 use super::tree::parts::{Line, Lines, line_of};
+use crate::inspect::diagnostics::{DiagnosticTexts, note_text};
 use crate::inspect::explain::{Explainer, Explanation, Subjects};
 use crate::protocol::codec::{hex, primitive};
 use crate::protocol::layout::{Kind, Node};

@@ -3,11 +3,13 @@
 use std::io::{self, Write};
 
 use super::{AboutFrame, Printer};
+use crate::capture::diagnosis::Diagnosis;
+use crate::protocol::tree::Place;
 use crate::render::View;
 use crate::render::message::explanation::write_explanation;
 use crate::render::message::page::write_title;
-use crate::render::message::repair::{Block, Diagnosis};
-use crate::render::message::tree::{Piece, Place, write_tree};
+use crate::render::message::repair::Block;
+use crate::render::message::tree::{Piece, write_tree};
 use crate::render::theme::Role;
 
 /// A way to write messages: a value of `--format` in one view. The [`Printer`] has the options and the colors.

@@ -3,12 +3,13 @@
 use std::io::{self, Write};
 
 use super::{MessageFormat, Printer};
+use crate::protocol::tree::Place;
 use crate::render::message::byte_layout::write_byte_layout;
 use crate::render::message::field_table;
 use crate::render::message::outline::Outline;
 use crate::render::message::page::{legend, title, write_message};
 use crate::render::message::repair::Block;
-use crate::render::message::tree::{Piece, Place, annotated, append_tree, write_tree};
+use crate::render::message::tree::{Piece, annotated, append_tree, write_tree};
 use crate::render::theme::{Role, Text};
 use crate::render::{MessageView, View};
 use crate::support::escape;

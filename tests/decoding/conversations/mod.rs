@@ -9,11 +9,11 @@ mod truncation;
 
 use std::io;
 
+use kdissect::capture::diagnosis::Hints;
 use kdissect::input::frames::Stated;
 use kdissect::input::text::{self, Content};
 use kdissect::protocol::schema::Direction;
 use kdissect::query::frames::FrameInput;
-use kdissect::render::message::repair::Hints;
 use kdissect::{MessageRef, Note, Reader, Sink, TopicNames};
 
 use crate::common::sweep::{Sweep, scored_sweep_tests};

@@ -2,13 +2,13 @@
 
 use std::io;
 
+use kdissect::capture::diagnosis::{Diagnosis, Hints};
 use kdissect::input::conversation::Wanted;
 use kdissect::input::frame_stream::FrameStream;
 use kdissect::input::frames::Frames;
 use kdissect::protocol::decode::Decoder;
 use kdissect::protocol::schema::Direction::{Request, Response};
 use kdissect::protocol::tree::Tree;
-use kdissect::render::message::repair::{Diagnosis, Hints};
 
 use super::script::{SizeBug, valid_frame};
 use crate::common::sweep::{Sweep, sweep_tests};

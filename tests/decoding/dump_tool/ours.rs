@@ -1,12 +1,12 @@
 //! The contents of a log file as decoded by kdissect.
 
 use crate::common;
+use kdissect::inspect::diagnostics::{malformed_texts, note_text};
 use kdissect::protocol::decode::Decoder;
 use kdissect::protocol::decode::records::{Ending, RecordBase};
 use kdissect::protocol::layout::{Kind, builtin};
 use kdissect::protocol::schema::Topic;
 use kdissect::protocol::tree::{Data, DiagnosticKind, Tree};
-use kdissect::render::message::diagnostics::{malformed_texts, note_text};
 
 use super::dump::{Batch, Content, Record};
 use super::internal;

@@ -1,13 +1,13 @@
 //! Damage is not a mistake. The law for a broker's files: whatever a repair changes gets its original value.
 
 use fastrand::Rng;
+use kdissect::capture::diagnosis::Hints;
 use kdissect::inspect::matching::Part;
 use kdissect::inspect::matching::repair::Suspect;
 use kdissect::protocol::codec::hex::{digits, parse};
 use kdissect::protocol::decode::{Decoder, Frame};
 use kdissect::protocol::schema::Payload;
 use kdissect::protocol::tree::Tree;
-use kdissect::render::message::repair::Hints;
 
 use super::bugs::Stage;
 use super::sender::Plan;

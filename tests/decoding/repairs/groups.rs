@@ -2,6 +2,7 @@
 //! always.
 
 use fastrand::Rng;
+use kdissect::capture::diagnosis::{Diagnosis, Hints};
 use kdissect::input::conversation::Wanted;
 use kdissect::input::frame_stream::FrameStream;
 use kdissect::input::frames::Frames;
@@ -11,7 +12,6 @@ use kdissect::protocol::decode::{Decoder, Frame};
 use kdissect::protocol::encode::realistic;
 use kdissect::protocol::schema::Direction;
 use kdissect::protocol::tree::Tree;
-use kdissect::render::message::repair::{Diagnosis, Hints};
 
 use super::bugs::{BUGS, Bug as Inside, Information};
 use super::sender::Plan;

@@ -1,11 +1,11 @@
 //! The laws for bugs in batches and payloads: a hint names the cause, and the repair has the bytes of a sound sender.
 
 use fastrand::Rng;
+use kdissect::capture::diagnosis::{Diagnosis, Hints};
 use kdissect::inspect::matching::repair::{Suspect, is_flawed};
 use kdissect::protocol::codec::hex::digits;
 use kdissect::protocol::decode::{Decoder, Frame, Heading};
 use kdissect::protocol::tree::Tree;
-use kdissect::render::message::repair::{Diagnosis, Hints};
 
 use super::bugs::{BUGS, Information, KnownBug};
 use super::sender::Plan;

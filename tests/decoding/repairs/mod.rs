@@ -25,6 +25,7 @@ use std::collections::BTreeMap;
 
 use common::messages::real_messages;
 use common::sweep::{Sweep, sweep_tests};
+use kdissect::capture::diagnosis::Hints;
 use kdissect::inspect::matching::repair::{Explanation, Message, Repairer, Suspect, WrongSize};
 use kdissect::protocol::codec::hex::digits;
 use kdissect::protocol::decode::{Decoder, Frame, Heading};
@@ -32,7 +33,6 @@ use kdissect::protocol::encode::sample::smallest;
 use kdissect::protocol::layout::{Catalogue, Flags, Kind};
 use kdissect::protocol::schema::Direction;
 use kdissect::protocol::tree::Tree;
-use kdissect::render::message::repair::Hints;
 use mistakes::{SLIPS, Verdict, judge, mistake, places, spliced};
 
 /// Returns the messages of real clients and brokers.

@@ -1,11 +1,11 @@
 //! Bytes that are something else than their labels say.
 
 use fastrand::Rng;
+use kdissect::capture::diagnosis::{Diagnosis, Hints};
 use kdissect::inspect::matching::repair::{Message, Suspect};
 use kdissect::protocol::decode::{Decoder, Frame};
 use kdissect::protocol::schema::Direction::{Request, Response};
 use kdissect::protocol::tree::Tree;
-use kdissect::render::message::repair::{Diagnosis, Hints};
 
 use super::writer::Values;
 use crate::common::program::{Run, kdissect};

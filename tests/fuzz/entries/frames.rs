@@ -5,9 +5,9 @@
 use std::cell::RefCell;
 
 use kdissect::input::conversation::{Conversation, Wanted};
+use kdissect::inspect::diagnostics::malformed_texts;
 use kdissect::protocol::decode::Decoder;
 use kdissect::protocol::tree::Tree;
-use kdissect::render::message::diagnostics::malformed_texts;
 use kdissect::render::message::json::write_json;
 use kdissect::render::message::outline::Outline;
 use kdissect::render::message::page::write_message;

@@ -1,11 +1,11 @@
 //! Searches the mistake in any bytes. A hint is one line without control characters. A repair differs from the
 //! bytes, is sound, and has a note for what was changed.
 
+use kdissect::capture::diagnosis::{Hints, Repair};
 use kdissect::inspect::matching::repair::{Asked, Suspect};
 use kdissect::protocol::decode::Frame;
 use kdissect::protocol::schema::Direction;
 use kdissect::protocol::tree::Tree;
-use kdissect::render::message::repair::{Hints, Repair};
 
 use super::CATALOGUE;
 use super::frames::DECODER;

@@ -1,9 +1,9 @@
 //! The exercises can be solved, and only by doing what they say.
 
+use kdissect::inspect::diagnostics::malformed_texts;
 use kdissect::learn::glossary::Term;
 use kdissect::learn::playground::{Draft, Edit, Exercise, Verdict, link};
 use kdissect::learn::tour::{BuiltinTour, Part, Span, TOURS};
-use kdissect::render::message::diagnostics::malformed_texts;
 
 use super::{after, bytes, sample, value};
 use crate::common;

@@ -2,13 +2,13 @@
 
 use std::ops::Range;
 
+use kdissect::capture::diagnosis::Hints;
 use kdissect::input::conversation::Wanted;
 use kdissect::input::frame_stream::FrameStream;
 use kdissect::input::frames::Frames;
 use kdissect::protocol::decode::Decoder;
 use kdissect::protocol::layout::Kind;
 use kdissect::protocol::tree::Tree;
-use kdissect::render::message::repair::Hints;
 
 use super::messages::{oldest_and_newest, planted};
 use crate::common::mistakes::{Mistake, fields};

@@ -2,6 +2,7 @@
 
 use kdissect::capture::TopicNames;
 use kdissect::input::log::{LogFile, LogFileKind, Segment};
+use kdissect::inspect::diagnostics::malformed_texts;
 use kdissect::protocol::decode::{Decoder, Frame};
 use kdissect::protocol::encode::message::encode;
 use kdissect::protocol::encode::record_values::{Batch, Message, MessageValue, Record, RecordsEntry};
@@ -12,7 +13,6 @@ use kdissect::protocol::tree::Tree;
 use kdissect::query::expression::Query;
 use kdissect::render::log::json::write_segment_part;
 use kdissect::render::log::text::{HEADING, LogWriter};
-use kdissect::render::message::diagnostics::malformed_texts;
 use kdissect::render::message::nodes::write_nodes;
 use kdissect::render::{Docs, Options, RecordsDepth, Theme, View};
 

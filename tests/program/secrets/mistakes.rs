@@ -2,13 +2,13 @@
 
 use std::collections::HashSet;
 
+use kdissect::capture::diagnosis::Hints;
 use kdissect::input::conversation::Wanted;
 use kdissect::input::frame_stream::FrameStream;
 use kdissect::input::frames::Frames;
 use kdissect::protocol::codec::hex::pairs;
 use kdissect::protocol::decode::Decoder;
 use kdissect::protocol::tree::Tree;
-use kdissect::render::message::repair::Hints;
 
 use super::messages::{oldest_and_newest, planted};
 use super::needles::Needles;

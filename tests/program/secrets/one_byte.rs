@@ -10,12 +10,12 @@ use kdissect::input::conversation::Wanted;
 use kdissect::input::frame_stream::FrameStream;
 use kdissect::input::frames::Frames;
 use kdissect::input::log::content::is_segment;
+use kdissect::inspect::diagnostics::malformed_texts;
 use kdissect::inspect::matching::ranking::as_segment;
 use kdissect::protocol::decode::{Decoder, Frame};
 use kdissect::protocol::layout::Kind;
 use kdissect::protocol::schema::Direction;
 use kdissect::protocol::tree::Tree;
-use kdissect::render::message::diagnostics::malformed_texts;
 
 use super::messages::{Leaks, Planted, oldest_and_newest, planted};
 use super::misframed::{after_heartbeat, visible_in_capture};

@@ -12,10 +12,10 @@ mod wrapped;
 pub use explanation::{write_explanation, write_reference};
 
 use crate::analysis::findings::{Evidence, Finding, Findings, RepairHint, Wording};
+use crate::capture::diagnosis::{Hints, NoRepair};
 use crate::capture::{Duration, Period, Time};
+use crate::inspect::diagnostics::DiagnosticTexts;
 use crate::render::capture::clock::{Clock, TimeForm};
-use crate::render::message::diagnostics::DiagnosticTexts;
-use crate::render::message::repair::{Hints, NoRepair};
 
 /// The same texts and hints as in the tree of a message.
 pub const WORDING: Wording = Wording {

@@ -10,13 +10,13 @@ use crate::cli::account::RunAccount;
 use crate::cli::exit::Error;
 use crate::cli::inputs::capture_reader::read;
 use crate::cli::terminal::streams::written;
+use kdissect::capture::diagnosis::Hints;
 use kdissect::capture::framing::SkipReason;
 use kdissect::capture::{
     self, CaptureNote, ClosedConnection, Gap, GapKind, Identity, NeededNames, Needs, TopicNames,
 };
 use kdissect::inspect::diff::{Side, Turn};
 use kdissect::protocol::layout::Catalogue;
-use kdissect::render::message::repair::Hints;
 use kdissect::{CaptureInput, Note, Sink};
 
 /// The number of connections that an error lists.

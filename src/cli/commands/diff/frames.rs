@@ -19,6 +19,7 @@ use crate::cli::inputs::sources::{Input, make_segment};
 use crate::cli::inputs::{FrameOptions, Inputs};
 use crate::cli::terminal::streams::{say, written};
 use kdissect::Sink;
+use kdissect::capture::diagnosis::Hints;
 use kdissect::capture::{self, TopicNames};
 use kdissect::input::conversation::Reason;
 use kdissect::input::frames::{LOST, NO_SIZE, Stated};
@@ -27,7 +28,6 @@ use kdissect::inspect::matching::repair::Suspect;
 use kdissect::protocol::decode::Decoder;
 use kdissect::query::Filter;
 use kdissect::query::frames::{FrameReader, InputEnd, Next, NumberedFrame};
-use kdissect::render::message::repair::Hints;
 
 /// An input, and what the options mean for it.
 pub struct FrameSide {

@@ -2,9 +2,11 @@
 
 use super::DiffArgs;
 use crate::cli::budget;
+use kdissect::capture::diagnosis::{Diagnosis, Hints};
 use kdissect::capture::{OwnedMessage, TopicNames};
 use kdissect::input::conversation::Reason;
 use kdissect::input::same_api::of_same_api;
+use kdissect::inspect::diagnostics::malformed_texts;
 use kdissect::inspect::diff::{Comparison, Mistakes, NotComparable, Rules, Side, compare_with};
 use kdissect::inspect::matching::repair::Suspect;
 use kdissect::protocol::decode::{Decoder, Frame, Heading, Interpretation};
@@ -13,8 +15,7 @@ use kdissect::protocol::schema::Direction;
 use kdissect::protocol::tree::Tree;
 use kdissect::render::View;
 use kdissect::render::diff::text::{Side as Shown, label};
-use kdissect::render::message::diagnostics::malformed_texts;
-use kdissect::render::message::repair::{Block, Diagnosis, Hints};
+use kdissect::render::message::repair::Block;
 
 pub const GUESS: &str = "the API of a response is a guess, and others match too; specify it with --response --api NAME --api-version N";
 

@@ -11,8 +11,8 @@ use crate::cli::terminal::streams::say;
 use kdissect::capture::file::is_capture;
 use kdissect::input::log::content::{HEAD, is_segment};
 use kdissect::input::log::{LogFile, LogFileKind};
+use kdissect::inspect::diagnostics::malformed_texts;
 use kdissect::query::rows::{RowReceiver, Rows, SegmentDamage};
-use kdissect::render::message::diagnostics::malformed_texts;
 use kdissect::support::escape;
 
 /// Whether the files are log segments, as far as that is known before they are opened. The names in a filter

@@ -10,6 +10,8 @@ use serde_json::{Value as Json, json};
 
 pub use page::{page, script};
 
+use crate::capture::diagnosis::{Diagnosis, Hints, WireEdit};
+use crate::inspect::diagnostics::DiagnosticTexts;
 use crate::inspect::matching::repair::Suspect;
 use crate::learn::encodings::encodings;
 use crate::learn::playground::{
@@ -18,10 +20,8 @@ use crate::learn::playground::{
 use crate::protocol::codec::hex;
 use crate::protocol::schema::Direction;
 use crate::protocol::tree::{Diagnostic, DiagnosticKind, Severity, Tree};
-use crate::render::message::diagnostics::DiagnosticTexts;
 use crate::render::message::html::{Words, without_options, write_data};
 use crate::render::message::page::title;
-use crate::render::message::repair::{Diagnosis, Hints, WireEdit};
 use crate::render::text::bytes_counted;
 use crate::render::{Options, View};
 

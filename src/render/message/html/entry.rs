@@ -5,11 +5,12 @@ use std::io;
 use serde::Serialize;
 
 use super::without_options;
+use crate::capture::diagnosis::Diagnosis;
 use crate::capture::{Summary, TopicNames};
 use crate::protocol::schema::Direction;
 use crate::query::about::AboutLine;
 use crate::render::message::page::{self, title};
-use crate::render::message::repair::{Block, Diagnosis};
+use crate::render::message::repair::Block;
 use crate::render::printer::AboutFrame;
 use crate::render::{Theme, View};
 

@@ -103,7 +103,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 
 pub(crate) use suggestions::write_suggestions;
 
-use super::diagnostics::{DiagnosticTexts, note_text};
+use crate::inspect::diagnostics::{DiagnosticTexts, note_text};
 use crate::inspect::matching::names::Alternative;
 use crate::inspect::walk::Walk;
 use crate::protocol::layout::{Kind, LayoutId, Marks, builtin};

@@ -5,6 +5,7 @@ use std::io::{self, Write};
 use super::lossless::{self, Content, EntryParts, LosslessCheck};
 use super::payload;
 use super::schema_value::SchemaValue;
+use crate::inspect::diagnostics::note_text;
 use crate::protocol::codec::primitive::unsigned_of;
 use crate::protocol::compression::Codec;
 use crate::protocol::decode::records::{RecordBase, SetBase};
@@ -12,7 +13,6 @@ use crate::protocol::encode::record_values::{TIMESTAMP_TYPES, known_bits};
 use crate::protocol::layout::{Kind, Node, builtin};
 use crate::protocol::tree::{Data, Tree};
 use crate::render::json_writer::JsonText;
-use crate::render::message::diagnostics::note_text;
 
 /// The names in Kafka's ControlRecordType, indexed by number.
 const CONTROL_TYPES: [&str; 7] = [

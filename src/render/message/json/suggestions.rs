@@ -3,7 +3,7 @@
 use std::io::{self, Write};
 
 use super::JsonText;
-use crate::render::message::repair::Diagnosis;
+use crate::capture::diagnosis::Diagnosis;
 
 /// Writes the member `suggestions` of an object.
 pub(crate) fn write_suggestions(

@@ -27,7 +27,7 @@ pub use selection::Selection;
 
 use super::element_key::{key_fields, write_key};
 use super::tree::parts::{NamedValue, each_named_value};
-use super::tree::{FLUSH_AT, Piece, offset};
+use super::tree::{FLUSH_AT, Piece};
 use crate::protocol::codec::text::utf8_lossy;
 use crate::protocol::layout::{Flags, Kind, builtin};
 use crate::protocol::tree::{Diagnostic, DiagnosticKind, Severity};
@@ -363,7 +363,7 @@ impl<'t> Texts<'t> {
     fn write_offset(&self, out: &mut Vec<u8>, row: &Row) {
         let node = &self.view.tree.nodes[row.node];
         if node.kind() != Kind::Diagnostic {
-            offset(out, self.view.tree, node.start());
+            self.view.tree.write_offset(out, node.start());
         }
     }
 

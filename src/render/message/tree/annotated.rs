@@ -100,7 +100,7 @@ fn shortened(doc: &str) -> String {
 
 /// An offset as in the byte layout: `0004`, or `lz4+0004` in decompressed bytes.
 pub fn offset(view: View<'_>, at: u32) -> String {
-    crate::render::text::string(|text| super::offset(text, view.tree, at)).replace("0x", "")
+    crate::render::text::string(|text| view.tree.write_offset(text, at)).replace("0x", "")
 }
 
 /// The columns that the longest offset of a message takes, with the gap after it.

@@ -12,11 +12,6 @@ pub fn location(line: &mut impl Canvas, tree: &Tree, node: &Node, theme: &Theme)
     Space::at(tree, node.start()).location(line, *node, theme);
 }
 
-/// Appends an offset: `0x0004`, or `lz4+0x0004` in decompressed data.
-pub fn offset(line: &mut Vec<u8>, tree: &Tree, offset: u32) {
-    Space::at(tree, offset).offset(line, offset);
-}
-
 /// An address space for the offsets of a tree: the frame, or the data decompressed from some of its bytes.
 /// Consecutive nodes are usually in the same space, which avoids a lookup for each.
 #[derive(Clone, Debug)]

@@ -9,7 +9,6 @@ mod name;
 mod omission;
 pub mod parts;
 mod pattern;
-mod place;
 mod repeated;
 mod shown_docs;
 mod value;
@@ -17,15 +16,15 @@ mod value;
 use std::io::{self, Write};
 
 pub(crate) use fitted::Fitting;
-pub use location::{location, offset};
-pub use place::Place;
+pub use location::location;
 pub use shown_docs::ShownDocs;
 
-use super::diagnostics::{DiagnosticTexts, note_text};
 use super::region::Region;
 use super::remarks::{can_have_label, depends_on_value};
+use crate::inspect::diagnostics::{DiagnosticTexts, note_text};
 use crate::protocol::decode::records::{RecordBase, SetBase};
 use crate::protocol::layout::{Flags, Kind, Node};
+use crate::protocol::tree::Place;
 use crate::protocol::tree::{Data, Severity};
 use crate::render::text::count;
 use crate::render::theme::{Role, Sink, Text, Theme};

@@ -2,15 +2,32 @@
 
 use crate::protocol::layout::Kind;
 use crate::protocol::tree::Tree;
+use crate::support::text::hex;
 
 /// The position before a node, with the state that the following lines need.
 #[derive(Clone, Default, Debug)]
 pub struct Place {
     /// The index of the node.
-    pub(super) node: usize,
+    pub(crate) node: usize,
     /// The indices of its ancestors, beginning with the message, and the number of elements of each that
     /// precede the node.
-    pub(in crate::render) ancestors: Vec<(usize, usize)>,
+    pub(crate) ancestors: Vec<(usize, usize)>,
+}
+
+impl Tree {
+    /// Appends an offset as users see it: `0x0004`, or `lz4+0x0004` in decompressed data.
+    pub fn write_offset(&self, out: &mut Vec<u8>, offset: u32) {
+        let shown = match self.buffer_at(offset) {
+            Some(buffer) => {
+                out.extend_from_slice(buffer.codec.as_bytes());
+                out.push(b'+');
+                u64::from(offset - buffer.start)
+            }
+            None => self.origin.wrapping_add(offset.into()),
+        };
+        out.extend_from_slice(b"0x");
+        hex(out, shown, 4);
+    }
 }
 
 impl Place {

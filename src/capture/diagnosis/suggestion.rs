@@ -4,6 +4,7 @@ use std::ops::Range;
 
 use foldhash::HashSet;
 
+use super::marks::{ByteMarks, in_order};
 use super::repeats::Signature;
 use super::wording::{self, NO_SIZE, Setting};
 use crate::inspect::matching::missing_start::MissingStart;
@@ -13,7 +14,6 @@ use crate::inspect::matching::repair::{
 use crate::protocol::decode::Decoder;
 use crate::protocol::layout::{Catalogue, Kind};
 use crate::protocol::tree::Tree;
-use crate::render::message::marks::{ByteMarks, in_order};
 use crate::support::clauses::Clauses;
 use crate::support::ranges::overlaps;
 
@@ -218,7 +218,7 @@ impl Repair {
     }
 
     /// The sentences of those mistakes that the `best` correction does not have too.
-    pub(super) fn cause_beside(&self, best: &Repair) -> String {
+    pub(crate) fn cause_beside(&self, best: &Repair) -> String {
         // Both are fixes for the same mistake.
         if let (Some(own), Some(other)) = (&self.other_version, &best.other_version)
             && own.versions == other.versions

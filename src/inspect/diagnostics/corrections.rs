@@ -2,8 +2,8 @@
 
 use crate::protocol::codec::hex;
 use crate::protocol::tree::Correction;
-use crate::render::text::bytes_counted;
 use crate::support::escape;
+use crate::support::text::bytes_counted;
 
 /// The maximum number of bytes that a note shows of one value.
 const MAX_SHOWN: usize = 40;

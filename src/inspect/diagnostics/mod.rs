@@ -1,13 +1,14 @@
 //! Diagnostics as text: the field, its offset, the expected and the actual value, and the limit that applies.
 
+pub(crate) mod checksum;
+pub(crate) mod corrections;
 mod texts;
 
 use std::cell::OnceCell;
 
 use self::texts::text_of;
-use super::tree::{Place, offset};
 use crate::protocol::layout::{Flags, Kind, Layout};
-use crate::protocol::tree::{Diagnostic, FieldPath, Severity, Tree};
+use crate::protocol::tree::{Diagnostic, FieldPath, Place, Severity, Tree};
 use crate::support::clauses::Clauses;
 
 /// The text of a note, without path and offset: notes are shown at the field that they are about. `node` is
@@ -70,7 +71,7 @@ impl<'t> DiagnosticTexts<'t> {
         self.place.go_to(self.tree, node);
         let path = self.path(diagnostic);
         let mut at = Vec::new();
-        offset(&mut at, self.tree, diagnostic.offset);
+        self.tree.write_offset(&mut at, diagnostic.offset);
         let at = String::from_utf8_lossy(&at);
         Some((format!("{path} at {at}"), text_of(self.tree, diagnostic)))
     }

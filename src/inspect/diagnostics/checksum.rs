@@ -6,12 +6,12 @@ use crate::protocol::codec::record_batch::{
 };
 use crate::protocol::layout::LayoutId;
 use crate::protocol::tree::{ChecksumCause, Crc, Tree};
-use crate::render::text::bytes_counted;
+use crate::support::text::bytes_counted;
 
 const STALE: &str = "changed after the checksum was calculated";
 
 /// The clause after the stored and the computed checksum.
-pub(super) fn cause_text(cause: Option<ChecksumCause>) -> String {
+pub(crate) fn cause_text(cause: Option<ChecksumCause>) -> String {
     match cause {
         None => "the data was modified or damaged".to_owned(),
         Some(ChecksumCause::Unset) => "the checksum was never filled in".to_owned(),

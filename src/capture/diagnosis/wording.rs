@@ -1,6 +1,7 @@
 //! The sentences of hints: what was written, where, and what follows if it is corrected.
 
 use super::suggestion::Fault;
+use crate::inspect::diagnostics::checksum::cause_text;
 use crate::inspect::matching::missing_start::MissingStart;
 use crate::inspect::matching::names::names;
 use crate::inspect::matching::repair::{
@@ -13,7 +14,6 @@ use crate::protocol::decode::Rival;
 use crate::protocol::layout::Catalogue;
 use crate::protocol::layout::compiled::Op;
 use crate::protocol::schema::Direction;
-use crate::render::message::checksum::cause_text;
 use crate::support::clauses::{Clauses, clauses};
 use crate::support::escape;
 

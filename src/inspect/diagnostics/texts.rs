@@ -1,10 +1,10 @@
 //! The text of each kind of diagnostic, without the path and the offset.
 
+use super::checksum::cause_text;
+use super::corrections::correction_text;
 use crate::protocol::tree::{Diagnostic, DiagnosticKind, Limit, Tree, Violation};
-use crate::render::message::checksum::cause_text;
-use crate::render::message::repair::correction_text;
-use crate::render::text::bytes_counted;
 use crate::support::clauses::{Clauses, clauses};
+use crate::support::text::bytes_counted;
 
 /// Says what was found, and what was expected or what follows from it.
 ///
