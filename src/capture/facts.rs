@@ -128,6 +128,8 @@ impl MessageFacts {
             was_malformed: None,
             other_half: None,
             first_leg: None,
+            origin: None,
+            diagnosis: None,
         }
     }
 }

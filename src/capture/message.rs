@@ -1,14 +1,18 @@
 //! A message of a capture, with its time, endpoints and request.
 
 use std::ops::Range;
+use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
 use serde::{Deserialize, Serialize};
 
+use super::diagnosis::Diagnosis;
 use super::tcp::PacketRef;
 use super::{
     CaptureFile, Endpoint, FirstLeg, Identity, NumberedPacket, OtherHalf, PendingRequest, Side, Summary, Time,
 };
+use crate::input::frame_stream::Streamed;
+use crate::input::frames::Identified;
 use crate::inspect::matching::repair::{Asked, Suspect, is_flawed};
 use crate::inspect::partitions::asked_values;
 use crate::protocol::decode::{Frame, Heading};
@@ -137,6 +141,28 @@ pub struct Message<'m> {
     /// The connection that has the same message, if this is the second leg of a relay and the sink needs to know.
     #[doc(hidden)]
     pub first_leg: Option<&'m FirstLeg>,
+    /// Where it is in a file or a text, and how it was identified there. `None` in a capture, and after a wait.
+    #[doc(hidden)]
+    pub origin: Option<&'m FrameOrigin<'m>>,
+    /// The cause of its flaw, if it has one and the sink [needs that](super::Needs::diagnosis).
+    #[doc(hidden)]
+    pub diagnosis: Option<&'m Diagnosis>,
+}
+
+/// What only a message outside of a capture has.
+pub struct FrameOrigin<'f> {
+    /// The name of its input.
+    pub input: &'f str,
+    /// The file with exactly the bytes of that input, if it is large and can be read again.
+    pub file: Option<&'f Path>,
+    /// Its number within the input, from 1.
+    pub number: u64,
+    /// Where it is in the input.
+    pub place: &'f Streamed<'f>,
+    /// What it is, and how certain that is.
+    pub found: &'f Identified<'f>,
+    /// Whether it is the first frame without a size field that the sink gets. That is reported once.
+    pub is_first_unsized: bool,
 }
 
 impl Message<'_> {
@@ -178,6 +204,9 @@ impl Message<'_> {
     /// The message for a search for its mistake. One that only has missing bytes was valid when it was sent.
     #[doc(hidden)]
     pub fn suspect(&self) -> Option<Suspect<'_>> {
+        if let Some(origin) = self.origin {
+            return Some(origin.found.suspect(self.tree));
+        }
         let is_guess = matches!(self.identity, Identity::Unmatched(_));
         self.shows_own_faults().then(|| Suspect {
             input: self.input,

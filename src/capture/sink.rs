@@ -2,8 +2,11 @@
 
 use std::{fmt, io};
 
+use super::diagnosis::Repair;
 use super::tcp::Opening;
 use super::{CaptureNote, ClosedConnection, Gap, LegUse, Message, NoteSubject, Segment, TopicNames};
+use crate::input::flaw::InputFlaw;
+use crate::input::log::OpenLog;
 use crate::protocol::decode::Frame;
 use crate::protocol::tree::Tree;
 
@@ -29,6 +32,25 @@ pub trait Sink {
     #[doc(hidden)]
     fn needs(&self) -> Needs {
         Needs::default()
+    }
+
+    /// Receives a log file, and reads as many of its parts as it needs.
+    #[doc(hidden)]
+    fn log(&mut self, _log: &mut OpenLog<'_>) -> io::Result<()> {
+        Ok(())
+    }
+
+    /// Receives the bytes that the size field of the last frame leaves out, if it [needs frames](Needs::frames). They
+    /// have the number of that frame, which need not have matched the filter.
+    #[doc(hidden)]
+    fn rest(&mut self, _rest: &mut Message<'_>, _names: &TopicNames) -> io::Result<()> {
+        Ok(())
+    }
+
+    /// Called after each input that is not a capture.
+    #[doc(hidden)]
+    fn end_input(&mut self, _name: &str) -> io::Result<()> {
+        Ok(())
     }
 
     /// Sees each message that does not match the filter.
@@ -117,6 +139,40 @@ pub struct Needs {
     pub skips_records: bool,
     /// Whether reading may end once no further message can match the filter.
     pub stops_early: bool,
+    /// What it does with the [diagnosis](Message::diagnosis) of a message. With `None`, mistakes are not searched for.
+    pub diagnosis: Option<DiagnosisUse>,
+    /// Set if it describes the frames of files itself. Each then comes in its turn and with its
+    /// [origin](Message::origin), and no note says how it was identified.
+    pub frames: Option<FrameNeeds>,
+}
+
+/// What a sink does with a diagnosis.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum DiagnosisUse {
+    /// It shows the cause. Only the first malformed messages are searched.
+    Hint,
+    /// It applies each high-confidence repair. In a file, the next frame begins after the repaired message.
+    Repair,
+    /// It also applies each repair that is a guess.
+    Guess,
+}
+
+impl DiagnosisUse {
+    /// Whether the sink applies a repair.
+    pub fn applies(self, repair: &Repair) -> bool {
+        self == DiagnosisUse::Guess || self == DiagnosisUse::Repair && repair.is_sure
+    }
+}
+
+/// The details of [`Needs::frames`].
+#[derive(Clone, Copy, Default, Debug)]
+pub struct FrameNeeds {
+    /// Whether an input is skipped if it is text or another protocol.
+    pub skips_other_formats: bool,
+    /// Whether a size field that all frames so far lack is a flaw of only the first one.
+    pub shows_missing_size_once: bool,
+    /// Whether the summaries and identities of messages may be empty.
+    pub skips_summaries: bool,
 }
 
 /// What a sink needs the names of topic ids for.
@@ -172,6 +228,9 @@ pub struct Note {
     /// What it is about.
     #[doc(hidden)]
     pub subject: NoteSubject,
+    /// Why the failed input has bytes that are in no frame.
+    #[doc(hidden)]
+    pub flaw: Option<InputFlaw>,
 }
 
 impl Note {
@@ -184,7 +243,12 @@ impl Note {
             kind: None,
             count: 1,
             subject: NoteSubject::Answer,
+            flaw: None,
         }
+    }
+
+    pub(crate) fn of_flaw(input: &str, flaw: InputFlaw) -> Note {
+        Note { flaw: Some(flaw), ..Note::failure(input, flaw.to_string()) }
     }
 
     pub(crate) fn failure(input: &str, text: String) -> Note {

@@ -1,10 +1,12 @@
 //! Exit status, errors and panics.
 
 use std::backtrace::{Backtrace, BacktraceStatus};
+use std::io;
 use std::panic::{self, PanicHookInfo};
 use std::process::ExitCode;
 
 use super::terminal::streams::{say, write_error};
+use kdissect::input::flaw::InputError;
 
 /// The outcome of a run.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -58,4 +60,22 @@ fn panic_text(info: &PanicHookInfo<'_>) -> String {
     let text = text.or_else(|| payload.downcast_ref::<&str>().copied()).unwrap_or("unknown");
     let place = info.location().map(|location| format!(" at {location}")).unwrap_or_default();
     format!("internal error{place}: {text}; this is a bug in kdissect")
+}
+
+impl From<Error> for io::Error {
+    fn from(Error(message): Error) -> io::Error {
+        io::Error::other(InputError(message))
+    }
+}
+
+/// Separates the error of an input from that of the output, which is the inner one.
+///
+/// # Errors
+/// If the error is that of an input.
+pub fn input_first(result: io::Result<()>) -> Result<io::Result<()>, Error> {
+    match result.map_err(io::Error::downcast::<InputError>) {
+        Ok(()) => Ok(Ok(())),
+        Err(Ok(InputError(message))) => Err(Error(message)),
+        Err(Err(of_output)) => Ok(Err(of_output)),
+    }
 }

@@ -31,15 +31,12 @@ use crate::protocol::decode::frame::{MIN_RESPONSE_SIZE, bad_size, begins_with_te
 use crate::protocol::decode::payload::schema_registry;
 use crate::protocol::decode::{Decoder, Frame, Heading};
 use crate::protocol::layout::Catalogue;
-use crate::protocol::schema::Direction;
+use crate::protocol::schema::{Direction, Topic};
 use crate::protocol::tree::Tree;
 use crate::support::budget::Budget;
 
 /// The diagnostic for a frame that [lacks its size field](Identified::is_unsized).
 pub const NO_SIZE: &str = "missing size field; decoded without it, as with --no-size";
-
-/// The diagnostic for a frame that [is lost](Streamed::is_lost).
-pub const LOST: &str = "the start of the next frame is unknown; the rest of the input is skipped";
 
 /// Identifies frames in order. A response can be in another input than its request.
 pub struct Frames {
@@ -65,12 +62,31 @@ pub struct Stated {
     pub no_size: bool,
     /// Whether they are frames, so that none is guessed to be a part of a message.
     pub are_frames: bool,
+    /// Who has sent them.
+    pub sender: Sender,
+}
+
+/// What is known about the sender of frames, apart from their bytes.
+#[derive(Clone, Default)]
+pub struct Sender {
+    /// What it was asked for, if the input is only its response.
+    pub asked: Option<Asked>,
+    /// Whether that response should have a size field, and has none. Whoever has found that out has said so.
+    pub omits_size: bool,
+    /// Whether the bytes are the batches of a broker's file, which has damage rather than mistakes.
+    pub is_disk: bool,
 }
 
 impl Stated {
     /// Frames of any kind.
-    pub const FRAMES: Stated =
-        Stated { wanted: Wanted::Any, likely_response: None, part: None, no_size: false, are_frames: true };
+    pub const FRAMES: Stated = Stated {
+        wanted: Wanted::Any,
+        likely_response: None,
+        part: None,
+        no_size: false,
+        are_frames: true,
+        sender: Sender { asked: None, omits_size: false, is_disk: false },
+    };
 }
 
 /// A frame that has been decoded.
@@ -105,6 +121,10 @@ pub struct Identified<'f> {
     pub is_stray: bool,
     /// Whether the user has named its API, so that only the version can be a guess.
     pub has_stated_api: bool,
+    /// The internal topic of its records, if it is a part of a message that does not name it.
+    pub topic: Option<Topic>,
+    /// Whether it is [from a broker's file](Sender::is_disk).
+    pub is_stored: bool,
 }
 
 impl Frames {
@@ -114,7 +134,7 @@ impl Frames {
     }
 
     /// Starts without earlier requests, for [streams](Frames::read) of which the user has said what they are.
-    pub fn of(Stated { wanted, likely_response, part, no_size, are_frames }: Stated) -> Frames {
+    pub fn of(Stated { wanted, likely_response, part, no_size, are_frames, .. }: Stated) -> Frames {
         let frames = Frames {
             conversation: Conversation::new(wanted).preferring(likely_response),
             has_sized_request: false,
@@ -313,6 +333,8 @@ impl<'f> Identified<'f> {
             is_rest: false,
             is_stray: false,
             has_stated_api: false,
+            topic: None,
+            is_stored: false,
         }
     }
 
@@ -328,17 +350,20 @@ impl<'f> Identified<'f> {
             is_guess,
             has_guessed_api: is_guess && !self.has_stated_api && tree.payload().is_none(),
             asked,
+            topic: self.topic,
+            is_stored: self.is_stored,
             ..Suspect::certain(self.frame, &self.heading, tree)
         }
     }
 
     /// Its [doubts](Identified::doubts) as lines.
-    pub fn notes(&self, catalogue: &Catalogue) -> Vec<String> {
-        self.doubts(catalogue).iter().map(|doubt| format!("note: {doubt}")).collect()
+    pub fn notes(&self, catalogue: &Catalogue, is_confirmed: bool) -> Vec<String> {
+        self.doubts(catalogue, is_confirmed).iter().map(|doubt| format!("note: {doubt}")).collect()
     }
 
-    /// The doubts about a frame whose type is ambiguous, with the options that resolve them.
-    pub fn doubts(&self, catalogue: &Catalogue) -> Vec<String> {
+    /// The doubts about a frame whose type is ambiguous, with the options that resolve them. `is_confirmed` is whether a
+    /// high-confidence repair has explained it.
+    pub fn doubts(&self, catalogue: &Catalogue, is_confirmed: bool) -> Vec<String> {
         let (advice, tried) = if self.has_stated_api {
             ("specify the version with --api-version N", "version")
         } else {
@@ -379,15 +404,13 @@ impl<'f> Identified<'f> {
             }
             _ => None,
         };
-        let others = self.about_parts(catalogue);
+        let others = self.other_parts(catalogue, is_confirmed);
         [self.unmatched.clone(), doubt, others].into_iter().flatten().collect()
     }
 
-    /// Drops the other interpretations of a message, once a high-confidence repair has explained it.
-    pub fn confirm(&mut self) {
-        if self.reason != Reason::Part {
-            self.ranking = Ranking::default();
-        }
+    /// The [other interpretations](Identified::about_parts) of a message, unless a high-confidence repair has confirmed it.
+    pub fn other_parts(&self, catalogue: &Catalogue, is_confirmed: bool) -> Option<String> {
+        if is_confirmed && self.reason != Reason::Part { None } else { self.about_parts(catalogue) }
     }
 
     /// Says which part of a message its input was taken for, or can be.

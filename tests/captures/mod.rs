@@ -16,6 +16,7 @@ mod invented_packets;
 mod joined_midway;
 mod large_messages;
 mod live_decryption;
+mod overlaid;
 mod packet_numbers;
 mod packet_sizes;
 mod recorded_captures;

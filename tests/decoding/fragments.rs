@@ -53,7 +53,7 @@ fn show(bytes: &[u8]) -> Shown {
     tree.check_tiling(found.frame.bytes.len()).unwrap();
     let apis =
         found.reason.candidates().iter().map(|candidate| candidate.api_key).chain(found.heading.api_key);
-    let (apis, has_note) = (apis.collect(), !found.notes(catalogue()).is_empty());
+    let (apis, has_note) = (apis.collect(), !found.notes(catalogue(), false).is_empty());
     Shown { reason: found.reason, ranking: found.ranking, tree, is_sized: found.frame.sized, apis, has_note }
 }
 

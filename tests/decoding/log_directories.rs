@@ -1,19 +1,22 @@
 //! Damaged segments, indexes that disagree with their segment, and open transactions.
 
-use std::fs::{self, File};
+use std::fs;
 use std::path::Path;
 
 use super::log_files::{TIME, batch, message, read};
 use crate::common::program::{Run, kdissect};
 use crate::common::{batches, catalogue};
-use kdissect::input::log::{Check, Found, LogFile, Part, PartKind, files_in};
+use kdissect::TopicNames;
+use kdissect::input::log::{Found, LogBytes, LogFile, LogHistory, LogInput, Part, PartKind, files_in};
+use kdissect::protocol::decode::Decoder;
 use kdissect::protocol::encode::record_values::{Batch, Record, RecordsEntry};
 use kdissect::protocol::encode::records::encode;
 use kdissect::protocol::tree::DiagnosticKind::{Damaged, WrongBatchLength};
+use kdissect::support::budget::Budget;
 use tempfile::TempDir;
 
 fn check(folder: &Path) -> Vec<String> {
-    let (mut check, mut all) = (Check::new(catalogue()), Vec::new());
+    let (mut history, mut names, mut all) = (LogHistory::default(), TopicNames::default(), Vec::new());
     let mut add = |found: Found<'_>| match found {
         Found::Tree(tree) if !tree.is_sound() => all.push("malformed".to_owned()),
         Found::Tree(tree) => all.extend(tree.violations().map(|(_, found)| found.rule.id.clone())),
@@ -21,7 +24,10 @@ fn check(folder: &Path) -> Vec<String> {
         Found::Open(open) => all.push(format!("{} from {}", open.producer_id, open.first_offset)),
     };
     for path in files_in(folder).unwrap() {
-        check.file(&LogFile::named(&path).unwrap(), &mut File::open(&path).unwrap(), &mut add).unwrap();
+        let file = LogFile::named(&path).unwrap();
+        let input = LogInput { name: String::new(), file, size: None, bytes: LogBytes::File(path) };
+        let decoder = Decoder::new(catalogue());
+        input.open(decoder, &mut history, &mut names, &Budget::default(), |log| log.check(&mut add)).unwrap();
     }
     all
 }

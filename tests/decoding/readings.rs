@@ -106,7 +106,7 @@ fn take(bytes: &[u8]) -> Taken {
         named,
         has_size: found.frame.sized || has_length,
         size: found.frame.size(),
-        is_confident: tree.is_sound() && !found.is_unsized && found.notes(catalogue()).is_empty(),
+        is_confident: tree.is_sound() && !found.is_unsized && found.notes(catalogue(), false).is_empty(),
         is_unknown: found.reason == Reason::Nothing,
     }
 }

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
 use kdissect::capture::TopicNames;
-use kdissect::input::log::{LogFile, PartKind, Segment};
+use kdissect::input::log::{LogEnd, LogFile, PartKind, Segment};
 use kdissect::inspect::diagnostics::malformed_texts;
 use kdissect::protocol::compression::Codec;
 use kdissect::protocol::decode::{Decoder, Frame};
@@ -124,7 +124,7 @@ fn one_after_another(
         }
         malformed += diagnostics.len();
     }
-    writer.summary(&mut out, &segment.summary).unwrap();
+    writer.end(&mut out, LogEnd::Segment(&segment.summary)).unwrap();
     (out, malformed)
 }
 

@@ -4,7 +4,7 @@ mod comments;
 mod cut;
 mod data_sets;
 mod overlapping_exports;
-mod production;
+pub mod production;
 #[cfg(unix)]
 mod safe_output;
 mod scrub;

@@ -2,7 +2,7 @@
 
 #[path = "../tools/make_capture/main.rs"]
 #[allow(dead_code, reason = "benchmarks use the rest")]
-mod make_capture;
+pub mod make_capture;
 
 use std::fs;
 

@@ -241,6 +241,16 @@ impl Hints {
         self.diagnose_frame(catalogue, suspect, false)
     }
 
+    /// Searches the mistake in a message of a reader, unless its only fault is that the capture lacks some bytes.
+    pub fn diagnose_message(
+        &mut self,
+        catalogue: &Catalogue,
+        message: &super::Message<'_>,
+    ) -> Option<Diagnosis> {
+        let lacks_size = message.origin.map_or(message.lacks_size(), |origin| origin.found.is_unsized);
+        self.diagnose_frame(catalogue, &message.suspect()?, lacks_size)
+    }
+
     /// The same for a frame that may lack its size field, which is a flaw too. No hint mentions it.
     pub fn diagnose_frame(
         &mut self,

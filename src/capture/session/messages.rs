@@ -160,6 +160,8 @@ impl SessionState<'_> {
             was_malformed: None,
             other_half: None,
             first_leg: None,
+            origin: None,
+            diagnosis: None,
             client_id,
             latency: Latency::between(question.and_then(|question| question.end), extent.first, extent.last),
             tree: &mut self.current.tree,

@@ -13,7 +13,6 @@ use crate::cli::exit::{Error, Outcome};
 use crate::cli::inputs::Inputs;
 use crate::cli::inputs::capture_reader::{read, read_frames, reader};
 use crate::cli::inputs::selectors::Task as InputTask;
-use crate::cli::inputs::sources::Input;
 use crate::cli::output::output_files;
 use crate::cli::terminal::streams::{Output, say, written};
 use kdissect::capture::{Identity, Message, TopicNames};
@@ -152,8 +151,7 @@ fn read_input(maker: &mut SheetMaker<'_>) -> Result<String, Error> {
         read(reader, inputs.captures, maker, account)
     } else {
         let stated = Stated { wanted: settings::wanted(&stated, catalogue)?, ..Stated::FRAMES };
-        let frames = inputs.others.into_iter().filter_map(Input::into_frames).collect();
-        read_frames(reader, frames, stated, maker, account)
+        read_frames(reader, inputs.others, stated, maker, account)
     };
     written(result)?;
     Ok(name)

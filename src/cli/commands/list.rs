@@ -18,8 +18,8 @@ use crate::cli::inputs::selectors::Task;
 use crate::cli::output::html_report::ReportArgs;
 use crate::cli::output::output_files;
 use crate::cli::terminal::streams::{Output, say, written};
-use kdissect::capture::diagnosis::{Diagnosis, Hints};
-use kdissect::capture::{Message, NeededNames, Needs, NoteSubject, TopicNames};
+use kdissect::capture::diagnosis::Diagnosis;
+use kdissect::capture::{DiagnosisUse, Message, NeededNames, Needs, NoteSubject, TopicNames};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::query::Filter;
 use kdissect::query::expression::{Basis, Column, Names};
@@ -129,10 +129,10 @@ pub fn run(args: &ListArgs, account: &RunAccount) -> Result<Outcome, Error> {
         (question.catalogue, &question.filter),
         account,
     )?;
-    show(inputs, &args.capture, &question, &args.lines, &args.report, None, account)
+    show(inputs, &args.capture, &question, &args.lines, &args.report, false, account)
 }
 
-/// Lists the messages, partitions or records of inputs that are open. With `hints`, a malformed message is followed by its cause.
+/// Lists the messages, partitions or records of inputs that are open. If it `has_hints`, a malformed message is followed by its cause.
 ///
 /// # Errors
 /// If the output cannot be written.
@@ -142,7 +142,7 @@ pub fn show(
     Question { catalogue, filter, layout }: &Question,
     args: &LineArgs,
     report: &ReportArgs,
-    hints: Option<Hints>,
+    has_hints: bool,
     account: &RunAccount,
 ) -> Result<Outcome, Error> {
     inputs.message_options.is_sorted = layout.order.holds_rows();
@@ -156,7 +156,7 @@ pub fn show(
     let options = &mut inputs.message_options;
     options.product = Product::Messages;
     options.shows_secrets = args.records.show_secrets;
-    options.records = hints.is_some();
+    options.records = has_hints;
     options.columns = layout.columns();
     if layout.format == ListFormat::Json && !layout.is_exact {
         // Each line says whether its message is malformed, which takes a look at the records.
@@ -196,7 +196,7 @@ pub fn show(
     let basis = Basis::new(catalogue, budget::get());
     let is_about_traffic = is_about_traffic(filter, layout);
     let needed_names = layout.needed_names();
-    let mut lines = Lines { out, account, basis, filter, form, needed_names, hints, is_about_traffic };
+    let mut lines = Lines { out, account, basis, filter, form, needed_names, has_hints, is_about_traffic };
     let (outcome, result) = inputs.read_messages((catalogue, filter), false, &mut lines);
     let result = result.and_then(|()| lines.out.finish()).map(|()| {
         name_tips::correct_list(Table::Messages, &layout.columns(), (catalogue, filter), account);
@@ -232,18 +232,9 @@ struct Lines<'l> {
     filter: &'l Filter,
     form: LineForm<'l>,
     needed_names: Option<NeededNames>,
-    /// The search for mistakes, if they are shown.
-    hints: Option<Hints>,
+    /// Whether the causes of flaws are shown.
+    has_hints: bool,
     is_about_traffic: bool,
-}
-
-impl Lines<'_> {
-    /// The cause of a message's flaw, if it is wanted and known.
-    fn hint(&mut self, message: &Message<'_>) -> Option<String> {
-        let hints = self.hints.as_mut()?;
-        let diagnosis = hints.diagnose_frame(self.basis.catalogue, &message.suspect()?, message.lacks_size());
-        diagnosis.as_ref().and_then(Diagnosis::words)
-    }
 }
 
 impl Sink for Lines<'_> {
@@ -254,7 +245,7 @@ impl Sink for Lines<'_> {
     }
 
     fn message(&mut self, message: &mut Message<'_>, names: &TopicNames) -> io::Result<()> {
-        let mut hint = self.hint(message);
+        let mut hint = message.diagnosis.and_then(Diagnosis::words);
         let row = self.filter.row(message, self.basis.with(names));
         let is_sorted = self.out.is_sorted();
         // A date that went with a row would move with it, so a sorted list has one date, below its heading.
@@ -311,7 +302,8 @@ impl Sink for Lines<'_> {
     fn needs(&self) -> Needs {
         Needs {
             names: self.needed_names,
-            skips_records: self.hints.is_none(),
+            skips_records: !self.has_hints,
+            diagnosis: self.has_hints.then_some(DiagnosisUse::Hint),
             stops_early: true,
             ..Needs::default()
         }

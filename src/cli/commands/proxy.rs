@@ -24,7 +24,6 @@ use crate::cli::terminal::streams::{say, say_lines};
 use crate::cli::{budget, dissect, signals};
 use gate::GateArgs;
 use kdissect::CaptureInput;
-use kdissect::capture::diagnosis::Hints;
 use kdissect::network::proxy::{Proxy, ProxyUser, Settings};
 use kdissect::network::{Address, TlsSettings};
 use kdissect::render::lists::RowKind;
@@ -267,8 +266,8 @@ fn show(
         let mut inputs = Inputs::of_traffic(traffic, capture, account)?;
         inputs.message_options.stops_on_signal = false;
         // Unlike a file, live traffic cannot be opened again for the cause.
-        let (report, hints) = (ReportArgs { output: None }, Some(Hints::default()));
-        return list::show(inputs, capture, question, &args.lines, &report, hints, account);
+        let report = ReportArgs { output: None };
+        return list::show(inputs, capture, question, &args.lines, &report, true, account);
     }
     let mut main = args.tree.of_main_command(&capture.color, &args.schemas, &args.values);
     (main.output.format, main.output.show_secrets) =

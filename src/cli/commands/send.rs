@@ -11,7 +11,7 @@ use nom::sequence::preceded;
 use crate::cli::account::RunAccount;
 use crate::cli::arguments::options::{ColorArgs, InputArgs, RecordSchemaArgs, SchemaArgs, format};
 use crate::cli::arguments::{filter, settings};
-use crate::cli::dissect::{Given, Sender};
+use crate::cli::dissect::Given;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::inputs::Inputs;
 use crate::cli::inputs::sources::{self, Input};
@@ -20,7 +20,7 @@ use crate::cli::terminal::streams::say;
 use crate::cli::{budget, dissect};
 use kdissect::capture::file::recognize;
 use kdissect::input::conversation::Wanted;
-use kdissect::input::frames::Stated;
+use kdissect::input::frames::{Sender, Stated};
 use kdissect::input::json_frame::convert_each;
 use kdissect::network::Address;
 use kdissect::network::client::properties::Properties;
@@ -388,10 +388,7 @@ fn exchange(
     let response = Input::Frames(FrameInput::new("response".to_owned(), bytes));
     let wanted = Wanted::Responses(heading.api_key.zip(heading.api_version));
     let mut inputs = Inputs { others: vec![response], ..Inputs::default() };
-    inputs.frame_options.stated = Stated { wanted, no_size: !has_size, ..Stated::default() };
-    let given = Given {
-        sender: Sender { asked: client::asked(catalogue, request), omits_size: !has_size, is_disk: false },
-        ..Given::default()
-    };
-    Ok(dissect::show(&main, catalogue, inputs, given, account)?.max(outcome))
+    let sender = Sender { asked: client::asked(catalogue, request), omits_size: !has_size, is_disk: false };
+    inputs.frame_options.stated = Stated { wanted, no_size: !has_size, sender, ..Stated::default() };
+    Ok(dissect::show(&main, catalogue, inputs, Given::default(), account)?.max(outcome))
 }

@@ -6,7 +6,7 @@ use std::thread;
 
 use super::overview::overview;
 use super::repair::Examined;
-use super::{Diagnostics, Presenter, RunError};
+use super::{Diagnostics, Presenter};
 use crate::cli::budget;
 use crate::cli::exit::Error;
 use crate::cli::inputs::capture_reader::{read, reader, say_notes};
@@ -48,11 +48,7 @@ const KEPT: usize = 8 << 20;
 
 impl Presenter<'_> {
     /// Shows the messages of captures. The filter of `live` traffic replaces that of the options.
-    pub(super) fn captures(
-        &mut self,
-        inputs: Vec<CaptureInput>,
-        live: Option<Filter>,
-    ) -> Result<(), RunError> {
+    pub(super) fn captures(&mut self, inputs: Vec<CaptureInput>, live: Option<Filter>) -> io::Result<()> {
         let args = self.args;
         let account = self.account;
         let catalogue = self.printer.catalogue;
@@ -279,7 +275,7 @@ impl<'scope, 'a: 'scope> Trees<'_, 'scope, '_, 'a> {
     /// Shows a message as its sender meant it.
     fn present_repaired(&mut self, message: &mut Message<'_>, names: &TopicNames) -> io::Result<()> {
         let Examined { hint, diagnosis, repaired, remark, is_withheld, .. } = match message.suspect() {
-            Some(suspect) => self.presenter.examine(&suspect, message.lacks_size()),
+            Some(suspect) => self.presenter.examine(&suspect, message.diagnosis.cloned()),
             None => self.presenter.without_repair(None, &"a part of the message is missing"),
         };
         if let Some(repaired) = &repaired {
@@ -351,20 +347,13 @@ impl<'scope, 'a: 'scope> Sink for Trees<'_, 'scope, '_, 'a> {
         if self.presenter.args.output.repair.is_some() {
             return self.present_repaired(message, names);
         }
-        let has_hints = self.presenter.at.is_none() && !self.presenter.printer.form.is_binary();
-        let diagnosis = match message.suspect() {
-            Some(suspect) if has_hints => {
-                let Presenter { hints, repeats, printer, .. } = self.presenter;
-                let mut diagnosis = hints.diagnose_frame(printer.catalogue, &suspect, message.lacks_size());
-                if let Some(diagnosis) = &mut diagnosis
-                    && printer.has_blocks()
-                {
-                    repeats.link(&suspect, diagnosis, &format!("message {}", message.number));
-                }
-                diagnosis
-            }
-            _ => None,
-        };
+        let mut diagnosis = message.diagnosis.cloned();
+        if let Some(diagnosis) = &mut diagnosis
+            && let Some(suspect) = message.suspect()
+            && self.presenter.printer.has_blocks()
+        {
+            self.presenter.repeats.link(&suspect, diagnosis, &format!("message {}", message.number));
+        }
         let unexplained = diagnosis.as_ref().filter(|diagnosis| diagnosis.reference.is_none());
         let hint = unexplained.and_then(|diagnosis| self.presenter.printer.form.hint(diagnosis));
         self.present(message, names, hint, diagnosis.map(Box::new).map(Flaw::Diagnosed))
@@ -396,7 +385,10 @@ impl<'scope, 'a: 'scope> Sink for Trees<'_, 'scope, '_, 'a> {
     }
 
     fn needs(&self) -> Needs {
-        Needs { names: Some(NeededNames::OF_MESSAGES), stops_early: true, ..Needs::default() }
+        let Presenter { args, at, printer, .. } = &*self.presenter;
+        let has_diagnosis = args.output.repair.is_some() || at.is_none() && !printer.form.is_binary();
+        let diagnosis = has_diagnosis.then(|| self.presenter.diagnosis_use());
+        Needs { names: Some(NeededNames::OF_MESSAGES), diagnosis, stops_early: true, ..Needs::default() }
     }
 
     fn see_note(&mut self, note: &CaptureNote) -> bool {

@@ -1,99 +1,85 @@
-//! Shows frames that are not in a capture.
+//! The sink for inputs that are not captures, and how it shows frames.
 
-use std::io::{self, Read};
+use std::io::{self, Write};
 
-use super::log_files::unreadable;
+use super::log_files::LogFilePrinter;
 use super::repair::Examined;
-use super::{Diagnostics, Presenter, RunError};
+use super::{Diagnostics, Presenter};
 use crate::cli::budget;
-use kdissect::input::frame_stream::FrameStream;
-use kdissect::input::frames::{Identified, LOST, NO_SIZE};
+use kdissect::capture::diagnosis::Diagnosis;
+use kdissect::capture::{FrameNeeds, FrameOrigin, Message, Needs, Note, Sink, TopicNames};
+use kdissect::input::frames::{Identified, NO_SIZE};
+use kdissect::input::log::OpenLog;
 use kdissect::inspect::matching::names::alternatives;
-use kdissect::inspect::matching::repair::{Asked, Suspect};
+use kdissect::protocol::decode::Decoder;
 use kdissect::query::expression::Context;
-use kdissect::query::frames::{FrameReader, InputEnd, Next, NumberedFrame};
 use kdissect::render::View;
 use kdissect::render::printer::AboutFrame;
 
-/// What is known about the sender of frames, apart from their bytes.
-#[derive(Default)]
-pub struct Sender {
-    /// What it was asked for, if the input is only its response.
-    pub asked: Option<Asked>,
-    /// Whether that response should have a size field, and has none.
-    pub omits_size: bool,
-    /// Whether the bytes are the batches of a broker's file, which has damage rather than mistakes.
-    pub is_disk: bool,
-}
-
-/// Shows the frames of one input.
-pub(super) struct FramePrinter<'p, 'a> {
+/// Shows frames and log files.
+pub(super) struct FilePrinter<'p, 'a> {
     pub presenter: &'p mut Presenter<'a>,
-    /// The name of the input.
-    pub name: &'p str,
-    pub sender: &'p Sender,
+    /// For repaired messages and further sections.
+    pub decoder: Decoder<'static>,
     pub is_one_of_several: bool,
     /// The number of the frame whose diagnosis has opened the output, if any.
     pub opened_with: Option<u64>,
+    /// The number of the last frame that was shown.
+    pub last_shown: Option<u64>,
 }
 
-impl FramePrinter<'_, '_> {
-    /// Shows the frames that the reader selects.
-    pub(super) fn print(
-        mut self,
-        reader: &mut FrameReader<'_>,
-        stream: FrameStream<impl Read>,
-    ) -> Result<(), RunError> {
-        let earlier = reader.count();
-        let end = reader.read(stream, |frame| {
-            if frame.is_selected { self.frame(frame.number - earlier, frame) } else { Ok(Next::Message) }
-        })?;
-        match end {
-            InputEnd::Done => Ok(()),
-            InputEnd::Lost => Ok(self.presenter.complain(self.name, LOST)?),
-            InputEnd::Stray(stray) => Ok(self.presenter.complain(self.name, &stray.to_string())?),
-            InputEnd::Unreadable(error) => Err(unreadable(self.name, &error)),
-        }
+impl Sink for FilePrinter<'_, '_> {
+    fn needs(&self) -> Needs {
+        let Presenter { args, printer, .. } = *self.presenter;
+        let frames = FrameNeeds {
+            // A repair needs it for each frame.
+            shows_missing_size_once: args.output.repair.is_none() && printer.has_blocks(),
+            skips_summaries: !printer.has_summaries(),
+            ..FrameNeeds::default()
+        };
+        Needs { frames: Some(frames), diagnosis: Some(self.presenter.diagnosis_use()), ..Needs::default() }
     }
 
-    /// Shows a frame, which has this `number` within its input.
-    fn frame(&mut self, number: u64, mut frame: NumberedFrame<'_, '_>) -> io::Result<Next> {
-        if frame.number == 1 && frame.found.asked.is_none() {
-            frame.found.asked.clone_from(&self.sender.asked);
+    fn message(&mut self, message: &mut Message<'_>, names: &TopicNames) -> io::Result<()> {
+        let Some(origin) = message.origin else { return Ok(()) };
+        let place = self.place(origin);
+        let comments = self.comment(message, origin);
+        let about = self.about(message, origin, &comments, place.as_deref());
+        self.show_frame((message, origin), names, &comments, about, place.as_deref().unwrap_or(origin.input))
+    }
+
+    fn rest(&mut self, rest: &mut Message<'_>, names: &TopicNames) -> io::Result<()> {
+        if self.last_shown == Some(rest.number) { self.message(rest, names) } else { Ok(()) }
+    }
+
+    fn log(&mut self, log: &mut OpenLog<'_>) -> io::Result<()> {
+        LogFilePrinter { presenter: self.presenter, errors_left: usize::MAX }.print(log)
+    }
+
+    fn note(&mut self, note: &Note) -> io::Result<()> {
+        self.presenter.complain(note.failed_input.as_deref().unwrap_or_default(), &note.text)
+    }
+
+    /// Says how a malformed input was read, if it was text.
+    fn end_input(&mut self, name: &str) -> io::Result<()> {
+        if std::mem::take(&mut self.presenter.is_input_malformed) {
+            self.presenter.out.flush()?;
+            self.presenter.account.say_reading(name);
         }
-        frame.found.is_unsized |= self.sender.omits_size;
-        let lacks_size = frame.found.is_unsized;
-        // The first frame has said so for all. A repair still needs it.
-        if self.presenter.all_lack_size == Some(true)
-            && self.presenter.args.output.repair.is_none()
-            && self.presenter.printer.has_blocks()
-        {
-            frame.found.is_unsized = false;
-        }
-        self.presenter.all_lack_size = Some(lacks_size && self.presenter.all_lack_size != Some(false));
-        let name = self.name;
-        let place = self.place(number, &frame);
-        let label = if self.is_one_of_several {
-            format!("frame {number} of {name}")
-        } else {
-            format!("frame {number}")
-        };
-        let comments = self.comment(&frame, &label);
-        if comments.examined.is_confident {
-            frame.found.confirm();
-        }
-        let about = self.about(&frame, &comments, place.as_deref());
-        let is_shown = self.show_frame(frame, &comments, about, place.as_deref().unwrap_or(name))?;
-        Ok(match &comments.examined.repaired {
-            Some(repaired) => Next::MessageAfter(repaired.replaces),
-            None if is_shown => Next::Rest,
-            None => Next::Message,
-        })
+        Ok(())
+    }
+}
+
+impl<'p, 'a> FilePrinter<'p, 'a> {
+    /// Creates a printer for a single input.
+    pub(super) fn new(presenter: &'p mut Presenter<'a>) -> Self {
+        let decoder = presenter.decoder();
+        FilePrinter { presenter, decoder, is_one_of_several: false, opened_with: None, last_shown: None }
     }
 
     /// Says where a frame is, unless it is the only one.
-    fn place(&self, number: u64, frame: &NumberedFrame<'_, '_>) -> Option<String> {
-        let name = self.name;
+    fn place(&self, frame: &FrameOrigin<'_>) -> Option<String> {
+        let FrameOrigin { input: name, number, .. } = *frame;
         let offset = frame.place.offset;
         if frame.found.is_rest {
             Some(format!("{name}: rest of frame {number} at offset {offset:#06x}"))
@@ -106,25 +92,26 @@ impl FramePrinter<'_, '_> {
         }
     }
 
-    /// Searches the mistake in a frame, and chooses its hint. Later frames refer to it by its `label`.
-    fn comment(&mut self, frame: &NumberedFrame<'_, '_>, label: &str) -> Comments {
-        let found = &frame.found;
-        let suspect = Suspect {
-            topic: frame.decoder.topic,
-            is_stored: self.sender.is_disk,
-            ..found.suspect(frame.tree)
-        };
+    /// Examines a frame, and chooses its hint.
+    fn comment(&mut self, frame: &Message<'_>, origin: &FrameOrigin<'_>) -> Comments {
+        let FrameOrigin { input, number, found, .. } = *origin;
+        let suspect = found.suspect(frame.tree);
         // The rest of a message has no mistake of its own.
         let mut examined = if found.is_rest {
             Examined::default()
         } else {
-            self.presenter.examine(&suspect, found.is_unsized)
+            self.presenter.examine(&suspect, frame.diagnosis.cloned())
         };
         let mut is_repeated = false;
         if let Some(diagnosis) = examined.diagnosis.as_deref_mut()
             && self.presenter.printer.has_blocks()
         {
-            self.presenter.repeats.link(&suspect, diagnosis, label);
+            let label = if self.is_one_of_several {
+                format!("frame {number} of {input}")
+            } else {
+                format!("frame {number}")
+            };
+            self.presenter.repeats.link(&suspect, diagnosis, &label);
             is_repeated = diagnosis.is_explanation() && diagnosis.reference.is_some();
             if self.opened_with == Some(frame.number) {
                 diagnosis.reference = Some("see the diagnosis at the top".to_owned());
@@ -138,9 +125,16 @@ impl FramePrinter<'_, '_> {
     }
 
     /// What the printer shows around a frame: its place, the doubts about it, and the other interpretations.
-    fn about(&self, frame: &NumberedFrame<'_, '_>, comments: &Comments, place: Option<&str>) -> AboutFrame {
-        let NumberedFrame { found, tree, .. } = frame;
-        let mut doubts = found.doubts(self.presenter.printer.catalogue);
+    fn about(
+        &self,
+        frame: &Message<'_>,
+        origin: &FrameOrigin<'_>,
+        comments: &Comments,
+        place: Option<&str>,
+    ) -> AboutFrame {
+        let found = origin.found;
+        let is_confirmed = frame.diagnosis.is_some_and(Diagnosis::is_confident);
+        let mut doubts = found.doubts(self.presenter.printer.catalogue, is_confirmed);
         let payloads = &found.alternatives;
         if !payloads.is_empty() {
             let others: Vec<&str> = payloads.iter().map(|other| &*other.name).collect();
@@ -151,7 +145,7 @@ impl FramePrinter<'_, '_> {
             [_, others @ ..] => alternatives(self.presenter.printer.catalogue, others),
             [] => payloads.clone(),
         };
-        let parts = found.about_parts(self.presenter.printer.catalogue);
+        let parts = found.other_parts(self.presenter.printer.catalogue, is_confirmed);
         let hints = comments.hint.iter().chain(&found.unmatched).chain(&parts).cloned().collect();
         let mut about = AboutFrame {
             place: place.map(str::to_owned),
@@ -159,36 +153,39 @@ impl FramePrinter<'_, '_> {
             alternatives,
             hints,
             response_to: found.response_to,
-            has_guessed_repair: comments.examined.repaired.is_some() && !comments.examined.is_confident,
+            has_guessed_repair: comments.examined.repaired.is_some() && !is_confirmed,
             ..AboutFrame::default()
         };
-        if comments.examined.diagnosis.is_some() || !tree.diagnostics.is_empty() {
-            self.name.clone_into(&mut about.source);
+        if comments.examined.diagnosis.is_some() || !frame.tree.diagnostics.is_empty() {
+            origin.input.clone_into(&mut about.source);
         }
         about
     }
 
-    /// Writes a frame or its repair, and reports its flaws. Returns `false` if it lacks the place of `--at`.
+    /// Writes a frame or its repair, and reports its flaws, unless it lacks the place of `--at`.
     fn show_frame(
         &mut self,
-        mut read: NumberedFrame<'_, '_>,
+        (read, origin): (&mut Message<'_>, &FrameOrigin<'_>),
+        all_names: &TopicNames,
         comments: &Comments,
         mut about: AboutFrame,
         place: &str,
-    ) -> io::Result<bool> {
-        let Identified { mut frame, is_rest, is_unsized: mut lacks_size, .. } = read.found;
-        let mut heading = read.found.heading.clone();
+    ) -> io::Result<()> {
+        let Identified { mut frame, is_rest, is_unsized: mut lacks_size, topic, .. } = *origin.found;
+        let mut heading = read.heading.clone();
         let examined = &comments.examined;
+        let decoder = &mut self.decoder;
+        decoder.topic = topic;
         let mut summary = None;
         if let Some(repaired) = &examined.repaired {
-            heading = repaired.show(read.decoder, self.presenter.printer.show_secrets, read.tree);
+            heading = repaired.show(decoder, self.presenter.printer.show_secrets, read.tree);
             frame = repaired.frame();
             lacks_size = false;
-        } else if self.presenter.printer.has_summaries() && !is_rest {
-            let (message, names) = read.message();
-            summary = self.presenter.printer.summary(&message, names);
+        } else if !is_rest {
+            summary = self.presenter.printer.summary(read, all_names);
         }
-        let (tree, all_names) = read.tree_with_names();
+        let number = read.number;
+        let tree = &mut *read.tree;
         let names = all_names.of_message(tree, tree.data(frame.bytes));
         if let Some(query) = &self.presenter.query
             && self.presenter.at.is_none()
@@ -201,8 +198,11 @@ impl FramePrinter<'_, '_> {
             };
             query.keep_shown_records(context, tree, frame.bytes, heading.direction);
         }
-        let NumberedFrame { number, tree, decoder, .. } = read;
-        let mut flaws = FrameFlaws { diagnostics: Diagnostics::default(), lacks_size, is_on_screen: false };
+        let mut flaws = FrameFlaws {
+            diagnostics: Diagnostics::default(),
+            is_first_unsized: lacks_size && origin.is_first_unsized,
+            is_on_screen: false,
+        };
         if !is_rest {
             flaws.diagnostics.add(tree);
         }
@@ -211,7 +211,7 @@ impl FramePrinter<'_, '_> {
             // Faulty bytes must not pass for corrected ones.
         } else if self.presenter.at.is_some() {
             if !self.presenter.explain(decoder, message, Some(&names), tree, about)? {
-                return Ok(false);
+                return Ok(());
             }
         } else {
             about.is_first = self.presenter.is_first();
@@ -239,21 +239,17 @@ impl FramePrinter<'_, '_> {
                 )?;
             }
         }
-        self.report_frame(place, flaws, comments)?;
-        Ok(true)
+        self.last_shown = Some(number);
+        self.report_frame(place, flaws, comments)
     }
 
     /// Says on standard error what is wrong with a frame: in one line if the output has the diagnosis, and not at all if
     /// the terminal shows that already.
     fn report_frame(&mut self, place: &str, flaws: FrameFlaws, comments: &Comments) -> io::Result<()> {
         let Comments { examined, hint, is_repeated } = comments;
-        let FrameFlaws { diagnostics, lacks_size, is_on_screen } = flaws;
+        let FrameFlaws { diagnostics, is_first_unsized, is_on_screen } = flaws;
         let has_errors = diagnostics.count() > 0;
-        // Whoever has found that the size is missing has said so.
-        let tells_of_size = lacks_size
-            && !is_on_screen
-            && !self.sender.omits_size
-            && !std::mem::replace(&mut self.presenter.has_told_of_size, true);
+        let tells_of_size = is_first_unsized && !is_on_screen;
         let is_hint_shown = is_on_screen && examined.hint.is_some() || examined.repaired.is_some();
         let hint = match hint {
             Some(hint) if !is_hint_shown => Some(format!("hint: {hint}")),
@@ -301,7 +297,8 @@ struct Comments {
 /// What is wrong with a frame as it is shown.
 struct FrameFlaws {
     diagnostics: Diagnostics,
-    lacks_size: bool,
+    /// Whether it is the first frame without a size field.
+    is_first_unsized: bool,
     /// Whether a terminal shows the whole diagnosis.
     is_on_screen: bool,
 }

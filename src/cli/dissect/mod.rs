@@ -1,7 +1,7 @@
 //! The default command: shows every frame of the inputs.
 //!
-//! `run` opens the inputs, and asks what the options mean for them. `show` sets up the reader and its selection, and
-//! `print` passes each input to the file for its kind: `frames`, `capture_trees` or `log_files`. `sizes` adds them all up.
+//! `run` opens the inputs, and asks what the options mean for them. `print` passes them to the reader, with a sink:
+//! `frames` for frames and log files, the threaded `capture_trees` for captures, or `sizes`, which adds them all up.
 //! They all write through one `Presenter`.
 
 mod at;
@@ -25,28 +25,21 @@ use std::io::{self, BufWriter, Write};
 pub use self::at::At;
 pub use self::conflicts::check_format_of_logs;
 use self::diagnostics::Diagnostics;
-use self::frames::FramePrinter;
-pub use self::frames::Sender;
-use self::log_files::{LogFilePrinter, LogHistory};
+use self::frames::FilePrinter;
 use self::presenter::Presenter;
 use crate::cli::account::RunAccount;
 use crate::cli::arguments::options::{Args, InputArg, ViewArg};
 use crate::cli::arguments::settings;
-use crate::cli::budget;
-use crate::cli::exit::{Error, Outcome};
-use crate::cli::inputs::capture_reader::{NO_RECORD, say_unsearched};
-use crate::cli::inputs::frame_reader::explain_selection;
+use crate::cli::exit::{Error, Outcome, input_first};
+use crate::cli::inputs::capture_reader::{NO_RECORD, explain_selection, read_files, say_unsearched};
 use crate::cli::inputs::selectors::{InputKind, Selectors, Task};
-use crate::cli::inputs::sources::Input;
 use crate::cli::inputs::{FrameOptions, Inputs};
 use crate::cli::output::output_files::Yield;
-use kdissect::capture::TopicNames;
 use kdissect::capture::diagnosis::{Hints, Repeats};
 use kdissect::input::frames::Stated;
 use kdissect::protocol::layout::Catalogue;
 use kdissect::query::Filter;
 use kdissect::query::expression::{Names, Query};
-use kdissect::query::frames::FrameReader;
 use kdissect::support::escape;
 
 /// Shows all inputs.
@@ -94,8 +87,6 @@ pub fn run(args: &Args, account: &RunAccount) -> Result<Outcome, Error> {
 pub struct Given {
     /// The expression. It selects the batches of log files, and the records to show.
     pub query: Option<Query>,
-    /// Who has sent the frames.
-    pub sender: Sender,
     /// The filter for live traffic, which a signal ends. It replaces that of the options.
     pub live: Option<Filter>,
 }
@@ -107,7 +98,7 @@ pub struct Given {
 pub fn show(
     args: &Args,
     catalogue: &'static Catalogue,
-    mut inputs: Inputs,
+    inputs: Inputs,
     given: Given,
     account: &RunAccount,
 ) -> Result<Outcome, Error> {
@@ -134,62 +125,45 @@ pub fn show(
         // The text of a batch of messages is longer, so it is not copied into the buffer.
         out: BufWriter::with_capacity(1 << 14, out),
         shown: 0,
-        hints: if args.output.repair.is_some() { Hints::for_all() } else { Hints::default() },
+        hints: Hints::default(),
         repeats: Repeats::default(),
-        all_lack_size: None,
-        has_told_of_size: false,
+        is_input_malformed: false,
         outcome: Outcome::Fine,
     };
-    let mut reader = inputs.frame_reader(catalogue, presenter.limits())?;
-    let result = print(&mut presenter, &mut reader, inputs, given);
+    let result = print(&mut presenter, inputs, given.live);
     // After an error of the input, what was written before it is still complete.
     let finished = printer.finish(&mut presenter.out).and_then(|()| presenter.out.flush());
-    match result.and_then(|()| finished.map_err(RunError::Output)) {
+    match input_first(result.and(finished))? {
         Ok(()) => presenter.at.map_or(Ok(()), |at| at.check()).map(|()| presenter.outcome),
         // The reader has closed the output, but the part that was written may contain errors.
-        Err(RunError::Output(error)) => setup::output_failed(&args.output, error).map(|()| presenter.outcome),
-        Err(RunError::Input(error)) => Err(error),
+        Err(error) => setup::output_failed(&args.output, error).map(|()| presenter.outcome),
     }
 }
 
-/// Prints the inputs in order, and the captures among them last.
-fn print(
-    presenter: &mut Presenter<'_>,
-    reader: &mut FrameReader<'_>,
-    inputs: Inputs,
-    given: Given,
-) -> Result<(), RunError> {
+/// Prints the inputs in order, and the captures among them last. The filter of `live` traffic replaces that of the
+/// options.
+fn print(presenter: &mut Presenter<'_>, inputs: Inputs, live: Option<Filter>) -> io::Result<()> {
     presenter.printer.begin(&mut presenter.out, &title(presenter.args, &inputs))?;
     if presenter.args.output.view == ViewArg::Sizes {
-        return presenter.sizes(reader, inputs, given.live);
+        return presenter.sizes(inputs, live);
     }
-    let opened_with = presenter.open_with_problem(&inputs, reader)?;
+    let opened_with = presenter.open_with_problem(&inputs)?;
     let is_one_of_several = inputs.names().count() > 1;
     let has_logs = inputs.has_logs();
-    let mut history = LogHistory { names: TopicNames::within(budget::get()), transactions: None };
-    history.names.use_given(presenter.printer.catalogue);
-    let Inputs { captures, others, .. } = inputs;
-    for input in others {
-        let name = &input.name().to_owned();
-        presenter.show_input(name, |presenter| {
-            let frames =
-                FramePrinter { presenter, name, sender: &given.sender, is_one_of_several, opened_with };
-            match input {
-                Input::Frames(input) => frames.print(reader, input.open(budget::get()).1)?,
-                Input::Log(mut input) => LogFilePrinter::new(presenter, &mut history).print(&mut input)?,
-            }
-            Ok(())
-        })?;
-    }
-    if has_logs || reader.count() > 0 {
+    let Inputs { captures, others, frame_options, .. } = inputs;
+    let decoding = (presenter.printer.catalogue, presenter.limits());
+    let mut files = FilePrinter { is_one_of_several, opened_with, ..FilePrinter::new(presenter) };
+    let (read, result) = read_files(decoding, others, frame_options, &mut files);
+    result?;
+    if has_logs || read.messages > 0 {
         presenter.account.add_yield(Yield::Content);
         presenter.out.flush()?;
     } else if captures.is_empty() {
         presenter.account.add_yield(Yield::Nothing);
     }
-    explain_matches(presenter, reader, has_logs, !captures.is_empty());
+    explain_matches(presenter, &read, has_logs, !captures.is_empty());
     if !captures.is_empty() {
-        presenter.captures(captures, given.live)?;
+        presenter.captures(captures, live)?;
     }
     presenter.out.flush()?;
     presenter.note_missing_fields();
@@ -197,7 +171,7 @@ fn print(
 }
 
 /// Says what the filters have missed in frames and log files.
-fn explain_matches(presenter: &Presenter<'_>, reader: &FrameReader<'_>, has_logs: bool, has_captures: bool) {
+fn explain_matches(presenter: &Presenter<'_>, read: &kdissect::Outcome, has_logs: bool, has_captures: bool) {
     if let (Some(query), true) = (&presenter.query, has_logs) {
         if !query.has_matched() && !has_captures {
             presenter.account.set_empty(NO_RECORD);
@@ -205,7 +179,7 @@ fn explain_matches(presenter: &Presenter<'_>, reader: &FrameReader<'_>, has_logs
         }
         say_unsearched(query);
     }
-    explain_selection(reader, has_logs || has_captures, presenter.account);
+    explain_selection(read, has_logs || has_captures, presenter.account);
 }
 
 /// The names of the first inputs, and the number of the others.
@@ -224,25 +198,5 @@ fn title(args: &Args, inputs: &Inputs) -> String {
     match count.saturating_sub(MAX) {
         0 => names.join(", "),
         more => format!("{} and {more} more", names.join(", ")),
-    }
-}
-
-/// The reason why a run failed.
-enum RunError {
-    /// Standard output cannot be written.
-    Output(io::Error),
-    /// An input cannot be read.
-    Input(Error),
-}
-
-impl From<Error> for RunError {
-    fn from(error: Error) -> RunError {
-        RunError::Input(error)
-    }
-}
-
-impl From<io::Error> for RunError {
-    fn from(error: io::Error) -> RunError {
-        RunError::Output(error)
     }
 }

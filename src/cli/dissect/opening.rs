@@ -3,13 +3,16 @@
 use std::io::{self, Write};
 
 use super::Presenter;
-use crate::cli::inputs::Inputs;
+use crate::cli::exit::Outcome;
 use crate::cli::inputs::sources::{Input, SHORT};
+use crate::cli::inputs::{FrameOptions, Inputs};
 use kdissect::capture::diagnosis::{Diagnosis, Hints};
 use kdissect::input::frames::Identified;
 use kdissect::protocol::decode::Frame;
 use kdissect::protocol::tree::Tree;
+use kdissect::query::Filter;
 use kdissect::query::frames::{FrameReader, Next, NumberedFrame};
+use kdissect::support::budget::Budget;
 
 /// What a first pass over the frames has found.
 #[derive(Default)]
@@ -30,18 +33,15 @@ struct FirstProblem {
 
 impl Presenter<'_> {
     /// Writes the number of malformed frames and the first diagnosis. Returns the number of the frame with that diagnosis.
-    pub(super) fn open_with_problem(
-        &mut self,
-        inputs: &Inputs,
-        reader: &FrameReader<'_>,
-    ) -> io::Result<Option<u64>> {
-        let shows_all = reader.outcome().is_none() && self.at.is_none();
+    pub(super) fn open_with_problem(&mut self, inputs: &Inputs) -> io::Result<Option<u64>> {
+        let FrameOptions { filter, first, .. } = &inputs.frame_options;
+        let shows_all = *filter == Filter::default() && first.is_none() && self.at.is_none();
         if !shows_all || !self.printer.has_blocks() || self.args.output.repair.is_some() || !are_short(inputs)
         {
             return Ok(None);
         }
         let Survey { frames: frames @ 2.., malformed, only_unsized, first: Some(first) } =
-            self.survey(inputs, reader.for_preview())?
+            self.survey(inputs)?
         else {
             return Ok(None);
         };
@@ -53,13 +53,15 @@ impl Presenter<'_> {
             _ => format!("{malformed} of {frames} frames are malformed; the first is frame {}", first.number),
         };
         // The reader may leave the pager before that frame.
-        self.set_malformed();
+        self.outcome = Outcome::Malformed;
         self.printer.caption(&mut self.out, &summary)?;
         self.out.write_all(&first.block)?;
         Ok(if first.block.is_empty() { None } else { Some(first.number) })
     }
 
-    fn survey(&self, inputs: &Inputs, mut reader: FrameReader<'_>) -> io::Result<Survey> {
+    fn survey(&self, inputs: &Inputs) -> io::Result<Survey> {
+        let stated = inputs.frame_options.stated.clone();
+        let mut reader = FrameReader::new(self.printer.catalogue, self.limits(), stated, &Budget::default());
         let mut survey = Survey::default();
         for input in inputs.others.iter().filter_map(Input::frames) {
             // The run reports how the input ends.
@@ -69,7 +71,7 @@ impl Presenter<'_> {
                     survey.only_unsized += u64::from(tree.is_sound());
                     if survey.first.is_none() {
                         let block =
-                            if number > 1 { self.block_of(&input.name, found, tree)? } else { Vec::new() };
+                            if number > 1 { self.block_of(&input.name, &found, tree)? } else { Vec::new() };
                         survey.first = Some(FirstProblem { number, block });
                     }
                 }
@@ -80,15 +82,13 @@ impl Presenter<'_> {
     }
 
     /// The diagnosis of a frame, after the notes that say what it rests on.
-    fn block_of(&self, name: &str, mut found: Identified<'_>, tree: &Tree) -> io::Result<Vec<u8>> {
+    fn block_of(&self, name: &str, found: &Identified<'_>, tree: &Tree) -> io::Result<Vec<u8>> {
         let diagnosis =
             Hints::default().diagnose_frame(self.printer.catalogue, &found.suspect(tree), found.is_unsized);
-        if diagnosis.as_ref().is_some_and(Diagnosis::is_confident) {
-            found.confirm();
-        }
+        let is_confirmed = diagnosis.as_ref().is_some_and(Diagnosis::is_confident);
         let view = self.printer.view(tree, found.frame, &found.heading).with_diagnosis(diagnosis.as_ref());
         let mut block = Vec::new();
-        for note in found.notes(self.printer.catalogue) {
+        for note in found.notes(self.printer.catalogue, is_confirmed) {
             self.printer.note(&mut block, &note)?;
         }
         self.printer.diagnosis(&mut block, view, name)?;

@@ -4,7 +4,7 @@ use std::io::{self, BufWriter, Write};
 
 use super::at::At;
 use super::diagnostics::{Diagnostics, MAX_MALFORMED};
-use super::{RunError, setup};
+use super::setup;
 use crate::cli::account::RunAccount;
 use crate::cli::arguments::options::Args;
 use crate::cli::arguments::similar_names::did_you_mean;
@@ -32,12 +32,11 @@ pub(super) struct Presenter<'a> {
     pub out: BufWriter<Output>,
     /// The number of messages and files shown.
     pub shown: usize,
+    /// The search in files of batches, each of which is examined as a whole.
     pub hints: Hints,
     pub repeats: Repeats,
-    /// Whether every frame so far has lacked its size field. `None` before the first.
-    pub all_lack_size: Option<bool>,
-    /// Whether standard error has said that a size field is missing.
-    pub has_told_of_size: bool,
+    /// Whether the current input has made the outcome malformed.
+    pub is_input_malformed: bool,
     pub outcome: Outcome,
 }
 
@@ -78,26 +77,10 @@ impl Presenter<'_> {
         }
     }
 
-    /// Shows an input with `show`. If it is malformed and was text, says how that was read.
-    pub(super) fn show_input(
-        &mut self,
-        name: &str,
-        show: impl FnOnce(&mut Self) -> Result<(), RunError>,
-    ) -> Result<(), RunError> {
-        let before = std::mem::replace(&mut self.outcome, Outcome::Fine);
-        let result = show(self);
-        let is_malformed = self.outcome == Outcome::Malformed;
-        self.outcome = self.outcome.max(before);
-        if is_malformed && result.is_ok() {
-            self.out.flush()?;
-            self.account.say_reading(name);
-        }
-        result
-    }
-
     /// Sets the outcome to malformed.
     pub(super) fn set_malformed(&mut self) {
         self.outcome = Outcome::Malformed;
+        self.is_input_malformed = true;
     }
 
     /// Whether the next output is the first. Counts it.
@@ -161,7 +144,7 @@ impl Presenter<'_> {
 
     /// Reports a malformed input on standard error.
     pub(super) fn complain(&mut self, place: &str, diagnostic: &str) -> io::Result<()> {
-        self.outcome = Outcome::Malformed;
+        self.set_malformed();
         self.remark(place, diagnostic)
     }
 

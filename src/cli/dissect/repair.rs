@@ -6,6 +6,7 @@ use std::io::{self, IsTerminal};
 use super::Presenter;
 use crate::cli::arguments::options::RepairArg;
 use crate::cli::output::output_files::Yield;
+use kdissect::capture::DiagnosisUse;
 use kdissect::capture::diagnosis::ByteMarks;
 use kdissect::capture::diagnosis::{Diagnosis, Repair};
 use kdissect::inspect::matching::repair::{Repaired, Suspect};
@@ -26,16 +27,13 @@ pub(super) struct Examined {
     pub remark: Option<String>,
     /// Whether nothing is shown, since the output would be taken for corrected bytes.
     pub is_withheld: bool,
-    /// Whether there is a high-confidence repair, applied or not.
-    pub is_confident: bool,
 }
 
 impl Examined {
     /// For a message that is not to be repaired.
     fn of(diagnosis: Option<Diagnosis>, form: Form) -> Examined {
         let hint = diagnosis.as_ref().and_then(|diagnosis| form.hint(diagnosis));
-        let is_confident = diagnosis.as_ref().is_some_and(Diagnosis::is_confident);
-        Examined { hint, is_confident, diagnosis: diagnosis.map(Box::new), ..Examined::default() }
+        Examined { hint, diagnosis: diagnosis.map(Box::new), ..Examined::default() }
     }
 
     /// Whether the hint accounts for all errors of the message.
@@ -50,10 +48,21 @@ impl Examined {
 }
 
 impl Presenter<'_> {
-    /// Searches the mistake in a message, if it has one. A frame that `lacks_size` has at least that one.
-    pub(super) fn examine(&mut self, suspect: &Suspect<'_>, lacks_size: bool) -> Examined {
-        let diagnosis = self.hints.diagnose_frame(self.printer.catalogue, suspect, lacks_size);
-        let Some(wanted) = self.args.output.repair else { return Examined::of(diagnosis, self.printer.form) };
+    /// What the options do with a diagnosis.
+    pub(super) fn diagnosis_use(&self) -> DiagnosisUse {
+        match self.args.output.repair {
+            None => DiagnosisUse::Hint,
+            Some(RepairArg::Guess) => DiagnosisUse::Guess,
+            Some(_) => DiagnosisUse::Repair,
+        }
+    }
+
+    /// Decides what to show of a message and its diagnosis.
+    pub(super) fn examine(&mut self, suspect: &Suspect<'_>, diagnosis: Option<Diagnosis>) -> Examined {
+        let purpose = self.diagnosis_use();
+        if purpose == DiagnosisUse::Hint {
+            return Examined::of(diagnosis, self.printer.form);
+        }
         let Some(diagnosis) = diagnosis else {
             let refusal = suspect.tree.violations().find(|(_, found)| !found.rule.is_tolerated);
             let remark = refusal
@@ -61,7 +70,7 @@ impl Presenter<'_> {
             return Examined { remark, ..Examined::default() };
         };
         let Repair { repaired, description, is_sure, .. } = match diagnosis.repair {
-            Ok(repair) if repair.is_sure || wanted == RepairArg::Guess => repair,
+            Ok(repair) if purpose.applies(&repair) => repair,
             Ok(_) => {
                 let reason = if suspect.has_guessed_api {
                     "the API is a guess, so the correction is too; --repair=guess applies it, or specify the API with \
@@ -78,13 +87,7 @@ impl Presenter<'_> {
             if repaired.has_defaults() { "; missing fields have their default values" } else { "" };
         let hint = if is_sure { description } else { format!("a guess: {description}") };
         let remark = Some(format!("repaired: {hint}{defaults}"));
-        Examined {
-            hint: Some(hint),
-            repaired: Some(repaired),
-            remark,
-            is_confident: is_sure,
-            ..Examined::default()
-        }
+        Examined { hint: Some(hint), repaired: Some(repaired), remark, ..Examined::default() }
     }
 
     /// Keeps the cause of a message for the end, if a terminal shows the message and is standard error too. Returns

@@ -1,22 +1,18 @@
 //! Shows log segments. The batches are decoded and formatted by several threads.
 
-use std::io::{self, Read, Write};
+use std::io::{self, Write};
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::thread;
 
-use super::RunError;
 use super::diagnostics::summary_of;
-use super::log_files::{LogFilePrinter, report_limits, unreadable};
+use super::log_files::{LogFilePrinter, report_limits};
 use super::wanted_batches::WantedBatches;
-use crate::cli::budget;
-use crate::cli::inputs::sources::LogInput;
 use crate::cli::terminal::streams::say;
 use kdissect::capture::TopicNames;
-use kdissect::input::log::{LogFile, PartKind, RawPart, Segment};
+use kdissect::input::log::{OpenLog, PartKind, RawPart};
 use kdissect::protocol::decode::{Decoder, Frame};
-use kdissect::protocol::schema::Topic;
 use kdissect::protocol::tree::{Limits, Tree};
 use kdissect::query::reader::workers::{Work, Workers};
 use kdissect::render::log::LogPrinter;
@@ -35,95 +31,60 @@ const MAX_TEXT: usize = 16 << 20;
 const GROWTH: usize = 32;
 
 impl LogFilePrinter<'_, '_> {
-    pub(super) fn segment(
-        &mut self,
-        input: &LogInput,
-        read: &mut dyn Read,
-        writer: &mut LogPrinter<'_>,
-    ) -> Result<(), RunError> {
-        let LogInput { name, file, .. } = input;
-        let mut segment = file.segment(read, &mut self.decoder);
-        segment.follow_transactions(file, &mut self.history.transactions, budget::get());
-        segment.find_aborted(file, budget::get());
-        let mut tree = Tree::new();
-        let mut wanted = self.presenter.query.clone().map(|query| {
-            let decoder = self.another_decoder(file, Limits::default());
-            WantedBatches::new(query, decoder, file)
-        });
+    /// Shows the parts of a segment.
+    pub(super) fn segment(&mut self, log: &mut OpenLog<'_>, writer: &mut LogPrinter<'_>) -> io::Result<()> {
+        let name = log.name;
+        let printer = self.presenter.printer;
+        let mut wanted = self.presenter.wanted_batches(log);
         // The number of matching batches is known only when those before have been decoded. Records that are decoded
         // just to find them take too much memory in several threads.
-        let is_sequential = self.errors_left <= 1
-            || wanted.is_some() && (writer.wanted() < usize::MAX || !self.decoder.limits.records);
+        let is_filtered_in_order =
+            wanted.is_some() && (writer.wanted() < usize::MAX || !log.decoder.limits.records);
+        // An HTML file has each name and documentation once, and a terminal has each long doc once.
+        let has_docs_once = printer.form.is_document() || printer.shows_docs_once();
+        let is_sequential =
+            self.errors_left <= 1 || self.presenter.at.is_some() || is_filtered_in_order || has_docs_once;
         let mut number = 0;
-        // The metadata log has the names of topics that later batches refer to, an HTML file has each name and
-        // documentation once, and a terminal has each long doc once.
-        while self.presenter.at.is_some()
-            || self.presenter.printer.form.is_document()
-            || self.presenter.printer.shows_docs_once()
-            || self.decoder.topic == Some(Topic::ClusterMetadata)
-            || segment.is_nameless()
-            || is_sequential
-        {
-            let part = segment.next_part(&mut self.decoder, &mut tree);
-            let Some(part) = part.map_err(|error| unreadable(name, &error))? else { break };
-            if self.decoder.topic == Some(Topic::ClusterMetadata) {
-                self.history.names.learn(&tree, tree.data(segment.bytes()));
-            }
-            number += u64::from(part.kind == PartKind::Tree);
-            if let (PartKind::Tree, Some(wanted)) = (part.kind, &mut wanted) {
-                wanted.set_topic(self.decoder.topic);
-                if !wanted.has(segment.bytes(), segment.is_aborted, &tree) {
-                    report_limits(&tree);
-                    writer.filter_out(part);
+        while is_sequential || !log.has_independent_parts() {
+            let Some(part) = log.next_part()? else { return Ok(()) };
+            number = part.number;
+            if let (PartKind::Tree, Some(wanted)) = (part.part.kind, &mut wanted) {
+                wanted.set_topic(part.topic);
+                if !wanted.has(part.bytes, part.is_aborted, part.tree) {
+                    report_limits(part.tree);
+                    writer.filter_out(part.part);
                     continue;
                 }
                 if self.presenter.at.is_none() {
-                    wanted.keep_shown_records(segment.bytes(), segment.is_aborted, &mut tree);
+                    wanted.keep_shown_records(part.bytes, part.is_aborted, part.tree);
                 }
             }
-            let view = self.presenter.printer.view(&tree, Frame::unsized_bytes(segment.bytes()), &HEADING);
-            let view = view.with_names(&self.history.names).with_number(number);
-            self.presenter.log_part(name, writer, part, view)?;
-            self.report_malformed(name, &tree)?;
+            self.show_part(name, writer, &part)?;
         }
-        self.independent_parts(input, &mut segment, wanted, writer, number)?;
-        segment.end_transactions(file, &mut self.history.transactions);
-        if self.presenter.at.is_some() {
-            return Ok(());
-        }
-        Ok(writer.summary(&mut self.presenter.out, &segment.summary)?)
-    }
-
-    /// Creates another decoder for the batches of the current file.
-    fn another_decoder(&self, file: &LogFile, limits: Limits) -> Decoder<'static> {
-        let mut decoder = Decoder::new(self.presenter.printer.catalogue);
-        (decoder.topic, decoder.limits) = (self.decoder.topic, limits);
-        decoder.use_schemas_of(file.topic.as_deref());
-        decoder
+        self.independent_parts(log, wanted, writer, number)
     }
 
     /// Shows the remaining parts of a segment, each of which can be decoded without the others. `number` is the
     /// number of batches before them.
     fn independent_parts(
         &mut self,
-        LogInput { name, file, .. }: &LogInput,
-        segment: &mut Segment<&mut dyn Read>,
+        log: &mut OpenLog<'_>,
         wanted: Option<WantedBatches>,
         writer: &mut LogPrinter<'_>,
         mut number: u64,
-    ) -> Result<(), RunError> {
-        let limits = self.decoder.limits;
+    ) -> io::Result<()> {
+        let limits = log.decoder.limits;
         let lower = Limits {
             nodes: limits.nodes.min(MAX_NODES),
             decompressed: limits.decompressed.min(MAX_DECOMPRESSED),
             ..limits
         };
         let shared = Shared {
-            name,
+            name: log.name,
             printer: self.presenter.printer,
-            names: &self.history.names,
-            limited: self.another_decoder(file, lower),
-            decoder: &self.decoder,
+            names: log.names.clone(),
+            limited: self.presenter.decoder_for(log, lower),
+            decoder: self.presenter.decoder_for(log, limits),
             wanted,
             progress: Mutex::new(writer.progress()),
             trees: Mutex::default(),
@@ -135,16 +96,16 @@ impl LogFilePrinter<'_, '_> {
             let mut growth = GROWTH;
             let mut batches = Batches::new(&shared, writer, number);
             let read = loop {
-                let raw = match segment.next_raw() {
-                    Ok(Some(raw)) => raw,
+                let (raw, bytes) = match log.next_raw() {
+                    Ok(Some(next)) => next,
                     Ok(None) => break Ok(()),
-                    Err(error) => break Err(unreadable(name, &error)),
+                    Err(error) => break Err(error),
                 };
                 if shared.wanted.is_none() {
                     writer.pass_over(raw.part);
                 }
                 number += u64::from(raw.part.kind == PartKind::Tree);
-                batches.add(raw, segment.bytes());
+                batches.add(raw, bytes);
                 if batches.bytes.len() >= WORTHWHILE {
                     batches.max_text = (batches.bytes.len() * growth).clamp(MIN_TEXT, MAX_TEXT);
                     let next = Batches::new(&shared, writer, number);
@@ -176,11 +137,11 @@ struct Shared<'a> {
     /// The name of the file.
     name: &'a str,
     printer: &'a Printer<'a>,
-    names: &'a TopicNames,
+    names: TopicNames,
     /// The decoder for threads, with lower limits.
     limited: Decoder<'a>,
     /// The decoder for batches that exceed them.
-    decoder: &'a Decoder<'a>,
+    decoder: Decoder<'a>,
     /// The batches to show; `None` for all.
     wanted: Option<WantedBatches>,
     /// What has been written, if only some batches are shown.
@@ -355,7 +316,7 @@ impl Work for Batches<'_> {
         self.actual_len = if is_complete { text.len() } else { self.max_text };
         let mut tree = Tree::new();
         while let Some((raw, range)) = self.parts.get(self.done) {
-            raw.decode(&self.bytes[range.clone()], self.shared.decoder, &mut tree);
+            raw.decode(&self.bytes[range.clone()], &self.shared.decoder, &mut tree);
             report_limits(&tree);
             if !self.is_wanted(&mut tree) {
                 self.filter_out();

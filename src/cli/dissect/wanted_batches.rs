@@ -1,12 +1,13 @@
 //! `--where` for log segments: the batches that match, and the records to show of them.
 
+use super::Presenter;
 use crate::cli::budget;
 use kdissect::capture::TopicNames;
-use kdissect::input::log::LogFile;
+use kdissect::input::log::{LogFile, OpenLog};
 use kdissect::protocol::decode::Decoder;
 use kdissect::protocol::decode::records::Ending;
 use kdissect::protocol::schema::Topic;
-use kdissect::protocol::tree::Tree;
+use kdissect::protocol::tree::{Limits, Tree};
 use kdissect::query::expression::{Context, LoggedBatch, Query};
 
 /// The batches of a segment that match an expression.
@@ -19,12 +20,28 @@ pub struct WantedBatches {
     names: TopicNames,
 }
 
-impl WantedBatches {
-    /// `decoder` must have default limits.
-    pub fn new(query: Query, decoder: Decoder<'static>, file: &LogFile) -> WantedBatches {
-        WantedBatches { query, decoder, file: file.clone(), names: TopicNames::default() }
+impl Presenter<'_> {
+    /// The batches of a segment that the expression selects, if there is one.
+    pub(super) fn wanted_batches(&self, log: &OpenLog<'_>) -> Option<WantedBatches> {
+        Some(WantedBatches {
+            query: self.query.clone()?,
+            decoder: self.decoder_for(log, Limits::default()),
+            file: log.file.clone(),
+            names: TopicNames::default(),
+        })
     }
 
+    /// Creates another decoder for the batches of a segment.
+    pub(super) fn decoder_for(&self, log: &OpenLog<'_>, limits: Limits) -> Decoder<'static> {
+        let mut decoder = Decoder::new(self.printer.catalogue);
+        decoder.topic = log.decoder.topic;
+        decoder.limits = limits;
+        decoder.use_schemas_of(log.file.topic.as_deref());
+        decoder
+    }
+}
+
+impl WantedBatches {
     /// Sets the topic of the records, which can be detected by the first ones.
     pub fn set_topic(&mut self, topic: Option<Topic>) {
         self.decoder.topic = topic;

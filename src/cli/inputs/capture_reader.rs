@@ -2,6 +2,7 @@
 
 use std::io;
 
+use super::FrameOptions;
 use super::key_log::{key_log, named_key_log};
 use crate::cli::account::RunAccount;
 use crate::cli::arguments::filter::FilterArgs;
@@ -14,8 +15,9 @@ use crate::cli::{budget, signals};
 use kdissect::capture::tls::KeyLog;
 use kdissect::input::frames::Stated;
 use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::tree::Limits;
 use kdissect::query::expression::Query;
-use kdissect::query::frames::FrameInput;
+use kdissect::query::reader::Input;
 pub use kdissect::query::reader::NODES;
 use kdissect::{CaptureInput, Outcome, Reader, Sink};
 
@@ -74,14 +76,37 @@ pub fn read(
 /// The same for inputs with frames.
 pub fn read_frames(
     reader: Reader<'_>,
-    inputs: Vec<FrameInput>,
+    inputs: Vec<Input>,
     stated: Stated,
     sink: &mut (dyn Sink + Send),
     account: &RunAccount,
 ) -> (Outcome, io::Result<()>) {
-    let (outcome, result) = reader.read_frames(inputs, stated, sink);
+    let (outcome, result) = reader.read_files(inputs, stated, sink);
     explain(&outcome, result.is_ok(), account);
     (outcome, result)
+}
+
+/// Reads frames and log files for a sink that [describes frames itself](kdissect::capture::Needs::frames).
+pub fn read_files(
+    (catalogue, limits): (&Catalogue, Limits),
+    inputs: Vec<Input>,
+    FrameOptions { stated, filter, first }: FrameOptions,
+    sink: &mut (dyn Sink + Send),
+) -> (Outcome, io::Result<()>) {
+    let reader = Reader::with_catalogue(catalogue).budget(budget::get()).limits(limits);
+    reader.filter(&filter).first(first).read_files(inputs, stated, sink)
+}
+
+/// Says why no frame was selected, or fewer than were asked for. Other kinds of input can have matches of their own.
+pub fn explain_selection(outcome: &Outcome, has_other_inputs: bool, account: &RunAccount) {
+    if outcome.messages == 0 || outcome.is_filtered_out && has_other_inputs {
+        return;
+    }
+    if outcome.is_filtered_out {
+        account.set_empty(NO_MESSAGE);
+    }
+    account.explain(&outcome.filter_notes);
+    account.explain(outcome.looseness);
 }
 
 fn explain(outcome: &Outcome, is_written: bool, account: &RunAccount) {

@@ -5,7 +5,6 @@ use std::path::Path;
 
 use super::capture_reader::{read, read_frames, reader_with, say_notes};
 use super::key_log::key_log;
-use super::sources::Input;
 use super::{Inputs, redirected};
 use crate::cli::account::RunAccount;
 use crate::cli::arguments::filter::CaptureArgs;
@@ -132,8 +131,7 @@ impl Inputs {
             read(reader, self.captures, sink, &options.account)
         } else {
             // The filter can stay as it is, since frames match the options that they are decoded by.
-            let frames = self.others.into_iter().filter_map(Input::into_frames).collect();
-            read_frames(reader, frames, self.frame_options.stated, sink, &options.account)
+            read_frames(reader, self.others, self.frame_options.stated, sink, &options.account)
         };
         if options.product == Product::Messages && read.messages == 0 {
             options.account.add_yield(Yield::Nothing);

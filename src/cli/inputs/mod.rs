@@ -6,7 +6,6 @@
 pub mod capture_reader;
 pub mod dumps;
 pub mod error_messages;
-pub mod frame_reader;
 pub mod key_log;
 pub mod matching_messages;
 pub mod message_reader;

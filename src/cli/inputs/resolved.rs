@@ -19,7 +19,8 @@ use kdissect::input::frames::Stated;
 use kdissect::protocol::decode::frame::{MIN_RESPONSE_SIZE, bad_size, other_format, other_kind_of_file};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::query::Filter;
-use kdissect::query::frames::{FrameInput, Preview, begins_with_messages};
+use kdissect::query::frames::{FrameInput, begins_with_messages};
+use kdissect::query::reader::previews;
 use kdissect::support::escape;
 
 const NEITHER: &str = "not a packet capture (expected pcap or pcapng), and not frames";
@@ -160,7 +161,7 @@ impl Inputs {
         catalogue: &Catalogue,
     ) -> Result<(), Error> {
         let FrameOptions { stated, mut filter, first } = given;
-        let stated = settle(selectors, stated, &mut filter, &|| self.previews(), catalogue)?;
+        let stated = settle(selectors, stated, &mut filter, &|| previews(&self.others), catalogue)?;
         self.frame_options = FrameOptions { stated, filter, first };
         Ok(())
     }
@@ -187,11 +188,6 @@ impl Inputs {
 
     pub fn has_logs(&self) -> bool {
         self.others.iter().any(|input| input.log().is_some())
-    }
-
-    /// The frames as far as they are in memory.
-    pub(super) fn previews(&self) -> Vec<Preview> {
-        self.frames().map(FrameInput::preview).collect()
     }
 
     fn frames(&self) -> impl Iterator<Item = &FrameInput> {

@@ -18,7 +18,7 @@ use crate::cli::terminal::streams::say;
 pub use kdissect::CaptureInput;
 use kdissect::capture::file::recognize;
 use kdissect::input::log::content::{HEAD, has_redpanda_segment, is_segment};
-use kdissect::input::log::{Listing, LogFile, LogFileKind};
+use kdissect::input::log::{Listing, LogBytes, LogFile, LogFileKind, LogInput};
 use kdissect::input::packed_files::{MAX_POINTER_LEN, PackedFile};
 use kdissect::input::saved_files::Mishap;
 use kdissect::input::text::{self, Content, Decoded, Dump};
@@ -27,6 +27,7 @@ use kdissect::inspect::matching::ranking::{Segment, as_segment};
 use kdissect::protocol::decode::{Frame, payload};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::query::frames::FrameInput;
+pub use kdissect::query::reader::Input;
 use kdissect::support::escape;
 
 /// What a file, an argument or a part of a text has turned out to be.
@@ -36,13 +37,6 @@ pub(super) enum Source {
     Other(Input),
     /// It has no bytes, or is another kind of file.
     Unusable(Unusable),
-}
-
-/// An input that is not a capture.
-pub enum Input {
-    Frames(FrameInput),
-    /// A log file. It is read later, since it may be large.
-    Log(LogInput),
 }
 
 /// An input from which no bytes of Kafka can be taken.
@@ -69,48 +63,6 @@ impl Source {
             Source::Other(Input::Frames(frames))
         }
     }
-}
-
-impl Input {
-    /// The name for messages.
-    pub fn name(&self) -> &str {
-        match self {
-            Input::Frames(input) => &input.name,
-            Input::Log(input) => &input.name,
-        }
-    }
-
-    pub fn frames(&self) -> Option<&FrameInput> {
-        if let Input::Frames(frames) = self { Some(frames) } else { None }
-    }
-
-    pub fn into_frames(self) -> Option<FrameInput> {
-        if let Input::Frames(frames) = self { Some(frames) } else { None }
-    }
-
-    pub fn log(&self) -> Option<&LogInput> {
-        if let Input::Log(log) = self { Some(log) } else { None }
-    }
-}
-
-/// A log file.
-pub struct LogInput {
-    /// The name for messages.
-    pub name: String,
-    /// Kind, topic and partition.
-    pub file: LogFile,
-    /// The size in bytes, if known.
-    pub size: Option<u64>,
-    /// The content.
-    pub bytes: LogBytes,
-}
-
-/// The content of a log file.
-pub enum LogBytes {
-    /// A file that is opened when it is shown, since there may be thousands.
-    File(PathBuf),
-    /// An open input.
-    Open(Box<dyn Read>),
 }
 
 /// All inputs in this order: files as specified, `--hex`, `--base64`.

@@ -16,6 +16,7 @@ use kdissect::protocol::schema::Direction;
 use kdissect::protocol::tree::Limits;
 use kdissect::query::Filter;
 use kdissect::query::frames::{FrameReader, Next, NumberedFrame, Preview};
+use kdissect::query::reader::previews;
 use kdissect::support::budget::Budget;
 
 /// The number of guessed frames after which a look at an input ends. Each takes about a millisecond.
@@ -82,7 +83,7 @@ impl Inputs {
             None if !is_response => body_of(Direction::Request)?,
             body => body?,
         };
-        let look = Look { stated, filter, previews: &|| self.previews(), catalogue };
+        let look = Look { stated, filter, previews: &|| previews(&self.others), catalogue };
         if !look.read_as(stated.wanted).has_error {
             return None;
         }

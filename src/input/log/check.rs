@@ -1,26 +1,12 @@
 //! Finds what is wrong in the files of a log directory, without showing them.
 
-use std::collections::BTreeSet;
 use std::io::{self, Read};
-use std::path::PathBuf;
 
 use super::directory::segments_beside;
+use super::reader::Content;
 use super::text::{Lines, MAX_TEXT_LEN};
-use super::{LogFile, LogFileKind, OpenTransaction, TextKind, Transactions};
-use crate::protocol::decode::Decoder;
-use crate::protocol::layout::Catalogue;
-use crate::protocol::tree::{Diagnostic, DiagnosticKind, Limits, Tree, Violation};
-use crate::support::budget::Budget;
-
-/// Checks log files. Those of a directory should come in the order of [`files_in`](super::files_in).
-pub struct Check<'c> {
-    decoder: Decoder<'c>,
-    tree: Tree,
-    budget: Budget,
-    transactions: Option<Transactions>,
-    /// The last directory, with the base offsets of its segments.
-    bases: (Option<PathBuf>, BTreeSet<i64>),
-}
+use super::{LogEnd, LogPart, OpenLog, OpenTransaction, TextKind};
+use crate::protocol::tree::{Diagnostic, DiagnosticKind, Tree, Violation};
 
 /// Something that a check has found.
 pub enum Found<'t> {
@@ -32,70 +18,39 @@ pub enum Found<'t> {
     Open(OpenTransaction),
 }
 
-impl<'c> Check<'c> {
-    /// Creates a check with the default limits.
-    pub fn new(catalogue: &'c Catalogue) -> Check<'c> {
-        Check {
-            decoder: Decoder::new(catalogue),
-            tree: Tree::new(),
-            budget: Budget::default(),
-            transactions: None,
-            bases: Default::default(),
-        }
-    }
-
-    /// Sets the limits for a batch, and the budget to which reached limits are reported.
-    pub fn within(mut self, limits: Limits, budget: &Budget) -> Check<'c> {
-        self.decoder.limits = limits;
-        Check { budget: budget.clone(), ..self }
-    }
-
-    /// Checks a file with the content `read`.
+impl OpenLog<'_> {
+    /// Checks the whole file.
     ///
     /// # Errors
-    /// If the file cannot be read.
-    pub fn file(
-        &mut self,
-        file: &LogFile,
-        read: &mut dyn Read,
-        found: &mut dyn FnMut(Found<'_>),
-    ) -> io::Result<()> {
-        let Check { decoder, tree, budget, transactions, bases } = self;
-        let mut report = |tree: &mut Tree| {
+    /// If it cannot be read.
+    pub fn check(&mut self, found: &mut dyn FnMut(Found<'_>)) -> io::Result<()> {
+        if let Some(lines) = self.lines()? {
+            lines.diagnostics().for_each(|(at, text)| found(Found::Text(format!("at {at:#06x}: {text}"))));
+            return Ok(());
+        }
+        let OpenLog { file, budget, .. } = *self;
+        if let Content::Segment(segment) = &mut self.content {
+            // An aborted batch is valid, and looking for its marker reads the log twice.
+            segment.markers = None;
+            // Only the directory of a partition is known to hold one log.
+            if let (Some(base), Some(_), None) = (file.base_offset(), file.partition, file.fate) {
+                let (directory, bases) = &mut self.history.bases;
+                if *directory != file.directory {
+                    directory.clone_from(&file.directory);
+                    *bases = segments_beside(file).filter_map(|other| other.offset).collect();
+                }
+                segment.next_base_offset = bases.range(base..).copied().find(|next| *next > base);
+            }
+        }
+        while let Some(LogPart { tree, .. }) = self.next_part()? {
             tree.report_limits(budget);
             if tree.severity().is_some() {
                 tree.diagnostics.iter_mut().for_each(as_violation);
                 found(Found::Tree(tree));
             }
-        };
-        if let LogFileKind::Text(kind) = file.kind {
-            kind.read(read)?
-                .diagnostics()
-                .for_each(|(at, text)| found(Found::Text(format!("at {at:#06x}: {text}"))));
-        } else if matches!(file.kind, LogFileKind::Segment | LogFileKind::MetadataSnapshot) {
-            let mut segment = file.segment(read, decoder);
-            // Only the directory of a partition is known to hold one log.
-            if let (Some(base), Some(_), None) = (file.base_offset(), file.partition, file.fate) {
-                if bases.0 != file.directory {
-                    *bases = (
-                        file.directory.clone(),
-                        segments_beside(file).filter_map(|other| other.offset).collect(),
-                    );
-                }
-                segment.next_base_offset = bases.1.range(base..).copied().find(|next| *next > base);
-            }
-            segment.follow_transactions(file, transactions, budget);
-            while segment.next_part(decoder, tree)?.is_some() {
-                report(tree);
-            }
-            segment.end_transactions(file, transactions);
-            segment.summary.open_transactions.into_iter().map(Found::Open).for_each(found);
-        } else {
-            let index = file.index(read, decoder.catalogue());
-            let mut index = index.ok_or_else(|| io::Error::other("no definition for this kind of file"))?;
-            while index.next_part(1024, tree)?.is_some() {
-                report(tree);
-            }
+        }
+        if let LogEnd::Segment(summary) = self.finish() {
+            summary.open_transactions.iter().copied().map(Found::Open).for_each(found);
         }
         Ok(())
     }

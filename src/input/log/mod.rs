@@ -12,7 +12,8 @@
 //!
 //! [`LogFile`] detects the kind of a file by its name, [`content`] by its content. Segments are read batch by
 //! batch ([`Segment`]) and binary indexes entry by entry ([`Index`]), each into a reused
-//! [`Tree`](crate::protocol::tree::Tree). Text files are small and read at once ([`text::Lines`]).
+//! [`Tree`](crate::protocol::tree::Tree). Text files are small and read at once ([`text::Lines`]). Commands get
+//! all three kinds as an [`OpenLog`].
 
 mod check;
 mod comparison;
@@ -22,6 +23,7 @@ mod facts;
 mod index;
 mod markers;
 mod names;
+mod reader;
 mod recovery;
 mod segment;
 mod summary;
@@ -29,16 +31,17 @@ pub mod text;
 mod transactions;
 mod window;
 
-pub use check::{Check, Found};
+pub use check::Found;
 pub use directory::{Listing, files_in};
 pub use facts::EntryFacts;
 pub use index::Index;
 pub use names::{LogFile, LogFileKind, TextKind};
+pub use reader::{LogBytes, LogEnd, LogHistory, LogInput, LogPart, OpenLog};
 pub(crate) use segment::MAX_BATCH_LENGTH;
 pub use segment::{RawPart, Segment};
 pub use summary::Summary;
 pub(crate) use transactions::OpenTransaction;
-pub use transactions::Transactions;
+use transactions::Transactions;
 
 use crate::protocol::layout::{Flags, Kind, NodeType, builtin};
 

@@ -94,6 +94,11 @@ impl<R: Read> Segment<R> {
         self.window.bytes(self.current)
     }
 
+    /// At least `len` of the bytes from the start of the last part, or all that there are.
+    pub(super) fn peek(&mut self, len: usize) -> io::Result<&[u8]> {
+        self.window.peek(len)
+    }
+
     /// Whether the topic is still to be detected by the records of the next part.
     pub fn is_nameless(&self) -> bool {
         self.is_nameless

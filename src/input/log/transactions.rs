@@ -48,7 +48,7 @@ impl Transactions {
 
 impl<R: Read> Segment<R> {
     /// Follows the transactions in the segment. Takes those of an `earlier` segment if they continue in this file.
-    pub fn follow_transactions(
+    pub(super) fn follow_transactions(
         &mut self,
         file: &LogFile,
         earlier: &mut Option<Transactions>,
@@ -66,7 +66,7 @@ impl<R: Read> Segment<R> {
     }
 
     /// Puts the open transactions into `later` if another segment follows the file, and into the summary if not.
-    pub fn end_transactions(&mut self, file: &LogFile, later: &mut Option<Transactions>) {
+    pub(super) fn end_transactions(&mut self, file: &LogFile, later: &mut Option<Transactions>) {
         let Some(transactions) = self.transactions.take().filter(|all| !all.open.is_empty()) else { return };
         if let Some(name) = next_segment(file) {
             *later = Some(Transactions { next: Some((file.directory.clone(), name)), ..transactions });

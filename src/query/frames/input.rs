@@ -3,9 +3,10 @@
 use std::io::{self, Read};
 use std::path::PathBuf;
 
+use crate::input::flaw::InputError;
 use crate::input::frame_stream::FrameStream;
 use crate::input::titles::Title;
-use crate::support::budget::Budget;
+use crate::support::budget::{Budget, Share};
 
 /// A copy of the part of an input that is in memory. Reading it does not consume the input.
 pub type Preview = FrameStream<io::Empty>;
@@ -44,6 +45,19 @@ impl FrameInput {
         FrameStream::in_memory(&self.begun)
             .with_titles(self.titles.clone())
             .with_line_ends(self.line_ends.clone())
+    }
+
+    /// Reads all of it into memory, so that its preview is complete.
+    pub(in crate::query) fn read_rest(&mut self, budget: &Budget) -> io::Result<()> {
+        let limit = budget.limit(Share::Connections) as u64 / 2;
+        match self.rest.by_ref().take(limit).read_to_end(&mut self.begun) {
+            Ok(count) if (count as u64) < limit => Ok(()),
+            Ok(_) => Err(InputError::of(
+                &self.name,
+                "too large to look for the responses of its requests; raise --max-memory, or use kdissect list",
+            )),
+            Err(error) => Err(InputError::of(&self.name, error)),
+        }
     }
 
     /// Returns its name and its frames.

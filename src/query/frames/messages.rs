@@ -17,7 +17,7 @@ use crate::support::budget::{Budget, Share};
 const REQUEST: usize = 512;
 
 /// Converts frames to messages, in order.
-pub(super) struct FrameMessages {
+pub(in crate::query) struct FrameMessages {
     /// The number of the current frame.
     pub number: u64,
     /// The requests without a response, by their numbers.
@@ -56,19 +56,23 @@ impl FrameMessages {
         self.names.learn_from_message(tree, tree.data(frame));
     }
 
-    /// Returns the current frame, which was decoded into `tree`, and the names of topics so far.
+    /// Returns the current frame, which was decoded into `tree`, and the names of topics so far. A response inherits
+    /// from its request only if both are `summarized`.
     pub fn message<'m>(
         &'m mut self,
         catalogue: &Catalogue,
         found: &'m Identified<'_>,
         tree: &'m mut Tree,
+        is_summarized: bool,
     ) -> (Message<'m>, &'m TopicNames) {
         let Identified { frame, heading, response_to, .. } = found;
-        self.summary.take(tree, tree.data(frame.bytes), &self.names);
-        let client_id = heading.client_id.clone().and_then(|range| frame.bytes.get(range));
-        self.client_id = client_id.map(|bytes| String::from_utf8_lossy(bytes).into());
-        self.identity = self.identify(catalogue, found);
-        self.summary.drop_doubtful_error(&self.identity);
+        if is_summarized {
+            self.summary.take(tree, tree.data(frame.bytes), &self.names);
+            let client_id = heading.client_id.clone().and_then(|range| frame.bytes.get(range));
+            self.client_id = client_id.map(|bytes| String::from_utf8_lossy(bytes).into());
+            self.identity = self.identify(catalogue, found);
+            self.summary.drop_doubtful_error(&self.identity);
+        }
         let facts = MessageFacts::without_connection(heading.direction, found.len as u64);
         let message = Message {
             number: self.number,

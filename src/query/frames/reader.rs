@@ -3,29 +3,25 @@
 use std::convert::Infallible;
 use std::io::{self, Read};
 
+use super::Preview;
 use super::messages::FrameMessages;
-use super::selection::FrameSelection;
-use super::{Preview, StrayBytes};
-use crate::capture::{Message, TopicNames};
+use crate::capture::TopicNames;
+use crate::input::flaw::{InputFlaw, StrayBytes};
 use crate::input::frame_stream::{FrameStream, Streamed};
 use crate::input::frames::{Frames, Identified, Stated};
 use crate::protocol::decode::Decoder;
 use crate::protocol::layout::Catalogue;
 use crate::protocol::tree::{Limits, Tree};
-use crate::query::Filter;
-use crate::query::expression::Basis;
-use crate::query::reader::{NODES, Outcome};
+use crate::query::reader::NODES;
 use crate::support::budget::Budget;
 
-/// Numbers and selects the frames of one conversation. A response can be in another input than its request.
+/// Numbers the frames of one conversation. A response can be in another input than its request.
 pub struct FrameReader<'d> {
     decoder: Decoder<'d>,
     stated: Stated,
     budget: Budget,
     frames: Frames,
     messages: FrameMessages,
-    /// `None` if all frames are selected.
-    selection: Option<FrameSelection<'d>>,
     tree: Tree,
 }
 
@@ -33,8 +29,6 @@ pub struct FrameReader<'d> {
 pub struct NumberedFrame<'f, 'd> {
     /// Its number among the messages of all inputs, from 1. A [rest](Identified::is_rest) has that of its message.
     pub number: u64,
-    /// Whether it matches the [filter](FrameReader::select).
-    pub is_selected: bool,
     /// What it is, and how certain that is.
     pub found: Identified<'f>,
     /// Where it is in its input.
@@ -43,7 +37,9 @@ pub struct NumberedFrame<'f, 'd> {
     pub tree: &'f mut Tree,
     /// The decoder, for further sections of the tree.
     pub decoder: &'f mut Decoder<'d>,
-    messages: &'f mut FrameMessages,
+    pub(in crate::query) messages: &'f mut FrameMessages,
+    /// Can be set to end the reading after this message, and after its rest if that is read.
+    pub(in crate::query) is_final: &'f mut bool,
 }
 
 /// What to read after a frame.
@@ -65,10 +61,8 @@ pub enum Next {
 pub enum InputEnd {
     /// There are no more frames, or no more are wanted.
     Done,
-    /// The start of the next frame is [unknown](crate::input::frames::LOST).
-    Lost,
-    /// As for `Done`, but some bytes have belonged to no message.
-    Stray(StrayBytes),
+    /// Some bytes are in no message.
+    Flawed(InputFlaw),
     /// The input cannot be read any further.
     Unreadable(io::Error),
 }
@@ -84,12 +78,11 @@ impl<'d> FrameReader<'d> {
             stated,
             budget: budget.clone(),
             messages: FrameMessages::new(catalogue, budget),
-            selection: None,
             tree: Tree::new(),
         }
     }
 
-    /// A reader with the same settings and no filter, for a look ahead.
+    /// A reader with the same settings, for a look ahead.
     pub fn for_preview(&self) -> Self {
         let reader = FrameReader::new(
             self.decoder.catalogue(),
@@ -101,29 +94,7 @@ impl<'d> FrameReader<'d> {
         FrameReader { frames: Frames::of(self.stated.clone()), ..reader }
     }
 
-    /// Selects up to `first` frames with a filter. If that needs what later frames say, the `previews` of the inputs are
-    /// read first. They must be complete if it [needs responses](Filter::needs_responses).
-    pub fn select(&mut self, filter: Filter, first: Option<u64>, previews: impl Fn() -> Vec<Preview>) {
-        if filter.needs_topic_names() || filter.searches_text() {
-            self.messages.names = self.topic_names_in(previews());
-        }
-        let needs_responses = filter.needs_responses();
-        let mut selection =
-            FrameSelection::new(filter, first, Basis::new(self.decoder.catalogue(), &self.budget));
-        if needs_responses {
-            let mut ahead = self.for_preview();
-            ahead.messages.names = std::mem::take(&mut self.messages.names);
-            ahead.preview(previews(), |mut frame| {
-                selection.add(&mut frame);
-                Next::Message
-            });
-            selection.finish();
-            self.messages.names = ahead.messages.names;
-        }
-        self.selection = Some(selection);
-    }
-
-    /// Passes on each message of an input, selected or not, until enough have been selected.
+    /// Passes on each message of an input.
     ///
     /// # Errors
     /// Returns the first error of `receive`.
@@ -132,9 +103,10 @@ impl<'d> FrameReader<'d> {
         mut stream: FrameStream<impl Read>,
         mut receive: impl FnMut(NumberedFrame<'_, 'd>) -> Result<Next, E>,
     ) -> Result<InputEnd, E> {
-        let FrameReader { decoder, frames, messages, selection, tree, .. } = self;
+        let FrameReader { decoder, frames, messages, stated, tree, .. } = self;
         let mut stray = None;
         let mut is_stray = false;
+        let mut is_final = false;
         loop {
             let (mut found, place) = match frames.read(&mut stream, decoder, tree) {
                 Ok(Some(frame)) => frame,
@@ -148,6 +120,12 @@ impl<'d> FrameReader<'d> {
                 messages.advance(tree, found.frame.bytes);
             }
             let number = messages.number;
+            if number == 1 && found.asked.is_none() {
+                found.asked.clone_from(&stated.sender.asked);
+            }
+            found.is_unsized |= stated.sender.omits_size;
+            found.is_stored = stated.sender.is_disk;
+            found.topic = decoder.topic;
             found.is_stray = is_rest && is_stray;
             let rest = found.following.get(found.frame.bytes.len()..len).unwrap_or_default();
             // If the message lacks nothing, its own diagnostics do not mention the rest.
@@ -156,20 +134,17 @@ impl<'d> FrameReader<'d> {
             if is_stray {
                 StrayBytes::add(&mut stray, number, rest, false);
             }
-            let mut frame =
-                NumberedFrame { number, is_selected: true, found, place, tree, decoder, messages };
-            if let (Some(selection), false) = (selection.as_mut(), is_rest) {
-                frame.is_selected = selection.wants(&mut frame);
-            }
+            let frame =
+                NumberedFrame { number, found, place, tree, decoder, messages, is_final: &mut is_final };
             match receive(frame)? {
                 Next::MessageAfter(len) => stream.end_frame_after(len),
-                _ if is_lost => return Ok(InputEnd::Lost),
+                _ if is_lost => return Ok(InputEnd::Flawed(InputFlaw::Lost)),
                 Next::Stop => break,
                 Next::Rest if has_rest && !is_newline => continue,
                 Next::Rest | Next::Message if has_rest => stream.end_frame_after(len),
                 Next::Rest | Next::Message => {}
             }
-            if selection.as_ref().is_some_and(FrameSelection::has_enough) {
+            if is_final {
                 break;
             }
             if stream.ends_with_line_break() {
@@ -177,7 +152,7 @@ impl<'d> FrameReader<'d> {
                 break;
             }
         }
-        Ok(stray.map_or(InputEnd::Done, InputEnd::Stray))
+        Ok(stray.map(InputFlaw::Stray).map_or(InputEnd::Done, InputEnd::Flawed))
     }
 
     /// Reads inputs that are in memory. [`Next::Stop`] goes on to the next one.
@@ -205,26 +180,8 @@ impl<'d> FrameReader<'d> {
         &mut self.messages.names
     }
 
-    /// The number of messages so far, selected or not.
+    /// The number of messages so far.
     pub fn count(&self) -> u64 {
         self.messages.number
-    }
-
-    /// What the filter has selected so far, if there is one.
-    pub fn outcome(&self) -> Option<Outcome> {
-        self.selection.as_ref().map(FrameSelection::outcome)
-    }
-}
-
-impl NumberedFrame<'_, '_> {
-    /// The frame as a message, and the names of topic ids so far. A response inherits from its request only if this is
-    /// called once for each of them.
-    pub fn message(&mut self) -> (Message<'_>, &TopicNames) {
-        self.messages.message(self.decoder.catalogue(), &self.found, self.tree)
-    }
-
-    /// Its tree together with the names of topic ids so far.
-    pub fn tree_with_names(&mut self) -> (&mut Tree, &TopicNames) {
-        (self.tree, &self.messages.names)
     }
 }

@@ -5,18 +5,17 @@
 //! Streams take one, so that their messages are not delayed. A capture is read once, except that files are
 //! searched ahead for the names of topic ids that are needed and not known yet (`name_search`).
 //!
-//! Frames outside of captures come from a [`FrameReader`](super::frames::FrameReader), and `frames` passes them to the
-//! same filters and sinks.
+//! Frames and log files take their way to the same filter and sinks in `files`.
 
 mod connection;
 mod exchanges;
-mod frames;
+mod files;
 mod name_search;
 mod note_scope;
 mod packets;
 mod reading;
 mod relay;
-pub(super) mod selected;
+mod selected;
 mod sieve;
 mod topic_ids;
 mod unmatched_values;
@@ -28,6 +27,8 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 pub use connection::Connection;
+#[doc(hidden)]
+pub use files::{Input, previews};
 #[doc(hidden)]
 pub use packets::PacketItem;
 pub(crate) use reading::Reading;

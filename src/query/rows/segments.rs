@@ -1,6 +1,6 @@
 //! From log segments to rows of records.
 
-use std::io::{self, Read};
+use std::io;
 
 use super::NOT_DECODED;
 use super::divider::{Divider, each_record};
@@ -8,17 +8,16 @@ use super::sections::max_decompressed;
 use super::stream::{InputPiece, RowReceiver, Rows, pass_first_timestamp};
 use super::table::Table;
 use crate::capture::TopicNames;
-use crate::input::log::{LogFile, PartKind};
-use crate::protocol::decode::Decoder;
+use crate::input::log::{LogPart, OpenLog, PartKind};
 use crate::protocol::layout::Node;
 use crate::protocol::tree::{Limits, Tree};
-use crate::query::expression::{Basis, LoggedBatch, Row};
+use crate::query::expression::{LoggedBatch, Row};
 
 use crate::support::budget::Share;
 
 /// A part of a log segment that lacks rows, or can have wrong ones.
 pub enum SegmentDamage<'d> {
-    /// The rest cannot be read.
+    /// The rest cannot be read. The error names the file.
     Unreadable(&'d io::Error),
     /// The diagnostics of this tree say what is malformed.
     Malformed(&'d Tree),
@@ -32,30 +31,25 @@ impl Rows<'_> {
     /// If `out` fails.
     pub fn segment(
         &mut self,
-        file: &LogFile,
-        read: &mut dyn Read,
+        log: &mut OpenLog<'_>,
         complain: &mut dyn FnMut(SegmentDamage<'_>),
         out: &mut dyn RowReceiver,
     ) -> io::Result<()> {
-        let Basis { catalogue, budget } = &self.basis;
+        let budget = &self.basis.budget;
         let Divider { selection, counts, .. } = &mut self.divider;
-        let mut decoder = Decoder::new(catalogue);
         let nodes = budget.limit(Share::Tables) / size_of::<Node>();
-        decoder.limits = Limits { nodes, decompressed: max_decompressed(budget), ..Limits::default() };
-        let mut segment = file.segment(read, &mut decoder);
-        segment.find_aborted(file, budget);
+        log.decoder.limits = Limits { nodes, decompressed: max_decompressed(budget), ..Limits::default() };
+        let file = log.file;
         let names = TopicNames::default();
         let context = self.basis.with(&names);
         let json = selection.json_of_records(context);
-        let mut tree = Tree::new();
-        let mut number = 0;
         loop {
-            let part = segment
-                .next_part(&mut decoder, &mut tree)
-                .inspect_err(|error| complain(SegmentDamage::Unreadable(error)));
-            let Ok(Some(part)) = part else { return Ok(()) };
+            let next = log.next_part().inspect_err(|error| complain(SegmentDamage::Unreadable(error)));
+            let Ok(Some(LogPart { part, number, bytes: batch, tree, is_aborted, .. })) = next else {
+                return Ok(());
+            };
             if !tree.is_sound() {
-                complain(SegmentDamage::Malformed(&tree));
+                complain(SegmentDamage::Malformed(tree));
             }
             if part.kind != PartKind::Tree {
                 continue;
@@ -63,14 +57,11 @@ impl Rows<'_> {
             if tree.is_limited() || !tree.folds().is_empty() {
                 budget.report(NOT_DECODED);
             }
-            number += 1;
             counts.messages += 1;
-            let batch = segment.bytes();
             out.see_input(InputPiece::Batch { file, bytes: batch, is_first: number == 1 })?;
             let topic = file.topic.as_deref();
-            let is_aborted = segment.is_aborted;
             let mut place =
-                LoggedBatch { bytes: batch, topic, partition: file.partition, is_aborted }.place(&tree);
+                LoggedBatch { bytes: batch, topic, partition: file.partition, is_aborted }.place(tree);
             place.json = Some(&json);
             let row = Row { number: Some(number), ..Row::without_message(context) }.at(&place);
             self.has_first_timestamp = self.has_first_timestamp || pass_first_timestamp(&row, out);

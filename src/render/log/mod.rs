@@ -15,7 +15,7 @@ use super::printer::{Form, Printer};
 use super::theme::{Role, Theme};
 use super::{MessageView, View};
 use crate::input::log::text::Lines;
-use crate::input::log::{LogFile, LogFileKind, Part, PartKind, Summary};
+use crate::input::log::{LogEnd, LogFile, LogFileKind, Part, PartKind, Summary};
 use text::{LogWriter, Progress};
 
 /// Writes a log file part by part, in one format. Clones continue at the same part.
@@ -152,8 +152,15 @@ impl<'p> LogPrinter<'p> {
         }
     }
 
-    /// Writes the summary of a segment.
-    pub fn summary(&mut self, out: &mut dyn Write, summary: &Summary) -> io::Result<()> {
+    /// Writes the totals of a segment or an index.
+    pub fn end(&mut self, out: &mut dyn Write, end: LogEnd<'_>) -> io::Result<()> {
+        match end {
+            LogEnd::Segment(summary) => self.summary(out, summary),
+            LogEnd::Index(entries) => self.entries(out, entries),
+        }
+    }
+
+    fn summary(&mut self, out: &mut dyn Write, summary: &Summary) -> io::Result<()> {
         match &mut self.writer {
             Writer::Text(text) => write_note(self.printer, out, |out| text.summary(out, summary)),
             Writer::Nodes => Ok(()),
@@ -166,7 +173,7 @@ impl<'p> LogPrinter<'p> {
 
     /// Writes the number of entries of an index. A producer snapshot is a single entry, so its number is
     /// omitted.
-    pub fn entries(&mut self, out: &mut dyn Write, number: u64) -> io::Result<()> {
+    fn entries(&mut self, out: &mut dyn Write, number: u64) -> io::Result<()> {
         match &mut self.writer {
             Writer::Text(text) if number == 0 || self.file.kind != LogFileKind::ProducerSnapshot => {
                 write_note(self.printer, out, |out| text.entries(out, number))

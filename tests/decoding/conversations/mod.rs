@@ -14,6 +14,7 @@ use kdissect::input::frames::Stated;
 use kdissect::input::text::{self, Content};
 use kdissect::protocol::schema::Direction;
 use kdissect::query::frames::FrameInput;
+use kdissect::query::reader::Input;
 use kdissect::{MessageRef, Note, Reader, Sink, TopicNames};
 
 use crate::common::sweep::{Sweep, scored_sweep_tests};
@@ -83,10 +84,15 @@ fn failed_forms(script: &Script, share_packets: bool) -> Vec<String> {
     let [mut file, mut hex, mut capture] = [(); 3].map(|()| Listing { diagnosed, ..Listing::default() });
     let reader = || Reader::with_catalogue(catalogue()).threads(false);
     reader()
-        .read_frames(vec![FrameInput::new(String::new(), script.file())], Stated::default(), &mut file)
+        .read_files(
+            vec![Input::Frames(FrameInput::new(String::new(), script.file()))],
+            Stated::default(),
+            &mut file,
+        )
         .1
         .unwrap();
-    reader().read_frames(pasted(&script.hex_lines()), Stated::default(), &mut hex).1.unwrap();
+    let lines = pasted(&script.hex_lines()).into_iter().map(Input::Frames).collect();
+    reader().read_files(lines, Stated::default(), &mut hex).1.unwrap();
     reader().read_bytes("", &script.capture(share_packets), &mut capture).unwrap();
     let mut expected = Vec::from_iter(script.sent.iter().map(|sent| Row {
         id: Some(sent.id),

@@ -52,7 +52,7 @@ fn unknown(decoder: &mut Decoder<'_>, bytes: &[u8]) {
     let (mut frames, mut tree) = (Frames::new(Wanted::Any).with_parts(), Tree::new());
     if let Some((found, _)) = frames.read(&mut stream, decoder, &mut tree).unwrap() {
         tree.check_tiling(found.frame.bytes.len()).unwrap();
-        found.notes(&CATALOGUE);
+        found.notes(&CATALOGUE, false);
         all_views(View::new(&tree, found.frame, &found.heading, &CATALOGUE));
     }
     if let Some(segment) = as_segment(bytes, || &CATALOGUE) {

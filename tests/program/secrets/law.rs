@@ -34,7 +34,7 @@ fn reading(input: &[u8]) -> Reading {
         let errors = Vec::from_iter(tree.diagnostics.iter().map(|found| std::mem::discriminant(&found.kind)));
         let others =
             Vec::from_iter(found.reason.candidates().iter().map(|other| (other.api_key, other.version)));
-        let notes = found.notes(catalogue());
+        let notes = found.notes(catalogue(), false);
         reading.structure += &format!("{:?} {errors:?} {others:?} {notes:?}", tree.nodes);
         let diagnosis = Hints::default().diagnose_frame(catalogue(), &found.suspect(&tree), found.is_unsized);
         for repair in diagnosis.iter().flat_map(|diagnosis| diagnosis.suggestions()) {

@@ -23,7 +23,7 @@
 //! With `--production`, the size is a number of rounds of the traffic in `production.rs`, of about 380 MB each.
 
 mod busy;
-mod mixed;
+pub(crate) mod mixed;
 pub(crate) mod production;
 mod small;
 
@@ -83,11 +83,10 @@ fn main() -> Result<(), Box<dyn Error>> {
     let count = count.unwrap_or(if small { SMALL_CONNECTIONS } else { CONNECTIONS });
     let size = bytes_of(size)?;
     let mut rng = Rng::with_seed(seed);
-    let mut capture = Capture::new(BufWriter::with_capacity(1 << 20, File::create(file)?))?;
     if mixed {
-        mixed::write(size, &mut capture, &mut rng)?;
-        return Ok(capture.out.flush()?);
+        return mixed::write(size, file.as_ref(), &mut rng);
     }
+    let mut capture = Capture::new(BufWriter::with_capacity(1 << 20, File::create(file)?))?;
     if is_busy {
         busy::write(size, topic_ids, naming, &mut capture, &mut rng)?;
         return Ok(capture.out.flush()?);

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::error::Error;
 use std::fs::File;
+use std::io::{BufWriter, Write};
 use std::path::Path;
 
 use etherparse::{Ipv4Header, TcpHeader};
@@ -20,7 +21,8 @@ const PORTS: std::ops::Range<u16> = 19_092..19_097;
 type Recording = Vec<(u64, Vec<u8>)>;
 
 /// Writes about `size` bytes.
-pub fn write(size: u64, capture: &mut Capture, rng: &mut Rng) -> Result<(), Box<dyn Error>> {
+pub fn write(size: u64, file: &Path, rng: &mut Rng) -> Result<(), Box<dyn Error>> {
+    let mut capture = Capture::new(BufWriter::new(File::create(file)?))?;
     let recordings = recordings()?;
     // The remaining packets of each copy, by the time of the next one and the number of the copy.
     let mut copies = BTreeMap::new();
@@ -61,7 +63,7 @@ pub fn write(size: u64, capture: &mut Capture, rng: &mut Rng) -> Result<(), Box<
             copies.insert((time + next.saturating_sub(*offset), copy), rest);
         }
     }
-    Ok(())
+    Ok(capture.out.flush()?)
 }
 
 /// The recordings. Those of consumer groups are in it several times, since consumers send most requests.

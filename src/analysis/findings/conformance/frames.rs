@@ -11,19 +11,15 @@ use crate::analysis::findings::{Id, Severity};
 use crate::analysis::names::capitalized;
 use crate::capture::{Summary, TopicNames};
 use crate::input::conversation::Reason;
+use crate::input::flaw::StrayBytes;
 use crate::input::frames::Identified;
 use crate::protocol::decode::Heading;
 use crate::protocol::schema::Direction;
 use crate::protocol::tree::Tree;
-use crate::query::frames::StrayBytes;
 
 impl Conformance<'_> {
     /// Adds a frame of a file or of pasted text, decoded with the rules. Frames are numbered across inputs.
     pub fn frame(&mut self, input: &str, number: u64, frame: &Identified<'_>, tree: &Tree) {
-        // Its message has the finding.
-        if frame.is_rest {
-            return;
-        }
         self.frames += 1;
         self.last_frame = number;
         self.error_code(input, frame, tree);

@@ -1,12 +1,12 @@
 //! The files of a log directory.
 
-use std::io::{self, Read};
+use std::io;
 
 use super::Conformance;
 use super::faults::FaultDetail;
 use super::kinds::{DAMAGED, UNFINISHED};
 use crate::analysis::findings::Severity;
-use crate::input::log::{self, Found, LogFile};
+use crate::input::log::{Found, OpenLog};
 use crate::protocol::tree::DiagnosticKind;
 
 impl Conformance<'_> {
@@ -14,15 +14,10 @@ impl Conformance<'_> {
     ///
     /// # Errors
     /// If it cannot be read.
-    pub fn log_file(
-        &mut self,
-        name: &str,
-        file: &LogFile,
-        read: &mut dyn Read,
-        check: &mut log::Check<'_>,
-    ) -> io::Result<()> {
+    pub fn log_file(&mut self, log: &mut OpenLog<'_>) -> io::Result<()> {
+        let OpenLog { name, file, .. } = *log;
         self.files += 1;
-        check.file(file, read, &mut |found| {
+        log.check(&mut |found| {
             let place = self.file(name, Some(file));
             match found {
                 Found::Tree(tree)

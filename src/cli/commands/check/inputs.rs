@@ -1,7 +1,6 @@
 //! The inputs of `kdissect check`: captures, or frames, pasted text and log files.
 
-use std::fs::File;
-use std::io::Read;
+use std::io;
 use std::path::Path;
 
 use super::rerun::Rerun;
@@ -9,20 +8,21 @@ use crate::cli::account::RunAccount;
 use crate::cli::arguments::filter::CaptureArgs;
 use crate::cli::arguments::message_parts::ExtentArgs;
 use crate::cli::budget;
-use crate::cli::exit::{Error, Outcome};
+use crate::cli::exit::{Error, Outcome, input_first};
 use crate::cli::inputs::Inputs;
-use crate::cli::inputs::frame_reader::explain_selection;
-use crate::cli::inputs::sources::{Input, LogBytes, LogInput};
+use crate::cli::inputs::capture_reader::{explain_selection, read_files};
+use crate::cli::inputs::sources::Input;
 use crate::cli::terminal::streams::{say, written};
 use kdissect::analysis::findings::{Check, Conformance, Listener};
-use kdissect::input::conversation::Reason;
-use kdissect::input::frames::{LOST, NO_SIZE};
+use kdissect::capture::{FrameNeeds, FrameOrigin, Message, Needs, Note, Sink, TopicNames};
+use kdissect::input::flaw::InputFlaw;
+use kdissect::input::frames::NO_SIZE;
+use kdissect::input::log::OpenLog;
 use kdissect::protocol::codec::hex;
-use kdissect::protocol::decode::frame::other_format;
+use kdissect::protocol::decode::Decoder;
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::tree::Limits;
 use kdissect::query::Filter;
-use kdissect::query::frames::{FrameReader, InputEnd, Next, NumberedFrame};
 use kdissect::render::capture::clock::TimeForm;
 
 /// Passes the inputs to a check. Also returns how findings can refer to them. Without an `extent`, frames are read
@@ -48,15 +48,20 @@ pub fn read_into(
         return written(result)
             .map(|()| (if has_bad_records { Outcome::Malformed } else { outcome }, origin));
     }
-    let mut reader =
-        inputs.frame_reader(catalogue, Limits { records: filter.is_about_flaws(), ..limits() })?;
+    let limits = Limits { decompressed: budget::decompressed(), rules: true, ..Limits::default() };
+    let limits = Limits { records: filter.is_about_flaws(), ..limits };
     let has_logs = inputs.has_logs();
-    let others = read_others(inputs.others, &mut reader, catalogue, check.conformance(), account)?;
-    explain_selection(&reader, has_logs, account);
+    let mut decoder = Decoder::new(catalogue);
+    decoder.limits = limits;
+    let found = check.conformance();
+    let mut others = FileChecker { found, decoder, account, has_pasted_secret: false, has_foreign: false };
+    let (read, result) = read_files((catalogue, limits), inputs.others, inputs.frame_options, &mut others);
+    written(input_first(result)?)?;
+    explain_selection(&read, has_logs, account);
     if others.has_pasted_secret {
         origin.arguments.clear();
     }
-    let is_malformed = others.has_foreign || check.conformance().is_malformed();
+    let is_malformed = others.has_foreign || others.found.is_malformed();
     Ok((if is_malformed { Outcome::Malformed } else { Outcome::Fine }, origin))
 }
 
@@ -93,7 +98,7 @@ fn origin(inputs: &[Input], args: &CaptureArgs, extent: Option<&ExtentArgs>) -> 
         for version in &messages.api_version {
             words.extend(option("--api-version", Some(version.to_string())));
         }
-        words.extend(inputs.iter().filter(|input| is_pasted(input)).map(hex_argument));
+        words.extend(inputs.iter().filter(|input| is_pasted(input.name())).map(hex_argument));
         is_piped &= extent.hex.is_empty() && extent.base64.is_empty();
         for log in inputs.iter().filter_map(Input::log) {
             origin.log_files.extend(word(Path::new(&log.name)).map(|path| (log.name.clone(), path)));
@@ -130,8 +135,8 @@ fn word(path: &Path) -> Option<String> {
 }
 
 /// Whether the bytes of an input are on the command line.
-fn is_pasted(input: &Input) -> bool {
-    input.name().starts_with("--hex") || input.name().starts_with("--base64")
+fn is_pasted(name: &str) -> bool {
+    name.starts_with("--hex") || name.starts_with("--base64")
 }
 
 /// Pasted frames as an argument. It has only their bytes, since the text around these is not searched for secrets.
@@ -139,92 +144,73 @@ fn hex_argument(input: &Input) -> Option<String> {
     Some(format!("--hex={}", hex::digits(&input.frames()?.begun)))
 }
 
-/// What the inputs of [`read_others`] have besides their findings.
-#[derive(Default)]
-struct OthersRead {
+/// Checks frames and log files.
+struct FileChecker<'f, 'c> {
+    found: &'f mut Conformance<'c>,
+    decoder: Decoder<'f>,
+    account: &'f RunAccount,
     /// Whether a pasted frame may have a secret.
     has_pasted_secret: bool,
     /// Whether an input is not Kafka at all.
     has_foreign: bool,
 }
 
-/// Checks frames and log files.
-fn read_others(
-    inputs: Vec<Input>,
-    reader: &mut FrameReader<'_>,
-    catalogue: &Catalogue,
-    found: &mut Conformance<'_>,
-    account: &RunAccount,
-) -> Result<OthersRead, Error> {
-    let mut logs = kdissect::input::log::Check::new(catalogue)
-        .within(Limits { records: true, ..limits() }, budget::get());
-    let mut others = OthersRead::default();
-    let mut has_told_of_size = false;
-    for input in inputs {
-        let is_pasted = is_pasted(&input);
-        let input = match input {
-            Input::Frames(input) => input,
-            Input::Log(LogInput { name, file, bytes, .. }) => {
-                let mut read: Box<dyn Read> = match bytes {
-                    LogBytes::File(path) => Box::new(File::open(path).map_err(|error| failed(&name, error))?),
-                    LogBytes::Open(read) => read,
-                };
-                found.log_file(&name, &file, &mut read, &mut logs).map_err(|error| failed(&name, error))?;
-                continue;
-            }
-        };
-        let (name, stream) = input.open(budget::get());
-        let end = reader.read(
-            stream,
-            |NumberedFrame { number, is_selected, found: frame, place, tree, decoder, .. }| {
-                // Later in an input, such bytes can follow from the wrong size field of a sender.
-                if place.offset == 0
-                    && frame.reason == Reason::Nothing
-                    && let Some(format) = other_format(frame.frame.bytes)
-                {
-                    return Err(format);
-                }
-                if let Some(note) = frame.about_parts(catalogue) {
-                    say(format!("{name}: note: {note}"));
-                }
-                if frame.is_unsized && !has_told_of_size {
-                    has_told_of_size = true;
-                    say(format!("{name}: note: {NO_SIZE}"));
-                }
-                if !tree.is_sound() {
-                    account.say_reading(&name);
-                }
-                if is_selected {
-                    found.frame(&name, number, &frame, tree);
-                } else {
-                    found.skip_frame(number, &frame, tree);
-                }
-                others.has_pasted_secret |= is_pasted
-                    && (place.is_lost
-                        || tree.holds_secret(0)
-                        || decoder.may_have_secret(frame.frame, &frame.heading, tree));
-                // The rest of a message can have a secret too.
-                Ok(Next::Rest)
-            },
-        );
-        match end {
-            Ok(InputEnd::Done) => {}
-            Ok(InputEnd::Lost) => say(format!("{name}: {LOST}")),
-            Ok(InputEnd::Stray(stray)) => found.stray_bytes(&name, stray),
-            Ok(InputEnd::Unreadable(error)) => return Err(failed(&name, error)),
-            Err(format) => {
-                others.has_foreign = true;
-                account.flaw(&format!("{name}: not checked: it looks like {format}, not like Kafka"));
-            }
+impl Sink for FileChecker<'_, '_> {
+    fn needs(&self) -> Needs {
+        let frames = FrameNeeds { skips_other_formats: true, skips_summaries: true, ..FrameNeeds::default() };
+        Needs { frames: Some(frames), skipped: true, ..Needs::default() }
+    }
+
+    fn see(&mut self, message: &Message<'_>, _: &TopicNames) {
+        let Some(&FrameOrigin { input, place, found, is_first_unsized, .. }) = message.origin else { return };
+        if let Some(note) = found.about_parts(self.decoder.catalogue()) {
+            say(format!("{input}: note: {note}"));
+        }
+        if is_first_unsized {
+            say(format!("{input}: note: {NO_SIZE}"));
+        }
+        if !message.tree.is_sound() {
+            self.account.say_reading(input);
+        }
+        self.has_pasted_secret |= is_pasted(input)
+            && (place.is_lost
+                || message.tree.holds_secret(0)
+                || self.decoder.may_have_secret(message.frame, message.heading, message.tree));
+    }
+
+    fn message(&mut self, message: &mut Message<'_>, _: &TopicNames) -> io::Result<()> {
+        if let Some(origin) = message.origin {
+            self.found.frame(origin.input, message.number, origin.found, message.tree);
+        }
+        Ok(())
+    }
+
+    fn skip(&mut self, message: &Message<'_>, _: &TopicNames) {
+        if let Some(origin) = message.origin {
+            self.found.skip_frame(message.number, origin.found, message.tree);
         }
     }
-    Ok(others)
-}
 
-fn limits() -> Limits {
-    Limits { decompressed: budget::decompressed(), records: false, rules: true, ..Limits::default() }
-}
+    // Its message has the finding, but it can have a secret of its own.
+    fn rest(&mut self, rest: &mut Message<'_>, names: &TopicNames) -> io::Result<()> {
+        self.see(rest, names);
+        Ok(())
+    }
 
-fn failed(name: &str, error: impl std::fmt::Display) -> Error {
-    Error(format!("{name}: {error}"))
+    fn log(&mut self, log: &mut OpenLog<'_>) -> io::Result<()> {
+        log.decoder.limits.records = true;
+        self.found.log_file(log)
+    }
+
+    fn note(&mut self, note: &Note) -> io::Result<()> {
+        match (note.flaw, &note.failed_input) {
+            (Some(InputFlaw::Stray(stray)), Some(input)) => self.found.stray_bytes(input, stray),
+            (Some(InputFlaw::OtherFormat(_)), _) => {
+                self.has_foreign = true;
+                self.account.flaw(&note.to_string());
+            }
+            _ => say(note),
+        }
+        Ok(())
+    }
 }

@@ -113,9 +113,7 @@ impl<'c> Copier<'c> {
         let name = format!("{}, message {}{guess}", self.capture, message.number);
         let own = Compared::new(name, message.number, message.frame, message.heading.clone());
         let names = names.of_message(message.tree, message.tree.data(message.frame.bytes));
-        let diagnosis = message
-            .suspect()
-            .and_then(|suspect| self.hints.diagnose_frame(self.catalogue, &suspect, message.lacks_size()));
+        let diagnosis = self.hints.diagnose_message(self.catalogue, message);
         let mut own = own.undecoded(message.tree);
         own.was_sound |= is_cut_short(message) && !message.is_malformed();
         Compared { names, diagnosis: diagnosis.map(Box::new), ..own }

@@ -1,33 +1,30 @@
 //! Reads a side from an input with frames, bodies or payloads.
 
 use std::collections::HashSet;
-use std::convert::Infallible;
 use std::io;
 
 use super::FrameNumbers;
+use super::captures::side;
 use super::conversation::Conversation;
 use super::message::Compared;
 use super::sides::{Reading, Sides};
 use crate::cli::arguments::filter::MessageArgs;
 use crate::cli::arguments::options::{InputArg, InputArgs};
-use crate::cli::budget;
-use crate::cli::exit::Error;
-use crate::cli::inputs::capture_reader::read_frames;
+use crate::cli::exit::{Error, input_first};
+use crate::cli::inputs::capture_reader::{read_files, read_frames};
 use crate::cli::inputs::dumps::{Dumps, NamedDump};
 use crate::cli::inputs::selectors::{Selectors, Task};
 use crate::cli::inputs::sources::{Input, make_segment};
 use crate::cli::inputs::{FrameOptions, Inputs};
 use crate::cli::terminal::streams::{say, written};
 use kdissect::Sink;
-use kdissect::capture::diagnosis::Hints;
-use kdissect::capture::{self, TopicNames};
+use kdissect::capture::{DiagnosisUse, FrameNeeds, FrameOrigin, Message, Needs, Note, TopicNames};
 use kdissect::input::conversation::Reason;
-use kdissect::input::frames::{LOST, NO_SIZE, Stated};
-use kdissect::inspect::diff::{Side, Turn};
-use kdissect::inspect::matching::repair::Suspect;
+use kdissect::input::frames::{NO_SIZE, Stated};
+use kdissect::inspect::diff::Turn;
 use kdissect::protocol::decode::Decoder;
+use kdissect::protocol::layout::Catalogue;
 use kdissect::query::Filter;
-use kdissect::query::frames::{FrameReader, InputEnd, Next, NumberedFrame};
 
 /// An input, and what the options mean for it.
 pub struct FrameSide {
@@ -139,7 +136,7 @@ impl FrameSide {
     }
 
     pub fn message(self, reading: Reading<'_>, number: usize) -> Result<Compared, Error> {
-        let message = read(reading.decoder, &self.dump, self.options.stated.clone(), number, &mut |_, _| {})?;
+        let message = read(reading.decoder, &self.dump, self.options.stated.clone(), number, None)?;
         if self.selected(reading)?.is_some_and(|selected| !selected.contains(&message.number)) {
             return Err(Error(format!("{}: frame {number} does not match the filters", message.name)));
         }
@@ -149,25 +146,8 @@ impl FrameSide {
     pub fn all(self, reading: Reading<'_>) -> Result<AllFrames, Error> {
         let mut rest = Conversation::of_frames(self.dump.name.clone());
         let selected = self.selected(reading)?;
-        let mut hints = Hints::default();
-        let first = read(reading.decoder, &self.dump, self.options.stated, 1, &mut |name, frame| {
-            if selected.as_ref().is_some_and(|selected| !selected.contains(&frame.number)) {
-                return;
-            }
-            let own = message_of(&format!("{name}, frame {}", frame.number), frame, &mut hints);
-            let side = Side {
-                tree: frame.tree,
-                data: frame.tree.data(&own.owned.bytes),
-                heading: &own.owned.heading,
-            };
-            let turn = Turn::of(side, 0, None);
-            // What is wrong with a frame can depend on the bytes around it, which are not kept.
-            if frame.tree.is_sound() && frame.tree.payload().is_none() {
-                rest.add(own.undecoded(frame.tree), turn);
-            } else {
-                rest.add(own.with_tree(std::mem::take(frame.tree)), turn);
-            }
-        })?;
+        let others = Some(Others { conversation: &mut rest, selected: selected.as_ref() });
+        let first = read(reading.decoder, &self.dump, self.options.stated, 1, others)?;
         Ok(AllFrames { first, rest, selected })
     }
 
@@ -181,8 +161,14 @@ impl FrameSide {
         }
         let (reader, mut numbers) = (args.reader(decoder.catalogue(), filter, account)?, Numbers::default());
         written(
-            read_frames(reader, vec![self.dump.clone().into_frames()], stated.clone(), &mut numbers, account)
-                .1,
+            read_frames(
+                reader,
+                vec![Input::Frames(self.dump.clone().into_frames())],
+                stated.clone(),
+                &mut numbers,
+                account,
+            )
+            .1,
         )?;
         Ok(Some(numbers.0))
     }
@@ -212,50 +198,39 @@ impl AllFrames {
 struct Numbers(HashSet<u64>);
 
 impl Sink for Numbers {
-    fn message(&mut self, message: &mut capture::Message<'_>, _: &TopicNames) -> io::Result<()> {
+    fn message(&mut self, message: &mut Message<'_>, _: &TopicNames) -> io::Result<()> {
         self.0.insert(message.number);
         Ok(())
     }
 }
 
-/// Returns the frame of an input with a number. The others are passed to `rest`, with the name of the input.
+/// Returns the frame of an input with a number.
 fn read(
     decoder: &Decoder<'_>,
     input: &NamedDump,
     stated: Stated,
     number: usize,
-    rest: &mut dyn FnMut(&str, &mut NumberedFrame<'_, '_>),
+    others: Option<Others<'_>>,
 ) -> Result<Compared, Error> {
-    let mut reader = FrameReader::new(decoder.catalogue(), decoder.limits, stated, budget::get());
-    let (name, stream) = input.clone().into_frames().open(budget::get());
-    let mut hints = Hints::default();
-    let mut message = None;
-    let mut tail_len = None;
-    let Ok(end) = reader.read(stream, |mut frame| {
-        let is_incomplete = frame.found.reason == Reason::Nothing || !frame.found.frame.is_whole();
-        let is_tail = frame.place.is_last && is_incomplete && !frame.tree.is_sound();
-        if frame.number == number as u64 {
-            let own = message_of(&name, &frame, &mut hints);
-            message = Some(own.with_tree(std::mem::take(frame.tree)));
-        } else if is_tail && frame.number == number as u64 + 1 {
-            tail_len = Some(frame.found.len);
-        } else {
-            rest(&name, &mut frame);
+    let name = &input.name;
+    let number = number as u64;
+    // Only the frames that are compared are searched for mistakes.
+    let numbers = if others.is_some() { Vec::new() } else { vec![number..=number] };
+    let options = FrameOptions { stated, filter: Filter { numbers, ..Filter::default() }, first: None };
+    let catalogue = decoder.catalogue();
+    let mut picker = FramePicker { catalogue, number, picked: None, others, tail_len: None, flaw: None };
+    let inputs = vec![Input::Frames(input.clone().into_frames())];
+    let (outcome, result) = read_files((catalogue, decoder.limits), inputs, options, &mut picker);
+    written(input_first(result)?)?;
+    let FramePicker { picked, tail_len, flaw, .. } = picker;
+    let stray_bytes = flaw.or(tail_len.map(|len| match len {
+        1 => format!("{name}: frame {number} is followed by 1 stray byte, which is not a frame"),
+        _ => {
+            format!("{name}: frame {number} is followed by {len} stray bytes, which are not a complete frame")
         }
-        Ok::<_, Infallible>(Next::Message)
-    });
-    let stray_bytes = match end {
-        InputEnd::Done => tail_len.map(|len| match len {
-            1 => format!("frame {number} is followed by 1 stray byte, which is not a frame"),
-            _ => format!("frame {number} is followed by {len} stray bytes, which are not a complete frame"),
-        }),
-        InputEnd::Lost => Some(LOST.to_owned()),
-        InputEnd::Stray(stray) => Some(stray.to_string()),
-        InputEnd::Unreadable(error) => return Err(Error(format!("{name}: {error}"))),
-    };
-    let stray_bytes = stray_bytes.map(|text| format!("{name}: {text}"));
-    let frames = reader.count() as usize;
-    let Some(message) = message else {
+    }));
+    let frames = outcome.messages as usize;
+    let Some(message) = picked else {
         stray_bytes.iter().for_each(say);
         let holds = if frames == 1 { "1 frame".to_owned() } else { format!("{frames} frames") };
         return Err(Error(format!("{name}: no frame {number}: the input has {holds}")));
@@ -263,13 +238,67 @@ fn read(
     Ok(Compared { frames, has_tail: tail_len.is_some(), stray_bytes, ..message })
 }
 
-/// A frame without its tree.
-fn message_of(name: &str, frame: &NumberedFrame<'_, '_>, hints: &mut Hints) -> Compared {
-    let catalogue = frame.decoder.catalogue();
-    let found = &frame.found;
-    let note = found.about_parts(catalogue).or(found.is_unsized.then(|| NO_SIZE.to_owned()));
-    let suspect = Suspect { topic: frame.decoder.topic, ..found.suspect(frame.tree) };
-    let diagnosis = hints.diagnose_frame(catalogue, &suspect, found.is_unsized).map(Box::new);
-    let message = Compared::new(name.to_owned(), frame.number, found.frame, found.heading.clone());
-    Compared { reason: found.reason.clone(), note, diagnosis, ..message }
+/// Takes the frame with a number out of an input.
+struct FramePicker<'p> {
+    catalogue: &'p Catalogue,
+    number: u64,
+    picked: Option<Compared>,
+    others: Option<Others<'p>>,
+    /// The length of the bytes after that frame, if they end the input and are not a frame.
+    tail_len: Option<usize>,
+    /// The note on bytes that are in no frame.
+    flaw: Option<String>,
+}
+
+/// Where the other frames go.
+struct Others<'o> {
+    conversation: &'o mut Conversation,
+    /// The numbers of the frames that a filter selects, if there is one.
+    selected: Option<&'o HashSet<u64>>,
+}
+
+impl Sink for FramePicker<'_> {
+    fn needs(&self) -> Needs {
+        let frames = FrameNeeds { skips_summaries: true, ..FrameNeeds::default() };
+        Needs { frames: Some(frames), diagnosis: Some(DiagnosisUse::Hint), ..Needs::default() }
+    }
+
+    fn see(&mut self, message: &Message<'_>, _: &TopicNames) {
+        let Some(FrameOrigin { found, place, .. }) = message.origin else { return };
+        let is_incomplete = found.reason == Reason::Nothing || !found.frame.is_whole();
+        if message.number == self.number + 1 && place.is_last && is_incomplete && !message.tree.is_sound() {
+            self.tail_len = Some(found.len);
+        }
+    }
+
+    fn message(&mut self, message: &mut Message<'_>, _: &TopicNames) -> io::Result<()> {
+        let Some(&FrameOrigin { input, found, number, .. }) = message.origin else { return Ok(()) };
+        let without_tree = |name| Compared {
+            reason: found.reason.clone(),
+            note: found.about_parts(self.catalogue).or(found.is_unsized.then(|| NO_SIZE.to_owned())),
+            diagnosis: message.diagnosis.cloned().map(Box::new),
+            ..Compared::new(name, number, found.frame, found.heading.clone())
+        };
+        if number == self.number {
+            self.picked = Some(without_tree(input.to_owned()).with_tree(std::mem::take(message.tree)));
+        } else if let Some(Others { conversation, selected }) = &mut self.others
+            && self.tail_len.is_none()
+            && selected.is_none_or(|selected| selected.contains(&number))
+        {
+            let own = without_tree(format!("{input}, frame {number}"));
+            let turn = Turn::of(side(message), 0, None);
+            // What is wrong with a frame can depend on the bytes around it, which are not kept.
+            if message.tree.is_sound() && message.tree.payload().is_none() {
+                conversation.add(own.undecoded(message.tree), turn);
+            } else {
+                conversation.add(own.with_tree(std::mem::take(message.tree)), turn);
+            }
+        }
+        Ok(())
+    }
+
+    fn note(&mut self, note: &Note) -> io::Result<()> {
+        self.flaw = Some(note.to_string());
+        Ok(())
+    }
 }

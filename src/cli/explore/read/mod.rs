@@ -1,30 +1,28 @@
 //! Reads the inputs and fills the [index](super::index) with their messages.
 
-mod captures;
-mod frames;
 pub mod logs;
+mod messages;
 
 use std::io;
 use std::path::PathBuf;
 
-use super::entry::IndexedMessage;
 use super::index::{InputFile, Shared};
 use crate::cli::account::RunAccount;
 use crate::cli::arguments::options::InputArgs;
 use crate::cli::budget;
-use crate::cli::exit::Error;
+use crate::cli::exit::{Error, input_first};
 use crate::cli::inputs::Inputs;
-use crate::cli::inputs::capture_reader::{NODES, reader_with};
+use crate::cli::inputs::capture_reader::{self, reader_with};
 use crate::cli::inputs::key_log::key_log;
 use crate::cli::inputs::selectors::Task;
-use crate::cli::inputs::sources::Input;
-use kdissect::capture::Message;
 use kdissect::capture::tls::KeyLog;
+use kdissect::capture::{
+    CaptureFile, CaptureNote, FrameNeeds, Message, NeededNames, Needs, Note, Sink, TopicNames, Unanswered,
+};
+use kdissect::input::flaw::InputError;
 use kdissect::input::frames::Stated;
-use kdissect::protocol::decode::Decoder;
+use kdissect::input::log::OpenLog;
 use kdissect::protocol::layout::Catalogue;
-use kdissect::protocol::tree::{Limits, Tree};
-use kdissect::query::frames::FrameReader;
 
 /// The inputs to read. They are opened in the background, since a pipe can keep the screen waiting.
 pub struct InputOptions {
@@ -50,75 +48,77 @@ pub fn read(inputs: &InputOptions, catalogue: &'static Catalogue, shared: &Share
     let Inputs { captures, others, .. } =
         Inputs::open(Task::Explore, &inputs.files, &inputs.input, &inputs.account)?;
     shared.lock().is_opened = true;
-    let mut decoder = Decoder::new(catalogue);
-    decoder.limits =
-        Limits { records: false, nodes: NODES, decompressed: budget::decompressed(), ..Limits::default() };
     shared.lock().names.use_given(catalogue);
-    let mut reader = Reader {
-        shared,
-        decoder,
-        tree: Tree::new(),
-        frames: reader_with(catalogue, &[], KeyLog::new(budget::get()))
-            .without_records()
-            .shows_secrets(inputs.show_secrets)
-            .frame_reader(Stated::FRAMES),
-        frame_indexes: Vec::new(),
+    // Filters apply to the list, so that they can be changed.
+    let reader = |keys| {
+        reader_with(catalogue, &inputs.ports, keys).without_records().shows_secrets(inputs.show_secrets)
     };
-    for input in others {
-        match input {
-            Input::Frames(input) => reader.frames(input)?,
-            Input::Log(input) => reader.log(input)?,
-        }
-    }
-    if !captures.is_empty() {
-        // Filters apply to the list, so that they can be changed.
-        let packets = reader_with(catalogue, &inputs.ports, key_log(&inputs.keylogs, &inputs.account)?);
-        reader.captures(
-            captures,
-            packets.without_records().shows_secrets(inputs.show_secrets),
-            &inputs.account,
-        )?;
-    }
-    Ok(())
+    let mut recorder =
+        Recorder { shared, catalogue, frame_indexes: Vec::new(), frame_file: None, before_captures: 0 };
+    let (_, result) = reader(KeyLog::new(budget::get())).read_files(others, Stated::FRAMES, &mut recorder);
+    input_first(result)?.map_err(|error| Error(error.to_string()))?;
+    let names = Vec::from_iter(captures.iter().map(|input| input.name.clone()));
+    let Some(name) = names.first() else { return Ok(()) };
+    shared.lock().captures = CaptureFile::several(&names);
+    recorder.before_captures = shared.lock().len();
+    let reader = reader(key_log(&inputs.keylogs, &inputs.account)?);
+    let (outcome, result) = capture_reader::read(reader, captures, &mut recorder, &inputs.account);
+    shared.lock().notes.extend(outcome.missing.sentences());
+    result.map_err(|error| Error(format!("{name}: {error}")))
 }
 
 /// Adds the messages of inputs to the index.
-struct Reader<'r> {
+struct Recorder<'r> {
     shared: &'r Shared,
-    /// For the parts of log files.
-    decoder: Decoder<'static>,
-    tree: Tree,
-    frames: FrameReader<'static>,
+    catalogue: &'static Catalogue,
     /// The index of each frame among the messages of all inputs.
     frame_indexes: Vec<usize>,
+    /// The file of the current frames, if they are not copied.
+    frame_file: Option<usize>,
+    /// The number of entries from the inputs that are not captures.
+    before_captures: usize,
 }
 
-impl Reader<'_> {
+impl Recorder<'_> {
     /// Adds a file, and returns its index. Its messages refer to it if their bytes are not copied.
-    fn file(&self, file: InputFile) -> usize {
+    fn add_file(&self, file: InputFile) -> usize {
         let files = &mut self.shared.lock().files;
         files.push(file);
         files.len() - 1
     }
 
-    fn note(&self, name: &str, text: &str) {
-        self.shared.lock().notes.push(format!("{name}: {text}"));
+    /// The index of the message of the captures that has this number.
+    fn index_of_captured(&self, number: u64) -> usize {
+        self.before_captures + number as usize - 1
     }
 }
 
-/// Adds the entry of a message. `request` is the index of the message that it answers.
-fn add(
-    shared: &Shared,
-    message: &Message<'_>,
-    mut entry: IndexedMessage,
-    request: Option<usize>,
-) -> io::Result<()> {
-    let (mut index, bytes) = (shared.lock(), message.frame.bytes);
-    index.names.learn_from_message(message.tree, message.tree.data(bytes));
-    index.add(&mut entry, bytes, request)
-}
+impl Sink for Recorder<'_> {
+    fn needs(&self) -> Needs {
+        let frames = Some(FrameNeeds::default());
+        Needs { order: true, names: Some(NeededNames::OF_MESSAGES), frames, ..Needs::default() }
+    }
 
-/// The error of an input.
-fn failed(name: &str, error: &io::Error) -> Error {
-    Error(format!("{name}: {error}"))
+    fn message(&mut self, message: &mut Message<'_>, names: &TopicNames) -> io::Result<()> {
+        self.add_message(message, names).map_err(|error| match message.origin {
+            Some(origin) => InputError::of(origin.input, error),
+            None => error,
+        })
+    }
+
+    fn log(&mut self, log: &mut OpenLog<'_>) -> io::Result<()> {
+        self.add_log(log)
+    }
+
+    fn note(&mut self, note: &Note) -> io::Result<()> {
+        self.shared.lock().notes.push(note.to_string());
+        Ok(())
+    }
+
+    fn see_note(&mut self, note: &CaptureNote) -> bool {
+        if let (CaptureNote::Unanswered { request, .. }, Some(reason)) = (note, Unanswered::in_note(note)) {
+            self.shared.lock().unanswered.insert(self.index_of_captured(request.number), reason);
+        }
+        true
+    }
 }

@@ -7,7 +7,6 @@ mod segments;
 use std::io;
 
 pub use lines::RecordListArgs;
-use segments::read_segments;
 pub use segments::{are_segments, find_segments, has_records, log_file};
 
 use super::Inputs;
@@ -17,13 +16,16 @@ use crate::cli::account::RunAccount;
 use crate::cli::arguments::filter::CaptureArgs;
 use crate::cli::arguments::name_tips;
 use crate::cli::budget;
-use crate::cli::exit::{Error, Outcome};
+use crate::cli::exit::{Error, Outcome, input_first};
 use crate::cli::terminal::streams::say;
 use kdissect::capture::{ClosedConnection, LegUse, Message, NeededNames, Needs, TopicNames};
+use kdissect::input::frames::Stated;
+use kdissect::input::log::OpenLog;
+use kdissect::inspect::diagnostics::malformed_texts;
 use kdissect::protocol::layout::Catalogue;
 use kdissect::query::expression::{Basis, Query};
-use kdissect::query::rows::{RowCounts, RowReceiver, RowSelection, Rows, Table};
-use kdissect::{Note, Sink};
+use kdissect::query::rows::{RowCounts, RowReceiver, RowSelection, Rows, SegmentDamage, Table};
+use kdissect::{Note, Reader, Sink};
 
 impl Inputs {
     /// Passes on the rows of some tables, and explains an empty or wider result. Errors of the output are in the
@@ -43,12 +45,15 @@ impl Inputs {
         let is_live = !self.is_files();
         let rows = Rows::new(Basis::new(catalogue, budget::get()), tables, selection.clone())
             .with_responses(is_live);
-        let mut exported = Exported { rows, out, account, needed_names: None, error: None };
+        let mut exported =
+            Exported { rows, out, account, needed_names: None, outcome_of_logs: Outcome::Fine, error: None };
         let query = selection.filter.query.as_ref();
         let is_log = self.has_logs();
         let columns = self.message_options.columns.clone();
         let (outcome, result) = if is_log {
-            read_segments(self.others, &mut exported.rows, exported.out)?
+            let reader = Reader::with_catalogue(catalogue).budget(budget::get());
+            let result = input_first(reader.read_files(self.others, Stated::default(), &mut exported).1)?;
+            (exported.outcome_of_logs, result)
         } else {
             self.message_options.product =
                 if tables == [Table::Messages] { Product::Messages } else { Product::Rows };
@@ -152,6 +157,7 @@ struct Exported<'e, 'c> {
     out: &'e mut (dyn RowReceiver + Send),
     account: &'e RunAccount,
     needed_names: Option<NeededNames>,
+    outcome_of_logs: Outcome,
     /// The first error of the output in a method that cannot return it.
     error: Option<io::Error>,
 }
@@ -182,6 +188,20 @@ impl Sink for Exported<'_, '_> {
         self.take_error()?;
         self.rows.see(message, names, self.out)?;
         self.rows.message(message, names, self.out)
+    }
+
+    fn log(&mut self, log: &mut OpenLog<'_>) -> io::Result<()> {
+        let name = log.name;
+        let mut complain = |damage: SegmentDamage<'_>| {
+            self.outcome_of_logs = Outcome::Malformed;
+            match damage {
+                SegmentDamage::Unreadable(error) => say(error),
+                SegmentDamage::Malformed(tree) => {
+                    malformed_texts(tree).iter().for_each(|text| say(format!("{name}: {text}")));
+                }
+            }
+        };
+        self.rows.segment(log, &mut complain, self.out)
     }
 
     fn flush(&mut self) -> io::Result<()> {

@@ -1,18 +1,15 @@
 //! Log segments as the input of commands that otherwise read captures.
 
 use std::fs::File;
-use std::io::{self, Read};
+use std::io::Read;
 use std::path::{Path, PathBuf};
 
-use crate::cli::exit::{Error, Outcome};
+use crate::cli::exit::Error;
 use crate::cli::inputs::redirected::Redirected;
-use crate::cli::inputs::sources::{Input, LogBytes, LogInput, log_files_in, refuse_pointer};
-use crate::cli::terminal::streams::say;
+use crate::cli::inputs::sources::{log_files_in, refuse_pointer};
 use kdissect::capture::file::is_capture;
 use kdissect::input::log::content::{HEAD, is_segment};
-use kdissect::input::log::{LogFile, LogFileKind};
-use kdissect::inspect::diagnostics::malformed_texts;
-use kdissect::query::rows::{RowReceiver, Rows, SegmentDamage};
+use kdissect::input::log::{LogBytes, LogFile, LogFileKind, LogInput};
 use kdissect::support::escape;
 
 /// Whether the files are log segments, as far as that is known before they are opened. The names in a filter
@@ -54,39 +51,6 @@ pub fn find_segments(files: &[PathBuf]) -> Result<(Vec<LogInput>, Vec<PathBuf>),
         }
     }
     Ok((found, others))
-}
-
-/// Passes on the rows of all records. The errors of `out` are in the inner result.
-///
-/// # Errors
-/// If a file cannot be opened.
-pub(super) fn read_segments(
-    inputs: Vec<Input>,
-    rows: &mut Rows<'_>,
-    out: &mut dyn RowReceiver,
-) -> Result<(Outcome, io::Result<()>), Error> {
-    let mut outcome = Outcome::Fine;
-    for input in inputs {
-        let Input::Log(LogInput { name, file, bytes, .. }) = input else { continue };
-        let mut bytes = match bytes {
-            LogBytes::File(path) => Box::new(File::open(&path).map_err(|error| named(&path, error))?),
-            LogBytes::Open(read) => read,
-        };
-        let mut complain = |damage: SegmentDamage<'_>| {
-            let texts = match damage {
-                SegmentDamage::Unreadable(error) => vec![error.to_string()],
-                SegmentDamage::Malformed(tree) => malformed_texts(tree),
-            };
-            for text in texts {
-                outcome = Outcome::Malformed;
-                say(format!("{name}: {text}"));
-            }
-        };
-        if let Err(error) = rows.segment(&file, &mut bytes, &mut complain, out) {
-            return Ok((outcome, Err(error)));
-        }
-    }
-    Ok((outcome, Ok(())))
 }
 
 /// Whether a log file consists of batches.

@@ -15,10 +15,11 @@ use super::name_search::NameSearch;
 use super::note_scope::NoteScope;
 use super::topic_ids::ShownIds;
 use super::{Outcome, Sieve};
+use crate::capture::diagnosis::{Diagnosis, Hints};
 use crate::capture::tcp::Opening;
 use crate::capture::{
-    CaptureFile, CaptureNote, CaptureNoteKind, ClosedConnection, Gap, Message, Needs, Note, NoteSubject,
-    RequestId, Segment, Sink, TopicNames, Unanswered,
+    CaptureFile, CaptureNote, CaptureNoteKind, ClosedConnection, DiagnosisUse, Gap, Message, Needs, Note,
+    NoteSubject, RequestId, Segment, Sink, TopicNames, Unanswered,
 };
 use crate::query::Filter;
 use crate::query::expression::{Basis, Column, Query, Row};
@@ -31,10 +32,15 @@ use tls_notes::{Folding, TlsNotes};
 const MAX_NOTES_PER_KIND: u64 = 10;
 
 /// The filter, and what has passed it so far.
-pub(in crate::query) struct Selection<'c> {
+pub(super) struct Selection<'c> {
     filter: Filter,
     context: Basis<'c>,
     needs: Needs,
+    hints: Hints,
+    /// The length of the bytes that the repair of the last message replaces, if the sink has applied one.
+    repaired_len: Option<usize>,
+    /// The numbers of the matching messages that are still to come, if an earlier reading has applied the filter.
+    known_matches: Option<BTreeSet<u64>>,
     /// `None` if it has no conditions.
     sieve: Option<Sieve>,
     /// `None` unless names of topic ids are needed, and the input has more of them to find.
@@ -116,6 +122,9 @@ impl<'c> Selection<'c> {
             filter,
             context,
             needs: Needs::default(),
+            hints: Hints::default(),
+            repaired_len: None,
+            known_matches: None,
             first,
             apis: BTreeSet::new(),
             last_wanted: None,
@@ -154,7 +163,19 @@ impl<'c> Selection<'c> {
             self.last_wanted = self.filter.numbers.iter().map(|range| *range.end()).max();
         }
         self.legs = needs.legs.map(|purpose| Box::new(Legs::new(purpose, &self.context.budget)));
+        if matches!(needs.diagnosis, Some(DiagnosisUse::Repair | DiagnosisUse::Guess)) {
+            self.hints = Hints::for_all();
+        }
         self.needs = needs;
+    }
+
+    /// Prepares a second reading of the same messages, in which none waits. These numbers have matched in the first.
+    pub fn start_again_with(&mut self, matches: BTreeSet<u64>) {
+        self.known_matches = Some(matches);
+        self.exchanges = None;
+        self.matched = 0;
+        self.malformed = 0;
+        self.truncated = 0;
     }
 
     /// Whether the filter has rejected all messages.
@@ -219,6 +240,9 @@ impl<'c> Selection<'c> {
     fn wants(&mut self, message: &Message<'_>, names: &TopicNames) -> bool {
         self.apis.extend(message.heading.api_key);
         let has_room = !self.has_enough() && self.error.is_none();
+        if let Some(matches) = &mut self.known_matches {
+            return matches.remove(&message.number) && has_room;
+        }
         let Some(sieve) = &mut self.sieve else { return has_room };
         let row = self.filter.row(message, self.context.with(names));
 
@@ -235,6 +259,19 @@ impl<'c> Selection<'c> {
             self.of_interest.insert(RequestId::of(message));
         }
         is_wanted
+    }
+
+    /// Searches the mistake in a selected message, if the sink needs that.
+    #[inline]
+    fn diagnose(&mut self, message: &Message<'_>) -> Option<Box<Diagnosis>> {
+        let purpose = self.needs.diagnosis?;
+        let diagnosis = self.hints.diagnose_message(self.context.catalogue, message)?;
+        if let Ok(repair) = &diagnosis.repair
+            && purpose.applies(repair)
+        {
+            self.repaired_len = Some(repair.repaired.replaces);
+        }
+        Some(Box::new(diagnosis))
     }
 
     /// Whether a note matches the filter.
@@ -277,9 +314,9 @@ fn describe(note: &CaptureNote, subject: NoteSubject) -> Note {
 }
 
 /// Passes what matches the filter to a sink.
-pub(in crate::query) struct Selected<'s, 'c> {
+pub(super) struct Selected<'s, 'c> {
     state: &'s mut Selection<'c>,
-    sink: &'s mut (dyn Sink + Send),
+    pub sink: &'s mut (dyn Sink + Send),
 }
 
 impl Selected<'_, '_> {
@@ -299,6 +336,26 @@ impl Selected<'_, '_> {
         if std::mem::take(&mut self.state.has_news) {
             self.state.keep(self.sink.flush());
         }
+    }
+
+    /// Keeps the first error, which ends the reading.
+    pub fn keep(&mut self, result: io::Result<()>) {
+        self.state.keep(result);
+    }
+
+    /// Whether there has been an error.
+    pub fn has_failed(&self) -> bool {
+        self.state.error.is_some()
+    }
+
+    /// The number of messages that have been passed on.
+    pub fn matched(&self) -> u64 {
+        self.state.matched
+    }
+
+    /// The length of the bytes that the repair of the last message replaces, if the sink has applied one.
+    pub fn take_repaired_len(&mut self) -> Option<usize> {
+        self.state.repaired_len.take()
     }
 
     /// Takes the first error of the sink.
@@ -430,7 +487,14 @@ impl Selected<'_, '_> {
                 self.state.malformed += 1;
             }
         }
-        self.state.keep(self.sink.message(message, names));
+        let result = match self.state.diagnose(message) {
+            None => self.sink.message(message, names),
+            Some(found) => {
+                let mut message = Message { diagnosis: Some(&found), tree: &mut *message.tree, ..*message };
+                self.sink.message(&mut message, names)
+            }
+        };
+        self.state.keep(result);
     }
 
     fn pass_note(&mut self, note: &CaptureNote) {

@@ -1,6 +1,45 @@
-//! Bytes that follow a complete message, and belong neither to it nor to the next one.
+//! What can be wrong with an input as a whole, apart from its messages.
 
-use std::fmt;
+use std::{fmt, io};
+
+use thiserror::Error;
+
+/// An input that cannot be read or used, with its name. It travels as an [`io::Error`], which is otherwise the output's.
+#[derive(Debug, Error)]
+#[error("{0}")]
+pub struct InputError(pub String);
+
+impl InputError {
+    /// The error of the input with this name.
+    pub fn of(name: &str, reason: impl fmt::Display) -> io::Error {
+        io::Error::other(InputError(format!("{name}: {reason}")))
+    }
+}
+
+/// The reason why some bytes of an input with frames are in no message.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum InputFlaw {
+    /// A size field is invalid, so the start of the next frame is unknown.
+    Lost,
+    /// Bytes follow a complete message, and belong neither to it nor to the next one.
+    Stray(StrayBytes),
+    /// The input is in this format, and is not Kafka's.
+    OtherFormat(&'static str),
+}
+
+impl fmt::Display for InputFlaw {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            InputFlaw::Lost => {
+                write!(f, "the start of the next frame is unknown; the rest of the input is skipped")
+            }
+            InputFlaw::Stray(stray) => stray.fmt(f),
+            InputFlaw::OtherFormat(format) => {
+                write!(f, "not checked: it looks like {format}, not like Kafka")
+            }
+        }
+    }
+}
 
 /// The first stray bytes of an input.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -16,12 +55,12 @@ pub struct StrayBytes {
 
 impl StrayBytes {
     /// Whether they are what `echo`, `println` or an editor leaves behind.
-    pub(super) fn is_newline(bytes: &[u8]) -> bool {
+    pub(crate) fn is_newline(bytes: &[u8]) -> bool {
         matches!(bytes, b"\n" | b"\r\n")
     }
 
     /// Adds the `bytes` after a frame to those that are `known`.
-    pub(super) fn add(known: &mut Option<StrayBytes>, frame: u64, bytes: &[u8], is_at_end: bool) {
+    pub(crate) fn add(known: &mut Option<StrayBytes>, frame: u64, bytes: &[u8], is_at_end: bool) {
         match known {
             Some(first) => first.others += 1,
             None => {

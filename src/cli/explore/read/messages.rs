@@ -1,45 +1,49 @@
-//! Frames in a row.
+//! The messages of captures, and frames.
+
+use std::io;
 
 use super::super::entry::{BytesPlace, Identified, IndexedMessage};
 use super::super::index::InputFile;
-use super::{Reader, add, failed};
-use crate::cli::exit::Error;
+use super::Recorder;
+use kdissect::capture::{FrameOrigin, Message, TopicNames};
 use kdissect::input::conversation::Reason;
-use kdissect::input::frames::LOST;
 use kdissect::inspect::matching::repair::Circumstances;
 use kdissect::protocol::decode::Heading;
 use kdissect::protocol::schema::Direction;
-use kdissect::query::frames::{FrameInput, InputEnd, Next};
 
-impl Reader<'_> {
-    /// Adds the frames of an input. Those of a large file are not copied.
-    pub(super) fn frames(&mut self, mut input: FrameInput) -> Result<(), Error> {
-        let file =
-            input.file.take().map(|path| self.file(InputFile { path: Some(path), log: None, topic: None }));
-        let (name, frames) = input.open(crate::cli::budget::get());
-        let catalogue = self.decoder.catalogue();
-        let Reader { shared, frame_indexes, .. } = self;
-        let read = self.frames.read(frames, |mut frame| {
-            let circumstances = Circumstances::of(&frame.found.suspect(frame.tree), frame.found.is_unsized);
-            let identified = identified(&frame.found.heading, &frame.found.reason);
-            let offset = frame.place.offset;
-            let (message, names) = &frame.message();
-            let mut entry = IndexedMessage::of_message(message, catalogue, names);
-            entry.message.facts.connection = 0;
-            entry.place = BytesPlace { file, at: offset, len: message.frame.bytes.len() };
-            entry.circumstances = circumstances;
-            entry.identified = identified;
-            let request = message.response_to.map(|number| frame_indexes[number as usize - 1]);
-            frame_indexes.push(shared.lock().len());
-            add(shared, message, entry, request).map(|()| Next::Message)
-        });
-        match read {
-            Ok(InputEnd::Done) => {}
-            Ok(InputEnd::Lost) => self.note(&name, LOST),
-            Ok(InputEnd::Stray(stray)) => self.note(&name, &stray.to_string()),
-            Ok(InputEnd::Unreadable(error)) | Err(error) => return Err(failed(&name, &error)),
+impl Recorder<'_> {
+    /// Adds a message to the index.
+    pub(super) fn add_message(&mut self, message: &Message<'_>, names: &TopicNames) -> io::Result<()> {
+        let mut entry = IndexedMessage::of_message(message, self.catalogue, names);
+        let request = match message.origin {
+            Some(origin) => {
+                self.add_origin(&mut entry, message, origin);
+                message.response_to.map(|number| self.frame_indexes[number as usize - 1])
+            }
+            None => {
+                self.shared.lock().names.share_search(names);
+                message.response_to.map(|number| self.index_of_captured(number))
+            }
+        };
+        let mut index = self.shared.lock();
+        index.names.learn_from_message(message.tree, message.tree.data(message.frame.bytes));
+        index.add(&mut entry, message.frame.bytes, request)
+    }
+
+    /// Completes the entry of a frame. Those of a large file are not copied.
+    fn add_origin(&mut self, entry: &mut IndexedMessage, message: &Message<'_>, origin: &FrameOrigin<'_>) {
+        if origin.number == 1 {
+            let file =
+                origin.file.map(|path| InputFile { path: Some(path.to_owned()), log: None, topic: None });
+            self.frame_file = file.map(|file| self.add_file(file));
         }
-        Ok(())
+        let found = origin.found;
+        entry.message.facts.connection = 0;
+        entry.place =
+            BytesPlace { file: self.frame_file, at: origin.place.offset, len: found.frame.bytes.len() };
+        entry.circumstances = Circumstances::of(&found.suspect(message.tree), found.is_unsized);
+        entry.identified = identified(&found.heading, &found.reason);
+        self.frame_indexes.push(self.shared.lock().len());
     }
 }
 
@@ -58,6 +62,7 @@ mod tests {
     use std::path::{Path, PathBuf};
 
     use super::*;
+    use crate::cli::exit::Error;
     use crate::cli::explore::index::Shared;
     use crate::cli::explore::read::{InputOptions, read};
     use kdissect::protocol::layout::Catalogue;
