@@ -41,8 +41,8 @@ pub fn main() -> ExitCode {
     colors::enable_escape_sequences();
     let _pager = pager::Guard;
     // Wrong usage ends here, with status 2.
-    let args = match usage::arguments() {
-        Ok(args) => args,
+    let (args, rules) = match usage::arguments() {
+        Ok(parsed) => parsed,
         Err(status) => return status,
     };
     #[cfg(target_env = "musl")]
@@ -56,7 +56,7 @@ pub fn main() -> ExitCode {
     if let (Some(commands::Command::List(_)), Ok(exit::Outcome::Malformed)) = (&args.command, &result) {
         account.say_readings();
     }
-    let result = output_files::finish(result, account.yielded());
+    let result = output_files::finish(result, &rules, account.yielded());
     // An error is shown after the pager has ended, so that it remains on the terminal.
     let shown = streams::written(pager::end());
     account.close(result, shown)

@@ -17,15 +17,19 @@ struct NamedFormat {
     what: &'static str,
 }
 
-static FORMATS: [NamedFormat; 7] = [
+static FORMATS: [NamedFormat; 8] = [
     NamedFormat { extensions: &["html", "htm"], values: &["html"], what: "a page" },
     NamedFormat { extensions: &["json", "jsonl", "ndjson"], values: &["json", "ndjson"], what: "JSON" },
     NamedFormat { extensions: &["csv"], values: &["csv"], what: "CSV" },
+    NamedFormat { extensions: &["tsv"], values: &["tsv"], what: "TSV" },
     NamedFormat { extensions: &["parquet"], values: &["parquet"], what: "Parquet" },
     NamedFormat { extensions: &["svg"], values: &["svg"], what: "a picture" },
     NamedFormat { extensions: &["md"], values: &["markdown"], what: "Markdown" },
     NamedFormat { extensions: &["adoc"], values: &["asciidoc"], what: "AsciiDoc" },
 ];
+
+/// Only a repair has bytes as its result. Otherwise, `-o *.bin` would copy one input over another.
+static REPAIRED_BYTES: NamedFormat = NamedFormat { extensions: &["bin"], values: &["raw"], what: "bytes" };
 
 /// Whether a file is named like a packet capture, which can be compressed.
 pub fn is_capture_name(path: &Path) -> bool {
@@ -101,7 +105,12 @@ impl<'o> TextOutput<'o> {
     }
 
     fn named_format(&self) -> Option<&'static NamedFormat> {
-        FORMATS.iter().find(|format| format.extensions.iter().any(|one| has_extension(self.path, one)))
+        let is_named =
+            |format: &NamedFormat| format.extensions.iter().any(|one| has_extension(self.path, one));
+        if is_named(&REPAIRED_BYTES) && matches!(self.matches.try_get_raw("repair"), Ok(Some(_))) {
+            return Some(&REPAIRED_BYTES);
+        }
+        FORMATS.iter().find(|format| is_named(format))
     }
 
     /// A given option that cannot be used with `--format`, such as `--literal`.

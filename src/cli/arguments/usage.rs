@@ -17,16 +17,17 @@ use super::options::Args;
 use super::{api_versions, guesses, leading_options, output_names, short_help, wildcards};
 use crate::cli::exit::{self, Outcome};
 use crate::cli::output::output_files;
+use crate::cli::output::replacement::ReplacementRules;
 use crate::cli::terminal::colors::has_colors;
 use crate::cli::terminal::streams::{forbid_styles, print, say, tip, write_error};
 use crate::cli::{budget, commands};
 use kdissect::support::escape;
 
-/// The arguments of the process.
+/// The arguments of the process, and what its outputs may replace.
 ///
 /// # Errors
 /// The exit status, if help or a usage error has been printed.
-pub fn arguments() -> Result<Args, ExitCode> {
+pub fn arguments() -> Result<(Args, ReplacementRules), ExitCode> {
     let program = Args::command();
     let arguments = api_versions::spelled_out(&program, words(&program));
     let parse =
@@ -45,7 +46,7 @@ pub fn arguments() -> Result<Args, ExitCode> {
         Some(_) => {}
     }
     budget::set(&matches);
-    output_files::begin(&matches).map_err(|error| exit::status(Err(error)))?;
+    let rules = output_files::begin(&matches).map_err(|error| exit::status(Err(error)))?;
     if let Some(advice) = output_names::advice(&matches) {
         tip(advice);
     }
@@ -56,7 +57,7 @@ pub fn arguments() -> Result<Args, ExitCode> {
     args.input.no_size |= args.part.is_some();
     args.input.shows_parts = true;
     args.input.takes_tokens = args.part.payload.is_some();
-    Ok(args)
+    Ok((args, rules))
 }
 
 /// Says what to type instead, after a run has failed with this message.

@@ -3,4 +3,4 @@
 pub mod frame_bytes;
 pub mod html_report;
 pub mod output_files;
-mod replacement;
+pub mod replacement;

@@ -12,7 +12,7 @@ use std::sync::{Mutex, OnceLock, PoisonError};
 
 use clap::ArgMatches;
 
-use super::replacement::{self, NewContent};
+use super::replacement::{self, NewContent, ReplacementRules};
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::inputs::key_log;
 use crate::cli::signals;
@@ -44,11 +44,11 @@ pub enum Yield {
     Repaired,
 }
 
-/// Collects the inputs of the run.
+/// Collects the inputs of the run. The result is for [`finish`].
 ///
 /// # Errors
 /// If an output is one of them, or another file that must not be replaced.
-pub fn begin(matches: &ArgMatches) -> Result<(), Error> {
+pub fn begin(matches: &ArgMatches) -> Result<ReplacementRules, Error> {
     let (command, matches) = matches.subcommand().unwrap_or(("", matches));
     if matches!(matches.try_get_one::<bool>("show_secrets"), Ok(Some(true))) {
         keep_private();
@@ -57,7 +57,7 @@ pub fn begin(matches: &ArgMatches) -> Result<(), Error> {
     let outputs = outputs.filter(|path| path.as_os_str() != "-");
     let (outputs, redirected) = (Vec::from_iter(outputs), FileId::standard_output());
     if outputs.is_empty() && redirected.is_none() {
-        return Ok(());
+        return Ok(ReplacementRules::default());
     }
     let paths = input_paths(matches);
     let files = paths.iter().filter_map(|path| Some((FileId::of(path)?, escape::file_name(path))));
@@ -87,7 +87,10 @@ pub fn begin(matches: &ArgMatches) -> Result<(), Error> {
             replacement::check(path, content)?;
         }
     }
-    Ok(())
+    let formats = matches.try_get_raw("format").ok().flatten();
+    let is_csv = formats.is_some_and(|mut formats| formats.any(|format| format == "csv"));
+    let has_record_format = matches!(matches.try_get_raw("record_format"), Ok(Some(_)));
+    Ok(ReplacementRules { inputs: paths, has_raw_values: is_csv || has_record_format })
 }
 
 /// Protects an input that is not among the arguments, such as a store that a properties file names.
@@ -141,7 +144,11 @@ pub fn access() -> Access {
 ///
 /// # Errors
 /// That of the run, or if a file cannot be renamed.
-pub fn finish(result: Result<Outcome, Error>, yielded: Yield) -> Result<Outcome, Error> {
+pub fn finish(
+    result: Result<Outcome, Error>,
+    rules: &ReplacementRules,
+    yielded: Yield,
+) -> Result<Outcome, Error> {
     signals::handle();
     let files = std::mem::take(&mut *PENDING.lock().unwrap_or_else(PoisonError::into_inner));
     let outcome = result?;
@@ -160,7 +167,7 @@ pub fn finish(result: Result<Outcome, Error>, yielded: Yield) -> Result<Outcome,
         let name = escape::file_name(file.target());
         if !has_failed {
             if file.path() != file.target() {
-                replacement::check_written(file.target(), file.path(), yielded == Yield::Repaired)?;
+                rules.check_written(file.target(), file.path(), yielded == Yield::Repaired)?;
             }
             file.commit(access()).map_err(|error| Error(format!("{name}: {error}")))?;
         } else if outcome == Outcome::Malformed && file.path() != file.target() {

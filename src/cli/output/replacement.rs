@@ -3,18 +3,24 @@
 
 use std::fs::File;
 use std::io::Read;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use crate::cli::exit::Error;
 use crate::cli::inputs::rows::{has_records, log_file};
 use kdissect::capture::file::{application, is_as_written, recognize};
 use kdissect::input::log::LogFile;
 use kdissect::input::packed_files::PackedFile;
+use kdissect::input::text::{self, Content, Dump};
 use kdissect::learn::tour::TOURS;
+use kdissect::protocol::layout::Catalogue;
+use kdissect::query::frames::begins_with_messages;
 use kdissect::support::escape;
+use kdissect::support::text_file::has_extension;
 
 /// The number of bytes of a file that are read to identify it.
 const HEAD: u64 = 1 << 20;
+/// The extensions under which a binary file is taken for an earlier list of values.
+const TEXT_EXTENSIONS: [&str; 4] = ["txt", "out", "csv", "tsv"];
 
 /// What is written to a file.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -53,19 +59,74 @@ pub fn check(path: &Path, new: NewContent<'_>) -> Result<(), Error> {
     Err(refusal(path, old))
 }
 
-/// Checks that the complete file `new` may replace what is at a path. Only its content shows whether it is text.
-///
-/// # Errors
-/// If it is text and the old file is not, or if the old file is a log segment and this is not its repaired form.
-pub fn check_written(path: &Path, new: &Path, has_repaired: bool) -> Result<(), Error> {
-    if is_segment(path) {
-        if !(has_repaired && is_segment(new) && has_same_start(path, new)) {
-            return Err(refusal(path, "a log segment"));
+/// What the command line says about the files that its outputs may replace.
+#[derive(Default)]
+pub struct ReplacementRules {
+    pub inputs: Vec<PathBuf>,
+    /// Whether the output is text with the values of records as they are, which can be binary.
+    pub has_raw_values: bool,
+}
+
+impl ReplacementRules {
+    /// Checks that the complete file `new` may replace what is at a path. Only its content shows whether it is text.
+    ///
+    /// # Errors
+    /// If it is text and the old file is binary or like an input, or if the old file is a log segment and this is not
+    /// its repaired form.
+    pub fn check_written(&self, path: &Path, new: &Path, has_repaired: bool) -> Result<(), Error> {
+        if is_segment(path) {
+            let is_repaired = has_repaired && is_segment(new) && has_same_start(path, new);
+            return if is_repaired { Ok(()) } else { Err(refusal(path, "a log segment")) };
         }
-    } else if !is_text(&head(path)) && is_text(&head(new)) {
-        return Err(refusal(path, "a binary file with text"));
+        let (old, new) = (head(path), head(new));
+        let is_named_like_text = TEXT_EXTENSIONS.iter().any(|one| has_extension(path, one));
+        let may_be_own = self.has_raw_values && is_named_like_text;
+        if is_text(&new) && !is_text(&old) && !may_be_own {
+            return Err(refusal(path, "a binary file with text"));
+        }
+        // A view whose bytes can be read back loses nothing if it is written again.
+        let is_unchanged = old == new && (old.len() as u64) < HEAD;
+        let is_text_output = self.has_raw_values || is_text(&new);
+        if !is_text_output || is_unchanged || !self.is_named_like_input(path) {
+            return Ok(());
+        }
+        // Nothing identifies a payload or a part of a message, but a list of values can be hex too.
+        if has_kafka_bytes(&old) || (is_hex(&old) && !is_named_like_text) {
+            return Err(refusal(path, "a file that has Kafka's bytes and the extension of an input"));
+        }
+        Ok(())
     }
-    Ok(())
+
+    fn is_named_like_input(&self, path: &Path) -> bool {
+        let extension = path.extension().unwrap_or_default();
+        self.inputs.iter().any(|input| input.extension().unwrap_or_default().eq_ignore_ascii_case(extension))
+    }
+}
+
+/// Whether the start of a file has packets, messages or batches, in binary or in any notation.
+fn has_kafka_bytes(head: &[u8]) -> bool {
+    let catalogue = Catalogue::embedded();
+    // The last line of a long text is truncated, which its notation may not allow.
+    let lines = match head.iter().rposition(|byte| *byte == b'\n') {
+        Some(end) if head.len() as u64 == HEAD => &head[..=end],
+        _ => head,
+    };
+    match text::read(lines).map(|text| text.map(|text| text.content)) {
+        Ok(Some(Content::Capture(_))) => true,
+        Ok(Some(Content::Dumps(dumps))) => {
+            let is_kafka = |dump: &Dump| !dump.needs_guess() || begins_with_messages(&catalogue, &dump.bytes);
+            text::join(dumps).iter().any(is_kafka)
+        }
+        Ok(None) => begins_with_messages(&catalogue, head),
+        Err(_) => false,
+    }
+}
+
+/// Whether a text has only hex digits, and enough of them for the smallest frame.
+fn is_hex(text: &[u8]) -> bool {
+    const MIN_DIGITS: usize = 16;
+    let mut letters = text.iter().filter(|byte| !byte.is_ascii_whitespace());
+    letters.clone().count() >= MIN_DIGITS && letters.all(u8::is_ascii_hexdigit)
 }
 
 fn refusal(path: &Path, what: &str) -> Error {

@@ -89,6 +89,77 @@ fn text_replaces_only_text_and_nothing_replaces_a_file_of_a_broker() {
 }
 
 #[test]
+fn text_does_not_replace_a_dump_with_the_extension_of_an_input() {
+    let mut place = Workplace::new();
+    let [first, second] = [1, 2].map(|id| produce(id, &[("parcels", json!([{"value": place.word()}]))]));
+    let hex = |bytes: &[u8]| String::from_iter(bytes.iter().map(|byte| format!("{byte:02x} ")));
+    let list = format!("{first:?}");
+    let dumps = [hex(&first), hex(&first[4..]), hex(&first[..40]), hex(&segment(&["x"])), list];
+    let commands: [&[&str]; 4] = [&[], &["list"], &["list", "-f", "%R%s"], &["check"]];
+    for (command, dump) in commands.iter().flat_map(|command| dumps.iter().map(move |dump| (command, dump))) {
+        place.write("a1.txt", dump);
+        place.write("a2.txt", hex(&second));
+        let ran = place.run(&[command, &["-o", "a1.txt", "a2.txt"][..]].concat());
+        assert!(ran.status == 2 && place.read("a1.txt") == dump.as_bytes(), "{command:?} {dump}");
+    }
+    place.write("payload.hex", hex(b"\0\x03\0\x08consumer"));
+    place.write("frame.hex", hex(&second));
+    assert_eq!(place.run(&["list", "-o", "payload.hex", "frame.hex"]).status, 2);
+    for command in commands {
+        place.write("a1.old", &dumps[0]);
+        place.write("notes.txt", "earlier notes of 17 May\n");
+        for output in ["a1.old", "notes.txt", "notes.txt"] {
+            let ran = place.run(&[command, &["-o", output, "a2.txt"][..]].concat());
+            assert_eq!(ran.status, 0, "{command:?} {output}: {}", ran.errors);
+        }
+    }
+}
+
+#[test]
+fn a_list_of_values_replaces_binary_values_only_under_the_name_of_a_text() {
+    let place = Workplace::new();
+    let [binary, plain] =
+        ["\0\u{1}", "plain"].map(|value| produce(1, &[("parcels", json!([{"value": value}]))]));
+    place.write("binary.bin", &binary);
+    place.write("plain.bin", &plain);
+    let formats: [&[&str]; 2] = [&["-f", "%s"], &["--records", "--format", "csv"]];
+    for format in formats {
+        let list = |input, output| place.run(&[&["list", input, "-o", output][..], format].concat()).status;
+        for (output, status) in [("v.txt", 0), ("v.out", 0), ("v.csv", 0), ("v.tsv", 0), ("v.dat", 2)] {
+            assert_eq!(
+                [list("binary.bin", output), list("plain.bin", output)],
+                [0, status],
+                "{format:?} {output}"
+            );
+            assert_eq!(contains(&place.read(output), "plain"), status == 0);
+        }
+        place.write("a1.out", &plain);
+        place.write("a2.out", &binary);
+        assert!(list("a2.out", "a1.out") == 2 && place.read("a1.out") == plain, "{format:?}");
+    }
+    place.write("v.txt", b"\0\x01");
+    assert_eq!(place.run(&["list", "plain.bin", "-o", "v.txt"]).status, 2);
+}
+
+#[test]
+fn the_names_of_tsv_and_of_repaired_bytes_choose_the_format() {
+    let place = Workplace::new();
+    let valid = produce(1, &[("parcels", json!([{"value": "x"}]))]);
+    place.write("in.bin", &valid[4..]);
+    place.run(&["list", "in.bin", "-o", "a.tsv"]);
+    assert!(place.read("a.tsv").starts_with(b"number\ttime\t"));
+    for _ in 0..2 {
+        place.run(&["--repair", "in.bin", "-o", "fixed.bin"]).ok();
+        assert_eq!(place.read("fixed.bin"), valid);
+    }
+    let text: [&[&str]; 2] = [&[], &["--repair", "--format", "text"]];
+    for options in text {
+        place.run(&[options, &["in.bin", "-o", "text.bin"][..]].concat());
+        assert!(contains(&place.read("text.bin"), "ProduceRequest"), "{options:?}");
+    }
+}
+
+#[test]
 fn a_repaired_segment_does_not_replace_its_neighbor() {
     let mut place = Workplace::new();
     let [first, mut second] = [(); 2].map(|()| segment(&[&place.word()]));
