@@ -1,41 +1,68 @@
-//! How far the input of an export reaches, whatever its filters select. It says whether two exports can have the same
+//! How far an input of an export reaches, whatever its filters select. It says whether two exports can have the same
 //! rows, without a look at those.
 
+use std::collections::BTreeSet;
+use std::net::IpAddr;
 use std::ops::RangeInclusive;
 
 use serde::{Deserialize, Serialize};
 
+use crate::capture::{Endpoint, Message};
 use crate::protocol::codec::record_batch::{batch_header, entry_start};
+use crate::protocol::schema::Direction;
 use crate::query::rows::InputPiece;
-use crate::render::export::{id_of, id_of_segment};
+use crate::render::export::{id_of, id_of_segment, identifying_bytes};
 
-/// The start of an input, and its times or offsets.
+/// The time by which rotated captures may overlap, in nanoseconds. Packets are not always written in order.
+const MAX_OVERLAP: i64 = 1_000_000_000;
+
+/// A topic and the index of a partition.
+pub(super) type Partition = (String, i32);
+
+/// The ends of an input, and its times or offsets. Records of version 1 lack the fields that have a default.
 #[derive(Clone, Default, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct InputExtent {
+    /// The name of the input, without its directory.
+    #[serde(default)]
+    pub name: String,
     /// A hash of the bytes and the time of the first message or batch. Empty if there is none.
     first_message: String,
     /// The number of that message. One that waits for its response is seen after later ones.
     #[serde(skip)]
     first_number: u64,
-    /// The number of messages. Frames have no other extent.
-    messages: u64,
+    #[serde(skip)]
+    last_number: u64,
+    pub first_mark: Option<MessageMark>,
+    pub last_mark: Option<MessageMark>,
+    /// The number of messages or batches. Frames have no other extent.
+    pub messages: u64,
     /// In nanoseconds since 1970.
     times: Option<RangeInclusive<i64>>,
+    /// Checksums of the addresses and ports of the brokers, since a filter can keep these out of the rows.
+    #[serde(default)]
+    brokers: BTreeSet<u32>,
     segments: Vec<SegmentOffsets>,
+}
+
+/// Recognizes a captured message in another input. Unlike an id, it is cheap enough to compute for every message.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+pub(super) struct MessageMark {
+    time: i64,
+    crc32: u32,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 struct SegmentOffsets {
     /// The topic and the partition, if the directory of the segment names them.
-    partition: Option<(String, i32)>,
+    partition: Option<Partition>,
     offsets: RangeInclusive<i64>,
 }
 
 /// What two inputs have in common.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Overlap {
-    FirstMessage,
+    Message,
     Time,
     Offsets,
 }
@@ -49,17 +76,36 @@ impl InputExtent {
         self.times.as_ref().map(|times| *times.start())
     }
 
-    pub fn add(&mut self, piece: InputPiece<'_>) {
+    /// The marks of its first and its last message.
+    pub fn ends(&self) -> impl Iterator<Item = MessageMark> {
+        self.first_mark.into_iter().chain(self.last_mark)
+    }
+
+    /// The partition, if it is a single segment in its directory.
+    pub fn partition(&self) -> Option<&Partition> {
+        let [segment] = &self.segments[..] else { return None };
+        segment.partition.as_ref()
+    }
+
+    pub fn add(&mut self, piece: InputPiece<'_>, mark: Option<MessageMark>) {
+        self.messages += 1;
         match piece {
             InputPiece::Message(message) => {
                 if self.is_empty() || message.number < self.first_number {
                     self.first_message = id_of(message, "");
                     self.first_number = message.number;
+                    self.first_mark = mark;
                 }
-                self.messages = self.messages.max(message.number);
+                if message.number > self.last_number {
+                    self.last_number = message.number;
+                    self.last_mark = mark;
+                }
                 if let Some(time) = message.first.time {
                     let own = time.0..=time.0;
                     self.times = Some(hull(self.times.as_ref().unwrap_or(&own), &own));
+                    let broker =
+                        if message.direction == Direction::Request { message.to } else { message.from };
+                    self.brokers.insert(checksum_of(&[broker]).finalize());
                 }
             }
             InputPiece::Batch { file, bytes, is_first } => {
@@ -78,30 +124,39 @@ impl InputExtent {
         }
     }
 
-    /// The reason why it can have rows of another input. Two hosts see the same time, each with traffic of its own.
-    pub fn overlap(&self, other: &InputExtent, is_same_host: bool) -> Option<Overlap> {
-        let shares_offsets =
-            |own: &SegmentOffsets| other.segments.iter().any(|theirs| own.may_repeat(theirs));
-        let shares_time =
-            matches!((&self.times, &other.times), (Some(own), Some(theirs)) if meet(own, theirs));
-        if self.segments.iter().any(shares_offsets) {
-            Some(Overlap::Offsets)
-        } else if self.first_message == other.first_message {
-            Some(Overlap::FirstMessage)
-        } else if is_same_host && shares_time {
-            Some(Overlap::Time)
-        } else {
-            None
-        }
+    pub fn shares_offsets(&self, other: &InputExtent) -> bool {
+        self.segments.iter().any(|own| other.segments.iter().any(|theirs| own.may_repeat(theirs)))
     }
 
-    /// Whether it has all times or offsets of another input.
-    pub fn spans(&self, other: &InputExtent) -> bool {
-        match (&self.times, &other.times) {
+    /// Whether it begins or ends with a message with which another input does.
+    pub fn shares_end(&self, other: &InputExtent) -> bool {
+        self.first_message == other.first_message || self.ends().any(|own| other.ends().any(|end| end == own))
+    }
+
+    /// Whether it has traffic of a broker from the time of an earlier input, and does more than touch that. If it
+    /// `is_open`, it can still reach beyond the earlier one.
+    pub fn shares_time(&self, earlier: &InputExtent, is_open: bool) -> bool {
+        let (Some(own), Some(theirs)) = (&self.times, &earlier.times) else { return false };
+        // A record of version 1 has only the span of all inputs.
+        if earlier.brokers.is_empty() {
+            return meet(own, theirs);
+        }
+        let is_within = contains(theirs, own);
+        // A stream either ends within the earlier input, or overlaps all the rest of it.
+        let end = if is_within && is_open { theirs.end() } else { own.end().min(theirs.end()) };
+        let overlap = end.saturating_sub(*own.start().max(theirs.start()));
+        let is_close = overlap > MAX_OVERLAP || (is_within && !is_open);
+        is_close && !self.brokers.is_disjoint(&earlier.brokers)
+    }
+
+    /// Whether it is an earlier input again, which may have grown.
+    pub fn includes(&self, earlier: &InputExtent) -> bool {
+        if self.first_message != earlier.first_message || self.messages < earlier.messages {
+            return false;
+        }
+        match (&self.times, &earlier.times) {
             (Some(own), Some(theirs)) => contains(own, theirs),
-            (None, None) => {
-                self.messages >= other.messages && other.segments.iter().all(|one| self.has_offsets(one))
-            }
+            (None, None) => earlier.segments.iter().all(|one| self.has_offsets(one)),
             _ => false,
         }
     }
@@ -119,6 +174,29 @@ impl InputExtent {
         }
         next > *wanted.offsets.end()
     }
+}
+
+impl MessageMark {
+    /// `None` without a time, since equal bytes alone prove little: two heartbeats can have them.
+    pub fn of(message: &Message<'_>) -> Option<MessageMark> {
+        let time = message.first.time?.0;
+        let mut checksum = checksum_of(&[message.from, message.to]);
+        checksum.update(&message.size.to_be_bytes());
+        checksum.update(identifying_bytes(message));
+        Some(MessageMark { time, crc32: checksum.finalize() })
+    }
+}
+
+fn checksum_of(endpoints: &[Endpoint]) -> crc32fast::Hasher {
+    let mut checksum = crc32fast::Hasher::new();
+    for Endpoint { address, port } in endpoints {
+        match address {
+            IpAddr::V4(address) => checksum.update(&address.octets()),
+            IpAddr::V6(address) => checksum.update(&address.octets()),
+        }
+        checksum.update(&port.to_be_bytes());
+    }
+    checksum
 }
 
 impl SegmentOffsets {

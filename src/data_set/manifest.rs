@@ -13,10 +13,15 @@ use crate::support::output_file::{self, Access};
 use crate::support::text_file::has_extension;
 
 pub(super) const FOLDER: &str = "_exports";
+/// The version of the records that are written. Those of version 1 do not state it, and lack `inputExtents`.
+pub(super) const VERSION: u32 = 2;
 
 /// What one export has added to one table.
 #[derive(Debug, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub(super) struct Manifest {
+    #[serde(default)]
+    pub version: u32,
     /// Where it is stored.
     #[serde(skip)]
     pub path: PathBuf,
@@ -29,7 +34,11 @@ pub(super) struct Manifest {
     pub options: String,
     /// The names of the inputs, without their directories.
     pub inputs: Vec<String>,
+    /// All inputs together.
     pub extent: InputExtent,
+    /// Each input that has a message or a batch.
+    #[serde(default)]
+    pub input_extents: Vec<InputExtent>,
     pub files: Vec<ListedFile>,
 }
 
@@ -79,6 +88,11 @@ impl Manifest {
     fn parse(json: &[u8]) -> io::Result<Manifest> {
         let invalid = |reason: String| io::Error::other(format!("not the record of an export: {reason}"));
         let manifest: Manifest = serde_json::from_slice(json).map_err(|error| invalid(error.to_string()))?;
+        if manifest.version > VERSION {
+            return Err(io::Error::other(
+                "a later release has written this record; upgrade, or use a new directory",
+            ));
+        }
         // --replace deletes these files, and a data set can come from anyone.
         let is_in_table = |file: &ListedFile| {
             let path = Path::new(&file.path);
@@ -100,6 +114,11 @@ impl Manifest {
             pending.commit(access)
         };
         write().map_err(|error| about(&self.path, &error))
+    }
+
+    /// What is known about its inputs: each of them, or else all as one.
+    pub fn input_extents(&self) -> &[InputExtent] {
+        if self.input_extents.is_empty() { std::slice::from_ref(&self.extent) } else { &self.input_extents }
     }
 
     /// The paths of its files, whether they exist or not.

@@ -10,6 +10,7 @@
 mod input_extent;
 mod manifest;
 mod publication;
+mod run_inputs;
 mod stored;
 
 use std::fmt::Write as _;
@@ -72,7 +73,9 @@ pub struct Export {
     pub options: String,
     /// The names by which messages refer to its inputs.
     pub inputs: Vec<String>,
-    /// Whether earlier exports are deleted if its input includes theirs.
+    /// The names of the captures or the inputs with frames, in the order of the reader. The parts of a file have one name.
+    pub sources: Vec<String>,
+    /// Whether earlier exports are deleted if its inputs include theirs.
     pub replaces: bool,
     /// Whether each file is added as soon as it is complete, because the input may have no end.
     pub is_live: bool,
@@ -139,20 +142,19 @@ impl DataSet {
         }
     }
 
-    /// Completes all files and adds them to the data set.
+    /// Completes all files and adds them to the data set. `read` is the result of passing it the input.
     ///
     /// # Errors
-    /// If a file cannot be written, or the data set might have some rows twice.
-    pub fn finish(mut self) -> io::Result<Changes> {
+    /// That of `read`, or if a file cannot be written, or the data set might have some rows twice.
+    pub fn finish(mut self, read: io::Result<()>) -> io::Result<Changes> {
+        self.publication.end_input(read)?;
         while !self.open.is_empty() {
             self.close(0)?;
         }
-        if self.publication.export.is_live {
-            self.publication.end_stream()?;
-        } else {
+        if !self.publication.export.is_live {
             self.publication.add_all(self.complete)?;
         }
-        Ok(self.publication.changes)
+        Ok(Changes { temporary: self.publication.temporary_files(), ..self.publication.changes })
     }
 
     fn close(&mut self, index: usize) -> io::Result<()> {
@@ -227,9 +229,7 @@ impl DataSet {
 
 impl CellReceiver for DataSet {
     fn see_input(&mut self, piece: InputPiece<'_>) -> io::Result<()> {
-        let begins_stream = self.publication.export.is_live && self.publication.extent.is_empty();
-        self.publication.extent.add(piece);
-        if begins_stream { self.publication.admit_stream() } else { Ok(()) }
+        self.publication.see(piece)
     }
 
     fn row(

@@ -4,17 +4,19 @@
 //! A manifest is written before its files get their names. So an export that was stopped in between is known, and can be
 //! repeated for its missing files.
 
-use std::collections::{BTreeSet, HashSet};
+mod refusals;
+
+use std::collections::{BTreeMap, HashSet};
 use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 
-use super::input_extent::{InputExtent, Overlap};
+use super::input_extent::{InputExtent, MessageMark};
 use super::manifest::{self, FileContent, ListedFile, Manifest};
+use super::run_inputs::RunInputs;
 use super::{Export, about, stored};
-use crate::query::rows::Table;
-use crate::support::escape;
-use crate::support::output_file::{Access, PendingFile};
+use crate::query::rows::{InputPiece, Table};
+use crate::support::output_file::{Access, PendingFile, is_temporary};
 
 /// A complete file that is not in the data set yet.
 pub(super) struct NewFile {
@@ -32,8 +34,10 @@ pub struct Changes {
     pub kept: u64,
     /// The files of the exports that it has replaced.
     pub deleted: Vec<PathBuf>,
-    /// An earlier export that a stream has run into, in words.
-    pub overlapped: Option<String>,
+    /// Why a stream was not read to its end.
+    pub stopped: Option<String>,
+    /// The temporary files of other exports, which are running or were killed.
+    pub temporary: Vec<PathBuf>,
 }
 
 /// The number of rows and files of a table.
@@ -48,85 +52,143 @@ pub struct Written {
 /// The additions of one export.
 pub(super) struct Publication {
     pub export: Export,
-    pub extent: InputExtent,
     pub access: Access,
     pub changes: Changes,
     /// Its manifests so far.
     own: Vec<Manifest>,
+    inputs: RunInputs,
+    /// The messages with which earlier inputs begin or end.
+    known: BTreeMap<MessageMark, KnownMessage>,
+    /// The one at which a stream has stopped.
+    stop: Option<KnownMessage>,
+}
+
+#[derive(Clone)]
+struct KnownMessage {
+    /// Its input and its export, in words.
+    export: String,
+    /// Whether the messages before it are not of that input.
+    is_first: bool,
 }
 
 impl Publication {
     pub fn new(export: Export) -> Publication {
         Publication {
+            inputs: RunInputs::new(export.sources.clone(), export.is_live),
             export,
-            extent: InputExtent::default(),
+            known: BTreeMap::new(),
+            stop: None,
             access: Access::Usual,
             changes: Changes::default(),
             own: Vec::new(),
         }
     }
 
-    /// Judges a stream by its first message. Later, a refusal would lose what cannot be read again.
-    pub fn admit_stream(&self) -> io::Result<()> {
+    /// Sees a message or a batch. A stream is stopped with [`InputPiece::NO_MORE`] before it repeats an earlier input.
+    pub fn see(&mut self, piece: InputPiece<'_>) -> io::Result<()> {
+        let is_first = self.inputs.whole.is_empty();
+        let mark = match piece {
+            InputPiece::Message(message) => MessageMark::of(message),
+            InputPiece::Batch { .. } => None,
+        };
+        if is_first {
+            self.known = self.known_messages(&self.earlier()?);
+        }
+        let known = mark.and_then(|mark| self.known.get(&mark));
+        if self.export.is_live && self.stop.is_none() {
+            self.stop = known.cloned();
+        }
+        if self.stop.is_some() {
+            return Err(InputPiece::NO_MORE.into());
+        }
+        self.inputs.add(piece, mark, known.is_some());
+        if is_first && self.export.is_live { self.admit_stream() } else { Ok(()) }
+    }
+
+    /// Takes the result of reading the input. Succeeds if the rows so far are to be added.
+    pub fn end_input(&mut self, read: io::Result<()>) -> io::Result<()> {
+        self.inputs.is_open = false;
+        let Some(KnownMessage { export, is_first }) = self.stop.take() else { return read };
+        if is_first && !self.inputs.whole.is_empty() {
+            self.changes.stopped = Some(format!(
+                "stopped at the first message of {export}, and kept the rows before it; for the rest, use a new directory"
+            ));
+            return read
+                .or_else(|error| if error.kind() == InputPiece::NO_MORE { Ok(()) } else { Err(error) });
+        }
+        // The stream has begun within the earlier input, so the files of its first hours repeat rows too.
+        let _lock = self.lock();
+        for own in std::mem::take(&mut self.own) {
+            self.delete(&own)?;
+        }
+        Err(io::Error::other(format!(
+            "rows could be doubled, since the pipe has a message of {export}; nothing was added; use a new directory"
+        )))
+    }
+
+    /// Refuses a stream as early as possible, since what it has brought cannot be read again.
+    fn admit_stream(&self) -> io::Result<()> {
         let earlier = self.earlier()?;
+        self.judge(&[], &[], &earlier)?;
         for table in self.export.tables.iter().copied() {
-            if let Some((other, overlap)) = self.overlapping(table, &earlier).next() {
-                return Err(self.refusal(other, overlap));
-            }
-            self.refuse_unlisted(&self.export.folder_of(table, self.extent.first_time()), &earlier)?;
+            let folder = self.export.folder_of(table, self.inputs.whole.first_time());
+            self.refuse_unlisted(&folder, &self.listed(&earlier))?;
             self.refuse_other_columns(table, &[])?;
         }
         Ok(())
     }
 
-    /// Adds a file of a stream.
+    /// Adds a file of a stream. Another export may have come since its first message.
     pub fn add_of_stream(&mut self, file: NewFile) -> io::Result<()> {
         let _lock = self.lock();
-        self.add(file.table, vec![file], &self.earlier()?)
-    }
-
-    /// Looks for an export that a stream has reached after its first message.
-    pub fn end_stream(&mut self) -> io::Result<()> {
         let earlier = self.earlier()?;
-        let first = self.export.tables.iter().find_map(|table| self.overlapping(*table, &earlier).next());
-        self.changes.overlapped = first.map(|(other, _)| self.name_of(other));
-        Ok(())
+        self.judge(&[], &[], &earlier)?;
+        self.add(file.table, vec![file], &earlier)
     }
 
     /// Adds all files of an export, or none.
-    pub fn add_all(&mut self, mut files: Vec<NewFile>) -> io::Result<()> {
+    pub fn add_all(&mut self, files: Vec<NewFile>) -> io::Result<()> {
         let _lock = self.lock();
         let earlier = self.earlier()?;
-        let mut additions = Vec::new();
-        let mut replaced = Vec::new();
-        for table in self.export.tables.iter().copied() {
+        let same_in = |table: &Table| earlier.iter().find(|other| self.is_same(*table, &files, other));
+        let repeated = Vec::from_iter(self.export.tables.iter().filter_map(same_in));
+        let replaced = self.judge(&files, &repeated, &earlier)?;
+        self.refuse_misfits(&files, &replaced, &earlier)?;
+        self.publish(files, &repeated, &replaced, &earlier).map_err(|error| {
+            let has_new_files =
+                self.changes.kept > 0 || self.changes.written.iter().any(|table| table.files > 0);
+            if has_new_files && !replaced.is_empty() {
+                io::Error::other(format!(
+                    "{error}; rows are doubled until this export is repeated with --replace"
+                ))
+            } else {
+                error
+            }
+        })
+    }
+
+    /// The temporary files in the folders that it writes to.
+    pub fn temporary_files(&self) -> Vec<PathBuf> {
+        let folders = self.export.tables.iter().map(|table| table.name()).chain([manifest::FOLDER]);
+        folders.flat_map(|name| stored::find_files(&self.export.folder.join(name), &is_temporary)).collect()
+    }
+
+    fn publish(
+        &mut self,
+        mut files: Vec<NewFile>,
+        repeated: &[&Manifest],
+        replaced: &[&Manifest],
+        earlier: &[Manifest],
+    ) -> io::Result<()> {
+        for table in self.export.tables.clone() {
             let new = Vec::from_iter(files.extract_if(.., |file| file.table == table));
-            let same = earlier.iter().find(|other| self.is_same(table, &new, other));
-            let first_replaced = replaced.len();
-            for (other, overlap) in self.overlapping(table, &earlier) {
-                if same.is_some_and(|same| same.path == other.path) {
-                    continue;
-                }
-                if !(self.export.replaces && self.extent.spans(&other.extent)) {
-                    return Err(self.refusal(other, overlap));
-                }
-                replaced.push(other);
-            }
-            for folder in new.iter().filter_map(|file| file.pending.target().parent()) {
-                self.refuse_unlisted(folder, &earlier)?;
-            }
-            if !new.is_empty() {
-                self.refuse_other_columns(table, &replaced[first_replaced..])?;
-                additions.push((table, new, same));
-            }
-        }
-        for (table, new, same) in additions {
-            match same {
+            match repeated.iter().find(|same| same.table == table.name()) {
                 Some(same) => self.add_missing(new, same)?,
-                None => self.add(table, new, &earlier)?,
+                None if new.is_empty() => {}
+                None => self.add(table, new, earlier)?,
             }
         }
-        replaced.into_iter().try_for_each(|other| self.delete(other))
+        replaced.iter().try_for_each(|other| self.delete(other))
     }
 
     /// Two exports at once would not see each other's files. Not every system can lock a folder.
@@ -134,94 +196,43 @@ impl Publication {
         File::open(&self.export.folder).inspect(|folder| _ = folder.lock())
     }
 
-    /// The other exports in this format. No query reads two formats at once.
+    /// The other exports in its format and tables. No query reads two formats at once.
     fn earlier(&self) -> io::Result<Vec<Manifest>> {
         let mut all = Manifest::read_all(&self.export.folder)?;
         all.retain(|other| {
             other.format == self.export.format.extension()
+                && self.export.tables.iter().any(|table| table.name() == other.table)
                 && self.own.iter().all(|own| own.path != other.path)
         });
         Ok(all)
     }
 
-    fn is_same(&self, table: Table, new: &[NewFile], other: &Manifest) -> bool {
-        other.table == table.name()
-            && other.host == self.export.host_folder()
-            && self.extent.overlap(&other.extent, true).is_some()
-            && other.files.iter().map(|file| file.content).eq(new.iter().map(|file| file.content))
+    /// An export whose files were all deleted has no rows.
+    fn has_rows(&self, other: &Manifest) -> bool {
+        other.paths_in(&self.export.folder).any(|path| path.exists())
     }
 
-    /// The exports whose rows it might repeat in a table. One whose files were all deleted has none.
-    fn overlapping<'m>(
-        &self,
-        table: Table,
-        earlier: &'m [Manifest],
-    ) -> impl Iterator<Item = (&'m Manifest, Overlap)> {
-        let host = self.export.host_folder();
-        let in_table = earlier.iter().filter(move |other| other.table == table.name());
-        in_table
-            .filter_map(move |other| Some((other, self.extent.overlap(&other.extent, other.host == host)?)))
-            .filter(|(other, _)| other.paths_in(&self.export.folder).any(|path| path.exists()))
-    }
-
-    fn name_of(&self, other: &Manifest) -> String {
-        let options = if other.options == self.export.options_id() { "" } else { ", other options" };
-        let name = format!("{} (host {}{options})", other.inputs.join(", "), other.host);
-        format!("the export of {} in {}", escape::line(&name), escape::file_name(&other.path))
-    }
-
-    fn refusal(&self, other: &Manifest, overlap: Overlap) -> io::Error {
-        let reason = match overlap {
-            Overlap::FirstMessage => "begins with the same message",
-            Overlap::Time => "overlaps this input in time",
-            Overlap::Offsets => "has some of the same offsets",
-        };
-        let host =
-            if overlap == Overlap::Time { ", or --host-name for a capture from another host" } else { "" };
-        let replacement = if self.export.is_live {
-            "--replace needs a file instead of a pipe"
-        } else if self.extent.spans(&other.extent) {
-            "--replace deletes the earlier export"
-        } else {
-            "--replace needs an input that includes all of the earlier one"
-        };
-        let name = self.name_of(other);
-        io::Error::other(format!(
-            "rows could be doubled, since {name} {reason}; use a new directory{host}; {replacement}"
-        ))
-    }
-
-    /// Refuses a folder with a file that no manifest lists. Nothing says which rows that has.
-    fn refuse_unlisted(&self, folder: &Path, earlier: &[Manifest]) -> io::Result<()> {
-        let listed = self.listed(earlier);
-        match stored::files_below(folder, self.export.format).iter().find(|path| !listed.contains(*path)) {
-            Some(path) => Err(io::Error::other(format!(
-                "rows could be doubled, since {} is for the same hour and host, and no export has recorded its input; \
-                 use a new directory, or --host-name for an input from another host",
-                escape::file_name(path)
-            ))),
-            None => Ok(()),
-        }
-    }
-
-    /// Refuses files with other columns: databases drop some of them, or fail.
-    fn refuse_other_columns(&self, table: Table, replaced: &[&Manifest]) -> io::Result<()> {
-        let Export { folder, format, shape, .. } = &self.export;
-        let own = BTreeSet::from_iter(table.columns(shape.has_schemas).map(|column| column.name));
-        let leaving = self.listed(replaced.iter().copied());
-        for path in stored::files_below(&folder.join(table.name()), *format) {
-            let names = stored::column_names(&path, *format).map_err(|error| about(&path, &error))?;
-            let other = BTreeSet::from_iter(names.iter().map(String::as_str));
-            let differing = Vec::from_iter(own.symmetric_difference(&other).copied());
-            if !differing.is_empty() && !leaving.contains(&path) {
-                let reason = format!(
-                    "has other columns than this export (only one has {}); export into a new directory",
-                    escape::line(&differing.join(", "))
-                );
-                return Err(about(&path, &io::Error::other(reason)));
+    fn known_messages(&self, earlier: &[Manifest]) -> BTreeMap<MessageMark, KnownMessage> {
+        let mut known = BTreeMap::new();
+        for other in earlier.iter().filter(|other| self.has_rows(other)) {
+            for input in other.input_extents() {
+                for mark in input.ends() {
+                    let export = self.name_of(other, input);
+                    let is_first = input.first_mark == Some(mark);
+                    known.entry(mark).or_insert(KnownMessage { export, is_first }).is_first &= is_first;
+                }
             }
         }
-        Ok(())
+        known
+    }
+
+    /// Whether an export has written the same files to a table.
+    fn is_same(&self, table: Table, files: &[NewFile], other: &Manifest) -> bool {
+        let new = files.iter().filter(|file| file.table == table).map(|file| file.content);
+        other.table == table.name()
+            && other.host == self.export.host_folder()
+            && other.files.iter().map(|file| file.content).eq(new)
+            && !self.inputs.conflicts(other, true).is_empty()
     }
 
     fn listed<'m>(&self, manifests: impl IntoIterator<Item = &'m Manifest>) -> HashSet<PathBuf> {
@@ -243,7 +254,8 @@ impl Publication {
             manifest.files.push(ListedFile { path: parts.join("/"), content: file.content });
             taken.insert(path);
         }
-        manifest.extent = self.extent.clone();
+        manifest.extent = self.inputs.whole.clone();
+        manifest.input_extents = self.inputs.extents();
         manifest.write(self.access)?;
         self.own.push(manifest);
         files.into_iter().try_for_each(|file| self.commit(file))
@@ -253,6 +265,7 @@ impl Publication {
         let id = first_file.file_stem().unwrap_or_default().to_string_lossy();
         let path = self.export.folder.join(manifest::FOLDER).join(format!("{}-{id}.json", table.name()));
         Manifest {
+            version: manifest::VERSION,
             path: free_name(&path, &HashSet::new()),
             table: table.name().to_owned(),
             format: self.export.format.extension().to_owned(),
@@ -260,6 +273,7 @@ impl Publication {
             options: self.export.options_id(),
             inputs: self.export.inputs.clone(),
             extent: InputExtent::default(),
+            input_extents: Vec::new(),
             files: Vec::new(),
         }
     }

@@ -18,11 +18,15 @@ fn is_of_export(path: &Path, format: FileFormat) -> bool {
 
 /// The files of exports in a folder and below it.
 pub(super) fn files_below(folder: &Path, format: FileFormat) -> Vec<PathBuf> {
+    find_files(folder, &|path| is_of_export(path, format))
+}
+
+pub(super) fn find_files(folder: &Path, is_wanted: &dyn Fn(&Path) -> bool) -> Vec<PathBuf> {
     let mut files = Vec::new();
     for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
         if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
-            files.extend(files_below(&entry.path(), format));
-        } else if is_of_export(&entry.path(), format) {
+            files.extend(find_files(&entry.path(), is_wanted));
+        } else if is_wanted(&entry.path()) {
             files.push(entry.path());
         }
     }

@@ -3,6 +3,7 @@
 mod comments;
 mod cut;
 mod data_sets;
+mod earlier_inputs;
 mod overlapping_exports;
 pub mod production;
 #[cfg(unix)]

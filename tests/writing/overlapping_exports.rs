@@ -106,10 +106,6 @@ fn other_inputs_tables_and_hosts_are_added() {
         );
     }
     assert_eq!(files.counts("set")[0], 58);
-    files.export("hosts", "ab").ok();
-    let refused = files.export("hosts", "b");
-    assert!(refused.status == 2 && refused.errors.contains("--host-name"), "{refused:?}");
-    assert!(files.export("hosts", "b --host-name other").status < 2);
 }
 
 #[test]
@@ -138,14 +134,6 @@ fn only_an_input_that_spans_an_export_replaces_it_and_only_in_its_tables() {
         assert_eq!(files.export("set", line).status, 2, "{line}");
     }
     assert!(files.counts("set") == whole && files.contents("set") == grown);
-}
-
-#[test]
-fn a_pipe_is_not_refused_after_its_first_message() {
-    let files = Rotated::new("csv");
-    files.export("set", "b");
-    let ran = files.export("set", "<ab");
-    assert!(ran.status == 0 && ran.errors.contains("rows can be doubled"), "{ran:?}");
 }
 
 #[test]

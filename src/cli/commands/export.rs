@@ -1,5 +1,6 @@
 //! `kdissect export`: the messages of captures as tables for databases.
 
+use std::collections::HashSet;
 use std::fmt::Write as _;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -73,7 +74,7 @@ pub struct ExportArgs {
     #[arg(long, value_name = "NAME", help_heading = "Output")]
     pub host_name: Option<String>,
 
-    /// Delete earlier exports whose input is included in this one, such as that of a capture that has grown
+    /// Delete earlier exports whose inputs are all among these, such as that of a capture that has grown
     #[arg(long, help_heading = "Output")]
     pub replace: bool,
 
@@ -195,6 +196,7 @@ pub fn run(args: &ExportArgs, account: &RunAccount) -> Result<Outcome, Error> {
                 tables: tables.clone(),
                 options: options(args),
                 inputs: input_names(&args.capture.files),
+                sources: source_names(&input, &args.capture.files),
                 replaces: args.replace,
                 is_live: !input.has_logs() && !input.is_files(),
             };
@@ -207,7 +209,7 @@ pub fn run(args: &ExportArgs, account: &RunAccount) -> Result<Outcome, Error> {
                 &mut CellRows::new(&mut files, args.show_secrets, args.capture.selection()),
                 account,
             )?;
-            let changes = result.and_then(|_| files.finish()).map_err(|error| Error(error.to_string()))?;
+            let changes = files.finish(result.map(|_| ())).map_err(|error| Error(error.to_string()))?;
             print(report(&changes, &tables).as_bytes())?;
             if changes.kept > 0 {
                 say(format!(
@@ -215,10 +217,14 @@ pub fn run(args: &ExportArgs, account: &RunAccount) -> Result<Outcome, Error> {
                     changes.kept
                 ));
             }
-            if let Some(other) = changes.overlapped {
-                say(format!("warning: rows can be doubled, since the pipe reached the time of {other}"));
+            if let Some(first) = changes.temporary.first() {
+                say(format!(
+                    "note: another export has temporary files here ({}), such as {}; delete them unless it is still running",
+                    changes.temporary.len(),
+                    escape::file_name(first)
+                ));
             }
-            Ok(outcome)
+            changes.stopped.map_or(Ok(outcome), |reason| Err(Error(reason)))
         }
         (None, _) if args.replace => Err(Error("--replace needs a directory; use -o DIR".to_owned())),
         (None, FileFormat::Text(format)) => {
@@ -267,6 +273,17 @@ fn input_names(files: &[PathBuf]) -> Vec<String> {
         name => name.unwrap_or(path.as_os_str()).to_string_lossy().into_owned(),
     };
     if files.is_empty() { vec![name(&"-".into())] } else { files.iter().map(name).collect() }
+}
+
+/// The name of each input that is read. The dumps of a text, such as `a.txt, line 3`, get that of their file.
+fn source_names(inputs: &Inputs, files: &[PathBuf]) -> Vec<String> {
+    let files = files.iter().map(|path| escape::file_name(path));
+    let files = HashSet::<String>::from_iter(files.chain(["standard input".to_owned()]));
+    let file_of = |name: &str| {
+        let starts = name.rmatch_indices(", ").map(|(end, _)| &name[..end]);
+        std::iter::once(name).chain(starts).find(|start| files.contains(*start)).unwrap_or(name).to_owned()
+    };
+    inputs.names().map(file_of).collect()
 }
 
 /// The number of rows and files of each table, and the deleted files, one per line.

@@ -78,6 +78,7 @@ impl Reader<'_> {
             all_lack_size: None,
             messages: 0,
             failed_inputs: 0,
+            input_index: 0,
         };
         let mut frames = FrameReader::new(self.catalogue, self.settings.limits, stated, &budget);
         // A frame cannot wait for its response if it is to come in its turn.
@@ -104,7 +105,8 @@ impl Reader<'_> {
         let mut selected = selection.before(sink);
         selected.keep(result);
         let mut history = LogHistory::default();
-        for input in inputs {
+        for (index, input) in (0..).zip(inputs) {
+            reading.input_index = index;
             let name = input.name().to_owned();
             let result = match input {
                 _ if selected.has_failed() => break,
@@ -166,6 +168,8 @@ struct FileReading {
     all_lack_size: Option<bool>,
     messages: u64,
     failed_inputs: usize,
+    /// The index of the current input, by which an export tells the inputs apart.
+    input_index: u32,
 }
 
 /// The input whose frames are being read.
@@ -259,8 +263,9 @@ impl FileReading {
             found: &found,
             is_first_unsized,
         };
-        let (message, names) =
+        let (mut message, names) =
             messages.message(catalogue, &found, tree, self.is_summarized && !found.is_rest);
+        message.first.in_file.file = self.input_index;
         let mut message = Message { origin: Some(&origin), ..message };
         if found.is_rest {
             let result = selected.sink.rest(&mut message, names);

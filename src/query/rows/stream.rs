@@ -40,6 +40,11 @@ pub enum InputPiece<'p> {
     },
 }
 
+impl InputPiece<'_> {
+    /// The kind of error with which a receiver declines a piece and all later ones, but still takes the rows before it.
+    pub const NO_MORE: io::ErrorKind = io::ErrorKind::AlreadyExists;
+}
+
 /// Receives rows.
 pub trait RowReceiver {
     /// Sees each selected message, whether it has rows or not.

@@ -20,13 +20,18 @@ pub(crate) fn id_of(message: &Message<'_>, options: &str) -> String {
         hash.update(port.to_be_bytes());
     }
     hash.update(message.size.to_be_bytes());
-    let bytes = message.frame.bytes;
-    hash.update(&bytes[..bytes.len().min(PREFIX)]);
+    hash.update(identifying_bytes(message));
     hash.update(options);
     digits(&hash.finalize()[..8])
 }
 
-/// The same for a log segment with its first batch.
+/// The bytes that the id of a message depends on. A memory limit can leave out later ones.
+pub(crate) fn identifying_bytes<'m>(message: &Message<'m>) -> &'m [u8] {
+    let bytes = message.frame.bytes;
+    &bytes[..bytes.len().min(PREFIX)]
+}
+
+/// An id for a log segment, from its first batch.
 pub(crate) fn id_of_segment(file: &LogFile, batch: &[u8], options: &str) -> String {
     let place =
         format!("{}-{} {options}", file.topic.as_deref().unwrap_or_default(), file.partition.unwrap_or(-1));

@@ -15,7 +15,7 @@ mod text;
 pub(crate) use self::parquet::ParquetFile;
 pub use cell_rows::{CellReceiver, CellRows, Origin};
 pub use cells::{Cell, Header};
-pub(crate) use identity::{id_of, id_of_options, id_of_segment};
+pub(crate) use identity::{id_of, id_of_options, id_of_segment, identifying_bytes};
 pub use lines::{RecordFormat, RecordLines};
 pub use record_list::{RecordForm, RecordList};
 pub use text::{Shape, TextFormat, TextRows};

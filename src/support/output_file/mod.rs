@@ -15,6 +15,10 @@ pub use identity::FileId;
 /// The number of symbolic links that Linux follows in a path. With more, opening it fails.
 const MAX_LINKS: usize = 40;
 
+/// The start and the end of the name of a temporary file.
+const PREFIX: &str = ".kdissect-";
+const SUFFIX: &str = ".tmp";
+
 /// The temporary files of the process; `None` after [`remove_pending`].
 static TEMPORARY: Mutex<Option<Vec<PathBuf>>> = Mutex::new(Some(Vec::new()));
 
@@ -77,6 +81,12 @@ pub fn remove_pending() {
     for path in temporary_files().take().unwrap_or_default() {
         _ = fs::remove_file(path);
     }
+}
+
+/// Whether a file has the name of one that is not committed.
+pub fn is_temporary(path: &Path) -> bool {
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    name.starts_with(PREFIX) && name.ends_with(SUFFIX)
 }
 
 impl PendingFile {
@@ -182,7 +192,7 @@ fn temporary_in(folder: &Path, access: Access) -> io::Result<NamedTempFile> {
         #[cfg(unix)]
         std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
     }
-    Builder::new().prefix(".kdissect-").suffix(".tmp").make_in(folder, |path| options.open(path))
+    Builder::new().prefix(PREFIX).suffix(SUFFIX).make_in(folder, |path| options.open(path))
 }
 
 /// The permissions of a new file in a folder. The umask cannot be read without changing it.

@@ -24,7 +24,7 @@ use kdissect::input::log::OpenLog;
 use kdissect::inspect::diagnostics::malformed_texts;
 use kdissect::protocol::layout::Catalogue;
 use kdissect::query::expression::{Basis, Query};
-use kdissect::query::rows::{RowCounts, RowReceiver, RowSelection, Rows, SegmentDamage, Table};
+use kdissect::query::rows::{InputPiece, RowCounts, RowReceiver, RowSelection, Rows, SegmentDamage, Table};
 use kdissect::{Note, Reader, Sink};
 
 impl Inputs {
@@ -66,7 +66,7 @@ impl Inputs {
             // A response has the group of its request.
             self.read_messages((catalogue, &filter), true, &mut exported)
         };
-        let result = result.and_then(|()| exported.finish());
+        let result = exported.finish(result);
         let counts = exported.rows.counts();
         let result = result.map(|()| counts);
         if result.is_ok() {
@@ -171,10 +171,13 @@ impl Exported<'_, '_> {
         self.error.take().map_or(Ok(()), Err)
     }
 
-    fn finish(&mut self) -> io::Result<()> {
-        self.take_error()?;
+    fn finish(&mut self, read: io::Result<()>) -> io::Result<()> {
+        let read = read.and(self.take_error());
+        if read.as_ref().is_err_and(|error| error.kind() != InputPiece::NO_MORE) {
+            return read;
+        }
         self.rows.finish(self.out)?;
-        self.out.pause()
+        self.out.pause().and(read)
     }
 }
 

@@ -1,0 +1,135 @@
+//! The inputs of a running export, and what they have in common with those of an earlier one.
+
+use std::collections::{BTreeSet, HashMap, HashSet};
+use std::path::Path;
+
+use super::input_extent::{InputExtent, MessageMark, Overlap, Partition};
+use super::manifest::Manifest;
+use crate::query::rows::InputPiece;
+use crate::support::escape;
+
+/// The inputs as far as they have been read.
+#[derive(Default)]
+pub(super) struct RunInputs {
+    /// All of them together.
+    pub whole: InputExtent,
+    /// Whether a stream can still bring more.
+    pub is_open: bool,
+    /// The names of the captures, or of the inputs with frames.
+    sources: Vec<String>,
+    /// Those that have a message or a batch.
+    each: Vec<RunInput>,
+    /// Indexes of `each`. A broker has too many segments to compare all pairs.
+    by_partition: HashMap<Option<Partition>, Vec<usize>>,
+    by_name: HashMap<String, usize>,
+}
+
+struct RunInput {
+    /// As the user has given it.
+    name: String,
+    extent: InputExtent,
+    /// Its messages with which an earlier input begins or ends.
+    known: BTreeSet<MessageMark>,
+}
+
+/// An input that might repeat rows of an earlier one.
+#[derive(Clone, Copy)]
+pub(super) struct Conflict<'c> {
+    pub name: &'c str,
+    pub export: &'c Manifest,
+    pub earlier: &'c InputExtent,
+    pub overlap: Overlap,
+}
+
+impl RunInputs {
+    pub fn new(sources: Vec<String>, is_open: bool) -> RunInputs {
+        RunInputs { sources, is_open, ..RunInputs::default() }
+    }
+
+    pub fn count(&self) -> usize {
+        self.each.len()
+    }
+
+    pub fn extents(&self) -> Vec<InputExtent> {
+        self.each.iter().map(|input| input.extent.clone()).collect()
+    }
+
+    /// Adds a message or a batch. `is_known` is whether an earlier input begins or ends with it.
+    pub fn add(&mut self, piece: InputPiece<'_>, mark: Option<MessageMark>, is_known: bool) {
+        let index = match piece {
+            InputPiece::Message(message) => {
+                let name = self.sources.get(message.first.in_file.file as usize).map_or("", String::as_str);
+                match self.by_name.get(name) {
+                    Some(index) => *index,
+                    None => self.begin(name.to_owned(), None),
+                }
+            }
+            InputPiece::Batch { is_first: false, .. } if !self.each.is_empty() => self.each.len() - 1,
+            InputPiece::Batch { file, .. } => {
+                let path = file.directory.clone().unwrap_or_default().join(&file.name);
+                let name =
+                    if file.name.is_empty() { "standard input".to_owned() } else { escape::file_name(&path) };
+                self.begin(name, file.topic.clone().zip(file.partition))
+            }
+        };
+        self.whole.add(piece, mark);
+        self.each[index].extent.add(piece, mark);
+        if is_known {
+            self.each[index].known.extend(mark);
+        }
+    }
+
+    /// The inputs that might repeat rows of an export.
+    pub fn conflicts<'c>(&'c self, export: &'c Manifest, is_same_host: bool) -> Vec<Conflict<'c>> {
+        let mut conflicts = Vec::new();
+        for earlier in export.input_extents() {
+            for index in self.candidates(earlier) {
+                let RunInput { name, extent, known } = &self.each[index];
+                let overlap = if extent.shares_offsets(earlier) {
+                    Overlap::Offsets
+                } else if extent.shares_end(earlier) || earlier.ends().any(|end| known.contains(&end)) {
+                    Overlap::Message
+                } else if is_same_host && extent.shares_time(earlier, self.is_open) {
+                    Overlap::Time
+                } else {
+                    continue;
+                };
+                conflicts.push(Conflict { name, export, earlier, overlap });
+            }
+        }
+        conflicts
+    }
+
+    /// Whether all inputs of an export are among these, as they were or grown.
+    pub fn include(&self, export: &Manifest) -> bool {
+        if export.input_extents.is_empty() {
+            return self.whole.includes(&export.extent);
+        }
+        // Several files of frames can begin alike, and each needs a counterpart of its own.
+        let mut used = HashSet::new();
+        export.input_extents.iter().all(|earlier| {
+            let fits = |index: &usize| !used.contains(index) && self.each[*index].extent.includes(earlier);
+            let fitting = self.candidates(earlier).into_iter().filter(fits);
+            let shortest = fitting.min_by_key(|index| self.each[*index].extent.messages);
+            shortest.is_some_and(|index| used.insert(index))
+        })
+    }
+
+    fn begin(&mut self, name: String, partition: Option<Partition>) -> usize {
+        let index = self.each.len();
+        let mut extent = InputExtent::default();
+        // A data set may be shared, so it has no directories.
+        extent.name = Path::new(&name).file_name().unwrap_or_default().to_string_lossy().into_owned();
+        self.by_partition.entry(partition).or_default().push(index);
+        self.by_name.insert(name.clone(), index);
+        self.each.push(RunInput { name, extent, known: BTreeSet::new() });
+        index
+    }
+
+    /// The indexes of the inputs that are not of another partition than an earlier one.
+    fn candidates(&self, earlier: &InputExtent) -> Vec<usize> {
+        let Some(partition) = earlier.partition() else { return (0..self.each.len()).collect() };
+        let keys = [Some(partition.clone()), None];
+        keys.iter().filter_map(|key| self.by_partition.get(key)).flatten().copied().collect()
+    }
+}
