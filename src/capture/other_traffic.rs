@@ -14,6 +14,8 @@ pub enum OtherKind {
     Ip(u8),
     /// Packets without IP, such as those of ARP.
     NotIp,
+    /// Packets of an EtherType that is not supported. They may have IP behind it.
+    EtherType(u16),
 }
 
 /// What a TCP connection without Kafka messages has.
@@ -80,7 +82,10 @@ impl OtherTraffic {
 
 impl OtherKind {
     fn may_hide_kafka(self) -> bool {
-        matches!(self, OtherKind::Tcp { .. } | OtherKind::Udp { tunnel: Some(_), .. })
+        matches!(
+            self,
+            OtherKind::Tcp { .. } | OtherKind::Udp { tunnel: Some(_), .. } | OtherKind::EtherType(_)
+        )
     }
 
     fn phrase(self, count: u64) -> String {
@@ -103,6 +108,17 @@ impl OtherKind {
             OtherKind::Ip(50) => format!("{count} IPsec packet{s} (ESP)"),
             OtherKind::Ip(protocol) => format!("{count} packet{s} of IP protocol {protocol}"),
             OtherKind::NotIp => format!("{count} packet{s} without IP"),
+            OtherKind::EtherType(number) => {
+                let name = match number {
+                    0x8926 => " (VN-Tag)",
+                    0x893f => " (802.1BR E-Tag)",
+                    0x88e5 => " (MACsec)",
+                    0x88e7 => " (802.1ah I-Tag)",
+                    0x894f => " (NSH)",
+                    _ => "",
+                };
+                format!("{count} packet{s} of the unsupported EtherType {number:#06x}{name}")
+            }
         }
     }
 }

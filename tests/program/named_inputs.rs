@@ -170,6 +170,22 @@ fn a_capture_without_kafka_says_what_it_has() {
 }
 
 #[test]
+fn a_link_type_or_ether_type_that_is_not_read_is_named() {
+    for (link_type, ether_type, expected) in [
+        (1, 0x8926_u16, "1 packet of the unsupported EtherType 0x8926 (VN-Tag)"),
+        (1, 0x1234, "1 packet of the unsupported EtherType 0x1234\n"),
+        (1, 0x0806, "1 packet without IP"),
+        (127, 0, "link type 127 (802.11 with a radiotap header) is not supported"),
+    ] {
+        let packet = [&[0; 12][..], &ether_type.to_be_bytes(), &[0; 46]].concat();
+        let file = pcap(&[Captured::whole(0, packet)], Order::Little, Pcap::Microseconds, link_type);
+        let (_, all) = run(&["list"], &file);
+        assert!(all.contains(expected), "{all}");
+        assert_eq!(all.contains("without IP"), ether_type == 0x0806, "{all}");
+    }
+}
+
+#[test]
 fn a_tunnel_that_is_not_read_gets_a_note_beside_other_messages() {
     let (ran, all) = run(&["list"], &capture([in_vxlan(4789), in_vxlan(10800), in_vxlan(10800)]));
     assert_eq!(

@@ -6,11 +6,12 @@ use nom::number::complete::{be_u16, be_u32, le_u32};
 use nom::sequence::preceded;
 use pcap_parser::Linktype;
 
-use super::decapsulate::{Layer, NOT_TCP, Step};
+use super::decapsulate::{Innermost, Layer, NOT_TCP, Step};
 use super::note::{Header, LayerNoteKind};
 use super::packet_slice::PacketSlice;
 use super::{ppp, wireless};
 use crate::capture::file::{Packet, nflog};
+use crate::capture::other_traffic::OtherKind;
 
 pub(super) const ETHERNET: Layer = Layer::Link(Linktype::ETHERNET);
 /// Transparent Ethernet Bridging: an Ethernet frame inside another protocol.
@@ -18,6 +19,9 @@ const BRIDGED: EtherType = EtherType(0x6558);
 const MPLS: EtherType = EtherType(0x8847);
 /// MPLS with an upstream-assigned label (RFC 5332).
 const MPLS_UPSTREAM: EtherType = EtherType(0x8848);
+
+/// ARP, RARP, LACP, PPPoE discovery, 802.1X, LLDP and PTP.
+const WITHOUT_IP: [u16; 7] = [0x0806, 0x8035, 0x8809, 0x8863, 0x888e, 0x88cc, 0x88f7];
 
 // Link types that pcap-parser has no name for, as in <https://www.tcpdump.org/linktypes.html>.
 const PPP: Linktype = Linktype(9);
@@ -152,7 +156,8 @@ pub(super) fn ether_type(ether_type: EtherType, slice: PacketSlice<'_>) -> Resul
         ppp::SESSION => return ppp::session(slice),
         ppp::ETHER_TYPE => Step::Next(Layer::Ppp, slice),
         BRIDGED => Step::Next(ETHERNET, slice),
-        _ => return NOT_TCP,
+        EtherType(number) if WITHOUT_IP.contains(&number) => return NOT_TCP,
+        EtherType(number) => Step::Done(Innermost::Other(OtherKind::EtherType(number))),
     })
 }
 

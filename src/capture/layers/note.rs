@@ -143,7 +143,17 @@ impl fmt::Display for LayerNote {
 impl fmt::Display for LayerNoteKind {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match *self {
-            LayerNoteKind::UnknownLinkType(number) => write!(f, "link type {number} is not supported"),
+            LayerNoteKind::UnknownLinkType(number) => {
+                let name = match number {
+                    119 => " (802.11 with a Prism header)",
+                    127 => " (802.11 with a radiotap header)",
+                    163 => " (802.11 with an AVS header)",
+                    192 => " (PPI)",
+                    197 => " (ERF)",
+                    _ => "",
+                };
+                write!(f, "link type {number}{name} is not supported")
+            }
             LayerNoteKind::HeaderTruncated { header, wanted, found } => {
                 write!(f, "{header} truncated: {found} of {wanted} bytes captured; packet skipped")
             }

@@ -163,6 +163,24 @@ impl<'a> Scanner<'a> {
         self.tokens.after(token.piece.end()).text.chars().take(16).take_while(|c| *c != '\n').collect()
     }
 
+    /// The second argument of a call whose first one begins with the last string: `Buffer.from('00' + '12', 'hex')`.
+    fn encoding_argument(&self) -> Option<&'a str> {
+        // Only the first string looks ahead, which keeps the time linear.
+        if self.scope.bracket != Some(Bracket::Round)
+            || self.previous.is_some_and(|last| last.kind == Kind::Plus)
+        {
+            return None;
+        }
+        let mut ahead = self.tokens.clone();
+        loop {
+            match (ahead.next()?.kind, ahead.next()?.kind) {
+                (Kind::Plus, Kind::String { .. }) => {}
+                (Kind::Comma, Kind::String { content, .. }) => return Some(content.text),
+                _ => return None,
+            }
+        }
+    }
+
     /// Whether a method makes bytes of a string.
     fn is_converted(&self, token: Token<'a>) -> bool {
         let tail = self.tail(token);
@@ -185,9 +203,12 @@ impl<'a> Scanner<'a> {
             && last.is_some_and(|last| matches!(last.value, Value::Encoded(..)))
             && self.scope.start < self.scan.literals.len();
         let tail = self.tail(token);
+        let argument = self.encoding_argument();
         let names_encoding = |name: &str| {
             let is_method = tail.starts_with(['.', ']']) && tail.to_lowercase().contains(name);
-            is_method || tail.trim_start_matches([',', ' ', '\'', '"']).starts_with(name)
+            is_method
+                || argument.is_some_and(|argument| argument.eq_ignore_ascii_case(name))
+                || tail.trim_start_matches([',', ' ', '\'', '"']).starts_with(name)
         };
         let is_named = self.scope.is_encoded || ["hex", "base64", "h*"].into_iter().any(names_encoding);
         let names_base64 = is_named && !self.scope.is_hex && !names_encoding("hex");
