@@ -38,7 +38,13 @@ fn check_list_and_diff_take_what_the_main_command_takes(sweep: &Sweep) {
         let [check, list] =
             ["check", "list"].map(|command| run(&format!("{command} {options}"), &hex(bytes)));
         assert!(list.text().contains("Metadata v1"), "{options}: {list:?}");
-        for ran in [check, list, diff()] {
+        let mut runs = vec![check, list, diff()];
+        // To `diff`, a missing size field is a mistake.
+        if note == Some("missing size field") {
+            let ran = runs.pop().unwrap();
+            assert!(ran.status == 1 && ran.text().contains("error: the size field is missing"), "{ran:?}");
+        }
+        for ran in runs {
             let all = ran.text().to_owned() + &ran.errors;
             assert_eq!(ran.status, 0, "{options}: {all}");
             assert!(note.map_or(!all.contains("note"), |note| all.contains(note)), "{options}: {all}");

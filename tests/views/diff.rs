@@ -4,6 +4,7 @@ mod alignment;
 mod conversations;
 mod glance;
 mod laws;
+mod meant;
 mod records;
 
 use crate::common::program::{Ran, Run};

@@ -88,6 +88,8 @@ pub struct Comparison {
     pub unmatched: Vec<String>,
     /// Whether an input has bytes that belong to no frame, and were not compared. Whoever has read it sets this.
     pub has_stray_bytes: bool,
+    /// The side that was replaced with its correction. Whoever has done that sets this.
+    pub corrected: Option<Which>,
     /// Whether only the records of a Produce request were compared, with those of a Fetch response.
     pub is_of_fetched_records: bool,
     /// The elements of lists that correspond to each other.

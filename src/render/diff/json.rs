@@ -142,9 +142,13 @@ pub fn write_diff(
         let [a, b] = places(consequence.change, &messages);
         JsonConsequence { path: &consequence.path, a, b }
     });
+    let compared = |side, which: Which| {
+        let message = message(side);
+        Message { malformed: message.malformed || comparison.corrected == Some(which), ..message }
+    };
     let json = Json {
-        a: Some(message(a)),
-        b: Some(message(b)),
+        a: Some(compared(a, Which::A)),
+        b: Some(compared(b, Which::B)),
         notes,
         equal: comparison.equal,
         changed,

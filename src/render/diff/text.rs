@@ -174,6 +174,7 @@ fn summary(comparison: &Comparison, messages: &Messages<'_>) -> String {
     }
     if comparison.is_equal() && comparison.ignored == 0 && !comparison.has_misread_fields {
         return match messages.first_difference_in_content().or(messages.first_difference()) {
+            _ if comparison.corrected.is_some() => format!("all {fields} are equal after the correction"),
             None if comparison.has_stray_bytes => {
                 format!("all {fields} are equal, but there are stray bytes")
             }

@@ -18,6 +18,7 @@ use crate::cli::inputs::sources::{Input, make_segment};
 use crate::cli::inputs::{FrameOptions, Inputs};
 use crate::cli::terminal::streams::{say, written};
 use kdissect::Sink;
+use kdissect::capture::diagnosis::Diagnosis;
 use kdissect::capture::{DiagnosisUse, FrameNeeds, FrameOrigin, Message, Needs, Note, TopicNames};
 use kdissect::input::conversation::Reason;
 use kdissect::input::frames::{NO_SIZE, Stated};
@@ -273,9 +274,12 @@ impl Sink for FramePicker<'_> {
 
     fn message(&mut self, message: &mut Message<'_>, _: &TopicNames) -> io::Result<()> {
         let Some(&FrameOrigin { input, found, number, .. }) = message.origin else { return Ok(()) };
+        let is_size_unmentioned =
+            found.is_unsized && !message.diagnosis.is_some_and(Diagnosis::is_explanation);
         let without_tree = |name| Compared {
             reason: found.reason.clone(),
-            note: found.about_parts(self.catalogue).or(found.is_unsized.then(|| NO_SIZE.to_owned())),
+            note: found.about_parts(self.catalogue).or(is_size_unmentioned.then(|| NO_SIZE.to_owned())),
+            is_unsized: found.is_unsized,
             diagnosis: message.diagnosis.cloned().map(Box::new),
             ..Compared::new(name, number, found.frame, found.heading.clone())
         };

@@ -37,6 +37,10 @@ pub struct Compared {
     pub note: Option<String>,
     /// The cause of its flaw, if it has one.
     pub diagnosis: Option<Box<Diagnosis>>,
+    /// The mistake that it had, if it has been replaced with its correction.
+    pub corrected_mistake: Option<String>,
+    /// Whether it has no size field although nothing said so.
+    pub is_unsized: bool,
     /// Whether only bytes follow it that are not a complete frame. `frames` counts them, since `--frame` can select them.
     pub has_tail: bool,
     /// Says which bytes of its input belong to no message.
@@ -56,6 +60,8 @@ impl Compared {
             reason: Reason::Certain,
             note: None,
             diagnosis: None,
+            corrected_mistake: None,
+            is_unsized: false,
             has_tail: false,
             stray_bytes: None,
         }
@@ -68,8 +74,7 @@ impl Compared {
 
     /// The message with what it takes to decode it like `tree`.
     pub fn undecoded(self, tree: &Tree) -> Compared {
-        let was_sound =
-            tree.is_sound() && !tree.has_next_section() && !self.owned.heading.placement.lacks_size;
+        let was_sound = tree.is_sound() && !tree.has_next_section() && !self.lacks_size();
         Compared { interpretation: Some(Interpretation::of(&self.owned.heading, tree)), was_sound, ..self }
     }
 
@@ -181,7 +186,11 @@ impl Compared {
     }
 
     pub fn is_sound(&self) -> bool {
-        self.owned.tree.is_sound() && !self.owned.heading.placement.lacks_size
+        self.owned.tree.is_sound() && !self.lacks_size() && self.corrected_mistake.is_none()
+    }
+
+    fn lacks_size(&self) -> bool {
+        self.is_unsized || self.owned.heading.placement.lacks_size
     }
 
     /// Its diagnosis, if that has found the mistake.
@@ -191,6 +200,9 @@ impl Compared {
 
     /// What is wrong with it. A mistake that explains the errors of the decoder stands for them.
     pub fn causes(&self, catalogue: &Catalogue) -> Vec<String> {
+        if let Some(mistake) = &self.corrected_mistake {
+            return vec![format!("error: {mistake}")];
+        }
         if let Some(block) = Block::of(self.view(catalogue, false).with_diagnosis(self.explanation())) {
             return vec![block.summary()];
         }

@@ -4,6 +4,7 @@ mod captures;
 mod comparer;
 mod conversation;
 mod frames;
+mod meant;
 mod message;
 mod output;
 mod pair;

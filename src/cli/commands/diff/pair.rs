@@ -3,14 +3,14 @@
 use std::collections::BTreeSet;
 use std::io::{self, Write};
 
-use super::DiffArgs;
 use super::message::{Compared, GUESS};
 use super::output::DiffForm;
+use super::{DiffArgs, meant};
 use crate::cli::arguments::similar_names::did_you_mean;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::inputs::capture_reader::say_notes;
 use crate::cli::terminal::streams::{say, write_error, written};
-use kdissect::inspect::diff::{Comparison, NotComparable};
+use kdissect::inspect::diff::{Comparison, NotComparable, Which};
 use kdissect::inspect::paths::Path;
 use kdissect::protocol::decode::Decoder;
 use kdissect::protocol::layout::{Catalogue, Flags};
@@ -33,8 +33,19 @@ pub fn run(
     if !args.part.is_some() {
         a.agree_on_api(&mut b, decoder);
     }
+    let mut compared = a.compare(&b, args, catalogue, false);
+    let are_different_kinds = compared.as_ref().is_err_and(|error| !is_too_much(error));
+    let mut corrected = None;
+    if are_different_kinds && meant::correct(&mut b, &a, decoder) {
+        corrected = Some(Which::B);
+    } else if are_different_kinds && meant::correct(&mut a, &b, decoder) {
+        corrected = Some(Which::A);
+    }
+    if corrected.is_some() {
+        compared = a.compare(&b, args, catalogue, false);
+    }
     let stray_bytes = Vec::from_iter(a.stray_bytes.iter().chain(&b.stray_bytes));
-    let mut comparison = match a.compare(&b, args, catalogue, false) {
+    let mut comparison = match compared {
         Ok(comparison) => comparison,
         Err(error) => {
             refuse(&a, &b, catalogue, error);
@@ -52,6 +63,7 @@ pub fn run(
         ));
     }
     comparison.has_stray_bytes = !stray_bytes.is_empty();
+    comparison.corrected = corrected;
     let mut out = args.output()?;
     written(write(&mut out, args, catalogue, [&a, &b], &comparison).and_then(|()| out.flush()))?;
     note_unmatched(&comparison.unmatched, &field_names([&a.owned.tree, &b.owned.tree]));
@@ -148,10 +160,14 @@ pub fn with_remedy(error: NotComparable) -> String {
     }
 }
 
+fn is_too_much(error: &NotComparable) -> bool {
+    matches!(error, NotComparable::TooLarge(_) | NotComparable::TooDifferent(_))
+}
+
 /// Reports why two messages cannot be compared.
 fn refuse(a: &Compared, b: &Compared, catalogue: &Catalogue, error: NotComparable) {
     let title_of = |message: &Compared| title(message.view(catalogue, false));
-    if matches!(error, NotComparable::TooLarge(_) | NotComparable::TooDifferent(_)) {
+    if is_too_much(&error) {
         return say(with_remedy(error));
     }
     say(&error);
