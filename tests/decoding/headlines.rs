@@ -78,9 +78,12 @@ fn missing_size_fields_are_named_once() {
     };
     let text = String::from_iter((1..=5).map(line));
     for command in [&["-"][..], &["list", "-"], &["check", "-"]] {
-        let output = all_output(&kdissect(command).run_with(text.as_bytes()));
-        assert_eq!(output.matches("missing size field").count(), 1, "{output}");
-        assert!(output.matches("size field is missing").count() <= 1, "{output}");
+        let ran = kdissect(command).run_with(text.as_bytes());
+        let output = all_output(&ran);
+        let count = |text: &str| {
+            text.matches("missing size field").count() + text.matches("size field is missing").count()
+        };
+        assert!(count(&ran.errors) <= 1 && count(ran.text()) <= 1 && count(&output) > 0, "{output}");
         assert!(!output.contains("frames are malformed"), "{output}");
     }
 }

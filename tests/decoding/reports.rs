@@ -36,10 +36,7 @@ const ALL: [Right; 10] = [
             "no request with correlation id 0; request 1 (ApiVersions v4, correlation id 177586623) has no response",
         ],
     },
-    Right {
-        files: &["15a_", "15b_"],
-        says: &["FetchResponse message v16 ", "missing size field", "--no-size"],
-    },
+    Right { files: &["15a_", "15b_"], says: &["FetchResponse message v16 ", "the size field is missing"] },
     Right { files: &["17_"], says: &["SaslToken ", "token PLAIN message", "MetadataRequest message v0 "] },
     Right {
         files: &["20_"],

@@ -133,7 +133,7 @@ fn records_with_their_length_stay_records_beside_others() {
 fn a_right_size_keeps_the_diagnosis_unless_names_confirm_another_reading() {
     // An ApiVersions v3 response without its last tagged fields is also a few numbers of other responses.
     let faulty = kdissect(["--hex", "00000012 00000007 0000 02 001200000004 00 00000000"]).run();
-    assert!(faulty.status == 1 && !faulty.errors.contains("missing size field"), "{faulty:?}");
+    assert!(faulty.status == 1 && !faulty.errors.contains("missing"), "{faulty:?}");
     let mut content = valid_frame((Response, 3, 12), 0, "", 0).split_off(4);
     let id = content.len() as u32 - 4;
     content[..4].copy_from_slice(&id.to_be_bytes());
@@ -163,10 +163,7 @@ fn a_size_field_that_is_written_twice_is_named(sweep: &Sweep) {
             kdissect(["--repair", "--show-secrets", "--format", "raw", "-"]).run_with(&sized(&request));
         assert!(alone.errors.contains("written twice") && alone.bytes == request, "{name}: {}", alone.errors);
         let both = kdissect(["--view", "tree", "-"]).run_with(&[sized(&request), sized(&response)].concat());
-        let named = both
-            .errors
-            .lines()
-            .filter(|line| line.contains("size field at 0x0004 seems to be written twice"));
+        let named = both.errors.lines().filter(|line| line.contains("size field at 0x0004 is written twice"));
         assert!(
             named.count() == 2 && !both.text().contains("the request is unknown"),
             "{name}: {}",

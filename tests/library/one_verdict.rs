@@ -108,7 +108,9 @@ fn dissenters(Case { api: (key, version), before, frame, .. }: &Case) -> Vec<&'s
         ("diff", diff(&input, &input, &["--frame", if before.is_empty() { "1" } else { "2" }]).status != 0),
     ];
     verdicts.retain(|(_, verdict)| *verdict != (plain.status != 0));
-    if before.is_empty() && plain.errors.contains("missing size field") {
+    if before.is_empty()
+        && ["missing size field", "size field is missing"].iter().any(|text| plain.errors.contains(text))
+    {
         verdicts.clear();
     }
     if !before.is_empty() {

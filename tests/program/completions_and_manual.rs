@@ -120,8 +120,15 @@ fn the_short_help_fits_on_a_screen_and_opens_with_the_main_uses() {
         }
     }
     let help = printed(&["-h"]);
-    let (described, rest) = help.split_once("More commands").unwrap();
-    let named = Vec::from_iter(rest.split_once("Options:").unwrap().0.split([' ', ',', '\n']));
+    let (described, rest) = help.split_once("Share or export").unwrap();
+    let named = Vec::from_iter(
+        rest.split_once("Options:")
+            .unwrap()
+            .0
+            .lines()
+            .filter(|line| line.starts_with("  "))
+            .flat_map(|line| line.split([' ', ','])),
+    );
     for command in commands() {
         let lines = described.matches(&format!("\n  {command} ")).count();
         assert_eq!(lines + named.iter().filter(|name| **name == command).count(), 1, "{command}");

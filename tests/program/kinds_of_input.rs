@@ -110,11 +110,11 @@ fn hints_say_what_a_given_part_is_instead() {
     let frame = sample("metadata_response_v12.bin");
     let body = "--body --response --api Metadata --api-version";
     for (options, bytes, expected) in [
-        (format!("{body} 9"), &frame[9..], "hint: the body is valid as v11 or v12, not as v9"),
+        (format!("{body} 9"), &frame[9..], "error: the body may be written as v11, not as v9"),
         (
             format!("{body} 12"),
             &frame[9..frame.len() - 1],
-            "tagged_fields byte of MetadataResponse at 0x00d7 seems to be missing",
+            "tagged_fields byte of MetadataResponse at 0x00d7 is missing",
         ),
         (format!("{body} 12"), &frame[..], "a whole frame, with size field and header; omit --body"),
         (format!("{body} 12"), &frame[4..], "use --no-size instead of --body"),

@@ -185,7 +185,7 @@ fn a_tip_has_no_hidden_word_and_gives_the_right_reason() {
 fn every_suggested_command_works(sweep: &Sweep) {
     const WORDS: &str = "show decode analyze ls grep count browse redact convert compare example doc learn lsit 12 \
                          Fetch NOT_COORDINATOR first errors json --count -n --limit --since --offset --filter --search \
-                         -r -i --json --csv --parquet --html --svg --stats --tree --by --partition --group-id";
+                         --read -i --tsv --csv --parquet --html --svg --stats --tree --by --partition --group-id";
     const AFTER: [&str; 6] = ["", "7", "hello", "Produce", "'size > 9'", "--unknown"];
     let mut mistakes = Vec::new();
     for command in ["", "list", "stats", "check"] {

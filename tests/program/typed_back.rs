@@ -120,9 +120,9 @@ fn a_filtered_list_names_what_can_hide_matching_messages() {
 
 #[test]
 fn advice_repeats_no_secret() {
-    let option = run("list --json --password=hush CAPTURE").errors;
-    assert!(option.contains("--format json") && !option.contains("hush"), "{option}");
-    assert!(!run("--json 00 00 00 04 68 75 73 68").errors.contains("68 75 73 68"));
+    let option = run("list --csv --password=hush CAPTURE").errors;
+    assert!(option.contains("--format csv") && !option.contains("hush"), "{option}");
+    assert!(!run("--html 00 00 00 04 68 75 73 68").errors.contains("68 75 73 68"));
 }
 
 #[test]
@@ -141,12 +141,12 @@ fn a_wrong_guess_gets_a_command_that_works() {
         ("analyze CAPTURE", "check CAPTURE"),
         ("CAPTURE stats --by topic", "stats CAPTURE --by topic"),
         ("--list CAPTURE", "list CAPTURE"),
-        ("list --json CAPTURE", "list --format json CAPTURE"),
+        ("list --csv CAPTURE", "list --format csv CAPTURE"),
         ("--format tree FRAME", "--view tree FRAME"),
         ("FRAME json", "FRAME --format json"),
         ("list --at 4 FRAME", "--at 4 FRAME"),
         ("list --filter 'size > 9' CAPTURE", "list --where 'size > 9' CAPTURE"),
-        ("-r CAPTURE --first 1", "CAPTURE --first 1"),
+        ("--read CAPTURE --first 1", "CAPTURE --first 1"),
         ("list Produce CAPTURE", "list --api Produce CAPTURE"),
         ("Produce v9", "page Produce v9"),
         ("apis Produce v9", "page Produce v9"),

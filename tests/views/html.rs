@@ -504,7 +504,7 @@ fn a_malformed_frame_has_the_bytes_to_write_and_a_repaired_one_is_not_called_wro
     let (wrong, right) = diagnosis.split_once("help: write 1").unwrap();
     assert!(wrong.contains("00 01 65 00 00") && right.contains("00 01 02 00 00"), "{diagnosis}");
     assert!(!diagnosis.contains("--repair") && diagnosis.contains("is a guess"), "{diagnosis}");
-    assert!(!malformed["notes"].to_string().contains("should probably"), "{malformed}");
+    assert!(!malformed["notes"].to_string().contains("should perhaps"), "{malformed}");
     let sure = facts(&["--hex", "0000001b 000c 0000 00000001 0001 63 0010 6f7264657273 00000007 0002 6d2d"]);
     let diagnosis = sure["diagnosis"].as_str().unwrap();
     assert!(diagnosis.contains("| 06 6f 72") && !diagnosis.contains("guess"), "{diagnosis}");

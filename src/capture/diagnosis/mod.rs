@@ -27,9 +27,10 @@ use crate::protocol::decode::frame::BYTE_ORDER_MARK;
 use crate::protocol::decode::{Decoder, Frame, Heading, Rival};
 use crate::protocol::layout::{Catalogue, Kind};
 use crate::protocol::schema::Direction;
-use crate::protocol::tree::{Diagnostic, DiagnosticKind, ReadAs, Severity, Tree, Violation};
+use crate::protocol::tree::{Diagnostic, DiagnosticKind, Limit, ReadAs, Severity, Tree, Violation};
 use crate::support::clauses::{Clauses, clauses};
 use crate::support::escape;
+use crate::support::ranges::overlaps;
 use suggestion::Patient;
 use wording::Setting;
 
@@ -87,7 +88,47 @@ impl Symptom {
             Some(_) => at + 1,
             None => at,
         };
-        Some(Symptom { place, text: text.to_string(), offsets: at..end })
+        let symptom = Symptom { place, text: text.to_string(), offsets: at..end };
+        let field = match first.kind {
+            DiagnosticKind::UnknownApi { .. } => "request_api_key",
+            DiagnosticKind::UnknownVersion { .. } => "request_api_version",
+            _ => return Some(symptom),
+        };
+        // The decoder stops at the body, but the header is what is wrong. That of a response has no such field.
+        Some(match tree.nodes.iter().find(|node| &*tree.field_of(node).name == field) {
+            Some(node) => Symptom {
+                place: format!("{field} at {:#06x}", node.start()),
+                offsets: node.start()..node.stop(),
+                ..symptom
+            },
+            None => symptom,
+        })
+    }
+
+    /// Says that a frame is truncated, if that is why the decoder has stopped.
+    fn name_truncation(&mut self, Suspect { frame, tree, .. }: &Suspect<'_>) {
+        /// Larger numbers before bytes that match nothing are hardly a size.
+        const USUAL_SIZE: usize = 1 << 16;
+        let sized = Frame { sized: true, ..*frame };
+        let present = sized.content().len();
+        let size = sized.size().and_then(|size| usize::try_from(size).ok()).filter(|size| *size > present);
+        let first = tree.diagnostics.iter().find(|found| found.severity() == Severity::Malformed);
+        let (Some(size), Some(first)) = (size, first) else { return };
+        let numbers = if overlaps(&tree.secret_ranges(frame.bytes), 0..4) {
+            "before the end that its size field announces".to_owned()
+        } else {
+            format!("after {present} of the {size} bytes that its size field announces")
+        };
+        let is_cut = match first.kind {
+            DiagnosticKind::Count { limit, .. } => matches!(limit, Limit::Cut { .. }),
+            DiagnosticKind::Cut { .. } => true,
+            _ => first.kind.is_end(),
+        };
+        if is_cut && frame.sized && !first.kind.is_independent_of_cut() {
+            self.text = format!("the frame is truncated {numbers}");
+        } else if first.kind == DiagnosticKind::Unrecognized && size < USUAL_SIZE {
+            self.text = format!("the frame may be truncated {numbers}; {}", self.text);
+        }
     }
 }
 
@@ -280,6 +321,9 @@ impl Hints {
         }
         let mut diagnosis = self.search(&patient);
         diagnosis.symptom = Symptom::of(suspect.tree);
+        if let (Err(_), Some(symptom)) = (&diagnosis.repair, &mut diagnosis.symptom) {
+            symptom.name_truncation(suspect);
+        }
         if diagnosis.marks.wrong.is_empty() {
             diagnosis.marks.wrong.extend(diagnosis.symptom.iter().map(|symptom| symptom.offsets.clone()));
         }
@@ -540,8 +584,9 @@ fn described(verdict: Verdict<'_>, patient: &Patient<'_>, setting: &Setting<'_>)
     }
     let Some((best, others)) = groups.split_first() else { return Diagnosis::without_repair(None) };
     let (repair, marks) = patient.repair(best, is_sure, setting);
+    let is_cause_sure = repair.is_sure && best.len() == 1;
     Diagnosis {
-        hint: Some(wording::explanations(&Vec::from_iter(&explanations), setting)),
+        hint: Some(wording::explanations(&Vec::from_iter(&explanations), is_cause_sure, setting)),
         repair: Ok(repair),
         rivals: others.iter().take(MAX_RIVALS).map(|same| patient.repair(same, false, setting).0).collect(),
         remarks: Vec::new(),

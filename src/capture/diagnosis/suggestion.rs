@@ -104,9 +104,10 @@ impl Patient<'_> {
         setting: &Setting<'_>,
     ) -> (Repair, ByteMarks) {
         let mut repaired = same[0].repaired.clone();
-        let mut description = wording::explanations(same, setting).to_string();
         // The bytes can be sure although their cause is not.
-        let mut faults = wording::faults(same[0], self.is_sure(is_best) && same.len() == 1, setting);
+        let is_cause_sure = self.is_sure(is_best) && same.len() == 1;
+        let mut description = wording::explanations(same, is_cause_sure, setting).to_string();
+        let mut faults = wording::faults(same[0], is_cause_sure, setting);
         if self.lacks_size {
             repaired = repaired.with_size();
             description = format!("{NO_SIZE}; also, {description}");

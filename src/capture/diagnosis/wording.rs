@@ -32,14 +32,21 @@ pub struct Setting<'s> {
     pub may_quote_size: bool,
 }
 
-/// Describes explanations that fit about equally well, in their order.
-pub fn explanations(all: &[&Explanation<'_>], setting: &Setting<'_>) -> Clauses {
+/// Describes explanations that fit about equally well, in their order. Only the first can be sure.
+pub fn explanations(all: &[&Explanation<'_>], is_sure: bool, setting: &Setting<'_>) -> Clauses {
     let Some(best) = all.first() else { return Clauses::default() };
     if let (None, [], Some(WrongSize { says, should })) = (&best.version, &best.mistakes[..], best.size) {
         return size_hint(says, should);
     }
     let is_version = |found: &Explanation<'_>| found.version.is_some() && found.mistakes.is_empty();
     let is_one_place = |found: &Explanation<'_>| found.version.is_none() && found.is_single();
+    let worded = |found: &Explanation<'_>| {
+        let is_fact = is_sure && std::ptr::addr_eq(found, *best);
+        Vec::from_iter(sentences(&found.mistakes).map(|Sentence { subject, predicate }| Sentence {
+            subject,
+            predicate: with_certainty(&predicate, is_fact),
+        }))
+    };
     let mut texts = Vec::new();
     let mut combinations = 0;
     for (index, found) in all.iter().enumerate() {
@@ -51,13 +58,13 @@ pub fn explanations(all: &[&Explanation<'_>], setting: &Setting<'_>) -> Clauses 
         } else if is_one_place(found) {
             if !all[..index].iter().any(|other| is_one_place(other)) {
                 let alike = all.iter().filter(|other| is_one_place(other));
-                texts.push(any_of(alike.flat_map(|other| sentences(&other.mistakes))).into());
+                texts.push(any_of(alike.flat_map(|other| worded(other))).into());
             }
         } else if combinations < MAX_COMBINATIONS {
             combinations += 1;
             let version =
                 found.version.iter().map(|version| other_version(&[version], "is written as", setting));
-            let mistakes = sentences(&found.mistakes).map(|sentence| any_of([sentence].into_iter()).into());
+            let mistakes = worded(found).into_iter().map(|sentence| any_of([sentence].into_iter()).into());
             texts.push(Clauses::linked(version.chain(mistakes), "also, "));
         }
     }

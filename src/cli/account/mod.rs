@@ -18,8 +18,8 @@ use super::arguments::{settings, usage};
 use super::budget;
 use super::exit::{self, Error, Outcome};
 use super::output::output_files::Yield;
-use super::terminal::progress;
 use super::terminal::streams::{say, say_wrapped, write_error};
+use super::terminal::{progress, screen};
 use kdissect::Note;
 use kdissect::capture::{Missing, NoteSubject};
 use kdissect::inspect::error_text::ErrorText;
@@ -244,10 +244,13 @@ impl RunAccount {
         names.iter().for_each(|name| self.say_reading(name));
     }
 
-    /// Keeps the cause of a malformed message, unless an earlier one is known. It is repeated at the very end, so
-    /// that it remains on the screen after a pager or a long page.
+    /// Keeps the cause of a malformed message, unless an earlier one is known. It is repeated at the very end if
+    /// a pager or a long page has taken the output from here on off the screen.
     pub fn keep_cause(&self, cause: impl FnOnce() -> String) {
-        self.entries().first_cause.get_or_insert_with(cause);
+        self.entries().first_cause.get_or_insert_with(|| {
+            screen::mark();
+            cause()
+        });
     }
 
     /// Adds the schemas for keys and values. Most output formats have no place for what these could not decode.
@@ -279,7 +282,9 @@ impl RunAccount {
         if matches!(result, Ok(Outcome::Malformed)) && entries.has_flaws && !entries.are_flaws_shown {
             entries.say_flaws();
         }
-        if let Some(cause) = &entries.first_cause {
+        if let Some(cause) = &entries.first_cause
+            && !screen::shows_mark()
+        {
             say_wrapped(cause);
         }
         let failure = result.as_ref().err().map(|Error(message)| message.clone());

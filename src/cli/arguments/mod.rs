@@ -5,6 +5,7 @@
 
 pub mod api_versions;
 pub mod columns;
+mod familiar_options;
 pub mod filter;
 pub mod given;
 mod guesses;

@@ -32,6 +32,8 @@ Examples:
   kdissect orders-0/*.log                  log segments of a broker; also indexes, checkpoints
   kdissect --format html -o a.html a.pcap  a page for the browser
 
+In all commands, -r FILE is FILE, -Y is --where, -T is --format, and --json is --format json.
+
 Exit status: 0 on success, 1 if the input is malformed or the result incomplete, 2 on wrong usage or unreadable input.";
 
 /// Explain every byte of Kafka protocol messages: its field, type, value and documentation.

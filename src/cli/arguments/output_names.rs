@@ -125,6 +125,11 @@ impl<'o> TextOutput<'o> {
     }
 }
 
+/// The value with which a command writes JSON.
+pub fn json_value(command: &Command) -> Option<&'static str> {
+    value_for(command, FORMATS.iter().find(|format| format.extensions.contains(&"json"))?)
+}
+
 /// The value with which a command writes a format.
 fn value_for(command: &Command, format: &NamedFormat) -> Option<&'static str> {
     let known = command.get_arguments().find(|argument| argument.get_id() == "format")?.get_possible_values();

@@ -29,7 +29,7 @@ static VALUES: LazyLock<Vec<String>> = LazyLock::new(|| {
     let value = |pair: &[String]| {
         let joined = pair[1].split_once('=').filter(|(option, _)| option.starts_with("--"));
         let (option, value) = joined.unwrap_or((&pair[0], &pair[1]));
-        (option != "--where").then(|| parts(value))
+        (!matches!(option, "--where" | "-Y")).then(|| parts(value))
     };
     let values = words.windows(2).filter_map(value).flatten();
     values.filter(|value| value.len() >= MIN_LEN && !Path::new(value).exists()).collect()

@@ -37,12 +37,6 @@ pub const MAIN_USES: &str = concat!(
     "  kdissect tour encoding    a lesson on the wire format"
 );
 
-/// The commands that get a line of their own. The others are only named.
-const MAIN_COMMANDS: [(&str, &[&str]); 2] = [
-    ("Read messages", &["list", "explore", "diff", "stats", "check"]),
-    ("Learn the protocol", &["tour", "page", "apis", "types", "errors", "site"]),
-];
-
 /// The common options of the commands that have too many. The other commands show all of theirs.
 const COMMAND_OPTIONS: [(&str, &[&str]); 11] = [
     ("check", &["hex", "fail-on", "ignore", "explain", "format", "output", "client-id", "keylog"]),
@@ -104,16 +98,17 @@ fn program() -> Command {
     program.about(ABOUT).after_help(None).mut_subcommands(shortened)
 }
 
+/// The groups of `--help`. There is only room to describe the commands of the first.
 fn commands(program: &Command) -> String {
-    let main = MAIN_COMMANDS.map(|(title, names)| group(program, title, names)).concat();
-    let is_other = |name: &&str| {
-        program.find_subcommand(name).is_some()
-            && MAIN_COMMANDS.iter().all(|(_, names)| !names.contains(name))
-    };
-    let others =
-        Vec::from_iter(GROUPS.iter().flat_map(|(_, names)| *names).copied().filter(is_other)).join(", ");
-    let others = textwrap::indent(&textwrap::fill(&others, settings::width().clamp(40, 80) - 2), "  ");
-    format!("{main}{}{others}\n", group(program, "More commands (see --help)", &[]))
+    let [(title, names), others @ ..] = GROUPS;
+    let mut text = group(program, title, names);
+    for (title, names) in others {
+        let names =
+            Vec::from_iter(names.iter().copied().filter(|name| program.find_subcommand(name).is_some()));
+        let names = textwrap::fill(&names.join(", "), settings::width().clamp(40, 80) - 2);
+        text += &format!("{}{}\n", group(program, title, &[]), textwrap::indent(&names, "  "));
+    }
+    text
 }
 
 fn shortened(command: Command) -> Command {

@@ -5,21 +5,24 @@
 
 use std::env;
 use std::ffi::OsString;
-use std::io;
+use std::io::{self, Write};
 use std::path::Path;
 use std::process::ExitCode;
 
-use clap::error::{ContextKind, ContextValue, Error};
+use clap::error::{ContextKind, ContextValue, Error, ErrorKind};
 use clap::{ArgMatches, Command, CommandFactory, FromArgMatches, Parser};
 
 use super::given::GivenArguments;
 use super::options::Args;
-use super::{api_versions, guesses, leading_options, output_names, short_help, wildcards};
+use super::similar_names::{beginning_with, nearest};
+use super::word_roles::{CommandLine, Role};
+use super::{api_versions, familiar_options, guesses, leading_options, output_names, short_help, wildcards};
 use crate::cli::exit::{self, Outcome};
 use crate::cli::output::output_files;
 use crate::cli::output::replacement::ReplacementRules;
 use crate::cli::terminal::colors::has_colors;
-use crate::cli::terminal::streams::{forbid_styles, print, say, tip, write_error};
+use crate::cli::terminal::pager;
+use crate::cli::terminal::streams::{Output, forbid_styles, say, tip, write_error, written};
 use crate::cli::{budget, commands};
 use kdissect::support::escape;
 
@@ -30,6 +33,7 @@ use kdissect::support::escape;
 pub fn arguments() -> Result<(Args, ReplacementRules), ExitCode> {
     let program = Args::command();
     let arguments = api_versions::spelled_out(&program, words(&program));
+    check_version(&CommandLine::read(&program, &arguments)).map_err(|error| exit::status(Err(error)))?;
     let parse =
         |program: Command| program.try_get_matches_from(&arguments).map_err(|error| end(&error, &arguments));
     let mut matches = parse(program)?;
@@ -78,11 +82,41 @@ pub fn show_examples() {
 /// The words of the command line, with wildcards expanded if the shell has not done that.
 fn words(program: &Command) -> Vec<OsString> {
     let typed = leading_options::after_command(program, env::args_os().collect());
+    let typed = familiar_options::translated(program, typed);
     if cfg!(windows) { wildcards::expanded(program, typed) } else { typed }
+}
+
+/// Refuses `--version` beside other arguments. clap would ignore those, although the version of an API is meant.
+fn check_version(line: &CommandLine<'_>) -> Result<(), exit::Error> {
+    let mut unknown = line.words.iter().filter(|word| matches!(word.role, Role::Unknown));
+    match unknown.find(|word| matches!(word.text.as_str(), "--version" | "-V")) {
+        Some(word) if line.words.len() > 1 || !line.name.is_empty() => Err(exit::Error(format!(
+            "{} prints the version of kdissect, and takes no other arguments; for the version of an API, use \
+             --api-version N",
+            word.text
+        ))),
+        _ => Ok(()),
+    }
+}
+
+/// Removes a suggestion of clap unless it is a close spelling. To clap, `--client-id` is similar to `--length`.
+fn remove_distant(error: &mut Error, typed: ContextKind, suggested: ContextKind) {
+    let (Some(typed), Some(name)) = (error.get(typed), error.get(suggested)) else { return };
+    let (typed, name) = (typed.to_string(), name.to_string());
+    if nearest(&typed, [&*name]).is_none() && beginning_with(&typed, &[&name]).is_empty() {
+        error.remove(suggested);
+        error.remove(ContextKind::Usage);
+    }
 }
 
 /// Replaces the tips of clap, which only knows the options of one command.
 fn with_advice(mut error: Error, arguments: &[OsString]) -> Error {
+    if error.kind() == ErrorKind::UnknownArgument {
+        // That is the advice to pass an unknown option as a file, after `--`.
+        error.remove(ContextKind::Suggested);
+    }
+    remove_distant(&mut error, ContextKind::InvalidArg, ContextKind::SuggestedArg);
+    remove_distant(&mut error, ContextKind::InvalidValue, ContextKind::SuggestedValue);
     if let Some(advice) = guesses::after_usage_error(arguments) {
         // The usage has the option that clap suggests.
         for kind in [ContextKind::SuggestedArg, ContextKind::SuggestedValue, ContextKind::Usage] {
@@ -103,12 +137,16 @@ fn is_text(matches: &ArgMatches) -> bool {
 /// Prints the message of clap. Returns the exit status.
 fn end(error: &Error, arguments: &[OsString]) -> ExitCode {
     if !error.use_stderr() {
-        let text = short_help::of(arguments).unwrap_or_else(|| {
+        let short = short_help::of(arguments);
+        let has_pager = short.is_none() && env::args_os().all(|argument| argument != "--no-pager");
+        let text = short.unwrap_or_else(|| {
             let grouped = commands::grouped(Args::command()).try_get_matches_from(arguments).err();
             grouped.as_ref().unwrap_or(error).render()
         });
         let text = if has_colors(&io::stdout()) { text.ansi().to_string() } else { text.to_string() };
-        return exit::status(print(text.as_bytes()).map(|()| Outcome::Fine));
+        let mut out = Output::show(has_pager);
+        let result = out.write_all(text.as_bytes()).and_then(|()| out.flush()).and_then(|()| pager::end());
+        return exit::status(written(result).map(|()| Outcome::Fine));
     }
     // clap colors quoted arguments, so escape sequences in an argument cannot be distinguished from clap's
     // own. Parse escaped arguments instead, to get the same message without them.

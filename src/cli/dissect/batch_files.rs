@@ -106,9 +106,8 @@ impl LogFilePrinter<'_, '_> {
             if this.presenter.at.is_none() {
                 // Writing to memory does not fail.
                 _ = this.presenter.printer.diagnosis(&mut flaw.opening, view, log.name);
-                if this.presenter.keep_cause(view, log.name) {
-                    examined.hint = None;
-                }
+                examined.headline = this.presenter.headline(view, log.name);
+                examined.hint = None;
             }
             (examined, Some(flaw))
         });

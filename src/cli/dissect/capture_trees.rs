@@ -28,6 +28,7 @@ use kdissect::render::capture::about::About;
 use kdissect::render::capture::clock::Clock;
 use kdissect::render::capture::heading::heading_line;
 use kdissect::render::capture::html::entry;
+use kdissect::render::message::repair::Block;
 use kdissect::render::printer::{AboutFrame, Form, Printer};
 use kdissect::{Note, Reader, Sink};
 
@@ -258,12 +259,15 @@ impl<'scope, 'a: 'scope> Trees<'_, 'scope, '_, 'a> {
             query.keep_shown_records(context, message.tree, message.frame.bytes, message.direction);
         }
         let number = message.number;
-        let is_on_screen = flaw.is_some() && {
-            let view = printer.view(message.tree, message.frame, message.heading);
-            self.presenter.keep_cause(Flaw::add(flaw.as_ref(), view), format_args!("message {number}"))
-        };
+        let mut has_block = false;
+        if flaw.is_some() {
+            let view = Flaw::add(flaw.as_ref(), printer.view(message.tree, message.frame, message.heading));
+            has_block = printer.has_blocks() && Block::of(view).is_some();
+            // A capture can have any number of mistakes, so only a terminal gets the first one again.
+            self.presenter.headline(view, format_args!("message {number}"));
+        }
         match hint {
-            _ if is_on_screen => self.show(message, names, None, flaw),
+            _ if has_block => self.show(message, names, None, flaw),
             Some(hint) if self.presenter.printer.is_text() => {
                 self.show(message, names, None, flaw)?;
                 self.show_note(&format!("#{number}: hint: {hint}"))

@@ -14,6 +14,7 @@ use kdissect::inspect::matching::names::alternatives;
 use kdissect::protocol::decode::Decoder;
 use kdissect::query::expression::Context;
 use kdissect::render::View;
+use kdissect::render::message::repair::Block;
 use kdissect::render::printer::AboutFrame;
 
 /// Shows frames and log files.
@@ -201,7 +202,8 @@ impl<'p, 'a> FilePrinter<'p, 'a> {
         let mut flaws = FrameFlaws {
             diagnostics: Diagnostics::default(),
             is_first_unsized: lacks_size && origin.is_first_unsized,
-            is_on_screen: false,
+            has_headline: false,
+            headline: None,
         };
         if !is_rest {
             flaws.diagnostics.add(tree);
@@ -223,7 +225,12 @@ impl<'p, 'a> FilePrinter<'p, 'a> {
             if self.presenter.is_undivided() {
                 tree.report_sections(budget::get());
             }
-            flaws.is_on_screen = self.presenter.keep_cause(view, place);
+            flaws.has_headline = Block::of(view).is_some();
+            flaws.headline = self.presenter.headline(view, place);
+            // Each further frame without a size field would only repeat the line.
+            if lacks_size && !flaws.is_first_unsized && tree.is_sound() {
+                flaws.headline = None;
+            }
             // The reader may leave the pager before the errors are reported.
             if lacks_size || flaws.diagnostics.count() > 0 {
                 self.presenter.set_malformed();
@@ -243,20 +250,18 @@ impl<'p, 'a> FilePrinter<'p, 'a> {
         self.report_frame(place, flaws, comments)
     }
 
-    /// Says on standard error what is wrong with a frame: in one line if the output has the diagnosis, and not at all if
+    /// Says on standard error what is wrong with a frame: in the words of its headline if it has one, and not at all if
     /// the terminal shows that already.
     fn report_frame(&mut self, place: &str, flaws: FrameFlaws, comments: &Comments) -> io::Result<()> {
         let Comments { examined, hint, is_repeated } = comments;
-        let FrameFlaws { diagnostics, is_first_unsized, is_on_screen } = flaws;
+        let FrameFlaws { diagnostics, is_first_unsized, has_headline, headline } = flaws;
         let has_errors = diagnostics.count() > 0;
-        let tells_of_size = is_first_unsized && !is_on_screen;
-        let is_hint_shown = is_on_screen && examined.hint.is_some() || examined.repaired.is_some();
         let hint = match hint {
-            Some(hint) if !is_hint_shown => Some(format!("hint: {hint}")),
+            Some(hint) if examined.repaired.is_none() => Some(format!("hint: {hint}")),
             _ => None,
         };
         if self.presenter.at.is_some() || self.presenter.gives_bytes() {
-            if tells_of_size {
+            if is_first_unsized {
                 self.presenter.complain(place, NO_SIZE)?;
             }
             self.presenter.report(place, diagnostics, examined.is_explained())?;
@@ -265,19 +270,18 @@ impl<'p, 'a> FilePrinter<'p, 'a> {
             if has_errors {
                 self.presenter.set_malformed();
             }
+            let is_explained = has_headline && examined.is_explained();
+            let is_on_screen = has_headline && headline.is_none() && self.presenter.printer.has_blocks();
+            let has_help = is_on_screen && examined.hint.is_some();
             let mut parts = Vec::new();
-            if tells_of_size {
+            if is_first_unsized && !is_explained {
                 parts.push(NO_SIZE.to_owned());
             }
-            // The cause is enough, since the errors follow from it.
-            let has_cause = is_on_screen || examined.is_explained() && hint.is_some();
-            if !has_cause {
-                parts.extend(diagnostics.summary());
-            }
-            if has_errors || !tells_of_size {
+            parts.extend(if has_headline { headline } else { diagnostics.summary() });
+            if !is_explained && !has_help && (has_errors || !is_first_unsized) {
                 parts.extend(hint);
             }
-            if !parts.is_empty() && (tells_of_size || !is_repeated) {
+            if !parts.is_empty() && (is_first_unsized || !is_repeated) {
                 self.presenter.remark(place, &parts.join("; "))?;
             }
         }
@@ -299,6 +303,8 @@ struct FrameFlaws {
     diagnostics: Diagnostics,
     /// Whether it is the first frame without a size field.
     is_first_unsized: bool,
-    /// Whether a terminal shows the whole diagnosis.
-    is_on_screen: bool,
+    /// Whether the output has been given a diagnosis.
+    has_headline: bool,
+    /// Its first line, unless a terminal shows that.
+    headline: Option<String>,
 }

@@ -65,8 +65,8 @@ impl LogFilePrinter<'_, '_> {
             self.errors_left = usize::from(self.presenter.at.is_some());
         }
         self.show_log(log, flaw.as_ref())?;
-        if let Some(hint) = found.hint {
-            self.presenter.remark(log.name, &format!("hint: {hint}"))?;
+        if let Some(line) = found.headline.or(found.hint.map(|hint| format!("hint: {hint}"))) {
+            self.presenter.remark(log.name, &line)?;
         }
         Ok(())
     }

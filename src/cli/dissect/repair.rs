@@ -1,11 +1,12 @@
 //! Hints for the messages that are shown, and `--repair`.
 
 use std::fmt::Display;
-use std::io::{self, IsTerminal};
+use std::io::Write;
 
 use super::Presenter;
 use crate::cli::arguments::options::RepairArg;
 use crate::cli::output::output_files::Yield;
+use crate::cli::terminal::screen;
 use kdissect::capture::DiagnosisUse;
 use kdissect::capture::diagnosis::ByteMarks;
 use kdissect::capture::diagnosis::{Diagnosis, Repair};
@@ -19,6 +20,8 @@ use kdissect::render::printer::Form;
 #[derive(Default)]
 pub(super) struct Examined {
     pub hint: Option<String>,
+    /// What standard error says of a file of batches in place of the hint.
+    pub headline: Option<String>,
     /// The diagnosis of a flawed message that is shown as it is.
     pub diagnosis: Option<Box<Diagnosis>>,
     /// The message to show instead.
@@ -90,16 +93,19 @@ impl Presenter<'_> {
         Examined { hint: Some(hint), repaired: Some(repaired), remark, ..Examined::default() }
     }
 
-    /// Keeps the cause of a message for the end, if a terminal shows the message and is standard error too. Returns
-    /// whether that has the whole diagnosis. The lines on standard error would then repeat it.
-    pub(super) fn keep_cause(&self, view: View<'_>, place: impl Display) -> bool {
-        let Some(block) = Block::of(view) else { return false };
+    /// The headline of a message's diagnosis, if standard error is to repeat it now. On a terminal that shows the
+    /// diagnosis, it is kept for the end instead.
+    pub(super) fn headline(&mut self, view: View<'_>, place: impl Display) -> Option<String> {
         let has_block = self.printer.has_blocks();
-        let is_terminal = self.out.get_ref().is_terminal() && io::stderr().is_terminal();
-        if is_terminal && (has_block || self.printer.is_dump()) {
-            self.account.keep_cause(|| format!("{place}: {}", block.summary()));
+        let headline = Block::of(view)?.headline(has_block);
+        let is_shown = has_block || self.printer.is_dump();
+        if !is_shown || !self.out.get_ref().is_terminal() || !screen::is_shared() {
+            return Some(headline);
         }
-        is_terminal && has_block
+        // Rows are counted from here on. The next write reports an error.
+        _ = self.out.flush();
+        self.account.keep_cause(|| format!("{place}: {headline}"));
+        None
     }
 
     /// Gives up the repair of a message.

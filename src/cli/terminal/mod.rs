@@ -5,4 +5,5 @@ pub mod colors;
 mod keyboard;
 pub mod pager;
 pub mod progress;
+pub mod screen;
 pub mod streams;

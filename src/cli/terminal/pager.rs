@@ -3,7 +3,7 @@
 //! Output is kept until there is more than the terminal shows at once. Then the pager is started. What is written
 //! to standard error meanwhile goes the same way, in its place, since it would disturb the pager's screen.
 
-use super::keyboard;
+use super::{keyboard, screen};
 use crate::cli::signals;
 use std::env;
 use std::io::{self, IsTerminal, PipeReader, PipeWriter, Read, Write};
@@ -11,8 +11,6 @@ use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::thread::{self, JoinHandle};
-
-use textwrap::core::display_width;
 
 /// The pager if `PAGER` is not set.
 const DEFAULT: &str = "less";
@@ -121,9 +119,7 @@ pub fn write(bytes: &[u8]) -> Option<io::Result<usize>> {
         State::Off => None,
         State::Waiting { text, rows, terminal: (width, height) } => {
             text.extend_from_slice(bytes);
-            let lines = bytes.split_inclusive(|byte| *byte == b'\n');
-            let columns = |line: &[u8]| display_width(String::from_utf8_lossy(line).trim_end());
-            *rows += lines.map(|line| 1 + columns(line).saturating_sub(1) / *width).sum::<usize>();
+            *rows += screen::rows(bytes, *width);
             // One row is for the prompt.
             if *rows < *height {
                 return Some(Ok(bytes.len()));
@@ -187,6 +183,7 @@ pub fn end() -> io::Result<()> {
         return Ok(());
     };
     drop(input);
+    screen::forget_mark();
     // A panic of the thread has been reported.
     thread.join().unwrap_or(Ok(()))
 }

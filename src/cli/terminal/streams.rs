@@ -10,7 +10,7 @@ use std::io::{self, IsTerminal, Stdout, Write};
 use std::num::NonZeroU16;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
-use super::pager;
+use super::{pager, screen};
 use crate::cli::arguments::secrets;
 use crate::cli::exit::Error;
 use crate::cli::network;
@@ -65,6 +65,7 @@ fn say_escaped(message: &str) {
 pub fn write_error(text: &str) {
     let mut filter = TerminalFilter::new(true);
     let text = filter.feed(secrets::hide(text).as_bytes()) + &filter.finish();
+    screen::count(text.as_bytes());
     #[cfg(feature = "network")]
     if network::spool::ERRORS.write(text.as_bytes()).is_some() {
         return;
@@ -91,7 +92,7 @@ pub fn stated_columns() -> Option<usize> {
 }
 
 /// The columns and rows that the terminal itself reports.
-fn window() -> Option<(usize, usize)> {
+pub(super) fn window() -> Option<(usize, usize)> {
     let stdout = io::stdout();
     let size = stdout.is_terminal().then(|| terminal_size::terminal_size_of(stdout)).flatten();
     size.map(|(columns, rows)| (columns.0.into(), rows.0.into()))
@@ -166,7 +167,10 @@ impl From<File> for Guarded<File> {
 impl<W: Write> Write for Guarded<W> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         match &mut self.filter {
-            Some(filter) => self.out.write_all(filter.feed(bytes).as_bytes()).map(|()| bytes.len()),
+            Some(filter) => {
+                screen::count(bytes);
+                self.out.write_all(filter.feed(bytes).as_bytes()).map(|()| bytes.len())
+            }
             None => self.out.write(bytes),
         }
     }

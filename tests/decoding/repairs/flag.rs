@@ -38,7 +38,10 @@ fn the_cause_is_reported_once_and_names_the_flag() {
     let ran = run("--view tree", &plan(Carrier::Produce(9)).frame(Some(Bug::HeaderCountInt32)));
     let [hint] = Vec::from_iter(ran.errors.lines())[..] else { panic!("{}", ran.errors) };
     assert!(ran.status == 1 && ran.text().contains("Record[0]"), "{ran:?}");
-    assert!(hint.contains("an int32 instead of a zigzag varint") && hint.contains("--repair"), "{hint}");
+    assert!(
+        hint.contains("an int32 instead of a zigzag varint") && ran.text().contains("--repair"),
+        "{hint}"
+    );
 }
 
 #[test]
@@ -113,7 +116,7 @@ fn bytes_are_never_chosen_in_silence() {
             assert!(ran.status == 1 && ran.bytes.is_empty(), "{options}: {ran:?}");
             assert!(ran.errors.contains(&format!("not repaired: {reason}")), "{}", ran.errors);
         }
-        assert!(!run("--view tree", &input).errors.contains("--repair applies"));
+        assert!(!run("--view tree", &input).text().contains("--repair applies"));
     }
 }
 
@@ -166,10 +169,7 @@ fn the_request_says_what_its_response_should_repeat() {
     let ran =
         run("--repair=guess --format raw", &[&request[..], &hex("0000000a 00000000 00000000 001b")].concat());
     assert!(ran.bytes.ends_with(&hex("00000006 2a6b9f14 001b")), "{ran:?}");
-    assert!(
-        ran.errors.contains("correlation_id at 0x0004 is 0, but should probably be 711696148"),
-        "{ran:?}"
-    );
+    assert!(ran.errors.contains("correlation_id at 0x0004 is 0, but should be 711696148"), "{ran:?}");
 }
 
 /// Asserts that there is no repair, and so no bytes.
@@ -249,7 +249,7 @@ fn a_batch_is_repaired_alone_and_in_a_capture() {
     let plan = plan(Carrier::Produce(7));
     let [faulty, sound] = [Some(Bug::LengthsInt32), None].map(|bug| plan.frame(bug));
     let ran = run("--view tree", &faulty[BATCH..]);
-    assert!(ran.errors.lines().count() == 1 && ran.errors.contains("seems to be an int32"), "{}", ran.errors);
+    assert!(ran.errors.lines().count() == 1 && ran.errors.contains("is an int32"), "{}", ran.errors);
     assert_eq!(digits(&run(RAW, &faulty[BATCH..]).bytes), digits(&sound[BATCH..]));
 
     let capture = capture(&faulty);

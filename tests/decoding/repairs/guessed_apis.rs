@@ -61,7 +61,10 @@ fn a_repair_is_a_guess_without_the_request_and_sure_with_it() {
         assert!(!alone.contains("was requested"), "{alone}");
         let request = digits(&valid_frame((Request, 18, 4), 9, "shop", 0));
         let paired = kdissect(["--hex", &format!("{request} {response}")]).run();
-        assert!(paired.errors.contains("--repair applies"), "{}", paired.errors);
+        assert!(
+            paired.text().contains("--repair applies") && !paired.errors.contains("a guess"),
+            "{paired:?}"
+        );
     }
 }
 

@@ -334,13 +334,13 @@ fn lengths_that_are_not_those_of_the_record_batches_are_named(sweep: &Sweep, cor
             let should = tree.count(records, tree.data(request)).unwrap() as i64;
             let says = should + i64::from(difference);
             let expected = format!(
-                "the length of Records at {:#06x} is {says}, but should probably be {should};",
+                "the length of Records at {:#06x} is {says}, but should be {should};",
                 length.start()
             );
             let found =
                 hint(&mut decoder, message, &bytes, Form::Whole, &mut Tree::new()).unwrap_or_default();
             // A compact length of two bytes can also be too large by those.
-            let found = found.replace(": it includes itself", "");
+            let found = found.replace(": it includes itself", "").replace("should perhaps be", "should be");
             assert!(found.starts_with(&expected), "{message:?} {difference}: {found}");
             all += 1;
         }

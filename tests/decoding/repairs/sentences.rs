@@ -6,9 +6,13 @@ use crate::common::program::{Run, kdissect};
 
 /// Returns the hint for bytes in hex, or an empty text if there is none.
 fn hint(options: &str, hex: &str) -> String {
-    let ran = kdissect(["--view", "tree", "--hex", hex]).args(options.split_whitespace()).run();
+    let ran = kdissect(["--format", "json", "--hex", hex]).args(options.split_whitespace()).run();
     assert_eq!(ran.status, 1, "{ran:?}");
-    let hint = ran.errors.lines().find_map(|line| line.split_once("hint: ")).map_or("", |(_, hint)| hint);
+    let hint = ran
+        .json_lines()
+        .iter()
+        .find_map(|line| Some(line["hints"][0].as_str()?.to_owned()))
+        .unwrap_or_default();
     hint.trim_end_matches(" (--repair applies this)").to_owned()
 }
 
@@ -27,26 +31,26 @@ fn hints_say_what_was_written_and_what_follows() {
     let cases: [(&[u8], &str); 6] = [
         (
             b"\0\x04shop\0\0\0\0\0\0\0\x03\0\x05alice",
-            "GenerationId at 0x0017 seems to have 8 bytes instead of 4; then MemberId is \"alice\"",
+            "GenerationId at 0x0017 has 8 bytes instead of 4; then MemberId is \"alice\"",
         ),
-        (b"\0\x04shop\0\x05alice", "GenerationId at 0x0017 seems to be missing; then MemberId is \"alice\""),
+        (b"\0\x04shop\0\x05alice", "GenerationId at 0x0017 is missing; then MemberId is \"alice\""),
         (
             b"\0\x04shop\0\x04shop\0\0\0\x03\0\x05alice",
-            "GroupId at 0x0011 seems to be written twice; then GroupId is \"shop\"",
+            "GroupId at 0x0011 is written twice; then GroupId is \"shop\"",
         ),
         (
             b"\0\x03shop\0\0\0\x03\0\x05alice",
-            "the length of GroupId at 0x0011 is 3, but should probably be 4; then GroupId is \"shop\"",
+            "the length of GroupId at 0x0011 is 3, but should be 4; then GroupId is \"shop\"",
         ),
         (
             b"\x05shop\0\0\0\x03\x06alice",
-            "the length of GroupId at 0x0011 seems to be compact (n+1) instead of an int16 (likewise in 1 more \
+            "the length of GroupId at 0x0011 is compact (n+1) instead of an int16 (likewise in 1 more \
              place); then GroupId is \"shop\"",
         ),
         (
             b"\x04\0shop\0\0\0\x03\0\x05alice\x17\x2a\x63",
-            "the length of GroupId at 0x0011 seems to be little-endian instead of big-endian; also, the 3 bytes at \
-             0x0022 (after HeartbeatRequest) seem to be extra; then all bytes can be decoded (a guess; --repair=guess \
+            "the length of GroupId at 0x0011 may be little-endian instead of big-endian; also, the 3 bytes at \
+             0x0022 (after HeartbeatRequest) may be extra; then all bytes can be decoded (a guess; --repair=guess \
              applies this)",
         ),
     ];
@@ -60,8 +64,8 @@ fn all_places_in_a_run_of_zeros_are_named() {
     // An InitProducerId response with a throttle time of 0, no error, and two zeros too few.
     let options = "--response --api InitProducerId --api-version 0";
     let found = hint(options, "00000012 00000005 00000000 0000000000001b59 0002");
-    assert!(found.contains("ErrorCode at 0x000c seems to be missing"), "{found}");
-    assert!(found.contains("ThrottleTimeMs at 0x0008 seems to have 2 bytes instead of 4"), "{found}");
+    assert!(found.contains("ErrorCode at 0x000c may be missing"), "{found}");
+    assert!(found.contains("ThrottleTimeMs at 0x0008 may have 2 bytes instead of 4"), "{found}");
     assert!(!found.contains("ProducerEpoch at"), "{found}");
 }
 
@@ -69,14 +73,14 @@ fn all_places_in_a_run_of_zeros_are_named() {
 fn no_name_is_shortened_to_make_up_for_a_missing_field() {
     // An EndTxn request without its last byte.
     let found = request_hint(26, 0, b"\0\x08invoices\0\0\0\0\0\0\x1b\x59\0\x02");
-    assert_eq!(found, "Committed at 0x0025 seems to be missing; then all bytes can be decoded");
+    assert_eq!(found, "Committed at 0x0025 is missing; then all bytes can be decoded");
 }
 
 #[test]
 fn an_api_key_of_another_width_is_named() {
     let found =
         hint("--request", "00000020 0000000c 0000 00000005 0003617070 000473686f70 00000003 0005616c696365");
-    assert!(found.starts_with("request_api_key at 0x0004 seems to have 4 bytes instead of 2"), "{found}");
+    assert!(found.starts_with("request_api_key at 0x0004 has 4 bytes instead of 2"), "{found}");
 }
 
 #[test]
@@ -84,7 +88,7 @@ fn mistakes_in_payloads_are_named() {
     // A subscription whose two topics have an int32 length.
     let subscription = b"\0\0\0\0\0\x02\0\0\0\x05plums\0\0\0\x06apples\xff\xff\xff\xff";
     let found = hint("--payload subscription", &digits(subscription));
-    let expected = "the length of an element of Topics at 0x0006 seems to be an int32 instead of an int16 \
+    let expected = "the length of an element of Topics at 0x0006 is an int32 instead of an int16 \
                     (likewise in 1 more element)";
     assert!(found.starts_with(expected), "{found}");
 }

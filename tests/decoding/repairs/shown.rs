@@ -131,7 +131,7 @@ fn a_page_opens_with_the_cause_and_can_be_read_back() {
     let (block, page) = ran.text().split_once("\n\n").unwrap();
     assert!(block.starts_with("error: the length of GroupId at 0x0010 is 16, but should be 6\n"), "{block}");
     assert!(block.lines().count() < 24 && page.starts_with("HeartbeatRequest v0"), "{block}");
-    assert_eq!(ran.errors.lines().map(|line| line.contains("hint:")).collect::<Vec<_>>(), [true]);
+    assert_eq!(ran.errors, format!("kdissect: --hex: {}\n", block.lines().next().unwrap()));
     let again = kdissect(["--format", "raw", "-"]).run_with(&ran.bytes);
     assert_eq!(digits(&again.bytes), HEARTBEAT, "{}", again.errors);
 }
@@ -186,11 +186,11 @@ fn the_frames_after_a_wrong_size_field_are_found() {
         let lines = ran.json_lines();
         let known = lines.iter().filter(|line| line["apiName"] == "Heartbeat").count();
         assert_eq!((known, lines.len()), (6, frames), "size {size}: {}", ran.errors);
-        // Each mistake has one line, with its hint.
+        // Each mistake has one line, with its headline.
         let count = |text: &str| ran.errors.lines().filter(|line| line.contains(text)).count();
         let mistakes = if size == 6 { 0 } else { 3 };
         assert_eq!(
-            (count("hint: size field is"), count("at offset")),
+            (count("error: the size field is"), count("at offset")),
             (mistakes, mistakes),
             "{}",
             ran.errors

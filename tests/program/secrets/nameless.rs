@@ -122,7 +122,9 @@ fn a_value_without_its_name_is_hidden_if_its_response_passes_for_something_else(
         input[3] += 17;
         input
     };
-    for (others, guess) in [(0, "request body of"), (1, "missing size field"), (2, "shown as Metadata")] {
+    for (others, guess) in
+        [(0, "request body of"), (1, "the size field is missing"), (2, "shown as Metadata")]
+    {
         assert!(
             all_output(&kdissect(["-"]).run_with(&with(PASSWORDS[0], others))).contains(guess),
             "{guess}"
@@ -154,7 +156,10 @@ fn a_misidentified_response_without_configs_hides_nothing() {
     let mut input = sized(&[&b"\0\0\0\x05\0\0\0\x01\0\x06orders\0\0\0\x01"[..], &partition].concat());
     input[3] += 1;
     let ran = kdissect(["-"]).run_with(&input);
-    assert!(ran.errors.contains("missing size field") && !all_output(&ran).contains("hidden"), "{ran:?}");
+    assert!(
+        ran.errors.contains("the size field is missing") && !all_output(&ran).contains("hidden"),
+        "{ran:?}"
+    );
 }
 
 #[test]

@@ -100,7 +100,7 @@ fn no_hint_quotes_a_token_after_the_end_of_its_frame() {
     let input = [start, format!("\0me\0{}", PASSWORDS[0]).as_bytes(), end].concat();
     let tells = |option: &str| {
         let ran = kdissect([option, "-"]).run_with(&input);
-        assert!(ran.errors.contains("hint: "), "{ran:?}");
+        assert!(ran.text().contains("--repair"), "{ran:?}");
         !pieces_in(&all_output(&ran), PASSWORDS[0].as_bytes()).is_empty()
     };
     assert!(!tells("--full-values") && tells("--show-secrets"));
@@ -145,7 +145,7 @@ fn no_hint_quotes_the_first_character_of_a_password() {
     for (rest, is_quoted) in [(token("bob"), false), (b"\0\0\0\x01\0Hmember-1".to_vec(), true)] {
         let frame = request(b"\0\x0c\0\0", &[b"\0\x07billing", &rest[..]].concat());
         let ran = kdissect(["-"]).run_with(&frame);
-        assert!(ran.errors.contains("hint: the length of MemberId"), "{ran:?}");
+        assert!(ran.errors.contains("error: the length of MemberId"), "{ran:?}");
         let quotes =
             [ran.errors.contains("is 72"), ran.text().contains("is 72"), ran.text().contains("^ 72")];
         assert_eq!(quotes, [is_quoted; 3], "{}", ran.text());

@@ -57,6 +57,34 @@ fn a_tour_is_paged() {
 
 #[test]
 #[ignore = "needs script"]
+fn only_the_long_help_is_paged() {
+    let folder = folder("paged_help");
+    for arguments in [&["--help"][..], &["list", "--help"], &["help", "list"]] {
+        let (shown, paged, status) = run(&folder, 24, arguments);
+        assert!(shown.is_empty() && paged.contains("--max-memory") && status == 0, "{shown}");
+    }
+    for arguments in [&["-h"][..], &["--help", "--no-pager"]] {
+        let (shown, paged, _) = run(&folder, 24, arguments);
+        assert!(shown.contains("Usage:") && paged.is_empty(), "{paged}");
+    }
+}
+
+#[test]
+#[ignore = "needs script"]
+fn the_cause_is_repeated_only_if_it_has_left_the_screen() {
+    let folder = prepared("repeated");
+    let arguments = ["--no-pager", "--view", "tree", "--docs", "none", "cut.bin"];
+    let (whole, ..) = run(&folder, 100, &arguments);
+    let lines = whole.lines().count();
+    assert!(whole.starts_with("error: ") && !whole.contains("kdissect: "), "{whole}");
+    for (rows, is_repeated) in [(lines + 1, false), (lines, true)] {
+        let (shown, ..) = run(&folder, rows, &arguments);
+        assert_eq!(shown.contains("kdissect: cut.bin: error: "), is_repeated, "{rows} rows: {shown}");
+    }
+}
+
+#[test]
+#[ignore = "needs script"]
 fn the_exit_status_is_that_of_the_program() {
     let folder = prepared("status");
     let (shown, paged, status) = run(&folder, 10, &["cut.bin"]);

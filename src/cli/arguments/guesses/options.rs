@@ -17,9 +17,9 @@ use kdissect::protocol::layout::Catalogue;
 use kdissect::query::expression::Query;
 
 /// The names that other programs have for an option. The empty name stands for a file, which needs no option.
-const SYNONYMS: [(&str, &[&str]); 11] = [
-    ("", &["--file", "--pcap", "--read", "-r", "-i"]),
-    ("--where", &["--filter", "--query", "-Y"]),
+const SYNONYMS: [(&str, &[&str]); 10] = [
+    ("", &["--file", "--pcap", "--read", "-i"]),
+    ("--where", &["--filter", "--query"]),
     ("--grep", &["--search", "--find", "--contains"]),
     ("--first", &["--limit", "--count", "--head", "-n", "-c"]),
     ("--from", &["--since", "--start", "--after"]),
@@ -30,7 +30,6 @@ const SYNONYMS: [(&str, &[&str]); 11] = [
     ),
     ("--sort", &["--sort-by", "--order", "--order-by"]),
     ("--api", &["--api-key"]),
-    ("--api-version", &["--version"]),
     ("--at", &["--offset", "--path"]),
 ];
 
@@ -129,14 +128,6 @@ impl Guess<'_> {
         }
         let mut words = self.words();
         words[place] = "-o";
-        // Who types -w often types tshark's -r and -Y too.
-        for other in places.into_iter().rev() {
-            match SYNONYMS.iter().find(|(_, synonyms)| synonyms.contains(&words[other])) {
-                Some(("", _)) => _ = words.remove(other),
-                Some((name, _)) => words[other] = name,
-                None => {}
-            }
-        }
         let target = self.line.words.get(place + 1).map(|word| Path::new(&word.text));
         let is_other_file = target.is_some_and(|path| path.extension().is_some() && !is_capture_name(path));
         if self.line.has("output")
@@ -224,7 +215,7 @@ impl Guess<'_> {
             return None;
         }
         let words = self.replaced(place..=place, &[]);
-        if !self.keeps_question("stats", &words) {
+        if !self.line.has("expression") || !self.keeps_question("stats", &words) {
             return None;
         }
         Some(format!("to count messages, try: {}", self.working_or_help("stats", &words)))
@@ -268,7 +259,9 @@ impl Guess<'_> {
             return Some(format!("without a name, it lists them all; try: {}", shown(self.line.name, &[])));
         }
         let named = self.program.find_subcommand(word).map(Command::get_name);
-        let command = named.or_else(|| self.command_for(word))?;
+        // Only a command that reads messages can be mistaken for one that counts or searches them.
+        let command =
+            if self.line.has("expression") { named.or_else(|| self.command_for(word))? } else { named? };
         let others = self.replaced(place..=place, &[]);
         self.keeps_question(command, &others).then(|| self.other_command(command, &others))
     }

@@ -119,7 +119,9 @@ impl<'f> Extent<'f> {
     pub fn is_identified_before(&self, catalogue: &Catalogue, reading: &Reading, end: usize) -> bool {
         let Subject::Message { direction, api_key, ref versions } = reading.subject else { return false };
         let Some((header, body)) = catalogue.message_layout(direction, api_key, *versions.end()) else {
-            return false;
+            // The next version of Produce has no layout, but a header and batches.
+            let is_next = catalogue.api(api_key).is_some_and(|api| *versions.end() > api.versions.high());
+            return is_next && self.size == SizeField::Exact && names_client(self.frame);
         };
         // Many responses are a few numbers, which the start of any frame matches.
         if direction == Direction::Response && !body.steps.iter().any(|step| step.op == Op::Records) {

@@ -86,6 +86,17 @@ impl<'b> Block<'b> {
         }
     }
 
+    /// Its first line, for standard error. If the output lacks the block, the other mistakes follow.
+    pub fn headline(&self, is_shown: bool) -> String {
+        let severity = self.severity().1;
+        let doubt = if self.diagnosis.is_confident() { "" } else { " (a guess)" };
+        match (&self.diagnosis.repair, &self.diagnosis.symptom) {
+            (Err(_), Some(Symptom { place, text, .. })) => format!("{place}: {severity} {text}"),
+            _ if is_shown => format!("{}{doubt}", self.summary()),
+            _ => format!("{severity} {}{doubt}", self.diagnosis.cause()),
+        }
+    }
+
     /// Writes the block and an empty line.
     ///
     /// # Errors
