@@ -146,6 +146,14 @@ impl<'c> Tables<'c> {
         self.choice.kinds.contains(&TableKind::Connection) || self.choice.kinds.contains(&TableKind::Profile)
     }
 
+    /// Whether a table has latencies.
+    pub(super) fn has_latencies(&self) -> bool {
+        let kinds = &self.choice.kinds;
+        !self.choice.groupings.is_empty()
+            || kinds.contains(&TableKind::Api)
+            || kinds.contains(&TableKind::Broker)
+    }
+
     /// Whether a table has what consumers got.
     pub(super) fn needs_ledger(&self) -> bool {
         use TableKind::{Flow, Ledger, Partition, Profile, Topic};

@@ -10,7 +10,7 @@ use super::pipeline::{EventReceiver, EventSink, Patience, forward_to_event_sink}
 use super::timeline::{OverTime, Timeline};
 use super::trouble::{Trouble, Troubles};
 use super::{ArrangedTable, Table, TableChoice, TableKind, Tables};
-use crate::capture::{CaptureNote, Message, Note, Period, Sink, TopicNames};
+use crate::capture::{CaptureNote, Message, Needs, Note, Period, Sink, TopicNames};
 use crate::protocol::layout::Catalogue;
 use crate::query::Filter;
 use crate::query::expression::Basis;
@@ -104,12 +104,9 @@ impl EventReceiver for Collected<'_> {
         self.tables.needs_ledger()
     }
 
-    fn needs_legs(&self) -> bool {
-        true
-    }
-
-    fn accepts_late_requests(&self) -> bool {
-        true
+    fn needs(&self, usual: Needs) -> Needs {
+        let latencies = self.tables.has_latencies() || self.timeline.is_some();
+        Needs { accepts_late_requests: true, latencies, counts_records: true, ..usual }
     }
 
     fn needs_segments(&self) -> bool {
@@ -148,7 +145,7 @@ impl<'d> Statistics<'d> {
             basis: Basis::new(catalogue, budget),
             on_note: Box::new(|_| {}),
         };
-        let mut sink = EventSink::new(catalogue, patience, budget, collected);
+        let mut sink = EventSink::new(catalogue, filter, patience, budget, collected);
         sink.events.count_errors_of(&filter.topics);
         Statistics { sink, top: *top }
     }
@@ -193,8 +190,13 @@ impl<'d> Statistics<'d> {
     pub fn report(mut self) -> StatisticsReport {
         let is_lower_bound = self.is_lower_bound();
         self.sink.finish();
-        let Collected { totals, tables, timeline, omissions, troubles, filter, basis, mut on_note } =
+        let Collected { mut totals, tables, timeline, omissions, troubles, filter, basis, mut on_note } =
             self.sink.receiver;
+        // The duration is that of the capture or the period, as in a check, unless only some of the traffic is selected.
+        if (Filter { to: None, ..filter.clone() }) == Filter::default() {
+            Period::extend(&mut totals.times, self.sink.period.span.map(|span| span.start));
+            Period::extend(&mut totals.times, self.sink.period.span.map(|span| span.end));
+        }
         let cluster = self.sink.events.cluster();
         for text in omissions.iter().flat_map(|omissions| omissions.notes(&filter.topics, cluster)) {
             on_note(&Note::new(text));

@@ -9,7 +9,8 @@ use serde::{Deserialize, Serialize};
 use super::diagnosis::Diagnosis;
 use super::tcp::PacketRef;
 use super::{
-    CaptureFile, Endpoint, FirstLeg, Identity, NumberedPacket, OtherHalf, PendingRequest, Side, Summary, Time,
+    CaptureFile, Duration, Endpoint, FirstLeg, Identity, LONG_POLL_GRACE, NumberedPacket, OtherHalf,
+    PendingRequest, Side, Summary, Time,
 };
 use crate::input::frame_stream::Streamed;
 use crate::input::frames::Identified;
@@ -26,7 +27,7 @@ pub struct RequestInfo {
     pub client_id: Option<Arc<str>>,
     /// The summary, if it is one of the [`KeptSummaries`](super::KeptSummaries).
     pub summary: Option<Arc<Summary>>,
-    /// The MaxWaitMs of a Fetch or ShareFetch request.
+    /// The time for which the broker may hold it on purpose: in a long poll, or for a rebalance.
     pub(super) max_wait_ms: Option<i32>,
     /// The topics and partitions that the response must have, if any.
     pub(super) partitions: Box<[u8]>,
@@ -34,6 +35,13 @@ pub struct RequestInfo {
     pub(super) asked: OnceLock<Box<Asked>>,
     /// The memory that it does not share with the previous request, in bytes.
     pub(super) memory: usize,
+}
+
+impl RequestInfo {
+    /// Whether the broker may still hold the request on purpose after this time.
+    pub(crate) fn may_be_held_for(&self, waited: Duration) -> bool {
+        self.max_wait_ms.is_some_and(|time| waited <= Duration::from_millis(time.into()) + LONG_POLL_GRACE)
+    }
 }
 
 /// The latency of a response since the last byte of its request, in nanoseconds.

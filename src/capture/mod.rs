@@ -104,5 +104,8 @@ pub use sink::{DiagnosisUse, FrameNeeds, NeededNames, Needs, Note, Reach, Sink};
 pub(crate) use summary::FirstError;
 pub use summary::Summary;
 pub use tcp::ConnectFailure;
-pub use time::{Duration, Period, SECOND, Time, duration, elapsed};
+pub use time::{Duration, Period, SECOND, Time, duration, elapsed, long_duration};
 pub(crate) use tunnel::{ProxyRefusal, RefusedTunnel};
+
+/// The default of `max.poll.interval.ms`, for which a coordinator may hold the requests of a rebalance.
+pub(crate) const DEFAULT_REBALANCE_TIMEOUT_MS: i32 = 300_000;

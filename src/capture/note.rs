@@ -168,7 +168,7 @@ pub enum CaptureNote {
         watched_until: Option<Time>,
         /// The time from the request to the end of the connection, or else to the latest packet.
         waited: Option<Duration>,
-        /// Whether it is a Fetch request that was still within its MaxWaitMs when the capture ended.
+        /// Whether the broker could still hold it on purpose when the capture ended.
         is_held: bool,
     },
     /// The response to a Kafka request belongs to another protocol.

@@ -141,6 +141,11 @@ impl<'c> Session<'c> {
         output.see_gap(&Gap::Blackout(period));
     }
 
+    /// The times of the first and of the last segment so far.
+    pub(crate) fn times(&self) -> Option<Period> {
+        self.state.progress.times
+    }
+
     /// Processes what the last segment says about the messages that a partial copy omits.
     pub(crate) fn omit(&mut self, marked: &MarkedOmission, output: &mut dyn Sink) {
         if let Some(connection) = self.tcp.id_of(&Key::between(&marked.client, &marked.broker)) {

@@ -4,7 +4,7 @@ use std::{fmt, io};
 
 use super::diagnosis::Repair;
 use super::tcp::Opening;
-use super::{CaptureNote, ClosedConnection, Gap, LegUse, Message, NoteSubject, Segment, TopicNames};
+use super::{CaptureNote, ClosedConnection, Gap, LegUse, Message, NoteSubject, Period, Segment, TopicNames};
 use crate::input::flaw::InputFlaw;
 use crate::input::log::OpenLog;
 use crate::protocol::decode::Frame;
@@ -83,6 +83,10 @@ pub trait Sink {
     #[doc(hidden)]
     fn see_segment(&mut self, _segment: &Segment<'_>) {}
 
+    /// Sees the times of the first and of the last segment, once the captures have been read.
+    #[doc(hidden)]
+    fn see_times(&mut self, _times: Period) {}
+
     /// Called after each packet of a stream, and ten times a second while it has none.
     #[doc(hidden)]
     fn tick(&mut self) -> io::Result<()> {
@@ -135,6 +139,10 @@ pub struct Needs {
     /// Whether a request that waits long for its response may come later than the messages that follow it, though
     /// before that response. Otherwise the wait is given up when those messages fill the memory.
     pub accepts_late_requests: bool,
+    /// Whether it shows latencies, which the requests without a response lack.
+    pub latencies: bool,
+    /// Whether it counts or lists all records of a message, also if no column asks for them.
+    pub counts_records: bool,
     /// Whether the bytes of records may be zeros.
     pub skips_records: bool,
     /// Whether reading may end once no further message can match the filter.

@@ -45,6 +45,20 @@ pub fn duration(nanoseconds: i64) -> String {
     }
 }
 
+/// A duration that can be years, such as the age of a record, with a unit that suits it.
+pub fn long_duration(nanoseconds: u64) -> String {
+    const HOUR: f64 = 3600.0;
+    const DAY: f64 = 24.0 * HOUR;
+    const YEAR: f64 = 365.25 * DAY;
+    let seconds = nanoseconds as f64 / 1e9;
+    match seconds {
+        ..HOUR => duration(nanoseconds.cast_signed()),
+        ..DAY => format!("{:.1} h", seconds / HOUR),
+        ..YEAR => format!("{:.1} days", seconds / DAY),
+        _ => format!("{:.1} years", seconds / YEAR),
+    }
+}
+
 impl Time {
     /// The time of a timestamp of Kafka.
     pub const fn from_millis(milliseconds: i64) -> Time {

@@ -4,6 +4,7 @@
 
 use super::topic_names::{TopicNames, topic_id_text};
 use super::walk::named_by;
+use crate::protocol::codec::record_batch::entry;
 use crate::protocol::codec::text::utf8_lossy;
 use crate::protocol::compression::Codec;
 use crate::protocol::layout::compiled::Entity;
@@ -144,6 +145,10 @@ impl Counter<'_> {
         let purpose = match node.kind() {
             Kind::Diagnostic => return,
             Kind::Batch | Kind::Record if tree.is_leaf(index) => {
+                return self.whole(index, Purpose::NotDecoded);
+            }
+            // Consumers discard the partial batch at the end of a Fetch response.
+            Kind::Batch if node.is_in_frame() && tree.is_sound() && entry(node.bytes(self.data)).is_err() => {
                 return self.whole(index, Purpose::NotDecoded);
             }
             Kind::Batch if node.is_builtin(builtin::MESSAGE) && !self.is_wrapper(index) => {

@@ -275,6 +275,16 @@ impl TopicNames {
         found
     }
 
+    /// Replaces the name of an id.
+    pub(crate) fn rename(&mut self, id: TopicId, name: &str) {
+        for names in [&mut self.names, &mut self.older] {
+            if let Some(known) = names.by_id.remove(&id) {
+                names.memory -= NAME_COST + known.len();
+            }
+        }
+        self.insert(id, name);
+    }
+
     /// The name of a topic that is given by its name or by its id. An id stands for itself until its name is known.
     pub(crate) fn resolve<'t>(&'t self, topic: &'t str) -> &'t str {
         parse_topic_id(topic).and_then(|id| self.name(&id)).unwrap_or(topic)

@@ -1,11 +1,12 @@
 //! Filtering messages.
 
+use std::cmp::Ordering;
 use std::fmt;
 use std::net::{IpAddr, SocketAddr};
 use std::ops::RangeInclusive;
 use std::sync::{Arc, OnceLock};
 
-use crate::capture::{CaptureNote, ClosedConnection, Endpoint, Message, Time};
+use crate::capture::{CaptureNote, ClosedConnection, Endpoint, FirstLeg, Message, Time};
 use crate::inspect::topic_names::{TopicId, parse_topic_id};
 use crate::protocol::decode::Heading;
 use crate::protocol::schema::Direction;
@@ -146,7 +147,7 @@ impl Filter {
     }
 
     /// Whether it has other conditions than those of its [scope](Filter::scope).
-    pub(crate) fn selects_by_content(&self) -> bool {
+    pub fn selects_by_content(&self) -> bool {
         *self != self.scope()
     }
 
@@ -221,7 +222,20 @@ impl Filter {
     /// The filter for requests without a response. `None` if it is the same.
     pub(crate) fn for_unanswered(&self) -> Option<Filter> {
         let filter = Filter { direction: None, errors: false, slower_than: None, ..self.clone() };
-        (filter != *self).then_some(filter)
+        (filter != *self || self.columns().iter().any(Column::is_latency)).then_some(filter)
+    }
+
+    /// Whether a request can match, or its response could with some latency.
+    pub(crate) fn may_want_if_slow(&self, row: &Row<'_>) -> bool {
+        self.options_want(row) && self.query.as_ref().is_none_or(|query| query.may_match_if_slow(row))
+    }
+
+    /// Whether the missing end of a message could make it match. Only one that `has_records` is likely to go on with
+    /// other topics.
+    pub(crate) fn may_want_rest(&self, row: &Row<'_>, has_records: bool) -> bool {
+        let topics = if has_records { Vec::new() } else { self.topics.clone() };
+        Filter { topics, ..self.clone() }.options_want(row)
+            && self.query.as_ref().is_none_or(|query| query.may_match_in_rest(row))
     }
 
     /// The conditions that have the same result for a request and its response.
@@ -259,6 +273,13 @@ impl Filter {
             && self.wants_host([connection.client, connection.broker])
     }
 
+    /// Whether it can select the first leg of a relay. One that names messages may mean those of the second leg.
+    pub(crate) fn wants_leg(&self, first: &FirstLeg) -> bool {
+        self.numbers.is_empty()
+            && is_one_of(&self.connections, Some(first.connection))
+            && self.wants_host([first.client, first.relay])
+    }
+
     /// Whether the direction, the API and the version of a message match.
     pub fn wants_kind(&self, direction: Direction, heading: &Heading) -> bool {
         is_one_of(&self.apis, heading.api_key)
@@ -283,10 +304,30 @@ impl Filter {
     /// Whether a time matches.
     pub(crate) fn wants_time(&self, time: Option<Time>) -> bool {
         let Some(Time(time)) = time else { return self.from.is_none() && self.to.is_none() };
-        // No time has elapsed before the first message.
-        let origin = || self.origin.0.get().copied().unwrap_or(time);
-        self.from.is_none_or(|from| time >= from.resolve(origin()))
-            && self.to.is_none_or(|to| time <= to.resolve(origin()))
+        self.compare_with_period(Time(time), Time(time)) == Ordering::Equal
+    }
+
+    /// Whether a time is before, within or after the period of `--from` and `--to`. Until there is a first message,
+    /// relative times count from the `first_packet`, and none is too late.
+    pub(crate) fn compare_with_period(&self, Time(time): Time, first_packet: Time) -> Ordering {
+        let origin = self.origin.0.get().copied();
+        let is_early = match self.from {
+            // A handshake or a failed attempt can precede the first message.
+            None | Some(Moment::Elapsed(..=0)) => false,
+            Some(from) => time < from.resolve(origin.unwrap_or(first_packet.0)),
+        };
+        if is_early {
+            Ordering::Less
+        } else if self.to.is_some_and(|to| time > to.resolve(origin.unwrap_or(time))) {
+            Ordering::Greater
+        } else {
+            Ordering::Equal
+        }
+    }
+
+    /// Whether it has `--from` or `--to`.
+    pub fn has_period(&self) -> bool {
+        self.from.is_some() || self.to.is_some()
     }
 }
 

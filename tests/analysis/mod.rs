@@ -4,6 +4,7 @@ mod fleets;
 mod ground_truth;
 mod histories;
 mod late_names;
+mod one_answer;
 mod relays;
 mod sentences;
 mod states;

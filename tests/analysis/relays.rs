@@ -6,12 +6,14 @@ mod audit;
 use std::collections::HashMap;
 use std::net::SocketAddr;
 
-use serde_json::Value;
+use kdissect::Dissector;
+use serde_json::{Value, json};
 
 use crate::common::capture_files::Captured;
 use crate::common::conversation::{file_of, produce, produced};
 use crate::common::packets::{Layer, TcpSegment, wrap};
 use crate::common::program::{Run, kdissect};
+use crate::common::terminal::Terminal;
 
 /// The client and the server of a connection.
 type Ends = [&'static str; 2];
@@ -151,6 +153,82 @@ fn the_less_the_addresses_say_the_more_exchanges_it_takes() {
     for (second, enough) in [(CHAINED, 1), (UNCHAINED, 2), (SIDECAR, 8)] {
         assert!(relayed(second, enough).is_paired(), "{second:?}");
         assert!(enough == 1 || !relayed(second, enough - 1).is_paired(), "{second:?}");
+    }
+}
+
+/// Four writes through a relay, or without one.
+fn writes(is_relayed: bool) -> Script {
+    let mut script = Script::connected(&[FIRST, CHAINED]);
+    (1..=4).for_each(|id| script.nested_write([FIRST, CHAINED], id));
+    if !is_relayed {
+        // The client's leg is the one with its address.
+        script.packets.retain(|packet| packet.data[12..20].chunks(4).any(|address| address == [10, 0, 3, 1]));
+    }
+    script
+}
+
+#[test]
+fn only_the_wire_has_both_legs() {
+    let script = writes(true);
+    super::one_answer::assert_same_counts(&file_of(&script.packets));
+    assert_eq!(script.output(&["list"]).matches("Produce v9").count(), 16);
+    assert!(script.output(&["follow", "--topic", "orders"]).contains("wrote 4 records"));
+    for filter in [&[][..], &["--host", "10.0.1.1"]] {
+        assert!(
+            script.output(&[&["--view", "sizes"], filter].concat()).starts_with("8 messages"),
+            "{filter:?}"
+        );
+    }
+    let direct = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(direct.path(), file_of(&writes(false).packets)).unwrap();
+    let compared = script.output(&["diff", direct.path().to_str().unwrap()]);
+    assert!(compared.contains("8 pairs compared: 8 equal") && !compared.contains("only in"), "{compared}");
+}
+
+#[test]
+fn a_topic_has_the_name_that_its_client_uses() {
+    const ID: &str = "AQEBAQEBAQEBAQEBAQEBAQ";
+    let mut script = relayed(CHAINED, 3);
+    let mut exchange =
+        |api: &str, id: i32, request: &dyn Fn(&str) -> Value, response: &dyn Fn(&str) -> Value| {
+            let legs = [(FIRST, "orders"), (CHAINED, "tenant-orders")];
+            for (is_request, (ends, name)) in
+                [(true, legs[0]), (true, legs[1]), (false, legs[1]), (false, legs[0])]
+            {
+                let mut message = json!({"apiName": api, "apiVersion": 13, "correlationId": id});
+                message["direction"] = if is_request { "request" } else { "response" }.into();
+                message["body"] = if is_request { request(name) } else { response(name) };
+                let frame = Dissector::default().encode(&message.to_string()).unwrap();
+                script.packet(ends, is_request, TcpSegment::v4(&frame));
+            }
+        };
+    exchange(
+        "Metadata",
+        4,
+        &|_| json!({"topics": null}),
+        &|name| json!({"topics": [{"name": name, "topicId": ID}]}),
+    );
+    let records = json!([{"records": [{"timestamp": 1_700_000_000_000_i64, "value": "paid"}]}]);
+    exchange(
+        "Produce",
+        5,
+        &|_| json!({"acks": -1, "topicData": [{"topicId": ID, "partitionData": [{"records": records}]}]}),
+        &|_| json!({"responses": [{"topicId": ID, "partitionResponses": [{"index": 0}]}]}),
+    );
+    let summary = script.output(&["check"]);
+    assert!(summary.contains(" orders: ") && !summary.contains("tenant-orders"), "{summary}");
+    assert!(script.output(&["list"]).contains("tenant-orders"));
+}
+
+#[test]
+#[ignore = "needs script"]
+fn a_narrow_list_keeps_the_connection_of_a_relay() {
+    for is_relayed in [true, false] {
+        let capture = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(capture.path(), file_of(&writes(is_relayed).packets)).unwrap();
+        let shown =
+            Terminal::run(&format!("$KDISSECT list --no-pager {}", capture.path().display()), 72).end();
+        assert_eq!(shown.sent.contains(" conn "), is_relayed, "{}", shown.sent);
     }
 }
 

@@ -229,7 +229,7 @@ mod tests {
     impl Drawn {
         fn of_groups() -> Drawn {
             let budget = Budget::default();
-            EventSink::new(&CATALOGUE, Patience::None, &budget, Groups::new(&budget))
+            EventSink::new(&CATALOGUE, &Default::default(), Patience::None, &budget, Groups::new(&budget))
         }
 
         fn groups(self) -> Vec<Group> {

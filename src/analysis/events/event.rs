@@ -7,8 +7,8 @@ use super::{
 use crate::analysis::Api;
 use crate::analysis::keys::{ClientKey, ClusterKey, GroupKey, TopicKey, TransactionKey};
 use crate::capture::{
-    CaptureNote, ClosedConnection, ConnectFailure, ConnectionEnd, Duration, Endpoint, FailedHandshake,
-    FirstLeg, LONG_POLL_GRACE, Latency, Period, Segment, Side, Time, elapsed,
+    CaptureNote, ClosedConnection, ConnectFailure, ConnectionEnd, DEFAULT_REBALANCE_TIMEOUT_MS, Duration,
+    Endpoint, FailedHandshake, FirstLeg, LONG_POLL_GRACE, Latency, Period, Segment, Side, Time, elapsed,
 };
 use crate::protocol::schema::{Direction, Meanings};
 
@@ -290,15 +290,16 @@ impl Exchange {
 
     /// The time for which a broker may hold it on purpose, if it is a long poll.
     pub fn longest_hold(&self) -> Option<Duration> {
-        /// The default of `max.poll.interval.ms`.
-        const REBALANCE_TIMEOUT_MS: i32 = 300_000;
         let milliseconds = match &self.details {
             Details::Fetch(fetch) => fetch.max_wait_ms,
             Details::Membership(member)
                 if self.api == crate::protocol::api_keys::JOIN_GROUP
                     || member.action == MemberAction::Syncs =>
             {
-                member.rebalance_timeout_ms.or(member.session_timeout_ms).unwrap_or(REBALANCE_TIMEOUT_MS)
+                member
+                    .rebalance_timeout_ms
+                    .or(member.session_timeout_ms)
+                    .unwrap_or(DEFAULT_REBALANCE_TIMEOUT_MS)
             }
             _ => return None,
         };

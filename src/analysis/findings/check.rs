@@ -26,8 +26,11 @@ use crate::analysis::cluster::{ClientKey, Cluster};
 use crate::analysis::connections::ConnectionHistories;
 use crate::analysis::coverage::View;
 use crate::analysis::events::{Details, Event, Exchange, Outcome, Undecrypted};
+use crate::analysis::findings::Finding;
 use crate::analysis::ledger::{Ledger, summary};
-use crate::analysis::pipeline::{Counting, EventReceiver, EventSink, Patience, forward_to_event_sink};
+use crate::analysis::pipeline::{
+    Counting, EventReceiver, EventSink, Patience, SelectedPeriod, forward_to_event_sink,
+};
 use crate::analysis::profiles::{Profiles, Purpose};
 use crate::analysis::waits::Waits;
 use crate::capture::{CaptureNote, Gap, Message, Note, Period, Sink, TopicNames};
@@ -62,8 +65,6 @@ struct Checked<'c, L> {
 
 /// The views and the rules.
 struct Judge {
-    /// Whether the filter has times. Connections without a message in that period are then left out.
-    is_filtered: bool,
     messages: u64,
     availability: Availability,
     silences: Silences,
@@ -91,12 +92,12 @@ impl<'c, L: Listener> Check<'c, L> {
         wording: Wording,
         listener: L,
     ) -> Self {
-        let judge = Box::new(Judge::new(filter.scope().selects_messages(), budget));
+        let judge = Box::new(Judge::new(budget));
         let conformance = Conformance::new(catalogue, budget, wording);
         let listener = Listening::new(listener, catalogue, filter, budget);
         let focus = Focus::of(filter, budget);
         let checked = Checked { judge, listener, focus, conformance, capture_points: Vec::new() };
-        let sink = EventSink::new(catalogue, Patience::All, budget, checked);
+        let sink = EventSink::new(catalogue, filter, Patience::All, budget, checked);
         let has_filter = *filter != Filter::default();
         Check { catalogue, budget: budget.clone(), sink, has_filter, ignored: Vec::new(), quotes_keys: true }
     }
@@ -125,7 +126,6 @@ impl<'c, L: Listener> Check<'c, L> {
         }
         let Checked { judge, mut listener, mut focus, conformance, capture_points } = self.sink.receiver;
         let Judge {
-            is_filtered,
             messages,
             availability,
             silences,
@@ -175,7 +175,6 @@ impl<'c, L: Listener> Check<'c, L> {
             lifetimes: &lifetimes,
             relays: &relays,
             failures: &failures.finish(cluster),
-            is_filtered,
             focus,
             findings: Vec::new(),
             account: rows::report_account(&self.budget),
@@ -188,7 +187,7 @@ impl<'c, L: Listener> Check<'c, L> {
         rules.report(&mut report);
         let mut findings = Findings {
             not_judged: report.not_judged.phrases(&report, messages),
-            list: diagnose(report.finish(), &self.ignored),
+            list: diagnose(in_period(report.finish(), &self.sink.period), &self.ignored),
             messages: messages + conformance.frames,
             is_lower_bound: !cluster.coverage().is_whole(View::CAPTURE),
             summary: if messages > 0 {
@@ -216,6 +215,16 @@ impl<'c, L: Listener> Check<'c, L> {
         }
         (findings, result)
     }
+}
+
+/// Leaves out the findings that only the messages around the period have led to.
+fn in_period(mut findings: Vec<Finding>, period: &SelectedPeriod) -> Vec<Finding> {
+    findings.retain_mut(|Finding { evidence, .. }| {
+        let Some(times) = evidence.times else { return true };
+        evidence.times = period.times_of(times, &evidence.messages);
+        evidence.times.is_some()
+    });
+    findings
 }
 
 impl<L: Listener> Sink for Check<'_, L> {
@@ -247,6 +256,10 @@ impl<L: Listener> EventReceiver for Checked<'_, L> {
         true
     }
 
+    fn needs_past(&self) -> bool {
+        false
+    }
+
     fn deferred_filter(&self) -> Option<&Filter> {
         self.focus.as_ref().map(|focus| &focus.filter)
     }
@@ -264,7 +277,7 @@ impl<L: Listener> EventReceiver for Checked<'_, L> {
     }
 
     fn shows(&mut self, note: &CaptureNote, _: bool) -> bool {
-        self.conformance.note(note, self.judge.is_filtered);
+        self.conformance.note(note);
         self.judge.not_judged.note(note);
         // A report is passed on without the notes.
         if let CaptureNote::Points(note) = note
@@ -289,10 +302,6 @@ impl<L: Listener> EventReceiver for Checked<'_, L> {
         self.listener.note(note)
     }
 
-    fn needs_legs(&self) -> bool {
-        true
-    }
-
     fn needs_undecrypted(&self) -> bool {
         true
     }
@@ -303,9 +312,8 @@ impl<L: Listener> EventReceiver for Checked<'_, L> {
 }
 
 impl Judge {
-    fn new(is_filtered: bool, budget: &Budget) -> Judge {
+    fn new(budget: &Budget) -> Judge {
         Judge {
-            is_filtered,
             messages: 0,
             availability: Availability::new(budget),
             silences: Silences::new(budget),
@@ -335,8 +343,7 @@ impl Judge {
         self.profiles.event(event, cluster);
         self.ties.event(event, cluster, ledger);
         if let Some(history) = self.connections.event(event, cluster) {
-            let is_selected =
-                matches!(event, Event::Closed(closed) if closed.is_selected || !self.is_filtered);
+            let is_selected = matches!(event, Event::Closed(_));
             self.cohorts.add(&history, is_selected);
             if is_selected && !history.closed.legs.is_repeated {
                 self.lifetimes.add(&history, cluster.last_packet());
@@ -373,30 +380,24 @@ impl Judge {
                 }
             }
             Event::Closed(closed) => {
-                let is_selected = closed.is_selected || !self.is_filtered;
                 self.waits.closed(closed.connection.number);
-                self.availability.closed(closed, is_selected);
+                self.availability.closed(closed, true);
                 self.relays.closed(closed);
-                if is_selected {
-                    self.not_judged.closed(closed);
-                    self.silences.closed(closed);
-                    self.drops.closed(closed, cluster);
-                    self.rules.closed(closed, cluster);
-                }
+                self.not_judged.closed(closed);
+                self.silences.closed(closed);
+                self.drops.closed(closed, cluster);
+                self.rules.closed(closed, cluster);
             }
             Event::Skipped(closed) => {
                 self.waits.closed(closed.connection.number);
                 self.availability.closed(closed, false);
                 self.relays.closed(closed);
             }
-            // Most notes have no time to filter by.
-            Event::Noted(note) if !self.is_filtered => self.rules.note(note),
+            Event::Noted(note) => self.rules.note(note),
             Event::Undecrypted(&Undecrypted::Answer { broker, time }) => {
                 self.availability.sent_data(broker, Some(time))
             }
-            Event::Undecrypted(Undecrypted::Wait(wait)) if !self.is_filtered => {
-                self.silences.waited(wait, &self.availability)
-            }
+            Event::Undecrypted(Undecrypted::Wait(wait)) => self.silences.waited(wait, &self.availability),
             Event::FullWindow(segment) => self.rules.full_window(segment),
             Event::SlowAck(slow) => {
                 self.drops.slow_ack(slow);

@@ -40,6 +40,7 @@ pub(super) enum Listening<'c, L> {
     /// It gets those of the rules.
     Shared(L),
     /// It has its own, since it counts only the messages that a filter by content selects, and the rules judge all.
+    /// Its ledger also covers the time before `--from`.
     Apart(Box<EventSink<'c, Receiver<L>>>),
 }
 
@@ -47,10 +48,10 @@ pub(super) struct Receiver<L>(L);
 
 impl<'c, L: Listener> Listening<'c, L> {
     pub fn new(listener: L, catalogue: &'c Catalogue, filter: &Filter, budget: &Budget) -> Self {
-        if !(L::COUNTS && filter.selects_by_content()) {
+        if !(L::COUNTS && (filter.selects_by_content() || filter.from.is_some())) {
             return Listening::Shared(listener);
         }
-        let mut sink = EventSink::new(catalogue, Patience::All, budget, Receiver(listener));
+        let mut sink = EventSink::new(catalogue, filter, Patience::All, budget, Receiver(listener));
         sink.events.count_errors_of(&filter.topics);
         Listening::Apart(Box::new(sink))
     }

@@ -7,7 +7,7 @@ use super::{Delays, Ledger, ReaderAccount, Sending, StartReason};
 use crate::analysis::cluster::{ClientKey, Cluster, TopicKey};
 use crate::analysis::coverage::View;
 use crate::analysis::names::{counted, listed};
-use crate::capture::Duration;
+use crate::capture::{Duration, long_duration};
 
 /// With a heading, these are 15 lines.
 const MAX_LINES: usize = 14;
@@ -191,14 +191,7 @@ impl Topic {
 
 /// A phrase with the mean of delays; empty if none was measured.
 fn timed(before: &str, delays: Delays) -> String {
-    const DAY: Duration = Duration::from_secs(86_400);
-    let Some(mean) = delays.mean() else { return String::new() };
-    let mean = Duration::from_nanos(i64::try_from(mean).unwrap_or(i64::MAX));
-    if mean < DAY * 2 {
-        format!("{before}{mean}")
-    } else {
-        format!("{before}{}", counted(mean.as_nanos() / DAY.as_nanos(), "day"))
-    }
+    delays.mean().map_or_else(String::new, |mean| format!("{before}{}", long_duration(mean)))
 }
 
 fn written(

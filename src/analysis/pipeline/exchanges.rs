@@ -11,7 +11,7 @@ use crate::analysis::events::{
     Challenge, Details, Exchange, Membership, Outcome, RoundTrip, Sent, Stamp, Status, Transfer, refusals,
     scan,
 };
-use crate::capture::{Message, TopicNames};
+use crate::capture::{Message, Time, TopicNames};
 use crate::protocol::api_keys::{LIST_PARTITION_REASSIGNMENTS, METADATA, SASL_AUTHENTICATE};
 use crate::support::budget::Share;
 
@@ -195,6 +195,13 @@ impl Events<'_> {
             exchange.response.as_mut().unwrap_or(&mut exchange.request).is_whole = false;
         }
         labeled.memory += reading.memory;
+    }
+
+    /// The time of the selected request that waits for this response.
+    pub(super) fn time_of_selected_request(&self, response: &Message<'_>) -> Option<Time> {
+        let pending = &self.connections.get(&response.connection)?.pending.as_ref()?.0;
+        let mut requests = pending.iter().map(|labeled| labeled.exchange.request);
+        requests.find(|request| Some(request.number) == response.response_to && request.is_selected)?.time
     }
 
     /// Takes a pending request by its number.

@@ -10,11 +10,15 @@ mod greetings;
 mod inference;
 mod legs;
 mod naming;
+mod period;
 mod sink;
 mod step;
 
+use std::sync::LazyLock;
+
 pub use backlog::Patience;
 pub(super) use legs::Counting;
+pub(super) use period::SelectedPeriod;
 pub(super) use sink::{EventReceiver, EventSink, forward_to_event_sink};
 
 use super::cluster::{ClientKey, Cluster, Placement};
@@ -40,6 +44,8 @@ use exchanges::Pending;
 use step::{Ended, Labeled, Stage, Step};
 
 type Observer<'o> = &'o mut dyn EventReceiver;
+
+static NO_NAMES: LazyLock<TopicNames> = LazyLock::new(TopicNames::default);
 
 const FORGOTTEN: &str = "some responses were analyzed without their requests";
 
@@ -143,11 +149,9 @@ impl<'c> Events<'c> {
         counting: Counting,
         emit: Observer<'_>,
     ) -> ClientKey {
-        Period::extend(&mut self.backlog.times, message.last.time);
-        if self.backlog.labels.has_unnamed_ids() && message.tree.names_topics() {
-            self.learn_names(message, names, emit);
-        }
         let (sent, placement) = self.sent(message, names, counting, emit);
+        // A relay can rename topics, and an id keeps the first name that it gets.
+        let names = if counting.is_repeated && message.tree.names_topics() { &*NO_NAMES } else { names };
         let new = |key, version| Labeled {
             is_repeated: counting.is_repeated,
             ..Labeled::new(&sent, key, version, placement)
@@ -177,6 +181,35 @@ impl<'c> Events<'c> {
             _ => {}
         }
         sent.client
+    }
+
+    /// Adds a message outside of the period. Like one that a relay repeats, it only shows that its sender is up.
+    fn message_outside(&mut self, message: &Message<'_>, names: &TopicNames, emit: Observer<'_>) {
+        self.sent(
+            message,
+            names,
+            Counting { is_selected: false, matches_filter: false, is_repeated: true },
+            emit,
+        );
+    }
+
+    /// Sees a message before the period, whose connection is therefore joined midway.
+    fn join_midway(&mut self, message: &Message<'_>, emit: Observer<'_>) {
+        // Relative times still count from the first message.
+        self.backlog.cluster.add_message(message.first.time, None);
+        if self.connections.get(&message.connection).is_none() {
+            let [client, broker] = message.ends();
+            let gap = ConnectionGap {
+                kind: GapKind::Beginning,
+                period: Period::covering(None, message.first.time),
+                connection: message.connection,
+                client,
+                broker,
+                sender: None,
+                is_kafka: true,
+            };
+            self.gap(&Gap::Connection(gap), emit);
+        }
     }
 
     /// Adds a note about the capture. Returns whether it is about a request that brokers hold on purpose, and that
@@ -237,16 +270,6 @@ impl<'c> Events<'c> {
             Gap::Blackout(_) => None,
         };
         self.backlog.push(Step::Gap(*gap, client), emit);
-    }
-
-    /// Adds a connection at its end.
-    fn closed(&mut self, connection: &ClosedConnection, emit: Observer<'_>) {
-        self.end(connection, Stage::Completed, emit);
-    }
-
-    /// Adds the end of a connection that the filter leaves out.
-    fn skip_closed(&mut self, connection: &ClosedConnection, emit: Observer<'_>) {
-        self.end(connection, Stage::Skipped, emit);
     }
 
     /// Passes on the remaining events. Requests still wait if reading has stopped before the end of the capture.
@@ -329,6 +352,10 @@ impl<'c> Events<'c> {
         emit: Observer<'_>,
     ) -> (Sent, Placement) {
         let Counting { is_selected, matches_filter, is_repeated } = counting;
+        let is_of_client = message.first_leg.is_none() || !is_repeated;
+        if self.backlog.labels.has_unnamed_ids() && message.tree.names_topics() && is_of_client {
+            self.learn_names(message, names, emit);
+        }
         let (number, api, ends) = (message.connection, Api::of(message), message.ends());
         let cluster = &mut self.backlog.cluster;
         let mut untracked = Connection::default();

@@ -1,15 +1,17 @@
 //! The sink that stands between a reader and everything that follows events.
 
+use std::cmp::Ordering;
 use std::io;
 
-use super::{Counting, Events, Patience};
+use super::step::Stage;
+use super::{Counting, Events, Patience, SelectedPeriod};
 use crate::analysis::cluster::{ClientKey, Cluster};
 use crate::analysis::events::Event;
 use crate::analysis::ledger::Ledger;
 use crate::capture::tcp::Opening;
 use crate::capture::{
-    CaptureNote, ClosedConnection, Gap, LegUse, Message, NeededNames, Needs, Note, Reach, Segment, Sink,
-    TopicNames,
+    CaptureNote, ClosedConnection, Gap, LegUse, Message, NeededNames, Needs, Note, Period, Reach, Segment,
+    Sink, TopicNames,
 };
 use crate::protocol::layout::Catalogue;
 use crate::query::Filter;
@@ -22,6 +24,11 @@ pub(in crate::analysis) trait EventReceiver {
 
     /// Whether the ledger is to be kept. Without it, all fetched records count as new.
     fn needs_ledger(&self) -> bool {
+        true
+    }
+
+    /// Whether the messages before the period of the filter become events, although they are not selected.
+    fn needs_past(&self) -> bool {
         true
     }
 
@@ -76,19 +83,9 @@ pub(in crate::analysis) trait EventReceiver {
         Ok(())
     }
 
-    /// Whether the exchanges of a relay are to count once. Events can then wait for up to 30 s of the capture.
-    fn needs_legs(&self) -> bool {
-        false
-    }
-
-    /// How far a file is searched for the names of topic ids.
-    fn reach(&self) -> Reach {
-        Reach::Whole
-    }
-
-    /// See [`Needs::accepts_late_requests`].
-    fn accepts_late_requests(&self) -> bool {
-        false
+    /// What it needs from the reader, given what every receiver needs.
+    fn needs(&self, usual: Needs) -> Needs {
+        usual
     }
 
     /// Whether it needs [`Event::Undecrypted`]. That takes segments too.
@@ -106,11 +103,22 @@ pub(in crate::analysis) trait EventReceiver {
 pub(in crate::analysis) struct EventSink<'c, R> {
     pub events: Events<'c>,
     pub receiver: R,
+    pub period: SelectedPeriod,
 }
 
 impl<'c, R: EventReceiver> EventSink<'c, R> {
-    pub fn new(catalogue: &'c Catalogue, patience: Patience, budget: &Budget, receiver: R) -> Self {
-        EventSink { events: Events::new(catalogue, patience, budget), receiver }
+    pub fn new(
+        catalogue: &'c Catalogue,
+        filter: &Filter,
+        patience: Patience,
+        budget: &Budget,
+        receiver: R,
+    ) -> Self {
+        EventSink {
+            events: Events::new(catalogue, patience, budget),
+            receiver,
+            period: SelectedPeriod::new(filter, budget),
+        }
     }
 
     /// Passes on the remaining events.
@@ -121,9 +129,13 @@ impl<'c, R: EventReceiver> EventSink<'c, R> {
     fn add(&mut self, message: &Message<'_>, names: &TopicNames, matches_filter: bool) -> io::Result<()> {
         let is_selected =
             self.receiver.deferred_filter().map_or(matches_filter, |filter| filter.has_in_scope(message));
+        let place = self.period.see(message.first.time);
         let mut counting = self.events.counting(message, is_selected, matches_filter);
         let is_counted = is_selected && !counting.is_repeated;
         if !self.receiver.admits(message, names, is_counted) {
+            return Ok(());
+        }
+        if !self.prepare(message, names, place) {
             return Ok(());
         }
         counting.is_selected = is_selected && self.receiver.selects_whole(message, names);
@@ -133,6 +145,45 @@ impl<'c, R: EventReceiver> EventSink<'c, R> {
             client,
             Counting { is_selected: is_counted && counting.is_selected, ..counting },
         )
+    }
+
+    /// Applies the period to a message at this `place` in it. Returns whether the message is analyzed.
+    #[inline]
+    fn prepare(&mut self, message: &Message<'_>, names: &TopicNames, place: Ordering) -> bool {
+        let EventSink { events, receiver, period } = self;
+        if place == Ordering::Greater {
+            let Some(requested) = events.time_of_selected_request(message) else {
+                events.message_outside(message, names, receiver);
+                return false;
+            };
+            period.add_late(message, requested);
+            return true;
+        }
+        if place == Ordering::Less && !receiver.needs_past() {
+            events.join_midway(message, receiver);
+            if !period.keep(message) {
+                events.message_outside(message, names, receiver);
+            }
+            return false;
+        }
+        for mut kept in period.take_kept() {
+            let kept = kept.message();
+            let counting = events.counting(&kept, false, false);
+            events.message(&kept, names, counting, receiver);
+        }
+        Period::extend(&mut events.backlog.times, message.last.time);
+        true
+    }
+
+    /// Ends a connection. `is_wanted` is whether it meets the conditions for connections.
+    fn close(&mut self, connection: &ClosedConnection, is_wanted: bool) {
+        let stage = |is_selected| if is_selected { Stage::Completed } else { Stage::Skipped };
+        if self.period.is_limited() {
+            let (clipped, is_in_period) = self.period.clip(connection, self.receiver.needs_past());
+            self.events.end(&clipped, stage(is_wanted && is_in_period), &mut self.receiver);
+        } else {
+            self.events.end(connection, stage(is_wanted), &mut self.receiver);
+        }
     }
 
     fn share(&mut self, pass_on: impl FnOnce(&mut dyn Sink)) {
@@ -159,19 +210,20 @@ impl<R: EventReceiver> Sink for EventSink<'_, R> {
     }
 
     fn needs(&self) -> Needs {
-        Needs {
+        self.receiver.needs(Needs {
             order: true,
-            names: Some(NeededNames {
-                reach: self.receiver.reach(),
-                is_for_skipped: true,
-                is_for_rows: false,
-            }),
-            segments: self.receiver.needs_segments(),
+            names: Some(NeededNames { reach: Reach::Whole, is_for_skipped: true, is_for_rows: false }),
+            // Only they show which part of the period the capture has.
+            segments: self.receiver.needs_segments() || self.period.is_limited(),
             skipped: self.receiver.deferred_filter().is_some(),
-            legs: self.receiver.needs_legs().then_some(LegUse::CountOnce),
-            accepts_late_requests: self.receiver.accepts_late_requests(),
+            legs: Some(LegUse::CountOnce),
             ..Needs::default()
-        }
+        })
+    }
+
+    fn see_times(&mut self, times: Period) {
+        self.period.see(Some(times.start));
+        self.period.see(Some(times.end));
     }
 
     fn skip(&mut self, message: &Message<'_>, names: &TopicNames) {
@@ -186,6 +238,9 @@ impl<R: EventReceiver> Sink for EventSink<'_, R> {
 
     fn see_note(&mut self, note: &CaptureNote) -> bool {
         self.share(|companion| _ = companion.see_note(note));
+        if self.period.excludes_note(note) {
+            return false;
+        }
         let is_waiting = self.events.note(note, &mut self.receiver);
         if let CaptureNote::Unanswered { connection, .. } = note
             && self.events.is_repeated(*connection)
@@ -198,17 +253,19 @@ impl<R: EventReceiver> Sink for EventSink<'_, R> {
     fn see_gap(&mut self, gap: &Gap) {
         self.share(|companion| companion.see_gap(gap));
         self.receiver.gap(gap);
-        self.events.gap(gap, &mut self.receiver);
+        if !self.period.excludes_gap(gap, self.receiver.needs_past()) {
+            self.events.gap(gap, &mut self.receiver);
+        }
     }
 
     fn see_closed(&mut self, connection: &ClosedConnection) {
         self.share(|companion| companion.see_closed(connection));
-        self.events.closed(connection, &mut self.receiver);
+        self.close(connection, true);
     }
 
     fn skip_closed(&mut self, connection: &ClosedConnection) {
         self.share(|companion| companion.skip_closed(connection));
-        self.events.skip_closed(connection, &mut self.receiver);
+        self.close(connection, false);
     }
 
     fn tick(&mut self) -> io::Result<()> {
@@ -217,7 +274,12 @@ impl<R: EventReceiver> Sink for EventSink<'_, R> {
 
     fn see_segment(&mut self, segment: &Segment<'_>) {
         self.share(|companion| companion.see_segment(segment));
-        if self.receiver.needs_segments() {
+        let is_analyzed = match self.period.see(segment.time) {
+            Ordering::Less => self.receiver.needs_past(),
+            Ordering::Equal => true,
+            Ordering::Greater => false,
+        };
+        if is_analyzed && self.receiver.needs_segments() {
             self.events.segment(segment, &mut self.receiver);
         }
     }
@@ -236,6 +298,7 @@ macro_rules! forward_to_event_sink {
             connection(number: u64, opening: &$crate::capture::tcp::Opening);
             see_note(note: &$crate::capture::CaptureNote) -> bool;
             see_closed(connection: &$crate::capture::ClosedConnection);
+            see_times(times: $crate::capture::Period);
             see_gap(gap: &$crate::capture::Gap);
             see_segment(segment: &$crate::capture::Segment<'_>);
         }

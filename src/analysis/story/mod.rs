@@ -34,8 +34,8 @@ use super::waits::{Wait, Waits};
 use super::{Api, Protocol};
 use crate::capture::tcp::Opening;
 use crate::capture::{
-    CaptureNote, ClosedConnection, Duration, Endpoint, Message, Note, Period, Reach, Side, Sink, Time,
-    TopicNames,
+    CaptureNote, ClosedConnection, Duration, Endpoint, Message, NeededNames, Needs, Note, Period, Reach,
+    Side, Sink, Time, TopicNames,
 };
 use crate::protocol::api_keys::{FETCH, SASL_AUTHENTICATE};
 use crate::protocol::layout::Catalogue;
@@ -81,6 +81,8 @@ struct Telling<'c, A> {
     teller: Teller<'c>,
     audience: A,
     start: Option<Time>,
+    /// The filter for the time of events.
+    period: Filter,
     /// The filter without its groups, if it has any.
     any_group: Option<Filter>,
     basis: Basis<'c>,
@@ -184,8 +186,16 @@ impl<'c, A: Audience> Story<'c, A> {
             ..filter.clone()
         });
         let basis = Basis::new(catalogue, budget);
-        let telling = Telling { teller, audience, start: None, any_group, basis, has_messages: false };
-        Story { sink: EventSink::new(catalogue, Patience::None, budget, telling) }
+        let telling = Telling {
+            teller,
+            audience,
+            start: None,
+            period: filter.scope(),
+            any_group,
+            basis,
+            has_messages: false,
+        };
+        Story { sink: EventSink::new(catalogue, filter, Patience::None, budget, telling) }
     }
 
     /// Whether any message matches the filter, which does not have the ids of producers.
@@ -201,10 +211,14 @@ impl<'c, A: Audience> Story<'c, A> {
 
     /// Passes on the remaining events, and returns the audience.
     pub fn finish(self) -> (A, io::Result<()>) {
-        let Telling { mut teller, mut audience, start, .. } = self.sink.receiver;
-        let mut events = std::iter::from_fn(|| teller.narrator.take_first());
-        let result = events.try_for_each(|event| audience.event(&event, start));
-        (audience, result)
+        let mut telling = self.sink.receiver;
+        let mut result = Ok(());
+        while result.is_ok()
+            && let Some(event) = telling.teller.narrator.take_first()
+        {
+            result = telling.tell(&event);
+        }
+        (telling.audience, result)
     }
 }
 
@@ -213,17 +227,26 @@ impl<A: Audience> Sink for Story<'_, A> {
 }
 
 impl<A: Audience> Telling<'_, A> {
+    /// Passes on an event, unless it lies outside of the period.
+    fn tell(&mut self, event: &Event) -> io::Result<()> {
+        let place = |time| self.period.compare_with_period(time, time);
+        if event.times.is_some_and(|times| place(times.end).is_lt() || place(times.start).is_gt()) {
+            return Ok(());
+        }
+        self.audience.event(event, self.start)
+    }
+
     fn pass_on(&mut self) -> io::Result<()> {
         while let Some(event) = self.teller.narrator.take() {
-            self.audience.event(&event, self.start)?;
+            self.tell(&event)?;
         }
         Ok(())
     }
 }
 
 impl<A: Audience> EventReceiver for Telling<'_, A> {
-    fn reach(&self) -> Reach {
-        Reach::Near
+    fn needs(&self, usual: Needs) -> Needs {
+        Needs { names: usual.names.map(|names| NeededNames { reach: Reach::Near, ..names }), ..usual }
     }
 
     fn event(&mut self, event: &events::Event<'_>, cluster: &Cluster, ledger: &Ledger) {
@@ -277,7 +300,7 @@ impl<A: Audience> EventReceiver for Telling<'_, A> {
     fn tick(&mut self) -> io::Result<()> {
         let overdue = self.teller.narrator.take_overdue(Instant::now());
         for event in &overdue {
-            self.audience.event(event, self.start)?;
+            self.tell(event)?;
         }
         if overdue.is_empty() { Ok(()) } else { self.audience.flush() }
     }

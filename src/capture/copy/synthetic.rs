@@ -338,7 +338,7 @@ impl<W: Write> SyntheticPackets<W> {
         let options = match flag {
             Flag::Dsack => sack_option(end - TAIL as u32, end),
             Flag::Repeated => RETRANSMISSION.to_vec(),
-            Flag::Omits(omission, sender) => omission.option(sender),
+            Flag::Omits(omission, sender) => omission.option(sender, packet.time),
             _ => Vec::new(),
         };
         let content = Content {

@@ -29,14 +29,26 @@ pub struct Comments {
     pub on_capture: Vec<Comment>,
     /// Those on the packet.
     pub on_packet: Vec<Comment>,
+    /// Whether kdissect wrote the section, and no tool has rewritten it since.
+    pub(crate) is_as_written: bool,
 }
 
 impl Comments {
-    /// Whether they say that messages were omitted from the capture, but not where. `mergecap` adds lines to a comment.
+    /// Whether they say that messages were omitted from the capture, but not where.
     pub(crate) fn announce_unmarked_omissions(&self) -> bool {
+        self.have_line(UNMARKED_PARTIAL_COPY)
+    }
+
+    /// Whether they say that the packets mark where messages were omitted.
+    pub(crate) fn announce_marks(&self) -> bool {
+        self.have_line(PARTIAL_COPY)
+    }
+
+    /// `mergecap` adds lines to a comment.
+    fn have_line(&self, start: &[u8]) -> bool {
         let comments = self.on_capture.iter().chain(&self.on_packet);
         let mut lines = comments.flat_map(|comment| comment.split(|byte| *byte == b'\n'));
-        lines.any(|line| line.starts_with(UNMARKED_PARTIAL_COPY))
+        lines.any(|line| line.starts_with(start))
     }
 
     #[inline]
@@ -113,7 +125,7 @@ mod tests {
     fn the_mark_of_a_partial_copy_can_be_any_line_of_a_comment() {
         let is_marked = |before: &str| {
             let comment = [before.as_bytes(), UNMARKED_PARTIAL_COPY, b"\nFile created by merging"].concat();
-            Comments { on_capture: vec![comment], on_packet: Vec::new() }.announce_unmarked_omissions()
+            Comments { on_capture: vec![comment], ..Comments::default() }.announce_unmarked_omissions()
         };
         assert_eq!(["", "From the night shift\n", "It lacks the line "].map(is_marked), [true, true, false]);
     }

@@ -260,6 +260,7 @@ impl Pcapng {
         };
         let note = if is_section {
             self.comments.on_capture = comments::read(bytes, SECTION_OPTIONS, self.big_endian);
+            self.comments.is_as_written = comments::is_as_written(bytes, SECTION_OPTIONS, self.big_endian);
             // The byte order is already known. This only validates the rest.
             parse_sectionheaderblock(bytes).is_err().then_some(broken).flatten()
         } else {

@@ -19,7 +19,7 @@ mod mpls;
 mod note;
 mod packet_slice;
 mod ppp;
-mod tcp;
+pub(super) mod tcp;
 mod udp;
 mod wireless;
 

@@ -6,6 +6,7 @@ use std::io::Read;
 use super::CaptureInput;
 use crate::capture::file::{CaptureError, Comments, FileNote, FilePacket, MaxWindow, Merge, Merged};
 use crate::capture::layers::LayerNote;
+use crate::capture::omission::Marks;
 use crate::capture::other_traffic::OtherTraffic;
 use crate::capture::points::{Comparison, EarlyEnds, FileTimes, PointsNote};
 use crate::capture::{Layers, MarkedOmission, Packet, PacketReader, Period, Segment};
@@ -57,8 +58,8 @@ pub struct Items<R: Read> {
     comparison: Option<Box<Comparison>>,
     /// The times that no file covers, as far as they are still to come.
     interruptions: VecDeque<Period>,
-    /// The files that are partial copies, but do not say where they omit messages.
-    unmarked_copies: Vec<usize>,
+    /// What the marks of partial copies are worth, for each file so far.
+    marks: Vec<Marks>,
     /// The number of the last packet.
     number: u64,
 }
@@ -89,7 +90,7 @@ impl<R: Read> Items<R> {
             layers: Layers::new(),
             comparison: None,
             interruptions: VecDeque::new(),
-            unmarked_copies: Vec::new(),
+            marks: Vec::new(),
             number: 0,
         }
     }
@@ -103,7 +104,7 @@ impl<R: Read> Items<R> {
     /// Passes on the items of one packet. Returns whether more are there and wanted.
     #[inline]
     pub fn next_packet(&mut self, receive: &mut impl FnMut(Item<'_>) -> bool) -> bool {
-        let Items { packets, layers, comparison, interruptions, unmarked_copies, number } = self;
+        let Items { packets, layers, comparison, interruptions, marks, number } = self;
         if let Some(comparison) = comparison {
             pass_notes(comparison.take_notes(), receive);
         }
@@ -121,10 +122,11 @@ impl<R: Read> Items<R> {
                     interruptions.pop_front();
                     receive(Item::Other(Other::Interruption(period)));
                 }
+                if marks.len() <= file {
+                    marks.resize(file + 1, Marks::Valid);
+                }
                 if !comments.is_empty() {
-                    if comments.announce_unmarked_omissions() && !unmarked_copies.contains(&file) {
-                        unmarked_copies.push(file);
-                    }
+                    marks[file].see(comments);
                     receive(Item::Comments(packet.number, comments));
                 }
                 let mut is_copy = false;
@@ -142,14 +144,8 @@ impl<R: Read> Items<R> {
                         match selected {
                             Some(segment) => {
                                 receive(Item::Segment(segment));
-                                // Real packets can have been merged into the file.
-                                let omission = if segment.has_invented_acks && unmarked_copies.contains(&file)
+                                if let Some(omission) = marks[file].omission(&tcp, &segment, packet.link_type)
                                 {
-                                    Some(MarkedOmission::anywhere(&segment))
-                                } else {
-                                    tcp.omission(&segment)
-                                };
-                                if let Some(omission) = omission {
                                     receive(Item::Other(Other::Omission(Box::new(omission))));
                                 }
                             }

@@ -55,6 +55,8 @@ pub enum LegUse {
     /// It counts each exchange once, so messages say if they are on a second leg. Everything waits while that is in
     /// doubt, and segments that have waited lack their data.
     CountOnce,
+    /// As for `CountOnce`, but the second leg counts as not matching the filter, unless that leaves out the first one.
+    ClientOnly,
     /// It keeps both. Messages are passed on at once, and unchanged.
     KeepBoth,
 }

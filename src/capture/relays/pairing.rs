@@ -221,7 +221,7 @@ impl Pairing {
             self.connections.account().budget().report(NO_ROOM);
         }
         match purpose {
-            LegUse::CountOnce => self.routes.note_on_counts(),
+            LegUse::CountOnce | LegUse::ClientOnly => self.routes.note_on_counts(),
             LegUse::KeepBoth => self.routes.note_on_rows(),
         }
     }

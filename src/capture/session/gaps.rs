@@ -36,7 +36,7 @@ impl SessionState<'_> {
 
     /// Tells the output that a partial copy omits messages.
     pub(super) fn omit(&mut self, connection: ConnectionId, marked: &MarkedOmission, output: &mut dyn Sink) {
-        let MarkedOmission { omission, client, broker, time } = *marked;
+        let MarkedOmission { omission, client, broker, time, .. } = *marked;
         let Some(conn) = self.connections.get_mut(connection) else { return };
         if conn.doubts.may_lack_anything {
             return;

@@ -7,9 +7,9 @@ use crate::capture::connection::{FrameExtent, SessionConnection};
 use crate::capture::dropped::Loss;
 use crate::capture::exchange::Question;
 use crate::capture::tcp::Flow;
-use crate::capture::{Identity, Latency, Message, PendingRequest, Side};
+use crate::capture::{DEFAULT_REBALANCE_TIMEOUT_MS, Identity, Latency, Message, PendingRequest, Side};
 use crate::input::made_up::TlsMark;
-use crate::protocol::api_keys::{FETCH, SHARE_FETCH};
+use crate::protocol::api_keys::{FETCH, JOIN_GROUP, SHARE_FETCH, SYNC_GROUP};
 use crate::protocol::layout::{Kind, Node};
 use crate::protocol::tree::Tree;
 
@@ -200,17 +200,23 @@ impl SessionState<'_> {
         }
         let summary = keeps_summary.then_some(&self.current.summary);
         let mut info = conn.request_infos.create(client_id, summary, self.rules.partitions.asked());
-        if matches!(request.api_key, FETCH | SHARE_FETCH) {
-            info.max_wait_ms = max_wait_ms(&self.current.tree, message.frame.bytes);
-        }
+        info.max_wait_ms = max_wait_ms(request.api_key, &self.current.tree, message.frame.bytes);
         conn.exchange.remember(request.with(info));
         true
     }
 }
 
-/// It is among the first fields of the body, so the search is short.
-fn max_wait_ms(tree: &Tree, frame: &[u8]) -> Option<i32> {
-    let is_it = |node: &&Node| node.kind() == Kind::Int && &*tree.field_of(node).name == "MaxWaitMs";
-    let node = tree.nodes.iter().find(is_it)?;
-    node.int(frame).try_into().ok()
+/// The time for which a broker may hold a request. Its field is among the first of the body, so the search is short.
+#[inline]
+fn max_wait_ms(api_key: i16, tree: &Tree, frame: &[u8]) -> Option<i32> {
+    let field = |name: &str| {
+        let is_it = |node: &&Node| node.kind() == Kind::Int && &*tree.field_of(node).name == name;
+        tree.nodes.iter().find(is_it)?.int(frame).try_into().ok()
+    };
+    match api_key {
+        FETCH | SHARE_FETCH => field("MaxWaitMs"),
+        JOIN_GROUP => field("RebalanceTimeoutMs").or_else(|| field("SessionTimeoutMs")),
+        SYNC_GROUP => Some(DEFAULT_REBALANCE_TIMEOUT_MS),
+        _ => None,
+    }
 }

@@ -6,8 +6,7 @@ use crate::capture::connection::{MAX_RESPONSE_WAIT, RESPONSE_WAIT, ReleaseCondit
 use crate::capture::missing::Lack;
 use crate::capture::tcp::{CloseReason, ConnectionId};
 use crate::capture::{
-    CaptureNote, ConnectionEnd, Duration, GapKind, LONG_POLL_GRACE, PendingRequest, Period, RequestInfo,
-    elapsed,
+    CaptureNote, ConnectionEnd, Duration, GapKind, PendingRequest, Period, RequestInfo, elapsed,
 };
 
 impl SessionState<'_> {
@@ -81,8 +80,7 @@ impl SessionState<'_> {
         let (from, to) = conn.endpoints(conn.client_flow());
         let watched_until = self.flaws.early_ends.get(&[from, to]).copied();
         let waited = elapsed(request.end, watched_until.or(self.progress.time));
-        let allowed =
-            request.info.max_wait_ms.map(|time| Duration::from_millis(time.into()) + LONG_POLL_GRACE);
+        let is_held = waited.is_some_and(|waited| request.info.may_be_held_for(waited));
         CaptureNote::Unanswered {
             connection: conn.number,
             from,
@@ -95,7 +93,7 @@ impl SessionState<'_> {
             is_out_of_order: conn.doubts.is_out_of_order,
             watched_until,
             waited: ended.and_then(|ended| ended.after).map(Duration::from_nanos).or(waited),
-            is_held: waited.zip(allowed).is_some_and(|(waited, allowed)| waited <= allowed),
+            is_held,
         }
     }
 }

@@ -18,7 +18,7 @@ use crate::capture::points::EarlyEnds;
 use crate::capture::silences::Silences;
 use crate::capture::tcp::ConnectionId;
 use crate::capture::tls::Decryption;
-use crate::capture::{Missing, Time};
+use crate::capture::{Missing, Period, Time};
 use crate::protocol::decode::Decoder;
 use crate::protocol::layout::Catalogue;
 use crate::protocol::tree::{Limits, Tree};
@@ -60,6 +60,8 @@ pub(super) struct CaptureProgress {
     pub processed: u64,
     /// The time of the last segment that was read.
     pub time: Option<Time>,
+    /// The times of the first and of the last segment that a sink can see.
+    pub times: Option<Period>,
     /// The time of the last data that was passed to a framer.
     pub framed_at: Option<Time>,
     /// Whether the capture has ended, and only what is left of its connections is processed.

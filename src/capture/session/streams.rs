@@ -181,6 +181,7 @@ impl StreamHandler<'_, '_> {
             // It would look like a retransmission, or make its neighbors look so.
             None if segment.hop == Segment::OTHER_POINT => segment,
             None => {
+                Period::extend(&mut self.state.progress.times, segment.time);
                 self.output.see_segment(segment);
                 segment
             }

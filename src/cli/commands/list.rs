@@ -13,6 +13,7 @@ use crate::cli::budget;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::inputs::Inputs;
 use crate::cli::inputs::message_reader::Product;
+use crate::cli::inputs::relay_probe::begins_with_relay;
 use crate::cli::inputs::rows::{RecordListArgs, are_segments};
 use crate::cli::inputs::selectors::Task;
 use crate::cli::output::html_report::ReportArgs;
@@ -26,7 +27,7 @@ use kdissect::query::expression::{Basis, Column, Names};
 use kdissect::query::rows::Table;
 use kdissect::render::capture::about::write_row;
 use kdissect::render::capture::clock::{Clock, TimeForm};
-use kdissect::render::capture::list::List;
+use kdissect::render::capture::list::{self, List};
 use kdissect::render::lists::{Chosen, ListFormat, ListOutput, RowKind};
 use kdissect::support::escape;
 use kdissect::{Note, Sink};
@@ -185,7 +186,11 @@ pub fn show(
     } else {
         let list = List::new(catalogue, Clock::new(times), theme).with_files(&inputs.several_files());
         let list = list.with_added(chosen).with_order(&layout.order).with_packets(inputs.has_packets());
-        let list = list.with_columns(&layout.optional).with_filter(filter);
+        let mut list = list.with_columns(&layout.optional).with_filter(filter);
+        // Only the connection tells the two legs of a relay apart.
+        if list.lacks_connection() && begins_with_relay(&inputs.captures, catalogue, &capture.filter.port) {
+            list = list.with_columns(&[&layout.optional[..], &[list::Column::Connection]].concat());
+        }
         list.heading(&mut out.text);
         LineForm::Usual(Box::new(list))
     };

@@ -9,7 +9,7 @@ use crate::cli::budget;
 use crate::cli::inputs::Inputs;
 use crate::cli::inputs::capture_reader::{read, read_files, say_notes};
 use crate::cli::inputs::selectors::InputKind;
-use kdissect::capture::{FrameNeeds, Message, Needs, Note, Sink, TopicNames};
+use kdissect::capture::{FrameNeeds, LegUse, Message, Needs, Note, Sink, TopicNames};
 use kdissect::input::flaw::InputError;
 use kdissect::input::frames::NO_SIZE;
 use kdissect::input::log::{LogPart, OpenLog, PartKind};
@@ -32,6 +32,7 @@ impl Presenter<'_> {
             sizes: Sizes::default(),
             topics: live.as_ref().map_or_else(|| listed(&self.args.input.topic), |live| live.topics.clone()),
             decoder: self.decoder(),
+            has_captures: inputs.has_packets(),
             presenter: self,
         };
         let has_logs = inputs.has_logs();
@@ -56,6 +57,7 @@ impl Presenter<'_> {
 /// Adds up messages and batches.
 struct Counter<'p, 'a> {
     presenter: &'p mut Presenter<'a>,
+    has_captures: bool,
     sizes: Sizes,
     /// The topics of `--topic`.
     topics: Vec<String>,
@@ -66,6 +68,8 @@ struct Counter<'p, 'a> {
 impl Sink for Counter<'_, '_> {
     fn needs(&self) -> Needs {
         Needs {
+            legs: self.has_captures.then_some(LegUse::ClientOnly),
+            counts_records: true,
             frames: Some(FrameNeeds { skips_summaries: true, ..FrameNeeds::default() }),
             ..Needs::default()
         }

@@ -61,7 +61,9 @@ impl Found {
             packets: Vec::new(),
             numbers: MessageNumbers::default(),
             has_credentials: false,
-            wants_failed_attempts: filter.selects_whole_connections() && options.first.is_none(),
+            wants_whole_connections: filter.selects_whole_connections() && options.first.is_none(),
+            for_attempts: options.first.is_none().then(|| filter.clone()),
+            has_attempts_in_period: false,
             names_connections: *filter != Filter::default(),
             has_encrypted: false,
             lacks_secrets: false,
@@ -70,7 +72,7 @@ impl Found {
             for_packets: needs_packets.then(|| room("later packets have no comments")),
         };
         let read = read_messages(files, filter, options.first, options, catalogue, &mut search, account)?;
-        if search.numbers.is_empty() && !search.has_encrypted {
+        if search.numbers.is_empty() && !search.has_result_without_messages() {
             if search.lacks_secrets {
                 let text = "some connections use TLS, and their messages cannot be read; pass the secrets with --keylog";
                 return Err(Error(text.to_owned()).into());
@@ -143,8 +145,12 @@ struct Search {
     packets: Vec<(u64, u64)>,
     numbers: MessageNumbers,
     has_credentials: bool,
-    /// Whether failed attempts to connect are selected too. They tell a broker that is down from a frozen one.
-    wants_failed_attempts: bool,
+    /// Whether connections are selected whatever their messages are.
+    wants_whole_connections: bool,
+    /// The filter for failed attempts to connect, if they are wanted. They tell a broker that is down from a frozen one.
+    for_attempts: Option<Filter>,
+    /// Whether a period has such attempts. During an outage, it may have nothing else.
+    has_attempts_in_period: bool,
     /// Whether there is a filter. Otherwise TLS must be on a port of Kafka to be selected.
     names_connections: bool,
     /// Whether a connection was selected whose messages cannot be decrypted.
@@ -192,19 +198,24 @@ impl Sink for Search {
     }
 
     fn see_closed(&mut self, connection: &ClosedConnection) {
-        if self.wants_failed_attempts && connection.failure.is_some() && connection.is_kafka_port {
+        if let Some(filter) = &self.for_attempts
+            && connection.failure.is_some()
+            && connection.is_kafka_port
+            && filter.wants_empty(connection)
+        {
+            self.has_attempts_in_period |= filter.has_period();
             self.connections.select(connection.number);
         }
         if connection.hides_messages()
-            && (connection.is_kafka_port || self.names_connections && self.wants_failed_attempts)
+            && (connection.is_kafka_port || self.names_connections && self.wants_whole_connections)
         {
             self.lacks_secrets = true;
             // Whatever the filter, it selects connections by their messages.
-            if !self.wants_failed_attempts {
+            if !self.wants_whole_connections {
                 report_encrypted(connection, budget::get());
             }
             // Only a copy of the packets is of use without the secrets.
-            if self.wants_failed_attempts && self.for_packets.is_some() {
+            if self.wants_whole_connections && self.for_packets.is_some() {
                 self.has_encrypted = true;
                 self.connections.select(connection.number);
             }
@@ -212,7 +223,7 @@ impl Sink for Search {
     }
 
     fn has_result_without_messages(&self) -> bool {
-        self.has_encrypted
+        self.has_encrypted || self.has_attempts_in_period
     }
 }
 

@@ -13,6 +13,7 @@ pub mod packet_files;
 pub mod pasted_text;
 mod redirected;
 pub mod related_messages;
+pub mod relay_probe;
 mod resolved;
 pub mod rows;
 pub mod selectors;

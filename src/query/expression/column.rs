@@ -155,6 +155,11 @@ impl Column {
         self.property().is_some_and(|property| property.name() == name)
     }
 
+    /// Whether it is one of the times from a request to its response.
+    pub(crate) fn is_latency(&self) -> bool {
+        ["latency", "latency_ns", "first_byte_ns"].into_iter().any(|name| self.is_property_named(name))
+    }
+
     pub(crate) fn is_text(&self) -> bool {
         self.is("text")
     }

@@ -246,6 +246,16 @@ impl Query {
         self.may_match_despite(row, |check| check.column.names_topics() || check.column.is_in_batches())
     }
 
+    /// Whether a request can match, whatever its latency is.
+    pub(crate) fn may_match_if_slow(&self, row: &Row<'_>) -> bool {
+        self.may_match_despite(row, |check| check.column.is_latency())
+    }
+
+    /// Whether a message that is cut off can match, whatever the rest of its fields and records is.
+    pub(crate) fn may_match_in_rest(&self, row: &Row<'_>) -> bool {
+        self.may_match_despite(row, |check| check.column.is_in_batches() || check.column.needs_fields())
+    }
+
     fn may_match_despite(&self, row: &Row<'_>, is_undecided: fn(&Check) -> bool) -> bool {
         self.condition.can_be(true, row, &|check, result| {
             is_undecided(check) || self.is_for_rows && check.can_differ_in_rows(result, row)

@@ -136,6 +136,7 @@ impl<'d> Reading<'d> {
         let mut selected = self.selection.before(sink);
         if !selected.is_done() {
             self.decoder.session.finish(&mut selected);
+            self.decoder.session.times().into_iter().for_each(|times| sink.see_times(times));
             has_result = sink.has_result_without_messages();
             selected = self.selection.before(sink);
             // The content of a file that cannot be read is unknown.

@@ -74,8 +74,6 @@ pub struct RowCounts {
     pub given_up: u64,
     /// The messages whose records are malformed, so that rows can be missing.
     pub damaged: u64,
-    /// The messages that lack records because their connection or the capture ends within them.
-    pub unfinished: u64,
     /// The messages with records that a limit has kept from being decoded.
     pub limited: u64,
 }

@@ -145,7 +145,6 @@ impl<'c> Rows<'c> {
         self.divider.counts.messages += 1;
         out.see_message(message);
         let has_records = message.summary.record_bytes > 0 && self.tables.contains(&Table::Records);
-        self.divider.counts.unfinished += u64::from(has_records && message.lacks_end());
         let is_request = message.direction == Direction::Request;
         let outcomes = Outcomes::without_response(message);
         let expects_response =

@@ -207,6 +207,11 @@ impl List<'_> {
         List { has_packets, ..self }
     }
 
+    /// Whether a narrow terminal has made it leave out the number of the connection.
+    pub fn lacks_connection(&self) -> bool {
+        self.has_packets && self.columns.iter().all(|(column, ..)| *column != Column::Connection)
+    }
+
     /// Adds columns to the usual ones. A terminal also gets the client, if it has room.
     pub fn with_columns(mut self, added: &[Column]) -> Self {
         let mut added = added.to_vec();

@@ -21,6 +21,7 @@ mod missed_packets;
 mod one_reading;
 mod pairing;
 mod partial_copies;
+mod periods;
 mod recording;
 mod relayed;
 mod scrubbing;

@@ -1,12 +1,12 @@
 //! A copy by `cut --messages` or `scrub --messages` lacks only what was left out. It has no warning or error of a kind
 //! that its original lacks, and a copy of all messages has all those of its original.
 
-use std::fs;
+use std::{fs, io};
 
 use fastrand::Rng;
 use kdissect::CaptureInput;
-use kdissect::capture::PacketReader;
 use kdissect::capture::file::PacketWriter;
+use kdissect::capture::{ConnectionGap, Gap, GapKind, Layers, Message, PacketReader, Sink, Time, TopicNames};
 use kdissect::findings::{Finding, Severity};
 
 use super::recording::{Packet, Recording, SECOND, file, input, reader};
@@ -129,13 +129,84 @@ fn omissions_stay_with_their_connections() {
     );
 }
 
+#[test]
+fn marks_that_are_removed_or_shifted_leave_no_part_of_a_copy_certain() {
+    const COMMENT: &str = "kdissect: a partial copy; TCP options mark where messages are omitted";
+    // The broker answers the second client all the time, and the first one after 9 s.
+    let mut talk = Conversation::default();
+    [40_000, 40_001].into_iter().for_each(|port| talk.connect(port));
+    for id in 0..40 {
+        if id < 2 {
+            talk.send(40_000, &produce(id, -1, &["v"]));
+        }
+        if id % 30 == 0 {
+            talk.answer(40_000, &produced(id / 30, &[0]));
+        }
+        talk.send(40_001, &produce(id, -1, &["v"]));
+        talk.answer(40_001, &produced(id, &[0]));
+        talk.now += 300;
+    }
+    let folder = tempfile::tempdir().unwrap();
+    fs::write(folder.path().join("in"), talk.file()).unwrap();
+    let part = kdissect(CUT).args(["--connection", "1", "in"]).current_dir(&folder).run().bytes;
+    let own_gaps = |capture: &[u8]| {
+        let mut gaps = OwnOmissions(0);
+        reader().read_bytes("copy", capture, &mut gaps).unwrap();
+        gaps.0
+    };
+    assert_eq!([own_gaps(&part), own_gaps(&merged(&[&part], COMMENT))], [0, 0]);
+    let filtered = rewritten(&[&part], COMMENT, |time, has_data| if has_data { time } else { None });
+    let shifted = rewritten(&[&part], COMMENT, |time, _| Some(Time(time?.0 + 20 * SECOND)));
+    for copy in [filtered, shifted] {
+        assert!(own_gaps(&copy) > 0 && !has(&check(&[&copy]), "broker-frozen"));
+    }
+}
+
+/// Counts the connections in which messages can be missing at any time.
+struct OwnOmissions(u64);
+
+impl Sink for OwnOmissions {
+    fn message(&mut self, _: &mut Message<'_>, _: &TopicNames) -> io::Result<()> {
+        Ok(())
+    }
+
+    fn see_gap(&mut self, gap: &Gap) {
+        let is_anywhere =
+            |gap: &ConnectionGap| gap.kind == GapKind::Omitted && gap.period.end == Time(i64::MAX);
+        self.0 += u64::from(matches!(gap, Gap::Connection(gap) if is_anywhere(gap)));
+    }
+}
+
+#[test]
+fn a_capture_that_ends_before_the_one_it_is_merged_with_expires_no_session() {
+    let recording = Recording::selected("healthy/idle.librdkafka").next().unwrap();
+    let first_half = &recording.packets[..recording.packets.len() / 2];
+    let mut other = Conversation::default();
+    other.now = recording.times()[0] / 1_000_000 - 1_700_000_000_000;
+    other.connect(40_000);
+    for id in 0..200 {
+        other.send(40_000, &produce(id, -1, &["v"]));
+        other.answer(40_000, &produced(id, &[0]));
+        other.now += 1000;
+    }
+    assert!(!has(&check(&[&merged(&[&file(first_half), &other.file()], "")]), "session-expired"));
+}
+
 /// The packets of captures in the order of time, with one comment on the file.
 fn merged(captures: &[&[u8]], comment: &str) -> Vec<u8> {
+    rewritten(captures, comment, |time, _| time)
+}
+
+/// The same with other times. A packet that gets none is left out.
+fn rewritten(captures: &[&[u8]], comment: &str, new_time: fn(Option<Time>, bool) -> Option<Time>) -> Vec<u8> {
     let mut packets = Vec::new();
     for capture in captures {
         let mut reader = PacketReader::new(*capture);
         while let Some(packet) = reader.next_packet().transpose().unwrap() {
-            packets.push((packet.time, packet.link_type, packet.data.to_vec()));
+            let has_data = Layers::new().segment(&packet).unwrap().is_some_and(|segment| segment.length > 0);
+            if let Some(time) = new_time(packet.time, has_data) {
+                packets.push((Some(time), packet.link_type, packet.data.to_vec()));
+            }
         }
     }
     packets.sort_by_key(|(time, ..)| *time);

@@ -67,25 +67,23 @@ impl Conformance<'_> {
         }
     }
 
-    pub(in crate::analysis::findings) fn note(&mut self, note: &CaptureNote, is_filtered: bool) {
+    pub(in crate::analysis::findings) fn note(&mut self, note: &CaptureNote) {
         self.has_harm |= note.is_error();
         let (CaptureNote::Connection { to, .. }, Some(violation)) = (note, note.violation()) else { return };
         let kind = kinds::of_violation(violation.rule);
         // A violation follows its message.
-        if !is_filtered || violation.message == self.last.0 {
-            let sender = if violation.by == Side::Client {
-                FaultSender::Client(self.last.1, *to)
-            } else {
-                FaultSender::Broker(*to)
-            };
-            let place = FaultPlace {
-                message: Some(violation.message),
-                time: violation.time,
-                receiver: (violation.by == Side::Broker && violation.message == self.last.0)
-                    .then_some(self.last.1),
-                ..FaultPlace::of(sender)
-            };
-            self.add(place, kind, kind.severity, FaultDetail::None, || violation.text.clone());
-        }
+        let sender = if violation.by == Side::Client {
+            FaultSender::Client(self.last.1, *to)
+        } else {
+            FaultSender::Broker(*to)
+        };
+        let place = FaultPlace {
+            message: Some(violation.message),
+            time: violation.time,
+            receiver: (violation.by == Side::Broker && violation.message == self.last.0)
+                .then_some(self.last.1),
+            ..FaultPlace::of(sender)
+        };
+        self.add(place, kind, kind.severity, FaultDetail::None, || violation.text.clone());
     }
 }

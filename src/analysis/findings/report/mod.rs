@@ -31,7 +31,7 @@ use crate::analysis::findings::views::stalls::Stall;
 use crate::analysis::findings::views::timers::Lifetimes;
 use crate::analysis::findings::{Evidence, Finding, Id, Kind, Subject};
 use crate::analysis::intervals::Periods;
-use crate::analysis::ledger::{Ledger, Log};
+use crate::analysis::ledger::Ledger;
 use crate::analysis::names::{listed_with_and, short};
 use crate::analysis::profiles::Profiles;
 use crate::capture::{Endpoint, Period, Time};
@@ -61,8 +61,6 @@ pub struct Report<'r> {
     pub lifetimes: &'r Lifetimes,
     pub relays: &'r Relays,
     pub failures: &'r [Failure],
-    /// Whether a filter by time leaves out messages.
-    pub is_filtered: bool,
     /// What a filter by content selects. It must not change any finding.
     pub(super) focus: Option<&'r Focus>,
     pub findings: Vec<Finding>,
@@ -104,14 +102,6 @@ impl Report<'_> {
     /// The one key of a partition; see [`Cluster::canonical`].
     pub fn named(&self, key: PartitionKey) -> PartitionKey {
         self.cluster.canonical_partition(key)
-    }
-
-    /// Whether there is no filter by time, or it selects anything that was written to a partition or read from it.
-    pub fn is_selected(&self, partition: PartitionKey) -> bool {
-        let is_used = |log: &Log| {
-            log.is_selected || log.accounts.iter().any(|key| self.ledger.account(*key).is_selected)
-        };
-        !self.is_filtered || self.ledger.log(partition).is_some_and(is_used)
     }
 
     /// The time up to the last evidence in which all requests of a client succeeded.

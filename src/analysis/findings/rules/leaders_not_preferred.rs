@@ -71,9 +71,6 @@ pub(super) fn report(report: &mut Report<'_>) {
         if displaced.is_empty() || displaced.len() * 2 < preferring || has_restarted && !is_overdue {
             continue;
         }
-        if !displaced.iter().any(|partition| report.is_selected(*partition)) {
-            continue;
-        }
         let Some(address) = cluster.addresses_of(node).first().map(|known| address(&known.node)) else {
             continue;
         };

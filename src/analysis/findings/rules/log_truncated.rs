@@ -76,7 +76,7 @@ struct Loss<'r> {
 pub(super) fn report(report: &mut Report<'_>) {
     let cluster = report.cluster;
     let mut losses: BTreeMap<(TopicKey, Reason), Vec<Loss<'_>>> = BTreeMap::new();
-    for (partition, history) in cluster.histories().filter(|(partition, _)| report.is_selected(*partition)) {
+    for (partition, history) in cluster.histories() {
         for truncation in history.truncations() {
             let nodes = [truncation.old, truncation.new]
                 .map(|server| server.node.or_else(|| cluster.node_at(server.endpoint)));

@@ -165,7 +165,7 @@ fn report_placements(report: &mut Report<'_>) {
     let cluster = report.cluster;
     let mut has_several = BTreeMap::new();
     let mut topics: BTreeMap<(TopicKey, &str), (Vec<PartitionKey>, Evidence)> = BTreeMap::new();
-    for (partition, history) in cluster.histories().filter(|(partition, _)| report.is_selected(*partition)) {
+    for (partition, history) in cluster.histories() {
         let Some(period) = history.listings().next_back().filter(|period| period.replicas.all.len() > 1)
         else {
             continue;

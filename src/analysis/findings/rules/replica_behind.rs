@@ -112,7 +112,7 @@ struct Lagging {
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
     let mut found: BTreeMap<(TopicKey, i32, Cause), Vec<Lagging>> = BTreeMap::new();
-    for (partition, history) in cluster.histories().filter(|(partition, _)| report.is_selected(*partition)) {
+    for (partition, history) in cluster.histories() {
         let mut add =
             |node, (cause, lagging)| found.entry((partition.topic, node, cause)).or_default().push(lagging);
         let mut judged = Vec::new();

@@ -39,7 +39,7 @@ pub(super) fn report(report: &mut Report<'_>) {
     let cluster = report.cluster;
     let mut topics: BTreeMap<TopicKey, Vec<_>> = BTreeMap::new();
     let mut undecided = Vec::new();
-    for (partition, history) in cluster.histories().filter(|(partition, _)| report.is_selected(*partition)) {
+    for (partition, history) in cluster.histories() {
         let shows_loss = |change: &LeaderChange<'_>| {
             history.truncations().iter().any(|truncation| truncation.shown.number > change.old.last.number)
         };

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use crate::analysis::{Codecs, Lag, Latencies, Software};
-use crate::capture::duration;
+use crate::capture::long_duration;
 use crate::query::about::plain;
 use crate::render::quoted::{STRING_WHOLE, quoted};
 use crate::render::table::Cell;
@@ -58,24 +58,10 @@ pub(super) fn known<N: ToString + Into<Value> + Copy>(number: Option<N>) -> Datu
 /// A time in nanoseconds.
 pub fn time(nanoseconds: Option<u64>) -> Datum {
     let cell = match nanoseconds {
-        Some(time) => Cell::measured(time_text(time), time),
+        Some(time) => Cell::measured(long_duration(time), time),
         None => Cell::right(String::new()),
     };
     Datum { cell, json: nanoseconds.into() }
-}
-
-/// A time with a unit that suits it. The age of a record can be years.
-fn time_text(nanoseconds: u64) -> String {
-    const HOUR: f64 = 3600.0;
-    const DAY: f64 = 24.0 * HOUR;
-    const YEAR: f64 = 365.25 * DAY;
-    let seconds = nanoseconds as f64 / 1e9;
-    match seconds {
-        ..HOUR => duration(nanoseconds.cast_signed()),
-        ..DAY => format!("{:.1} h", seconds / HOUR),
-        ..YEAR => format!("{:.1} days", seconds / DAY),
-        _ => format!("{:.1} years", seconds / YEAR),
-    }
 }
 
 /// The difference of two times. If the clock of the capture went backward, only JSON has it.
@@ -195,7 +181,7 @@ mod tests {
     #[test]
     fn long_times_are_not_given_in_seconds() {
         let seconds = [3, 3599, 3600, 86_400, 30 * 86_400, 96_092_076];
-        let texts = seconds.map(|seconds: u64| time_text(seconds * 1_000_000_000));
+        let texts = seconds.map(|seconds: u64| long_duration(seconds * 1_000_000_000));
         assert_eq!(texts, ["3.00 s", "3599.00 s", "1.0 h", "1.0 days", "30.0 days", "3.0 years"]);
         assert_eq!(time(Some(u64::MAX)).json, u64::MAX);
     }

@@ -13,7 +13,7 @@ use crate::cli::terminal::streams::written;
 use kdissect::capture::diagnosis::Hints;
 use kdissect::capture::framing::SkipReason;
 use kdissect::capture::{
-    self, CaptureNote, ClosedConnection, Gap, GapKind, Identity, NeededNames, Needs, TopicNames,
+    self, CaptureNote, ClosedConnection, Gap, GapKind, Identity, LegUse, NeededNames, Needs, TopicNames,
 };
 use kdissect::inspect::diff::{Side, Turn};
 use kdissect::protocol::layout::Catalogue;
@@ -191,7 +191,9 @@ impl<const N: usize> Sink for ConnectionPicker<'_, N> {
     }
 
     fn needs(&self) -> Needs {
-        Needs { order: true, names: Some(NeededNames::OF_MESSAGES), ..Needs::default() }
+        // A connection that is named can be either leg of a relay.
+        let legs = self.picked.iter().all(|(number, _)| number.is_none()).then_some(LegUse::ClientOnly);
+        Needs { order: true, names: Some(NeededNames::OF_MESSAGES), legs, ..Needs::default() }
     }
 
     fn skip(&mut self, message: &capture::Message<'_>, _: &TopicNames) {

@@ -45,8 +45,15 @@ impl Inputs {
         let is_live = !self.is_files();
         let rows = Rows::new(Basis::new(catalogue, budget::get()), tables, selection.clone())
             .with_responses(is_live);
-        let mut exported =
-            Exported { rows, out, account, needed_names: None, outcome_of_logs: Outcome::Fine, error: None };
+        let mut exported = Exported {
+            rows,
+            out,
+            account,
+            needed_names: None,
+            counts_records: tables != [Table::Messages],
+            outcome_of_logs: Outcome::Fine,
+            error: None,
+        };
         let query = selection.filter.query.as_ref();
         let is_log = self.has_logs();
         let columns = self.message_options.columns.clone();
@@ -75,12 +82,6 @@ impl Inputs {
                 say(format!(
                     "note: the outcome of some Produce requests ({given_up}) is unknown, since records wait for a response \
                      {in_stream}only as long as --max-memory allows"
-                ));
-            }
-            if let unfinished @ 1.. = counts.unfinished {
-                say(format!(
-                    "note: the capture or a connection ends within some messages ({unfinished}), so their records can be \
-                     missing or truncated"
                 ));
             }
             if is_log {
@@ -157,6 +158,7 @@ struct Exported<'e, 'c> {
     out: &'e mut (dyn RowReceiver + Send),
     account: &'e RunAccount,
     needed_names: Option<NeededNames>,
+    counts_records: bool,
     outcome_of_logs: Outcome,
     /// The first error of the output in a method that cannot return it.
     error: Option<io::Error>,
@@ -216,6 +218,7 @@ impl Sink for Exported<'_, '_> {
         Needs {
             names: self.needed_names,
             rows: true,
+            counts_records: self.counts_records,
             stops_early: true,
             legs: Some(LegUse::KeepBoth),
             ..Needs::default()

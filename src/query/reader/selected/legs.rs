@@ -12,6 +12,7 @@ use crate::capture::{
     CaptureNote, ClosedConnection, Gap, LegUse, Message, Note, OwnedMessage, PointsNote, QUEUE_OVERHEAD,
     Segment, Sink, TopicNames, queued_memory,
 };
+use crate::inspect::walk::named_ids;
 use crate::support::budget::{Budget, Share};
 
 /// The legs of the connections, and what waits for them.
@@ -21,6 +22,10 @@ pub(super) struct Legs {
     queue: VecDeque<Waiting>,
     /// The names of topic ids, for the messages that have waited.
     names: Option<TopicNames>,
+    /// Whether any message has been on a second leg.
+    has_relay: bool,
+    /// The names that clients know, once a relay has given a topic id another one than the broker.
+    client_names: Option<TopicNames>,
     /// The memory of the queue, and its limit, in bytes.
     memory: usize,
     limit: usize,
@@ -46,13 +51,42 @@ pub(super) enum Arrival {
 impl Legs {
     pub fn new(purpose: LegUse, budget: &Budget) -> Legs {
         let pairing = match purpose {
-            LegUse::CountOnce => Pairing::new(budget),
+            LegUse::CountOnce | LegUse::ClientOnly => Pairing::new(budget),
             // The rows are complete even if pairing runs out of memory, so that must not be reported.
             LegUse::KeepBoth => Pairing::new(&Budget::new(budget.bytes() / 4)),
         };
         // The analysis has a queue of its own behind this one.
         let limit = budget.limit(Share::Buffers) / 2;
-        Legs { pairing, purpose, queue: VecDeque::new(), names: None, memory: 0, limit }
+        Legs {
+            pairing,
+            purpose,
+            queue: VecDeque::new(),
+            names: None,
+            has_relay: false,
+            client_names: None,
+            memory: 0,
+            limit,
+        }
+    }
+
+    /// Takes the names for a message on a client's leg, if they differ from the usual `names`. Those are the broker's,
+    /// since its response comes first.
+    fn take_client_names(&mut self, message: &Message<'_>, names: &TopicNames) -> Option<TopicNames> {
+        if !self.has_relay {
+            return None;
+        }
+        let data = message.tree.data(message.frame.bytes);
+        if let Some(client_names) = &mut self.client_names {
+            client_names.learn_from_message(message.tree, data);
+        }
+        if message.tree.names_topics() && message.tree.is_sound() {
+            named_ids(message.tree, data, |id, name| {
+                if names.stated_name(&id).is_some_and(|known| known != name) {
+                    self.client_names.get_or_insert_with(|| names.clone()).rename(id, name);
+                }
+            });
+        }
+        self.client_names.take()
     }
 
     fn push(&mut self, arrival: Arrival, heap: usize) {
@@ -143,14 +177,23 @@ impl Selected<'_, '_> {
     }
 
     fn enter_as(&mut self, leg: Leg, message: &mut Message<'_>, names: &TopicNames) {
-        match leg {
-            Leg::Second(first) => {
-                self.enter(
-                    &mut Message { first_leg: Some(&first), tree: &mut *message.tree, ..*message },
-                    names,
-                );
-            }
-            Leg::Original | Leg::InDoubt => self.enter(message, names),
+        let Some(legs) = &mut self.state.legs else { return };
+        if let Leg::Second(first) = leg {
+            legs.has_relay = true;
+            return self.enter(
+                &mut Message { first_leg: Some(&first), tree: &mut *message.tree, ..*message },
+                names,
+            );
+        }
+        let Some(names) = legs.take_client_names(message, names) else { return self.enter(message, names) };
+        let mut summary = message.summary.clone();
+        if message.tree.is_only_section() {
+            summary.take(message.tree, message.tree.data(message.frame.bytes), &names);
+            summary.drop_doubtful_error(message.identity);
+        }
+        self.enter(&mut Message { summary: &summary, tree: &mut *message.tree, ..*message }, &names);
+        if let Some(legs) = &mut self.state.legs {
+            legs.client_names = Some(names);
         }
     }
 }

@@ -1,5 +1,6 @@
 //! Applies the filter, and turns the notes of a session into text.
 
+mod blind_spots;
 mod legs;
 mod naming;
 mod open_fetches;
@@ -18,11 +19,12 @@ use super::{Outcome, Sieve};
 use crate::capture::diagnosis::{Diagnosis, Hints};
 use crate::capture::tcp::Opening;
 use crate::capture::{
-    CaptureFile, CaptureNote, CaptureNoteKind, ClosedConnection, DiagnosisUse, Gap, Message, Needs, Note,
-    NoteSubject, RequestId, Segment, Sink, TopicNames, Unanswered,
+    CaptureFile, CaptureNote, CaptureNoteKind, ClosedConnection, DiagnosisUse, Gap, LegUse, Message, Needs,
+    Note, NoteSubject, RequestId, Segment, Sink, TopicNames, Unanswered,
 };
 use crate::query::Filter;
 use crate::query::expression::{Basis, Column, Query, Row};
+use blind_spots::BlindSpots;
 use legs::{Arrival, Legs};
 use open_fetches::OpenFetches;
 use tls_notes::{Folding, TlsNotes};
@@ -55,6 +57,11 @@ pub(super) struct Selection<'c> {
     uses_records: bool,
     /// Whether they ask if messages are malformed.
     is_about_flaws: bool,
+    /// Whether they look at latencies.
+    is_about_latency: bool,
+    /// Whether the columns of the sink have values of batches or records.
+    shows_records: bool,
+    blind_spots: BlindSpots,
     /// The requests that get a note if they have no response, and the filter for them if it is another one.
     of_interest: BTreeSet<RequestId>,
     for_unanswered: Option<Filter>,
@@ -105,6 +112,7 @@ struct NoteCount {
 impl<'c> Selection<'c> {
     /// `columns` are those that the sink reads.
     pub fn new(filter: Filter, columns: &[Column], first: Option<u64>, context: Basis<'c>) -> Selection<'c> {
+        let shows_records = columns.iter().any(Column::is_in_batches);
         let columns = [&filter.columns(), columns].concat();
         let is_about_flaws = filter.is_about_flaws() || columns.iter().any(Column::is_about_flaws);
         Selection {
@@ -116,6 +124,9 @@ impl<'c> Selection<'c> {
             legs: None,
             uses_records: is_about_flaws || columns.iter().any(Column::needs_records),
             is_about_flaws,
+            is_about_latency: filter.slower_than.is_some() || columns.iter().any(Column::is_latency),
+            shows_records,
+            blind_spots: BlindSpots::default(),
             of_interest: BTreeSet::new(),
             for_unanswered: filter.for_unanswered(),
             scope: NoteScope::of(&filter),
@@ -210,6 +221,7 @@ impl<'c> Selection<'c> {
         }
         filter_notes.extend(sieve.into_iter().flat_map(Sieve::topic_notes));
         filter_notes.extend(self.shown_ids.as_ref().and_then(ShownIds::note));
+        filter_notes.extend(self.blind_spot_notes());
         Outcome {
             messages,
             matched: self.matched,
@@ -253,7 +265,11 @@ impl<'c> Selection<'c> {
         if let Some(request) = RequestId::answered_by(message) {
             self.of_interest.remove(&request);
         } else if message.has_packets()
-            && (is_wanted || self.for_unanswered.as_ref().is_some_and(|filter| filter.wants(&row.on_trial())))
+            && (is_wanted
+                || self
+                    .for_unanswered
+                    .as_ref()
+                    .is_some_and(|filter| filter.may_want_if_slow(&row.on_trial())))
             && message.expects_response()
         {
             self.of_interest.insert(RequestId::of(message));
@@ -463,7 +479,12 @@ impl Selected<'_, '_> {
     }
 
     fn select_in_files(&mut self, message: &mut Message<'_>, names: &TopicNames) {
-        let is_wanted = self.state.wants(message, names);
+        let is_repeated = self.state.needs.legs == Some(LegUse::ClientOnly)
+            && message.first_leg.is_some_and(|first| self.state.filter.wants_leg(first));
+        let is_wanted = !is_repeated && self.state.wants(message, names);
+        if message.lacks_end() && !is_repeated {
+            self.state.add_cut_off(message, names, is_wanted);
+        }
         self.state.has_last_wanted |= self.state.last_wanted.is_some_and(|last| message.number >= last);
         if let Some(shown_ids) = &mut self.state.shown_ids {
             shown_ids.see(message, names, is_wanted);
@@ -506,6 +527,7 @@ impl Selected<'_, '_> {
         if !self.sink.see_note(note) {
             return;
         }
+        state.add_overdue(note);
         let subject = match &state.scope {
             Some(scope) => scope.subject_of(note, &state.filter),
             None => Some(note.subject()),

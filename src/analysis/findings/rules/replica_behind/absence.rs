@@ -96,9 +96,11 @@ pub(super) fn report_departure(node: NodeKey, absence: &Absence, report: &mut Re
         Symptom::Silence => outage.proven_silence(cluster).is_some(),
         Symptom::DroppedData => absence.back.is_some(),
     });
-    let is_selected = absence.partitions.iter().any(|partition| report.is_selected(*partition));
     let has_left = cluster.has_left(node) || absence.back.is_some();
-    let Some(known) = cluster.addresses_of(node).last().filter(|_| has_left && !has_own_rule && is_selected)
+    let Some(known) = cluster
+        .addresses_of(node)
+        .last()
+        .filter(|_| has_left && !has_own_rule && !absence.partitions.is_empty())
     else {
         return;
     };

@@ -1,5 +1,7 @@
 //! Members that stop sending heartbeats, and do not come back to learn of their removal.
 
+use std::net::IpAddr;
+
 use crate::analysis::Protocol;
 use crate::analysis::findings::rules::prelude::*;
 
@@ -13,6 +15,14 @@ pub(super) struct SilentMembers {
     /// The members that were silent for long when their connection or the capture ended.
     silences: Rows<MemberKey, Silence, 0>,
     groups: Rows<GroupKey, GroupChanges, 0>,
+    hosts: Rows<IpAddr, HostTraffic, 0>,
+}
+
+#[derive(Clone, Copy, Default)]
+struct HostTraffic {
+    last: Option<Time>,
+    /// Whether it has a connection that nobody has closed.
+    is_connected: bool,
 }
 
 #[derive(Clone, Copy)]
@@ -21,6 +31,7 @@ struct Silence {
     after: u64,
     length: Duration,
     until: Time,
+    host: IpAddr,
     coordinator: Endpoint,
 }
 
@@ -43,6 +54,8 @@ struct Reassignment {
 enum Sign {
     Reassigned(Reassignment),
     ClientSilent,
+    /// Its host has no traffic either, while all other hosts go on.
+    HostSilent,
 }
 
 /// A member whose session has expired.
@@ -55,7 +68,7 @@ pub(super) struct SilentMember {
 
 impl SilentMembers {
     pub fn new(budget: &Budget) -> SilentMembers {
-        SilentMembers { silences: Rows::new(budget), groups: Rows::new(budget) }
+        SilentMembers { silences: Rows::new(budget), groups: Rows::new(budget), hosts: Rows::new(budget) }
     }
 
     pub fn member(&mut self, exchange: &Exchange, group: GroupKey, member: &Membership) {
@@ -77,6 +90,15 @@ impl SilentMembers {
     }
 
     pub fn closed(&mut self, closed: &Closed<'_>, cluster: &Cluster) {
+        let connection = closed.connection;
+        let last = closed.flows[0].last_data.max(closed.flows[1].last_data);
+        let last = last.max(closed.time()).max(connection.first.time);
+        for end in [connection.client, connection.broker] {
+            self.hosts.update(end.address, |host| {
+                host.last = host.last.max(last);
+                host.is_connected |= connection.is_kafka && connection.end.is_none();
+            });
+        }
         let Some(&Sender { key, presence: Some(member), .. }) = cluster.sender() else { return };
         let Some(until) = closed.time().or(closed.connection.watched_until).or(cluster.last_packet()) else {
             return;
@@ -90,8 +112,9 @@ impl SilentMembers {
         let length = cluster.coverage().longest_observed(view, member.seen.time, until);
         let has_pace = member.longest_pause >= SECOND / 10;
         if has_pace && length > member.longest_pause * MISSED && member.outlasts_session(length) {
+            let host = closed.connection.client.address;
             let coordinator = closed.connection.broker;
-            self.silences.set(key, Silence { after: member.seen.number, length, until, coordinator });
+            self.silences.set(key, Silence { after: member.seen.number, length, until, host, coordinator });
         }
     }
 
@@ -114,6 +137,23 @@ impl SilentMembers {
             }
         }
         all
+    }
+
+    /// The sign that a silent client gives. There is none if the capture of its host has probably ended, while that of
+    /// others in a merged file went on: its coordinator has vanished too, or another host at the same time.
+    fn sign_of_silent_client(&self, member: &Presence, silence: Silence) -> Option<Sign> {
+        let outlasts = |from, to| elapsed(from, to).is_some_and(|age| member.outlasts_session(age));
+        if self.hosts.get(silence.host).is_none_or(|host| outlasts(member.seen.time, host.last)) {
+            return Some(Sign::ClientSilent);
+        }
+        let vanishes_too = |host: &HostTraffic| {
+            host.is_connected
+                && !outlasts(member.seen.time, host.last)
+                && !outlasts(host.last, member.seen.time)
+        };
+        let has_vanished_alone = silence.host != silence.coordinator.address
+            && self.hosts.iter().all(|(address, host)| address == silence.host || !vanishes_too(host));
+        has_vanished_alone.then_some(Sign::HostSilent)
     }
 
     fn find_sign(
@@ -141,7 +181,7 @@ impl SilentMembers {
         let last_message = report.profiles.of(member.client)?.life.last.time;
         let is_client_silent =
             elapsed(last_message, silence.until).is_some_and(|time| time >= silence.length / 2);
-        (is_overdue && is_client_silent).then_some(Sign::ClientSilent)
+        if is_overdue && is_client_silent { self.sign_of_silent_client(member, silence) } else { None }
     }
 }
 
@@ -171,6 +211,10 @@ impl SilentMember {
             Sign::ClientSilent => finding
                 .and("The client's other requests stopped too.")
                 .infer("The process was paused or cut off for longer than its session."),
+            Sign::HostSilent => finding
+                .and("The client's other requests stopped too.")
+                .infer("The process was paused or cut off for longer than its session.")
+                .infer("If this file was merged, the capture of this host may only have ended earlier."),
         };
     }
 }
