@@ -109,7 +109,9 @@ fn dissenters(Case { api: (key, version), before, frame, .. }: &Case) -> Vec<&'s
     ];
     verdicts.retain(|(_, verdict)| *verdict != (plain.status != 0));
     if before.is_empty()
-        && ["missing size field", "size field is missing"].iter().any(|text| plain.errors.contains(text))
+        && ["missing size field", "size field is missing", "size field may be missing"]
+            .iter()
+            .any(|text| plain.errors.contains(text))
     {
         verdicts.clear();
     }

@@ -114,7 +114,7 @@ fn hints_say_what_a_given_part_is_instead() {
         (
             format!("{body} 12"),
             &frame[9..frame.len() - 1],
-            "tagged_fields byte of MetadataResponse at 0x00d7 is missing",
+            "tagged_fields byte of MetadataResponse at 0x00d7 may be missing",
         ),
         (format!("{body} 12"), &frame[..], "a whole frame, with size field and header; omit --body"),
         (format!("{body} 12"), &frame[4..], "use --no-size instead of --body"),
@@ -125,7 +125,8 @@ fn hints_say_what_a_given_part_is_instead() {
         ),
     ] {
         let ran = run(&options, bytes);
-        assert!(ran.status == 1 && ran.errors.contains(expected), "{options}: {}", ran.errors);
+        let all = format!("{}{}", ran.text(), ran.errors);
+        assert!(ran.status == 1 && all.contains(expected), "{options}: {all}");
     }
     assert_eq!(run(&format!("{body} 12"), &frame[9..]).errors, "");
 }

@@ -124,11 +124,9 @@ fn bytes_are_never_chosen_in_silence() {
 #[ignore = "slow"]
 fn a_guess_is_applied_on_request_and_called_one() {
     let ambiguous = plan(Carrier::Produce(2)).frame(Some(Bug::MessageTimestampMissing));
-    assert!(
-        run("--view tree", &ambiguous)
-            .errors
-            .contains("(a guess; --repair=guess applies the first of these alternatives)")
-    );
+    let shown = run("--view tree", &ambiguous);
+    assert!(shown.errors.contains("(a guess)"), "{}", shown.errors);
+    assert!(shown.text().contains("a guess; --repair=guess applies"), "{}", shown.text());
     let ran = run("--repair=guess --format raw", &ambiguous);
     assert!(ran.status == 0 && ran.errors.contains("repaired: a guess: "), "{ran:?}");
     assert_eq!(run("--view tree", &ran.bytes).status, 0);

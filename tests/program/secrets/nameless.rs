@@ -123,7 +123,7 @@ fn a_value_without_its_name_is_hidden_if_its_response_passes_for_something_else(
         input
     };
     for (others, guess) in
-        [(0, "request body of"), (1, "the size field is missing"), (2, "shown as Metadata")]
+        [(0, "request body of"), (1, "the size field may be missing"), (2, "shown as Metadata")]
     {
         assert!(
             all_output(&kdissect(["-"]).run_with(&with(PASSWORDS[0], others))).contains(guess),
@@ -157,7 +157,7 @@ fn a_misidentified_response_without_configs_hides_nothing() {
     input[3] += 1;
     let ran = kdissect(["-"]).run_with(&input);
     assert!(
-        ran.errors.contains("the size field is missing") && !all_output(&ran).contains("hidden"),
+        ran.errors.contains("the size field may be missing") && !all_output(&ran).contains("hidden"),
         "{ran:?}"
     );
 }
