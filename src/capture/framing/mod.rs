@@ -9,7 +9,6 @@
 //! - The frames do not depend on how the stream is divided. The exceptions are a search, where more bytes
 //!   at once can rule out a position, and a wrong size field, for which the end of a packet is evidence.
 
-pub(crate) mod boundary;
 mod frame_buffer;
 mod framer;
 mod receiver;
@@ -17,6 +16,7 @@ mod search;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use crate::input::conversation::boundary;
 pub(crate) use framer::MAX_MISCOUNT;
 pub use framer::{FrameLimits, Framer};
 pub(crate) use receiver::Completeness;

@@ -4,6 +4,7 @@ use std::ops::Range;
 
 use super::frame_buffer::Piece;
 use crate::capture::tcp::PacketRef;
+pub use crate::input::conversation::boundary::Plausibility;
 use crate::input::conversation::split::{Outcome, Window};
 use crate::protocol::decode::frame::MIN_RESPONSE_SIZE;
 use crate::protocol::decode::{Frame, Placement};
@@ -76,21 +77,6 @@ impl<'f> CapturedFrame<'f> {
     pub fn length(&self) -> Option<u64> {
         self.size.map(|size| 4 + u64::from(size))
     }
-}
-
-/// The plausibility that bytes, starting with a size field, are the beginning of a message.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub enum Plausibility {
-    /// Not a message.
-    No,
-    /// More bytes are needed.
-    Undecided,
-    /// A valid header without specific evidence. Accepted in a chain of such messages.
-    Possible,
-    /// Some evidence. Accepted if another message can begin at its end.
-    Likely,
-    /// Enough evidence to accept it alone.
-    Certain,
 }
 
 /// The frames that a direction carries at the moment.

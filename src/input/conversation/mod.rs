@@ -7,9 +7,10 @@
 //! | `inspect::mask` | What must stay hidden if these answers are wrong? |
 //! | `pair` | Which requests are open after it? |
 //!
-//! Captures know the direction of their bytes, and share `split` and the mask.
+//! Captures know the direction of their bytes, and share `split`, `boundary` and the mask.
 
 mod alone;
+pub(crate) mod boundary;
 mod identify;
 mod pair;
 pub(crate) mod split;

@@ -2,7 +2,6 @@
 //!
 //! The maxima only limit what counts as evidence. Where a message is due, any header is accepted.
 
-use super::receiver::Plausibility;
 use crate::protocol::codec::primitive;
 use crate::protocol::decode::frame::{MIN_REQUEST_SIZE, MIN_RESPONSE_SIZE};
 use crate::protocol::layout::Catalogue;
@@ -15,6 +14,21 @@ const MAX_CLIENT_ID_LEN: u32 = 256;
 const MAX_API_KEY: i16 = 2000;
 /// The number of API versions that a client can be ahead of the definitions.
 const MAX_NEWER_VERSIONS: i16 = 4;
+
+/// The plausibility that bytes, starting with a size field, are the beginning of a message.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Plausibility {
+    /// Not a message.
+    No,
+    /// More bytes are needed.
+    Undecided,
+    /// A valid header without specific evidence. Accepted in a chain of such messages.
+    Possible,
+    /// Some evidence. Accepted if another message can begin at its end.
+    Likely,
+    /// Enough evidence to accept it alone.
+    Certain,
+}
 
 /// Assesses the beginning of a request, starting with the size field. `known` is the client id of an earlier
 /// request of the connection, if there was one: clients do not change it.
