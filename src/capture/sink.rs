@@ -41,7 +41,8 @@ pub trait Sink {
     }
 
     /// Receives the bytes that the size field of the last frame leaves out, if it [needs frames](Needs::frames). They
-    /// have the number of that frame, which need not have matched the filter.
+    /// have the number of that frame, which need not have matched the filter. Also receives the bytes that were skipped
+    /// before a valid frame, and then a note about them.
     #[doc(hidden)]
     fn rest(&mut self, _rest: &mut Message<'_>, _names: &TopicNames) -> io::Result<()> {
         Ok(())

@@ -23,6 +23,8 @@ pub enum InputFlaw {
     Lost,
     /// Bytes follow a complete message, and belong neither to it nor to the next one.
     Stray(StrayBytes),
+    /// Bytes were skipped to find a valid frame. Each such place has a note of its own.
+    Skipped,
     /// The input is in this format, and is not Kafka's.
     OtherFormat(&'static str),
 }
@@ -33,6 +35,7 @@ impl fmt::Display for InputFlaw {
             InputFlaw::Lost => {
                 write!(f, "the start of the next frame is unknown; the rest of the input is skipped")
             }
+            InputFlaw::Skipped => write!(f, "bytes belong to no frame"),
             InputFlaw::Stray(stray) => stray.fmt(f),
             InputFlaw::OtherFormat(format) => {
                 write!(f, "not checked: it looks like {format}, not like Kafka")

@@ -2,6 +2,7 @@
 
 use std::collections::VecDeque;
 use std::io::{self, Read};
+use std::ops::Range;
 
 use super::conversation::split::{Window, WindowEnd};
 use super::conversation::{AHEAD, Extent, Needed};
@@ -37,6 +38,10 @@ pub struct FrameStream<R> {
     line_ends: Vec<usize>,
     /// The titles of the next frames.
     pub(crate) titles: VecDeque<Title>,
+    /// The offset of its first byte, if it is a part of an input.
+    origin: u64,
+    /// The offsets of the bytes that this input hides.
+    pub(crate) hidden: Vec<Range<usize>>,
 }
 
 /// A frame of a stream.
@@ -76,6 +81,8 @@ impl<R: Read> FrameStream<R> {
             is_over: false,
             line_ends: Vec::new(),
             titles: VecDeque::new(),
+            origin: 0,
+            hidden: Vec::new(),
         }
     }
 
@@ -91,6 +98,12 @@ impl<R: Read> FrameStream<R> {
         FrameStream { line_ends, ..self }
     }
 
+    /// Makes it the part of an input that begins at `origin`. That input hides the bytes at the offsets `hidden`.
+    #[must_use]
+    pub(crate) fn within_input(self, origin: u64, hidden: Vec<Range<usize>>) -> FrameStream<R> {
+        FrameStream { origin, hidden, ..self }
+    }
+
     /// Whether no frame has been read, and the input has at most `most` bytes. They are then all in memory.
     pub(crate) fn is_whole(&mut self, most: usize) -> io::Result<bool> {
         if self.start > 0 || self.done > 0 || self.current > 0 {
@@ -104,7 +117,7 @@ impl<R: Read> FrameStream<R> {
     pub(crate) fn take_whole(&mut self) -> Streamed<'_> {
         self.current = self.buffer.len();
         let frame = Frame::unsized_bytes(&self.buffer);
-        Streamed { frame, following: frame.bytes, offset: 0, is_last: true, is_lost: false }
+        Streamed { frame, following: frame.bytes, offset: self.origin, is_last: true, is_lost: false }
     }
 
     /// Sets the budget, half of which a frame may take.
@@ -181,7 +194,7 @@ impl<R: Read> FrameStream<R> {
         Streamed {
             frame: Frame { bytes: &following[..self.current], sized: true },
             following,
-            offset: self.start + self.done as u64,
+            offset: self.origin + self.start + self.done as u64,
             is_last,
             is_lost: self.has_bad_size && !is_last,
         }

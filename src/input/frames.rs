@@ -19,7 +19,9 @@
 
 use std::io::{self, Read};
 
-use crate::input::conversation::{Conversation, Decoded, Pending, Reason, Wanted, begins_with_frame};
+use crate::input::conversation::{
+    Conversation, Decoded, FoundFrame, Pending, Reason, Wanted, begins_with_frame,
+};
 use crate::input::frame_stream::{FrameStream, Streamed};
 use crate::input::titles::Extent;
 use crate::inspect::mask::conceal;
@@ -34,6 +36,7 @@ use crate::protocol::layout::Catalogue;
 use crate::protocol::schema::{Direction, Topic};
 use crate::protocol::tree::Tree;
 use crate::support::budget::Budget;
+use crate::support::escape;
 
 /// The diagnostic for a frame that [lacks its size field](Identified::is_unsized).
 pub const NO_SIZE: &str = "missing size field; decoded without it, as with --no-size";
@@ -62,6 +65,8 @@ pub struct Stated {
     pub no_size: bool,
     /// Whether they are frames, so that none is guessed to be a part of a message.
     pub are_frames: bool,
+    /// Whether they can begin anywhere, so that valid frames are searched for behind other bytes.
+    pub searches: bool,
     /// Who has sent them.
     pub sender: Sender,
 }
@@ -85,6 +90,7 @@ impl Stated {
         part: None,
         no_size: false,
         are_frames: true,
+        searches: false,
         sender: Sender { asked: None, omits_size: false, is_disk: false },
     };
 }
@@ -114,9 +120,11 @@ pub struct Identified<'f> {
     /// Whether it has no size field although nothing said so. Whoever copied the bytes may have left that out; its
     /// heading says whether the sender did.
     pub is_unsized: bool,
-    /// Whether it is no message, but the bytes of the one before it that a wrong size field leaves out. They have no number of
-    /// their own.
+    /// Whether it is no message, but bytes that a wrong size field leaves out or that a search has skipped. They have no
+    /// number of their own.
     pub is_rest: bool,
+    /// The valid frame that follows, if a search has skipped these bytes.
+    pub next_frame: Option<FoundFrame>,
     /// Whether it is such a rest, although the message is complete without it.
     pub is_stray: bool,
     /// Whether the user has named its API, so that only the version can be a guess.
@@ -134,13 +142,10 @@ impl Frames {
     }
 
     /// Starts without earlier requests, for [streams](Frames::read) of which the user has said what they are.
-    pub fn of(Stated { wanted, likely_response, part, no_size, are_frames, .. }: Stated) -> Frames {
-        let frames = Frames {
-            conversation: Conversation::new(wanted).preferring(likely_response),
-            has_sized_request: false,
-            part,
-            no_size,
-        };
+    pub fn of(Stated { wanted, likely_response, part, no_size, are_frames, searches, .. }: Stated) -> Frames {
+        let mut conversation = Conversation::new(wanted).preferring(likely_response);
+        conversation.searches = searches;
+        let frames = Frames { conversation, has_sized_request: false, part, no_size };
         if are_frames { frames } else { frames.with_parts() }
     }
 
@@ -265,8 +270,11 @@ impl Frames {
         tree: &Tree,
     ) -> Identified<'f> {
         let catalogue = decoder.catalogue();
-        let Decoded { extent, mut heading, reason, request, unanswered, ranking } = decoded;
+        let Decoded { extent, mut heading, reason, request, unanswered, ranking, next_frame } = decoded;
         let frame = extent.frame(window);
+        if next_frame.is_some() {
+            return Identified { reason, is_rest: true, next_frame, ..Identified::certain(frame, heading) };
+        }
         if heading.direction == Direction::Request {
             self.has_sized_request = frame.sized;
         }
@@ -331,6 +339,7 @@ impl<'f> Identified<'f> {
             alternatives: Vec::new(),
             is_unsized: false,
             is_rest: false,
+            next_frame: None,
             is_stray: false,
             has_stated_api: false,
             topic: None,
@@ -416,6 +425,21 @@ impl<'f> Identified<'f> {
     /// Says which part of a message its input was taken for, or can be.
     pub fn about_parts(&self, catalogue: &Catalogue) -> Option<String> {
         self.ranking.text(catalogue, self.following)
+    }
+
+    /// Says that the bytes were skipped and what follows them, if that is so. They are at `offset` of their input.
+    pub fn about_skipped(&self, catalogue: &Catalogue, offset: u64) -> Option<String> {
+        let FoundFrame { at, direction, api, .. } = self.next_frame?;
+        let layout = api.and_then(|(key, version)| catalogue.body_layout(direction, key, version));
+        let name = match layout {
+            Some(layout) => format!("{} v{}", escape::line(&layout.name), layout.version),
+            None => direction.word().to_owned(),
+        };
+        let (bytes, belong) = if at == 1 { ("byte", "belongs") } else { ("bytes", "belong") };
+        let end = offset + at as u64;
+        Some(format!(
+            "{at} {bytes} at {offset:#06x} {belong} to no frame; a valid {name} begins at {end:#06x}"
+        ))
     }
 
     /// Whether it is a well-formed Produce request of numbers alone. Any small int32 looks like its key and version.

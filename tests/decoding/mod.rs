@@ -42,6 +42,7 @@ fn list_name(name: &str, corpus: bool) -> String {
 
 mod alone;
 mod answers;
+mod anywhere;
 mod bounded_frames;
 mod broken_frames;
 mod checksums;

@@ -144,6 +144,9 @@ pub enum NoRepair {
     /// The bytes are something other than they should be.
     #[error("these bytes are unrelated data, not an encoding mistake")]
     OtherContent,
+    /// The bytes were skipped to find a valid frame.
+    #[error("these bytes belong to no frame")]
+    Skipped,
     /// Not all edits were tried.
     #[error("the search for a repair stopped at its limit")]
     Limit,
@@ -190,6 +193,18 @@ impl Diagnosis {
         let (node, _) = tree.violations().find(|(_, found)| found.rule.checks.is_empty())?;
         let symptom = Symptom::at(tree, tree.diagnostic(node)?)?;
         Some(Diagnosis { symptom: Some(symptom), ..Diagnosis::without_repair(None) })
+    }
+
+    /// That of `len` skipped bytes at an offset of their input. If they are its first, an option leaves them out.
+    pub fn of_skipped(headline: &str, offset: u64, len: usize, is_first: bool) -> Diagnosis {
+        let end = offset + len as u64;
+        let hint = clauses!["the input may begin within a message", "--skip {end} leaves these bytes out"];
+        let place = format!("skipped bytes at {offset:#06x}");
+        Diagnosis {
+            repair: Err(NoRepair::Skipped),
+            symptom: Some(Symptom { place, text: headline.to_owned(), offsets: 0..len as u32 }),
+            ..Diagnosis::without_repair(is_first.then_some(hint))
+        }
     }
 
     /// The cause in one line. If it is not known, the symptom.

@@ -2,6 +2,7 @@
 
 use std::io::{BufWriter, Write};
 
+use super::byte_range::RangeArgs;
 use super::filter::MessageArgs;
 use super::options::{Args, InputArgs, PartArgs};
 use super::settings;
@@ -39,6 +40,9 @@ pub struct ExtentArgs {
     /// Treat each input as a payload of this format, such as subscription or records
     #[arg(long, value_name = "NAME", conflicts_with_all = ["api", "api_version", "requests", "responses"])]
     pub payload: Option<String>,
+
+    #[command(flatten)]
+    pub range: RangeArgs,
 }
 
 impl ExtentArgs {
@@ -49,6 +53,7 @@ impl ExtentArgs {
             base64: self.base64.clone(),
             no_size: self.no_size || self.body || self.payload.is_some(),
             takes_tokens: self.payload.is_some(),
+            has_range: self.range.range().is_some(),
             ..InputArgs::default()
         }
     }

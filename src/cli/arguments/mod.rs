@@ -4,6 +4,7 @@
 //! command line is wrong, `guesses` looks for the one that was meant.
 
 pub mod api_versions;
+pub mod byte_range;
 pub mod columns;
 mod familiar_options;
 pub mod filter;

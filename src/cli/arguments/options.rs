@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use clap::{Parser, ValueEnum};
 
+use super::byte_range::RangeArgs;
 use super::filter::{FilterArgs, MessageArgs};
 use super::given::GivenArguments;
 use crate::cli::budget::LimitArgs;
@@ -54,6 +55,9 @@ pub struct Args {
 
     #[command(flatten)]
     pub part: PartArgs,
+
+    #[command(flatten)]
+    pub range: RangeArgs,
 
     #[command(flatten)]
     pub output: OutputArgs,
@@ -164,6 +168,10 @@ pub struct InputArgs {
     /// Whether the titles of annotated text are read even though the type of the input is specified.
     #[arg(skip)]
     pub reads_titles: bool,
+
+    /// Whether only a part of each input is wanted, so that its first bytes say nothing about it.
+    #[arg(skip)]
+    pub has_range: bool,
 
     /// Treat frames as requests; in a conversation, only show requests
     #[arg(long, alias = "requests", conflicts_with = "response", overrides_with = "request")]

@@ -8,6 +8,7 @@ use super::{Diagnostics, Presenter};
 use crate::cli::budget;
 use kdissect::capture::diagnosis::Diagnosis;
 use kdissect::capture::{FrameNeeds, FrameOrigin, Message, Needs, Note, Sink, TopicNames};
+use kdissect::input::flaw::InputFlaw;
 use kdissect::input::frames::{Identified, NO_SIZE};
 use kdissect::input::log::OpenLog;
 use kdissect::inspect::matching::names::alternatives;
@@ -27,6 +28,10 @@ pub(super) struct FilePrinter<'p, 'a> {
     pub opened_with: Option<u64>,
     /// The number of the last frame that was shown.
     pub last_shown: Option<u64>,
+    /// Whether options select among the frames, so that the bytes between them are not shown.
+    pub is_filtered: bool,
+    /// Whether bytes have been skipped, so that even a single frame needs its place.
+    pub has_skipped: bool,
 }
 
 impl Sink for FilePrinter<'_, '_> {
@@ -50,6 +55,12 @@ impl Sink for FilePrinter<'_, '_> {
     }
 
     fn rest(&mut self, rest: &mut Message<'_>, names: &TopicNames) -> io::Result<()> {
+        if let Some(origin) = rest.origin
+            && let Some(headline) = origin.found.about_skipped(self.decoder.catalogue(), origin.place.offset)
+        {
+            self.has_skipped = true;
+            return self.presenter.skipped(rest, origin, &headline, !self.is_filtered);
+        }
         if self.last_shown == Some(rest.number) { self.message(rest, names) } else { Ok(()) }
     }
 
@@ -58,6 +69,10 @@ impl Sink for FilePrinter<'_, '_> {
     }
 
     fn note(&mut self, note: &Note) -> io::Result<()> {
+        if note.flaw == Some(InputFlaw::Skipped) {
+            // It was reported with its bytes.
+            return Ok(());
+        }
         self.presenter.complain(note.failed_input.as_deref().unwrap_or_default(), &note.text)
     }
 
@@ -75,7 +90,15 @@ impl<'p, 'a> FilePrinter<'p, 'a> {
     /// Creates a printer for a single input.
     pub(super) fn new(presenter: &'p mut Presenter<'a>) -> Self {
         let decoder = presenter.decoder();
-        FilePrinter { presenter, decoder, is_one_of_several: false, opened_with: None, last_shown: None }
+        FilePrinter {
+            presenter,
+            decoder,
+            is_one_of_several: false,
+            opened_with: None,
+            last_shown: None,
+            is_filtered: false,
+            has_skipped: false,
+        }
     }
 
     /// Says where a frame is, unless it is the only one.
@@ -84,7 +107,7 @@ impl<'p, 'a> FilePrinter<'p, 'a> {
         let offset = frame.place.offset;
         if frame.found.is_rest {
             Some(format!("{name}: rest of frame {number} at offset {offset:#06x}"))
-        } else if number == 1 && frame.place.is_last && !self.is_one_of_several {
+        } else if number == 1 && frame.place.is_last && !self.is_one_of_several && !self.has_skipped {
             None
         } else if self.presenter.args.input.no_size {
             Some(name.to_owned())

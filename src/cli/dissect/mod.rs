@@ -18,6 +18,7 @@ mod repair;
 mod segments;
 mod setup;
 mod sizes;
+mod skipped;
 mod wanted_batches;
 
 use std::io::{self, BufWriter, Write};
@@ -28,7 +29,7 @@ use self::diagnostics::Diagnostics;
 use self::frames::FilePrinter;
 use self::presenter::Presenter;
 use crate::cli::account::RunAccount;
-use crate::cli::arguments::options::{Args, InputArg, ViewArg};
+use crate::cli::arguments::options::{Args, InputArg, InputArgs, ViewArg};
 use crate::cli::arguments::settings;
 use crate::cli::exit::{Error, Outcome, input_first};
 use crate::cli::inputs::capture_reader::{NO_RECORD, explain_selection, read_files, say_unsearched};
@@ -49,7 +50,9 @@ use kdissect::support::escape;
 pub fn run(args: &Args, account: &RunAccount) -> Result<Outcome, Error> {
     let catalogue = settings::catalogue_with_records(&args.schemas, &args.values, account)?;
     let part = args.part.part(&args.input, catalogue)?;
-    let mut inputs = Inputs::open(Task::Show, &args.files, &args.input, account)?;
+    let input = InputArgs { has_range: args.range.range().is_some(), ..args.input.clone() };
+    let mut inputs = Inputs::open(Task::Show, &args.files, &input, account)?;
+    inputs.keep_parts(args.range, &args.input.messages(), catalogue)?;
     let kinds = inputs.kinds(part.is_some());
     let are_logs = kinds.iter().all(|kind| kind.is_log());
     let names = Names::new(catalogue).in_segments(are_logs);
@@ -152,7 +155,9 @@ fn print(presenter: &mut Presenter<'_>, inputs: Inputs, live: Option<Filter>) ->
     let has_logs = inputs.has_logs();
     let Inputs { captures, others, frame_options, .. } = inputs;
     let decoding = (presenter.printer.catalogue, presenter.limits());
-    let mut files = FilePrinter { is_one_of_several, opened_with, ..FilePrinter::new(presenter) };
+    let is_filtered = frame_options.filter != Filter::default() || frame_options.first.is_some();
+    let mut files =
+        FilePrinter { is_one_of_several, opened_with, is_filtered, ..FilePrinter::new(presenter) };
     let (read, result) = read_files(decoding, others, frame_options, &mut files);
     result?;
     if has_logs || read.messages > 0 {

@@ -66,7 +66,7 @@ impl Presenter<'_> {
         for input in inputs.others.iter().filter_map(Input::frames) {
             // The run reports how the input ends.
             _ = reader.read(input.preview(), |NumberedFrame { number, found, tree, .. }| {
-                if !tree.is_sound() || found.is_unsized {
+                if !found.is_rest && (!tree.is_sound() || found.is_unsized) {
                     survey.malformed += 1;
                     survey.only_unsized += u64::from(tree.is_sound());
                     if survey.first.is_none() {

@@ -5,6 +5,7 @@ use std::path::Path;
 use super::error_messages::explain_later;
 use super::sources::{CaptureInput, Source, Unusable, by_content};
 use crate::cli::account::RunAccount;
+use crate::cli::arguments::byte_range::NO_RANGE;
 use crate::cli::arguments::options::{InputArg, InputArgs};
 use crate::cli::budget;
 use crate::cli::terminal::streams::say;
@@ -183,6 +184,9 @@ pub(super) fn text_sources(
             return vec![Source::Unusable(Unusable { name, reason: error.to_string(), is_text: true })];
         }
     };
+    if args.has_range && decoded.is_log {
+        return vec![Source::Unusable(Unusable { name, reason: NO_RANGE.to_owned(), is_text: false })];
+    }
     say_notes(&name, &decoded, account);
     let is_complete_log = decoded.is_complete_log();
     let dumps = match decoded.content {

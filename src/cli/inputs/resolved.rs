@@ -11,12 +11,15 @@ use super::sources::{
 };
 use super::stated_frames::settle;
 use crate::cli::account::RunAccount;
-use crate::cli::arguments::filter::CaptureArgs;
+use crate::cli::arguments::byte_range::{NO_RANGE, RangeArgs};
+use crate::cli::arguments::filter::{CaptureArgs, MessageArgs};
 use crate::cli::arguments::message_parts::ExtentArgs;
 use crate::cli::arguments::options::{InputArg, InputArgs};
+use crate::cli::arguments::settings;
+use crate::cli::budget;
 use crate::cli::exit::Error;
 use kdissect::input::frames::Stated;
-use kdissect::protocol::decode::frame::{MIN_RESPONSE_SIZE, bad_size, other_format, other_kind_of_file};
+use kdissect::protocol::decode::frame::{other_format, other_kind_of_file};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::query::Filter;
 use kdissect::query::frames::{FrameInput, begins_with_messages};
@@ -76,7 +79,8 @@ impl Inputs {
         }
         // Only a text gives several inputs, and a piece of a message in a log can look like anything.
         let is_whole = found.len() <= files.len().max(1);
-        Inputs::accept(task, found, is_whole && !args.no_size && args.input != InputArg::Frames, account)
+        let is_detected = !args.no_size && !args.has_range && args.input != InputArg::Frames;
+        Inputs::accept(task, found, is_whole && is_detected, account)
     }
 
     /// Opens each file and text by itself, and returns it with its name.
@@ -115,6 +119,7 @@ impl Inputs {
             input.input = InputArg::Segment;
         }
         let mut inputs = Inputs::open(task, &args.files, &input, account)?;
+        inputs.keep_parts(extent.range, &args.messages, catalogue)?;
         if rules.detection != Detection::ByContent && !stated.no_size {
             inputs.refuse_without_messages(args.files.len(), catalogue)?;
         }
@@ -148,6 +153,31 @@ impl Inputs {
             message_options: MessageOptions::of(args, account)?,
             ..Inputs::default()
         })
+    }
+
+    /// Applies `--skip` and `--length` to each input. The options for `messages` may say what its frames are.
+    ///
+    /// # Errors
+    /// If an input is a capture or a log, cannot be read, or lacks the part.
+    pub fn keep_parts(
+        &mut self,
+        args: RangeArgs,
+        messages: &MessageArgs,
+        catalogue: &Catalogue,
+    ) -> Result<(), Error> {
+        let Some(range) = args.range() else { return Ok(()) };
+        if let Some(capture) = self.captures.first() {
+            return Err(Error(format!("{}: {NO_RANGE}", capture.name)));
+        }
+        let wanted = settings::wanted(&messages.description(), catalogue).unwrap_or_default();
+        for input in &mut self.others {
+            let Input::Frames(frames) = input else {
+                return Err(Error(format!("{}: {NO_RANGE}", input.name())));
+            };
+            let result = frames.keep_part(range.clone(), wanted, catalogue, budget::get());
+            result.map_err(|error| Error(format!("{}: {error}", frames.name)))?;
+        }
+        Ok(())
     }
 
     /// Decides which of the `given` options describe the frames, and which filter them.
@@ -239,7 +269,7 @@ impl Inputs {
         for FrameInput { name, begun, .. } in self.frames() {
             if !has_pieces
                 && let Some(other) = other_format(begun)
-                && (bad_size(begun, MIN_RESPONSE_SIZE).is_some() || !begins_with_messages(catalogue, begun))
+                && !begins_with_messages(catalogue, begun)
             {
                 return Err(Error(format!("{name}: {NEITHER}: it looks like {other}")));
             }

@@ -17,6 +17,7 @@ use crate::cli::exit::Error;
 use crate::cli::terminal::streams::say;
 pub use kdissect::CaptureInput;
 use kdissect::capture::file::recognize;
+use kdissect::input::conversation::has_frames;
 use kdissect::input::log::content::{HEAD, has_redpanda_segment, is_segment};
 use kdissect::input::log::{Listing, LogBytes, LogFile, LogFileKind, LogInput};
 use kdissect::input::packed_files::{MAX_POINTER_LEN, PackedFile};
@@ -49,6 +50,9 @@ pub(super) struct Unusable {
 }
 
 const EMPTY: &str = "empty input";
+
+/// The definitions by which the type of an input is detected.
+static EMBEDDED: LazyLock<Catalogue> = LazyLock::new(Catalogue::embedded);
 
 impl Source {
     fn unusable(name: String, reason: impl ToString) -> Source {
@@ -407,8 +411,8 @@ fn source(
         return log(kind, LogBytes::Open(Box::new(Cursor::new(bytes).chain(open))));
     }
     let is_whole = read_up_to(&mut open, SHORT, &mut bytes).map_err(unreadable)?;
-    if !is_whole && !text::is_text(&bytes) && !args.no_size {
-        let file = (size.is_some() && path != Path::new("-")).then(|| path.to_owned());
+    if !args.no_size && (!is_whole && !text::is_text(&bytes) || is_midstream(&bytes)) {
+        let file = (!is_whole && size.is_some() && path != Path::new("-")).then(|| path.to_owned());
         let frames = FrameInput { rest: open, file, ..FrameInput::new(name(path), bytes) };
         return Ok(vec![Source::Other(Input::Frames(frames))]);
     }
@@ -426,6 +430,12 @@ fn source(
         Some(decoded) => text_sources(name(path), decoded, path, args, account),
         None => vec![by_content(FrameInput::new(name(path), bytes), path, args)],
     })
+}
+
+/// Whether an input has frames after other bytes. It may begin within the records of a message, which look like text or
+/// like a log segment.
+fn is_midstream(bytes: &[u8]) -> bool {
+    !Frame::split(bytes).0.is_whole() && bytes.contains(&0) && has_frames(&EMBEDDED, bytes)
 }
 
 /// The number of these titles that bytes of an annotated text take. Only frames with a size field can be several.
@@ -536,6 +546,8 @@ pub(super) fn by_content(mut input: FrameInput, path: &Path, args: &InputArgs) -
     let kind = match specified(args) {
         Specified::Log(kind) => Some(kind),
         Specified::Nothing if is_segment(&bytes[..bytes.len().min(HEAD)]) => Some(LogFileKind::Segment),
+        // A guessed start would move the offsets, and take the frames for damage.
+        Specified::Nothing if args.has_range || is_midstream(bytes) => None,
         Specified::Nothing => make_segment(name, bytes, args.shows_parts).map(|segment| {
             has_guessed_start = segment.has_guessed_start;
             LogFileKind::Segment
@@ -554,7 +566,6 @@ pub(super) fn by_content(mut input: FrameInput, path: &Path, args: &InputArgs) -
 /// Replaces an input that is batches or old messages by these alone, and says how. Returns the segment without its bytes
 /// if it has done so. If the caller `keeps_field`, a records field stays as it is.
 pub fn make_segment(name: &str, bytes: &mut Vec<u8>, keeps_field: bool) -> Option<Segment> {
-    static EMBEDDED: LazyLock<Catalogue> = LazyLock::new(Catalogue::embedded);
     let mut segment = as_segment(bytes, || &EMBEDDED)?;
     if keeps_field && segment.is_field {
         return None;

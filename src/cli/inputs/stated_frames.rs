@@ -34,6 +34,8 @@ pub fn settle(
     previews: &dyn Fn() -> Vec<Preview>,
     catalogue: &Catalogue,
 ) -> Result<Stated, Error> {
+    // A comparison is about one message, whose first bytes may be what is wrong.
+    stated.searches = selectors.task != Task::Compare;
     let look = Look { stated: &stated, filter, previews, catalogue };
     let prefers_describing = selectors.task.describes_frames() || stated.no_size;
     match settings::wanted(&selectors.messages.description(), catalogue) {
@@ -125,6 +127,8 @@ struct Seen {
     has_mismatch: bool,
     /// Whether some frames were not looked at.
     is_partial: bool,
+    /// Whether bytes were skipped. They can be frames of another kind than the wanted one.
+    has_skipped: bool,
 }
 
 impl Look<'_> {
@@ -137,7 +141,8 @@ impl Look<'_> {
                 plain.has_client && self.filter.direction.is_none() && self.read_as(wanted).has_error;
             return !plain.has_certain() && !has_faulty_request;
         }
-        if self.read_as(wanted).has_error {
+        let described = self.read_as(wanted);
+        if described.has_error || described.has_skipped {
             return !self.read_as(Wanted::Any).contradicts(wanted);
         }
         // Without an API, a short request passes for some response.
@@ -175,6 +180,10 @@ impl Look<'_> {
         let mut seen = Seen::default();
         let mut guesses = 0;
         reader.preview((self.previews)(), |frame| {
+            if frame.found.is_rest {
+                seen.has_skipped = true;
+                return Next::Message;
+            }
             // The last frame of a long input's preview is truncated.
             let is_at_limit = frame.place.is_last && frame.place.offset as usize + frame.found.len == SHORT;
             if !is_at_limit {

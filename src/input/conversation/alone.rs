@@ -103,7 +103,9 @@ impl Conversation {
         let frame = if lacks_size(ranking.as_ref()) { bare } else { stated };
         if let (Some(input), Some(ranking)) = (scope.bytes(), &ranking) {
             if self.is_record_value(input, stated, ranking) {
-                return self.undecoded(decoder, input, input.len(), Vec::new(), tree);
+                // A throttle time of 0 and a count look like the same prefix.
+                let ranking = ranking.offering_bodies();
+                return Decoded { ranking, ..self.undecoded(decoder, input, input.len(), Vec::new(), tree) };
             }
             if let Some(found) = self.missing_start(decoder.catalogue(), input, ranking) {
                 return self.undecoded(decoder, input, found.len, found.candidates, tree);
@@ -212,15 +214,7 @@ impl Conversation {
         let exposed = Exposed { guess: Some(&candidates), ..Exposed::named(input) };
         self.masker.conceal(decoder, &exposed, &mut self.seam, &mut heading, tree);
         self.count_part();
-        let extent = Extent::of(input);
-        Some(Decoded {
-            extent,
-            heading,
-            reason: Reason::Part,
-            request: None,
-            unanswered: None,
-            ranking: ranking.clone(),
-        })
+        Some(Decoded { ranking: ranking.clone(), ..Decoded::new(Extent::of(input), heading, Reason::Part) })
     }
 }
 

@@ -3,6 +3,7 @@
 //! | Step | Question |
 //! |---|---|
 //! | `split` | Where does the next message end, and who sent it? A valid frame skips this step. |
+//! | `skip`, `search` | If the bytes are no message, where does the next valid frame begin? |
 //! | `identify`, `alone`, `tokens` | Which layout does it have? |
 //! | `inspect::mask` | What must stay hidden if these answers are wrong? |
 //! | `pair` | Which requests are open after it? |
@@ -13,6 +14,8 @@ mod alone;
 pub(crate) mod boundary;
 mod identify;
 mod pair;
+mod search;
+mod skip;
 pub(crate) mod split;
 mod tokens;
 
@@ -33,6 +36,7 @@ use crate::support::ranges::within;
 use alone::{is_fragment, is_valid_whole, lacks_size};
 use identify::{Allowance, Delimited, Identifier, Identity};
 use pair::Pairing;
+pub use search::{FoundFrame, has_frames};
 pub use split::Framing;
 use split::{Body, Outcome, Split, Splitter, Support, Window, WindowEnd, sizes_agree};
 use tokens::Authentication;
@@ -82,6 +86,15 @@ pub(crate) struct Decoded {
     pub unanswered: Option<Pending>,
     /// The interpretations of its input, if that may be a part of a message.
     pub ranking: Ranking,
+    /// The valid frame after it, if it is no message but the bytes that a search has skipped.
+    pub next_frame: Option<FoundFrame>,
+}
+
+impl Decoded {
+    fn new(extent: Extent, heading: Heading, reason: Reason) -> Decoded {
+        let ranking = Ranking::default();
+        Decoded { extent, heading, reason, request: None, unanswered: None, ranking, next_frame: None }
+    }
 }
 
 /// The bytes of a message at the start of a window.
@@ -123,6 +136,8 @@ pub struct Conversation {
     pub(super) wanted: Wanted,
     /// Whether an input or a line can also be a part of a message.
     pub(super) takes_parts: bool,
+    /// Whether valid frames are searched for behind bytes that are no message.
+    pub(super) searches: bool,
     likely_response: Option<(i16, i16)>,
     budget: Budget,
     splitter: Splitter,
@@ -145,6 +160,8 @@ struct Progress {
     is_adrift: bool,
     /// Whether any message has filled its frame.
     has_whole_frame: bool,
+    /// The offset in the current input up to which a search has found no frame.
+    searched_until: usize,
 }
 
 impl Conversation {
@@ -153,6 +170,7 @@ impl Conversation {
         Conversation {
             wanted,
             takes_parts: false,
+            searches: false,
             likely_response: None,
             budget: Budget::default(),
             splitter: Splitter::default(),
@@ -284,6 +302,9 @@ impl Conversation {
     ) -> Result<Decoded, Needed> {
         let catalogue = decoder.catalogue();
         let (stated, rest) = self.split(window.bytes);
+        if window.offset == 0 {
+            self.progress.searched_until = 0;
+        }
         if !self.splitter.distrusts(Direction::Request) && !self.splitter.distrusts(Direction::Response) {
             self.require_frame(window)?;
         }
@@ -311,22 +332,40 @@ impl Conversation {
                 None
             }
         };
+        if self.searches
+            && let Some(decoded) = self.before_frame(decoder, window, split, scope, tree)?
+        {
+            return Ok(decoded);
+        }
+        Ok(self.doubtful(decoder, window, split, scope, tree))
+    }
+
+    /// Decodes a message that is not plainly valid. `split` is where the splitter ends it.
+    fn doubtful(
+        &mut self,
+        decoder: &mut Decoder<'_>,
+        window: Window<'_>,
+        split: Option<Split>,
+        scope: Scope<'_>,
+        tree: &mut Tree,
+    ) -> Decoded {
+        let catalogue = decoder.catalogue();
         let supported =
             split.filter(|split| split.support > Support::None && !is_fragment(catalogue, *split, scope));
         if let Some(split) = supported
             && (scope.bytes().is_none_or(|input| self.is_miscounted_answer(catalogue, input))
                 || split.body == Body::Complete && split.len == window.bytes.len())
         {
-            return Ok(self.as_split(decoder, window.bytes, split, None, tree));
+            return self.as_split(decoder, window.bytes, split, None, tree);
         }
         let ranking = self.rank_window(decoder, window, scope);
-        Ok(match supported {
+        match supported {
             // The values of one valid message can look like several.
             Some(split) if !is_valid_whole(ranking.as_ref()) => {
                 self.as_split(decoder, window.bytes, split, None, tree)
             }
             _ => self.alone(decoder, window, split, scope, ranking, tree),
-        })
+        }
     }
 
     /// Asks for the bytes that the first size field of a window announces.
@@ -492,14 +531,7 @@ impl Conversation {
         if self.pairing.has_dropped && matches!(identity, Identity::InTurn(_) | Identity::Guess(_)) {
             self.budget.report("responses were not paired with their requests");
         }
-        let mut decoded = Decoded {
-            extent,
-            heading,
-            reason: Reason::Paired,
-            request: None,
-            unanswered: None,
-            ranking: Ranking::default(),
-        };
+        let mut decoded = Decoded::new(extent, heading, Reason::Paired);
         match identity {
             Identity::Request | Identity::Specified | Identity::Token => decoded.reason = Reason::Certain,
             Identity::Answer(request) => {

@@ -1,6 +1,7 @@
 //! An input with frames, before it is read.
 
 use std::io::{self, Read};
+use std::ops::Range;
 use std::path::PathBuf;
 
 use crate::input::flaw::InputError;
@@ -25,6 +26,10 @@ pub struct FrameInput {
     pub line_ends: Vec<usize>,
     /// The file with exactly these bytes, if they are not all in memory and can be read again from there.
     pub file: Option<PathBuf>,
+    /// The offset of its first byte, if it is [a part](FrameInput::keep_part) of what the user has passed.
+    pub start: u64,
+    /// The offsets of the bytes that are hidden in all of that.
+    pub hidden: Vec<Range<usize>>,
 }
 
 impl FrameInput {
@@ -37,6 +42,8 @@ impl FrameInput {
             titles: Vec::new(),
             line_ends: Vec::new(),
             file: None,
+            start: 0,
+            hidden: Vec::new(),
         }
     }
 
@@ -45,6 +52,7 @@ impl FrameInput {
         FrameStream::in_memory(&self.begun)
             .with_titles(self.titles.clone())
             .with_line_ends(self.line_ends.clone())
+            .within_input(self.start, self.hidden.clone())
     }
 
     /// Reads all of it into memory, so that its preview is complete.
@@ -67,7 +75,8 @@ impl FrameInput {
             FrameStream::new(self.begun, self.rest)
                 .with_budget(budget)
                 .with_titles(self.titles)
-                .with_line_ends(self.line_ends),
+                .with_line_ends(self.line_ends)
+                .within_input(self.start, self.hidden),
         )
     }
 }

@@ -7,6 +7,7 @@
 
 mod input;
 mod messages;
+mod part;
 mod probe;
 mod reader;
 

@@ -2,6 +2,7 @@
 
 use super::{FrameReader, Next};
 use crate::capture::framing::{Plausibility, boundary};
+use crate::input::conversation::has_frames;
 use crate::input::frame_stream::FrameStream;
 use crate::input::frames::{Identified, Stated};
 use crate::inspect::matching::{Grade, request, response};
@@ -11,9 +12,13 @@ use crate::protocol::schema::Direction;
 use crate::protocol::tree::{Limits, Tree};
 use crate::support::budget::Budget;
 
-/// Whether most bytes at the start of an input are those of messages, of which the last may be truncated.
+/// Whether most bytes at the start of an input are those of messages, of which the last may be truncated, or valid
+/// frames follow other bytes there.
 pub fn begins_with_messages(catalogue: &Catalogue, bytes: &[u8]) -> bool {
     const FRAMES: u64 = 8;
+    if has_frames(catalogue, bytes) {
+        return true;
+    }
     let limits = Limits { records: false, ..Limits::default() };
     let mut reader = FrameReader::new(catalogue, limits, Stated::FRAMES, &Budget::default());
     let mut known = 0;

@@ -2,6 +2,7 @@
 
 use std::convert::Infallible;
 use std::io::{self, Read};
+use std::ops::Range;
 
 use super::Preview;
 use super::messages::FrameMessages;
@@ -14,6 +15,7 @@ use crate::protocol::layout::Catalogue;
 use crate::protocol::tree::{Limits, Tree};
 use crate::query::reader::NODES;
 use crate::support::budget::Budget;
+use crate::support::ranges::within;
 
 /// Numbers the frames of one conversation. A response can be in another input than its request.
 pub struct FrameReader<'d> {
@@ -94,7 +96,7 @@ impl<'d> FrameReader<'d> {
         FrameReader { frames: Frames::of(self.stated.clone()), ..reader }
     }
 
-    /// Passes on each message of an input.
+    /// Passes on each message of an input, and the bytes that a search has [skipped](Identified::next_frame).
     ///
     /// # Errors
     /// Returns the first error of `receive`.
@@ -104,6 +106,7 @@ impl<'d> FrameReader<'d> {
         mut receive: impl FnMut(NumberedFrame<'_, 'd>) -> Result<Next, E>,
     ) -> Result<InputEnd, E> {
         let FrameReader { decoder, frames, messages, stated, tree, .. } = self;
+        let hidden = std::mem::take(&mut stream.hidden);
         let mut stray = None;
         let mut is_stray = false;
         let mut is_final = false;
@@ -113,6 +116,9 @@ impl<'d> FrameReader<'d> {
                 Ok(None) => break,
                 Err(error) => return Ok(InputEnd::Unreadable(error)),
             };
+            if !hidden.is_empty() && !decoder.limits.shows_secrets {
+                hide(&hidden, place.offset as usize, &mut found, tree);
+            }
             let Identified { is_rest, len, .. } = found;
             let has_rest = len > found.frame.bytes.len();
             let is_lost = place.is_lost;
@@ -183,5 +189,16 @@ impl<'d> FrameReader<'d> {
     /// The number of messages so far.
     pub fn count(&self) -> u64 {
         self.messages.number
+    }
+}
+
+/// Hides those bytes of a frame at `offset` that are `hidden` in its input.
+fn hide(hidden: &[Range<usize>], offset: usize, found: &mut Identified<'_>, tree: &mut Tree) {
+    let own = within(hidden, offset..offset + found.following.len());
+    let own = Vec::from_iter(own.map(|range| range.start - offset..range.end - offset));
+    if !own.is_empty() {
+        tree.hide(found.frame.bytes, &own);
+        tree.hide_decompressed();
+        found.heading.forget_hidden(found.frame, tree);
     }
 }

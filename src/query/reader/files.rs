@@ -148,8 +148,10 @@ fn select_ahead(selection: &mut Selection<'_>, frames: &mut FrameReader<'_>, pre
     std::mem::swap(ahead.topic_names(), frames.topic_names());
     // This sink cannot fail.
     ahead.preview(previews, |NumberedFrame { found, tree, decoder, messages, .. }| {
-        let (mut message, names) = messages.message(decoder.catalogue(), &found, tree, true);
-        _ = selected.message(&mut message, names);
+        if !found.is_rest {
+            let (mut message, names) = messages.message(decoder.catalogue(), &found, tree, true);
+            _ = selected.message(&mut message, names);
+        }
         Next::Message
     });
     _ = selected.finish();
@@ -218,7 +220,8 @@ impl FileReading {
             Some(needs)
                 if needs.skips_other_formats
                     && frame.place.offset == 0
-                    && found.reason == Reason::Nothing =>
+                    && found.reason == Reason::Nothing
+                    && !found.is_rest =>
             {
                 other_format(found.frame.bytes)
                     .map(|format| Note::of_flaw(name, InputFlaw::OtherFormat(format)))
@@ -270,6 +273,9 @@ impl FileReading {
         if found.is_rest {
             let result = selected.sink.rest(&mut message, names);
             selected.keep(result);
+            if let Some(text) = found.about_skipped(catalogue, place.offset) {
+                selected.tell(&Note { text, ..Note::of_flaw(input.name, InputFlaw::Skipped) });
+            }
             return if selected.has_failed() { Next::Stop } else { Next::Message };
         }
         self.messages += 1;

@@ -98,7 +98,13 @@ fn origin(inputs: &[Input], args: &CaptureArgs, extent: Option<&ExtentArgs>) -> 
         for version in &messages.api_version {
             words.extend(option("--api-version", Some(version.to_string())));
         }
-        words.extend(inputs.iter().filter(|input| is_pasted(input.name())).map(hex_argument));
+        for (name, value) in [("--skip", extent.range.skip), ("--length", extent.range.length)] {
+            words.extend(value.iter().flat_map(|value| option(name, Some(value.to_string()))));
+        }
+        for pasted in inputs.iter().filter(|input| is_pasted(input.name())) {
+            // A part lacks the bytes that show what is secret in it.
+            words.push(if extent.range.range().is_some() { None } else { hex_argument(pasted) });
+        }
         is_piped &= extent.hex.is_empty() && extent.base64.is_empty();
         for log in inputs.iter().filter_map(Input::log) {
             origin.log_files.extend(word(Path::new(&log.name)).map(|path| (log.name.clone(), path)));
@@ -151,7 +157,7 @@ struct FileChecker<'f, 'c> {
     account: &'f RunAccount,
     /// Whether a pasted frame may have a secret.
     has_pasted_secret: bool,
-    /// Whether an input is not Kafka at all.
+    /// Whether an input or a part of one is not Kafka's at all.
     has_foreign: bool,
 }
 
@@ -205,7 +211,7 @@ impl Sink for FileChecker<'_, '_> {
     fn note(&mut self, note: &Note) -> io::Result<()> {
         match (note.flaw, &note.failed_input) {
             (Some(InputFlaw::Stray(stray)), Some(input)) => self.found.stray_bytes(input, stray),
-            (Some(InputFlaw::OtherFormat(_)), _) => {
+            (Some(InputFlaw::OtherFormat(_) | InputFlaw::Skipped), _) => {
                 self.has_foreign = true;
                 self.account.flaw(&note.to_string());
             }

@@ -55,7 +55,8 @@ pub fn read(inputs: &InputOptions, catalogue: &'static Catalogue, shared: &Share
     };
     let mut recorder =
         Recorder { shared, catalogue, frame_indexes: Vec::new(), frame_file: None, before_captures: 0 };
-    let (_, result) = reader(KeyLog::new(budget::get())).read_files(others, Stated::FRAMES, &mut recorder);
+    let stated = Stated { searches: true, ..Stated::FRAMES };
+    let (_, result) = reader(KeyLog::new(budget::get())).read_files(others, stated, &mut recorder);
     input_first(result)?.map_err(|error| Error(error.to_string()))?;
     let names = Vec::from_iter(captures.iter().map(|input| input.name.clone()));
     let Some(name) = names.first() else { return Ok(()) };

@@ -33,6 +33,7 @@ impl Reading {
     fn is_notable_part(&self) -> bool {
         match self.subject {
             Subject::Message { .. } | Subject::Answer => false,
+            _ if self.is_absurd() => false,
             Subject::Part(_) if self.flaw == Flaw::None => self.fit.evidence >= MIN_EVIDENCE,
             _ => self.is_credible || self.fit.is_verified,
         }
@@ -77,6 +78,15 @@ impl Ranking {
             parts.clear();
         }
         parts
+    }
+
+    /// Its valid bodies, to be named beside something else that is shown.
+    pub(crate) fn offering_bodies(&self) -> Ranking {
+        let is_valid_body =
+            |one: &&Reading| matches!(one.subject, Subject::Part(Part::Body(..))) && one.flaw == Flaw::None;
+        let bodies = self.readings.iter().filter(is_valid_body);
+        let readings = bodies.map(|body| Reading { is_credible: false, ..body.clone() }).collect();
+        Ranking { readings, effort: self.effort }
     }
 
     /// Says what `input` was taken for if that is a part of a message, or what else it can be.

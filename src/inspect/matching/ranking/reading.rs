@@ -210,7 +210,20 @@ impl Reading {
     pub(super) fn new(subject: Subject, size: SizeField, flaw: Flaw, fit: Fit) -> Reading {
         let checksum = if fit.is_verified { VERIFIED } else { 0 };
         let score = fit.evidence.saturating_add(size.evidence() + EXACT_END + checksum - flaw.cost());
-        Reading { subject, size, flaw, fit, score, is_credible: suffices(fit, size, flaw) }
+        let reading = Reading { subject, size, flaw, fit, score, is_credible: false };
+        Reading { is_credible: suffices(fit, size, flaw) && !reading.is_absurd(), ..reading }
+    }
+
+    /// Whether it is a guess for which nothing but a length speaks, and a value speaks against it.
+    pub(super) fn is_absurd(&self) -> bool {
+        let is_guess = matches!(
+            self.subject,
+            Subject::Message { direction: Direction::Response, .. } | Subject::Part(Part::Body(..))
+        );
+        is_guess
+            && (self.flaw == Flaw::None || self.size == SizeField::Missing)
+            && self.fit.is_opaque()
+            && self.fit.has_unlikely_value
     }
 
     /// Adds evidence from something other than its values.

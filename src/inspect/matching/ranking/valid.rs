@@ -93,14 +93,6 @@ impl Ranking {
                 Subject::Part(Part::Body(..)) if reading.fit.is_opaque() => {
                     reading.is_credible &= !has_damaged_message
                 }
-                // Nothing but a length speaks for it, and a value against it.
-                Subject::Message { direction: Direction::Response, .. }
-                    if reading.size == SizeField::Missing
-                        && reading.fit.is_opaque()
-                        && reading.fit.has_unlikely_value =>
-                {
-                    reading.is_credible = false;
-                }
                 Subject::Message { .. } | Subject::Part(Part::Body(..))
                     if reading.is_valid_without_size() =>
                 {
@@ -131,6 +123,10 @@ pub(super) fn with_payloads(catalogue: &Catalogue, content: &[u8], read_as: &Rea
     let Some(deep) = tree_fit(&tree, content).filter(|_| has_payload && !is_flawed(&tree)) else {
         return fit;
     };
+    // Any bytes pass for a token, which does not make up for an implausible value.
+    if fit.has_unlikely_value && !deep.has_strings {
+        return fit;
+    }
     Fit {
         evidence: fit.evidence.max(deep.evidence),
         structure: fit.structure.max(deep.structure),

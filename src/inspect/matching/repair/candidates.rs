@@ -219,12 +219,26 @@ impl<'l> Changes<'_, 'l, '_> {
                 self.add(Change::StrayText(encoding), STRAY_TEXT);
             }
         }
-        if site.step().is_some() && site.duty.is_none() && !site.is_in_entry() {
+        if site.step().is_some()
+            && site.duty.is_none()
+            && !site.is_in_entry()
+            && !self.follows_missing_field()
+        {
             self.add(Change::Twice, SLIP);
         }
         if site.begins_layout() && site.code == Code::Fields && self.walk.subject.size.is_some() {
             self.second_size();
         }
+    }
+
+    /// Whether the walk has just left out a field. A value that seems to be written twice is then the value of both.
+    fn follows_missing_field(&self) -> bool {
+        /// The tagged fields and the end of a header lie between its last field and the body.
+        const NEAR: usize = 3;
+        self.walk.edits().iter().any(|edit| {
+            matches!((edit.change, edit.site.kind), (Change::Missing, SiteKind::Field(_)))
+                && self.walk.visits <= edit.visits + NEAR
+        })
     }
 
     fn strays(&mut self) {

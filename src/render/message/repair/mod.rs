@@ -26,7 +26,7 @@ use std::ops::Range;
 pub use excerpt::wrapped;
 use excerpt::{Excerpt, Sheet};
 
-use crate::capture::diagnosis::{Diagnosis, Fault, Hints, MAX_RIVALS, Repair, Symptom};
+use crate::capture::diagnosis::{Diagnosis, Fault, Hints, MAX_RIVALS, NoRepair, Repair, Symptom};
 use crate::inspect::matching::repair::{Cause, Circumstances, Difference, Extent, Suspect};
 use crate::protocol::layout::builtin;
 use crate::protocol::schema::Direction;
@@ -282,7 +282,11 @@ impl<'b> Block<'b> {
             marked: vec![(Extent::in_tree(tree, symptom.offsets.clone()).range(), b'^')],
             wanted: 1,
             role: Role::Diagnostic,
-            label: if is_end { "decoding stops here".to_owned() } else { String::new() },
+            label: match self.diagnosis.repair {
+                Err(NoRepair::Skipped) => "skipped".to_owned(),
+                _ if is_end => "decoding stops here".to_owned(),
+                _ => String::new(),
+            },
         };
         sheet.gutter = excerpt.gutter();
         self.heading(sheet, &symptom.text, &symptom.place);
