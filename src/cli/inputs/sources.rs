@@ -411,7 +411,8 @@ fn source(
         return log(kind, LogBytes::Open(Box::new(Cursor::new(bytes).chain(open))));
     }
     let is_whole = read_up_to(&mut open, SHORT, &mut bytes).map_err(unreadable)?;
-    if !args.no_size && (!is_whole && !text::is_text(&bytes) || is_midstream(&bytes)) {
+    // Frames are looked for first, since ruling out text can take far longer for bytes that begin like it.
+    if !args.no_size && (is_midstream(&bytes) || !is_whole && !text::is_text(&bytes)) {
         let file = (!is_whole && size.is_some() && path != Path::new("-")).then(|| path.to_owned());
         let frames = FrameInput { rest: open, file, ..FrameInput::new(name(path), bytes) };
         return Ok(vec![Source::Other(Input::Frames(frames))]);
