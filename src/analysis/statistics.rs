@@ -37,6 +37,8 @@ pub struct StatisticsReport {
     pub is_lower_bound: bool,
     /// The trouble without an error code, if it is wanted.
     pub trouble: Trouble,
+    /// What the figures leave out, for the end of the text.
+    pub notes: Vec<String>,
 }
 
 /// The number, size and times of messages.
@@ -218,6 +220,7 @@ impl<'d> Statistics<'d> {
             over_time: timeline.map(|timeline| timeline.finish(self.top)),
             is_lower_bound,
             trouble: troubles.map(Troubles::finish).unwrap_or_default(),
+            notes: Vec::new(),
         }
     }
 }

@@ -137,6 +137,12 @@ struct Counter<'c> {
     names: &'c TopicNames,
 }
 
+/// Whether the batch at a node is the partial one at the end of a Fetch response, which consumers discard.
+pub(crate) fn is_discarded(tree: &Tree, data: Data<'_>, batch: usize) -> bool {
+    let node = &tree.nodes[batch];
+    node.is_in_frame() && entry(node.bytes(data)).is_err() && tree.is_sound()
+}
+
 impl Counter<'_> {
     /// Counts a node with those below it. `around` is the purpose of what it is in, or `None` among the body's own fields.
     fn node(&mut self, index: usize, around: Option<Purpose>) {
@@ -147,8 +153,7 @@ impl Counter<'_> {
             Kind::Batch | Kind::Record if tree.is_leaf(index) => {
                 return self.whole(index, Purpose::NotDecoded);
             }
-            // Consumers discard the partial batch at the end of a Fetch response.
-            Kind::Batch if node.is_in_frame() && tree.is_sound() && entry(node.bytes(self.data)).is_err() => {
+            Kind::Batch if is_discarded(tree, self.data, index) => {
                 return self.whole(index, Purpose::NotDecoded);
             }
             Kind::Batch if node.is_builtin(builtin::MESSAGE) && !self.is_wrapper(index) => {

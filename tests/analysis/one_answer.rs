@@ -36,6 +36,13 @@ fn stats_and_check_give_one_duration() {
     assert!(kdissect(["check"]).arg(&capture).run().ok().contains("(2.92 s)"));
 }
 
+/// Standard error, and the notes below the tables of `stats`.
+fn all_that_is_said(question: &str, capture: &[u8]) -> String {
+    let ran = kdissect(question.split(' ')).arg("-").run_with(capture);
+    let text = ran.text();
+    format!("{}{}", text.split_once("\nNote: ").map_or("", |(_, notes)| notes), ran.errors)
+}
+
 /// An answered write, a request that gets no response for 2 s, and another answered write.
 fn with_open_request(request: &[u8]) -> Vec<u8> {
     let mut talk = Conversation::default();
@@ -58,14 +65,14 @@ fn each_answer_about_latency_names_the_overdue_requests() {
     let rebalance = frame("request", "JoinGroup", 7, json!({"rebalanceTimeoutMs": 60_000}));
     let patient = [produce(7, 0, &["v"]), long_poll, rebalance].map(|request| with_open_request(&request));
     for question in ["stats", "list --sort latency", "list --where latency>1s --fields number"] {
-        let errors = |capture: &[u8]| kdissect(question.split(' ')).arg("-").run_with(capture).errors;
+        let errors = |capture: &[u8]| all_that_is_said(question, capture);
         assert!(errors(&overdue).contains("Produce request #3 has no response after 2.0"), "{question}");
         for capture in &patient {
             assert!(!errors(capture).contains("no response"), "{question}");
         }
     }
     for question in ["stats --by client", "stats --api Metadata", "list --sort size"] {
-        let errors = kdissect(question.split(' ')).arg("-").run_with(&overdue).errors;
+        let errors = all_that_is_said(question, &overdue);
         assert!(!errors.contains("no response"), "{question}: {errors}");
     }
 }
@@ -87,7 +94,7 @@ fn a_message_that_is_cut_off_is_named_by_those_who_would_have_read_its_end() {
         ("list --fields client_id", false),
         ("list --where correlation_id==0", false),
     ] {
-        let errors = kdissect(question.split(' ')).arg("-").run_with(&talk.file()).errors;
+        let errors = all_that_is_said(question, &talk.file());
         assert_eq!(errors.contains("ends within some messages (1)"), is_named, "{question}: {errors}");
     }
 }

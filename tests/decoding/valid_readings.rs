@@ -133,7 +133,7 @@ fn records_with_their_length_stay_records_beside_others() {
 fn a_right_size_keeps_the_diagnosis_unless_names_confirm_another_reading() {
     // An ApiVersions v3 response without its last tagged fields is also a few numbers of other responses.
     let faulty = kdissect(["--hex", "00000012 00000007 0000 02 001200000004 00 00000000"]).run();
-    assert!(faulty.status == 1 && !faulty.errors.contains("missing"), "{faulty:?}");
+    assert!(faulty.status == 1 && !faulty.errors.contains("missing size"), "{faulty:?}");
     let mut content = valid_frame((Response, 3, 12), 0, "", 0).split_off(4);
     let id = content.len() as u32 - 4;
     content[..4].copy_from_slice(&id.to_be_bytes());

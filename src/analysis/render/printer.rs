@@ -43,6 +43,9 @@ impl Printer<'_> {
         {
             writeln!(out, "\n{}", textwrap::fill(text::LOWER_BOUNDS, width))?;
         }
+        for note in &report.notes {
+            writeln!(out, "\n{}", textwrap::fill(&format!("Note: {note}."), width))?;
+        }
         Ok(())
     }
 

@@ -41,6 +41,8 @@ struct Entries {
     is_report: bool,
     /// The statement that the result is empty, followed by the reasons.
     emptiness: Vec<String>,
+    /// What the question could not see, unless the output says so.
+    blind_spots: Vec<String>,
     /// The lines of [`RunAccount::say_once`].
     said: HashSet<String>,
     /// The numbers of malformed and truncated messages, as a phrase.
@@ -134,6 +136,20 @@ impl RunAccount {
             emptiness.push(reason);
         }
         !emptiness.is_empty()
+    }
+
+    /// Adds what the question could not see. Of several passes, the first one with a blind spot counts.
+    pub fn add_blind_spots(&self, notes: &[String]) {
+        let blind_spots = &mut self.entries().blind_spots;
+        if blind_spots.is_empty() {
+            blind_spots.extend_from_slice(notes);
+        }
+    }
+
+    /// Takes them for an output that has a place for notes. Those of an empty result stay, as they explain it.
+    pub fn take_blind_spots(&self) -> Vec<String> {
+        let mut entries = self.entries();
+        if entries.emptiness.is_empty() { std::mem::take(&mut entries.blind_spots) } else { Vec::new() }
     }
 
     /// Names a flaw of an input, which is the reason for exit status 1.
@@ -270,6 +286,8 @@ impl RunAccount {
 
     /// Prints what is left to say, and the error of a run that has failed. `shown` is the result of the pager.
     pub fn close(self, result: Result<Outcome, Error>, shown: Result<(), Error>) -> ExitCode {
+        let blind_spots = std::mem::take(&mut self.entries().blind_spots);
+        self.explain(blind_spots);
         let entries = std::mem::take(&mut *self.entries());
         match &entries.emptiness[..] {
             [] => {}

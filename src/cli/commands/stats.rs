@@ -261,7 +261,10 @@ fn count_messages(
         .on_note(|note| account.note(note));
     let (outcome, result) = inputs.read_messages((catalogue, filter), false, &mut statistics);
     written(result)?;
-    let report = statistics.report();
+    let mut report = statistics.report();
+    if args.format == FormatArg::Text {
+        report.notes = account.take_blind_spots();
+    }
     if let Some(OverTime { interval, wanted, .. }) = report.over_time
         && interval != wanted
     {

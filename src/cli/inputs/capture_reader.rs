@@ -127,6 +127,7 @@ fn explain(outcome: &Outcome, is_written: bool, account: &RunAccount) {
             account.set_empty(NO_MESSAGE);
         }
         account.explain(&outcome.filter_notes);
+        account.add_blind_spots(&outcome.blind_spots);
     }
 }
 

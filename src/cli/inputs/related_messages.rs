@@ -92,6 +92,7 @@ pub fn numbers(
         return Ok(None);
     }
     say_notes(outcome.filter_notes);
+    say_notes(outcome.blind_spots);
     say_notes(outcome.looseness);
     let is_complete = search.has_enough();
     let mut numbers = ranges([search.selected, search.found].concat());

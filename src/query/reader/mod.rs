@@ -114,6 +114,9 @@ pub struct Outcome {
     /// The result of [`Sieve::notes`].
     #[doc(hidden)]
     pub filter_notes: Vec<String>,
+    /// What the question could not see, such as the latency of a request without a response.
+    #[doc(hidden)]
+    pub blind_spots: Vec<String>,
     /// The result of [`Sieve::looseness`].
     #[doc(hidden)]
     pub looseness: Option<&'static str>,

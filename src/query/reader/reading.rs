@@ -159,6 +159,7 @@ impl<'d> Reading<'d> {
         if has_result && outcome.is_filtered_out {
             outcome.is_filtered_out = false;
             outcome.filter_notes.clear();
+            outcome.blind_spots.clear();
         }
         Ok(outcome)
     }

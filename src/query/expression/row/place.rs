@@ -3,6 +3,7 @@
 use std::cell::{Cell, OnceCell};
 use std::ops::Range;
 
+use crate::inspect::sizes::is_discarded;
 use crate::inspect::values::Datum;
 use crate::inspect::walk::{Found, Level, Place, explanation, fields_with};
 use crate::protocol::batches::{Batches, batches};
@@ -244,9 +245,11 @@ impl<'p> RowPlace<'p> {
 
     /// Its records that begin in the section.
     pub fn records(&self) -> impl Iterator<Item = DecodedRecord<'p>> {
-        let section = self.tree.section();
-        DecodedRecord::within(self.tree, self.data, self.nodes())
-            .filter(move |record| section.contains(&record.index))
+        let (tree, data, section) = (self.tree, self.data, self.tree.section());
+        DecodedRecord::within(tree, data, self.nodes()).filter(move |record| {
+            section.contains(&record.index)
+                && !record.batch.is_some_and(|batch| is_discarded(tree, data, batch))
+        })
     }
 
     /// Whether the batch at a node has data of an aborted transaction, if that is known.

@@ -221,7 +221,6 @@ impl<'c> Selection<'c> {
         }
         filter_notes.extend(sieve.into_iter().flat_map(Sieve::topic_notes));
         filter_notes.extend(self.shown_ids.as_ref().and_then(ShownIds::note));
-        filter_notes.extend(self.blind_spot_notes());
         Outcome {
             messages,
             matched: self.matched,
@@ -235,6 +234,7 @@ impl<'c> Selection<'c> {
             has_segments: false,
             is_filtered_out: self.is_empty(),
             filter_notes,
+            blind_spots: self.blind_spot_notes(),
             looseness: sieve.and_then(Sieve::looseness),
             surplus: sieve.map(Sieve::surplus).unwrap_or_default(),
             halves: sieve.map(|sieve| sieve.halves.clone()).unwrap_or_default(),
