@@ -202,12 +202,11 @@ fn a_topic_has_the_name_that_its_client_uses() {
                 script.packet(ends, is_request, TcpSegment::v4(&frame));
             }
         };
-    exchange(
-        "Metadata",
-        4,
-        &|_| json!({"topics": null}),
-        &|name| json!({"topics": [{"name": name, "topicId": ID}]}),
-    );
+    exchange("Metadata", 4, &|_| json!({"topics": null}), &|name| {
+        let (host, port) = if name == "orders" { ("10.0.2.1", 19_092) } else { ("10.0.1.1", 9092) };
+        let brokers = json!([{"nodeId": 1, "host": host, "port": port}]);
+        json!({"brokers": brokers, "topics": [{"name": name, "topicId": ID}]})
+    });
     let records = json!([{"records": [{"timestamp": 1_700_000_000_000_i64, "value": "paid"}]}]);
     exchange(
         "Produce",

@@ -280,7 +280,6 @@ fn show(
         Given {
             query: capture.filter.query(question.catalogue.into())?,
             live: Some(question.filter.clone()),
-            ..Given::default()
         },
         account,
     )

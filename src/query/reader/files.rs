@@ -195,7 +195,7 @@ impl FileReading {
         let (name, stream) = input.open(budget);
         let input = CurrentInput { name: &name, file: file.as_deref(), earlier: frames.count() };
         let end = frames.read(stream, |frame| match self.refusal(&name, &frame) {
-            Some(note) => Err(note),
+            Some(note) => Err(Box::new(note)),
             None => Ok(self.pass_on(&input, frame, selected)),
         });
         let note = match end {
@@ -205,7 +205,7 @@ impl FileReading {
                 return Err(InputError::of(&name, error));
             }
             Ok(InputEnd::Unreadable(error)) => Note::failure(&name, error.to_string()),
-            Err(note) => note,
+            Err(note) => *note,
         };
         self.failed_inputs += 1;
         selected.tell(&note);

@@ -133,8 +133,6 @@ pub(in crate::analysis::render) fn partitions(finding: &Finding) -> Vec<i64> {
 
 #[cfg(test)]
 mod tests {
-
-    use super::*;
     use crate::analysis::findings::Kind;
     use crate::render::message::outline::Selection;
 

@@ -61,7 +61,6 @@ fn identified(heading: &Heading, reason: &Reason) -> Identified {
 mod tests {
     use std::path::{Path, PathBuf};
 
-    use super::*;
     use crate::cli::exit::Error;
     use crate::cli::explore::index::Shared;
     use crate::cli::explore::read::{InputOptions, read};
