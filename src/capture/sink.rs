@@ -144,6 +144,8 @@ pub struct Needs {
     pub latencies: bool,
     /// Whether it counts or lists all records of a message, also if no column asks for them.
     pub counts_records: bool,
+    /// Whether it shows a live capture as it goes, so that messages wait for their legs only briefly.
+    pub is_prompt: bool,
     /// Whether the bytes of records may be zeros.
     pub skips_records: bool,
     /// Whether reading may end once no further message can match the filter.

@@ -246,7 +246,11 @@ impl<A: Audience> Telling<'_, A> {
 
 impl<A: Audience> EventReceiver for Telling<'_, A> {
     fn needs(&self, usual: Needs) -> Needs {
-        Needs { names: usual.names.map(|names| NeededNames { reach: Reach::Near, ..names }), ..usual }
+        Needs {
+            names: usual.names.map(|names| NeededNames { reach: Reach::Near, ..names }),
+            is_prompt: true,
+            ..usual
+        }
     }
 
     fn event(&mut self, event: &events::Event<'_>, cluster: &Cluster, ledger: &Ledger) {

@@ -4,6 +4,7 @@
 //! follows them waits too, so the sink sees the same order as without a relay. If it keeps both legs, nothing waits.
 
 use std::collections::VecDeque;
+use std::time::{Duration, Instant};
 
 use super::Selected;
 use crate::capture::relays::{Leg, Pairing};
@@ -15,11 +16,16 @@ use crate::capture::{
 use crate::inspect::walk::named_ids;
 use crate::support::budget::{Budget, Share};
 
+/// How long a prompt sink waits for a doubt in a live capture, whose own clock stands still without packets.
+const LIVE_WAIT: Duration = Duration::from_secs(1);
+
 /// The legs of the connections, and what waits for them.
 pub(super) struct Legs {
     pub pairing: Pairing,
     purpose: LegUse,
     queue: VecDeque<Waiting>,
+    /// When the first of the queue was found waiting in a live capture.
+    stuck_since: Option<Instant>,
     /// The names of topic ids, for the messages that have waited.
     names: Option<TopicNames>,
     /// Whether any message has been on a second leg.
@@ -61,6 +67,7 @@ impl Legs {
             pairing,
             purpose,
             queue: VecDeque::new(),
+            stuck_since: None,
             names: None,
             has_relay: false,
             client_names: None,
@@ -109,6 +116,7 @@ impl Legs {
         }
         let first = self.queue.pop_front()?;
         self.memory -= first.memory;
+        self.stuck_since = None;
         Some(first.arrival)
     }
 }
@@ -150,6 +158,16 @@ impl Selected<'_, '_> {
         let Some(legs) = &mut self.state.legs else { return };
         if let Some(text) = legs.pairing.finish(legs.purpose) {
             self.enter_note(&CaptureNote::Points(Box::new(PointsNote::Relays(text))));
+        }
+    }
+
+    /// Decides the doubts that have kept a prompt sink waiting for too long.
+    pub(super) fn release_stuck_legs(&mut self) {
+        if self.state.needs.is_prompt
+            && let Some(legs) = self.state.legs.as_mut().filter(|legs| !legs.queue.is_empty())
+            && legs.stuck_since.get_or_insert_with(Instant::now).elapsed() >= LIVE_WAIT
+        {
+            self.release_legs(true);
         }
     }
 

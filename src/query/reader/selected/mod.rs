@@ -348,6 +348,7 @@ impl Selected<'_, '_> {
 
     /// Flushes the sink if it has received anything since the last time, and lets it pass on what has waited long enough.
     pub fn flush_news(&mut self) {
+        self.release_stuck_legs();
         self.state.keep(self.sink.tick());
         if std::mem::take(&mut self.state.has_news) {
             self.state.keep(self.sink.flush());
