@@ -29,7 +29,7 @@ use crate::inspect::matching::names::{Alternative, names};
 use crate::inspect::matching::ranking::{MAX_LEN, Ranking, Scope};
 use crate::inspect::matching::repair::{Asked, Suspect, is_flawed};
 use crate::inspect::matching::{Grade, Part, request};
-use crate::protocol::decode::frame::{MIN_RESPONSE_SIZE, bad_size, begins_with_text};
+use crate::protocol::decode::frame::{BYTE_ORDER_MARK, MIN_RESPONSE_SIZE, bad_size, begins_with_text};
 use crate::protocol::decode::payload::schema_registry;
 use crate::protocol::decode::{Decoder, Frame, Heading};
 use crate::protocol::layout::Catalogue;
@@ -437,8 +437,9 @@ impl<'f> Identified<'f> {
         };
         let (bytes, belong) = if at == 1 { ("byte", "belongs") } else { ("bytes", "belong") };
         let end = offset + at as u64;
+        let mark = if self.frame.bytes == BYTE_ORDER_MARK { " (a byte order mark)" } else { "" };
         Some(format!(
-            "{at} {bytes} at {offset:#06x} {belong} to no frame; a valid {name} begins at {end:#06x}"
+            "{at} {bytes} at {offset:#06x}{mark} {belong} to no frame; a valid {name} begins at {end:#06x}"
         ))
     }
 

@@ -9,7 +9,7 @@ use crate::protocol::codec::text::utf8_lossy;
 use crate::protocol::compression::Codec;
 use crate::protocol::layout::compiled::Entity;
 use crate::protocol::layout::{Field, Flags, Kind, LayoutId, Node, builtin};
-use crate::protocol::schema::{Named, Role};
+use crate::protocol::schema::{MessageKind, Named, Role};
 use crate::protocol::tree::{Data, Tree};
 
 /// What a byte is for.
@@ -140,7 +140,15 @@ struct Counter<'c> {
 /// Whether the batch at a node is the partial one at the end of a Fetch response, which consumers discard.
 pub(crate) fn is_discarded(tree: &Tree, data: Data<'_>, batch: usize) -> bool {
     let node = &tree.nodes[batch];
-    node.is_in_frame() && entry(node.bytes(data)).is_err() && tree.is_sound()
+    // The diagnostics of a tree depend on its section, so the size field says whether the capture has cut the batch.
+    let is_cut_off = || {
+        let size = data.slice(0..4).first_chunk().map(|size| u32::from_be_bytes(*size));
+        size.is_some_and(|size| size.saturating_add(4) > node.stop()) && node.stop() == tree.nodes[0].stop()
+    };
+    node.is_in_frame()
+        && entry(node.bytes(data)).is_err()
+        && tree.root_layout().is_some_and(|layout| layout.kind == MessageKind::Response)
+        && !is_cut_off()
 }
 
 impl Counter<'_> {

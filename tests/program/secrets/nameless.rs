@@ -122,9 +122,7 @@ fn a_value_without_its_name_is_hidden_if_its_response_passes_for_something_else(
         input[3] += 17;
         input
     };
-    for (others, guess) in
-        [(0, "request body of"), (1, "the size field may be missing"), (2, "shown as Metadata")]
-    {
+    for (others, guess) in [(0, "request body of"), (1, "missing size field"), (2, "shown as Metadata")] {
         assert!(
             all_output(&kdissect(["-"]).run_with(&with(PASSWORDS[0], others))).contains(guess),
             "{guess}"
