@@ -11,6 +11,7 @@ use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Mutex, OnceLock, PoisonError};
 
 use clap::ArgMatches;
+use clap::parser::ValueSource;
 
 use super::replacement::{self, NewContent, ReplacementRules};
 use crate::cli::exit::{Error, Outcome};
@@ -87,10 +88,17 @@ pub fn begin(matches: &ArgMatches) -> Result<ReplacementRules, Error> {
             replacement::check(path, content)?;
         }
     }
-    let formats = matches.try_get_raw("format").ok().flatten();
-    let is_csv = formats.is_some_and(|mut formats| formats.any(|format| format == "csv"));
+    let has_format = |wanted: &str| {
+        let formats = matches.try_get_raw("format").ok().flatten();
+        formats.is_some_and(|mut formats| formats.any(|format| format == wanted))
+    };
     let has_record_format = matches!(matches.try_get_raw("record_format"), Ok(Some(_)));
-    Ok(ReplacementRules { inputs: paths, has_raw_values: is_csv || has_record_format })
+    Ok(ReplacementRules {
+        inputs: paths,
+        has_raw_values: has_format("csv") || has_record_format,
+        has_implied_bytes: has_format("raw")
+            && matches.value_source("format") == Some(ValueSource::DefaultValue),
+    })
 }
 
 /// Protects an input that is not among the arguments, such as a store that a properties file names.

@@ -65,14 +65,16 @@ pub struct ReplacementRules {
     pub inputs: Vec<PathBuf>,
     /// Whether the output is text with the values of records as they are, which can be binary.
     pub has_raw_values: bool,
+    /// Whether the output is bytes only because of its name, as with `--repair -o fixed.bin`.
+    pub has_implied_bytes: bool,
 }
 
 impl ReplacementRules {
     /// Checks that the complete file `new` may replace what is at a path. Only its content shows whether it is text.
     ///
     /// # Errors
-    /// If it is text and the old file is binary or like an input, or if the old file is a log segment and this is not
-    /// its repaired form.
+    /// If it is text and the old file is binary or like an input, if it is bytes that only its name asked for and the old
+    /// file is like an input, or if the old file is a log segment and this is not its repaired form.
     pub fn check_written(&self, path: &Path, new: &Path, has_repaired: bool) -> Result<(), Error> {
         if is_segment(path) {
             let is_repaired = has_repaired && is_segment(new) && has_same_start(path, new);
@@ -86,8 +88,14 @@ impl ReplacementRules {
         }
         // A view whose bytes can be read back loses nothing if it is written again.
         let is_unchanged = old == new && (old.len() as u64) < HEAD;
-        let is_text_output = self.has_raw_values || is_text(&new);
-        if !is_text_output || is_unchanged || !self.is_named_like_input(path) {
+        if is_unchanged || !self.is_named_like_input(path) {
+            return Ok(());
+        }
+        // Nothing tells an earlier repair from a recorded frame, and a broken frame need not look like Kafka's bytes.
+        if self.has_implied_bytes && !old.is_empty() {
+            return Err(refusal(path, "a file with the extension of an input by other bytes"));
+        }
+        if !self.has_raw_values && !is_text(&new) {
             return Ok(());
         }
         // Nothing identifies a payload or a part of a message, but a list of values can be hex too.

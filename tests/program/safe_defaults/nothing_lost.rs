@@ -160,6 +160,20 @@ fn the_names_of_tsv_and_of_repaired_bytes_choose_the_format() {
 }
 
 #[test]
+fn a_repair_replaces_another_frame_only_if_raw_bytes_are_asked_for() {
+    let place = Workplace::new();
+    let [first, second] = [1, 2].map(|id| produce(id, &[("parcels", json!([{"value": "x"}]))]));
+    place.write("a2.bin", &second[4..]);
+    for old in [&first[..], &first[4..], &first[..9]] {
+        place.write("a1.bin", old);
+        let ran = place.run(&["--repair", "-o", "a1.bin", "a2.bin"]);
+        assert!(ran.status == 2 && place.read("a1.bin") == old, "{}", ran.errors);
+    }
+    place.run(&["--repair", "--format", "raw", "-o", "a1.bin", "a2.bin"]).ok();
+    assert_eq!(place.read("a1.bin"), second);
+}
+
+#[test]
 fn a_repaired_segment_does_not_replace_its_neighbor() {
     let mut place = Workplace::new();
     let [first, mut second] = [(); 2].map(|()| segment(&[&place.word()]));
