@@ -60,7 +60,9 @@ fn run_in_terminal(
     typed: &str,
 ) -> (String, i32) {
     let line = format!("stty cols {columns} rows {rows}; {line}");
-    let mut command = Command::new("script");
+    // A pager that waits for a key must fail its test, and not hold up all others.
+    let mut command = Command::new("timeout");
+    command.args(["--foreground", "--signal=KILL", "300", "script"]);
     command.args(["-qec", &line, "/dev/null"]).current_dir(folder).env_remove("RUST_BACKTRACE");
     for name in ["PAGER", "LESS", "LESSCHARSET", "COLUMNS", "CLICOLOR", "NO_COLOR", "FORCE_COLOR"] {
         command.env_remove(name);

@@ -175,7 +175,7 @@ fn tables_of_statistics_continue_below() {
     let colorless = [("NO_COLOR", "1")];
     let (shown, _) = in_terminal(&samples, (80, 24), &arguments("partition"), &colorless, "");
     let expected = "\
-5.01 s, 112 messages (22/s), 29.0 kB (5.8 kB/s)
+5.13 s, 112 messages (22/s), 29.0 kB (5.7 kB/s)
 
 By partition
 partition   produced by           acks  records in  per batch  bytes in

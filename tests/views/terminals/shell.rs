@@ -94,7 +94,7 @@ fn variables_turn_colors_on_and_off() {
 #[test]
 #[ignore = "needs script"]
 fn columns_sets_the_width() {
-    for arguments in [&["--no-pager", "end_txn_request_v4.bin"][..], &["list", "--help"]] {
+    for arguments in [&["--no-pager", "end_txn_request_v4.bin"][..], &["list", "--help", "--no-pager"]] {
         let shown = |width, columns| {
             // Bash would replace the variable with the width of the terminal.
             in_terminal(&samples(), (width, 24), arguments, &[("SHELL", "/bin/sh"), ("COLUMNS", columns)], "")
