@@ -12,6 +12,7 @@ use kdissect::protocol::schema::Direction::Request;
 use kdissect::protocol::tree::Limits;
 use kdissect::query::frames::{FrameReader, Next, Preview};
 use kdissect::support::budget::Budget;
+use serde_json::{Value, json};
 
 use crate::common::messages::exchange_of_each_version;
 use crate::common::program::{Ran, Run, kdissect};
@@ -90,7 +91,11 @@ fn a_search_changes_no_message_with_an_explanation(sweep: &Sweep) {
         let counts_itself = [&(request.len() as u32).to_be_bytes(), &request[4..]].concat();
         for first in [&request, &response, &counts_itself, &request[4..]] {
             let input = [first, &request, &response].concat();
-            assert_eq!(pieces(&input, true), pieces(&input, false), "{}", digits(&input));
+            let found = pieces(&input, true);
+            // The splitter alone can take a request with a wrong size and its copy for one message.
+            let as_sent =
+                [Piece::Malformed(first.len()), Piece::Valid(request.len()), Piece::Valid(response.len())];
+            assert!(found == pieces(&input, false) || found == as_sent, "{found:?} in {}", digits(&input));
         }
     }
 }
@@ -321,4 +326,29 @@ fn a_short_body_is_offered_beside_a_registry_value() {
     );
     let value = run("", b"\0\0\0\0\x01\x0eorder-1\x04\x08lamp");
     assert!(value.text().contains("Schema Registry") && !value.text().contains("--body"), "{}", value.text());
+}
+
+#[test]
+fn a_stream_can_begin_within_a_list_of_partitions() {
+    let encode = |direction: &str, api: &str, version: i16, id: i32, body: &Value| {
+        let mut message = json!({"direction": direction, "apiName": api, "apiVersion": version, "correlationId": id, "body": body});
+        if direction == "request" {
+            message["clientId"] = "till".into();
+        }
+        Dissector::default().encode(&message.to_string()).unwrap()
+    };
+    let partitions = |key: &str| Vec::from_iter((0..32).map(|index| json!({key: index})));
+    let fetch = json!({"topics": [{"topic": "orders", "partitions": partitions("partition")}]});
+    let committed = json!({"topics": [{"name": "orders", "partitions": partitions("partitionIndex")}]});
+    for (direction, api, version, body) in
+        [("request", "Fetch", 12, fetch), ("response", "OffsetCommit", 8, committed)]
+    {
+        let frames = Vec::from_iter((40..44).map(|id| encode(direction, api, version, id, &body)));
+        let (stream, len) = (frames.concat(), frames[0].len());
+        for start in (len - 160..len - 16).step_by(5) {
+            let found = pieces(&stream[start..], true);
+            let valid = found.iter().filter(|piece| **piece == Piece::Valid(len)).count();
+            assert!(valid == 3 && found.len() <= 5, "{api} from {start}: {found:?}");
+        }
+    }
 }

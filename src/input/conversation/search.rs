@@ -11,7 +11,7 @@
 
 use super::boundary::{self, Plausibility};
 use super::pair::Pairing;
-use super::split::{Api, Window, WindowEnd};
+use super::split::{Api, Window, WindowEnd, sizes_agree};
 use super::{AHEAD, Needed, Wanted, response_id};
 use crate::inspect::matching::judge::{answer_fit, filling_response};
 use crate::inspect::matching::repair::is_near_id;
@@ -86,7 +86,7 @@ impl<'s> FrameSearch<'s> {
     pub fn find(&mut self, last: usize) -> Result<Option<FoundFrame>, Needed> {
         while self.at <= last.min(self.window.bytes.len()) {
             if let Some(frame) = self.whole_frame(self.at)?
-                && self.work < INITIAL_WORK + WORK_PER_OFFSET * self.at
+                && self.can_afford()
                 && let Some(found) = self.assess(frame)?
             {
                 return Ok(Some(found));
@@ -94,6 +94,14 @@ impl<'s> FrameSearch<'s> {
             self.at += 1;
         }
         Ok(None)
+    }
+
+    /// Whether there is work left for the frame at the current offset. A long list of numbers can use up the usual
+    /// allowance, so there is another one for frames whose sizes lead to each other.
+    fn can_afford(&self) -> bool {
+        let allowance = INITIAL_WORK + WORK_PER_OFFSET * self.at;
+        self.work < allowance
+            || self.work < 2 * allowance && sizes_agree(&self.window.bytes[self.at..], CHAIN)
     }
 
     /// The frame at an offset, if the input has as many bytes as its size field says.

@@ -9,7 +9,7 @@ use crate::inspect::mask::Exposed;
 use crate::inspect::matching::judge::filling_response;
 use crate::inspect::matching::missing_start::MissingStart;
 use crate::inspect::matching::ranking::{Ranking, Scope};
-use crate::inspect::matching::{Grade, responses};
+use crate::inspect::matching::{Fit, Grade, responses};
 use crate::protocol::decode::{Decoder, Frame};
 use crate::protocol::layout::Catalogue;
 use crate::protocol::tree::Tree;
@@ -33,6 +33,7 @@ impl Conversation {
         tree: &mut Tree,
     ) -> Result<Option<Decoded>, Needed> {
         let catalogue = decoder.catalogue();
+        let split = split.filter(|split| !is_only_numbers(catalogue, *split, window.bytes));
         if split.is_some_and(is_complete) || self.has_right_size(catalogue, window) {
             return Ok(None);
         }
@@ -74,7 +75,7 @@ impl Conversation {
         }
         sizes_agree(window.bytes, CHAIN)
             || self.has_header(catalogue, Frame::split(rest).0)
-            || filling_response(catalogue, stated).is_some()
+            || filling_response(catalogue, stated).is_some_and(|fit| fit.is_significant())
     }
 
     /// Finds the first valid frame that begins at the offset `last` or before, and is not a value within a message.
@@ -106,7 +107,11 @@ impl Conversation {
         let Some(input) = scope.bytes() else { return false };
         let ranking = self.rank_window(decoder, window, scope);
         let best = ranking.as_ref().and_then(Ranking::best);
-        best.is_some_and(|best| best.is_valid_without_size() && best.is_confirmed(input.len()))
+        // Stray bytes can pass for a string that takes in the header of the frame.
+        let is_plausible = |fit: Fit| fit.is_verified || !fit.has_unlikely_value;
+        best.is_some_and(|best| {
+            best.is_valid_without_size() && best.is_confirmed(input.len()) && is_plausible(best.fit)
+        })
     }
 
     /// Whether a frame has the header of a known request, or the correlation id of an open one.
@@ -161,11 +166,21 @@ impl Conversation {
 }
 
 /// Whether a message is valid, apart from its size field. Some response fits other bytes too, but not with a size like
-/// those of senders.
+/// those of senders, and not with evidence for its end.
 fn is_complete(split: Split) -> bool {
     let is_named = matches!(split.role, Role::Request | Role::Answer);
     let is_arbitrary = matches!(split.framing, Framing::Off(by) if by.unsigned_abs() > MAX_MISCOUNT);
-    split.body == Body::Complete && (is_named || !is_arbitrary)
+    let is_delimited = split.framing == Framing::Correct || split.support > Support::None;
+    split.body == Body::Complete && (is_named || is_delimited && !is_arbitrary)
+}
+
+/// Whether a request with a wrong size has zeros for a header. A list of partitions is full of those.
+fn is_only_numbers(catalogue: &Catalogue, split: Split, bytes: &[u8]) -> bool {
+    let content = Frame { bytes, sized: split.has_size() }.content();
+    split.role == Role::Request
+        && split.framing != Framing::Correct
+        && content.get(4..8) == Some(&[0; 4])
+        && boundary::request_header(catalogue, None, content) == Plausibility::No
 }
 
 /// Whether the bytes before a frame are a size field and its header, and the size roughly counts that frame too.
