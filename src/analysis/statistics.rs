@@ -10,7 +10,7 @@ use super::pipeline::{EventReceiver, EventSink, Patience, forward_to_event_sink}
 use super::timeline::{OverTime, Timeline};
 use super::trouble::{Trouble, Troubles};
 use super::{ArrangedTable, Table, TableChoice, TableKind, Tables};
-use crate::capture::{CaptureNote, Message, Needs, Note, Period, Sink, TopicNames};
+use crate::capture::{CaptureNote, Endpoint, Message, Needs, Note, Period, Sink, TopicNames};
 use crate::protocol::layout::Catalogue;
 use crate::query::Filter;
 use crate::query::expression::Basis;
@@ -47,6 +47,8 @@ pub struct Totals {
     pub(super) messages: u64,
     pub(super) bytes: u64,
     pub(super) times: Option<Period>,
+    /// The first endpoint at which a relay was found to listen.
+    pub(super) relay: Option<Endpoint>,
 }
 
 struct Collected<'d> {
@@ -83,6 +85,7 @@ impl EventReceiver for Collected<'_> {
     }
 
     fn admits(&mut self, message: &Message<'_>, names: &TopicNames, is_selected: bool) -> bool {
+        self.totals.relay = self.totals.relay.or(message.first_leg.map(|first| first.relay));
         self.tables.message(&self.filter.row(message, self.basis.with(names)), is_selected);
         // Members and lag are those at the end of the selected time.
         is_selected || self.filter.wants_time(message.first.time)

@@ -2,6 +2,7 @@
 //! `diagnosis/laws/relayed.rs`.
 
 mod audit;
+mod routine;
 
 use std::collections::HashMap;
 use std::net::SocketAddr;

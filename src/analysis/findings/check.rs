@@ -185,6 +185,7 @@ impl<'c, L: Listener> Check<'c, L> {
         };
         conformance.report(&mut report, &self.ignored);
         rules.report(&mut report);
+        conformance.relays.take_blame(&mut report);
         let mut findings = Findings {
             not_judged: report.not_judged.phrases(&report, messages),
             list: diagnose(in_period(report.finish(), &self.sink.period), &self.ignored),

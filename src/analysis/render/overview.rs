@@ -44,6 +44,11 @@ impl Overview<'_> {
         self.report.totals.messages
     }
 
+    /// Whether the capture has both legs of a relay.
+    pub fn has_relay(&self) -> bool {
+        self.report.totals.relay.is_some()
+    }
+
     /// Whether it shows trouble that has no error code.
     pub fn has_trouble(&self) -> bool {
         !trouble::sentences(&self.report).is_empty()
@@ -81,6 +86,9 @@ impl Overview<'_> {
         for (label, items) in lines.iter().filter(|(_, items)| !items.is_empty()) {
             write_line(&mut text, label, &fitted(items, room), theme);
         }
+        let relay =
+            self.report.totals.relay.map(|relay| format!("at {relay}; each exchange is counted once"));
+        write_sentences(&mut text, "relay", relay.as_slice(), room, theme);
         write_sentences(&mut text, "trouble", &trouble::sentences(&self.report), room, theme);
         write_sentences(&mut text, "limits", &self.incomplete, room, theme);
         let width = self.next.iter().map(|(command, _)| columns(command.as_bytes())).max().unwrap_or(0);

@@ -16,6 +16,7 @@ const MAX_NEWCOMERS: usize = 16;
 #[derive(Clone, Copy)]
 pub struct OpenRequest {
     pub number: u64,
+    pub leg: FirstLeg,
     pub api: Option<i16>,
     pub content: Content,
     pub time: Option<Time>,
@@ -42,7 +43,7 @@ impl OpenRequests {
         let (number, api, time) = (request.number, request.heading.api_key, request.last.time);
         self.open.insert(
             (leg.connection, number),
-            OpenRequest { number, api, content: Content::of(request), time },
+            OpenRequest { number, leg, api, content: Content::of(request), time },
         );
         if is_new_connection && !self.newcomers.contains(&leg) {
             self.newcomers.push_front(leg);
@@ -57,6 +58,22 @@ impl OpenRequests {
     /// Those of a connection, oldest first.
     pub fn on(&self, connection: u64) -> impl DoubleEndedIterator<Item = &OpenRequest> + Clone {
         self.open.range((connection, 0)..=(connection, u64::MAX)).map(|(_, request)| request)
+    }
+
+    /// The connection from which a relay has a changed request: `likely` if it has one of that API, unless only another
+    /// connection of the same client to the same endpoint has its content.
+    pub fn leg_with_origin(&self, request: &Message<'_>, likely: FirstLeg) -> Option<FirstLeg> {
+        let (api, content) = (request.heading.api_key, Content::of(request));
+        let mut own = self.on(likely.connection).filter(|open| open.api == api).peekable();
+        let has_api = own.peek().is_some();
+        if own.any(|open| open.content.is_like(content)) {
+            return Some(likely);
+        }
+        let is_origin = |open: &&OpenRequest| {
+            let is_of_replica = open.leg.relay == likely.relay && open.content.client_id == content.client_id;
+            is_of_replica && open.api == api && open.content.is_like(content)
+        };
+        self.open.values().find(is_origin).map(|open| open.leg).or(has_api.then_some(likely))
     }
 
     /// The latest new connections, newest first.

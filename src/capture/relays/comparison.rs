@@ -52,6 +52,8 @@ pub struct Comparison {
     exceptions: i32,
     /// Whether some requests were taken for the same although they are not equal.
     has_changes: bool,
+    /// Whether their client ids differ. Some relays change those too.
+    pub has_other_client: bool,
     /// The writes with the same records on both legs for which the second one expects no response.
     unanswered_writes: u32,
     open: Vec<OpenExchange>,
@@ -102,6 +104,7 @@ impl Comparison {
             has_same_write: false,
             exceptions,
             has_changes: false,
+            has_other_client: false,
             unanswered_writes: 0,
             open: Vec::new(),
         }
@@ -138,7 +141,7 @@ impl Comparison {
     }
 
     /// The open request of the first leg that a relay can have made this one from.
-    fn changed_twin(&self, request: &Message<'_>, open: &OpenRequests) -> Option<(u64, Likeness)> {
+    fn changed_twin(&mut self, request: &Message<'_>, open: &OpenRequests) -> Option<(u64, Likeness)> {
         if !self.route.admits_changes() {
             return None;
         }
@@ -148,6 +151,7 @@ impl Comparison {
             let is_taken = self.open.iter().any(|open| open.first_request == first.number);
             (!first.content.is_like(content), is_taken)
         })?;
+        self.has_other_client |= best.content.client_id != content.client_id;
         Some((best.number, if best.content.is_like(content) { Likeness::Content } else { Likeness::Api }))
     }
 
@@ -290,6 +294,6 @@ pub fn is_bootstrap(api: i16) -> bool {
     BOOTSTRAP.contains(&api)
 }
 
-fn is_login(request: &Message<'_>) -> bool {
+pub fn is_login(request: &Message<'_>) -> bool {
     matches!(request.heading.api_key, Some(SASL_HANDSHAKE | SASL_AUTHENTICATE))
 }

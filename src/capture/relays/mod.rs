@@ -20,12 +20,13 @@
 //! | `comparison` | How well do the exchanges of a connection fit into those of another one? |
 //! | `suspect` | Which first legs can a connection have, and is one of them sure enough? |
 //! | `pairing` | Which leg is each connection? |
-//! | `audit` | What has the relay made of each message? |
+//! | `audit`, `exchanges` | What has the relay made of each message? |
 
 mod audit;
 mod changed;
 mod comparison;
 mod content;
+mod exchanges;
 mod pairing;
 mod recent;
 mod routes;
@@ -33,7 +34,7 @@ mod servers;
 mod suspect;
 
 pub use audit::{Audit, Relayed};
-pub(crate) use content::lasting_bytes;
+pub(crate) use content::{lasting_bytes, record_sets};
 pub(crate) use pairing::Pairing;
 
 use super::Endpoint;

@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, VecDeque};
 use std::net::IpAddr;
 
 use super::changed::OpenRequests;
-use super::comparison::{Comparison, EXCEPTIONS, is_bootstrap};
+use super::comparison::{Comparison, EXCEPTIONS, is_bootstrap, is_login};
 use super::recent::{Fingerprint, RecentMessage, RecentMessages, as_first_leg};
 use super::routes::{Caller, NO_ROOM, RelayRoute, Routes};
 use super::servers::Servers;
@@ -57,6 +57,7 @@ struct PairedConnection {
     is_closed: bool,
     /// Whether another connection has been compared with it.
     may_be_first_leg: bool,
+    has_second_leg: bool,
     /// Whether that can be the second leg of a relay that changes messages.
     may_be_changed: bool,
     /// The number of its latest request among the open ones.
@@ -260,7 +261,8 @@ impl Pairing {
             connection.last_followed = request.number;
             self.open.add(request, is_new);
         }
-        connection.exchanges = connection.exchanges.saturating_add(1);
+        // A relay can log in by itself, and its connection is then as new as before.
+        connection.exchanges = connection.exchanges.saturating_add((!is_login(request)).into());
         connection.writes = connection.writes.saturating_add(is_write.into());
         match connection.state {
             State::Original if !occasion.has_reason() && !is_new => {}
@@ -284,7 +286,9 @@ impl Pairing {
         if occasion.has_reason() {
             self.find_first_legs(request, fingerprint, occasion);
         }
-        if occasion.earlier < NEW.into() && self.suspect(number).is_none_or(|suspect| suspect.is_cleared()) {
+        if occasion.earlier < NEW.into()
+            && self.suspect(number).is_none_or(|suspect| !suspect.has_plausible_route())
+        {
             self.find_changed_first_legs(request, occasion);
         }
         let deadline = self.after(PATIENCE);
@@ -534,9 +538,18 @@ impl Pairing {
 
     /// Pairs a connection with the best first leg that meets a standard. Returns whether there is one.
     fn pair_if(&mut self, number: u64, standard: Standard) -> bool {
+        let Some(State::Suspect(suspect)) = self.connections.get(&number).map(|connection| &connection.state)
+        else {
+            return false;
+        };
+        let is_taken = |first: FirstLeg| {
+            self.connections.get(&first.connection).is_some_and(|first| first.has_second_leg)
+        };
+        let Some(pair) = suspect.best_pair(standard, &self.routes, is_taken) else { return false };
+        if let Some(first) = self.connections.get_mut(&pair.first.connection) {
+            first.has_second_leg = true;
+        }
         let Some(connection) = self.connections.get_mut(&number) else { return false };
-        let State::Suspect(suspect) = &connection.state else { return false };
-        let Some(pair) = suspect.best_pair(standard, &self.routes) else { return false };
         self.routes.add_pair(&pair, !connection.has_counted);
         if connection.has_counted && !std::mem::replace(&mut connection.is_undecided, true) {
             self.routes.add_undecided(pair.route.caller);
@@ -564,8 +577,7 @@ impl Pairing {
         // Replicas behind one relay can be mixed up while they send the same.
         let twin = self.requests.leg_with_twin(number, first, fingerprint).or_else(|| {
             let admits_changes = RelayRoute::new(first, Caller::of(as_first_leg(request))).admits_changes();
-            let is_open = self.open.on(first.connection).any(|open| open.api == request.heading.api_key);
-            (admits_changes && is_open).then_some(first)
+            if admits_changes { self.open.leg_with_origin(request, first) } else { None }
         });
         let may_be_missing = self.connections.get(&first.connection).is_some_and(|first| first.has_gap);
         let connection = self.connections.at_mut(row);

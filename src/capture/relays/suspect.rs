@@ -157,13 +157,22 @@ impl Suspect {
         routes.strong_on(&comparison.route).saturating_sub(own.count() as u32)
     }
 
-    /// The best first leg that meets a standard.
-    pub fn best_pair(&self, standard: Standard, routes: &Routes) -> Option<Pair> {
+    /// The best first leg that meets a standard. `is_taken` says whether one has a second leg already.
+    pub fn best_pair(
+        &self,
+        standard: Standard,
+        routes: &Routes,
+        is_taken: impl Fn(FirstLeg) -> bool,
+    ) -> Option<Pair> {
         // A replica on the relay's host fits as well as a second leg, but there is only one for each first leg.
         let has_first_leg = |comparison: &&Comparison| {
             comparison.is_distinctive() || routes.has_unpaired(comparison.route.front)
         };
-        let fitting = self.comparisons.iter().filter(has_first_leg).filter(|comparison| match standard {
+        // Clients that connect at once get the same responses, and the first of them to get these need not be the one.
+        let doubts = |comparison: &Comparison| (comparison.has_other_client, is_taken(comparison.first));
+        let least = self.comparisons.iter().map(doubts).min();
+        let rivals = self.comparisons.iter().filter(|comparison| Some(doubts(comparison)) == least);
+        let fitting = rivals.filter(has_first_leg).filter(|comparison| match standard {
             Standard::Proof => comparison
                 .is_proven(routes.is_proven(&comparison.route), self.strong_others(comparison, routes)),
             Standard::Likelihood => comparison.is_likely(routes.is_proven(&comparison.route)),

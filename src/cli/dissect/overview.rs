@@ -25,6 +25,7 @@ const NEXT: [(&str, &str); 3] = [
     ("check", "the cause of an incident"),
     ("explore", "browse messages and bytes"),
 ];
+const NEXT_FOR_RELAY: (&str, &str) = ("diff", "what the relay changes");
 
 /// The overview of captures. `None` if they are small and have no trouble, if they can be read only once, or if the user
 /// has chosen a view.
@@ -62,14 +63,6 @@ pub(super) fn overview(
     let reader = reader(catalogue, &args.filter, account).ok()?.budget(&budget);
     let outcome = reader.without_records().first(Some(MAX_MESSAGES)).read(beginning, &mut statistics).ok()?;
 
-    let mut next = Vec::new();
-    for (command, purpose) in NEXT {
-        let mut options = given.options::<FilterArgs>();
-        options.retain(|option| matches!(&*option.long, "port" | "keylog"));
-        options.extend(given.options::<SchemaArgs>());
-        options.extend(given.options::<RecordSchemaArgs>());
-        next.extend(given.command_line(&[command], options).map(|line| (line, purpose)));
-    }
     let name = match inputs {
         [input] => input.name.clone(),
         _ => format!("{} files", inputs.len()),
@@ -77,6 +70,18 @@ pub(super) fn overview(
     let is_beginning = is_cut || outcome.matched == MAX_MESSAGES;
     let report = statistics.report();
     let incomplete = Vec::from_iter(budget.incomplete().iter().map(ToString::to_string));
-    let overview = Overview { name, report, is_beginning, incomplete, next };
+    let mut overview = Overview { name, report, is_beginning, incomplete, next: Vec::new() };
+    let mut commands = NEXT.to_vec();
+    // With two files, `diff` would compare them with each other.
+    if overview.has_relay() && inputs.len() == 1 {
+        commands.push(NEXT_FOR_RELAY);
+    }
+    for (command, purpose) in commands {
+        let mut options = given.options::<FilterArgs>();
+        options.retain(|option| matches!(&*option.long, "port" | "keylog"));
+        options.extend(given.options::<SchemaArgs>());
+        options.extend(given.options::<RecordSchemaArgs>());
+        overview.next.extend(given.command_line(&[command], options).map(|line| (line, purpose)));
+    }
     (overview.messages() > FEW_MESSAGES || overview.has_trouble()).then_some(overview)
 }

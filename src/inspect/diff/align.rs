@@ -2,10 +2,8 @@
 
 use std::collections::{HashMap, VecDeque};
 use std::hash::Hash;
-use std::ops::Range;
 
-/// How often a gap between pairs is searched again. Each round takes linear time, and real lists need two or three.
-const ROUNDS: u8 = 16;
+use similar::{Algorithm, DiffOp, capture_diff_slices};
 
 /// A position in one or both lists.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -38,45 +36,39 @@ pub fn in_order<K: Eq + Hash>(a: &[K], b: &[K]) -> Vec<Aligned> {
     all
 }
 
-/// The positions of a long common subsequence, by patience sorting: keys that occur once in each list are anchors, and the
-/// gaps between them are searched in the same way. The algorithms for the longest one are quadratic in the differences.
+/// The positions of a common subsequence, by Myers' algorithm. It is the longest one, unless long lists have very many
+/// differences.
 pub(super) fn common<K: Eq + Hash>(a: &[K], b: &[K]) -> Vec<(usize, usize)> {
+    // Among keys that the other list lacks, the library would also give up the frequent ones.
+    let in_a: HashMap<&K, usize> = a.iter().zip(0..).collect();
+    let (b_places, b_keys): (Vec<usize>, Vec<usize>) =
+        b.iter().enumerate().filter_map(|(place, key)| Some((place, *in_a.get(key)?))).unzip();
+    let mut is_in_b = vec![false; a.len()];
+    b_keys.iter().for_each(|key| is_in_b[*key] = true);
+    let (a_places, a_keys): (Vec<usize>, Vec<usize>) =
+        a.iter().map(|key| in_a[key]).enumerate().filter(|(_, key)| is_in_b[*key]).unzip();
+    // The library limits its work, and would then miss that a long list only lacks some elements.
+    let found = contained(&a_keys, &b_keys).unwrap_or_else(|| myers(&a_keys, &b_keys));
+    found.into_iter().map(|(x, y)| (a_places[x], b_places[y])).collect()
+}
+
+fn myers(a: &[usize], b: &[usize]) -> Vec<(usize, usize)> {
     let mut found = Vec::new();
-    let mut gaps = vec![(0..a.len(), 0..b.len(), ROUNDS)];
-    while let Some((mut x, mut y, rounds)) = gaps.pop() {
-        while !x.is_empty() && !y.is_empty() && a[x.start] == b[y.start] {
-            found.extend(x.next().zip(y.next()));
+    for operation in capture_diff_slices(Algorithm::Myers, a, b) {
+        if let DiffOp::Equal { old_index, new_index, len } = operation {
+            found.extend((old_index..).zip(new_index..).take(len));
         }
-        while !x.is_empty() && !y.is_empty() && a[x.end - 1] == b[y.end - 1] {
-            found.extend(x.next_back().zip(y.next_back()));
-        }
-        if x.is_empty() || y.is_empty() || rounds == 0 {
-            continue;
-        }
-        let anchors = anchors(&a[x.clone()], &b[y.clone()]);
-        if anchors.is_empty() {
-            continue;
-        }
-        let mut next = (x.start, y.start);
-        let mut search = |x: Range<usize>, y: Range<usize>| gaps.push((x, y, rounds - 1));
-        for (in_a, in_b) in anchors.into_iter().map(|(in_a, in_b)| (x.start + in_a, y.start + in_b)) {
-            search(next.0..in_a, next.1..in_b);
-            found.push((in_a, in_b));
-            next = (in_a + 1, in_b + 1);
-        }
-        search(next.0..x.end, next.1..y.end);
     }
-    found.sort_unstable();
     found
 }
 
-/// Pairs in ascending order, of the keys that are unique if there are any.
-fn anchors<K: Eq + Hash>(a: &[K], b: &[K]) -> Vec<(usize, usize)> {
-    let mut counts: HashMap<&K, usize> = HashMap::new();
-    a.iter().chain(b).for_each(|key| *counts.entry(key).or_default() += 1);
-    let all = pairs(a, b);
-    let unique = Vec::from_iter(all.iter().copied().filter(|(x, _)| counts[&a[*x]] == 2));
-    longest_ascending(if unique.is_empty() { &all } else { &unique })
+/// The positions of the shorter list in both, if it is the longer one without some of its elements.
+pub(super) fn contained<K: Eq>(a: &[K], b: &[K]) -> Option<Vec<(usize, usize)>> {
+    if a.len() < b.len() {
+        return Some(contained(b, a)?.into_iter().map(|(y, x)| (x, y)).collect());
+    }
+    let mut rest = a.iter().enumerate();
+    b.iter().enumerate().map(|(y, key)| Some((rest.find(|(_, other)| *other == key)?.0, y))).collect()
 }
 
 /// The largest selection of pairs whose second positions ascend too.
@@ -261,6 +253,7 @@ mod tests {
             ("abcde", "xyzce", "=00 =11 +2 =23 -3 =44"),
             ("ab", "xyz", "=00 =11 +2"),
             ("aaa", "aa", "=00 =11 -2"),
+            ("abaab", "baa", "-0 =10 =21 =32 -4"),
         ] {
             assert_eq!(notation(&by_order(a.as_bytes(), b.as_bytes())), expected, "{a} {b}");
         }

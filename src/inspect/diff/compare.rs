@@ -7,7 +7,7 @@ use super::fetched::producing_side;
 use super::fields::{elements, fields, is_compressed, length_child, wrong_length};
 use super::half::Half;
 use super::ignored::Ignored;
-use super::per_run::{PER_RUN, has_per_run_value};
+use super::per_run::{PER_RUN, differ_by_chance};
 use super::records::schema_value;
 use super::{Change, Comparison, Consequence, Difference, LabeledPath, NotComparable, Note, Side};
 use crate::protocol::layout::{Kind, builtin};
@@ -410,8 +410,7 @@ impl Comparer<'_> {
             return self.leave_out();
         }
         self.explained += 1;
-        let is_per_run = matches!(change, Change::Value(a, b)
-            if has_per_run_value(self.a.side, a) && has_per_run_value(self.b.side, b));
+        let is_per_run = matches!(change, Change::Value(a, b) if differ_by_chance(&self.a, &self.b, [a, b]));
         if is_per_run && self.ignores_per_run {
             self.found.ignored += 1;
             self.found.skipped.push(change);

@@ -8,18 +8,18 @@ use std::hash::{BuildHasher, Hash};
 
 use foldhash::quality::FixedState;
 
-use super::align::{Aligned, common, interleaved, longest_ascending, pairs};
+use super::align::{Aligned, common, contained, interleaved, longest_ascending, pairs};
 use super::turn::Turn;
 use crate::protocol::api_keys::{
-    BROKER_HEARTBEAT, CONSUMER_GROUP_HEARTBEAT, GET_TELEMETRY_SUBSCRIPTIONS, HEARTBEAT, METADATA,
-    OFFSET_COMMIT, PUSH_TELEMETRY, SHARE_GROUP_HEARTBEAT, STREAMS_GROUP_HEARTBEAT,
+    BROKER_HEARTBEAT, CONSUMER_GROUP_HEARTBEAT, GET_TELEMETRY_SUBSCRIPTIONS, HEARTBEAT, JOIN_GROUP,
+    LEAVE_GROUP, METADATA, OFFSET_COMMIT, PUSH_TELEMETRY, SHARE_GROUP_HEARTBEAT, STREAMS_GROUP_HEARTBEAT,
+    SYNC_GROUP,
 };
 use crate::protocol::schema::Direction;
 
 /// The requests that timers send, so that their place among the others is chance.
-const ON_TIMERS: [i16; 9] = [
+const ON_TIMERS: [i16; 8] = [
     METADATA,
-    OFFSET_COMMIT,
     HEARTBEAT,
     BROKER_HEARTBEAT,
     CONSUMER_GROUP_HEARTBEAT,
@@ -28,6 +28,8 @@ const ON_TIMERS: [i16; 9] = [
     GET_TELEMETRY_SUBSCRIPTIONS,
     PUSH_TELEMETRY,
 ];
+/// The requests against which a commit keeps its order. A timer may send it, so its place among all others is chance.
+const AROUND_COMMITS: [i16; 4] = [OFFSET_COMMIT, JOIN_GROUP, SYNC_GROUP, LEAVE_GROUP];
 /// The number of clients or connections with which one of the other side is compared, and the number of their exchanges
 /// that count. These limits keep the time linear.
 const CANDIDATES: usize = 64;
@@ -52,6 +54,11 @@ pub struct Move {
 
 /// Pairs the messages of two conversations.
 pub fn pair_conversations(a: &[Turn], b: &[Turn]) -> Partners {
+    // Whatever is missing, a request or only its response, nothing else then differs.
+    let [a_messages, b_messages] = [a, b].map(|turns| Vec::from_iter(turns.iter().map(identity)));
+    if let Some(all) = contained(&a_messages, &b_messages) {
+        return Partners { aligned: interleaved(a.len(), b.len(), &all), moves: Vec::new() };
+    }
     // Without any requests on one side, responses must find their partners themselves.
     let has_requests = |turns: &[Turn]| turns.iter().any(|turn| turn.direction == Direction::Request);
     let follows_requests = has_requests(a) && has_requests(b);
@@ -69,6 +76,26 @@ pub fn pair_conversations(a: &[Turn], b: &[Turn]) -> Partners {
 
 /// Some exchanges of each side, in order, by the positions of their first messages.
 type Pool = [Vec<usize>; 2];
+
+/// The requests of a connection whose order among each other counts.
+#[derive(Clone, Copy)]
+enum Sequence {
+    Main,
+    Commits,
+}
+
+impl Sequence {
+    const ALL: [Sequence; 2] = [Sequence::Main, Sequence::Commits];
+
+    fn has(self, turn: &Turn) -> bool {
+        let Some(api) = turn.api else { return false };
+        turn.direction == Direction::Request
+            && match self {
+                Sequence::Main => api != OFFSET_COMMIT && !ON_TIMERS.contains(&api),
+                Sequence::Commits => AROUND_COMMITS.contains(&api),
+            }
+    }
+}
 
 /// What two exchanges of one API have in common.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -148,8 +175,7 @@ impl<'t> Conversation<'t> {
     }
 
     fn is_in_sequence(&self, index: usize) -> bool {
-        let turn = &self.turns[index];
-        turn.direction == Direction::Request && turn.api.is_some_and(|api| !ON_TIMERS.contains(&api))
+        Sequence::ALL.iter().any(|sequence| sequence.has(&self.turns[index]))
     }
 }
 
@@ -157,15 +183,14 @@ struct Pairer<'t>([Conversation<'t>; 2]);
 
 impl Pairer<'_> {
     fn pair_client(&mut self, client: &Pool) {
-        let (mut connections, _) = self.groups(client, |turn| turn.connection, false);
+        let (connections, _) = self.groups(client, |turn| turn.connection, false);
         let mut pools = Vec::new();
-        for connection in &mut connections {
-            let of_timers = [0, 1].map(|side| {
-                connection[side].extract_if(.., |index| !self.0[side].is_in_sequence(*index)).collect()
-            });
-            pools.extend(self.by_api(&of_timers));
+        for connection in &connections {
+            pools.extend(self.by_api(&self.part(connection, |side, index| !side.is_in_sequence(index))));
+            for sequence in Sequence::ALL {
+                pools.push(self.part(connection, |side, index| sequence.has(&side.turns[index])));
+            }
         }
-        pools.extend(connections);
         let apis = self.by_api(client);
         for likeness in ROUNDS {
             for with_outcome in [true, false] {
@@ -182,6 +207,11 @@ impl Pairer<'_> {
                 }
             }
         }
+    }
+
+    fn part(&self, pool: &Pool, is_in_it: impl Fn(&Conversation<'_>, usize) -> bool) -> Pool {
+        [0, 1]
+            .map(|side| pool[side].iter().copied().filter(|index| is_in_it(&self.0[side], *index)).collect())
     }
 
     fn by_api(&self, pool: &Pool) -> Vec<Pool> {
@@ -307,14 +337,19 @@ impl Pairer<'_> {
     fn finish(&self) -> Partners {
         let [a, b] = &self.0;
         let all = Vec::from_iter(a.partners.iter().enumerate().filter_map(|(x, y)| Some((x, (*y)?))));
-        let mut by_connections: BTreeMap<_, Vec<_>> = BTreeMap::new();
-        for (x, y) in all.iter().filter(|(x, _)| a.is_in_sequence(*x)) {
-            by_connections
-                .entry((a.turns[*x].connection, b.turns[*y].connection))
-                .or_default()
-                .push((*x, *y));
-        }
-        let mut moves = Vec::from_iter(by_connections.values().flat_map(|pairs| moves(pairs)));
+        let moves_in = |sequence: Sequence| {
+            let mut by_connections: BTreeMap<_, Vec<_>> = BTreeMap::new();
+            for (x, y) in all.iter().filter(|(x, _)| sequence.has(&a.turns[*x])) {
+                let connections = (a.turns[*x].connection, b.turns[*y].connection);
+                by_connections.entry(connections).or_default().push((*x, *y));
+            }
+            Vec::from_iter(by_connections.values().flat_map(|pairs| moves(pairs)))
+        };
+        let has_commit = |found: &Move| {
+            [found.earlier.0, found.later.0].iter().any(|x| a.turns[*x].api == Some(OFFSET_COMMIT))
+        };
+        let mut moves = moves_in(Sequence::Main);
+        moves.extend(moves_in(Sequence::Commits).into_iter().filter(has_commit));
         moves.sort_by_key(|found| found.earlier);
         Partners { aligned: interleaved(a.turns.len(), b.turns.len(), &all), moves }
     }
@@ -336,6 +371,12 @@ fn moves(pairs: &[(usize, usize)]) -> Vec<Move> {
 /// What partners always share.
 fn kind(turn: &Turn) -> (bool, Option<i16>) {
     (turn.direction == Direction::Request, turn.api)
+}
+
+/// What a message shares with a copy of itself. A response has no client id of its own.
+fn identity(turn: &Turn) -> u64 {
+    let client = (turn.direction == Direction::Request).then_some(turn.client);
+    digest((kind(turn), turn.version, turn.correlation_id, turn.content, client))
 }
 
 fn digest(value: impl Hash) -> u64 {

@@ -1,5 +1,7 @@
 //! One of the two messages, with what a comparison needs to know about it.
 
+use std::cell::OnceCell;
+
 use super::Side;
 use super::content::digest;
 use super::damage::{Damage, Mistakes};
@@ -7,7 +9,9 @@ use super::records::{Record, records};
 use super::shared::Shared;
 use crate::protocol::layout::{Kind, Node, builtin};
 use crate::protocol::schema::Role;
-use crate::protocol::tree::Tree;
+use crate::protocol::schema::conformance::Rule;
+use crate::protocol::tree::{DiagnosticKind, Tree};
+use crate::protocol::validate::Validator;
 
 pub(super) struct Half<'s> {
     pub side: Side<'s>,
@@ -16,6 +20,7 @@ pub(super) struct Half<'s> {
     pub damage: Damage<'s>,
     /// Its records, in the order of their nodes.
     records: Vec<Record>,
+    violations: OnceCell<Vec<(u32, &'static Rule)>>,
 }
 
 impl<'s> Half<'s> {
@@ -29,7 +34,27 @@ impl<'s> Half<'s> {
                 shared.add(side.tree, side.tree.nodes[mine].layout(), layout);
             }
         }
-        Half { side, shared, damage: Damage::of(side.tree, mistakes), records: records(side.tree) }
+        Half {
+            side,
+            shared,
+            damage: Damage::of(side.tree, mistakes),
+            records: records(side.tree),
+            violations: OnceCell::new(),
+        }
+    }
+
+    /// The rules of Kafka that it breaks, each with an offset. Its own tree has no notes on them, which views would show.
+    pub fn violations(&self) -> &[(u32, &'static Rule)] {
+        self.violations.get_or_init(|| {
+            let Some(layout) = self.side.tree.root_layout() else { return Vec::new() };
+            let mut tree = self.side.tree.duplicate();
+            Validator::new(layout).annotate(&mut tree, self.bytes(0));
+            let violations = tree.diagnostics.iter().filter_map(|found| match &found.kind {
+                DiagnosticKind::Violation(violation) => Some((found.offset, violation.rule)),
+                _ => None,
+            });
+            violations.collect()
+        })
     }
 
     pub fn node(&self, index: usize) -> &'s Node {

@@ -12,6 +12,8 @@
 //! | `batches`, `records` | Are these the same records in other batches? |
 //! | `fetched` | Does a Fetch response have the records of a Produce request? |
 //! | `per_run` | Does a value differ between any two runs? |
+//! | `routine` | Is a change one that relays make routinely? |
+//! | `similarity` | Which of many messages is most like this one? |
 //! | `conversations`, `turn` | Which messages of two conversations correspond? |
 //! | `derived` | Does a value only follow from others? |
 //! | `damage` | Was a field misread because of a mistake before it? |
@@ -33,7 +35,9 @@ mod lists;
 mod path;
 mod per_run;
 mod records;
+mod routine;
 mod shared;
+mod similarity;
 mod turn;
 
 use thiserror::Error;
@@ -47,6 +51,8 @@ pub use encoding::{Encoding, EncodingDifference, Which};
 pub use fields::{length_child, wrong_length};
 pub use path::{LabeledPath, PathStep};
 pub use per_run::PER_RUN;
+pub use routine::{NameKind, Routine};
+pub use similarity::{Similarity, ValueCounts};
 pub use turn::Turn;
 
 use crate::protocol::decode::Heading;

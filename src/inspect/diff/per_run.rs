@@ -2,19 +2,17 @@
 
 use super::Side;
 use super::content::{Plain, plain};
-use crate::protocol::layout::builtin;
+use super::half::Half;
+use crate::protocol::api_keys::{FETCH, PRODUCE};
+use crate::protocol::decode::payload::sasl::{self, Part};
+use crate::protocol::layout::{Node, builtin};
 use crate::protocol::schema::Role;
 
 /// The word that stands for all of them among the fields to ignore.
 pub const PER_RUN: &str = "per-run";
 
-const OF_BATCHES: [u16; 5] = [
-    builtin::BASE_TIMESTAMP,
-    builtin::MAX_TIMESTAMP,
-    builtin::TIMESTAMP_DELTA,
-    builtin::MESSAGE_TIMESTAMP,
-    builtin::PRODUCER_ID,
-];
+const TIMESTAMPS: [u16; 4] =
+    [builtin::BASE_TIMESTAMP, builtin::MAX_TIMESTAMP, builtin::TIMESTAMP_DELTA, builtin::MESSAGE_TIMESTAMP];
 const NAMES: [&str; 7] = [
     "ProducerId",
     "MemberId",
@@ -25,13 +23,79 @@ const NAMES: [&str; 7] = [
     "CommitTimestamp",
 ];
 
-/// Whether a field has such a value. Null, empty and -1 say that there is none, which is no matter of chance.
+/// What is a matter of chance in a field.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Chance {
+    Value,
+    /// The member id that a text quotes.
+    MemberId,
+    /// The time that had passed when an admin client computed a timeout from its deadline.
+    Delay,
+}
+
+/// Whether some or all of a value is a matter of chance.
 pub fn has_per_run_value(side: Side<'_>, index: usize) -> bool {
+    chance(side, index).is_some()
+}
+
+/// Whether two different values are as any two runs have them.
+pub(super) fn differ_by_chance(a: &Half<'_>, b: &Half<'_>, [x, y]: [usize; 2]) -> bool {
+    let (Some(chance), Some(_)) = (chance(a.side, x), chance(b.side, y)) else { return false };
+    let is_chance = match (chance, plain(a.side, x), plain(b.side, y)) {
+        (Chance::Value, ..) => true,
+        (Chance::MemberId, Some(Plain::Bytes(in_a)), Some(Plain::Bytes(in_b))) => {
+            other_words(in_a).eq(other_words(in_b))
+        }
+        (Chance::Delay, Some(Plain::Number(in_a)), Some(Plain::Number(in_b))) => {
+            let are_both_settings = in_a % 1000 == 0 && in_b % 1000 == 0;
+            !are_both_settings && (in_a - in_b).abs() <= in_a.max(in_b) / 5
+        }
+        _ => false,
+    };
+    is_chance && !breaks_rule(a, x) && !breaks_rule(b, y)
+}
+
+fn chance(side: Side<'_>, index: usize) -> Option<Chance> {
     let node = &side.tree.nodes[index];
-    let field = side.tree.field_of(node);
-    let is_such_field = matches!(field.role, Some(Role::CorrelationId | Role::ClientId))
-        || OF_BATCHES.iter().any(|one| node.is_builtin(*one))
-        || NAMES.contains(&&*field.name) && !field.is_broker_id;
-    is_such_field
-        && !matches!(plain(side, index), None | Some(Plain::Null | Plain::Number(-1) | Plain::Bytes([])))
+    let (field, api) = (side.tree.field_of(node), side.heading.api_key);
+    let of_token = || sasl::part(side.tree.layout(node.layout())?, node.field());
+    let chance = match &*field.name {
+        "Reason" => Chance::MemberId,
+        "TimeoutMs" | "timeoutMs" if api != Some(PRODUCE) => Chance::Delay,
+        "SessionId" if api == Some(FETCH) && plain(side, index) != Some(Plain::Number(0)) => Chance::Value,
+        name if NAMES.contains(&name) && !field.is_broker_id => Chance::Value,
+        _ if matches!(field.role, Some(Role::CorrelationId | Role::ClientId)) => Chance::Value,
+        _ if is_timestamp(node) || node.is_builtin(builtin::PRODUCER_ID) => Chance::Value,
+        _ if matches!(of_token(), Some(Part::Nonce | Part::Proof | Part::Verifier)) => Chance::Value,
+        _ => return None,
+    };
+    // These say that there is no value, which is no matter of chance.
+    let is_absent =
+        matches!(plain(side, index), None | Some(Plain::Null | Plain::Number(-1) | Plain::Bytes([])));
+    (!is_absent).then_some(chance)
+}
+
+fn is_timestamp(node: &Node) -> bool {
+    TIMESTAMPS.iter().any(|field| node.is_builtin(*field))
+}
+
+/// The words of a text, apart from member ids. A coordinator ends those with a UUID.
+fn other_words(text: &[u8]) -> impl Iterator<Item = &[u8]> {
+    let ends_with_uuid = |word: &[u8]| {
+        let groups = word.rsplit(|byte| *byte == b'-').take(5);
+        groups.map(<[u8]>::len).eq([12, 4, 4, 4, 8])
+    };
+    text.split(|byte| b" ,;'\"()".contains(byte)).filter(move |word| !ends_with_uuid(word))
+}
+
+/// Whether a value breaks one of Kafka's rules. That for timestamps is reported once for all of a batch.
+fn breaks_rule(half: &Half<'_>, index: usize) -> bool {
+    let node = half.node(index);
+    // No rule is about the header, and most pairs need not be validated for its sake.
+    if matches!(half.side.tree.field_of(node).role, Some(Role::CorrelationId | Role::ClientId)) {
+        return false;
+    }
+    half.violations().iter().any(|(offset, rule)| {
+        (node.start()..node.stop()).contains(offset) || is_timestamp(node) && rule.id.starts_with("timestamp")
+    })
 }

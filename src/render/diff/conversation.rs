@@ -36,6 +36,8 @@ pub struct Totals {
     pub pairs: usize,
     /// Those that have a difference, or a malformed message.
     pub differing: usize,
+    /// Those of them that differ only in what a relay changes routinely.
+    pub routine: usize,
     /// The messages that only a has, and those that only b has.
     pub unpaired: [usize; 2],
     /// The requests that have another place on their connection.
@@ -126,6 +128,11 @@ impl<'r> Report<'r> {
         self.remarks[place].found.add(number);
     }
 
+    /// Whether it has nothing to write.
+    pub fn is_empty(&self) -> bool {
+        self.sections.is_empty() && self.remarks.is_empty()
+    }
+
     /// Writes the differences and the messages without a partner.
     ///
     /// # Errors
@@ -207,11 +214,16 @@ impl Totals {
     pub fn text(&self, noun: &str) -> String {
         let counted = |number: usize, noun: &str| string(|text| count(text, number as u64, noun));
         let pairs = counted(self.pairs, "pair");
-        let mut line = match (self.pairs - self.differing, self.differing) {
-            (0, 0) => "nothing was compared".to_owned(),
-            (equal, 0) => format!("{pairs} compared: {equal} equal"),
-            (0, differing) => format!("{pairs} compared: {differing} different"),
-            (equal, differing) => format!("{pairs} compared: {equal} equal, {differing} different"),
+        let kinds = [
+            (self.pairs - self.differing, "equal"),
+            (self.routine, "with routine changes"),
+            (self.differing - self.routine, "different"),
+        ];
+        let kinds =
+            kinds.iter().filter(|(number, _)| *number > 0).map(|(number, kind)| format!("{number} {kind}"));
+        let mut line = match self.pairs {
+            0 => "nothing was compared".to_owned(),
+            _ => format!("{pairs} compared: {}", Vec::from_iter(kinds).join(", ")),
         };
         for (letter, unpaired) in ["a", "b"].into_iter().zip(self.unpaired) {
             if unpaired > 0 {

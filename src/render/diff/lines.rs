@@ -5,6 +5,8 @@ use crate::render::fit::{columns, pad, wrap};
 use crate::render::theme::{Role, Text, Theme};
 
 const PIPE_COLUMNS: usize = 80;
+/// The width of a label, with its indent.
+const LABEL_COLUMNS: usize = 13;
 
 /// A text that grows by lines.
 pub(super) struct Lines<'t> {
@@ -27,6 +29,20 @@ impl<'t> Lines<'t> {
         let (begin, mut indent) = (self.text.len(), Text::new());
         pad(&mut indent, words.len() - words.trim_start().len() + 2);
         self.theme.paint(&mut self.text, role, words);
+        wrap(&mut self.text, begin, self.width, &indent);
+        self.end_line();
+    }
+
+    /// Adds words in a column beside their label.
+    pub fn labeled(&mut self, label: &str, words: &str) {
+        let (begin, mut indent) = (self.text.len(), Text::new());
+        pad(&mut indent, LABEL_COLUMNS);
+        self.theme.paint(
+            &mut self.text,
+            Role::Location,
+            &format!("  {label:width$}", width = LABEL_COLUMNS - 2),
+        );
+        self.text.extend_from_slice(words.as_bytes());
         wrap(&mut self.text, begin, self.width, &indent);
         self.end_line();
     }

@@ -5,6 +5,7 @@ mod changes;
 pub mod conversation;
 pub mod json;
 mod lines;
+pub mod relay;
 mod rows;
 pub mod text;
 mod values;

@@ -103,7 +103,8 @@ fn one_command_names_each_of_three_bugs() {
         ] {
             assert!(status == 1 && text.matches(bug).count() == 1, "{bug}: {text}");
         }
-        assert_eq!(text.matches("~ correlation_id").count(), usize::from(id_shift > 0), "{text}");
+        assert_eq!(text.matches("renumbers correlation ids").count(), usize::from(id_shift > 0), "{text}");
+        assert!(!text.contains("~ correlation_id") && text.contains("repeats 1 Produce request"), "{text}");
     });
 }
 
@@ -112,7 +113,9 @@ fn a_healthy_relay_gets_no_warning() {
     each_setup(|legs, id_shift| {
         let (status, text) = compared(&relay(legs, id_shift, &[]), &["--ignore", "correlation_id"]);
         assert!(
-            status == 0 && text.contains("delays a request by 1.0 ms (median)") && text.ends_with("24 equal"),
+            status == 0
+                && text.contains("delays requests by 1.0 ms (p99 1.0 ms)")
+                && text.ends_with("24 equal"),
             "{text}"
         );
         let script = relay(

@@ -142,3 +142,104 @@ fn a_long_conversation_leaves_room_for_the_other() {
     assert!(ran.status == 1 && ran.text().contains("2 pairs compared"), "{}", ran.text());
     assert!(folded(&ran.errors).contains("MiB for a side; raise --max-memory"), "{}", ran.errors);
 }
+
+#[test]
+fn removing_messages_gives_only_messages_that_are_only_in_a() {
+    let mut rng = fastrand::Rng::with_seed(seed());
+    for round in 0..12 {
+        let kinds = [Step::Write(1, 0), Step::Write(2, 0), Step::ListGroups, Step::Metadata];
+        let steps = Vec::from_iter((0..rng.usize(5..40)).map(|_| kinds[rng.usize(..2 + round % 3)]));
+        // Whole exchanges, with other correlation ids.
+        let mut fewer = steps.clone();
+        fewer.retain(|_| rng.bool());
+        fewer.truncate(steps.len() - 1);
+        if !fewer.is_empty() {
+            let expected =
+                format!("{} equal; {} messages only in a", 2 * fewer.len(), 2 * (steps.len() - fewer.len()));
+            assert_eq!(
+                last_line(std::slice::from_ref(&steps), &[fewer], &mut rng),
+                (1, expected),
+                "{steps:?}"
+            );
+        }
+        // Requests and responses, each by itself. A response without its request would be a guess.
+        let (mut all, mut kept) = (Vec::new(), Vec::new());
+        for id in 1..=steps.len() as i32 {
+            let exchange = [produce(id, 1, &[["x", "y"][rng.usize(..2)]]), produced(id, &[0])];
+            kept.extend(exchange[..if id <= 2 { 3 - id as usize } else { rng.usize(..=2) }].concat());
+            all.extend(exchange.concat());
+        }
+        let text = run(&all, &kept, &[]).text().to_owned();
+        let last = text.lines().last().unwrap();
+        assert!(last.ends_with("only in a") && !last.contains("different"), "{text}");
+    }
+}
+
+#[test]
+fn a_commit_keeps_its_order_only_against_commits_and_changes_of_membership() {
+    let conversation = |steps: &str| {
+        let mut talk = Conversation::default();
+        for step in steps.chars() {
+            let (api, request) = match step {
+                'j' => (("JoinGroup", 2), json!({"groupId": "billing"})),
+                'l' => (("LeaveGroup", 1), json!({"groupId": "billing"})),
+                'f' => (("Fetch", 4), json!({})),
+                offset => {
+                    let partitions = json!([{"committedOffset": offset.to_digit(10)}]);
+                    (("OffsetCommit", 2), json!({"topics": [{"name": "orders", "partitions": partitions}]}))
+                }
+            };
+            talk.exchange((40_000, "kiln"), api, request, json!({}));
+        }
+        talk.file()
+    };
+    for (a, b, moved) in [
+        ("123", "132", 1),
+        ("1l", "l1", 1),
+        ("j1", "1j", 1),
+        ("1f2f", "f12f", 0),
+        ("11j1", "1j11", 1),
+        ("111j1", "1j1", 0),
+    ] {
+        let ran = run(&conversation(a), &conversation(b), &[]);
+        assert_eq!(ran.text().matches("~ another order").count(), moved, "{a} {b}: {}", ran.text());
+    }
+}
+
+#[test]
+fn per_run_skips_chance_but_no_setting_and_no_broken_rule() {
+    let message = |api: &str, version: i16, body| {
+        let message = json!({"direction": "request", "apiName": api, "apiVersion": version, "body": body});
+        kdissect::Dissector::default().encode(&message.to_string()).unwrap()
+    };
+    let session = |id: i32| message("Fetch", 11, json!({"sessionId": id}));
+    let reason = |text: &str| message("JoinGroup", 9, json!({"groupId": "billing", "reason": text}));
+    let [first, second] =
+        ["0a1b2c3d", "4e5f6a7b"].map(|id| format!("member-id: kiln-{id}-1111-2222-3333-444455556666"));
+    let timeout = |ms: i32| message("CreateTopics", 5, json!({"timeoutMs": ms}));
+    let write = |ms: i32, time: i64| {
+        let partitions = json!([{"records": [{"records": [{"timestamp": time, "value": "v"}]}]}]);
+        message(
+            "Produce",
+            9,
+            json!({"acks": 1, "timeoutMs": ms, "topicData": [{"name": "orders", "partitionData": partitions}]}),
+        )
+    };
+    let now = 1_700_000_000_000;
+    for (a, b, status) in [
+        (session(81), session(92), 0),
+        (session(81), session(0), 1),
+        (reason(&first), reason(&second), 0),
+        (reason(&first), reason("the subscription has changed"), 1),
+        (timeout(29_998), timeout(29_950), 0),
+        (timeout(30_000), timeout(25_000), 1),
+        (timeout(29_998), timeout(59_998), 1),
+        (write(1500, now), write(1500, now + 5), 0),
+        (write(1500, now), write(1499, now), 1),
+        (write(1500, now), write(1500, now / 1000), 1),
+        (write(1500, now * 1000), write(1500, now), 1),
+    ] {
+        let ran = run(&a, &b, &["--ignore", "per-run"]);
+        assert_eq!(ran.status, status, "{}{}", ran.text(), ran.errors);
+    }
+}

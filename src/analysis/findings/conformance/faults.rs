@@ -1,8 +1,9 @@
 //! Counts the faults that have the same sender and kind, and makes one finding of them.
 
+use super::empty_ranges::VERSION_RANGE;
 use super::kinds::{DAMAGED, MALFORMED, PADDED};
 use super::text::FaultText;
-use super::{Conformance, log_repair, payloads};
+use super::{Conformance, log_repair, payloads, relays};
 use crate::analysis::cluster::ClientKey;
 use crate::analysis::events::error_text;
 use crate::analysis::findings::diagnosis::Key;
@@ -58,6 +59,12 @@ pub(super) enum FaultDetail {
     LaterFields,
     /// It is in a batch that a broker has stored since.
     Stored,
+    /// A relay has cleared the transactional flag of a batch.
+    Transaction,
+    /// A relay has cleared the producer id of a batch.
+    ProducerId,
+    /// It is about a write with acks=0.
+    Unacknowledged,
     /// The error code of a response.
     ErrorCode(i16),
 }
@@ -177,6 +184,7 @@ impl Conformance<'_> {
             report.not_judged(phrase);
         }
         let segments = self.damaged_segments();
+        let has_needed_range = self.empty_ranges.is_needed(report.failures);
         for (
             FaultKey { sender, severity, detail, api, .. },
             Fault { kind, text, is_in_batch, evidence, receivers },
@@ -264,12 +272,25 @@ impl Conformance<'_> {
                 let known = known.in_api(api);
                 finding.advise(format!("{} {}", known.about, known.action));
             }
+            if let Some((harm, action)) = relays::harm_of(detail) {
+                finding.because(harm, action);
+            }
             if *is_in_batch {
                 finding.advise(
                     "Run `kdissect check` on the partition directory, because brokers send batches as stored. If \
                      the log is intact, check any proxies in between. A consumer that skips the batch loses its \
                      records.",
                 );
+            }
+            if rule == Some(VERSION_RANGE) {
+                finding.and(self.empty_ranges.sentence(self.catalogue));
+                if matches!(sender, FaultSender::Broker(_)) && !has_needed_range {
+                    finding.and("No request of these APIs failed.").because(
+                        "Some relays switch off the APIs that they do not support in this way.",
+                        "No action is needed, unless a client is to use one of these APIs.",
+                    );
+                    finding.rate(Severity::Info, true).keys.clear();
+                }
             }
             // What Kafka tolerates is not the cause of a refusal.
             if severity < kind.severity || **kind == PADDED {

@@ -140,6 +140,7 @@ pub static RELAY_DAMAGE: Kind = Kind {
     when: when! {
         any_of: [
             "A message is well-formed when it reaches a relay, and malformed when it leaves it.",
+            "A relay clears the transactional flag or the producer id of a batch.",
         ],
         severity: "Always an error.",
     },
@@ -198,7 +199,8 @@ pub static RELAY_DROP: Kind = Kind {
         ],
         severity: "Always a warning.",
     },
-    why: "The client waits until its timeout. Its retry can then reorder or duplicate records.",
+    why: "A client that expects a response runs into its timeout, and a retry can reorder or duplicate records. A write with \
+          acks=0 is lost unnoticed.",
     action: "Fix the relay: it must pass on or answer each request, and pass on each response.",
     explains: &[
         (Link::Client, DISCONNECTS),

@@ -6,6 +6,7 @@
 //! | `captures`, `frames`, `log_files` | Take the three sorts of input. |
 //! | `trees`, `payloads`, `fetched_records`, `frame_pairs` | Find the faults in a message, and word them. |
 //! | `relays` | Finds the faults that a relay adds to what it passes on. |
+//! | `empty_ranges` | Names the APIs of which no version is offered. |
 //! | `faults` | Counts equal faults, and makes findings of them. |
 //! | `guesses` | Names the frames that pass only as a guess. |
 //! | `kinds`, `log_repair`, `text` | Explain the findings. |
@@ -22,6 +23,7 @@
 //!   cannot join, or the group cannot be upgraded. In frames it is always reported.
 
 mod captures;
+mod empty_ranges;
 mod faults;
 mod fetched_records;
 mod frame_pairs;
@@ -37,6 +39,7 @@ mod trees;
 
 use std::collections::HashMap;
 
+use empty_ranges::EmptyRanges;
 use faults::{Fault, FaultKey, FaultSender, InputFile};
 use fetched_records::FetchedRecords;
 use frame_pairs::FramePairs;
@@ -77,6 +80,7 @@ pub struct Conformance<'c> {
     fetched: FetchedRecords<ClientKey>,
     pairs: FramePairs<'c>,
     pub(super) relays: RelayFaults,
+    empty_ranges: EmptyRanges,
     /// The inputs that are not captures, as far as they have faults.
     inputs: Vec<InputFile>,
     /// The number of the last selected message of a capture, and its client.
@@ -111,6 +115,7 @@ impl<'c> Conformance<'c> {
             fetched: FetchedRecords::new(),
             pairs: FramePairs::new(catalogue, budget),
             relays: RelayFaults::new(budget),
+            empty_ranges: EmptyRanges::default(),
             inputs: Vec::new(),
             last: (0, ClientKey::OTHERS),
             hints: 0,

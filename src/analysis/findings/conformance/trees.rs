@@ -1,5 +1,6 @@
 //! Finds and words the faults in the tree of a message.
 
+use super::empty_ranges::VERSION_RANGE;
 use super::faults::{FaultDetail, FaultPlace, FaultSender};
 use super::fetched_records::has_faulty_produced_set;
 use super::kinds::{INVALID, MALFORMED, MALFORMED_PAYLOAD, OVERLONG, PADDED};
@@ -149,6 +150,11 @@ impl Conformance<'_> {
             self.add(place, invalid, severity, FaultDetail::Rule(&violation.rule.id), text);
         }
         self.hints = hints;
+        if let Some(found) = frame
+            && tree.violations().any(|(_, violation)| violation.rule.id == VERSION_RANGE)
+        {
+            self.empty_ranges.add(tree, found.frame.bytes);
+        }
         if let Some(found) = frame
             && !(self.is_malformed && self.has_harm)
             && has_malformed_records(catalogue, tree, found)

@@ -211,8 +211,16 @@ impl<const N: usize> Sink for ConnectionPicker<'_, N> {
         self.gaps.add_closed(connection);
     }
 
+    fn skip_closed(&mut self, connection: &ClosedConnection) {
+        self.gaps.connections.remove(&connection.number);
+    }
+
     fn see_gap(&mut self, gap: &Gap) {
         self.gaps.add_gap(gap);
+    }
+
+    fn is_done(&self) -> bool {
+        self.picked.iter().all(|(_, conversation)| !conversation.has_room())
     }
 }
 
@@ -252,7 +260,9 @@ impl Gaps {
     }
 
     pub fn add_closed(&mut self, connection: &ClosedConnection) {
-        if connection.hides_messages() || connection.is_kafka && connection.missing > 0 {
+        if connection.is_encrypted && !connection.is_kafka && !connection.is_kafka_port {
+            self.connections.remove(&connection.number);
+        } else if connection.hides_messages() || connection.is_kafka && connection.missing > 0 {
             self.connections.insert(connection.number);
         }
     }

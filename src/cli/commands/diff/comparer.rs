@@ -16,6 +16,7 @@ use kdissect::protocol::decode::Decoder;
 use kdissect::render::Theme;
 use kdissect::render::diff::conversation::{Report, Totals, name_and_version, write_closing, write_sides};
 use kdissect::render::diff::json;
+use kdissect::render::diff::relay::RelaySummary;
 use kdissect::render::diff::text::write_causes;
 
 pub struct Comparer<'c, 'd> {
@@ -24,6 +25,8 @@ pub struct Comparer<'c, 'd> {
     theme: &'c Theme,
     noun: &'static str,
     pub skips_correlation_ids: bool,
+    /// What a relay has done, if the sides are its legs.
+    pub relay: Option<RelaySummary>,
     report: Report<'c>,
     totals: Totals,
     causes: Causes,
@@ -51,6 +54,7 @@ impl<'c, 'd> Comparer<'c, 'd> {
             theme,
             noun,
             skips_correlation_ids: false,
+            relay: None,
             report,
             totals: Totals::default(),
             causes: Causes::default(),
@@ -85,17 +89,17 @@ impl<'c, 'd> Comparer<'c, 'd> {
         self.decode(&mut a);
         self.decode(&mut b);
         let compared = a.compare(&b, args, catalogue, self.skips_correlation_ids).map_err(with_remedy);
-        let comparison = match compared.and_then(|comparison| args.check_size([&a, &b]).map(|()| comparison))
-        {
-            Ok(comparison) => comparison,
-            Err(_) if has_same_bytes => Comparison::default(),
-            Err(error) => {
-                self.has_flaws = true;
-                self.causes.add(&a.name, vec![error]);
-                self.unpaired(out, Which::A, a, None)?;
-                return self.unpaired(out, Which::B, b, None);
-            }
-        };
+        let mut comparison =
+            match compared.and_then(|comparison| args.check_size([&a, &b]).map(|()| comparison)) {
+                Ok(comparison) => comparison,
+                Err(_) if has_same_bytes => Comparison::default(),
+                Err(error) => {
+                    self.has_flaws = true;
+                    self.causes.add(&a.name, vec![error]);
+                    self.unpaired(out, Which::A, a, None)?;
+                    return self.unpaired(out, Which::B, b, None);
+                }
+            };
         self.totals.pairs += 1;
         self.unmatched
             .retain(|text| comparison.unmatched.contains(text) || comparison.equal == 0 && has_same_bytes);
@@ -111,6 +115,18 @@ impl<'c, 'd> Comparer<'c, 'd> {
             self.causes.add(&message.name, causes);
         }
         self.totals.differing += usize::from(differs);
+        // The other forms have no summary, so they show every change.
+        if let Some(relay) = &mut self.relay
+            && differs
+            && args.form() == DiffForm::Changes
+        {
+            relay.routine.take_from(&mut comparison, [a.side(), b.side()]);
+            if a.is_sound() && b.is_sound() && comparison.is_equal() {
+                self.totals.routine += 1;
+            } else {
+                relay.add_changes(a.kind(catalogue), &comparison);
+            }
+        }
         if is_shown {
             self.show(out, [&a, &b], &comparison)?;
         }
@@ -179,31 +195,41 @@ impl<'c, 'd> Comparer<'c, 'd> {
         json::write_moved(out, a, b, &[words])
     }
 
-    /// Writes the rest, with `more` lines at the end, and says what the comparison has omitted.
+    /// Writes the rest, and says what the comparison has omitted.
     pub fn finish(
-        self,
+        mut self,
         out: &mut dyn Write,
         sides: [(&str, usize); 2],
-        more: &[String],
         omissions: &[String],
         account: &RunAccount,
     ) -> Result<Outcome, Error> {
+        let mut summary = self.relay.take();
         let Comparer { args, theme, noun, report, totals, causes, pictured, .. } = self;
+        let has_summary = summary.is_some() && args.form() == DiffForm::Changes;
         let is_text = matches!(args.form(), DiffForm::Changes | DiffForm::Annotated);
         let write = |out: &mut dyn Write| {
             if let Some(([a, b], comparison)) = &pictured {
                 args.write_side_by_side(out, [a, b], comparison, self.decoder.catalogue(), theme)?;
             }
+            let mut closing = Vec::new();
+            match &mut summary {
+                Some(summary) if has_summary => summary.write(out, self.decoder.catalogue(), theme)?,
+                Some(summary) => {
+                    closing.extend(summary.delays().map(|delays| format!("the relay delays {delays}")))
+                }
+                None => {}
+            }
             if !is_text {
-                causes.lines().iter().chain(more).for_each(say);
+                causes.lines().iter().chain(&closing).for_each(say);
                 return out.flush();
             }
             write_causes(out, &causes.lines(), theme)?;
-            if args.form() == DiffForm::Changes {
+            if args.form() == DiffForm::Changes && !(has_summary && report.is_empty()) {
                 write_sides(out, sides, noun, theme)?;
             }
             report.write(out)?;
-            write_closing(out, &[more, &[totals.text(noun)]].concat(), theme)?;
+            closing.push(totals.text(noun));
+            write_closing(out, &closing, theme)?;
             out.flush()
         };
         written(write(out))?;
@@ -218,7 +244,9 @@ impl<'c, 'd> Comparer<'c, 'd> {
             say(format!("note: {GUESS}"));
         }
         note_unmatched(&self.unmatched, &self.names);
-        omissions.iter().for_each(say);
+        if !has_summary {
+            omissions.iter().for_each(say);
+        }
         let is_equal = totals.pairs > 0 && totals.differing + totals.moved == 0 && totals.unpaired == [0, 0];
         Ok(if is_equal && !self.has_flaws && omissions.is_empty() {
             Outcome::Fine

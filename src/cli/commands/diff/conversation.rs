@@ -121,7 +121,7 @@ pub fn run(
         written(write_sides(&mut out, sides, noun, &theme))?;
     }
     written(compare(&mut comparer, &mut out, &partners, [a.messages, b.messages]))?;
-    comparer.finish(&mut out, sides, &[], &omissions, account)
+    comparer.finish(&mut out, sides, &omissions, account)
 }
 
 fn compare(

@@ -16,6 +16,7 @@ use kdissect::protocol::tree::Tree;
 use kdissect::render::View;
 use kdissect::render::diff::text::{Side as Shown, label};
 use kdissect::render::message::repair::Block;
+use kdissect::support::escape;
 
 pub const GUESS: &str = "the API of a response is a guess, and others match too; specify it with --response --api NAME --api-version N";
 
@@ -175,6 +176,13 @@ impl Compared {
             let suspect = Suspect::certain(frame, heading, tree);
             self.diagnosis = Hints::default().diagnose(decoder.catalogue(), &suspect).map(Box::new);
         }
+    }
+
+    /// `Produce request`.
+    pub fn kind(&self, catalogue: &Catalogue) -> String {
+        let Heading { api_key, direction, .. } = self.owned.heading;
+        let api = api_key.map_or("unknown".into(), |key| catalogue.api_name(key));
+        format!("{} {}", escape::line(&api), direction.word())
     }
 
     pub fn is_guess(&self) -> bool {

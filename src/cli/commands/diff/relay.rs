@@ -15,12 +15,14 @@ use crate::cli::output::output_files::Yield;
 use crate::cli::terminal::streams::{say, written};
 use kdissect::capture::{
     self, Audit, CaptureNote, ClosedConnection, Endpoint, FirstLeg, Gap, LegUse, NeededNames, Needs, Relayed,
-    TopicNames, duration,
+    TopicNames,
 };
 use kdissect::inspect::diff::Which;
 use kdissect::protocol::decode::Decoder;
+use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::schema::Direction;
 use kdissect::render::diff::conversation::Report;
+use kdissect::render::diff::relay::RelaySummary;
 use kdissect::render::text::{count, string};
 use kdissect::support::budget::{Account, Share};
 use kdissect::{CaptureInput, Note, Sink};
@@ -34,57 +36,73 @@ pub fn run(
     let (name, catalogue, theme) = (capture.name.clone(), decoder.catalogue(), args.theme());
     let reader = args.reader(catalogue, &args.filter(catalogue)?, account)?;
     let mut out = args.output()?;
-    let comparer =
+    let mut comparer =
         Comparer::new(args, &mut decoder, &theme, Report::of_relay(args.full_values, &theme), "message");
+    comparer.relay = Some(RelaySummary::default());
     let mut sink = RelaySink {
         audit: Audit::new(budget::get()),
         copier: Copier::new(&name, catalogue),
         tally: Tally {
             comparer,
+            catalogue,
             out: &mut out,
             result: Ok(()),
             counts: [0; 2],
             uncompared: 0,
-            delays: Default::default(),
             absences: Vec::new(),
         },
         gaps: Gaps::default(),
         servers: BTreeMap::new(),
         legs: BTreeSet::new(),
-        fronts: BTreeSet::new(),
+        first_legs: BTreeSet::new(),
         account,
     };
     written(read(reader, vec![capture], &mut sink, account).1)?;
     sink.audit.finish(&mut |first, second, found| sink.tally.add(first, second, found));
-    let Some(front) = sink.fronts.first() else {
+    if sink.legs.is_empty() {
         account.add_yield(Yield::Nothing);
         say(format!(
             "{name}: found no two legs of a relay that are certain; to compare other parts of a capture, select two \
              messages with --message N,M, or two connections with --connection N,M"
         ));
         return Ok(Outcome::Malformed);
-    };
-    let others = if sink.fronts.len() > 1 { " and others" } else { "" };
-    let received = format!("what the relay at {front}{others} received");
-    let omissions = sink.omissions(&name);
-    let RelaySink { mut tally, gaps, .. } = sink;
-    for (legs, which, fate, kept) in std::mem::take(&mut tally.absences) {
+    }
+    let omissions = sink.omissions();
+    let RelaySink { mut tally, gaps, first_legs, .. } = sink;
+    for (legs, fate, kept) in std::mem::take(&mut tally.absences) {
         if !legs.iter().any(|leg| gaps.are_in(*leg)) {
-            tally.unpaired(which, kept, fate);
+            tally.unpaired(fate, kept);
         }
     }
-    let Tally { comparer, out, result, counts, mut delays, .. } = tally;
-    written(result)?;
-    let more = Vec::from_iter(["request", "response"].into_iter().zip(&mut delays).filter_map(delay_line));
-    comparer.finish(out, [(&received, counts[0]), ("what it sent", counts[1])], &more, &omissions, account)
+    let [received, sent] = tally.counts;
+    let summary = tally.summary();
+    summary.connections = first_legs.len();
+    summary.messages = received;
+    summary.omissions.clone_from(&omissions);
+    let omissions = Vec::from_iter(omissions.iter().map(|omission| format!("{name}: {omission}")));
+    written(tally.result)?;
+    let sides = [("what the relay received", received), ("what it sent", sent)];
+    tally.comparer.finish(tally.out, sides, &omissions, account)
 }
 
-/// `the relay delays a request by 120 us (median), and by at most 17.0 ms`.
-fn delay_line((noun, delays): (&str, &mut Vec<i64>)) -> Option<String> {
-    delays.sort_unstable();
-    let (longest, median) = (duration(*delays.last()?), duration(delays[delays.len() / 2]));
-    Some(format!("the relay delays a {noun} by {median} (median), and by at most {longest}"))
+/// What has become of a message without a partner.
+#[derive(Clone, Copy)]
+struct Fate {
+    /// The side that has it.
+    side: Which,
+    /// What the summary says that the relay does.
+    verb: &'static str,
+    words: &'static str,
 }
+
+const TWICE: Fate = Fate { side: Which::B, verb: "repeats", words: "sent twice" };
+const RESENT: Fate = Fate { side: Which::B, verb: "retries", words: "sent again after a failure" };
+const SPLIT: Fate = Fate { side: Which::B, verb: "splits off", words: "split off" };
+const ADDED: Fate = Fate { side: Which::B, verb: "adds", words: "added" };
+const DROPPED: Fate = Fate { side: Which::A, verb: "drops", words: "dropped" };
+const ANSWERED: Fate = Fate { side: Which::A, verb: "answers", words: "answered, but not passed on as such" };
+const PREMATURE: Fate =
+    Fate { side: Which::B, verb: "makes up", words: "sent without a response of the broker" };
 
 /// A message that waits for its partner. `None` if it had no room.
 type Kept = Option<(Box<Compared>, Account)>;
@@ -96,59 +114,64 @@ struct RelaySink<'s, 'd> {
     gaps: Gaps,
     /// The endpoint that each connection with messages leads to.
     servers: BTreeMap<u64, Endpoint>,
-    /// The connections that are legs, and the endpoints at which their relays listen.
+    /// The connections that are legs, and those of them that clients have opened.
     legs: BTreeSet<u64>,
-    fronts: BTreeSet<Endpoint>,
+    first_legs: BTreeSet<u64>,
     account: &'s RunAccount,
 }
 
 /// What has become of the messages so far.
 struct Tally<'t, 'd> {
     comparer: Comparer<'t, 'd>,
+    catalogue: &'t Catalogue,
     out: &'t mut (dyn Write + Send),
     result: io::Result<()>,
     /// The numbers of messages that the relay has received and sent.
     counts: [usize; 2],
     /// The number of messages that it has sent, and whose partners were not kept or not captured.
     uncompared: u64,
-    /// Those of requests and of responses, in nanoseconds.
-    delays: [Vec<i64>; 2],
-    /// The messages that lack a partner unless their legs turn out to have gaps, each with its side and its fate.
-    absences: Vec<([u64; 2], Which, &'static str, Kept)>,
+    /// The messages that lack a partner unless their legs turn out to have gaps.
+    absences: Vec<([u64; 2], Fate, Kept)>,
 }
 
 impl Tally<'_, '_> {
+    fn summary(&mut self) -> &mut RelaySummary {
+        self.comparer.relay.get_or_insert_default()
+    }
+
     fn add(&mut self, first: FirstLeg, second: u64, found: Relayed<Kept>) {
-        let mut absent =
-            |which, fate, kept| self.absences.push(([first.connection, second], which, fate, kept));
+        let mut absent = |fate, kept| self.absences.push(([first.connection, second], fate, kept));
         match found {
             Relayed::Passed { received: Some((a, _)), sent: Some((b, _)), delay } => {
                 self.counts = self.counts.map(|count| count + 1);
-                let delays = &mut self.delays[usize::from(a.owned.heading.direction == Direction::Response)];
+                let delays =
+                    &mut self.summary().delays[usize::from(a.owned.heading.direction == Direction::Response)];
                 delays.extend(delay.map(|delay| delay.as_nanos()));
                 if self.result.is_ok() {
                     self.result = self.comparer.pair(self.out, *a, *b);
                 }
             }
             Relayed::Passed { .. } | Relayed::Unpaired => self.uncompared += 1,
-            Relayed::Twice { sent, .. } => self.unpaired(Which::B, sent, "sent twice"),
-            Relayed::Resent(sent) => self.unpaired(Which::B, sent, "sent again after a failure"),
-            Relayed::Split(sent) => absent(Which::B, "split off", sent),
-            Relayed::Added(sent) => absent(Which::B, "added", sent),
-            Relayed::Dropped(received) => absent(Which::A, "dropped", received),
+            Relayed::Twice { sent, .. } => self.unpaired(TWICE, sent),
+            Relayed::Resent(sent) => self.unpaired(RESENT, sent),
+            Relayed::Split(sent) => absent(SPLIT, sent),
+            Relayed::Added(sent) => absent(ADDED, sent),
+            Relayed::Dropped(received) => absent(DROPPED, received),
             Relayed::Answered(kept) => {
                 match kept.as_ref().map(|(message, _)| message.owned.heading.direction) {
-                    Some(Direction::Request) => absent(Which::A, "answered, but not passed on as such", kept),
-                    _ => absent(Which::B, "sent without a response of the broker", kept),
+                    Some(Direction::Request) => absent(ANSWERED, kept),
+                    _ => absent(PREMATURE, kept),
                 }
             }
         }
     }
 
-    fn unpaired(&mut self, which: Which, kept: Kept, fate: &str) {
+    fn unpaired(&mut self, fate: Fate, kept: Kept) {
         if let (Some((message, _)), Ok(())) = (kept, &self.result) {
-            self.counts[which as usize] += 1;
-            self.result = self.comparer.unpaired(self.out, which, *message, Some(fate));
+            self.counts[fate.side as usize] += 1;
+            let kind = message.kind(self.catalogue);
+            self.summary().add_fate(fate.verb, kind);
+            self.result = self.comparer.unpaired(self.out, fate.side, *message, Some(fate.words));
         }
     }
 }
@@ -159,7 +182,10 @@ impl RelaySink<'_, '_> {
         self.servers.entry(message.connection).or_insert(message.ends()[1]);
         if let Some(first) = message.first_leg {
             self.legs.extend([first.connection, message.connection]);
-            self.fronts.insert(first.relay);
+            self.first_legs.insert(first.connection);
+            let summary = self.tally.summary();
+            summary.fronts.insert(first.relay);
+            summary.brokers.insert(message.ends()[1]);
         }
         let keep = || {
             let copy = self.copier.copy(message, names);
@@ -172,24 +198,24 @@ impl RelaySink<'_, '_> {
         });
     }
 
-    fn omissions(&self, name: &str) -> Vec<String> {
+    fn omissions(&mut self) -> Vec<String> {
         let mut lines = Vec::new();
-        let is_alone = |(number, server): &(&u64, &Endpoint)| {
-            self.fronts.contains(server) && !self.legs.contains(number)
-        };
+        let fronts = &self.tally.summary().fronts;
+        let is_alone =
+            |(number, server): &(&u64, &Endpoint)| fronts.contains(server) && !self.legs.contains(number);
         let alone = Vec::from_iter(self.servers.iter().filter(is_alone));
         if let Some((first, _)) = alone.first() {
             let connections = string(|text| count(text, alone.len() as u64, "connection"));
             lines.push(format!(
-                "{name}: not compared: {connections} to the relay without a certain second leg, first connection {first}"
+                "not compared: {connections} to the relay without a certain second leg, first connection {first}"
             ));
         }
         if self.tally.uncompared > 0 {
             let messages = string(|text| count(text, self.tally.uncompared, "message"));
-            lines.push(format!("{name}: not compared: {messages} of the relay whose origin is not certain"));
+            lines.push(format!("not compared: {messages} of the relay whose partner is uncertain"));
         }
         if self.legs.iter().any(|leg| self.gaps.are_in(*leg)) {
-            lines.push(format!("{name}: some legs have gaps, so nothing on them is called dropped or added"));
+            lines.push("some legs have gaps, so nothing on them is called dropped or added".to_owned());
         }
         lines
     }

@@ -1,6 +1,5 @@
 //! Finds the message of a capture that is most like a frame.
 
-use std::cmp::Reverse;
 use std::io;
 
 use super::captures::{Copier, side};
@@ -11,7 +10,7 @@ use crate::cli::exit::Error;
 use crate::cli::inputs::capture_reader::read;
 use crate::cli::terminal::streams::written;
 use kdissect::capture::{self, CaptureNote, NeededNames, Needs, TopicNames};
-use kdissect::inspect::diff::{PER_RUN, Side, compare};
+use kdissect::inspect::diff::{Side, Similarity, ValueCounts};
 use kdissect::protocol::schema::Direction;
 use kdissect::{CaptureInput, Note, Sink};
 
@@ -25,7 +24,7 @@ pub fn most_similar(
     let (name, catalogue) = (capture.name.clone(), decoder.catalogue());
     let mut search = Search {
         frame: frame.side(),
-        ignored: [&args.ignore[..], &[PER_RUN.to_owned()]].concat(),
+        values: ValueCounts::of(frame.side(), &args.ignore),
         connection,
         copier: Copier::new(&name, catalogue),
         candidates: 0,
@@ -57,16 +56,13 @@ pub fn most_similar(
     Ok(Compared { note: Some(note), ..best })
 }
 
-/// The number of equal fields, of which the version is one, and that of the differences. The greatest is the best.
-type Score = (usize, Reverse<usize>);
-
 struct Search<'s> {
     frame: Side<'s>,
-    ignored: Vec<String>,
+    values: ValueCounts,
     connection: Option<u64>,
     copier: Copier<'s>,
     candidates: u64,
-    best: Option<(Score, Compared)>,
+    best: Option<(Similarity, Compared)>,
     account: &'s RunAccount,
 }
 
@@ -79,9 +75,7 @@ impl Sink for Search<'_> {
             return Ok(());
         }
         self.candidates += 1;
-        let (equal, differences) = compare(self.frame, side(message), &self.ignored)
-            .map_or((0, usize::MAX), |comparison| (comparison.equal, comparison.differences.len()));
-        let score = (equal, Reverse(differences));
+        let score = self.values.similarity(side(message));
         if self.best.as_ref().is_none_or(|(best, _)| score > *best) {
             self.best = Some((score, self.copier.copy(message, names)));
         }

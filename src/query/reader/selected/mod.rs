@@ -632,6 +632,6 @@ impl Sink for Selected<'_, '_> {
 
     fn is_done(&self) -> bool {
         let is_answered = self.state.has_enough() || self.state.has_all_wanted();
-        is_answered && !self.state.is_sink_waiting || self.state.error.is_some()
+        is_answered && !self.state.is_sink_waiting || self.state.error.is_some() || self.sink.is_done()
     }
 }
