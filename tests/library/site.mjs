@@ -116,6 +116,7 @@ try {
     [["00000000000000000004.index"], "OffsetIndexEntry"],
     [["00000000000000000004.timeindex", "00000000000000000004.log"], "TimeIndexEntry"],
     [["leader-epoch-checkpoint"], "epoch"],
+    [["00000000000000000004.snapshot"], "ProducerEntries"],
   ]) {
     await drop(...files.map((file) => `payments-0/${file}`));
     await page.until((name) => {
@@ -123,7 +124,7 @@ try {
       return result?.querySelector("h1")?.textContent === name && !result.querySelector(".loading");
     }, files[0]);
     const shown = await page.run(() => document.getElementById("result").contentDocument.querySelector("main").innerText);
-    assert.ok(shown.includes(expected) && !/malformed|Metadata/.test(shown), shown);
+    assert.ok(shown.includes(expected) && !/malformed|Metadata|snappy/.test(shown), shown);
   }
 
   await drop("heartbeat_request_v4.hex");

@@ -131,6 +131,16 @@ try {
   await page.click(".to-finding");
   await page.until(() => document.querySelector(":target")?.closest(".finding").querySelector('a[href^="#32"]'));
   assert.ok(await isInView(":target"));
+
+  // Back closes the message, and Forward brings it into the window again.
+  await visit("report.html");
+  await page.click('.finding a[href^="#32"]');
+  await opens(32);
+  await page.run(() => history.back());
+  await page.until(() => !view);
+  await page.run(() => history.forward());
+  await opens(32);
+  await page.until(() => document.querySelector(".opened").getBoundingClientRect().bottom <= innerHeight);
   await visit("report.html", "#31");
   await opens(31);
   assert.deepEqual(await page.texts(".to-finding"), []);

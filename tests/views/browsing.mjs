@@ -100,6 +100,16 @@ try {
   await page.send("Input.dispatchMouseEvent", { type: "mouseMoved", x: 200, y: 600 });
   await page.until(() => document.querySelector(".byte.lit"));
 
+  // A pointer on the bytes leaves the selected field in the tree.
+  const moved = await page.run(() => {
+    const { tree, grid } = view, before = tree.element.scrollTop;
+    grid.element.scrollTop = 0;
+    grid.rows.render();
+    grid.element.querySelector(".byte").dispatchEvent(new PointerEvent("pointermove", { bubbles: true }));
+    return [before > 0, tree.element.scrollTop - before, document.querySelectorAll(".byte.lit").length > 0];
+  });
+  assert.deepEqual(moved, [true, 0, true]);
+
   // The last of many rows comes into view as exactly as the first.
   const below = await page.run(() => {
     const { rows, element } = view.grid;

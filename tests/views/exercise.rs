@@ -55,7 +55,7 @@ fn decode_is_the_default_and_gives_only_the_bytes() {
         assert!(task.contains(needed), "{needed}");
     }
     assert_eq!(task.matches("offsetDelta").count(), 1, "the reference does not count the records");
-    assert!(task.contains("<th>varint, varlong") && !task.contains("<th>uuid"));
+    assert!(task.contains("<th>varint<") && task.contains("<th>varlong<") && !task.contains("<th>uuid"));
 }
 
 #[test]
@@ -215,11 +215,113 @@ fn each_version_has_all_three_sheets(sweep: &Sweep) {
                 sheet => sheet.unwrap_or_else(|refusal| panic!("{message:?}, {task:?}: {refusal}")),
             };
             let mut page = Vec::new();
-            write_html(&mut page, &sheet).unwrap();
+            write_html(&mut page, &sheet, None).unwrap();
             let (asked, answer) = halves(str::from_utf8(&page).unwrap());
             assert_eq!(bytes_in(answer), bytes, "{message:?}, {task:?}");
             assert_eq!(bytes_in(asked) == bytes, task == Task::Decode, "{message:?}, {task:?}");
+            assert!(
+                asked.contains("<th>size</th>") && asked.contains("does not count itself"),
+                "{message:?}"
+            );
         }
     }
 }
 sweep_tests!(each_version_has_all_three_sheets);
+
+/// The students' file and the key of a set.
+fn class_set(options: &str) -> [String; 2] {
+    let folder = tempfile::tempdir().unwrap();
+    let line = format!("exercise {options} -o sheets.html --answers key.html");
+    kdissect(line.split(' ')).current_dir(&folder).run().ok();
+    ["sheets.html", "key.html"].map(|name| std::fs::read_to_string(folder.path().join(name)).unwrap())
+}
+
+fn sheets_in(page: &str) -> Vec<&str> {
+    page.split("<section class=\"page\">").skip(1).collect()
+}
+
+#[test]
+fn a_class_gets_different_numbered_sheets_and_only_the_key_has_answers() {
+    const OPTIONS: &str = "--sample Metadata --task mistake --count 12 --seed 4711";
+    let [students, key] = class_set(OPTIONS);
+    assert_eq!(class_set(OPTIONS), [students.clone(), key.clone()]);
+    for answer in ["4711", "error", "class=\"mark", "class=\"label", "<table class=\"grading"] {
+        assert!(
+            !students.split_once("<main").unwrap().1.contains(answer) && key.contains(answer),
+            "{answer}"
+        );
+    }
+    let rows = Vec::from_iter(key.split("<tr><th>").skip(1));
+    let (mut planted, mut lengths, mut in_first_row) = (BTreeSet::new(), BTreeSet::new(), 0);
+    for (place, sheet) in sheets_in(&students).into_iter().enumerate() {
+        assert!(sheet.contains(&format!("Sheet {}. Find the mistake", place + 1)));
+        let faulty = bytes_in(sheet);
+        let ran = kdissect(["-"]).run_with(&faulty);
+        let cause = ran.text().lines().next().unwrap().strip_prefix("error: ").unwrap();
+        let row = rows[place].split_once("</tr>").unwrap().0;
+        assert!(
+            row.starts_with(&format!("{}<", place + 1)) && row.contains(cause) && row.contains('→'),
+            "{row}"
+        );
+        in_first_row += usize::from(cause.contains("size field") || cause.contains("0x000"));
+        lengths.insert(faulty.len());
+        planted.insert(faulty);
+    }
+    assert!(planted.len() == 12 && in_first_row <= 5, "{in_first_row}");
+    assert!(lengths.last().unwrap() - lengths.first().unwrap() <= 16, "{lengths:?}");
+}
+
+#[test]
+fn the_key_has_the_values_or_the_bytes_that_are_asked_for() {
+    let options = "--sample Heartbeat --api-version 2 --response --count 3 --seed 1";
+    let [students, key] = class_set(options);
+    let [_, bytes_key] = class_set(&format!("{options} --task encode"));
+    assert!(students.contains("HeartbeatResponse v2") && sheets_in(&students).len() == 3);
+    for sheet in sheets_in(&students) {
+        let bytes = bytes_in(sheet);
+        let id = i32::from_be_bytes(bytes[4..8].try_into().unwrap());
+        assert!(key.contains(&format!("size = 10, correlation_id = {id},")), "{key}");
+        assert!(bytes_key.contains(&kdissect::protocol::codec::hex::pairs(&bytes)));
+    }
+    let both = run(&format!("exercise {options}")).ok();
+    assert!(both.rfind("Sheet 3. Decode").unwrap() < both.find("Key to").unwrap());
+}
+
+#[test]
+fn a_set_that_is_too_large_is_refused_with_the_number_that_works() {
+    for task in ["decode", "mistake"] {
+        let line = format!("exercise --task {task} heartbeat_request_v4.hex --count");
+        let ran = run(&format!("{line} 99"));
+        assert!(ran.status == 2 && ran.bytes.is_empty() && ran.errors.contains("--sample"), "{}", ran.errors);
+        let possible: usize =
+            ran.errors.split_once("--count ").unwrap().1.split(',').next().unwrap().parse().unwrap();
+        assert_eq!(sheets_in(&run(&format!("{line} {possible}")).ok()).len(), possible);
+        assert_eq!(run(&format!("{line} {}", possible + 1)).status, 2);
+    }
+    let folder = tempfile::tempdir().unwrap();
+    let same = kdissect("exercise --sample Metadata -o a.html --answers ./a.html".split(' '))
+        .current_dir(&folder)
+        .run();
+    assert!(same.status == 2 && !folder.path().join("a.html").exists());
+}
+
+#[test]
+fn the_rule_that_reveals_a_mistake_is_on_its_sheet() {
+    let mut rules = BTreeSet::new();
+    for file in [PRODUCE, "metadata_request_v12.bin"] {
+        let (bytes, mut tree) = (sample(file), Tree::new());
+        let frame = Frame { bytes: &bytes, sized: true };
+        let heading = Decoder::new(catalogue()).request(frame, &mut tree);
+        let view = View::new(&tree, frame, &heading, catalogue());
+        for sheet in Worksheet::set(&[view], Task::Mistake(1), 24).unwrap() {
+            let (rule, mut page) = (sheet.planted.as_ref().unwrap().rule, Vec::new());
+            write_html(&mut page, &sheet, None).unwrap();
+            let heading = format!("<th>{}</th>", rule.replace("compact_", "compact "));
+            assert!(halves(str::from_utf8(&page).unwrap()).0.contains(&heading), "{rule}");
+            rules.insert(rule);
+        }
+    }
+    for rule in ["size", "compact_string", "compact_array", "tagged_fields", "string", "int32", "varint"] {
+        assert!(rules.contains(rule), "{rule}: {rules:?}");
+    }
+}

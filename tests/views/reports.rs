@@ -76,3 +76,39 @@ fn a_chart_has_the_median_of_the_table() {
         assert!(median.ends_with(&format!(">{}", &found[3])), "{}: {median}", &found[0]);
     }
 }
+
+#[test]
+fn a_report_says_which_cited_messages_it_lacks() {
+    let omitted = |arguments: &str| {
+        let mut command = program::kdissect(arguments.split(' '));
+        let ran = command.args(["--format=html", "captures/java_errors.pcap"]).current_dir(samples()).run();
+        let reasons = Regex::new("These messages are left out because ([^:]*): [0-9]").unwrap();
+        let reasons = Vec::from_iter(reasons.captures_iter(ran.text()).map(|found| found[1].to_owned()));
+        (reasons, ran.text().contains("can also count messages outside"))
+    };
+    assert_eq!(omitted("check"), (Vec::new(), false));
+    assert_eq!(omitted("check --request"), (vec!["the filter does not select them".to_owned()], true));
+}
+
+#[test]
+fn a_finding_about_a_producer_has_no_chart_of_a_consumer() {
+    let mut talk = Conversation::default();
+    let partitions = json!([{"partitionIndex": 0, "highWatermark": 9}]);
+    for _ in 0..3 {
+        let fetch =
+            json!({"topics": [{"topic": "orders", "partitions": [{"partition": 0, "fetchOffset": 9}]}]});
+        let fetched = json!({"responses": [{"topic": "orders", "partitions": partitions}]});
+        talk.exchange((40_001, "reader"), ("Fetch", 11), fetch, fetched);
+        talk.now += 500;
+    }
+    talk.connect(40_000);
+    talk.send(40_000, &crate::common::conversation::produce(1, -1, &["large"]));
+    talk.answer(40_000, &crate::common::conversation::produced(1, &[10]));
+    let capture = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(capture.path(), talk.file()).unwrap();
+    let ran = program::kdissect(["check", "--format=html"]).arg(capture.path()).run();
+    let (finding, rest) =
+        ran.text().split_once("<article class=\"finding").unwrap().1.split_once("</article>").unwrap();
+    assert!(finding.contains("MESSAGE_TOO_LARGE") && !finding.contains("curve position"), "{finding}");
+    assert!(rest.contains("curve position"));
+}

@@ -288,6 +288,11 @@ fn a_browser_finds_what_a_student_types() {
             "org.apache.kafka.common.errors.RecordTooLargeException:+1+MB",
             Some("errors.html#MESSAGE_TOO_LARGE"),
         ),
+        (
+            "WARN+Error+while+fetching+metadata:+{orders=UNKNOWN_TOPIC_OR_PARTITION}",
+            Some("errors.html#UNKNOWN_TOPIC_OR_PARTITION"),
+        ),
+        ("WARN+Error+while+fetching+metadata:+{orders=NO_SUCH_CODE}", None),
         ("kip+893", Some("kips.html#kip-893")),
         ("api+key+6500", None),
         ("nonce", Some("glossary.html#scram")),

@@ -64,14 +64,7 @@ pub struct SampleArgs {
 /// If the API or version is unknown, or the output cannot be written.
 pub fn run(args: &SampleArgs) -> Result<Outcome, Error> {
     let catalogue = settings::catalogue(&args.schemas)?;
-    let api = settings::api(catalogue, &args.api)?;
-    let version = match args.api_version {
-        Some(version) => {
-            settings::known_version(api, version)?;
-            version
-        }
-        None => catalogue.newest_stable(api),
-    };
+    let (api, version) = api_and_version(catalogue, &args.api, args.api_version)?;
     let is_response = args.response || api_versions::names_response(&args.api);
     let directions = match (args.pair, is_response) {
         (true, _) => &[Direction::Request, Direction::Response][..],
@@ -87,6 +80,18 @@ pub fn run(args: &SampleArgs) -> Result<Outcome, Error> {
         note_rejection(catalogue, Frame::split(&frames).0);
     }
     Ok(Outcome::Fine)
+}
+
+/// The API with a name or key, and the wanted version or else its newest stable one.
+pub(super) fn api_and_version<'c>(
+    catalogue: &'c Catalogue,
+    name: &str,
+    version: Option<i16>,
+) -> Result<(&'c Api, i16), Error> {
+    let api = settings::api(catalogue, name)?;
+    let Some(version) = version else { return Ok((api, catalogue.newest_stable(api))) };
+    settings::known_version(api, version)?;
+    Ok((api, version))
 }
 
 /// Says so if a request breaks one of Kafka's rules, as empty and random values often do.

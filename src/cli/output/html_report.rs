@@ -24,7 +24,7 @@ use kdissect::analysis::events::Event;
 use kdissect::analysis::findings::{Check, Findings, Listener};
 use kdissect::analysis::ledger::Ledger;
 use kdissect::analysis::render::findings::WORDING;
-use kdissect::analysis::render::report::{Messages, Report, evidence};
+use kdissect::analysis::render::report::{Messages, Omission, Report, evidence};
 use kdissect::analysis::{TableChoice, Tables};
 use kdissect::capture::{
     CaptureNote, Identity, Message, MessageNumbers, NeededNames, Needs, Reach, TopicNames,
@@ -142,7 +142,7 @@ pub fn write(
             (tables.finish(cluster, ledger, catalogue), charts.finish(choice.top, cluster, ledger), selected)
         });
     let printer = Printer::new(catalogue, Form::Html, Options::default(), Theme::plain());
-    let messages = match is_kept {
+    let mut messages = match is_kept {
         None => Messages::default(),
         Some(true) => {
             let wanted = Wanted {
@@ -155,9 +155,12 @@ pub fn write(
         }
         Some(false) => {
             say("note: the report has no messages, since its input cannot be read twice");
-            Messages::default()
+            let mut messages = Messages::default();
+            messages.omit(Omission::Pipe, evidence(&findings, &charts));
+            messages
         }
     };
+    messages.is_filtered = filter != Filter::default();
     let title = if names.is_empty() { "capture".to_owned() } else { names.join(", ") };
     let report = Report {
         title: &title,
@@ -216,8 +219,11 @@ fn messages(
     mut wanted: Wanted,
     account: &RunAccount,
 ) -> Result<Messages, Error> {
+    let mut messages = Messages::of(findings);
+    messages
+        .omit(Omission::Filter, wanted.cited.iter().copied().filter(|number| !wanted.is_selected(*number)));
     let Some(last) = wanted.cited.iter().copied().rfind(|number| wanted.is_selected(*number)) else {
-        return Ok(Messages::default());
+        return Ok(messages);
     };
     let read = |sink: &mut (dyn Sink + Send)| {
         let mut inputs =
@@ -236,7 +242,7 @@ fn messages(
         decoder,
         clock: Clock::new(TimeForm::Absolute),
         tree: Tree::new(),
-        messages: Messages::of(findings),
+        messages,
     };
     read(&mut evidence)?;
     Ok(evidence.messages)
@@ -257,16 +263,21 @@ impl Wanted {
         self.selected.as_ref().is_none_or(|selected| selected.has(number))
     }
 
-    fn allows(&self, message: &Message<'_>) -> bool {
-        self.is_selected(message.number)
-            && message.frame.bytes.len() <= MAX_MESSAGE
-            && (self.shows_records || !may_have_records(message))
+    /// Why a message must be left out, if it must.
+    fn omission(&self, message: &Message<'_>) -> Option<Omission> {
+        if !self.is_selected(message.number) {
+            Some(Omission::Filter)
+        } else if !self.shows_records && may_have_records(message) {
+            Some(Omission::Records)
+        } else {
+            (message.frame.bytes.len() > MAX_MESSAGE).then_some(Omission::Size)
+        }
     }
 }
 
 impl Sink for Wanted {
     fn message(&mut self, message: &mut Message<'_>, _: &TopicNames) -> io::Result<()> {
-        if self.cited.contains(&message.number) && self.allows(message) {
+        if self.cited.contains(&message.number) && self.omission(message).is_none() {
             self.requests.extend(message.response_to);
         }
         Ok(())
@@ -308,14 +319,19 @@ impl Sink for Evidence<'_> {
     }
 
     fn message(&mut self, message: &mut Message<'_>, names: &TopicNames) -> io::Result<()> {
-        let max_size = if self.wanted.cited.contains(&message.number) {
+        let is_cited = self.wanted.cited.contains(&message.number);
+        let max_size = if is_cited {
             MAX_MESSAGES
         } else if self.wanted.requests.contains(&message.number) {
             MAX_WITH_REQUESTS
         } else {
             return Ok(());
         };
-        if self.messages.html.len() > max_size || !self.wanted.allows(message) {
+        let is_full = self.messages.html.len() > max_size;
+        if let Some(omission) = self.wanted.omission(message).or(is_full.then_some(Omission::Size)) {
+            if is_cited {
+                self.messages.omit(omission, [message.number]);
+            }
             return Ok(());
         }
         let entry = entry(message, self.printer.context(names), &mut self.clock, None);

@@ -24,7 +24,7 @@ use kdissect::support::output_file::{self, Access, FileId, PendingFile};
 use kdissect::support::text_file::has_extension;
 
 /// The arguments that name outputs.
-const OUTPUTS: [&str; 2] = ["output", "save_capture"];
+const OUTPUTS: [&str; 3] = ["output", "save_capture", "answers"];
 /// The extensions of files that are read from a folder of definitions or schemas.
 const SCHEMAS: [&str; 6] = ["json", "avsc", "proto", "desc", "pb", "binpb"];
 

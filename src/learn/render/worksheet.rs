@@ -1,17 +1,18 @@
-//! A worksheet as one HTML file for A4: the task with its figure, the reference, and the answer on a new page.
+//! Worksheets as HTML files for A4: the task with its figure and the reference, and the answer on a new page.
 
 use std::io::{self, Write};
 
 use maud::{Markup, html};
 
 use super::tour::html::STYLE as TOUR_STYLE;
-use crate::capture::diagnosis::ByteMarks;
+use crate::capture::diagnosis::{ByteMarks, WireEdit};
 use crate::learn::worksheet::{Entry, Planted, Reference, Task, Worksheet};
+use crate::protocol::codec::hex;
 use crate::render::message::html::Head;
 use crate::render::message::html::escape::Escaped;
 use crate::render::message::page::{name, title};
 use crate::render::message::repair::Block;
-use crate::render::message::svg::{Blank, draw_rows, draw_within, style_of_rows};
+use crate::render::message::svg::{Blank, draw_rows, draw_within, style_of_rows, values};
 use crate::render::{Theme, View};
 
 const STYLE: &str = include_str!("worksheet.css");
@@ -21,49 +22,142 @@ const WIDTH: f64 = 186.0;
 const ANSWER_HEIGHT: f64 = 246.0;
 const LINE_HEIGHT: f64 = 3.8;
 
-/// Writes a sheet.
+/// Which pages of a set a file has.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Pages {
+    /// Those for the students.
+    Sheets,
+    /// The table for grading, and the answers.
+    Key,
+    /// The sheets, and then the key.
+    Both,
+}
+
+/// Writes a sheet with its answer. `seed` is the one that makes it again.
 ///
 /// # Errors
 /// If `out` cannot be written to.
-pub fn write_html(out: &mut dyn Write, sheet: &Worksheet<'_>) -> io::Result<()> {
-    let view = sheet.view;
-    let (verb, instruction) = match sheet.task {
-        Task::Decode => {
-            ("Decode", "Mark where each field ends, and write its name and its value below its bytes.")
-        }
-        Task::Encode => ("Encode", "Write the bytes of each field into its empty cells, in hex."),
-        Task::Mistake(_) => (
-            "Find the mistake",
-            "The sender of these bytes made one mistake: mark it, say what is wrong, and write the correct bytes.",
-        ),
+pub fn write_html(out: &mut dyn Write, sheet: &Worksheet<'_>, seed: Option<u64>) -> io::Result<()> {
+    let content = html! {
+        (task(sheet, &heading(sheet)))
+        "\n"
+        div.solutions { (answer(sheet, "Answer")?) (origin(seed)) }
     };
-    let heading = format!("{verb}: {}", name(view));
+    write_page(out, &heading(sheet), sheet.task, &content)
+}
+
+/// Writes numbered sheets of one task, or their key. Only the key has the `seed`.
+///
+/// # Errors
+/// If `out` cannot be written to.
+pub fn write_set(
+    out: &mut dyn Write,
+    sheets: &[Worksheet<'_>],
+    pages: Pages,
+    seed: Option<u64>,
+) -> io::Result<()> {
+    let Some(first) = sheets.first() else { return Ok(()) };
+    let key_title = format!("Key to {}", heading(first));
+    let content = html! {
+        @if pages != Pages::Key { @for (number, sheet) in (1..).zip(sheets) {
+            section.page { (task(sheet, &format!("Sheet {number}. {}", heading(sheet)))) } "\n"
+        } }
+        @if pages != Pages::Sheets {
+            section.page.key {
+                h1 { (Escaped(&key_title)) }
+                table.grading { @for (number, sheet) in (1..).zip(sheets) { tr { th { (number) } (solution(sheet)) } "\n" } }
+                (origin(seed))
+            }
+            @for (number, sheet) in (1..).zip(sheets) {
+                "\n" section.page.key { (answer(sheet, &format!("Sheet {number}"))?) }
+            }
+        }
+    };
+    write_page(out, &if pages == Pages::Key { key_title } else { heading(first) }, first.task, &content)
+}
+
+fn write_page(out: &mut dyn Write, title: &str, task: Task, content: &Markup) -> io::Result<()> {
+    let style = [TOUR_STYLE, &style_of_rows(), STYLE].concat();
+    let body = html! { body { main.sheet { (content) } } };
+    out.write_all(Head { title, description: instruction(task) }.page(&style, &body).0.as_bytes())
+}
+
+fn heading(sheet: &Worksheet<'_>) -> String {
+    let verb = match sheet.task {
+        Task::Decode => "Decode",
+        Task::Encode => "Encode",
+        Task::Mistake(_) => "Find the mistake",
+    };
+    format!("{verb}: {}", name(sheet.view))
+}
+
+fn instruction(task: Task) -> &'static str {
+    match task {
+        Task::Decode => "Mark where each field ends, and write its name and its value below its bytes.",
+        Task::Encode => "Write the bytes of each field into its empty cells, in hex.",
+        Task::Mistake(_) => {
+            "The sender of these bytes made one mistake: mark it, say what is wrong, and write the correct bytes."
+        }
+    }
+}
+
+/// What a student gets.
+fn task(sheet: &Worksheet<'_>, heading: &str) -> Markup {
+    let view = sheet.view;
     let figure = match (&sheet.planted, sheet.task) {
         (Some(planted), _) => draw_rows(planted.view(view), planted.extent.clone(), Blank::Labels),
         (None, Task::Encode) => draw_rows(view, view.extent(), Blank::Bytes),
         (None, _) => draw_rows(view, view.extent(), Blank::Labels),
     };
-    let body = html! {
-        body { main.sheet {
-            p.student { "Name:" }
-            h1 { (Escaped(&heading)) }
-            p { (instruction) }
-            (figure)
-            @if sheet.planted.is_some() { p.room { "The mistake:" } }
-            (reference(&sheet.reference))
-            "\n"
-            div.solutions {
-                h2 { "Answer: " (Escaped(&title(view))) }
-                @match &sheet.planted {
-                    Some(planted) => (diagnosis(view, planted)?),
-                    None => (draw_within(view, ANSWER_HEIGHT / WIDTH)),
+    html! {
+        p.student { "Name:" }
+        h1 { (Escaped(heading)) }
+        p { (instruction(sheet.task)) }
+        (figure)
+        @if sheet.planted.is_some() { p.room { "The mistake:" } }
+        (reference(&sheet.reference))
+    }
+}
+
+fn answer(sheet: &Worksheet<'_>, label: &str) -> io::Result<Markup> {
+    Ok(html! {
+        h2 { (label) ": " (Escaped(&title(sheet.view))) }
+        @match &sheet.planted {
+            Some(planted) => (diagnosis(sheet.view, planted)?),
+            None => (draw_within(sheet.view, ANSWER_HEIGHT / WIDTH)),
+        }
+    })
+}
+
+fn origin(seed: Option<u64>) -> Markup {
+    html! { @if let Some(seed) = seed { p.origin { "Made with --seed " (seed) "." } } }
+}
+
+/// The cells of a sheet in the table for grading.
+fn solution(sheet: &Worksheet<'_>) -> Markup {
+    let valid = sheet.view.frame.bytes;
+    let or_nothing = |bytes: &[u8]| if bytes.is_empty() { "nothing".to_owned() } else { hex::pairs(bytes) };
+    if let Some(planted) = &sheet.planted
+        && let Ok(repair) = &planted.diagnosis.repair
+    {
+        return html! {
+            td { (Escaped(&repair.cause())) }
+            // The size field comes last, as it mostly just follows from the mistake.
+            td { @for WireEdit { written, meant, .. } in repair.edits.iter().rev() {
+                span {
+                    (format!("{:#06x}: ", written.start))
+                    code { (or_nothing(&repair.written[written.clone()])) " \u{2192} " (or_nothing(&valid[meant.clone()])) }
                 }
-                @if let Task::Mistake(seed) = sheet.task { p.origin { "Made with --seed " (seed) "." } }
-            }
+            } }
+        };
+    }
+    html! {
+        td { @if sheet.task == Task::Encode {
+            code { @for row in valid[sheet.view.extent()].chunks(16) { span { (hex::pairs(row)) } } }
+        } @else {
+            (Escaped(&Vec::from_iter(values(sheet.view).iter().map(|(name, value)| format!("{name} = {value}"))).join(", ")))
         } }
-    };
-    let style = [TOUR_STYLE, &style_of_rows(), STYLE].concat();
-    out.write_all(Head { title: &heading, description: instruction }.page(&style, &body).0.as_bytes())
+    }
 }
 
 /// The diagnosis of the faulty message, and the valid one with its corrected bytes marked.
@@ -88,8 +182,8 @@ fn reference(reference: &Reference) -> Markup {
         "\n"
         section.reference {
             @if !reference.encodings.is_empty() { h2 { "Encodings" } }
-            table { @for (types, rule) in reference.encodings.iter().map(|encoding| encoding.rule()) {
-                tr { th { (types) } td { (rule) } }
+            table { @for (encoding, rule) in reference.rules() {
+                tr { th { (encoding.replace("compact_", "compact ")) } td { (rule) } }
             } }
             @if reference.has_text() {
                 div.letters { @for letter in b' '..=b'~' {

@@ -3,7 +3,10 @@
 mod planting;
 mod reference;
 
+use std::collections::VecDeque;
+
 pub use planting::Planted;
+use planting::Planter;
 pub use reference::{Encoding, Entry, Reference};
 use thiserror::Error;
 
@@ -68,6 +71,44 @@ impl<'v> Worksheet<'v> {
     /// # Errors
     /// If the message is not suitable.
     pub fn new(view: View<'v>, task: Task) -> Result<Worksheet<'v>, Refusal> {
+        Worksheet::planted_by(&mut Planter::default(), view, task)
+    }
+
+    /// Makes `count` different sheets of about the same length, or as many as some different messages give.
+    ///
+    /// # Errors
+    /// If no message is suitable.
+    pub fn set(messages: &[View<'v>], task: Task, count: usize) -> Result<Vec<Worksheet<'v>>, Refusal> {
+        let mut lengths =
+            Vec::from_iter(messages.iter().map(|view| view.extent().len()).filter(|len| *len <= MAX_BYTES));
+        lengths.sort_unstable();
+        let usual = lengths.get(lengths.len() / 2).copied().unwrap_or(0);
+        let mut waiting = messages.to_vec();
+        waiting.sort_by_key(|view| view.extent().len().abs_diff(usual));
+        let mut waiting = VecDeque::from(waiting);
+        let (mut planter, mut sheets, mut refusal) = (Planter::default(), Vec::new(), Refusal::Empty);
+        while sheets.len() < count
+            && let Some(view) = waiting.pop_front()
+        {
+            let task = match task {
+                Task::Mistake(seed) => Task::Mistake(seed.wrapping_add(sheets.len() as u64)),
+                Task::Decode | Task::Encode => task,
+            };
+            match Worksheet::planted_by(&mut planter, view, task) {
+                Ok(sheet) => {
+                    // With another mistake, the same message gives another sheet.
+                    if sheet.planted.is_some() {
+                        waiting.push_back(view);
+                    }
+                    sheets.push(sheet);
+                }
+                Err(reason) => refusal = reason,
+            }
+        }
+        if sheets.is_empty() { Err(refusal) } else { Ok(sheets) }
+    }
+
+    fn planted_by(planter: &mut Planter, view: View<'v>, task: Task) -> Result<Worksheet<'v>, Refusal> {
         let View { tree, frame, .. } = view;
         if !tree.is_sound() || tree.has_next_section() || tree.is_limited() {
             return Err(Refusal::Malformed);
@@ -83,11 +124,12 @@ impl<'v> Worksheet<'v> {
             1..=MAX_BYTES => {}
             bytes => return Err(Refusal::TooLong { bytes, largest_part: largest_part(view) }),
         }
+        let reference = Reference::of(view);
         let planted = match task {
-            Task::Mistake(seed) => Some(planting::plant(view, seed).ok_or(Refusal::NoMistake)?),
+            Task::Mistake(seed) => Some(planter.plant(view, &reference, seed).ok_or(Refusal::NoMistake)?),
             Task::Decode | Task::Encode => None,
         };
-        Ok(Worksheet { view, task, reference: Reference::of(view), planted })
+        Ok(Worksheet { view, task, reference, planted })
     }
 }
 

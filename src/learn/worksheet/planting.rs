@@ -3,8 +3,10 @@
 //! A mistake is only taken if the ordinary diagnosis is sure of it, knows no other cause, and restores the message.
 //! So a sheet has one right answer, and that is what the program says about the same bytes.
 
+use std::collections::{HashMap, HashSet};
 use std::ops::Range;
 
+use super::reference::{BATCH_LENGTH, Encoding, Reference, SIZE};
 use crate::capture::OwnedMessage;
 use crate::capture::diagnosis::{Diagnosis, Hints};
 use crate::inspect::matching::repair::Suspect;
@@ -13,8 +15,8 @@ use crate::protocol::layout::{Flags, Kind, builtin};
 use crate::protocol::tree::Tree;
 use crate::render::View;
 
-/// The number of places at which each kind of mistake is tried. Each takes a search for its repair.
-const PLACES: usize = 6;
+/// The number of bytes in a row of a figure.
+const ROW: usize = 16;
 /// The largest value of a varint of one byte.
 const MAX_SHORT: u8 = 0x7f;
 
@@ -25,6 +27,8 @@ pub struct Planted {
     pub extent: Range<usize>,
     /// The mistake and its repair.
     pub diagnosis: Diagnosis,
+    /// The encoding whose rule reveals it.
+    pub rule: Encoding,
 }
 
 impl Planted {
@@ -36,7 +40,7 @@ impl Planted {
 }
 
 /// What the authors of clients get wrong.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
 enum Mistake {
     /// A compact length is n instead of n+1.
     WithoutPlusOne,
@@ -62,19 +66,48 @@ struct Edit {
     bytes: Vec<u8>,
 }
 
-/// Chooses a kind of mistake, and then its place, so that the rare kinds are as likely as the others.
-pub(super) fn plant(view: View<'_>, seed: u64) -> Option<Planted> {
-    let mut random = fastrand::Rng::with_seed(seed);
-    let mut kinds = Mistake::ALL;
-    random.shuffle(&mut kinds);
-    let top = view.part.unwrap_or(0);
-    let mut nodes =
-        Vec::from_iter((top..view.tree.end(top)).filter(|index| view.tree.nodes[*index].is_in_frame()));
-    random.shuffle(&mut nodes);
-    kinds.into_iter().find_map(|kind| {
-        let edits = nodes.iter().filter_map(|index| faulty_bytes(view, *index, kind.edit(view, *index)?));
-        edits.take(PLACES).find_map(|bytes| diagnosed(view, bytes))
-    })
+/// Plants the mistakes of a set of sheets. Each has other bytes, and they are spread over kinds and places.
+#[derive(Default)]
+pub(super) struct Planter {
+    tried: HashSet<Vec<u8>>,
+    /// How often each kind has been planted, and how often a mistake in each row.
+    kinds: HashMap<Mistake, usize>,
+    rows: HashMap<usize, usize>,
+}
+
+impl Planter {
+    /// Chooses a kind of mistake, and then its place, so that the rare kinds are as likely as the others. The reference
+    /// must have the rule that reveals it.
+    pub fn plant(&mut self, view: View<'_>, reference: &Reference, seed: u64) -> Option<Planted> {
+        let mut random = fastrand::Rng::with_seed(seed);
+        let mut kinds = Mistake::ALL;
+        random.shuffle(&mut kinds);
+        let top = view.part.unwrap_or(0);
+        let mut nodes =
+            Vec::from_iter((top..view.tree.end(top)).filter(|index| view.tree.nodes[*index].is_in_frame()));
+        random.shuffle(&mut nodes);
+        let mut edits = Vec::new();
+        for kind in kinds {
+            edits.extend(nodes.iter().filter_map(|index| Some((kind, *index, kind.edit(view, *index)?))));
+        }
+        // Several kinds can only be made in the header, so the place weighs more.
+        edits.sort_by_key(|(kind, _, edit)| {
+            self.kinds.get(kind).unwrap_or(&0) + 2 * self.rows.get(&(edit.range.start / ROW)).unwrap_or(&0)
+        });
+        for (kind, index, edit) in edits {
+            let (rule, row) = (kind.rule(view.tree, index), edit.range.start / ROW);
+            if reference.encodings.contains(rule)
+                && let Some(bytes) = faulty_bytes(view, index, edit)
+                && self.tried.insert(bytes.clone())
+                && let Some(planted) = diagnosed(view, bytes, rule)
+            {
+                *self.kinds.entry(kind).or_default() += 1;
+                *self.rows.entry(row).or_default() += 1;
+                return Some(planted);
+            }
+        }
+        None
+    }
 }
 
 impl Mistake {
@@ -88,6 +121,30 @@ impl Mistake {
         Mistake::SizeWithItself,
         Mistake::NoZigzag,
     ];
+
+    /// The encoding whose rule it breaks at a node.
+    fn rule(self, tree: &Tree, index: usize) -> Encoding {
+        let node = &tree.nodes[index];
+        match self {
+            Mistake::WithoutPlusOne | Mistake::FixedLength => {
+                let value = if node.kind() == Kind::Length { index - 1 } else { index };
+                match tree.nodes[value].kind() {
+                    Kind::String => "compact_string",
+                    Kind::Array => "compact_array",
+                    Kind::Records => "compact_records",
+                    _ => "compact_bytes",
+                }
+            }
+            Mistake::NoTagByte => "tagged_fields",
+            Mistake::CompactLength => "string",
+            Mistake::LittleEndian if node.kind() == Kind::String => "int16",
+            Mistake::NarrowInteger if node.len() == 8 => "int64",
+            Mistake::LittleEndian | Mistake::NarrowInteger => "int32",
+            Mistake::SizeWithItself if node.is_builtin(builtin::SIZE) => SIZE,
+            Mistake::SizeWithItself => BATCH_LENGTH,
+            Mistake::NoZigzag => "varint",
+        }
+    }
 
     /// The mistake at a node, if it can be made there.
     fn edit(self, view: View<'_>, index: usize) -> Option<Edit> {
@@ -166,7 +223,7 @@ fn faulty_bytes(view: View<'_>, index: usize, Edit { range, bytes: new }: Edit) 
 }
 
 /// The faulty message, if its diagnosis is the only one and leads back to the valid message.
-fn diagnosed(valid: View<'_>, bytes: Vec<u8>) -> Option<Planted> {
+fn diagnosed(valid: View<'_>, bytes: Vec<u8>, rule: Encoding) -> Option<Planted> {
     let is_sized = valid.frame.sized;
     let frame = if is_sized { Frame::split(&bytes).0 } else { Frame::unsized_bytes(&bytes) };
     let mut tree = Tree::new();
@@ -184,5 +241,5 @@ fn diagnosed(valid: View<'_>, bytes: Vec<u8>) -> Option<Planted> {
     let extent = valid.extent();
     let extent = extent.start..extent.end + bytes.len() - valid.frame.bytes.len();
     let owned = OwnedMessage::new(bytes, is_sized, heading, tree);
-    (!extent.is_empty()).then_some(Planted { owned, extent, diagnosis })
+    (!extent.is_empty()).then_some(Planted { owned, extent, diagnosis, rule })
 }

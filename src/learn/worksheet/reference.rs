@@ -7,135 +7,87 @@ use std::collections::BTreeSet;
 
 use crate::protocol::layout::compiled::{Body, Op, Step};
 use crate::protocol::layout::{Flags, Kind, Layout, builtin};
+use crate::protocol::schema::types::WireType;
 use crate::protocol::tree::Tree;
 use crate::render::View;
 
-/// A way to write values as bytes.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-#[expect(missing_docs, reason = "`rule` describes each")]
-pub enum Encoding {
-    Integer,
-    Bool,
-    Float,
-    Uuid,
-    Uvarint,
-    Varint,
-    String,
-    CompactString,
-    Bytes,
-    CompactBytes,
-    VarintBytes,
-    Array,
-    CompactArray,
-    NullableStruct,
-    TaggedFields,
+/// The name of a [`WireType`], or of one of the [`LENGTHS`].
+pub type Encoding = &'static str;
+
+pub(super) const SIZE: Encoding = "size";
+pub(super) const BATCH_LENGTH: Encoding = "batchLength";
+const RECORD_LENGTH: Encoding = "length of a Record";
+const VARINT_BYTES: Encoding = "varint bytes";
+
+/// The rules for the lengths that are no part of a type.
+const LENGTHS: [(Encoding, &str); 4] = [
+    (SIZE, "The number of bytes that follow it. It does not count itself."),
+    (BATCH_LENGTH, "The number of bytes of its batch that follow it. It does not count itself."),
+    (RECORD_LENGTH, "The number of bytes of its record that follow it."),
+    (VARINT_BYTES, "Bytes or text, prefixed with their length as a varint. -1 means null."),
+];
+
+/// The word that an encoding adds to a type.
+fn prefix(encoding: Encoding) -> &'static str {
+    match encoding {
+        _ if encoding.starts_with("compact_") => "compact ",
+        VARINT_BYTES => "varint ",
+        "nullable_struct" => "nullable ",
+        _ => "",
+    }
 }
 
-impl Encoding {
-    /// The types that have it, and one line on how it works.
-    pub fn rule(self) -> (&'static str, &'static str) {
-        match self {
-            Encoding::Integer => (
-                "int8 to int64",
-                "1, 2, 4 or 8 bytes, the highest first. Negative numbers are in two's complement: -1 is ff ... ff.",
-            ),
-            Encoding::Bool => ("bool", "00 for false, 01 for true."),
-            Encoding::Float => ("float64", "8 bytes in IEEE 754, the highest first."),
-            Encoding::Uuid => ("uuid", "16 bytes."),
-            Encoding::Uvarint => (
-                "uvarint",
-                "7 bits in each byte, the lowest first. The top bit is set if another byte follows: 300 is ac 02.",
-            ),
-            Encoding::Varint => (
-                "varint, varlong",
-                "A uvarint of 2n for n \u{2265} 0, and of -2n-1 for n < 0: 1 is 02, and -1 is 01.",
-            ),
-            Encoding::String => ("string", "The length n as an int16, then n bytes of UTF-8. Null is ff ff."),
-            Encoding::CompactString => {
-                ("compact string", "n+1 as a uvarint, then n bytes of UTF-8. Null is 00.")
-            }
-            Encoding::Bytes => {
-                ("bytes, records", "The length n as an int32, then n bytes. Null is ff ff ff ff.")
-            }
-            Encoding::CompactBytes => {
-                ("compact bytes, records", "n+1 as a uvarint, then n bytes. Null is 00.")
-            }
-            Encoding::VarintBytes => {
-                ("varint bytes, string", "The length n as a varint, then n bytes. Null is 01.")
-            }
-            Encoding::Array => {
-                ("[]", "An array: the count n as an int32, then n elements. Null is ff ff ff ff.")
-            }
-            Encoding::CompactArray => {
-                ("compact []", "An array: n+1 as a uvarint, then n elements. Null is 00.")
-            }
-            Encoding::NullableStruct => {
-                ("nullable struct", "01, then its fields. Null is ff, or 00 in a tagged field.")
-            }
-            Encoding::TaggedFields => (
-                "tagged_fields",
-                "Their count as a uvarint. Each has its tag and its size as uvarints, then its value.",
-            ),
+/// The encodings of numbers that the rule of another one refers to.
+fn builds_on(encoding: Encoding) -> &'static [Encoding] {
+    match encoding {
+        "string" => &["int16"],
+        "bytes" | "records" | "array" => &["int32"],
+        "tagged_fields" | "varint" => &["uvarint"],
+        VARINT_BYTES | "varlong" => &["varint", "uvarint"],
+        _ if encoding.starts_with("compact_") => &["uvarint"],
+        _ => &[],
+    }
+}
+
+fn encoding_of_step(step: &Step) -> Option<Encoding> {
+    let either = |compact, fixed| if step.compact { compact } else { fixed };
+    Some(match step.op {
+        Op::Bool => "bool",
+        Op::Int8 => "int8",
+        Op::Int16 => "int16",
+        Op::Uint16 => "uint16",
+        Op::Int32 => "int32",
+        Op::Uint32 => "uint32",
+        Op::Int64 => "int64",
+        Op::Float64 => "float64",
+        Op::Uuid => "uuid",
+        Op::String => either("compact_string", "string"),
+        Op::Bytes => either("compact_bytes", "bytes"),
+        Op::Records => either("compact_records", "records"),
+        Op::Array => either("compact_array", "array"),
+        Op::Struct if step.nullable => "nullable_struct",
+        Op::Struct => return None,
+    })
+}
+
+/// That of a node which no step describes.
+fn encoding_of_node(tree: &Tree, index: usize) -> Option<Encoding> {
+    let node = &tree.nodes[index];
+    let has_varint_length =
+        tree.children(index).next().is_some_and(|first| tree.nodes[first].kind() == Kind::Varint);
+    Some(match node.kind() {
+        Kind::Int | Kind::Uint | Kind::Varint => {
+            WireType::find(&tree.field_of(node).type_name)?.name.as_str()
         }
-    }
-
-    /// The word that it adds to a type.
-    fn prefix(self) -> &'static str {
-        match self {
-            Encoding::CompactString | Encoding::CompactBytes | Encoding::CompactArray => "compact ",
-            Encoding::VarintBytes => "varint ",
-            Encoding::NullableStruct => "nullable ",
-            _ => "",
-        }
-    }
-
-    /// The encoding of numbers that its rule refers to.
-    fn builds_on(self) -> &'static [Encoding] {
-        match self {
-            Encoding::String | Encoding::Bytes | Encoding::Array => &[Encoding::Integer],
-            Encoding::CompactString
-            | Encoding::CompactBytes
-            | Encoding::CompactArray
-            | Encoding::TaggedFields
-            | Encoding::Varint => &[Encoding::Uvarint],
-            Encoding::VarintBytes => &[Encoding::Varint, Encoding::Uvarint],
-            _ => &[],
-        }
-    }
-
-    fn of_step(step: &Step) -> Option<Encoding> {
-        let either = |compact, fixed| if step.compact { compact } else { fixed };
-        Some(match step.op {
-            Op::Bool => Encoding::Bool,
-            Op::Int8 | Op::Int16 | Op::Uint16 | Op::Int32 | Op::Uint32 | Op::Int64 => Encoding::Integer,
-            Op::Float64 => Encoding::Float,
-            Op::Uuid => Encoding::Uuid,
-            Op::String => either(Encoding::CompactString, Encoding::String),
-            Op::Bytes | Op::Records => either(Encoding::CompactBytes, Encoding::Bytes),
-            Op::Array => either(Encoding::CompactArray, Encoding::Array),
-            Op::Struct if step.nullable => Encoding::NullableStruct,
-            Op::Struct => return None,
-        })
-    }
-
-    /// That of a node which no step describes.
-    fn of_node(tree: &Tree, index: usize) -> Option<Encoding> {
-        let node = &tree.nodes[index];
-        let has_varint_length =
-            tree.children(index).next().is_some_and(|first| tree.nodes[first].kind() == Kind::Varint);
-        Some(match node.kind() {
-            Kind::Int | Kind::Uint => Encoding::Integer,
-            Kind::Length if node.flags().contains(Flags::COMPACT) => Encoding::Uvarint,
-            Kind::Length => Encoding::Integer,
-            Kind::Uvarint => Encoding::Uvarint,
-            Kind::Varint => Encoding::Varint,
-            Kind::VarintBytes | Kind::NullVarintBytes => Encoding::VarintBytes,
-            Kind::Payload if has_varint_length => Encoding::VarintBytes,
-            Kind::Bytes | Kind::NullBytes | Kind::Payload => Encoding::Bytes,
-            Kind::TaggedFields => Encoding::TaggedFields,
-            _ => return None,
-        })
-    }
+        Kind::Length if node.flags().contains(Flags::COMPACT) => "uvarint",
+        Kind::Length => "int32",
+        Kind::Uvarint => "uvarint",
+        Kind::VarintBytes | Kind::NullVarintBytes => VARINT_BYTES,
+        Kind::Payload if has_varint_length => VARINT_BYTES,
+        Kind::Bytes | Kind::NullBytes | Kind::Payload => "bytes",
+        Kind::TaggedFields => "tagged_fields",
+        _ => return None,
+    })
 }
 
 /// A field or a structure, with the fields in it.
@@ -180,14 +132,26 @@ impl Reference {
 
     /// Whether any field can be text, so that a student needs the codes of the letters.
     pub fn has_text(&self) -> bool {
-        let of_text = [
-            Encoding::String,
-            Encoding::CompactString,
-            Encoding::Bytes,
-            Encoding::CompactBytes,
-            Encoding::VarintBytes,
-        ];
-        of_text.iter().any(|encoding| self.encodings.contains(encoding))
+        self.encodings.iter().any(|encoding| encoding.ends_with("string") || encoding.ends_with("bytes"))
+    }
+
+    /// The rule of each encoding, the simplest first.
+    pub fn rules(&self) -> Vec<(Encoding, String)> {
+        let of_type = |known: &'static WireType| {
+            let WireType { name, size, rule, examples, .. } = known;
+            let text = match examples.last() {
+                // The examples show the signs and the order of the bytes.
+                Some(example) if example.value.is_number() || example.value.is_boolean() => {
+                    format!("{size}. {rule} {} is {}.", example.value, example.hex())
+                }
+                _ if name == "uuid" => format!("{size}. {rule}"),
+                _ => rule.clone(),
+            };
+            (name.as_str(), text)
+        };
+        let lengths = LENGTHS.iter().map(|(name, rule)| (*name, (*rule).to_owned()));
+        let all = WireType::all().iter().map(of_type).chain(lengths);
+        all.filter(|(name, _)| self.encodings.contains(name)).collect()
     }
 }
 
@@ -203,6 +167,15 @@ impl Collector<'_> {
         let node = &tree.nodes[index];
         let field = tree.field_of(node);
         let layout = tree.layout(node.layout());
+        for (length, encoding) in [
+            (builtin::SIZE, SIZE),
+            (builtin::BATCH_LENGTH, BATCH_LENGTH),
+            (builtin::RECORD_LENGTH, RECORD_LENGTH),
+        ] {
+            if node.is_builtin(length) {
+                self.encodings.insert(encoding);
+            }
+        }
         match (node.kind(), layout) {
             (Kind::Diagnostic | Kind::Bits, _) => {}
             (Kind::Message | Kind::Frame, _) => self.children(parent, index),
@@ -219,7 +192,7 @@ impl Collector<'_> {
                     self.contents(parent, index);
                 }
                 None => {
-                    let type_name = self.type_name(Encoding::of_node(tree, index), &field.type_name);
+                    let type_name = self.type_name(encoding_of_node(tree, index), &field.type_name);
                     let entry = parent.child(&field.name, type_name);
                     // The rule of the type has the length, and the count of tagged fields.
                     if node.kind() != Kind::TaggedFields {
@@ -255,7 +228,7 @@ impl Collector<'_> {
             self.step(entry, layout, step, "");
         }
         if body.flexible {
-            self.type_name(Some(Encoding::TaggedFields), "");
+            self.type_name(Some("tagged_fields"), "");
             let tagged_fields = entry.child("tagged_fields", String::new());
             for tagged in layout.tagged_of(body) {
                 self.step(tagged_fields, layout, &tagged.step, &format!("tag {}: ", tagged.tag));
@@ -267,11 +240,11 @@ impl Collector<'_> {
     fn step(&mut self, parent: &mut Entry, layout: &Layout, step: &Step, lead: &str) {
         let field = &layout.fields[usize::from(step.field)];
         let value = layout.value_step(step);
-        let mut type_name = self.type_name(Encoding::of_step(step), &field.type_name);
+        let mut type_name = self.type_name(encoding_of_step(step), &field.type_name);
         if step.op == Op::Array && value.op != Op::Struct {
             let element = &layout.fields[usize::from(value.field)].type_name;
-            let array = self.type_name(Encoding::of_step(step), "[]");
-            type_name = array + &self.type_name(Encoding::of_step(&value), element);
+            let array = self.type_name(encoding_of_step(step), "[]");
+            type_name = array + &self.type_name(encoding_of_step(&value), element);
         }
         let entry = parent.child(&format!("{lead}{}", field.name), type_name);
         if value.op == Op::Struct {
@@ -283,7 +256,7 @@ impl Collector<'_> {
     fn type_name(&mut self, encoding: Option<Encoding>, type_name: &str) -> String {
         let Some(encoding) = encoding else { return type_name.to_owned() };
         self.encodings.insert(encoding);
-        self.encodings.extend(encoding.builds_on());
-        format!("{}{type_name}", encoding.prefix())
+        self.encodings.extend(builds_on(encoding));
+        format!("{}{type_name}", prefix(encoding))
     }
 }

@@ -17,6 +17,13 @@ pub struct WireType {
     /// The number of bytes, in words.
     pub size: String,
     /// The encoding.
+    #[serde(skip_serializing)]
+    pub rule: String,
+    /// What else there is to know, such as where it is used.
+    #[serde(default, skip_serializing)]
+    remarks: Option<String>,
+    /// The rule and the remarks.
+    #[serde(skip_deserializing)]
     pub about: String,
     /// Values with their bytes.
     pub examples: Vec<Example>,
@@ -54,7 +61,15 @@ impl WireType {
     pub fn all() -> &'static [WireType] {
         static TYPES: OnceLock<Vec<WireType>> = OnceLock::new();
         TYPES.get_or_init(|| {
-            serde_json::from_str(include_str!("types.json")).expect("types.json is valid; a test reads it")
+            let mut types: Vec<WireType> = serde_json::from_str(include_str!("types.json"))
+                .expect("types.json is valid; a test reads it");
+            for one in &mut types {
+                one.about = match &one.remarks {
+                    Some(remarks) => format!("{} {remarks}", one.rule),
+                    None => one.rule.clone(),
+                };
+            }
+            types
         })
     }
 

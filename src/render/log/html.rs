@@ -19,7 +19,8 @@ pub fn entry(part: Part, view: View<'_>, piece: Piece) -> ListedMessage {
         let first = Lines::new(view, &Options::default(), Some(piece)).find(|line| !line.is_sentence());
         first.map(|line| line.title()).unwrap_or_default()
     };
-    let facts = EntryFacts::of(view.frame.bytes).filter(|_| structures == 0);
+    let is_batch = tree.nodes.iter().any(|node| node.kind() == Kind::Batch);
+    let facts = if is_batch { EntryFacts::of(view.frame.bytes) } else { None };
     let mut about = facts.map(|facts| about(&facts)).unwrap_or_default();
     let is_malformed = !tree.is_sound();
     about.extend(is_malformed.then(|| "malformed".to_owned()));

@@ -9,7 +9,7 @@ use std::ops::Range;
 
 use maud::{Markup, PreEscaped, html};
 
-pub(crate) use figure::{Blank, draw_rows, draw_within};
+pub(crate) use figure::{Blank, draw_rows, draw_within, values};
 
 use super::byte_layout::draw_byte_layout;
 use super::field_table;

@@ -118,7 +118,7 @@ pub fn message(view: View<'_>, alternatives: &[Alternative], out: &mut Vec<u8>) 
         for task in [Task::Decode, Task::Encode] {
             // A message with a secret is refused.
             if let Ok(sheet) = Worksheet::new(view, task) {
-                worksheet::write_html(out, &sheet).unwrap();
+                worksheet::write_html(out, &sheet, None).unwrap();
             }
         }
         for shown in [MessageView::Page, MessageView::Bytes] {

@@ -47,6 +47,9 @@ pub fn section(report: &Report<'_>, time: Option<&TimeAxis>) -> Markup {
                 }
             }
         }
+        @if report.evidence.is_filtered && !findings.list.is_empty() {
+            p.when { "The filter selects the findings. A finding can also count messages outside of it." }
+        }
         @for note in &findings.capture_points { p.when { "Captures: " (Escaped(note)) "." } }
         @for part in &findings.not_judged { p.when { "Not checked: " (part) "." } }
     }

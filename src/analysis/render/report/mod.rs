@@ -24,6 +24,7 @@ use super::findings::{Origin, checked, proof};
 use crate::analysis::ArrangedTable;
 use crate::analysis::charts::ChartData;
 use crate::analysis::findings::Findings;
+use crate::analysis::names::listed;
 use crate::capture::Period;
 use crate::protocol::layout::Catalogue;
 use crate::render::View;
@@ -67,11 +68,46 @@ pub struct Messages {
     pub numbers: BTreeSet<u64>,
     /// Their elements, as the printer writes them.
     pub html: Vec<u8>,
+    /// The cited messages that the report lacks.
+    pub omitted: BTreeMap<Omission, BTreeSet<u64>>,
+    /// Whether the report has a filter.
+    pub is_filtered: bool,
     /// The paths at which links open, by message and by the fields of a proof.
     paths: BTreeMap<u64, BTreeMap<String, Option<String>>>,
 }
 
+/// Why a report lacks a message that it cites.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Omission {
+    /// It does not match the filter.
+    Filter,
+    /// It has records, or may have some.
+    Records,
+    /// It is too large, or the report is full.
+    Size,
+    /// The input cannot be read twice.
+    Pipe,
+}
+
+impl Omission {
+    fn reason(self) -> &'static str {
+        match self {
+            Omission::Filter => "the filter does not select them",
+            Omission::Records => "they can contain records, which a report of stats does not show",
+            Omission::Size => "of the limits on the size of a report",
+            Omission::Pipe => "the input could be read only once",
+        }
+    }
+}
+
 impl Messages {
+    /// Notes that the report lacks some cited messages.
+    pub fn omit(&mut self, omission: Omission, numbers: impl IntoIterator<Item = u64>) {
+        for number in numbers {
+            self.omitted.entry(omission).or_default().insert(number);
+        }
+    }
+
     /// Prepares for the messages of findings.
     pub fn of(findings: &Findings) -> Messages {
         let mut messages = Messages::default();
@@ -142,7 +178,13 @@ pub(crate) fn write_report(
     };
     let messages = html! {
         @if !evidence.numbers.is_empty() {
-            p.prose { "The messages that the findings and charts refer to, and their requests. Select one to see its bytes and fields." }
+            @let extent = if evidence.omitted.is_empty() { "The" } else { "Some of the" };
+            p.prose { (extent) " messages that the findings and charts refer to, and their requests. Select one to see its bytes and fields." }
+        }
+        @for (omission, numbers) in &evidence.omitted {
+            p.prose.omitted { "These messages are left out because " (omission.reason()) ": " (listed(numbers)) "." }
+        }
+        @if !evidence.numbers.is_empty() {
             div.evidence { (PreEscaped(String::from_utf8_lossy(&evidence.html))) }
         }
     };

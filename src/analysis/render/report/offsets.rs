@@ -43,9 +43,16 @@ pub fn of_finding(finding: &Finding, report: &Report<'_>, time: &TimeAxis) -> Op
     if proof::partitions(finding).is_empty() {
         return None;
     }
-    let progress = report.charts.offsets.iter().filter(|progress| concerns(finding, progress)).min_by_key(
-        |progress| !matches!(&finding.subject, Subject::Client { id, .. } if *id == progress.client_id),
-    )?;
+    let mut charts = report.charts.offsets.iter().filter(|progress| concerns(finding, progress));
+    // A chart is that of a reader, which has nothing to do with another client.
+    let progress = match &finding.subject {
+        Subject::Client { id, .. } => {
+            let group = proof::group(finding);
+            let of_group = |progress: &&Progress| group.is_some() && group == progress.group.as_deref();
+            charts.clone().find(|progress| progress.client_id == *id).or_else(|| charts.find(of_group))?
+        }
+        _ => charts.next()?,
+    };
     Some(figure(progress, time, finding.evidence.times))
 }
 

@@ -35,9 +35,9 @@ const made = (tag, properties, ...children) => {
     return number ? [`${isApi ? "API" : "error"} ${Number(number)}`] : [];
   };
 
-  /** A test for the entry that a query identifies: by its code or key, or by an exception anywhere in a pasted line. */
+  /** A test for the entry that a query identifies: by its code or key, or by an exception or an error's name anywhere in a pasted line. */
   const identifies = (subject) => {
-    const kinds = numberedKinds(subject), names = (subject.match(/\w+(exception|error)\b/g) ?? []).map(errorStem);
+    const kinds = numberedKinds(subject), names = (subject.match(/\w+(exception|error)\b|[a-z]+(_[a-z]+)+/g) ?? []).map(errorStem);
     return ({ group, kind, name, text }) => kinds.includes(kind) || (group === "error"
       && errorStems(name, text).some((stem, place) => names.includes(stem) || (place > 0 && stem === plain(subject))));
   };

@@ -105,6 +105,16 @@ pub fn draw_rows(view: View<'_>, extent: Range<usize>, blank: Blank) -> Markup {
     html! { @for number in 0..figure.rows() { (row(number)) } }
 }
 
+/// The names and values that a figure has for a student, without the lengths of strings.
+pub fn values(view: View<'_>) -> Vec<(String, ValueText)> {
+    let fields = Figure::new(view, view.extent(), Blank::Bytes, PAPER_CELL).fields;
+    fields
+        .into_iter()
+        .filter(|field| !field.is_prefix && !field.value.is_empty())
+        .map(|field| (field.name, field.value))
+        .collect()
+}
+
 /// Draws a whole figure for a page in HTML, at most `max_ratio` times as high as it is wide. A long message gets wider
 /// cells, with which the page shows everything smaller.
 pub fn draw_within(view: View<'_>, max_ratio: f64) -> Markup {

@@ -97,8 +97,10 @@ const follow = async (scrolls) => {
   if (!list || (number === undefined && !report)) entry = list?.shown.find(({ remark }) => remark === undefined) ?? messages[0];
   // The list comes first, since its note can take room from the panes.
   list?.follow(entry);
+  // Without a message, a report is too short for the place that the browser restores after Forward.
+  const wasShort = !view && entry !== undefined;
   if (!(await open(entry, field))) return;
-  if (!report || !scrolls || (number === undefined && Object.keys(choices).length === 0)) return;
+  if (!report || !(scrolls || wasShort) || (number === undefined && Object.keys(choices).length === 0)) return;
   main.scrollIntoView();
   // A low window has no room for both the list and the message.
   if (!missing.hasChildNodes()) opened?.scrollIntoView({ block: "nearest" });

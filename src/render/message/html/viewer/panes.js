@@ -11,7 +11,8 @@ class Panes {
       onpoint: (position) => {
         const index = message.owners[position] ?? -1;
         this.point(index);
-        if (index >= 0) this.tree.reveal(index);
+        // A selected field stays in view. The panel names the field below the pointer.
+        if (index >= 0 && this.selected < 0) this.tree.reveal(index);
       },
       onselect: (position) => { if (message.owners[position] >= 0) this.select(message.owners[position]); },
       onenter: () => this.tree.element.focus(),
