@@ -22,6 +22,8 @@ pub enum Relayed<T> {
         sent: T,
         /// The time between their last bytes.
         delay: Option<Duration>,
+        /// Whether it is a write that was passed on after a later one of its connection.
+        is_overtaken: bool,
     },
     /// It has sent a request again, although the earlier copy had not failed.
     Twice {
@@ -49,9 +51,15 @@ pub enum Relayed<T> {
 /// What is dropped, added or answered is only true if the capture has no gaps on either leg. Those can show later.
 pub struct Audit<T> {
     connections: Table<u64, Exchanges<T>>,
-    /// The latest responses on second legs, each with the number of its first leg.
-    responses: VecDeque<(u64, Content)>,
+    /// The latest responses on second legs.
+    responses: VecDeque<RecentResponse>,
     now: Option<Time>,
+}
+
+struct RecentResponse {
+    first_leg: u64,
+    api: Option<i16>,
+    content: Content,
 }
 
 impl<T> Audit<T> {
@@ -84,16 +92,24 @@ impl<T> Audit<T> {
                 return;
             }
             // The legs of replicas can be mixed up for as long as they send the same.
-            let is_of_other_leg = |content: Content| {
-                self.responses.iter().any(|(first, other)| *first != message.connection && *other == content)
+            let is_of_other_leg = |content: Content, has_own: bool| {
+                let is_of_replica = |other: &&RecentResponse| {
+                    other.first_leg != message.connection
+                        && other.api == message.heading.api_key
+                        && other.content.client_id == content.client_id
+                };
+                // Without a response on its own leg, it can also be a changed one.
+                self.responses.iter().filter(is_of_replica).any(|other| !has_own || other.content == content)
             };
             connection.add_response(message, is_selected, keep, &is_of_other_leg, receiver);
             return;
         };
         // Its earlier messages have counted as those of a client.
-        let was_unpaired = self.connections.remove(&message.connection).is_some();
+        let earlier = self.connections.remove(&message.connection);
         let Some(connection) = self.connections.get_or_default(&first.connection) else { return };
-        connection.is_doubtful |= was_unpaired;
+        if let Some(earlier) = earlier {
+            connection.add_earlier_copies(earlier, &mut |found| receiver(first, message.connection, found));
+        }
         connection.legs = Some((first, message.connection));
         if is_request {
             connection.add_copy(message, is_selected, keep(), &mut |found| {
@@ -103,7 +119,11 @@ impl<T> Audit<T> {
         } else {
             let content = Content::of(message);
             connection.add_response_to_copy(message, content, is_selected, keep);
-            self.responses.push_front((first.connection, content));
+            self.responses.push_front(RecentResponse {
+                first_leg: first.connection,
+                api: message.heading.api_key,
+                content,
+            });
             self.responses.truncate(RECENT_RESPONSES);
         }
     }

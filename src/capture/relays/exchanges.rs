@@ -64,6 +64,9 @@ struct Forwarded<T> {
     content: Content,
     time: Option<Time>,
     has_failed: bool,
+    is_overtaken: bool,
+    /// Whether it was sent twice, so that the client can get either response.
+    is_repeated: bool,
     /// It stays here for as long as a better copy can still come.
     request: Option<T>,
     response: Option<BrokerResponse<T>>,
@@ -112,7 +115,12 @@ impl<T> Exchange<T> {
     fn take_pair(&mut self) -> Option<Relayed<T>> {
         let copy = self.copy.as_mut()?;
         let (sent, received) = (copy.request.take()?, self.request.take()?);
-        Some(Relayed::Passed { received, sent, delay: elapsed(self.time, copy.time) })
+        Some(Relayed::Passed {
+            received,
+            sent,
+            delay: elapsed(self.time, copy.time),
+            is_overtaken: copy.is_overtaken,
+        })
     }
 
     /// How a request of the second leg can come from it. `repeated` is the body of an earlier request of which the relay
@@ -167,13 +175,14 @@ impl<T> Exchanges<T> {
         });
     }
 
-    /// Adds a response to the client. `is_of_other_leg` says whether a broker has sent some content to another client.
+    /// Adds a response to the client. `is_of_other_leg` says whether some content can be what a broker has sent for
+    /// another client, given whether this one has a response of the broker too.
     pub fn add_response(
         &mut self,
         response: &Message<'_>,
         is_selected: bool,
         keep: impl FnOnce() -> T,
-        is_of_other_leg: &dyn Fn(Content) -> bool,
+        is_of_other_leg: &dyn Fn(Content, bool) -> bool,
         receiver: Receiver<'_, T>,
     ) {
         let Some(index) = response.response_to.and_then(|request| self.index_of(request)) else { return };
@@ -243,14 +252,17 @@ impl<T> Exchanges<T> {
             content,
             time: message.last.time,
             has_failed: false,
+            is_overtaken: origin.shared < Shared::Times && self.is_overtaken(index, message.connection),
+            is_repeated: false,
             request: None,
             response: None,
         };
         let exchange = &mut self.exchanges[index];
-        match (origin.stage, &exchange.copy) {
+        match (origin.stage, &mut exchange.copy) {
             (Stage::PassedOn, Some(earlier))
                 if !earlier.has_failed && earlier.connection == copy.connection =>
             {
+                earlier.is_repeated = true;
                 report(Relayed::Twice { earlier: [exchange.number, earlier.number], sent });
             }
             (Stage::PassedOn, _) => {
@@ -274,6 +286,32 @@ impl<T> Exchanges<T> {
                 }
             }
         }
+    }
+
+    /// Adds what a second leg had sent before it was known to be one.
+    pub fn add_earlier_copies(&mut self, earlier: Exchanges<T>, report: &mut dyn FnMut(Relayed<T>)) {
+        self.is_doubtful |= earlier.is_doubtful;
+        for copy in earlier.exchanges {
+            let mut may_have_origin = self.is_doubtful;
+            for exchange in self.exchanges.iter_mut().filter(|exchange| exchange.api == copy.api) {
+                exchange.is_uncertain = true;
+                may_have_origin = true;
+            }
+            if let (Some(sent), true) = (copy.request, copy.is_selected) {
+                report(if may_have_origin { Relayed::Unpaired } else { Relayed::Added(sent) });
+            }
+        }
+    }
+
+    /// Whether an exchange is a write, and a later one has been passed on to the same second leg.
+    fn is_overtaken(&self, index: usize, second_leg: u64) -> bool {
+        let mut later = self.exchanges.range(index + 1..).take_while(|later| later.rank <= self.progress);
+        self.exchanges[index].api == Some(PRODUCE)
+            && later.any(|later| {
+                later.api == Some(PRODUCE)
+                    && later.content.body != self.exchanges[index].content.body
+                    && later.copy.as_ref().is_some_and(|copy| copy.connection == second_leg)
+            })
     }
 
     /// The indices of the exchanges that a request of the second leg most likely comes from, in order.
@@ -402,17 +440,19 @@ impl<T> Forwarded<T> {
         &mut self,
         response: &Message<'_>,
         keep: impl FnOnce() -> T,
-        is_of_other_leg: &dyn Fn(Content) -> bool,
+        is_of_other_leg: &dyn Fn(Content, bool) -> bool,
     ) -> Relayed<T> {
         let (content, own) = (Content::of(response), self.response.take());
+        let is_unchanged = own.as_ref().is_some_and(|own| own.content == content);
         match own {
-            _ if own.as_ref().is_none_or(|own| own.content != content) && is_of_other_leg(content) => {
+            _ if !is_unchanged && (self.is_repeated || is_of_other_leg(content, own.is_some())) => {
                 Relayed::Unpaired
             }
             Some(own) => Relayed::Passed {
                 received: own.kept,
                 sent: keep(),
                 delay: elapsed(own.time, response.last.time),
+                is_overtaken: false,
             },
             None => Relayed::Answered(keep()),
         }

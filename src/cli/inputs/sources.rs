@@ -412,7 +412,10 @@ fn source(
     }
     let is_whole = read_up_to(&mut open, SHORT, &mut bytes).map_err(unreadable)?;
     // Frames are looked for first, since ruling out text can take far longer for bytes that begin like it.
-    if !args.no_size && (is_midstream(&bytes) || !is_whole && !text::is_text(&bytes)) {
+    let is_binary = || !is_whole && !text::is_text(&bytes);
+    // Whoever reads titles takes an input whole, and finds out later whether it has size fields.
+    let may_be_midstream = !args.no_size || args.reads_titles && is_whole;
+    if may_be_midstream && is_midstream(&bytes) || !args.no_size && is_binary() {
         let file = (!is_whole && size.is_some() && path != Path::new("-")).then(|| path.to_owned());
         let frames = FrameInput { rest: open, file, ..FrameInput::new(name(path), bytes) };
         return Ok(vec![Source::Other(Input::Frames(frames))]);

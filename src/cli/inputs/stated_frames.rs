@@ -34,8 +34,7 @@ pub fn settle(
     previews: &dyn Fn() -> Vec<Preview>,
     catalogue: &Catalogue,
 ) -> Result<Stated, Error> {
-    // A comparison is about one message, whose first bytes may be what is wrong.
-    stated.searches = selectors.task != Task::Compare;
+    stated.searches = true;
     let look = Look { stated: &stated, filter, previews, catalogue };
     let prefers_describing = selectors.task.describes_frames() || stated.no_size;
     match settings::wanted(&selectors.messages.description(), catalogue) {

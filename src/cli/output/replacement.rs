@@ -95,7 +95,7 @@ impl ReplacementRules {
         if self.has_implied_bytes && !old.is_empty() {
             return Err(refusal(path, "a file with the extension of an input by other bytes"));
         }
-        if !self.has_raw_values && !is_text(&new) {
+        if !self.has_raw_values && !is_text(&new) && !is_text(&old) {
             return Ok(());
         }
         // Nothing identifies a payload or a part of a message, but a list of values can be hex too.

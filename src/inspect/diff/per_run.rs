@@ -13,7 +13,7 @@ pub const PER_RUN: &str = "per-run";
 
 const TIMESTAMPS: [u16; 4] =
     [builtin::BASE_TIMESTAMP, builtin::MAX_TIMESTAMP, builtin::TIMESTAMP_DELTA, builtin::MESSAGE_TIMESTAMP];
-const NAMES: [&str; 7] = [
+const NAMES: [&str; 8] = [
     "ProducerId",
     "MemberId",
     "Leader",
@@ -21,6 +21,7 @@ const NAMES: [&str; 7] = [
     "ClientInstanceId",
     "LogAppendTimeMs",
     "CommitTimestamp",
+    "FinalizedFeaturesEpoch",
 ];
 
 /// What is a matter of chance in a field.

@@ -1,6 +1,6 @@
 //! The changes that relays make routinely, as part of their job.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 
 use super::content::{Plain, plain};
 use super::{Change, Comparison, Side};
@@ -8,6 +8,9 @@ use crate::protocol::api_keys::{API_VERSIONS, FIND_COORDINATOR};
 use crate::protocol::layout::compiled::Entity;
 use crate::protocol::layout::{Flags, Kind};
 use crate::protocol::schema::{Direction, Role};
+
+/// The number of names at brokers that are remembered.
+const MAX_NAMES: usize = 10_000;
 
 /// The routine changes in the pairs so far. Texts are as the messages have them.
 #[derive(Default)]
@@ -26,10 +29,12 @@ pub struct Routine {
     pub removed_apis: BTreeSet<i16>,
     /// The names that clients use, each with the one that the broker sees.
     pub names: BTreeMap<NameKind, BTreeSet<[String; 2]>>,
+    /// The names in the requests that brokers have received.
+    names_at_broker: HashSet<(NameKind, String)>,
 }
 
 /// What a relay has renamed.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum NameKind {
     /// A topic.
     Topic,
@@ -45,6 +50,19 @@ impl Routine {
         comparison.differences.retain(|difference| !self.add(difference.change, sides));
         if comparison.is_equal() {
             comparison.consequences.clear();
+        }
+    }
+
+    /// Notes the names in a message of a second leg. A relay that passes on a name and also replaces it does not rename.
+    pub fn see_at_broker(&mut self, message: Side<'_>) {
+        if message.heading.direction == Direction::Response || self.names_at_broker.len() >= MAX_NAMES {
+            return;
+        }
+        for (index, node) in message.tree.nodes.iter().enumerate() {
+            if node.kind() == Kind::String {
+                self.names_at_broker
+                    .extend(name_kind(message, index).and_then(|kind| Some((kind, text(message, index)?))));
+            }
         }
     }
 
@@ -82,6 +100,9 @@ impl Routine {
                     return false;
                 };
                 let names = if is_response { [in_b, in_a] } else { [in_a, in_b] };
+                if self.names_at_broker.contains(&(kind, names[0].clone())) {
+                    return false;
+                }
                 // Only the request for a coordinator says which kind its key is of.
                 let is_known = self.names.values().any(|known| known.contains(&names));
                 if !(is_known && api == Some(FIND_COORDINATOR)) {

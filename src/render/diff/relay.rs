@@ -13,8 +13,8 @@ use crate::render::theme::{Role, Theme};
 
 /// The number of endpoints, fields or kinds of messages that a line names.
 const NAMED: usize = 3;
-/// The number of kinds of messages whose changes get a line.
-const CHANGED_KINDS: usize = 4;
+/// The number of lines for the changes that are not routine.
+const CHANGE_LINES: usize = 4;
 
 /// What a relay has done.
 #[derive(Default)]
@@ -99,16 +99,13 @@ impl RelaySummary {
         for (verb, kinds) in &self.fates {
             lines.labeled(verb, &some_of(kinds.iter().map(|(kind, number)| counted(*number, kind))));
         }
-        for (kind, ChangedFields { messages, names }) in self.changes.iter().take(CHANGED_KINDS) {
-            let fields = if names.is_empty() {
-                "bytes".to_owned()
-            } else {
-                some_of(names.iter().map(|name| plain(name)))
-            };
-            lines.labeled("changes", &format!("{fields} in {} (below)", counted(*messages, kind)));
+        let changes = self.changes_by_fields();
+        for (fields, kinds) in changes.iter().take(CHANGE_LINES) {
+            let kinds = some_of(kinds.iter().map(|(kind, messages)| counted(*messages, kind)));
+            lines.labeled("changes", &format!("{fields} in {kinds} (below)"));
         }
-        if self.changes.len() > CHANGED_KINDS {
-            let others = self.changes.values().skip(CHANGED_KINDS).map(|changed| changed.messages).sum();
+        if changes.len() > CHANGE_LINES {
+            let others = changes.values().skip(CHANGE_LINES).flatten().map(|(_, messages)| messages).sum();
             lines.labeled("changes", &format!("{} (below)", counted(others, "other message")));
         }
         if let Some(delays) = self.delays() {
@@ -119,6 +116,20 @@ impl RelaySummary {
         }
         lines.end_paragraph();
         theme.write(out, &lines.text)
+    }
+
+    /// The kinds of changed messages with their numbers, by the names of the changed fields.
+    fn changes_by_fields(&self) -> BTreeMap<String, Vec<(MessageKind, u64)>> {
+        let mut changes: BTreeMap<String, Vec<_>> = BTreeMap::new();
+        for (kind, ChangedFields { messages, names }) in &self.changes {
+            let fields = if names.is_empty() {
+                "bytes".to_owned()
+            } else {
+                some_of(names.iter().map(|name| plain(name)))
+            };
+            changes.entry(fields).or_default().push((kind.clone(), *messages));
+        }
+        changes
     }
 
     fn headline(&self) -> [String; 2] {

@@ -278,3 +278,40 @@ fn the_overview_names_a_relay_and_the_command_for_it() {
         }
     }
 }
+
+#[test]
+fn writes_in_another_order_and_names_that_change_only_sometimes_are_not_routine() {
+    for order in [[5, 6], [6, 5]] {
+        let mut script = known_relay();
+        for (ends, ids, shift) in [(FIRST, [5, 6], 0), (CHAINED, order, SHIFT)] {
+            for id in ids {
+                script.say(
+                    ends,
+                    Some("shop"),
+                    PRODUCE,
+                    id + shift,
+                    &write_of("orders", &format!("order {id}")),
+                );
+            }
+        }
+        let text = script.output(&["diff"]);
+        assert_eq!(text.contains("reorders 1 Produce request"), order[0] == 6, "{text}");
+    }
+    let mut script = known_relay();
+    script.write(5, [write_of("orders", "paid"), write_of("payments", "paid")]);
+    let text = script.output(&["diff"]);
+    assert!(text.contains(r#"~ Name = "orders" -> "payments""#) && !text.contains("renames"), "{text}");
+}
+
+#[test]
+fn the_login_of_a_relay_is_added_also_late_in_a_capture() {
+    let mut script = Script::connected(&[["10.0.3.9:50000", "10.0.1.9:9092"]]);
+    script.exchange(["10.0.3.9:50000", "10.0.1.9:9092"], 1);
+    script.milliseconds += 5000;
+    LEGS.into_iter().for_each(|ends| script.connect(ends));
+    script.say(CHAINED, Some("relay"), ("SaslHandshake", 1), 0, &json!({"mechanism": "PLAIN"}));
+    script.say(CHAINED, None, ("SaslHandshake", 1), 0, &json!({"mechanisms": ["PLAIN"]}));
+    (1..=4).for_each(|id| script.nested_write(LEGS, id));
+    let text = script.output(&["diff"]);
+    assert!(text.contains("adds 1 SaslHandshake request") && text.contains("8 equal"), "{text}");
+}

@@ -102,6 +102,7 @@ fn text_does_not_replace_a_dump_with_the_extension_of_an_input() {
         let ran = place.run(&[command, &["-o", "a1.txt", "a2.txt"][..]].concat());
         assert!(ran.status == 2 && place.read("a1.txt") == dump.as_bytes(), "{command:?} {dump}");
     }
+    assert_eq!(place.run(&["--format", "raw", "-o", "a1.txt", "a2.txt"]).status, 2);
     place.write("payload.hex", hex(b"\0\x03\0\x08consumer"));
     place.write("frame.hex", hex(&second));
     assert_eq!(place.run(&["list", "-o", "payload.hex", "frame.hex"]).status, 2);

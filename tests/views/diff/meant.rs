@@ -66,3 +66,19 @@ fn a_size_field_that_is_said_to_be_missing_is_no_mistake() {
     let bare = &sample("metadata_request_v12.bin")[4..];
     assert_eq!((diff(bare, bare, &[]).status, diff(bare, bare, &["--no-size"]).status), (1, 0));
 }
+
+#[test]
+fn a_frame_behind_other_bytes_is_compared_and_those_are_reported() {
+    let valid = sample("metadata_request_v12.bin");
+    for before in [&b"\x9c\x01\xf3\x07"[..], b"PROXY TCP4 10.0.0.1 10.0.0.2 40000 9092\r\n"] {
+        let ran = kdissect(["diff", "--hex", &digits(&valid), "-"]).run_with(&[before, &valid].concat());
+        assert!(
+            ran.status == 1 && ran.text().contains("fields are equal, but there are stray bytes"),
+            "{ran:?}"
+        );
+        assert!(
+            ran.errors.contains(&format!("{} bytes at 0x0000 belong to no frame", before.len())),
+            "{ran:?}"
+        );
+    }
+}

@@ -121,7 +121,8 @@ impl<'c, 'd> Comparer<'c, 'd> {
             && args.form() == DiffForm::Changes
         {
             relay.routine.take_from(&mut comparison, [a.side(), b.side()]);
-            if a.is_sound() && b.is_sound() && comparison.is_equal() {
+            // The fields of a malformed message are not all compared.
+            if comparison.is_equal() && (a.is_sound() && b.is_sound() || a.has_bytes_of(&b, true)) {
                 self.totals.routine += 1;
             } else {
                 relay.add_changes(a.kind(catalogue), &comparison);

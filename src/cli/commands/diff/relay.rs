@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
 
 use super::DiffArgs;
-use super::captures::{Copier, Gaps};
+use super::captures::{Copier, Gaps, side};
 use super::comparer::Comparer;
 use super::message::Compared;
 use crate::cli::account::RunAccount;
@@ -142,7 +142,13 @@ impl Tally<'_, '_> {
     fn add(&mut self, first: FirstLeg, second: u64, found: Relayed<Kept>) {
         let mut absent = |fate, kept| self.absences.push(([first.connection, second], fate, kept));
         match found {
-            Relayed::Passed { received: Some((a, _)), sent: Some((b, _)), delay } => {
+            Relayed::Passed { received: Some((mut a, _)), sent: Some((mut b, _)), delay, is_overtaken } => {
+                if is_overtaken && self.result.is_ok() {
+                    let kind = a.kind(self.catalogue);
+                    self.summary().add_fate("reorders", kind);
+                    let words = format!("passed on after a later write: {}", self.comparer.title(&mut a));
+                    self.result = self.comparer.moved(self.out, [&mut a, &mut b], words);
+                }
                 self.counts = self.counts.map(|count| count + 1);
                 let delays =
                     &mut self.summary().delays[usize::from(a.owned.heading.direction == Direction::Response)];
@@ -186,6 +192,7 @@ impl RelaySink<'_, '_> {
             let summary = self.tally.summary();
             summary.fronts.insert(first.relay);
             summary.brokers.insert(message.ends()[1]);
+            summary.routine.see_at_broker(side(message));
         }
         let keep = || {
             let copy = self.copier.copy(message, names);
