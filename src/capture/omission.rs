@@ -2,7 +2,7 @@
 //!
 //! A mark is a TCP option of the kind for experiments (RFC 6994), in a segment without data. Unlike a comment on the
 //! file, it stays with its connection when captures are merged or converted. Unlike a gap in the sequence numbers, it
-//! leaves no doubt about where the next message begins.
+//! leaves no doubt about where the next message begins. Its experiment id is not registered, and is only used in files.
 //!
 //! A display filter can remove the marks, and `editcap -t` can move the packets away from the times in them. Such a copy
 //! is read like one without marks: messages can be missing anywhere.

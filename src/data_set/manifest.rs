@@ -1,5 +1,5 @@
-//! The record that an export leaves of each table that it has written, in `_exports/TABLE-ID.json`. Query engines skip
-//! folders that begin with an underscore.
+//! The record that an export leaves of each table that it has written, in `_exports/TABLE-ID.json`. pyarrow and Spark skip
+//! folders that begin with an underscore. DuckDB and Polars do not, so their patterns must name the folder of a table.
 
 use std::fs::{self, File};
 use std::io::{self, BufRead, BufReader, ErrorKind, Write};

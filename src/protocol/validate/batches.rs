@@ -326,12 +326,15 @@ fn lz4_of_message(entry: &[u8]) -> Option<Violation> {
 /// Checks the unit of the timestamp of an entry, if it is a message of magic 1.
 fn time_of_message(entry: &[u8]) -> Option<Violation> {
     let timestamp = message(entry).ok()?.1.header.timestamp?;
-    let rule = match timestamp {
-        FAR_FUTURE.. => "timestamp-unit",
-        _ if is_in_seconds(timestamp) => "timestamp-seconds",
-        _ => return None,
-    };
-    Some(Violation::of(rule, with_unit(timestamp)))
+    match timestamp {
+        FAR_FUTURE.. => {
+            // Kafka 4 rejects this format before it looks at a timestamp.
+            let outcome = "by default, the brokers that accept this format store that time".into();
+            Some(Violation { outcome, ..Violation::of("timestamp-unit", with_unit(timestamp)) })
+        }
+        _ if is_in_seconds(timestamp) => Some(Violation::of("timestamp-seconds", with_unit(timestamp))),
+        _ => None,
+    }
 }
 
 /// The note on fetched data that violates a rule for produced data.
