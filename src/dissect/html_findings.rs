@@ -25,6 +25,7 @@ pub(super) fn section(findings: &Findings) -> Markup {
                     p { (kind.why) }
                 }
             }
+            @for phrase in &findings.unexplained { p { "Unexplained: " (Escaped(phrase)) "." } }
             @for part in &findings.not_judged { p.remark { "Not checked: " (Escaped(&without_options(&part.to_string()))) "." } }
         }
     }
@@ -36,7 +37,7 @@ fn list(findings: &[Finding], all: &Findings) -> Markup {
             @for (place, finding) in findings.iter().take(SHOWN).enumerate() {
                 li {
                     @if finding.cause.is_some() { (finding.kind.title) ", " }
-                    (Escaped(&finding.subject.to_string()))
+                    (Escaped(&finding.marked_subject()))
                     @for number in &finding.evidence.messages { " " a href={ "#" (number) } { "#" (number) } }
                     (evidence_and_cause(finding))
                     @let is_new = findings[..place].iter().all(|other| other.action != finding.action);

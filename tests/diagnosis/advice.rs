@@ -142,3 +142,28 @@ fn keys_go_where_the_libraries_put_them() {
         }
     }
 }
+
+#[test]
+#[ignore = "slow"]
+fn no_finding_names_a_setting_that_the_recorded_library_lacks() {
+    let captures = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/kafka/incidents/captures");
+    let mut checked = 0;
+    for path in common::files_below(&captures) {
+        let name = path.file_name().unwrap().to_str().unwrap();
+        let Some(Ok(library)) =
+            name.split('.').nth(1).map(|name| serde_json::from_value::<Library>(name.into()))
+        else {
+            continue;
+        };
+        for finding in super::checked::report(&path)["findings"].as_array().unwrap() {
+            let text = ["detail", "why", "action"].map(|key| finding[key].as_str().unwrap()).join(" ");
+            for found in CONFIG.captures_iter(&text) {
+                let has_owner = found.name("before").or(found.name("after")).is_some();
+                let is_lacking = library.config(&found["name"]).is_some_and(|config| config.name.is_none());
+                assert!(has_owner || !is_lacking, "{name} has no {}: {text}", &found["name"]);
+            }
+            checked += 1;
+        }
+    }
+    assert!(checked > 100);
+}

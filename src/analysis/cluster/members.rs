@@ -11,7 +11,7 @@ use hashbrown::Equivalent;
 
 use super::{ClientKey, Cluster, GroupKey, table};
 use crate::analysis::Protocol;
-use crate::analysis::events::{Closed, Details, Exchange, MemberAction, Membership, Stamp};
+use crate::analysis::events::{Closed, Details, Exchange, MemberAction, Membership, Outcome, Stamp};
 use crate::capture::{Duration, Period, Time, elapsed};
 use crate::protocol::error_codes::{REBALANCE_IN_PROGRESS, UNKNOWN_MEMBER_ID};
 use crate::support::budget::{Budget, HeapSize, Table};
@@ -75,6 +75,8 @@ pub struct Presence {
     pub silence: Option<Period>,
     /// The longest time from a response to its next request.
     pub longest_pause: Duration,
+    /// The time for which its last heartbeat waited for the coordinator.
+    pub held_for: Duration,
     /// Only members of the classic protocol state it.
     pub session_timeout_ms: Option<i32>,
     /// A hash of its instance id.
@@ -378,6 +380,11 @@ impl Member {
         let longest_pause = before.map_or(Duration::ZERO, |known| {
             known.longest_pause.max(elapsed(known.seen.time, exchange.request.time).unwrap_or_default())
         });
+        let wait = match exchange.outcome {
+            _ if facts.action != MemberAction::Heartbeat => None,
+            Outcome::Unanswered(end) => end.and_then(|end| end.after).map(Duration::from_nanos),
+            _ => exchange.latency(),
+        };
         self.presence = Some(Presence {
             client: exchange.client,
             connection: exchange.connection,
@@ -386,6 +393,7 @@ impl Member {
             asked: before.and_then(|known| known.asked),
             silence: if exchange.response.is_some() { None } else { before.and_then(|known| known.silence) },
             longest_pause,
+            held_for: wait.unwrap_or_default(),
             session_timeout_ms: facts
                 .session_timeout_ms
                 .or(before.and_then(|known| known.session_timeout_ms)),

@@ -69,6 +69,12 @@ impl Cluster {
         self.topics.named.name(self.canonical(key).0).map_or(UNKNOWN, |scoped| &scoped.name)
     }
 
+    /// The name of a topic, which says so if it is inferred.
+    pub fn marked_topic_name(&self, key: TopicKey) -> String {
+        let is_inferred = self.topic(self.canonical(key)).is_some_and(|topic| topic.is_inferred);
+        format!("{}{}", self.topic_name(key), if is_inferred { " (inferred)" } else { "" })
+    }
+
     /// Whether a filter selects a topic, by its name or by its id. An empty one selects all.
     pub fn is_topic_selected(&self, wanted: &[String], key: TopicKey) -> bool {
         let id = || self.topic(self.canonical(key))?.id;

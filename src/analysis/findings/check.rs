@@ -3,13 +3,14 @@
 use std::cell::OnceCell;
 use std::io;
 
-use super::diagnosis::diagnose;
+use super::diagnosis::{diagnose, without_cause};
 use super::focus::Focus;
 use super::listener::{Listener, Listening};
 use super::report::not_judged::NotJudged;
 use super::report::{Report, advice};
 use super::rules::{Observer, Rules};
 use super::tools::rows;
+use super::unexplained::{self, LongWaits};
 use super::views::absences;
 use super::views::availability::Availability;
 use super::views::cohorts::Cohorts;
@@ -74,6 +75,7 @@ struct Judge {
     lifetimes: Lifetimes,
     relays: Relays,
     waits: Waits,
+    long_waits: LongWaits,
     stalls: Stalls,
     failures: Failures,
     not_judged: NotJudged,
@@ -133,6 +135,7 @@ impl<'c, L: Listener> Check<'c, L> {
             cohorts,
             lifetimes,
             relays,
+            long_waits,
             stalls,
             failures,
             not_judged,
@@ -143,8 +146,11 @@ impl<'c, L: Listener> Check<'c, L> {
         } = *judge;
         let cluster = self.sink.events.cluster();
         let ledger = self.sink.events.ledger();
-        // A listener that cannot take notes any more still gets its result.
-        if let Some(note) = cluster.inference_note() {
+        // Findings mark inferred names, but tables do not.
+        if L::COUNTS
+            && let Some(note) = cluster.inference_note()
+        {
+            // A listener that cannot take notes any more still gets its result.
             _ = listener.note(&note);
         }
         let result = listener.finish(cluster, ledger, finish);
@@ -160,6 +166,7 @@ impl<'c, L: Listener> Check<'c, L> {
         let mut report = Report {
             absences: &absences,
             past_absences: &absences::past(&availability, cluster),
+            replication: &stalls,
             stalls: &stalls.finish(cluster),
             applications: &applications,
             catalogue: self.catalogue,
@@ -186,9 +193,18 @@ impl<'c, L: Listener> Check<'c, L> {
         conformance.report(&mut report, &self.ignored);
         rules.report(&mut report);
         conformance.relays.take_blame(&mut report);
+        let not_judged = report.not_judged.phrases(&report, messages);
+        let candidates = in_period(unexplained::candidates(&long_waits, &report), &self.sink.period);
+        let mut list = in_period(report.finish(), &self.sink.period);
+        let mut leftovers = without_cause(candidates, &mut list);
+        leftovers.retain(|one| self.ignored.iter().all(|id| id != one.kind.id));
+        if let Some(focus) = focus {
+            leftovers = focus.select(leftovers, cluster);
+        }
         let mut findings = Findings {
-            not_judged: report.not_judged.phrases(&report, messages),
-            list: diagnose(in_period(report.finish(), &self.sink.period), &self.ignored),
+            not_judged,
+            unexplained: unexplained::lines(&leftovers, cluster),
+            list: diagnose(list, &self.ignored),
             messages: messages + conformance.frames,
             is_lower_bound: !cluster.coverage().is_whole(View::CAPTURE),
             summary: if messages > 0 {
@@ -324,6 +340,7 @@ impl Judge {
             lifetimes: Lifetimes::new(budget),
             relays: Relays::new(budget),
             waits: Waits::new(budget),
+            long_waits: LongWaits::new(budget),
             stalls: Stalls::new(budget),
             failures: Failures::new(budget),
             not_judged: NotJudged::default(),
@@ -374,6 +391,7 @@ impl Judge {
                 self.failures.completed(exchange, cluster);
                 if is_judged(exchange) {
                     self.silences.completed(exchange, &turn, &self.availability);
+                    self.long_waits.completed(exchange, &turn);
                     self.stalls.completed(exchange, &turn);
                     self.drops.completed(exchange, &turn);
                     self.rules.completed(exchange, &turn, cluster);

@@ -22,6 +22,7 @@ mod testing;
 #[cfg(test)]
 mod tests;
 mod tools;
+mod unexplained;
 mod views;
 
 pub use check::Check;

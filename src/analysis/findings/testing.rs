@@ -1,7 +1,9 @@
 //! Conversations whose findings are wanted. Their topic is `orders`, and their group `billing`.
 
 pub(super) use super::Severity::{Error, Info, Warning};
+use super::report::advice::foreign_settings;
 use super::{Check, Finding, Severity, Wording};
+use crate::analysis::settings::Library;
 pub(super) use crate::analysis::testing::records;
 use crate::analysis::testing::{CATALOGUE, Conversation, Set};
 pub(super) use crate::protocol::layout::value::Value;
@@ -57,6 +59,11 @@ fn assert_sentences(finding: &Finding) {
         // Brokers write their error messages as they like.
         let has_semicolon = text.split('"').step_by(2).any(|own| own.contains(';'));
         assert!(text.ends_with('.') && !text.starts_with(char::is_lowercase) && !has_semicolon, "{text}");
+    }
+    // Only the action is translated, so no other text may name what some library calls otherwise.
+    for text in finding.observations.iter().chain(&finding.likely_cause) {
+        let own = Vec::from_iter(text.split('"').step_by(2)).join(" ");
+        assert!(Library::all().all(|library| foreign_settings(&own, library).is_empty()), "{text}");
     }
     assert!(!finding.is_unexplained || finding.likely_cause.is_none(), "{finding:?}");
     let numbers = |text: &str| {

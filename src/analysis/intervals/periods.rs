@@ -15,8 +15,13 @@ impl Periods {
 
     /// Adds a time. Connections can end in another order than they began.
     pub fn add(&mut self, time: Option<Time>) {
+        self.add_within(time, Self::GAP);
+    }
+
+    /// Adds a time, which continues a period only after a pause of at most `gap`.
+    pub fn add_within(&mut self, time: Option<Time>, gap: Duration) {
         let Some(time) = time else { return };
-        let continued = self.previous(time).filter(|before| time - *before <= Self::GAP);
+        let continued = self.previous(time).filter(|before| time - *before <= gap);
         self.0.insert(Period { start: continued.unwrap_or(time), end: time });
         if self.0.all().len() == Self::KEPT {
             let pauses = self.0.spaces().enumerate().take(Self::KEPT - Self::LATEST - 1);

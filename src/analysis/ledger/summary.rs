@@ -274,7 +274,8 @@ fn read(
         // The partitions that a group leaves out of its commits must not look finished.
         None => (commits && cluster.coverage().is_whole(one.client)).then(|| one.passed.count()),
     };
-    let mut text = format!("{start}received {}", counted(records, "record"));
+    let part = if reads_all { "" } else { " from some partitions" };
+    let mut text = format!("{start}received {}{part}", counted(records, "record"));
     text += &match transit.mean() {
         Some(_) => timed(", average delay ", transit),
         None => timed(", average age ~", accounts.iter().map(|account| &account.age).sum()),
@@ -284,13 +285,13 @@ fn read(
         Some(1) => text += ", 1 redelivery",
         Some(count) => text += &format!(", {count} redeliveries"),
     }
-    let (lag, is_lower_bound) = lag(accounts, cluster);
+    let uncommitted = sum(&uncommitted).unwrap_or(0);
     for (count, fate) in [
         (sum(&|one| Some(one.exceptions().skipped.count())), "skipped"),
         (sum(&|one| Some(one.tally.compacted)), "without a record"),
         (sum(&|one| Some(one.exceptions().deleted.count())), "deleted before delivery"),
         (sum(&|one| Some(one.exceptions().unobserved.count())), "fetched outside the capture"),
-        (sum(&uncommitted).filter(|count| is_lower_bound || *count != lag), "not committed yet"),
+        (Some(uncommitted), "not committed yet"),
     ] {
         if let Some(count @ 1..) = count {
             text += &format!(", {} {fate}", counted(count, "offset"));
@@ -302,18 +303,18 @@ fn read(
     if !successors.is_empty() {
         text += &format!(", then {} took over", listed(successors));
     }
-    match sum(&|one| ledger.left(one)) {
-        None => {}
-        Some(0) if !reads_all => text += ", but fetched only some partitions in the capture",
-        Some(0) if lag > 0 => text += ", fetched everything",
-        Some(0) => text += ", fetched to the end of the log",
+    let left = sum(&|one| ledger.left(one));
+    let (lag, is_lower_bound) = lag(accounts, cluster);
+    match left {
+        Some(0) if reads_all && uncommitted == 0 && lag == 0 => text += ", fetched to the end of the log",
+        None | Some(0) => {}
         Some(left) => text += &format!(", {} not fetched yet", counted(left, "offset")),
     }
-    match lag {
-        0 => text,
-        _ if is_lower_bound => format!("{text}, lag at least {lag}"),
-        _ => format!("{text}, lag {lag}"),
+    // The lag is the sum of both figures, unless the capture has only the commits of some partitions.
+    if lag > uncommitted.saturating_add(left.unwrap_or(0)) {
+        text += &format!(", total lag {}{lag}", if is_lower_bound { "at least " } else { "" });
     }
+    text
 }
 
 /// The distance from the committed offsets to the high watermarks, and whether it is only a lower bound.

@@ -22,10 +22,13 @@ pub use release::Release;
 
 /// Something that clients can be configured to do.
 #[derive(Deserialize, Debug)]
-#[serde(deny_unknown_fields)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Setting {
     /// A description that can stand for its name in a sentence.
     pub words: String,
+    /// Whether Java's name would mislead the users of most other libraries, so that an unknown client gets the words.
+    #[serde(default)]
+    pub needs_known_library: bool,
     libraries: BTreeMap<Library, Config>,
 }
 
@@ -94,6 +97,11 @@ impl Setting {
     /// The setting with this key.
     pub fn find(key: &str) -> Option<&'static Setting> {
         TABLE.settings.get(key)
+    }
+
+    /// All settings.
+    pub fn all() -> impl Iterator<Item = &'static Setting> {
+        TABLE.settings.values()
     }
 
     /// Its name and default in a library. `None` if the table does not have the library.

@@ -69,6 +69,18 @@ pub(super) fn diagnose(mut findings: Vec<Finding>, ignored: &[String]) -> Vec<Fi
     sorted.into_iter().map(|(index, finding)| Finding { cause: cause(index), ..finding }).collect()
 }
 
+/// The `symptoms` that none of the findings can be the cause of. The findings stay as they are.
+pub(super) fn without_cause(mut symptoms: Vec<Finding>, findings: &mut Vec<Finding>) -> Vec<Finding> {
+    if symptoms.is_empty() {
+        return symptoms;
+    }
+    let count = findings.len();
+    findings.append(&mut symptoms);
+    let roots = causes::roots(findings);
+    let linked = findings.drain(count..).zip(&roots[count..]);
+    linked.filter(|(_, root)| root.index >= count).map(|(symptom, _)| symptom).collect()
+}
+
 /// Whether a finding is a short disturbance, which excuses what passes with it and explains nothing worse.
 fn is_harmless(finding: &Finding) -> bool {
     finding.severity == Severity::Info && finding.kind.harm != Harm::OfConsequences

@@ -203,7 +203,7 @@ impl Finding {
     }
 
     /// The time in which it can have had effects.
-    pub(super) fn time_in_effect(&self) -> Option<Period> {
+    pub(in crate::analysis::findings) fn time_in_effect(&self) -> Option<Period> {
         Some(Period::new(self.earliest_start()?, self.span.end.max(self.evidence.last())?))
     }
 

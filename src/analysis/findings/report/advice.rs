@@ -222,6 +222,7 @@ impl<'a> Mention<'a> {
                 let origin = if Library::Java.has(key) { "Java" } else { "librdkafka" };
                 format!("{} ({text} in {origin})", setting.words)
             }
+            None if setting.needs_known_library => self.in_words(),
             // Most clients are one of these two.
             None => match setting.of(Library::Librdkafka).and_then(|config| self.spelled(config)) {
                 Some(other) if other != text => format!("{text} (librdkafka: {other})"),
@@ -262,6 +263,21 @@ impl<'a> Mention<'a> {
     }
 }
 
+/// The settings of clients in a text that no setting of a library is called.
+#[cfg(test)]
+pub(in crate::analysis::findings) fn foreign_settings(text: &str, library: Library) -> Vec<&str> {
+    let own =
+        |name: &str| Setting::all().filter_map(|one| one.of(library)?.name.as_ref()).any(|own| own == name);
+    let starts = text.match_indices(' ').map(|(place, _)| place + 1).chain([0]);
+    let names = starts.map(|start| (start, word(&text[start..])));
+    let settings = names.filter(|(start, name)| {
+        name.contains('.')
+            && Setting::find(name).is_some()
+            && is_of_client(&text[..*start], &text[start + name.len()..])
+    });
+    settings.map(|(_, name)| name).filter(|name| !own(name)).collect()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -278,6 +294,30 @@ mod tests {
             (Unknown, "fetch.max.wait.ms (librdkafka: fetch.wait.max.ms)"),
         ] {
             assert_eq!(translate("Set fetch.max.wait.ms.", library), format!("Set {name}."));
+        }
+    }
+
+    #[test]
+    fn an_unknown_client_gets_no_name_that_most_libraries_lack() {
+        let advice = "Check sasl.jaas.config. A lower max.poll.records helps.";
+        assert_eq!(translate(advice, Java), advice);
+        assert_eq!(
+            translate(advice, Unknown),
+            "Check the SASL configuration. A lower number of records per poll helps."
+        );
+    }
+
+    #[test]
+    fn no_kind_names_a_setting_that_a_library_lacks() {
+        assert_eq!(
+            foreign_settings("Reduce linger.ms, max.poll.records or retention.ms.", Librdkafka),
+            ["max.poll.records"]
+        );
+        for kind in crate::analysis::findings::Kind::all() {
+            for library in Library::all() {
+                let text = format!("{} {}", kind.why, translate(kind.action, library));
+                assert_eq!(foreign_settings(&text, library), [""; 0], "{} for {library:?}", kind.id);
+            }
         }
     }
 

@@ -6,6 +6,7 @@ use std::net::{IpAddr, SocketAddr};
 use crate::analysis::findings::diagnosis::{Key, Span};
 use crate::analysis::findings::kind::{Harm, Proof};
 use crate::analysis::findings::{Evidence, Kind, Severity};
+use crate::analysis::names::listed_as;
 use crate::capture::{Duration, Time};
 use crate::support::budget::Incomplete;
 use crate::support::escape;
@@ -20,6 +21,8 @@ pub struct Findings {
     pub messages: u64,
     /// The parts of the input that could not be judged, each as a phrase: "3 encrypted connections".
     pub not_judged: Vec<String>,
+    /// At most three phrases on the errors and waits that no finding explains. Their wording can change in any release.
+    pub unexplained: Vec<String>,
     /// What happened to the records of a capture, in at most 14 lines. Their wording can change in any release.
     pub summary: Vec<String>,
     /// Whether counts are lower bounds, since messages were missed, truncated or not decrypted.
@@ -122,6 +125,8 @@ pub struct Finding {
     pub(in crate::analysis) is_contrasted: bool,
     /// Whether traffic outside of the capture most likely explains it. The text gives it only one line.
     pub(in crate::analysis) is_aside: bool,
+    /// The names of its topics that no message states.
+    pub(in crate::analysis) inferred_topics: Vec<String>,
     /// What shows that it is true. Usually that of its kind.
     pub(in crate::analysis) proof: Proof,
     pub(in crate::analysis) keys: Vec<Key>,
@@ -157,6 +162,7 @@ impl Finding {
             yields_to_cause: false,
             is_contrasted: false,
             is_aside: false,
+            inferred_topics: Vec::new(),
             proof: kind.proof,
             keys: Vec::new(),
             span: Span::default(),
@@ -234,6 +240,16 @@ impl Finding {
                 self.keys.iter().any(|key| matches!(key, Key::Group(_)) && other.keys.contains(key))
             }
             (own, other) => own == other,
+        }
+    }
+
+    /// Its subject, with the topics whose names are only inferred: "group billing, topic orders (inferred)".
+    pub(crate) fn marked_subject(&self) -> String {
+        let inferred = &self.inferred_topics;
+        match &self.subject {
+            subject if inferred.is_empty() => subject.to_string(),
+            Subject::Topic(name) if *inferred == [name.as_str()] => format!("{} (inferred)", self.subject),
+            subject => format!("{subject}, {} (inferred)", escape::line(&listed_as("topic", inferred))),
         }
     }
 

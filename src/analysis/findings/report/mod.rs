@@ -27,12 +27,12 @@ use crate::analysis::findings::views::outages::Outage;
 use crate::analysis::findings::views::outages::cut_offs::CutOff;
 use crate::analysis::findings::views::outages::drops::Drops;
 use crate::analysis::findings::views::relays::Relays;
-use crate::analysis::findings::views::stalls::Stall;
+use crate::analysis::findings::views::stalls::{Stall, Stalls};
 use crate::analysis::findings::views::timers::Lifetimes;
 use crate::analysis::findings::{Evidence, Finding, Id, Kind, Subject};
 use crate::analysis::intervals::Periods;
 use crate::analysis::ledger::Ledger;
-use crate::analysis::names::{listed_with_and, short};
+use crate::analysis::names::short;
 use crate::analysis::profiles::Profiles;
 use crate::capture::{Endpoint, Period, Time};
 use crate::protocol::layout::Catalogue;
@@ -53,6 +53,7 @@ pub struct Report<'r> {
     pub absences: &'r Absences,
     /// Those that have ended with the return of the broker.
     pub past_absences: &'r [(NodeKey, Absence)],
+    pub replication: &'r Stalls,
     pub stalls: &'r [Stall],
     pub cut_offs: &'r [CutOff],
     pub drops: &'r Drops,
@@ -180,13 +181,20 @@ fn qualify(finding: &mut Finding, cluster: &Cluster) {
         finding.and(format!("The cluster is {label}.")).fact("cluster", label);
     }
     if !inferred.is_empty() {
-        let (noun, verb) = if inferred.len() == 1 { ("name", "was") } else { ("names", "were") };
-        finding.and(format!(
-            "The topic {noun} {} {verb} inferred, because these messages carry only a topic id.",
-            listed_with_and(inferred.iter())
-        ));
-        finding.fact("inferredTopics", Vec::from_iter(inferred));
+        finding.brief = finding.brief.as_deref().map(|brief| mark_inferred(brief, &inferred));
+        finding.inferred_topics = Vec::from_iter(inferred);
+        finding.fact("inferredTopics", finding.inferred_topics.clone());
     }
+}
+
+/// Marks the words of a text that are one of these topics, or a partition of one.
+fn mark_inferred(text: &str, topics: &BTreeSet<String>) -> String {
+    let mark = |word: &str| {
+        let partition = word.rsplit_once('-').filter(|(_, index)| index.parse::<u32>().is_ok());
+        let is_inferred = topics.contains(word) || partition.is_some_and(|(topic, _)| topics.contains(topic));
+        if is_inferred { format!("{word} (inferred)") } else { word.to_owned() }
+    };
+    Vec::from_iter(text.split(' ').map(mark)).join(" ")
 }
 
 /// A node id with the advertised address, if that is known. Only Metadata shows which listener clients use, so the port
@@ -283,6 +291,13 @@ mod tests {
     }
 
     #[test]
+    fn only_whole_names_are_marked() {
+        let marked =
+            super::mark_inferred("lost in orders-0 of orders and orders-eu", &["orders".into()].into());
+        assert_eq!(marked, "lost in orders-0 (inferred) of orders (inferred) and orders-eu");
+    }
+
+    #[test]
     fn an_inferred_name_is_marked() {
         for (size, is_marked) in [(10, true), (11, false)] {
             let mut talk = checked();
@@ -292,7 +307,9 @@ mod tests {
                 [id("Responses.TopicId"), ("Responses.Partitions.Records", records(1, size, |_| {}))];
             talk.exchange(50001, ("Fetch", 13), 1, &[int("ReplicaId", -1), id("Topics.TopicId")], &response);
             talk.produce(50000, 1, 87);
-            assert_eq!(talk.details()[0].1.contains("name orders was inferred,"), is_marked);
+            let finding = talk.findings().remove(0);
+            assert_eq!(finding.marked_subject().ends_with(", topic orders (inferred)"), is_marked);
+            assert!(!finding.detail.contains("inferred"));
         }
     }
 }

@@ -13,8 +13,8 @@ pub(super) static KIND: Kind = Kind {
         ],
         severity: "Always info.",
     },
-    why: "Brokers answer a connection's requests in order, and a Fetch waits up to fetch.max.wait.ms for \
-          records.",
+    why: "Brokers answer a connection's requests in order, and a Fetch waits for records up to the consumer's \
+          maximum fetch wait.",
     action: "Use a separate connection for latency-sensitive requests, or reduce fetch.max.wait.ms.",
     reference: "Kafka protocol guide, network",
     explains: &[],

@@ -63,7 +63,7 @@ pub(super) fn report(report: &mut Report<'_>) {
             add(client, life, read, Some(novelty), report);
             reported.insert(client);
         } else if !stalls.contains_key(&client)
-            && leaves_work_unfinished(client, life, read, cluster)
+            && leaves_work_unfinished(client, life, read, report)
             && !is_relieved(client, life, read, report.ledger)
         {
             add(client, life, read, None, report);
@@ -101,12 +101,23 @@ fn find_fatal_novelty<'r>(life: &Life, read: &'r TopicRead, cluster: &Cluster) -
 }
 
 /// Whether a consumer has not committed its last records, although more are waiting and no error stopped it.
-fn leaves_work_unfinished(client: ClientKey, life: &Life, read: &TopicRead, cluster: &Cluster) -> bool {
+fn leaves_work_unfinished(client: ClientKey, life: &Life, read: &TopicRead, report: &Report<'_>) -> bool {
+    let Report { cluster, ledger, .. } = *report;
     let partition = read.last.partition;
     let next = read.last.next_offset;
+    let mut accounts =
+        ledger.log(partition).into_iter().flat_map(|log| &log.accounts).map(|key| ledger.account(*key));
+    let was_at_end = accounts
+        .any(|account| account.client == client && account.high_watermark.is_some_and(|end| end <= next));
+    let has_new_codec = first_codec(client, read, life, cluster).is_some();
+    // The records that arrive after a consumer has gone were not waiting for it. But a member that cannot decompress
+    // its first response has processed nothing, wherever that response ends.
+    if was_at_end && life.end() != ClientEnd::Connected && !(has_new_codec && life.group.is_some()) {
+        return false;
+    }
     let is_uncommitted = committed(life, partition, cluster).is_none_or(|offset| offset < next);
     // Consumers without a group read as much as they like.
-    let is_expected_to_go_on = life.group.is_some() || first_codec(client, read, life, cluster).is_some();
+    let is_expected_to_go_on = life.group.is_some() || has_new_codec;
     is_uncommitted && has_more(partition, next, cluster) && is_expected_to_go_on && !life.was_refused
 }
 
@@ -190,7 +201,7 @@ pub(super) fn poison_pill(change: Change) -> &'static str {
 pub(super) fn remedy(change: Change) -> &'static str {
     match change {
         Change::Codec(_) => {
-            "Install the codec if the consumer lacks it. Changing the producer's `compression.type` only \
+            "Install the codec if the consumer lacks it. Changing the producer's compression only \
              helps for new batches."
         }
         Change::Magic(_) => "If the client library cannot read that message format, upgrade it.",
@@ -270,6 +281,23 @@ mod tests {
         };
         assert!(may_be_busy(after(Some(b"{}"), 0, |talk| talk.list_offset(-1, 30))));
         assert!(!may_be_busy(after(None, 0, |_| {})));
+    }
+
+    #[test]
+    fn a_consumer_that_leaves_at_the_high_watermark_has_not_stopped_early() {
+        let is_found = |high_watermark| {
+            let mut talk = checked();
+            talk.heartbeat(0);
+            talk.commit(0);
+            talk.fetch(0, 1, high_watermark, &[]);
+            talk.group(50000, ("LeaveGroup", 1), &[text("MemberId", "member-1")], &[]);
+            talk.client_id = "shop";
+            talk.wait(6000);
+            let id = talk.send_records(50300, &[]);
+            talk.confirm(50300, id, &[int("Responses.PartitionResponses.BaseOffset", 9)]);
+            talk.found().iter().any(|(id, _)| *id == "consumer-stopped")
+        };
+        assert_eq!([1, 9].map(is_found), [false, true]);
     }
 
     #[test]

@@ -27,7 +27,8 @@ pub(super) static KIND: Kind = Kind {
         any_of: [
             "For at least 8 s, records arrive in a partition 20 % faster than they are committed or \
              fetched. The backlog reaches 20 records and is at least 3 s old. Smaller backlogs add up \
-             only if most partitions of a topic or a member have them.",
+             only if most partitions of a topic or a member have them. The time for which a long poll waits for \
+             fetch.min.bytes does not count.",
             "A consumer fetches rarely, and its fetches return a larger and older backlog. At the rate of its \
              commits, the last backlog takes at least 15 s.",
         ],
@@ -52,12 +53,16 @@ const STALLED: f64 = 50.0;
 const WAITING_SECONDS: f64 = 15.0;
 /// The number of partitions at whose peaks the total lag is computed, which keeps the time linear.
 const PEAKS: usize = 20;
+/// The input has risen if records arrive this many times as fast as before.
+const SURGE: f64 = 2.0;
 /// Healthy followers copy a write in less time.
 const STUCK: Duration = Duration::from_secs(2);
 
 pub(super) struct State {
     logs: Rows<PartitionKey, Log, 256>,
     positions: Rows<(AccountKey, Measure), Position, 640>,
+    /// How long the broker held a reader's last records to reach its minimum fetch size.
+    holds: Rows<AccountKey, Duration, 0>,
     transfers: Transfers,
     rare_fetches: RareFetches,
 }
@@ -108,6 +113,7 @@ impl Observer for State {
         State {
             logs: Rows::new(budget),
             positions: Rows::new(budget),
+            holds: Rows::new(budget),
             transfers: Transfers::new(budget),
             rare_fetches: RareFetches::new(budget),
         }
@@ -136,6 +142,10 @@ impl Observer for State {
         log.unreplicated.take_if(|writes| writes.high_watermark != end);
         if fetch.is_read_committed {
             log.held_at = (readable < end).then_some(readable);
+        }
+        if fetch.min_bytes > 1 && row.delivered > 0 {
+            let max_wait = Duration::from_millis(fetch.max_wait_ms.into());
+            self.holds.set(account.key, exchange.latency().unwrap_or_default().min(max_wait));
         }
         // Two consumers that take turns in one account have no common trend.
         if account.is_mixed || account.exceptions().rival.is_some() {
@@ -227,6 +237,14 @@ impl Log {
         [self.held_at, stuck].into_iter().flatten().any(|end| (0..=1).contains(&end.saturating_sub(offset)))
     }
 
+    /// The records per second that arrived up to a time, if the capture shows enough of that.
+    fn arriving_before(&self, time: Time) -> Option<f64> {
+        let points = self.ends.points();
+        let (start, first) = *points.first()?;
+        let (end, last) = *points.iter().rfind(|(known, _)| *known <= time)?;
+        (end - start >= TREND / 2).then(|| (end - start).per_second(last as f64 - first as f64))
+    }
+
     fn known_for(&self) -> Duration {
         self.ends.times().map_or(Duration::ZERO, Period::duration)
     }
@@ -244,6 +262,8 @@ struct Read<'s> {
     log: &'s Log,
     /// The connection on which it fetches, if it has not fetched all that there is.
     behind_on: Option<u64>,
+    /// The time for which its long polls keep records at the broker. Its position stands still meanwhile.
+    hold: Duration,
 }
 
 /// The partitions that one connection reads or commits in a topic.
@@ -270,11 +290,13 @@ impl Read<'_> {
         let progress = &self.position.progress;
         let offset = progress.offset().filter(|offset| !self.log.holds(*offset))?;
         let unchanged_until = member.last_position.filter(|until| self.is_left_out(laggard, *until, cluster));
-        progress.trend(&self.log.ends, unchanged_until).or_else(|| {
+        let trend = progress.trend(&self.log.ends, unchanged_until).or_else(|| {
             let ended = Trend::clone(progress.ended.as_ref()?);
             let lag = self.log.ends.at(progress.evidence.last()?) - offset as f64;
             Some(Trend { has_recovered: ended.has_recovered || lag < ended.behind / 2.0, ..ended })
-        })
+        })?;
+        let is_one_poll = self.hold >= SECOND && trend.evidence.duration() < self.hold + TREND;
+        if is_one_poll { None } else { Some(trend) }
     }
 
     /// Whether its member still has it, but commits only other partitions. Many clients omit unchanged offsets.
@@ -311,7 +333,8 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         };
         let partition = report.named(account.partition);
         let behind_on = state.positions.get((key, Measure::Fetched)).map(|fetched| fetched.connection);
-        let read = logs.get(&partition).map(|log| Read { partition, position, log, behind_on });
+        let hold = state.holds.get(key).copied().unwrap_or_default();
+        let read = logs.get(&partition).map(|log| Read { partition, position, log, behind_on, hold });
         topics.entry((laggard, partition.topic)).or_default().extend(read);
     }
     let skews = report.profiles.skews();
@@ -373,12 +396,12 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for group in lagging_groups {
         unknown.remove(cluster.group_name(group));
     }
-    if !unknown.is_empty() {
-        report.not_judged(format!(
-            "the lag of {}, because the capture shows too few high watermarks for some partitions",
-            listed(unknown.iter().map(|name| format!("group {name}")))
-        ));
-    }
+    let groups = match Vec::from_iter(unknown)[..] {
+        [] => return,
+        [only] => format!("group {}", short(only)),
+        ref all => counted(all.len(), "group"),
+    };
+    report.not_judged(format!("the lag of {groups} in some partitions (too few high watermarks)"));
 }
 
 /// The members by their connections.
@@ -454,6 +477,11 @@ impl<'s> Lagging<'s> {
     /// The records per second. A consumer serves its partitions in turn, so only rates of the same time add up.
     fn consumed(&self) -> f64 {
         self.common_period().map_or(0.0, |common| self.sum(|trend| trend.consumed_in(common)))
+    }
+
+    /// The records per second that arrived before the lag grew.
+    fn arriving_before(&self) -> Option<f64> {
+        self.0.iter().map(|(read, trend)| read.log.arriving_before(trend.evidence.first()?)).sum()
     }
 
     fn series(&self) -> Vec<(Time, i64)> {
@@ -572,6 +600,13 @@ impl<'s> Lagging<'s> {
             .fact("consumedPerMinute", (consumed * 60.0).round() as i64)
             .known("measuredMs", measured.map(Duration::as_millis))
             .fact("partitions", partitions().map(|partition| partition.index).collect::<Vec<_>>());
+        let before_surge =
+            concurrent.arriving_before().filter(|before| (0.0..=arriving / SURGE).contains(before));
+        if let Some(before) = before_surge {
+            finding
+                .and(format!("The input rose: before that, {before:.1} records per second had arrived."))
+                .fact("earlierPerMinute", (before * 60.0).round() as i64);
+        }
         finding.series = Some(("lag in records", series));
         // A consumer that was too slow from its first position on has not changed. One that stands still has.
         if consumed * STALLED >= arriving && rise.is_none() {
@@ -644,6 +679,9 @@ impl<'s> Lagging<'s> {
                  consumer. More partitions or different keys spread the load, but break the order of each \
                  key that moves.",
             );
+        }
+        if finding.cause_text().is_none() && before_surge.is_some_and(|before| before <= consumed) {
+            finding.infer("The producers now write more than the consumer can process.");
         }
     }
 }

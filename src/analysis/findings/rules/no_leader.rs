@@ -27,6 +27,8 @@ pub(super) static KIND: Kind = Kind {
         .with(&[Pair, Previous("Metadata")]),
 };
 
+static BROKER_DOWN: Kind = KIND.titled("Partition without a leader, as its broker is down");
+
 pub(super) fn report(report: &mut Report<'_>) {
     let cluster = report.cluster;
     for failure in report.refused(&KIND).filter(|failure| failure.is_lasting()) {
@@ -72,9 +74,25 @@ pub(super) fn report(report: &mut Report<'_>) {
             if failure.success.is_none()
                 && let Some(id) = in_sync.unwrap_or(&replicas.all).first()
             {
-                explain_replacement(finding, cluster.node_of(partition, *id), cluster);
+                let node = cluster.node_of(partition, *id);
+                if !explain_replacement(finding, node, cluster) {
+                    explain_absence(finding, node, cluster);
+                }
             }
         }
+    }
+}
+
+/// Says that the broker of a partition is down, if Metadata has left it out since the first error.
+fn explain_absence(finding: &mut Finding, node: NodeKey, cluster: &Cluster) {
+    let has_list =
+        finding.evidence.messages.first().is_some_and(|first| cluster.has_list_since(node.cluster, *first));
+    if has_list && cluster.listed_nodes(node.cluster).all(|listed| listed != node) {
+        finding.kind = &BROKER_DOWN;
+        finding
+            .and(format!("Broker {} was missing from the broker list in Metadata.", node.id))
+            .infer(format!("Broker {} is down, or cut off from the cluster.", node.id))
+            .fact("missingBroker", node.id);
     }
 }
 
@@ -107,6 +125,18 @@ mod tests {
         let talk = |interval| refused(("Metadata", 9), "Topics.Partitions.ErrorCode", 5, 5, interval);
         assert_eq!(talk(1000).causes(), [("no-leader", Error)]);
         assert_eq!(talk(100).found(), []);
+    }
+
+    #[test]
+    fn a_broker_is_called_down_only_if_metadata_lacks_it() {
+        let words = |third: i64| {
+            let more = [int("Brokers.2.NodeId", third), int("Topics.Partitions.ErrorCode", 5)];
+            let talk = checked().repeat(5, 1000, |talk, _| talk.replicas((-1, 1), &[3], &[3], &more));
+            let found = talk.findings().remove(0);
+            format!("{}. {}", found.kind.title, found.detail)
+        };
+        assert!(words(4).contains("as its broker is down") && words(4).contains("Broker 3 is down"));
+        assert!(!words(3).contains("down"));
     }
 
     #[test]

@@ -14,7 +14,8 @@ pub(super) static KIND: Kind = Kind {
         ],
         severity: "Always a warning.",
     },
-    why: "The group gets none of the records below that offset, unless a consumer fetches and resets its position.",
+    why: "The group gets none of the records below that offset, unless its position is reset to the earliest offset. \
+          A reset to the latest offset skips them too.",
     action: "Stop the group, and reset its offsets for this topic to earliest, which redelivers what it has read \
              from this log. Look for a recreated topic or truncation.",
     reference: "Kafka documentation, consumer position",

@@ -3,6 +3,7 @@
 use super::prelude::*;
 use crate::analysis::findings::views::failures::{Ending, combined, view_since};
 use crate::analysis::ledger::OffsetRanges;
+use crate::analysis::settings::{Library, Release};
 
 pub(super) static KIND: Kind = Kind {
     id: "offset-out-of-range",
@@ -15,7 +16,7 @@ pub(super) static KIND: Kind = Kind {
         severity: "Warning. Error after three rejections over 3 s without a later success. Info if the \
                    same offset is served within 10 s.",
     },
-    why: "Depending on auto.offset.reset, a consumer skips records, reprocesses them, or fails.",
+    why: "Depending on its offset reset policy, a consumer skips records, reprocesses them, or fails.",
     action: "Check whether retention.ms or retention.bytes deleted unread records, or whether the topic \
              was recreated.",
     reference: "Kafka documentation, auto.offset.reset",
@@ -162,11 +163,32 @@ impl Observer for State {
     }
 }
 
+/// What becomes of a consumer that has fallen below the log start offset.
+fn effect_of_reset(client: ClientKey, report: &Report<'_>) -> &'static str {
+    let is_old =
+        report.release(client).is_some_and(|release| release < Release::FRANZ_GO_RESUMES_AT_LOG_START);
+    match report.library(client) {
+        Library::KafkaGo => {
+            "kafka-go continues at the log start offset, so it skips only the deleted records."
+        }
+        Library::FranzGo if !is_old => {
+            "If franz-go falls behind while it consumes, it continues at the log start offset, so it skips only \
+             the deleted records."
+        }
+        _ => {
+            "Any skipped records at or after the log start offset can still be read. With \
+             auto.offset.reset=earliest, the consumer skips only the deleted records. With latest, it also skips \
+             all remaining records."
+        }
+    }
+}
+
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let Report { cluster, ledger, .. } = *report;
     for mut failure in combined(report.refused(&KIND)) {
         // A fetch that succeeds after a reset does not bring the records back.
         let ending = std::mem::replace(&mut failure.ending, Ending::Open);
+        let reset = effect_of_reset(failure.client, report);
         let finding = report.add_failure(&KIND, &failure);
         finding.severity = if ending == Ending::Persists { Error } else { Warning };
         finding.lacks_cause(KIND.action);
@@ -218,9 +240,6 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let is_before = is_target_unknown && logs().any(|(log, from)| log.start > Some(from));
         let is_beyond = is_target_unknown && logs().any(|(log, from)| log.end.is_some_and(|end| end < from));
         if skipped > Some(0) || is_before {
-            let reset = "Any skipped records at or after the log start offset can still be read. With \
-                         auto.offset.reset=earliest, the consumer skips only the deleted records. With \
-                         latest, it also skips all remaining records.";
             match failure.topic.and_then(|topic| ledger.deletion(topic)) {
                 Some(deletion) if deletion.first.time <= first.time => {
                     finding.and(format!("Client {}.", deletion.describe(cluster))).because(
@@ -319,5 +338,20 @@ mod tests {
         assert!(action(false, 100).starts_with("Check retention"));
         assert!(!action(true, 100).contains("retention"));
         assert!(action(false, 0).starts_with("The capture does not show the cause"));
+    }
+
+    #[test]
+    fn a_reset_to_latest_is_no_risk_for_libraries_that_resume_at_the_log_start() {
+        let warns = |client_id| {
+            let mut talk = checked();
+            talk.client_id = client_id;
+            talk.fetch(5, 0, -1, &[int("Responses.Partitions.ErrorCode", 1)]);
+            talk.fetch(50, 1, 51, &[]);
+            talk.action("offset-out-of-range").contains("With latest")
+        };
+        assert_eq!(
+            ["rdkafka", "kgo", "a@b (github.com/segmentio/kafka-go)"].map(warns),
+            [true, false, false]
+        );
     }
 }

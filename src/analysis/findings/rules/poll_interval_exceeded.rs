@@ -246,7 +246,8 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             finding.may_begin_at(
                 found.evidence.first().map(|left| left - Duration::from_millis(interval.into())),
             );
-            finding.and(format!("The rebalance timeout (usually max.poll.interval.ms) is {interval} ms."));
+            finding
+                .and(format!("The rebalance timeout (usually the maximum poll interval) is {interval} ms."));
         }
     }
 }

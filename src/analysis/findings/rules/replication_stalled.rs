@@ -16,10 +16,10 @@ pub(super) static KIND: Kind = Kind {
         ],
         severity: "Warning, or as serious as its consequences.",
     },
-    why: "The leader acknowledges these requests only when all in-sync replicas have them. A follower that has \
-          stopped stays in the ISR for replica.lag.time.max.ms.",
-    action: "Find the follower: the leader's log names it when it shrinks the ISR. Check that broker, and its \
-             network path to the leader's replication listener.",
+    why: "These requests need all in-sync replicas. A follower leaves the ISR after replica.lag.time.max.ms, or \
+          when the controller fences its dead broker.",
+    action: "Find the follower: the leader logs when it shrinks the ISR, and the controller when it fences a \
+             broker. Check that broker and its network path to the leader.",
     reference: "Kafka documentation, replica.lag.time.max.ms",
     explains: &[
         (Link::Broker, &[Id::SlowResponses, Id::RequestTimeout]),

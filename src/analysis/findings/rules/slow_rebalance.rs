@@ -6,6 +6,7 @@ use super::prelude::*;
 use crate::analysis::Protocol;
 use crate::analysis::findings::Finding;
 use crate::analysis::findings::tools::members::{advice_on_leaving, advice_on_timeout};
+use crate::analysis::profiles::Profiles;
 
 pub(super) static KIND: Kind = Kind {
     id: "slow-rebalance",
@@ -320,7 +321,7 @@ fn report_expiry(expiry: &Expiry<'_>, report: &mut Report<'_>) {
     let mut evidence = Evidence::of(member.seen);
     evidence.cite(generation.response.number);
     evidence.extend_to(generation.response.time);
-    let cluster = report.cluster;
+    let Report { cluster, profiles, .. } = *report;
     let finding = report
         .add(&KIND, group, &evidence, format!("The group took {silence} to replace a member."))
         .in_brief(format!("Group took {silence} to replace a member"))
@@ -333,12 +334,14 @@ fn report_expiry(expiry: &Expiry<'_>, report: &mut Report<'_>) {
         .disrupts()
         .rate(Info, silence < SLOW)
         .fact("longestMs", silence.as_millis());
-    blame_silence(finding, member, None, cluster);
+    if !blame_coordinator(finding, member, profiles, cluster) {
+        blame_silence(finding, member, None, cluster);
+    }
 }
 
 /// Reports the waits of a group, each with its silent member, and explains the longest.
 fn report_waits(waits: &[(&Wait, Option<&Presence>)], report: &mut Report<'_>) {
-    let cluster = report.cluster;
+    let Report { cluster, profiles, .. } = *report;
     let Some((longest, silent)) = waits.iter().max_by_key(|(wait, _)| wait.length()) else { return };
     let mut evidence = Evidence::default();
     for (wait, _) in waits {
@@ -369,8 +372,36 @@ fn report_waits(waits: &[(&Wait, Option<&Presence>)], report: &mut Report<'_>) {
             .fact("busyClientId", name);
     } else if let Some(member) = silent {
         finding.may_begin_at(member.seen.time.min(evidence.first()));
-        blame_silence(finding, member, longest.timed_out_ms, cluster);
+        if !blame_coordinator(finding, member, profiles, cluster) {
+            blame_silence(finding, member, longest.timed_out_ms, cluster);
+        }
     }
+}
+
+/// Says so if a member gave up its id while its heartbeat waited, and its client went on. Returns whether it did.
+fn blame_coordinator(
+    finding: &mut Finding,
+    member: &Presence,
+    profiles: &Profiles,
+    cluster: &Cluster,
+) -> bool {
+    let last_message = profiles.of(member.client).and_then(|profile| profile.life.last.time);
+    if member.held_for < SECOND || elapsed(member.seen.time, last_message) < Some(NOTICEABLE) {
+        return false;
+    }
+    let name = cluster.client_name(member.client);
+    finding
+        .and(format!("The last heartbeat of member {name} waited {} for the coordinator.", member.held_for))
+        .because(
+            "The member gave up its id meanwhile, so the group had to wait for its old session to expire.",
+            "Find out why the coordinator was slow. It also waits for the followers of its internal topic.",
+        )
+        .unless_explained()
+        .with_role(Role::Symptom)
+        .may_begin_at(member.seen.time.map(|seen| seen - member.held_for))
+        .fact("heldClientId", name)
+        .fact("heldMs", member.held_for.as_millis());
+    true
 }
 
 /// `timed_out_ms` is as in [`Wait`].
@@ -503,5 +534,22 @@ mod tests {
             talk.details().iter().any(|(id, _)| *id == "slow-rebalance")
         };
         assert_eq!([2, 7].map(is_blamed), [false, true]);
+    }
+
+    #[test]
+    fn a_member_whose_heartbeat_is_held_did_not_go_silent() {
+        let detail = |held_ms| {
+            let mut talk = checked();
+            talk.join("member-1", 1);
+            let heartbeat = [text("GroupId", "billing"), text("MemberId", "member-1")];
+            talk.exchange(50000, ("Heartbeat", 3), held_ms, &heartbeat, &[]);
+            let join = [text("GroupId", "billing"), text("MemberId", "member-2")];
+            talk.exchange(50001, ("JoinGroup", 5), 10_000, &join, &[int("GenerationId", 2)]);
+            talk.details().into_iter().find(|(id, _)| *id == "slow-rebalance").unwrap().1
+        };
+        assert!(
+            detail(4000).contains("waited 4.00 s for the coordinator") && !detail(4000).contains("silent")
+        );
+        assert!(detail(1).contains("went silent") && !detail(1).contains("coordinator"));
     }
 }

@@ -8,8 +8,9 @@ use crate::analysis::events::RoundTrip;
 use crate::analysis::findings::Finding;
 use crate::analysis::findings::tools::episode_log::{EpisodeLog, note};
 use crate::analysis::findings::views::outages::may_be_one_broker;
-use crate::analysis::findings::views::stalls::STALLED;
+use crate::analysis::findings::views::stalls::{SLOW, STALLED};
 use crate::analysis::intervals::Periods;
+use crate::analysis::waits::Wait;
 
 pub(super) static KIND: Kind = Kind {
     id: "slow-responses",
@@ -23,8 +24,8 @@ pub(super) static KIND: Kind = Kind {
              at least 3 s.",
             "When the capture ends, a response is 5 s overdue on an open connection.",
         ],
-        severity: "Warning if one delay is 3 s, or the delays total 5 s. Otherwise info, as are delays under 1 s \
-                   around a controlled shutdown.",
+        severity: "Warning if a client waits 3 s, including its time behind earlier requests, or the delays total \
+                   5 s. Otherwise info, as are delays under 1 s around a controlled shutdown.",
     },
     why: "Later requests on the connection also wait, and clients may time out.",
     action: "Check the load on the broker and any proxy, and the network path to the client.",
@@ -39,8 +40,6 @@ pub(super) static KIND: Kind = Kind {
     proof: Proof::fields("TimeoutMs,MaxWaitMs,Acks,request_api_key").with(&[Pair]).examples(3),
 };
 
-/// A healthy broker answers within milliseconds, and pauses for less than this to collect garbage.
-const SLOW: Duration = Duration::from_millis(250);
 /// A link of 1 Gbit/s carries the largest Fetch response that clients allow by default in half of this time.
 const SLOW_TRANSFER: Duration = Duration::from_secs(1);
 /// A single long transfer can be a pause of its sender.
@@ -83,8 +82,8 @@ struct Delays {
     internal: Option<ClusterKey>,
     total: Duration,
     longest: Duration,
-    /// The longest time from a request to its response, with its wait behind earlier requests.
-    longest_latency: Duration,
+    /// The longest wait of a client, including its time behind earlier requests.
+    longest_wait: Duration,
     /// The prompt writes with acks=1 so far, and up to the last late response.
     prompt_so_far: u64,
     prompt_meanwhile: u64,
@@ -147,6 +146,24 @@ impl State {
             || next.is_none()
             || elapsed(self.activity.previous(due), next).is_some_and(|silence| silence >= SILENCE)
     }
+
+    /// Adds the wait of a request that slow responses had kept in the queue until its connection or the capture ended.
+    fn add_queued(&mut self, exchange: &Exchange, wait: Wait) {
+        let key = (exchange.broker, exchange.api);
+        let is_behind_them = self.late.current(key).is_some_and(|Episode { evidence, facts, .. }| {
+            facts.clients.contains(&exchange.client)
+                && evidence
+                    .last()
+                    .is_some_and(|last| wait.period.contains(last) && wait.period.end - last < SERIOUS)
+        });
+        if is_behind_them {
+            self.late.update(key, |episodes| {
+                if let Some(delays) = episodes.current_facts() {
+                    delays.longest_wait = delays.longest_wait.max(wait.excess);
+                }
+            });
+        }
+    }
 }
 
 impl Observer for State {
@@ -179,6 +196,9 @@ impl Observer for State {
     }
 
     fn completed(&mut self, exchange: &Exchange, turn: &Turn, cluster: &Cluster) {
+        if let (None, Some(wait)) = (exchange.response, turn.wait) {
+            self.add_queued(exchange, wait);
+        }
         // If the capturer misses packets, it can have missed the last ones of a connection, which leaves no trace.
         let is_pending = exchange.outcome == Outcome::Pending
             && turn.delay >= Some(SERIOUS)
@@ -228,10 +248,8 @@ impl Observer for State {
                 delays.internal = Some(exchange.cluster);
             }
             delays.total += delay;
-            if exchange.response.is_some() {
-                delays.has_response = true;
-                delays.longest_latency = delays.longest_latency.max(exchange.latency().unwrap_or_default());
-            }
+            delays.has_response |= exchange.response.is_some();
+            delays.longest_wait = delays.longest_wait.max(turn.wait.map_or(waiting, |wait| wait.excess));
             delays.prompt_meanwhile = delays.prompt_so_far;
             delays.has_unreplicated |= !is_replicated;
             delays.is_transactional |= exchange.transactional_id.is_some();
@@ -286,6 +304,9 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         };
         let clients = delays.clients.iter().copied();
         let internal = delays.internal.map(|scope| internal_replicas(scope, report));
+        let wait = if delays.longest_wait >= longest + SLOW { delays.longest_wait } else { longest };
+        let period = Period::covering(delays.start, evidence.last());
+        let is_for_followers = report.replication.has_waited(broker, period, cluster);
         let is_handover = report.is_brief_handover(evidence, longest);
         let finding = report
             .add(&KIND, broker, evidence, detail)
@@ -296,23 +317,22 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .may_begin_at(delays.start)
             .may_begin_at(delays.onset)
             .episode(api, delays.total.as_nanos())
-            .rate(Info, delays.total < SERIOUS && longest < STALLED);
+            .rate(Info, delays.total < SERIOUS && wait < STALLED);
         finding
             .in_brief(if delays.is_pending {
-                format!("{name} requests unanswered for up to {longest}")
+                format!("{name} requests unanswered for up to {wait}")
             } else {
-                format!("{name} responses delayed up to {longest}")
+                format!("{name} responses delayed up to {wait}")
             })
-            .with_figure(longest.as_nanos())
+            .with_figure(wait.as_nanos())
             .fact("api", name)
             .fact("longestMs", delays.longest.as_millis())
             .fact("lateResponses", late as i64)
             .fact("responses", (late + others) as i64);
-        if api == PRODUCE && delays.longest_latency >= longest + SLOW {
-            let latency = delays.longest_latency;
+        if wait > longest {
             finding
-                .and(format!("Including the wait behind earlier requests, clients waited up to {latency}."))
-                .fact("longestLatencyMs", latency.as_millis());
+                .and(format!("Including the wait behind earlier requests, clients waited up to {wait}."))
+                .fact("longestLatencyMs", wait.as_millis());
         }
         if is_only_replicated {
             let prompt = delays.prompt_meanwhile;
@@ -348,44 +368,63 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             finding.excuse_by_handover();
             continue;
         }
-        if delays.internal.is_some() && api != PRODUCE {
-            finding
-                .action
-                .push_str(" These requests also wait for the followers of an internal topic, if it has any.");
-        }
-        let Some(partition) = delays.slowest else { continue };
-        let name = cluster.partition_name(partition);
-        finding
-            .and(format!("The slowest request was a write to {name} with acks=all."))
-            .fact("slowestPartition", name);
-        if let Some(replicas) = cluster.replicas(partition) {
-            let leader = cluster.node_at(broker).or(replicas.leader);
-            let ids = Vec::from_iter(replicas.all.iter().copied().filter(|id| Some(*id) != leader));
-            let followers =
-                listed_with_and(ids.iter().map(|id| node_name(cluster, cluster.node_of(partition, *id))));
-            if followers.is_empty() {
-                continue;
-            }
-            // A broker without a known id can be a former leader, which is not its own follower.
-            if cluster.node_at(broker).is_some() {
-                finding.and(format!("The partition is replicated to {followers}.")).fact("followers", ids);
-            }
+        if let Some(partition) = delays.slowest {
+            describe_slowest(finding, partition, broker, cluster);
         }
         let has_replication =
             cluster.fetchers().any(|(key, _)| may_be_one_broker(key.leader, broker, cluster));
-        finding.lacks_cause(if has_replication {
-            "Compare the leader's LocalTimeMs and RemoteTimeMs metrics to tell a slow leader from a slow \
-             follower. `kdissect stats --by follower` shows the followers' fetches."
-        } else {
-            "Check the leader's RemoteTimeMs metric, or capture its replication traffic, to \
-             tell a slow follower from a slow leader or network."
-        });
-        if is_only_replicated {
+        let is_write = delays.slowest.is_some_and(|partition| may_have_followers(&partition));
+        let is_for_coordinator = delays.internal.is_some() && api != PRODUCE;
+        if is_for_followers && (is_write || is_for_coordinator) && finding.severity > Info {
+            explain_by_replication(finding, has_replication);
+        } else if is_for_coordinator {
             finding
                 .action
-                .insert_str(0, "Start with replication, since only writes with acks=all were slow. ");
+                .push_str(" These requests also wait for the followers of an internal topic, if it has any.");
+        } else if is_write {
+            finding.lacks_cause(if has_replication {
+                "Compare the leader's LocalTimeMs and RemoteTimeMs metrics to tell a slow leader from a slow \
+                 follower. `kdissect stats --by follower` shows the followers' fetches."
+            } else {
+                "Check the leader's RemoteTimeMs metric, or capture its replication traffic, to \
+                 tell a slow follower from a slow leader or network."
+            });
         }
     }
+}
+
+fn describe_slowest(finding: &mut Finding, partition: PartitionKey, broker: Endpoint, cluster: &Cluster) {
+    let name = cluster.partition_name(partition);
+    finding
+        .and(format!("The slowest request was a write to {name} with acks=all."))
+        .fact("slowestPartition", name);
+    // A broker without a known id can be a former leader, which is not its own follower.
+    let Some((replicas, leader)) = cluster.replicas(partition).zip(cluster.node_at(broker)) else { return };
+    let ids = Vec::from_iter(replicas.all.iter().copied().filter(|id| *id != leader));
+    if !ids.is_empty() {
+        let followers =
+            listed_with_and(ids.iter().map(|id| node_name(cluster, cluster.node_of(partition, *id))));
+        finding.and(format!("The partition is replicated to {followers}.")).fact("followers", ids);
+    }
+}
+
+fn explain_by_replication(finding: &mut Finding, has_replication: bool) {
+    let search = if has_replication {
+        "Find the slow follower with `kdissect stats --by follower`"
+    } else {
+        "To find the slow follower, capture the leader's replication traffic"
+    };
+    finding
+        .and("The broker answered other kinds of requests at once.")
+        .because(
+            "Slow or stalled replication: these requests wait for all in-sync followers. Less likely, the leader's \
+             own disk is slow.",
+            format!(
+                "{search}. Check that follower's disk and network path. The leader's RemoteTimeMs metric is the \
+                 wait for followers."
+            ),
+        )
+        .unless_explained();
 }
 
 /// Returns whether the network has taken at least half of the time of `late` responses, and says so in that
@@ -668,6 +707,52 @@ mod tests {
         let both = detail(3, 1);
         assert!(both.contains("clients waited up to 6.0") && both.contains("8 writes with acks=1"), "{both}");
         assert!(!detail(1, 1).contains("clients waited") && !detail(3, 400).contains("acks=1"));
+    }
+
+    #[test]
+    fn a_request_that_is_still_queued_at_the_end_has_waited_longest() {
+        let mut talk = checked();
+        let ids = Vec::from_iter((0..9).map(|_| talk.send_records(50000, &[])));
+        for id in &ids[..4] {
+            talk.wait(900);
+            talk.confirm(50000, *id, &[]);
+        }
+        talk.wait(800);
+        talk.ping(50001);
+        let found = talk.findings().remove(0);
+        assert!(found.severity == Warning && found.detail.contains("clients waited up to 4.4"), "{found:?}");
+        assert!(found.brief.unwrap().contains("up to 4.4"));
+    }
+
+    #[test]
+    fn slow_writes_beside_prompt_requests_point_to_replication() {
+        // Each write waits 400 ms, and another request is sent halfway.
+        let is_blamed = |count: u16, acks: i64, replicas: &[i64], meanwhile: fn(&mut Talk)| {
+            let mut talk = checked();
+            talk.replicas((1, 0), replicas, replicas, &[]);
+            let talk = talk.repeat(count, 100, |talk, _| {
+                let id = talk.send_records(50001, &[int("Acks", acks)]);
+                talk.wait(200);
+                meanwhile(talk);
+                talk.wait(200);
+                talk.confirm(50001, id, &[]);
+                talk.ping(50002);
+            });
+            let details = talk.details();
+            assert!(details.iter().any(|(id, _)| *id == "slow-responses"));
+            details.iter().any(|(_, detail)| detail.contains("stalled replication"))
+        };
+        let heartbeat = |talk: &mut Talk| talk.heartbeat(0);
+        assert!(is_blamed(20, -1, &[1, 2], heartbeat) && is_blamed(20, -1, &[1, 2], |talk| talk.ping(50002)));
+        assert!(!is_blamed(20, -1, &[1, 2], |_| {}), "the whole broker can have paused");
+        assert!(!is_blamed(20, 1, &[1, 2], heartbeat) && !is_blamed(20, -1, &[1], heartbeat));
+        let mixed = |talk: &mut Talk| {
+            talk.heartbeat(0);
+            talk.exchange(50003, ("ListOffsets", 5), 300, &[], &[]);
+            talk.heartbeat(0);
+        };
+        assert!(!is_blamed(20, -1, &[1, 2], mixed), "requests without replication are slow too");
+        assert!(!is_blamed(9, -1, &[1, 2], heartbeat), "the delays are only info");
     }
 
     #[test]

@@ -23,7 +23,7 @@ pub(super) static KIND: Kind = Kind {
                    long as any of its earlier transactions took.",
     },
     why: "A read_committed consumer cannot read past an open transaction, even to other producers' records.",
-    action: "Find out why the producer does not commit. Abort only what `kafka-transactions.sh find-hanging \
+    action: "Check the producer. Abort only what `kafka-transactions.sh --bootstrap-server HOST:PORT find-hanging \
              --topic NAME` lists: aborting discards the records.",
     reference: "KIP-98 and KIP-664",
     explains: &[(Link::Topic, &[Id::GrowingLag]), (Link::Transaction, &[Id::TransactionOpen])],

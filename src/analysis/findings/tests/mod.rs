@@ -5,3 +5,4 @@ mod incidents;
 mod limits;
 mod processes;
 mod summary;
+mod unexplained;

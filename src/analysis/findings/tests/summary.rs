@@ -23,18 +23,22 @@ fn the_summary_counts_partitions_without_any_commit() {
 }
 
 #[test]
-fn the_lag_in_the_summary_counts_from_the_committed_offset() {
-    let line = |committed| {
+fn the_summary_says_once_what_is_not_fetched_and_what_is_not_committed() {
+    let line = |committed, high_watermark| {
         let mut talk = checked();
         talk.heartbeat(0);
-        talk.fetch(0, 5, 5, &[]);
+        talk.fetch(0, 5, high_watermark, &[]);
         talk.commit(committed);
         talk.finish().findings().summary[1].clone()
     };
-    assert!(line(2).ends_with(", lag 3"), "{}", line(2));
-    assert!(!line(2).contains("not committed"));
-    assert!(!line(5).contains("lag"));
-    assert!(line(2).ends_with(", fetched everything, lag 3") && !line(2).contains("behind"));
+    for (line, end) in [
+        (line(2, 5), ", 3 offsets not committed yet"),
+        (line(2, 9), ", 3 offsets not committed yet, 4 offsets not fetched yet"),
+        (line(5, 5), ", fetched to the end of the log"),
+    ] {
+        assert!(line.ends_with(end) && !line.contains("lag"), "{line}");
+    }
+    assert!(!line(5, 9).contains("not committed"));
 }
 
 #[test]

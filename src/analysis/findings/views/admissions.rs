@@ -110,8 +110,9 @@ impl ConnectionLimit {
             .because(
                 "The host has reached a connection limit of the broker, or of a proxy in front of it.",
                 "Check the broker log for connections rejected by max.connections.per.ip. Close the connections that \
-                 the host does not need, or raise its limit in max.connections.per.ip.overrides. If there is a \
-                 proxy, check its limits and that it can reach the broker.",
+                 the host does not need, or raise its limit in max.connections.per.ip.overrides. A \
+                 connection_creation_rate quota has the same effect, and is logged only at debug level. If there \
+                 is a proxy, check its limits and that it can reach the broker.",
             )
     }
 }

@@ -1,9 +1,9 @@
-//! The times in which a leader waited for its followers, as its clients see them: writes with acks=all and commits take
-//! seconds, while it answers other requests at once.
+//! The times in which a leader waited for its followers, as its clients see them: writes with acks=all and commits are
+//! slow, while it answers other requests at once. A wait of seconds is a stall.
 
 use super::absences::is_out;
 use crate::analysis::cluster::{ClientKey, Cluster, NodeKey, PartitionKey};
-use crate::analysis::events::{Details, Exchange, Stamp};
+use crate::analysis::events::{Details, Exchange, MemberAction, Stamp};
 use crate::analysis::findings::Evidence;
 use crate::analysis::findings::tools::episode_log::note;
 use crate::analysis::findings::tools::rows::Rows;
@@ -15,8 +15,10 @@ use crate::support::budget::Budget;
 
 /// The wait that keeps a client from working.
 pub const STALLED: Duration = Duration::from_secs(3);
-/// A healthy broker answers within milliseconds.
-const PROMPT: Duration = Duration::from_millis(250);
+/// A healthy broker answers within milliseconds, and pauses for less than this to collect garbage.
+pub const SLOW: Duration = Duration::from_millis(250);
+/// The time between the prompt responses that are noted. It lets them show within the shortest slow wait.
+const RESOLUTION: Duration = Duration::from_millis(100);
 /// The longest time without a waiting write within one stall.
 const PAUSE: Duration = Duration::from_secs(10);
 /// The time after a stall within which clients see the smaller ISR. They ask for Metadata after an error.
@@ -24,14 +26,17 @@ const NOTICED: Duration = Duration::from_secs(30);
 /// The number of stalls that are kept of one leader.
 const KEPT: usize = 32;
 
-pub struct Stalls(Rows<Endpoint, Leader, 1024>);
+pub struct Stalls(Rows<Endpoint, Leader, 2048>);
 
 #[derive(Default)]
 struct Leader {
     /// The times of prompt responses that need no follower.
     prompt: Periods,
-    /// The times at which a write that needs no follower was late too.
-    slow_writes: Periods,
+    /// The times at which a request that needs no follower was slow too, and those at which such a write stalled.
+    slow_others: Periods,
+    stalled_writes: Periods,
+    /// The times at which a wait for followers ended.
+    waits: Periods,
     stalls: Vec<Stall>,
 }
 
@@ -42,6 +47,7 @@ pub struct Stall {
     /// The requests that waited.
     pub requests: Evidence,
     pub writes: u64,
+    /// The longest wait of a client, including its time behind earlier requests.
     pub longest: Duration,
     pub clients: Vec<ClientKey>,
     /// The partitions of the writes.
@@ -69,18 +75,25 @@ impl Stalls {
         let produce = if let Details::Produce(produce) = &exchange.details { Some(produce) } else { None };
         let needs_followers =
             produce.map_or(exchange.writes_internal_topic(), |produce| produce.acks != Some(1));
-        if needs_followers && delay < STALLED {
+        let is_heartbeat = match &exchange.details {
+            Details::Membership(member) => member.action == MemberAction::Heartbeat,
+            _ => false,
+        };
+        // A coordinator can hold a heartbeat until earlier commits are replicated. A prompt one shows that it is alive.
+        if needs_followers && !is_heartbeat && delay < SLOW {
             return;
         }
         let Some(leader) = self.0.at(exchange.broker) else { return };
+        if delay < SLOW {
+            if exchange.response.is_some() && leader.prompt.last() < Some(times.end - RESOLUTION) {
+                leader.prompt.add_within(Some(times.end), RESOLUTION * 2);
+            }
+            return;
+        }
         if !needs_followers {
-            if delay >= STALLED && produce.is_some() {
-                leader.slow_writes.add(Some(times.end - delay / 2));
-            } else if delay < PROMPT
-                && exchange.response.is_some()
-                && leader.prompt.last() < Some(times.end - PROMPT)
-            {
-                leader.prompt.add(Some(times.end));
+            leader.slow_others.add(Some(times.end - delay / 2));
+            if produce.is_some() && delay >= STALLED {
+                leader.stalled_writes.add(Some(times.end - delay / 2));
             }
             return;
         }
@@ -91,25 +104,35 @@ impl Stalls {
         let is_write_or_commit = produce.is_some() || matches!(exchange.details, Details::Commit(_));
         let period = Period::new(times.end - delay, times.end);
         let is_in_network = exchange.timing().is_some_and(|timing| timing.unacknowledged >= delay / 2);
-        let answers_others = leader.prompt.longest_pause(period).duration() <= delay / 2;
-        if is_write_or_commit && answers_others && !is_for_coordinator && !is_in_network {
+        // A short wait has room for only few other responses.
+        let longest_pause = if delay < STALLED { delay * 3 / 4 } else { delay / 2 };
+        let answers_others = leader.prompt.longest_pause(period).duration() <= longest_pause;
+        if !is_write_or_commit || !answers_others || is_for_coordinator || is_in_network {
+            return;
+        }
+        leader.waits.add(Some(times.end));
+        if delay >= STALLED {
             let partitions =
                 produce.iter().flat_map(|produce| &produce.partitions).map(|sent| sent.partition);
-            leader.add(exchange, period, partitions);
+            leader.add(exchange, period, turn.wait.map_or(delay, |wait| wait.excess), partitions);
         }
+    }
+
+    /// Whether a broker repeatedly waited for its followers in a period, however briefly.
+    pub fn has_waited(&self, broker: Endpoint, period: Period, cluster: &Cluster) -> bool {
+        let Some(leader) = self.0.get(broker) else { return false };
+        let first_and_last = leader.waits.next(period.start).zip(leader.waits.previous(period.end));
+        // A hiccup of the leader does not refute a series of waits, but slow requests throughout do.
+        first_and_last.is_some_and(|(first, last)| first < last)
+            && leader.slow_others.longest_pause(period).duration() >= period.duration() / 2
+            && !is_alone(broker, cluster)
     }
 
     /// The stalls of leaders that have followers, with what Metadata says about those.
     pub fn finish(&self, cluster: &Cluster) -> Vec<Stall> {
         let mut all = Vec::new();
-        for (endpoint, leader) in self.0.iter() {
-            let is_alone = cluster.cluster_at(endpoint).is_some_and(|scope| {
-                cluster.listed_count(scope) == Some(1)
-                    && cluster.advertised().all(|known| Some(known.key()) == cluster.node_key_at(endpoint))
-            });
-            for stall in
-                leader.stalls.iter().filter(|stall| !is_alone && !leader.slow_writes.overlaps(stall.period))
-            {
+        for (_, leader) in self.0.iter().filter(|(endpoint, _)| !is_alone(*endpoint, cluster)) {
+            for stall in leader.stalls.iter().filter(|stall| !leader.stalled_writes.overlaps(stall.period)) {
                 let is_unreplicated = |partition: &PartitionKey| {
                     cluster.replicas(*partition).is_some_and(|replicas| replicas.all.len() < 2)
                 };
@@ -126,8 +149,22 @@ impl Stalls {
     }
 }
 
+/// Whether a broker is the only one of its cluster, and so has no followers.
+fn is_alone(broker: Endpoint, cluster: &Cluster) -> bool {
+    cluster.cluster_at(broker).is_some_and(|scope| {
+        cluster.listed_count(scope) == Some(1)
+            && cluster.advertised().all(|known| Some(known.key()) == cluster.node_key_at(broker))
+    })
+}
+
 impl Leader {
-    fn add(&mut self, exchange: &Exchange, period: Period, partitions: impl Iterator<Item = PartitionKey>) {
+    fn add(
+        &mut self,
+        exchange: &Exchange,
+        period: Period,
+        wait: Duration,
+        partitions: impl Iterator<Item = PartitionKey>,
+    ) {
         let continues = |last: &Stall| period.start - last.period.end <= PAUSE || self.stalls.len() == KEPT;
         if !self.stalls.last().is_some_and(continues) {
             self.stalls.push(Stall {
@@ -145,7 +182,7 @@ impl Leader {
         stall.period = stall.period.hull(period);
         stall.requests.add(exchange.request);
         stall.writes += u64::from(matches!(exchange.details, Details::Produce(_)));
-        stall.longest = stall.longest.max(period.duration());
+        stall.longest = stall.longest.max(wait);
         note(&mut stall.clients, exchange.client);
         partitions.for_each(|partition| note(&mut stall.partitions, partition));
     }

@@ -20,6 +20,7 @@ pub fn write(out: &mut dyn Write, findings: &Findings, origin: &Origin) -> io::R
         findings: Entries(&findings.list, origin),
         is_lower_bound: findings.is_lower_bound,
         not_judged: &findings.not_judged,
+        unexplained: &findings.unexplained,
         capture_points: &findings.capture_points,
         incomplete: &findings.incomplete,
     };
@@ -35,6 +36,8 @@ struct Document<'f> {
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     is_lower_bound: bool,
     not_judged: &'f [String],
+    #[serde(skip_serializing_if = "<[String]>::is_empty")]
+    unexplained: &'f [String],
     #[serde(skip_serializing_if = "<[String]>::is_empty")]
     capture_points: &'f [String],
     incomplete: &'f [Incomplete],

@@ -46,7 +46,11 @@ fn headline(blocks: &[&Block<'_>], findings: &Findings) -> String {
 }
 
 fn time_of(block: &Block<'_>, findings: &Findings, origin: &Origin) -> String {
-    let times = block.findings.iter().filter_map(|finding| finding.evidence.times).reduce(Period::hull);
+    let worst = block.worst();
+    // Words that name one subject get the times of that subject.
+    let named =
+        block.findings.iter().filter(|finding| !worst.is_subject_in_brief || finding.brief == worst.brief);
+    let times = named.filter_map(|finding| finding.evidence.times).reduce(Period::hull);
     let Some((times, start)) = times.zip(findings.start) else { return String::new() };
     if findings.duration.is_some_and(|all| times.duration() > all * 9 / 10) {
         return "throughout".to_owned();
@@ -67,7 +71,8 @@ fn gist(block: &Block<'_>, has_namesake: bool) -> String {
         _ => worst.kind.title,
     };
     match &worst.brief {
-        Some(brief) if worst.is_subject_in_brief => brief.clone(),
+        Some(brief) if worst.is_subject_in_brief && others == 0 => brief.clone(),
+        Some(brief) if worst.is_subject_in_brief => format!("{brief}; {others} more below"),
         _ if others == 0 => format!("{title}: {}", subjects(&[worst])),
         _ => format!("{title}: {} and {others} more", subjects(&[worst])),
     }

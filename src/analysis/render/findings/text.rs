@@ -41,7 +41,7 @@ pub fn write(
     if is_healthy {
         text.line(&verdict(findings));
         write_asides(&mut text);
-        write_unchecked(&mut text, findings);
+        write_remarks(&mut text, findings);
         write_summary(&mut text.out, findings, width, theme)?;
     } else if blocks.len() > FEW {
         let shown = Vec::from_iter(sections().flat_map(|section| section.iter().take(MAX_SHOWN)));
@@ -53,9 +53,9 @@ pub fn write(
     if !is_healthy {
         write_asides(&mut text);
     }
-    if !is_healthy && !findings.not_judged.is_empty() {
+    if !is_healthy && findings.unexplained.len() + findings.not_judged.len() > 0 {
         text.line("");
-        write_unchecked(&mut text, findings);
+        write_remarks(&mut text, findings);
     }
     out.write_all(&text.out)
 }
@@ -73,7 +73,10 @@ fn verdict(findings: &Findings) -> String {
     format!("no findings in {}{info}{doubt}", checked(findings))
 }
 
-fn write_unchecked(text: &mut Text<'_>, findings: &Findings) {
+fn write_remarks(text: &mut Text<'_>, findings: &Findings) {
+    for phrase in &findings.unexplained {
+        text.paragraph(&format!("unexplained: {}", escape::line(phrase)), "");
+    }
     for part in &findings.not_judged {
         text.paragraph(&format!("not checked: {part}"), "");
     }
@@ -101,7 +104,8 @@ fn write_section(text: &mut Text<'_>, blocks: &[Block<'_>], findings: &Findings,
         if place > 0 {
             text.line("");
         }
-        let Finding { subject, evidence, .. } = block.worst();
+        let subject = block.worst().marked_subject();
+        let evidence = &block.worst().evidence;
         let frequency = origin.frequency(evidence, findings.start);
         text.paragraph(&format!("{subject}, {frequency}{}", messages(evidence)), "  ");
         write_block(text, block, &shown[..place], findings.is_lower_bound);
@@ -241,6 +245,7 @@ fn messages(Evidence { count, messages, .. }: &Evidence) -> String {
 mod tests {
     use super::*;
     use crate::analysis::findings::Kind;
+    use crate::capture::{SECOND, Time};
 
     fn finding(topic: &str, cause: Option<&str>) -> Finding {
         let kind = Kind::find("hot-partition").unwrap();
@@ -259,10 +264,15 @@ mod tests {
     }
 
     fn report(list: Vec<Finding>) -> String {
-        let findings = Findings {
+        text_of(&findings(list))
+    }
+
+    fn findings(list: Vec<Finding>) -> Findings {
+        Findings {
             list,
             messages: 1,
             not_judged: Vec::new(),
+            unexplained: Vec::new(),
             summary: Vec::new(),
             is_lower_bound: false,
             capture_points: Vec::new(),
@@ -271,9 +281,12 @@ mod tests {
             is_only_padded: false,
             start: None,
             duration: None,
-        };
+        }
+    }
+
+    fn text_of(findings: &Findings) -> String {
         let mut out = Vec::new();
-        write(&mut out, &findings, &Origin::default(), 100, &Theme::plain()).unwrap();
+        write(&mut out, findings, &Origin::default(), 100, &Theme::plain()).unwrap();
         String::from_utf8(out).unwrap()
     }
 
@@ -329,6 +342,31 @@ mod tests {
         let lines = Vec::from_iter(text.lines());
         assert_eq!((lines[0], lines[4]), ("1 message: 3 info", ""));
         assert!(lines[2].starts_with("  info  ") && lines[2].ends_with("topic b (hot-partition)"), "{text}");
+    }
+
+    #[test]
+    fn a_headline_that_names_one_subject_has_its_times() {
+        let at = |topic, second| {
+            let mut found = finding(topic, Some("Gone."));
+            found.in_brief_with_subject(format!("Topic {topic} was gone"));
+            found.evidence.times = Some(crate::capture::Period::at(Time(0) + SECOND * second));
+            found
+        };
+        let list = vec![at("a", 46), at("b", 16), finding("c", Some("One key.")), finding("d", None)];
+        let text = text_of(&Findings { start: Some(Time(0)), ..findings(list) });
+        assert!(
+            text.contains("at 46 s  Topic a was gone; 1 more below") && !text.contains("16 s to"),
+            "{text}"
+        );
+    }
+
+    #[test]
+    fn what_is_unexplained_follows_the_findings_or_the_verdict() {
+        for list in [Vec::new(), vec![finding("a", None)]] {
+            let text = text_of(&Findings { unexplained: vec!["a\nwait".to_owned()], ..findings(list) });
+            assert!(text.lines().last().unwrap().starts_with("unexplained: a"), "{text}");
+        }
+        assert!(!report(Vec::new()).contains("unexplained"));
     }
 
     #[test]

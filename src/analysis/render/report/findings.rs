@@ -50,6 +50,7 @@ pub fn section(report: &Report<'_>, time: Option<&TimeAxis>) -> Markup {
         @if report.evidence.is_filtered && !findings.list.is_empty() {
             p.when { "The filter selects the findings. A finding can also count messages outside of it." }
         }
+        @for phrase in &findings.unexplained { p { "Unexplained: " (Escaped(phrase)) "." } }
         @for note in &findings.capture_points { p.when { "Captures: " (Escaped(note)) "." } }
         @for part in &findings.not_judged { p.when { "Not checked: " (part) "." } }
     }
@@ -61,7 +62,7 @@ fn item(finding: &Finding, report: &Report<'_>) -> Markup {
     html! {
         li {
             @if finding.cause.is_some() { (finding.kind.title) ", " }
-            strong { (subject.to_string()) } " "
+            strong { (finding.marked_subject()) } " "
             span.when {
                 "(" (report.origin.frequency(evidence, report.findings.start))
                 @for (place, number) in evidence.messages.iter().enumerate() {

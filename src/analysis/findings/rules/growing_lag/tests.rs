@@ -326,3 +326,60 @@ fn periodic_commits_of_random_arrivals_are_no_growth() {
         assert!(has_lag(seconds, |second| second / 2), "{seconds}");
     }
 }
+
+#[test]
+fn a_lag_says_so_if_the_input_rose() {
+    let detail = |before: i64, after: i64| {
+        let talk = checked().repeat(30, 998, |talk, second| {
+            let (early, late) = (i64::from(second.min(10)), i64::from(second.saturating_sub(10)));
+            talk.list_offset(-1, before * early + 30 * late);
+            talk.commit(before * early + after * late);
+        });
+        talk.details().remove(0).1
+    };
+    let surge = detail(3, 10);
+    assert!(
+        surge.contains("before that, 3.0 records per second") && surge.contains("now write more"),
+        "{surge}"
+    );
+    assert!(!detail(30, 10).contains("rose"));
+    // This consumer has also become slower than the earlier input.
+    assert!(detail(10, 5).contains("rose") && !detail(10, 5).contains("now write more"));
+}
+
+#[test]
+fn a_long_poll_is_no_stall() {
+    // For 12 s the member commits only another partition, and then a fetch returns the records of that time.
+    let has_lag = |min_bytes: i64| {
+        let mut talk = checked();
+        talk.heartbeat(0);
+        talk.fetch(0, 1, 1, &[]);
+        talk.commit(1);
+        let request = [
+            int("ReplicaId", -1),
+            int("MinBytes", min_bytes),
+            int("MaxWaitMs", 12_000),
+            text("Topics.Topic", "orders"),
+            int("Topics.Partitions.FetchOffset", 1),
+        ];
+        let fetch = talk.request(50100, "Fetch", 11, &request);
+        let mut talk = talk.repeat(12, 1000, |talk, second| {
+            let id = talk.send_records(50300, &[(RECORDS, records(10, 1, |_| {}))]);
+            talk.confirm(
+                50300,
+                id,
+                &[int("Responses.PartitionResponses.BaseOffset", 1 + 10 * i64::from(second))],
+            );
+        });
+        let response = [
+            text("Responses.Topic", "orders"),
+            int("Responses.Partitions.HighWatermark", 121),
+            ("Responses.Partitions.Records", records(120, 1, |batch| batch.base_offset = 1)),
+        ];
+        talk.response(50100, "Fetch", 11, &response, fetch);
+        let other = [text("Topics.Name", "orders"), int("Topics.Partitions.PartitionIndex", 1)];
+        talk.group(50000, ("OffsetCommit", 7), &other, &other);
+        talk.found().iter().any(|(id, _)| *id == "growing-lag")
+    };
+    assert_eq!([100_000, 1].map(has_lag), [false, true]);
+}

@@ -2,10 +2,10 @@
 
 use std::net::IpAddr;
 
-use crate::analysis::Protocol;
 use crate::analysis::findings::rules::prelude::*;
+use crate::analysis::{Protocol, settings};
 
-/// The default session timeout of all protocols.
+/// The longest default session timeout of all protocols and libraries.
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(45);
 /// The number of its own heartbeat intervals that a member must miss. Clients send one at least every third of a
 /// session.
@@ -194,10 +194,12 @@ impl SilentMember {
         let name = short(cluster.group_name(group));
         let symptom =
             format!("Sent no heartbeat to group {name} for {} while it stayed connected.", silence.length);
+        let default = default_timeout(&presence, report);
         let finding =
             super::add(report, (group, silence.coordinator), &presence, silence.length, &evidence, symptom);
-        if presence.session_timeout_ms.is_none() && silence.length > DEFAULT_TIMEOUT {
-            finding.and("The capture does not show the session timeout, which is 45 s by default.");
+        if presence.session_timeout_ms.is_none() {
+            let default = default.map(|text| format!(", which is {text}")).unwrap_or_default();
+            finding.and(format!("The capture does not show the session timeout{default}."));
         }
         match sign {
             Sign::Reassigned(Reassignment { client, response }) => finding
@@ -216,6 +218,19 @@ impl SilentMember {
                 .infer("The process was paused or cut off for longer than its session.")
                 .infer("If this file was merged, the capture of this host may only have ended earlier."),
         };
+    }
+}
+
+/// The default session timeout of a member in words, unless it depends on a library that is unknown.
+fn default_timeout(member: &Presence, report: &Report<'_>) -> Option<String> {
+    if member.protocol != Protocol::Classic {
+        return Some("45 s by default on the broker".to_owned());
+    }
+    let library = report.library(member.client);
+    let config = library.config("session.timeout.ms")?;
+    match config.default_for(settings::Role::Consumer, report.release(member.client))? {
+        settings::Value::Number(ms) => Some(format!("{} s by default in {}", ms / 1000, library.name()?)),
+        _ => None,
     }
 }
 
@@ -239,6 +254,20 @@ mod tests {
     fn a_paused_member_is_named_before_it_wakes_up() {
         stopped(|_| {}, 50).assert_cause("session-expired", Warning, "other requests stopped too");
         assert!(!is_found(stopped(|_| {}, 30)));
+    }
+
+    #[test]
+    fn the_default_timeout_is_that_of_the_library() {
+        let detail = |client_id| {
+            let mut talk = checked();
+            talk.client_id = client_id;
+            let mut talk = talk.repeat(3, 3000, |talk, _| talk.heartbeat(0));
+            talk.client_id = "neighbor";
+            talk.repeat(50, 1000, |talk, _| talk.ping(51000)).details().remove(0).1
+        };
+        assert!(detail("sarama").contains("which is 10 s by default in sarama."));
+        assert!(detail("rdkafka").contains("which is 45 s by default in librdkafka."));
+        assert!(detail("billing").contains("does not show the session timeout."));
     }
 
     #[test]

@@ -90,8 +90,8 @@ impl Conduct {
         const RESTART: &str = "Find out why the producer has not committed. If it has stopped, restart it with the \
                                same transactional.id, which aborts the transaction. Otherwise, the \
                                coordinator aborts it after transaction.timeout.ms. Abort it by hand only if \
-                               `kafka-transactions.sh find-hanging --topic NAME` lists it: \
-                               aborting discards its records.";
+                               `kafka-transactions.sh --bootstrap-server HOST:PORT find-hanging --topic NAME` \
+                               lists it: aborting discards its records.";
         match self {
             Conduct::Running => finding.and("The producer kept sending requests or waiting for responses.").because(
                 "The producer is running. It probably cannot use a broker that the transaction needs.",

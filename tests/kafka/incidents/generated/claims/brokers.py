@@ -3,10 +3,10 @@
 import itertools
 
 from claims.patterns import node, nodes
-from claims.table import ACTIONS, PRECISION, Claim, advises, never, require, says
+from claims.table import ACTIONS, PRECISION, Claim, advises, never, remark, require, says
 from plan import NODES, Kind
 from recording import Staged
-from truth import APIS, BROKER_HALTS, BROKER_STOPS, LINKS, Call, Span
+from truth import APIS, BROKER_FAULTS, BROKER_HALTS, BROKER_STOPS, LINKS, Call, Span
 
 # The time over which the program calls a response late.
 LATE = 0.25
@@ -265,7 +265,7 @@ def are_late(claim: Claim) -> None:
 
 @says("slow-responses", r"Including the wait behind earlier requests, clients waited up to {time:longestLatencyMs}")
 def whole_latency(claim: Claim) -> None:
-    calls = claim.truth.calls("Produce", broker=claim.broker, during=claim.around)
+    calls = claim.truth.calls(known(claim.facts["api"]), broker=claim.broker, during=claim.around)
     longest = max((call.duration for call in calls), default=0)
     require(longest >= claim.seconds("longestLatencyMs") - PRECISION, f"the slowest took {longest:.2f} s")
 
@@ -275,6 +275,22 @@ def prompt_writes(claim: Claim) -> None:
     calls = claim.truth.calls("Produce", broker=claim.broker, during=claim.around)
     prompt = sum(call.duration < LATE + PRECISION for call in calls)
     require(claim.facts["promptWrites"] <= prompt, f"only {prompt} were prompt")
+
+
+@says("slow-responses", r"The broker answered other kinds of requests at once")
+def answers_others(claim: Claim) -> None:
+    calls = claim.truth.calls(broker=claim.broker, during=claim.span.widened(claim.seconds("longestMs"), 1))
+    require(any(call.has_response and call.wait < LATE + PRECISION for call in calls), "it answered nothing at once")
+
+
+@says("slow-responses", r"Slow or stalled replication: these requests wait for all in-sync followers")
+def waits_for_followers(claim: Claim) -> None:
+    during = claim.span.widened(claim.seconds("longestMs") + 1, 1)
+    events = claim.truth.events([*BROKER_FAULTS, Kind.LOSE_PACKETS, *LINKS], during)
+    claim.blame(events, "nothing held up a follower")
+
+
+remark("slow-responses", r"Less likely, the leader's own disk is slow")
 
 
 @says("slow-responses", r"The slowest request was still unanswered when the capture ended")

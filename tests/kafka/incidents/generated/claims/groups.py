@@ -40,6 +40,29 @@ def expires(claim: Claim) -> None:
     claim.credit(claim.truth.events(CLIENT_FAULTS, before, runs=is_long))
 
 
+@says("session-expired", r"Was no longer a member of group {name:groupId}: its heartbeat got UNKNOWN_MEMBER_ID")
+@says("session-expired", r"The coordinator had removed the member, probably because its session had expired")
+def was_expelled(claim: Claim) -> None:
+    before = claim.span.widened(claim.group.session_timeout_ms / 1000 + 60, 0)
+    require(any(each.time in before for each in claim.truth.expiries(claim.group_id)), "no session had expired")
+    claim.credit(claim.truth.events(CLIENT_FAULTS, before, runs=claim.runs))
+
+
+@says("session-expired", r"Its heartbeats were up to {time:silenceMs} apart")
+def beats_apart(claim: Claim) -> None:
+    longest = max(each.last - each.first for run in claim.runs for each in silences(claim, run))
+    require(longest >= claim.seconds("silenceMs") - PRECISION, f"they were at most {longest:.2f} s apart")
+
+
+@says("slow-rebalance", r"The last heartbeat of member {name:heldClientId} waited {time:heldMs} for the coordinator")
+@says("slow-rebalance", r"The member gave up its id meanwhile, so the group had to wait for its old session to expire")
+def heartbeat_is_held(claim: Claim) -> None:
+    longest = max(call.duration for call in claim.truth.calls(*HEARTBEATS, client=claim.facts["heldClientId"]))
+    require(longest >= claim.seconds("heldMs") - PRECISION, f"the slowest took {longest:.2f} s")
+    before = claim.span.widened(claim.group.session_timeout_ms / 1000, 0)
+    claim.blame(claim.truth.events([*BROKER_FAULTS, Kind.LOSE_PACKETS, *LINKS], before), "nothing held it up")
+
+
 @says("session-expired slow-rebalance", r"The session timeout is {n:sessionTimeoutMs} ms")
 @says("member-vanished", r"The member had a session timeout of {n:sessionTimeoutMs} ms")
 def has_session_timeout(claim: Claim) -> None:
@@ -87,7 +110,10 @@ def stays_out(claim: Claim) -> None:
     require(not all(are_back), "it joined again")
 
 
-@says("poll-interval-exceeded", r"The rebalance timeout \(usually max.poll.interval.ms\) is {n:rebalanceTimeoutMs} ms")
+@says(
+    "poll-interval-exceeded",
+    r"The rebalance timeout \(usually the maximum poll interval\) is {n:rebalanceTimeoutMs} ms",
+)
 @says("slow-rebalance", r"The rebalance timeout is {n:rebalanceTimeoutMs} ms")
 def has_poll_interval(claim: Claim) -> None:
     true = claim.group.max_poll_interval_ms

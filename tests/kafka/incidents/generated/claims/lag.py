@@ -82,6 +82,17 @@ def lag_reaches(claim: Claim) -> None:
     require(is_near(lag, max(lags), FEW_RECORDS) or min(lags[:2]) <= lag <= max(lags), f"it reached {max(lags)}")
 
 
+@says("growing-lag", r"The input rose: before that, {rate:earlierPerMinute} records per second had arrived")
+@says("growing-lag", r"The producers now write more than the consumer can process")
+def input_rises(claim: Claim) -> None:
+    def arriving(first: float, last: float) -> float:
+        ends = [sum(claim.ledger.log_end(each, time) for each in claim.facts["partitions"]) for time in (first, last)]
+        return (ends[1] - ends[0]) / (last - first)
+
+    before, after = arriving(claim.truth.capture.first, claim.span.first), arriving(claim.span.first, claim.span.last)
+    require(after > before * (1 + ESTIMATE), f"it went from {before:.1f} to {after:.1f} records per second")
+
+
 @says("growing-lag", r"The (?:lag|unfetched backlog) shrank later")
 def lag_shrinks(claim: Claim) -> None:
     later = [claim.span.last + step for step in range(1, int(claim.truth.capture.last - claim.span.last) + 2)]

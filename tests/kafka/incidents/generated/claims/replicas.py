@@ -182,6 +182,13 @@ def has_replicas(claim: Claim) -> None:
     require(stated in true, f"they were on {sorted(true[-1])} then")
 
 
+@says("no-leader", r"Broker {n:missingBroker} was missing from the broker list in Metadata")
+@says("no-leader", r"Broker {n:missingBroker} is down, or cut off from the cluster")
+def lacks_broker(claim: Claim) -> None:
+    during = claim.span.widened(KNOWN_SECONDS, 1)
+    claim.blame(claim.truth.events(BROKER_FAULTS, during, claim.facts["missingBroker"]), "it was running")
+
+
 @says("no-leader", r"The last known ISR was {list:inSync}")
 def was_known_in_sync(claim: Claim) -> None:
     history = claim.truth.history(claim.indexes()[0])

@@ -186,14 +186,6 @@ remark("retry-duplicates", r"No Produce response shows whether both attempts wer
 remark(ANY, r'The broker\'s error message is ".*"')
 
 
-@says(
-    ANY, r"The topic names? {list:inferredTopics} (?:was|were) inferred, because these messages carry only a topic id"
-)
-def infers_name(claim: Claim) -> None:
-    known = {each.name for each in claim.truth.recording.topics()}
-    require(set(claim.facts["inferredTopics"]) <= known, "the topic has another name")
-
-
 def apply(claim: Claim, text: str, sentence: Sentence, match: re.Match[str]) -> Verdict:
     assert sentence.check
     claim.focus(text)
@@ -220,6 +212,9 @@ def judge_finding(claim: Claim) -> Iterator[Verdict]:
                 verdict = apply(claim, text, figure, found)
         return verdict
 
+    known = {each.name for each in claim.truth.recording.topics()}
+    for name in claim.facts.get("inferredTopics", []):
+        yield Verdict(claim.id, f"topic {name} (inferred)", None if name in known else "the topic has another name")
     for text in claim.sentences:
         for sentence in own(STATEMENTS):
             if match := sentence.match(text):
