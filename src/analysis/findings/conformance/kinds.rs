@@ -120,8 +120,9 @@ pub static UNFINISHED: Kind = Kind {
         severity: "Always info.",
     },
     why: "This is normal for an active producer, but a hanging transaction blocks read_committed consumers.",
-    action: "If the records are older than transaction.max.timeout.ms, run kafka-transactions.sh find-hanging \
-             --topic NAME. Abort only what it lists, because read_committed consumers never receive aborted records.",
+    action: "If the records are older than transaction.max.timeout.ms, run `kafka-transactions.sh \
+             --bootstrap-server HOST:PORT find-hanging --topic NAME`. Abort only what it lists, because \
+             read_committed consumers never receive aborted records.",
     reference: "KIP-664",
     explains: &[],
     harm: Harm::Own,
@@ -201,7 +202,8 @@ pub static RELAY_DROP: Kind = Kind {
     },
     why: "A client that expects a response runs into its timeout, and a retry can reorder or duplicate records. A write with \
           acks=0 is lost unnoticed.",
-    action: "Fix the relay: it must pass on or answer each request, and pass on each response.",
+    action: "Check the access rules of the relay, which can drop a write with acks=0 on purpose. Otherwise it must pass \
+             on or answer each request, and pass on each response.",
     explains: &[
         (Link::Client, DISCONNECTS),
         (Link::Client, &[Id::RetryDuplicates, Id::RetryReordered, Id::InvalidSequence]),
