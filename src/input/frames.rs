@@ -388,7 +388,8 @@ impl<'f> Identified<'f> {
             }
             Reason::Fits(candidates) if candidates[0].fit.is_weak(self.frame.content().len()) => {
                 Some(format!(
-                    "weak guess: the request is unknown, and the values only weakly suggest {} ({advice})",
+                    "weak guess: the request is unknown, and the values are only slight evidence for {} \
+                     ({advice})",
                     names(candidates)
                 ))
             }
@@ -406,7 +407,9 @@ impl<'f> Identified<'f> {
                 ))
             }
             Reason::Certain if self.is_bare_produce(catalogue) => Some(
-                "weak guess: a Produce request without client id and topics may be other data".to_owned(),
+                "weak guess: this Produce request has no client id and no topics, so the bytes may not be \
+                 Kafka"
+                    .to_owned(),
             ),
             Reason::Nearest(candidates) => {
                 Some(format!("no {tried} matches all bytes; closest match: {} ({advice})", names(candidates)))

@@ -26,7 +26,7 @@ const ALL: [Right; 10] = [
     },
     Right {
         files: &["10_"],
-        says: &["ApiVersionsResponse message v5 ", "v3-4", "which ends inside the frame (size 537)"],
+        says: &["ApiVersionsResponse message v5 ", "v3-4", "the truncated frame (its size field says 537)"],
     },
     Right { files: &["12_"], says: &["FetchResponse message v18 ", "size field is 153, expected 149"] },
     Right {

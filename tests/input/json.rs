@@ -176,7 +176,8 @@ fn a_body_ends_where_decoding_did() {
     assert_eq!(
         json["problems"],
         json!([
-            "FetchRequest v12: Topics[0].Partitions[0].CurrentLeaderEpoch at 0x002f: int32 needs 4 bytes, only 2 left in the input, which ends inside the frame (size 83)"
+            "FetchRequest v12: Topics[0].Partitions[0].CurrentLeaderEpoch at 0x002f: int32 needs 4 bytes, \
+             only 2 left in the truncated frame (its size field says 83)"
         ])
     );
     // Truncated within the header, so that there is no body.

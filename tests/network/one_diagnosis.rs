@@ -50,8 +50,12 @@ fn reports(ran: &Ran, expected: Option<&str>) -> bool {
         }
     }
     // A finding has the clauses of a hint as sentences.
-    let as_clauses =
-        |text: &str| text.to_lowercase().replace(". ", "; ").replace("with that corrected,", "then");
+    let as_clauses = |text: &str| {
+        text.to_lowercase()
+            .replace(". ", "; ")
+            .replace("with that corrected,", "then")
+            .replace(" after the correction", "")
+    };
     let report = Value::from(ran.json_lines());
     match expected {
         // This mistake has a finding of its own.

@@ -72,12 +72,12 @@ pub fn explanations(all: &[&Explanation<'_>], is_sure: bool, setting: &Setting<'
     let consequences = Vec::from_iter(all.iter().map(|found| found.consequence.as_ref().map(consequence)));
     match &consequences[0] {
         Some(first) if consequences.iter().all(|other| other.as_ref() == Some(first)) => {
-            text.push(format!("then {first}"));
+            text.push(format!("then {first} after the correction"));
         }
         _ if all.iter().all(|found| found.version.is_some()) => {}
         // A wrong checksum keeps no byte from being decoded.
         _ if best.mistakes.iter().all(|one| one.checksum.is_some()) => {}
-        _ => text.push("then all bytes can be decoded"),
+        _ => text.push("then all bytes can be decoded after the correction"),
     }
     let versions = || all.iter().flat_map(|found| &found.version);
     if let Some(relabeled) = versions().find(|version| version.in_header.is_some()) {
@@ -314,7 +314,7 @@ fn advice(gap: &[Mistake<'_>]) -> (String, String) {
                     ("little-endian".to_owned(), "write the most significant byte first".to_owned())
                 }
                 (Some(Encoding::Uvarint), Some(Encoding::Compact)) => {
-                    ("n".to_owned(), "add 1, since 0 stands for null".to_owned())
+                    ("n instead of n+1".to_owned(), "add 1, since 0 stands for null".to_owned())
                 }
                 (Some(written), Some(right)) => {
                     (encoding(written), format!("write it as {}", encoding(right)))
@@ -489,8 +489,8 @@ fn likewise(mistake: &Mistake<'_>) -> String {
     };
     match mistake.places {
         0 | 1 => String::new(),
-        2 => format!(" (likewise in 1 more {others})"),
-        places => format!(" (likewise in {} more {others}s)", places - 1),
+        2 => format!(" (same mistake in 1 more {others})"),
+        places => format!(" (same mistake in {} more {others}s)", places - 1),
     }
 }
 
@@ -556,7 +556,7 @@ fn other_encoding(mistake: &Mistake<'_>) -> String {
     match (mistake.edit.change.encoding(site), site.encoding()) {
         (Some(Encoding::Little(_)), _) => "seems to be little-endian instead of big-endian".to_owned(),
         (Some(Encoding::Uvarint), Some(Encoding::Compact)) => {
-            "seems to be n instead of compact (n+1)".to_owned()
+            "seems to be too small by 1: the compact encoding stores the number plus one (n+1)".to_owned()
         }
         (Some(Encoding::Fixed(1)), Some(Encoding::Fixed(right))) if is_integer => {
             format!("seems to have 1 byte instead of {right}")

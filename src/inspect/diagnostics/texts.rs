@@ -223,7 +223,7 @@ fn without_numbers(kind: &DiagnosticKind) -> Clauses {
         }
         Kind::UnknownApi { .. } | Kind::UnknownVersion { .. } => "unknown API key or version",
         Kind::Short { limit, .. } | Kind::Length { limit, .. } | Kind::Count { limit, .. } => match limit {
-            Limit::Cut { .. } => "more bytes are needed, but the input ends inside the frame",
+            Limit::Cut { .. } => "more bytes are needed, but the frame is truncated",
             _ => "more bytes are needed than are left",
         },
         Kind::TagOrder { .. } => "tags should be in ascending order",
@@ -236,7 +236,7 @@ fn without_numbers(kind: &DiagnosticKind) -> Clauses {
 fn limit_text(limit: Limit) -> String {
     match limit {
         Limit::Frame { size } => format!("the frame (size {size})"),
-        Limit::Cut { size } => format!("the input, which ends inside the frame (size {size})"),
+        Limit::Cut { size } => format!("the truncated frame (its size field says {size})"),
         Limit::Input => "the input".to_owned(),
         Limit::Batch { length } => format!("the batch (length {length})"),
         Limit::Decompressed { bytes } => format!("the decompressed data (size {bytes})"),

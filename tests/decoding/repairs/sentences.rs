@@ -31,27 +31,32 @@ fn hints_say_what_was_written_and_what_follows() {
     let cases: [(&[u8], &str); 6] = [
         (
             b"\0\x04shop\0\0\0\0\0\0\0\x03\0\x05alice",
-            "GenerationId at 0x0017 has 8 bytes instead of 4; then MemberId is \"alice\"",
+            "GenerationId at 0x0017 has 8 bytes instead of 4; then MemberId is \"alice\" after the \
+             correction",
         ),
-        (b"\0\x04shop\0\x05alice", "GenerationId at 0x0017 is missing; then MemberId is \"alice\""),
+        (
+            b"\0\x04shop\0\x05alice",
+            "GenerationId at 0x0017 is missing; then MemberId is \"alice\" after the correction",
+        ),
         (
             b"\0\x04shop\0\x04shop\0\0\0\x03\0\x05alice",
-            "GroupId at 0x0011 is written twice; then GroupId is \"shop\"",
+            "GroupId at 0x0011 is written twice; then GroupId is \"shop\" after the correction",
         ),
         (
             b"\0\x03shop\0\0\0\x03\0\x05alice",
-            "the length of GroupId at 0x0011 is 3, but should be 4; then GroupId is \"shop\"",
+            "the length of GroupId at 0x0011 is 3, but should be 4; then GroupId is \"shop\" after the \
+             correction",
         ),
         (
             b"\x05shop\0\0\0\x03\x06alice",
-            "the length of GroupId at 0x0011 is compact (n+1) instead of an int16 (likewise in 1 more \
-             place); then GroupId is \"shop\"",
+            "the length of GroupId at 0x0011 is compact (n+1) instead of an int16 (same mistake in 1 more \
+             place); then GroupId is \"shop\" after the correction",
         ),
         (
             b"\x04\0shop\0\0\0\x03\0\x05alice\x17\x2a\x63",
-            "the length of GroupId at 0x0011 may be little-endian instead of big-endian; also, the 3 bytes at \
-             0x0022 (after HeartbeatRequest) may be extra; then all bytes can be decoded (a guess; --repair=guess \
-             applies this)",
+            "the length of GroupId at 0x0011 may be little-endian instead of big-endian; also, the 3 bytes \
+             at 0x0022 (after HeartbeatRequest) may be extra; then all bytes can be decoded after the \
+             correction (a guess; --repair=guess applies this)",
         ),
     ];
     for (body, expected) in cases {
@@ -73,7 +78,7 @@ fn all_places_in_a_run_of_zeros_are_named() {
 fn no_name_is_shortened_to_make_up_for_a_missing_field() {
     // An EndTxn request without its last byte.
     let found = request_hint(26, 0, b"\0\x08invoices\0\0\0\0\0\0\x1b\x59\0\x02");
-    assert_eq!(found, "Committed at 0x0025 is missing; then all bytes can be decoded");
+    assert_eq!(found, "Committed at 0x0025 is missing; then all bytes can be decoded after the correction");
 }
 
 #[test]
@@ -88,8 +93,8 @@ fn mistakes_in_payloads_are_named() {
     // A subscription whose two topics have an int32 length.
     let subscription = b"\0\0\0\0\0\x02\0\0\0\x05plums\0\0\0\x06apples\xff\xff\xff\xff";
     let found = hint("--payload subscription", &digits(subscription));
-    let expected = "the length of an element of Topics at 0x0006 is an int32 instead of an int16 \
-                    (likewise in 1 more element)";
+    let expected = "the length of an element of Topics at 0x0006 is an int32 instead of an int16 (same \
+                    mistake in 1 more element)";
     assert!(found.starts_with(expected), "{found}");
 }
 
@@ -98,7 +103,7 @@ fn hints_escape_text_and_quote_no_secret() {
     let member = "al\u{202e}\"ce";
     let body = [b"\0\x04shop\0\0\0\0\0\0\0\x03\0\x08", member.as_bytes()].concat();
     let found = request_hint(HEARTBEAT, 0, &body);
-    assert!(found.ends_with(r#"then MemberId is "al\u{202e}\"ce""#), "{found}");
+    assert!(found.ends_with(r#"then MemberId is "al\u{202e}\"ce" after the correction"#), "{found}");
 
     // An AlterConfigs request whose value has a compact length.
     let body = b"\0\0\0\x01\x04\0\x011\0\0\0\x01\0\x10ssl.key.password\x08swallow\0";

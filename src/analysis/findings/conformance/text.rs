@@ -52,7 +52,7 @@ impl From<String> for FaultText {
 fn sentence(clause: &str) -> String {
     // In a hint, "then" refers to the correction that the previous clause implies.
     if let Some(outcome) = clause.strip_prefix("then ") {
-        return format!("With that corrected, {outcome}.");
+        return format!("With that corrected, {}.", outcome.replace(" after the correction", ""));
     }
     let first = clause.split([' ', ',']).next().unwrap_or_default();
     let is_word = first.bytes().all(|letter| letter.is_ascii_lowercase()) && !NAMES.contains(&first);

@@ -233,7 +233,10 @@ pub fn as_segment(input: &[u8], catalogue: fn() -> &'static Catalogue) -> Option
         }
         EntryStart::Before(lacking) => {
             let what = format!("a batch or message without its first {lacking} bytes");
-            (Some(format!("not a frame, but {what}; they are added, with offset 0")), false)
+            (
+                Some(format!("not a frame, but {what}; kdissect has added those bytes, assuming offset 0")),
+                false,
+            )
         }
         EntryStart::Among(_) => return None,
     };
