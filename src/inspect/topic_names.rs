@@ -18,7 +18,7 @@ use crate::support::budget::{Budget, Share};
 
 /// The end of a note on ids without a name.
 pub(crate) const GIVE_NAMES: &str =
-    "--topic-names reads the names from the output of kafka-topics.sh --describe";
+    "to supply the names, pass the output of kafka-topics.sh --describe with --topic-names";
 
 /// The UUID of a topic.
 pub(crate) type TopicId = [u8; 16];

@@ -242,8 +242,9 @@ fn summaries_and_copies_note_other_topics_and_partitions() {
             assert_eq!(are_noted, [!is_exact, false], "{command} {some}: {errors:?}");
         }
     }
-    let is_loose =
-        |filter| run(&format!("list --where {filter}"), &two_partitions).errors.contains("a different one");
+    let is_loose = |filter| {
+        run(&format!("list --where {filter}"), &two_partitions).errors.contains("a different partition")
+    };
     assert_eq!(["partition==1&&error", "partition==1&&topic=='orders'"].map(is_loose), [true, false]);
 }
 
@@ -251,8 +252,13 @@ fn summaries_and_copies_note_other_topics_and_partitions() {
 #[ignore = "slow"]
 fn a_condition_without_effect_is_noted() {
     for (noted, quiet, file, note) in [
-        ("list --where acks==all&&!error", "list --responses --where !error", ERRORS, "its negation"),
-        ("list --where !error&&acks==all", "list --where !error", ERRORS, "its negation"),
+        (
+            "list --where acks==all&&!error",
+            "list --responses --where !error",
+            ERRORS,
+            "the negated condition",
+        ),
+        ("list --where !error&&acks==all", "list --where !error", ERRORS, "the negated condition"),
         ("list --message 1,143", "list --message 1,142", ERRORS, "no message 14"),
         ("--message 1,143", "--message 1,142 --first 1", ERRORS, "no message 14"),
         ("list --records --errors --api Produce", "list --records --api Metadata", ERRORS, "to responses"),

@@ -156,7 +156,10 @@ fn records_that_lack_the_text_are_not_called_missing() {
             .errors
     };
     let rejected = export(["--grep", "orders"]);
-    assert!(rejected.contains("none of the records (40)") && !rejected.contains("have no"), "{rejected}");
+    assert!(
+        rejected.contains("have records (40), but no single one") && !rejected.contains("have no"),
+        "{rejected}"
+    );
     assert!(export(["--api", "Metadata"]).contains("have no records"));
 }
 

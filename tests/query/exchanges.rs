@@ -146,7 +146,11 @@ fn a_wait_beyond_the_budget_is_reported() {
     assert_eq!((few.status, numbers(&few.json_lines(), "number")), (0, vec![1]), "{}", few.errors);
     let all =
         run(&["list", "--max-memory", "32M", "--format", "json", "--fields", "number,unanswered"], &capture);
-    assert!(all.status == 1 && all.errors.contains("could not wait for their responses"), "{}", all.errors);
+    assert!(
+        all.status == 1 && all.errors.contains("were processed without their responses"),
+        "{}",
+        all.errors
+    );
     let rows = all.json_lines();
     assert_eq!(
         (rows.len(), &rows[0]["unanswered"], &rows[1]["unanswered"]),
@@ -200,5 +204,9 @@ fn statistics_report_more_stuck_requests_than_fit_the_budget() {
     let large = "x".repeat(50_000);
     (1..40).for_each(|id| talk.send(40_001, &produce(id, 1, &[&large])));
     let ran = run(&["stats", "--max-memory", "32M", "--where", "unanswered"], &talk.file());
-    assert!(ran.status == 1 && ran.errors.contains("could not wait for their responses"), "{}", ran.errors);
+    assert!(
+        ran.status == 1 && ran.errors.contains("were processed without their responses"),
+        "{}",
+        ran.errors
+    );
 }

@@ -141,7 +141,8 @@ impl Inputs {
         }
         if options.is_sorted && options.first == Some(read.matched) {
             say_notes([
-                "--first stops reading before anything is sorted; for the top of the whole input, use --top",
+                "--first stops reading before anything is sorted; to sort the whole input and keep the \
+                 first rows, use --top",
             ]);
         }
         let is_loose = read.looseness.is_some();
@@ -164,13 +165,13 @@ impl Inputs {
                     .filter(|column| column.is_in_batches())
                     .for_each(Column::set_explained);
                 say(format!(
-                    "note: matching messages are counted as a whole, with any other topics or partitions and all records; \
-                 to count only what matches, run: {command}"
+                    "note: matching messages are counted as a whole, including other topics or partitions \
+                     and records that do not match; to count only what matches, run: {command}"
                 ));
             }
             _ if is_misaligned && !is_loose && lists_records => say_notes([
-                "a line has the values of all records of its message, so its lists may not line up; list --records has a row \
-                 for each record, and list --partitions for each partition",
+                "a line has the values of all records of its message, so its lists may not line up; use \
+                 list --records to get a row for each record, or list --partitions for each partition",
             ]),
             _ if can_mislead => say_notes([WHOLE_MESSAGES]),
             _ => {}

@@ -81,7 +81,7 @@ impl Question<'_> {
         let name = column.name();
         let found = match self.implied_direction() {
             Some(Response) if self.filter.direction.is_none() && self.has_no_match() => {
-                let reason = format!("{name} is that of the response");
+                let reason = format!("{name} refers to the response");
                 OneSided { api: *self.apis.first()?, half: Request, reason }
             }
             Some(_) => return None,

@@ -83,8 +83,8 @@ impl Observed {
 }
 
 const GIVE_SCHEMAS: &str = "provide the schemas with --schema-registry, --value-schema or --key-schema";
-const NO_OFFSET_YET: &str = "records in requests have no offset yet; response.BaseOffset is the one that the broker \
-                             gave to the first record of their batch";
+const NO_OFFSET_YET: &str = "records in requests have no offset yet; use response.BaseOffset for the \
+                             offset that the broker gave to the first record of their batch";
 
 impl Column {
     /// Marks a column that the user has not asked for. That it has no values is no surprise.
@@ -198,7 +198,7 @@ impl Column {
             return None;
         }
         Some(format!(
-            "{} is the shallowest field of that name; some messages also have {}",
+            "{} means the least deeply nested field of that name; some messages also have {}",
             self.name(),
             self.listed(&paths)
         ))
@@ -266,8 +266,8 @@ impl Query {
         let notes = [
 not_null.map(|check| {
 let name = &self.text[check.place.clone()];
-format!("{name} is absent from some records, which is not the same as null; !{name} selects them, and also the \
-                     values null, 0 and false")
+format!("{name} is absent from some records, which is not the same as null; !{name} selects these records, \
+         and also those where it is null, 0 or false")
 }),
             absent.map(|names| format!("no value was found for {names}, so any comparison with it is false")),
             with(Fact::WasOpaque).map(|names| {
@@ -277,8 +277,8 @@ format!("{name} is absent from some records, which is not the same as null; !{na
                 )
             }),
             with(Fact::WasSecret).map(|names| match &*names {
-                "text" => "some values in the input are secret, and secrets match nothing".to_owned(),
-                _ => format!("{names} can be a secret, and secrets match nothing"),
+                "text" => "some values in the input are secret, and filters never match secrets".to_owned(),
+                _ => format!("{names} can be a secret, and filters never match secrets"),
             }),
             lacked_offset.map(|_| NO_OFFSET_YET.to_owned()),
         ];

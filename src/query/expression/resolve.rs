@@ -155,7 +155,8 @@ impl Resolver<'_> {
         }
         if self.is_in_any && !all && !column.is_property() && column.has_several_in_row() {
             let message = format!(
-                "any(…) joins conditions on one partition or record, but {name} is in another array; compare it outside of any(…)"
+                "any(…) applies its conditions to the same partition or record, but {name} is in another \
+                 array; compare it outside of any(…)"
             );
             return Err(QueryError::new(message, path.place()));
         }
@@ -225,10 +226,10 @@ fn note_contradictions(parts: &[Condition], notes: &mut Notes) {
     };
     if is_set("request") && is_set("response") {
         notes.add(
-                "no message is both a request and a response; request.NAME and response.NAME compare both halves of \
-                 an exchange"
-                    .to_owned(),
-            );
+            "no message is both a request and a response; to compare the fields of a request and its \
+             response, write request.NAME and response.NAME"
+                .to_owned(),
+        );
     }
     for (place, first) in equalities.iter().enumerate() {
         let is_single = first.column.level() == Level::Message && !first.column.has_several(false);

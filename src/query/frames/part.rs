@@ -32,7 +32,8 @@ impl FrameInput {
         let len = self.begun.len();
         if range.end.min(len) > limit {
             return Err(io::Error::other(
-                "the part ends beyond a quarter of --max-memory; raise that, or pass a smaller --length",
+                "the selected bytes end beyond the limit, which is a quarter of --max-memory; raise \
+                 --max-memory, or pass a smaller --length",
             ));
         }
         if range.start >= len {

@@ -137,7 +137,7 @@ impl Exchanges {
         let queued = self.queue.settle(request, response.as_ref().map_or(0, OtherHalf::memory));
         let Some(Queued { event: Event::Message(held), .. }) = queued else { return };
         if response.is_none() {
-            self.budget.report("some requests could not wait for their responses");
+            self.budget.report("some requests were processed without their responses");
         }
         held.set_other_half(response);
     }

@@ -229,7 +229,10 @@ impl FileReading {
             None if found.reason == Reason::Part && found.heading.api_key.is_none() => {
                 let what =
                     found.about_parts(frame.decoder.catalogue()).unwrap_or_else(|| "a payload".to_owned());
-                Some(Note::failure(name, format!("{what}; it has no message, but `kdissect FILE` shows it")))
+                Some(Note::failure(
+                    name,
+                    format!("{what}; this is not a whole message, so use `kdissect FILE` to see it"),
+                ))
             }
             _ => None,
         }

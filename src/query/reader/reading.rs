@@ -147,7 +147,8 @@ impl<'d> Reading<'d> {
                 let inputs = self.decoder.input_names.join(", ");
                 let mut text = "it contains no Kafka messages".to_owned();
                 if self.decoder.has_cr_lf {
-                    text = "no Kafka message can be read, since LF has become CR LF".to_owned();
+                    text =
+                        "no Kafka message can be read, since each LF byte was converted to CR LF".to_owned();
                 } else if let Some(traffic) = self.decoder.session.other_traffic() {
                     text += &format!("; it has {traffic}");
                 }

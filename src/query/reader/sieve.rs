@@ -22,9 +22,11 @@ const SEPARATE: &str = "a request and its response are separate messages; to com
                         and response.NAME, as in response.error";
 
 /// The note for a result in which whole messages can mislead.
-pub const WHOLE_MESSAGES: &str = "some messages name several topics or partitions, and are taken as a whole: each \
-                                  condition can be true for a different one, and values can be those of other topics or \
-                                  partitions; any(…) joins conditions, and list --partitions has a row for each";
+pub const WHOLE_MESSAGES: &str = "some messages name several topics or partitions, and are taken as a \
+                                  whole. Each condition can match a different partition, and the values \
+                                  shown can belong to other topics or partitions. Use any(…) to apply all \
+                                  conditions to the same partition, or list --partitions to get a row for \
+                                  each partition";
 
 /// Makes a result incomplete, because a filter could not be applied to all of the input. A note has the reason.
 pub fn report_missed(budget: &Budget) {
@@ -166,7 +168,8 @@ impl Sieve {
             let queries = self.vacuous.iter().filter_map(|stage| self.stages[*stage].filter.query.as_ref());
             notes.extend(queries.map(|query| {
                 format!(
-                    "no matching message has a value for {}, so its negation is true for all; {SEPARATE}",
+                    "no matching message has a value for {}, so the negated condition is true for all of \
+                     them; {SEPARATE}",
                     query.subject()
                 )
             }));

@@ -134,13 +134,17 @@ impl MissedTopics {
         for Namesake { name, .. } in
             self.namesakes.iter().filter(|one| one.has_other_id && one.was_without_id)
         {
-            notes.push(format!("topic {} has several ids, since it was recreated or is in several clusters; messages that have only its \
-                 name match each of them, so narrow those with --from, --to or --host", escape::quoted(name)));
+            notes.push(format!(
+                "topic {} has several ids, since it was recreated or is in several clusters; messages that \
+                 have only its name match every one of these ids, so narrow the selection with --from, \
+                 --to or --host",
+                escape::quoted(name)
+            ));
         }
         if !ids.is_empty() && self.may_have_names() {
             notes.push(format!(
-                "the input has no name for some topic ids, so messages with them could match but are compared by the \
-                 id, which works as a name: {}; {GIVE_NAMES}",
+                "the input has no name for some topic ids, so a filter by name may miss their messages. \
+                 You can use these ids in place of a name: {}; {GIVE_NAMES}",
                 ids.join(", ")
             ));
         }
@@ -227,8 +231,9 @@ impl ShownIds {
 
     pub fn note(&self) -> Option<String> {
         Some(format!(
-            "some topics ({}) are shown by their id until a message names it: {}; a capture file is searched for names \
-             {NEAR_STEPS} MiB ahead, and to its end for --sort, a filter by topic, or export -o",
+            "some topics ({}) are shown by their id until a message gives their name: {}. kdissect looks \
+             for names {NEAR_STEPS} MiB ahead in a capture file. With --sort, a filter by topic, or export \
+             -o, it searches the whole file",
             self.count,
             self.example.as_ref()?
         ))

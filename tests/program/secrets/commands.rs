@@ -133,7 +133,11 @@ fn an_expression_finds_the_user_but_not_the_password() {
     let find = |text: &str| kdissect(["--hex", &frame, "--where", &format!("authBytes ~ '{text}'")]).run();
     assert!(find("dana").ok().contains("SaslAuthenticate"));
     let missed = find("hush");
-    assert!(missed.bytes.is_empty() && missed.errors.contains("secrets match nothing"), "{}", missed.errors);
+    assert!(
+        missed.bytes.is_empty() && missed.errors.contains("filters never match secrets"),
+        "{}",
+        missed.errors
+    );
 }
 
 #[test]
@@ -144,7 +148,10 @@ fn grep_finds_the_user_but_no_secret_in_a_capture() {
     let secrets = Vec::from_iter(secrets.map(|secret| format!("--grep={}", &secret[..6])));
     for command in [&["--format", "json"][..], &["list", "--format", "json"], &["list", "--records"]] {
         let missed = kdissect(command).args(&secrets).arg(file.path()).run();
-        assert!(missed.bytes.is_empty() && missed.errors.contains("secrets match nothing"), "{missed:?}");
+        assert!(
+            missed.bytes.is_empty() && missed.errors.contains("filters never match secrets"),
+            "{missed:?}"
+        );
     }
     assert!(kdissect(["list", "--grep", "dana"]).arg(file.path()).run().text().contains("SaslAuthenticate"));
 }

@@ -143,7 +143,7 @@ fn explain_captures(
     } else {
         account.set_empty(if tables == [Table::Records] { NO_RECORD } else { "no row matches" });
         account.explain([format!(
-            "none of the {names} ({left_out}) of the selected messages meets all conditions itself"
+            "the selected messages have {names} ({left_out}), but no single one meets all conditions"
         )]);
         account.explain(selection.filter.query.iter().flat_map(Query::absences));
     }

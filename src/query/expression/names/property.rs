@@ -32,7 +32,10 @@ impl Scope<'_> {
                 return Err(QueryError::new(message, place));
             }
             (Getter::Text, _) if is_printed => {
-                return Err(QueryError::new("text stands for all values, and can only be compared", place));
+                return Err(QueryError::new(
+                    "text stands for all values of a message, so it can only be used in a condition",
+                    place,
+                ));
             }
             (Getter::Headers, []) if !is_printed => {
                 let message = "expected the name of a header, such as record.headers.traceparent";
@@ -63,7 +66,7 @@ impl Scope<'_> {
             && purpose != Purpose::TestForNull
         {
             let only = only.word();
-            notes.add(format!("only {only}s have {name}; for that of the {only}, use {only}.{name}"));
+            notes.add(format!("only {only}s have {name}; to take it from the {only}, use {only}.{name}"));
         }
         let is_row_size =
             |name| Property::named(name).is_some_and(|own| own.traits.contains(Traits::ROW_SIZE));
@@ -71,7 +74,7 @@ impl Scope<'_> {
             && self.half.is_none()
             && let Some((own, _)) = self.names.columns().find(|(_, name)| is_row_size(name))
         {
-            notes.add(format!("{name} is that of the whole message; for the row's own size, use {own}"));
+            notes.add(format!("{name} refers to the whole message; for the row's own size, use {own}"));
         }
     }
 }

@@ -159,7 +159,7 @@ impl<'l> Lookup<'l> {
         let in_layout = |inner: Lookup<'l>| inner.below(&inner.layout.bodies[0], parts);
         let found = match format {
             Format::Metrics => {
-                let message = "paths do not reach the metrics of clients; search them with --grep";
+                let message = "client metrics cannot be selected by a field path; search them with --grep";
                 return Err(QueryError::new(message, parts[0].place.clone()));
             }
             Format::SaslToken => {

@@ -549,7 +549,7 @@ impl Selected<'_, '_> {
                 described.text = format!("{described}: {advice}");
             }
             if folding == Folding::ForAll {
-                described.text += "; one note for all such connections";
+                described.text += " (not repeated for other TLS connections)";
             }
             self.tell(&described);
         }

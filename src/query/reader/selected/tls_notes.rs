@@ -49,7 +49,10 @@ impl TlsNotes {
         }
         let text = match self.decrypted {
             1 => first.text,
-            count => format!("{count} connections use TLS (see --connection N); the first: {first}"),
+            count => format!(
+                "{count} connections use TLS (--connection N shows the details of each); the first is \
+                 {first}"
+            ),
         };
         Some(Note { subject: first.subject, ..Note::new(text) })
     }
