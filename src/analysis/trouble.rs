@@ -89,7 +89,7 @@ pub(super) struct Troubles {
 impl Troubles {
     pub fn new(budget: &Budget) -> Troubles {
         Troubles {
-            found: budget.table("the trouble of some brokers was not counted"),
+            found: budget.table("the problems of some brokers were not counted"),
             waits: Waits::new(budget),
             histories: ConnectionHistories::new(budget),
             blocked: budget.table("some blocked transactions were not counted"),

@@ -18,7 +18,7 @@ use super::{
 pub(crate) const LONG_POLL_GRACE: Duration = Duration::from_secs(1);
 
 /// The advice for TLS without any secrets.
-pub(super) const PROVIDE_KEY_LOG: &str = "provide a key log (--keylog FILE)";
+pub(super) const PROVIDE_KEY_LOG: &str = "to decrypt it, pass a key log with --keylog FILE";
 
 /// The first end of a connection.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -117,7 +117,10 @@ fn advice_about_options_is_removed_and_nothing_else() {
         ("shown as a (--body --api A), also possible: b (v1)", "shown as a, also possible: b (v1)"),
         ("it is 3 (a guess; --repair=guess applies this); then b", "it is 3; then b"),
         ("the bytes may be a batch; try --payload records", "the bytes may be a batch"),
-        ("TLS 1.2; not decrypted: provide a key log (--keylog FILE)", "TLS 1.2; not decrypted"),
+        (
+            "TLS 1.2; not decrypted: to decrypt it, pass a key log with --keylog FILE",
+            "TLS 1.2; not decrypted",
+        ),
     ] {
         assert_eq!(without_options(text), expected);
     }

@@ -253,7 +253,12 @@ fn the_name_of_an_output_leads_to_its_format() {
         let end =
             Terminal::run(&format!("cd '{}' && \"$KDISSECT\" {line} c.pcap", desk.0.path().display()), 200)
                 .end();
-        assert_eq!(end.sent.contains("gets plain text"), !expected.is_empty(), "{line}: {}", end.sent);
+        assert_eq!(
+            end.sent.contains("will contain plain text"),
+            !expected.is_empty(),
+            "{line}: {}",
+            end.sent
+        );
         assert!(end.status == 0 && end.sent.contains(expected), "{line}: {}", end.sent);
     }
 }

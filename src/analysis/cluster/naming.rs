@@ -148,7 +148,7 @@ impl Cluster {
         let (key, topic) = inferred.next()?;
         let more = match inferred.count() {
             0 => String::new(),
-            count => format!(", as are {count} more"),
+            count => format!(", and so are the names of {count} more"),
         };
         Some(Note::new(format!(
             "no message names topic id {}; the name {} is inferred from its records or offsets{more}",

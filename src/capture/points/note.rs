@@ -66,8 +66,9 @@ impl fmt::Display for PointsNote {
             ),
             PointsNote::Unmatched { names: [first, second], server } => write!(
                 f,
-                "{first} and {second} both have connections to {server}, but no segments match, so their clocks \
-                 are not aligned; if they show the same traffic, it can count twice: read them one at a time"
+                "{first} and {second} both have connections to {server}, but no segments match, so their \
+                 clocks are not aligned and shared traffic may be counted twice; if they show the same \
+                 traffic, read them one at a time"
             ),
             PointsNote::Conflicting { connections } => write!(
                 f,
@@ -78,7 +79,8 @@ impl fmt::Display for PointsNote {
                 "the captures have too many connections to compare all of them, so some are counted twice",
             ),
             PointsNote::Stream => f.write_str(
-                "captures are not compared if one is a pipe; if their traffic overlaps, pass them as files",
+                "one capture is a pipe, so traffic that is in several captures is not detected; if their \
+                 traffic overlaps, pass them as files",
             ),
             PointsNote::Path(path) => path.fmt(f),
             PointsNote::Relays(text) => f.write_str(text),

@@ -280,8 +280,9 @@ impl Routes {
     pub fn note_on_rows(&self) -> Option<String> {
         let (example, _) = self.paired.iter().next()?;
         Some(format!(
-            "{} connections, such as from {} to {}; both legs have rows, so a record that appears once on each leg \
-             is not a duplicate (see broker and client_address)",
+            "{} connections, such as from {} to {}; both legs (client to relay, relay to broker) have \
+             rows, so a record that appears once on each leg is not a duplicate (see the columns broker \
+             and client_address)",
             self.relays_forward(),
             example.front,
             example.caller.backend

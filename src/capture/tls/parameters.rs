@@ -121,7 +121,10 @@ impl fmt::Display for Reason {
             Reason::Authentication { by_client, record, count } => {
                 let side = if *by_client { "client" } else { "broker" };
                 match count {
-                    None => write!(f, "authentication failed from record {record} of the {side} on"),
+                    None => write!(
+                        f,
+                        "authentication failed for record {record} of the {side} and all later records"
+                    ),
                     Some(1) => write!(f, "authentication of record {record} of the {side} failed"),
                     Some(count) => {
                         write!(

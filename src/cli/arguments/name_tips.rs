@@ -74,8 +74,8 @@ pub fn correct(
 ) {
     if questions.iter().any(|question| question.misses_fetched_records()) {
         account.explain([
-            "Fetch names no group, so its messages and records have none; for what a group has read, use \
-                    kdissect stats --by ledger, or select its members with --client-id",
+            "Fetch requests do not name a group, so Fetch messages and their records have no group; to see \
+             what a group has read, use kdissect stats --by ledger, or select its members with --client-id",
         ]);
     }
     let mut corrections: Vec<Correction> = Vec::new();

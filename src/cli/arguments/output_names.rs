@@ -74,7 +74,7 @@ pub fn advice(matches: &ArgMatches) -> Option<String> {
             _ => return None,
         }
     };
-    Some(format!("{} gets plain text; {way}", escape::file_name(output.path)))
+    Some(format!("{} will contain plain text; {way}", escape::file_name(output.path)))
 }
 
 /// A file that would get plain text, although no option asks for that.

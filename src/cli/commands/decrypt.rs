@@ -149,7 +149,9 @@ fn report(streams: &mut TlsStreams) -> Result<(), Error> {
     let Some(reason) = reason else {
         return if all > 0 { Ok(()) } else { Err(Error("no TLS connections found".to_owned())) };
     };
-    let text = format!("{unreadable} of {all} TLS connections not decrypted; the first: {reason}");
+    let text = format!(
+        "{unreadable} of {all} TLS connections not decrypted; the reason for the first one: {reason}"
+    );
     if *decrypted == 0 {
         return Err(Error(text));
     }

@@ -219,7 +219,8 @@ pub fn run(args: &ExportArgs, account: &RunAccount) -> Result<Outcome, Error> {
             }
             if let Some(first) = changes.temporary.first() {
                 say(format!(
-                    "note: another export has temporary files here ({}), such as {}; delete them unless it is still running",
+                    "note: another export has temporary files here ({}), such as {}; delete them unless \
+                     that export is still running",
                     changes.temporary.len(),
                     escape::file_name(first)
                 ));

@@ -111,7 +111,9 @@ impl LineArgs {
             &filter,
         )?;
         if layout.order.holds_rows() && capture.filter.time_form() == TimeForm::Delta {
-            return Err(Error("--time delta needs the order of the input; use --time relative".to_owned()));
+            return Err(Error(
+                "--time delta needs the messages in their original order; use --time relative".to_owned(),
+            ));
         }
         Ok(Question { catalogue, filter, layout })
     }

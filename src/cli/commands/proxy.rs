@@ -144,7 +144,7 @@ pub fn run(args: &ProxyArgs, account: &RunAccount) -> Result<Outcome, Error> {
         && (args.lines.records.rows() != RowKind::Messages || args.lines.columns.is_for_lines())
     {
         return Err(Error(
-            "--view shows whole messages, so it cannot be used with options for lines".to_owned(),
+            "--view shows whole messages, so it cannot be used with options for one-line output".to_owned(),
         ));
     }
     let mut proxy = Proxy::bind(question.catalogue, budget::get(), settings(args, brokers, tls.as_ref())?)

@@ -98,7 +98,7 @@ pub fn run(args: &ScrubArgs, account: &RunAccount) -> Result<Outcome, Error> {
     let filter = args.selection.filter(&args.filter, catalogue)?;
     let filter = Some(filter).filter(|filter| *filter != Filter::default() || args.filter.first.is_some());
     if filter.is_some() {
-        refuse_streams(&args.files, "specify a file, or no filters")?;
+        refuse_streams(&args.files, "specify a file, or remove the filters")?;
     }
     args.output.run(|| scrub(args, filter.as_ref(), catalogue, account))
 }

@@ -271,7 +271,10 @@ fn make(catalogue: &Catalogue, api: &Api, version: i16, body: Option<&str>) -> R
 fn common_version(client: &mut Client<'_>, catalogue: &Catalogue, api: &Api) -> Result<i16, Error> {
     let name = &api.name;
     let versions = client.versions().map_err(|reason| {
-        Error(format!("{reason}; kdissect itself sent ApiVersions v0 to choose a version of {name}, which --api-version N avoids"))
+        Error(format!(
+            "{reason}; kdissect itself sent ApiVersions v0 to choose a version of {name}. To skip that \
+             request, pass --api-version N"
+        ))
     })?;
     let offered =
         versions.get(&api.key).ok_or_else(|| Error(format!("this listener does not offer {name}")))?;

@@ -189,8 +189,9 @@ pub fn run(args: &StatsArgs, account: &RunAccount) -> Result<Outcome, Error> {
     Ok(outcome)
 }
 
-const NO_MESSAGES: &str = "log files have records but no messages; count the records with --records or by a \
-                           name, as in --by key, and without --partitions, --interval or --format html";
+const NO_MESSAGES: &str = "log files have records but no messages; to count the records, use --records or \
+                           group by a field, as in --by key. Leave out --partitions, --interval and \
+                           --format html";
 
 fn report_messages(
     args: &StatsArgs,
@@ -314,7 +315,8 @@ pub fn explain_tables(tables: &[ArrangedTable], outcome: Outcome) -> Outcome {
         }
         if table.is_sum_upper_bound {
             say_notes([format!(
-                "--by {name}: the figures of others are upper bounds; raise --max-memory for exact ones"
+                "--by {name}: the figures in the row `others` are upper bounds; raise --max-memory for \
+                 exact ones"
             )]);
         }
         damaged = damaged.max(table.damaged);

@@ -76,8 +76,8 @@ impl Presenter<'_> {
             Ok(repair) if purpose.applies(&repair) => repair,
             Ok(_) => {
                 let reason = if suspect.has_guessed_api {
-                    "the API is a guess, so the correction is too; --repair=guess applies it, or specify the API with \
-                     --api NAME --api-version N"
+                    "the API is a guess, so the correction is too; specify the API with --api NAME \
+                     --api-version N, or apply the guess with --repair=guess"
                 } else {
                     "the correction is a guess; --repair=guess applies it"
                 };

@@ -26,7 +26,7 @@ use kdissect::query::frames::{FrameInput, begins_with_messages};
 use kdissect::query::reader::previews;
 use kdissect::support::escape;
 
-const NEITHER: &str = "not a packet capture (expected pcap or pcapng), and not frames";
+const NEITHER: &str = "not a packet capture (expected pcap or pcapng), and not Kafka frames";
 
 /// The open inputs of a run, and what its options mean for them.
 #[derive(Default)]

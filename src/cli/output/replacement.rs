@@ -93,14 +93,20 @@ impl ReplacementRules {
         }
         // Nothing tells an earlier repair from a recorded frame, and a broken frame need not look like Kafka's bytes.
         if self.has_implied_bytes && !old.is_empty() {
-            return Err(refusal(path, "a file with the extension of an input by other bytes"));
+            return Err(refusal(
+                path,
+                "a file that has the same extension as an input and may be an original",
+            ));
         }
         if !self.has_raw_values && !is_text(&new) && !is_text(&old) {
             return Ok(());
         }
         // Nothing identifies a payload or a part of a message, but a list of values can be hex too.
         if has_kafka_bytes(&old) || (is_hex(&old) && !is_named_like_text) {
-            return Err(refusal(path, "a file that has Kafka's bytes and the extension of an input"));
+            return Err(refusal(
+                path,
+                "a file that contains Kafka data and has the same extension as an input",
+            ));
         }
         Ok(())
     }

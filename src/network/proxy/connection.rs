@@ -189,8 +189,8 @@ impl Connection<'_> {
             // It could not be read, and the client would learn the real addresses.
             Seen::Foreign(protocol) if protocol.contains("TLS") => {
                 say(format!(
-                    "a client has sent {protocol}, but the proxy's ports are plain; set its security.protocol to \
-                     PLAINTEXT or SASL_PLAINTEXT, and use --tls for the broker"
+                    "a client has sent {protocol}, but the proxy's ports do not use TLS; set its \
+                     security.protocol to PLAINTEXT or SASL_PLAINTEXT, and use --tls for the broker"
                 ));
                 self.recording.end(Side::Client, true);
                 self.close();

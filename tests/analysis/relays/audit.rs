@@ -159,7 +159,7 @@ fn only_whole_legs_show_that_a_request_was_dropped() {
     // The sixth exchange of the second leg.
     script.packets.drain(27..29);
     let (status, text) = compared(&script, &[]);
-    assert!(status == 1 && text.contains("some legs have gaps"), "{text}");
+    assert!(status == 1 && text.contains("some relayed connections have capture gaps"), "{text}");
     assert!(!text.contains("- dropped") && !text.contains("- answered"), "{text}");
     assert_eq!(warnings(&script), [""; 0]);
 }
@@ -175,7 +175,7 @@ fn a_producer_that_writes_to_two_brokers_is_no_relay() {
         script.packet(slow, false, TcpSegment::v4(&produced(2 * id, &[0])));
     }
     let (status, text) = compared(&script, &[]);
-    assert!(status == 1 && text.contains("found no two legs of a relay"), "{text}");
+    assert!(status == 1 && text.contains("found no relay whose client and broker connections"), "{text}");
     assert_eq!(script.requests_from("127.0.0.1"), 2 * WRITES as u64);
 }
 

@@ -140,7 +140,11 @@ fn a_long_conversation_leaves_room_for_the_other() {
     let (long, short) = (produce(1, 1, &[&"p".repeat(100_000)]).repeat(40), produce(1, 0, &["p"]).repeat(2));
     let ran = run(&long, &short, &["--max-memory", "16M"]);
     assert!(ran.status == 1 && ran.text().contains("2 pairs compared"), "{}", ran.text());
-    assert!(folded(&ran.errors).contains("MiB for a side; raise --max-memory"), "{}", ran.errors);
+    assert!(
+        folded(&ran.errors).contains("MiB available for each input; raise --max-memory"),
+        "{}",
+        ran.errors
+    );
 }
 
 #[test]

@@ -112,7 +112,7 @@ pub fn add(findings: &mut [Finding], cohorts: &Cohorts, cluster: &Cluster) {
         let differences = differences(&shown, others);
         if !differences.is_empty() {
             finding.and(format!(
-                "Working connections to this listener differ in {}.",
+                "Compared with the failing connections, working connections to this listener differ in {}.",
                 differences.join(" and in ")
             ));
             finding.fact("differences", differences);

@@ -236,7 +236,10 @@ impl<'c, 'd> Comparer<'c, 'd> {
         written(write(out))?;
         if let Some(([a, b], _)) = &pictured {
             let numbers = format!("--{noun} {},{}", a.number, b.number);
-            say(format!("note: {}; a picture has one pair, here that of {numbers}", totals.text(noun)));
+            say(format!(
+                "note: {}; a picture can show only one pair, and this one shows {numbers}",
+                totals.text(noun)
+            ));
         } else if totals.pairs == 0 && !is_text {
             say(totals.text(noun));
             account.add_yield(Yield::Nothing);

@@ -80,8 +80,8 @@ impl Conversation {
         }
         if !self.has_room() {
             lines.push(format!(
-                "{name}: only the first {} messages fit into the {} MiB for a side; raise --max-memory, or select fewer \
-                 with --api, --topic or --from",
+                "{name}: only the first {} messages fit into the {} MiB available for each input; raise \
+                 --max-memory, or select fewer with --api, --topic or --from",
                 messages.len(),
                 room() >> 20
             ));

@@ -62,8 +62,9 @@ pub fn run(
     if sink.legs.is_empty() {
         account.add_yield(Yield::Nothing);
         say(format!(
-            "{name}: found no two legs of a relay that are certain; to compare other parts of a capture, select two \
-             messages with --message N,M, or two connections with --connection N,M"
+            "{name}: found no relay whose client and broker connections can be paired with certainty; to \
+             compare other parts of a capture, select two messages with --message N,M, or two connections \
+             with --connection N,M"
         ));
         return Ok(Outcome::Malformed);
     }
@@ -214,15 +215,22 @@ impl RelaySink<'_, '_> {
         if let Some((first, _)) = alone.first() {
             let connections = string(|text| count(text, alone.len() as u64, "connection"));
             lines.push(format!(
-                "not compared: {connections} to the relay without a certain second leg, first connection {first}"
+                "not compared: {connections} to the relay for which no broker connection was identified, \
+                 starting with connection {first}"
             ));
         }
         if self.tally.uncompared > 0 {
             let messages = string(|text| count(text, self.tally.uncompared, "message"));
-            lines.push(format!("not compared: {messages} of the relay whose partner is uncertain"));
+            lines.push(format!(
+                "not compared: {messages} of the relay that could not be paired with certainty"
+            ));
         }
         if self.legs.iter().any(|leg| self.gaps.are_in(*leg)) {
-            lines.push("some legs have gaps, so nothing on them is called dropped or added".to_owned());
+            lines.push(
+                "some relayed connections have capture gaps, so their messages are not reported as dropped \
+                 or added"
+                    .to_owned(),
+            );
         }
         lines
     }

@@ -107,7 +107,7 @@ pub fn run(args: &ExerciseArgs, account: &RunAccount) -> Result<Outcome, Error> 
     let catalogue = settings::catalogue(&args.schemas)?;
     let place = |path: &Option<PathBuf>| output_files::named(path).map(|path| std::path::absolute(path).ok());
     if args.answers.is_some() && place(&args.answers) == place(&args.output) {
-        return Err(Error("--answers needs another file than the sheets".to_owned()));
+        return Err(Error("--answers needs a different file from the one for the sheets".to_owned()));
     }
     // A short seed is easy to type again.
     let seed = args.seed.unwrap_or_else(|| fastrand::u64(..100_000));
@@ -193,7 +193,7 @@ fn too_few(args: &ExerciseArgs, possible: usize) -> Error {
         (Some(_), _) => "another API",
     };
     let sheets = if possible == 1 { "1 sheet".to_owned() } else { format!("{possible} different sheets") };
-    Error(format!("this gives only {sheets}. Use --count {possible}, or {remedy}"))
+    Error(format!("these options give only {sheets}. Use --count {possible}, or {remedy}"))
 }
 
 fn write(path: Option<&Path>, page: &[u8]) -> Result<(), Error> {

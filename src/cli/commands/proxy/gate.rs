@@ -91,7 +91,9 @@ fn record(path: Option<&Path>, proxy: &Proxy) -> Result<File, Error> {
     let copy = tempfile::tempfile().map_err(temporary)?;
     let kept: Box<dyn Write + Send> = match path {
         Some(path) if path == Path::new("-") => {
-            return Err(Error("-w -: standard output belongs to the command; name a file".to_owned()));
+            return Err(Error(
+                "-w -: standard output is used by the command that the proxy runs; specify a file".to_owned(),
+            ));
         }
         Some(path) => {
             recording::create(path).map_err(|error| Error(format!("{}: {error}", escape::file_name(path))))?

@@ -1,8 +1,5 @@
 //! Texts for the pages of the site, whose readers have no command line to which they could add an option.
 
-/// The start of a clause that asks for a file, which only the option in its parentheses can pass.
-const ASKS_FOR_FILE: &str = "provide ";
-
 /// A note or a hint without the parentheses and the clauses that name an option.
 pub fn without_options(text: &str) -> String {
     let mut kept = String::new();
@@ -10,8 +7,7 @@ pub fn without_options(text: &str) -> String {
     for piece in clauses(text) {
         let clause = piece.strip_suffix("; ").or(piece.strip_suffix(": ")).unwrap_or(piece);
         let shorter = without_parentheses(clause);
-        let is_advice = names_option(&shorter) || (clause.starts_with(ASKS_FOR_FILE) && names_option(clause));
-        if !is_advice {
+        if !names_option(&shorter) {
             kept.push_str(separator);
             kept.push_str(&shorter);
             separator = &piece[clause.len()..];
