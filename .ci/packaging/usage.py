@@ -31,15 +31,13 @@ class Example:
 
 
 def readme_examples() -> list[Example]:
-    """The indented commands, and those in console blocks with their output."""
+    """The indented commands, and those in console blocks with their output and their exit status."""
     readme = (REPOSITORY / "README.md").read_text(encoding="utf-8").replace("cargo run --", "kdissect")
     examples = [Example(command) for command in re.findall(r"^    (kdissect .*)", readme, re.MULTILINE)]
-    for block in re.findall(r"^```console\n(.*?)^```", readme, re.MULTILINE | re.DOTALL):
+    for status, block in re.findall(r"^```console(?:,status=(1))?\n(.*?)^```", readme, re.MULTILINE | re.DOTALL):
         for line in block.splitlines():
             if line.startswith("$ "):
-                examples.append(Example(line[2:]))
-            elif line.startswith("? "):
-                examples[-1].status = int(line[2:])
+                examples.append(Example(line[2:], int(status or 0)))
             elif line not in ("", "..."):
                 examples[-1].lines.append(line)
     require(any(example.lines for example in examples), "the README has no example with its output")

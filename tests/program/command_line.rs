@@ -16,6 +16,13 @@ fn commands_print_what_stands_beside_them() {
     trycmd::TestCases::new().case("tests/cli/*.md");
 }
 
+/// Adds the line `? 1`, by which trycmd expects that exit status, to each block that is marked `status=1`.
+/// The README uses this mark because readers do not see it. Such a block has one command, on one line.
+fn with_status_lines(page: &str) -> String {
+    let command = regex::Regex::new("```console,status=1\n.*\n").unwrap();
+    command.replace_all(page, "${0}? 1\n").into_owned()
+}
+
 /// The examples write files where they run, so they run in a copy. In the checkout, a user can have the same names.
 #[test]
 fn the_examples_in_the_docs_print_what_stands_beside_them() {
@@ -29,8 +36,8 @@ fn the_examples_in_the_docs_print_what_stands_beside_them() {
         .collect();
     let cases = trycmd::TestCases::new();
     for (copied, page) in &pages {
-        fs::copy(page, copied).unwrap();
         let text = fs::read_to_string(page).unwrap();
+        fs::write(copied, with_status_lines(&text)).unwrap();
         let folders = ["samples", "tests/cli", "tests/golden", "tests/kafka/incidents/captures/healthy"];
         for inputs in folders.into_iter().filter(|inputs| text.contains(inputs)) {
             // trycmd runs the commands of a page in the directory with its name.
@@ -42,7 +49,11 @@ fn the_examples_in_the_docs_print_what_stands_beside_them() {
     cases.run();
     if std::env::var_os("TRYCMD").is_some_and(|mode| mode == "overwrite") {
         for (copied, page) in &pages {
-            fs::copy(copied, page).unwrap();
+            let mut text = fs::read_to_string(copied).unwrap();
+            if page.ends_with("README.md") {
+                text = text.replace("\n? 1\n", "\n");
+            }
+            fs::write(page, text).unwrap();
         }
     }
 }
