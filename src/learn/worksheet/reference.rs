@@ -11,7 +11,7 @@ use crate::protocol::schema::types::WireType;
 use crate::protocol::tree::Tree;
 use crate::render::View;
 
-/// The name of a [`WireType`], or of one of the [`LENGTHS`].
+/// The name of a [`WireType`], or of one of the `LENGTHS`.
 pub type Encoding = &'static str;
 
 pub(super) const SIZE: Encoding = "size";
