@@ -4,6 +4,7 @@
 use unicode_width::UnicodeWidthChar;
 
 use super::theme::Text;
+use crate::support::escape;
 
 /// A continued line has at least this number of columns for its text, however deep its indent is.
 const LEAST: usize = 24;
@@ -14,8 +15,7 @@ const INDENT: &str = "    ";
 
 /// The number of columns that a plain text takes.
 pub fn columns(text: &[u8]) -> usize {
-    // Without an early exit, the compiler checks many bytes at once.
-    if text.iter().fold(true, |is_plain, byte| is_plain & (b' '..=b'~').contains(byte)) {
+    if escape::is_plain(text) {
         return text.len();
     }
     String::from_utf8_lossy(text).chars().filter_map(UnicodeWidthChar::width).sum()
@@ -100,8 +100,13 @@ pub(crate) fn continue_below(text: &mut Text, rest: &Text, width: usize, indent:
 
 /// Appends spaces to a single line until it takes `width` columns.
 pub(crate) fn pad(line: &mut Text, width: usize) {
-    let missing = width.saturating_sub(columns(line));
-    line.extend(std::iter::repeat_n(b' ', missing));
+    pad_from(line, 0, width);
+}
+
+/// The same for the last line of a text, which starts at `begin`.
+pub(crate) fn pad_from(text: &mut Text, begin: usize, width: usize) {
+    let padded = text.len() + width.saturating_sub(columns(&text[begin..]));
+    text.resize(padded, b' ');
 }
 
 /// Appends as much of a line as fits in `room` columns, with an ellipsis if that is not all.

@@ -204,8 +204,14 @@ impl Theme {
 
     /// Writes text of a role. Control characters are escaped.
     pub(crate) fn paint(&self, out: &mut impl Canvas, role: Role, text: &str) {
+        self.paint_escaped(out, role, &[&escape::line(text)]);
+    }
+
+    /// Writes pieces without control characters as one text of a role.
+    #[inline]
+    pub(crate) fn paint_escaped(&self, out: &mut impl Canvas, role: Role, pieces: &[&str]) {
         self.begin(out, role);
-        out.bytes().extend_from_slice(escape::line(text).as_bytes());
+        pieces.iter().for_each(|piece| out.bytes().extend_from_slice(piece.as_bytes()));
         self.end(out, role);
     }
 

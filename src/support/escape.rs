@@ -55,14 +55,14 @@ fn is_printed_by_unicode(letter: char) -> bool {
 }
 
 /// Whether a text consists of printable ASCII only, so that nothing needs to be escaped.
-fn is_plain(text: &str) -> bool {
+#[inline]
+pub(crate) fn is_plain(text: &[u8]) -> bool {
     all_bytes(text, |byte| matches!(byte, b' '..=b'~'))
 }
 
 /// Whether all bytes satisfy a condition. They are checked in groups, which is faster than individually.
 #[inline(always)]
-fn all_bytes(text: &str, is_so: impl Fn(u8) -> bool) -> bool {
-    let bytes = text.as_bytes();
+fn all_bytes(bytes: &[u8], is_so: impl Fn(u8) -> bool) -> bool {
     let fits = |bytes: &[u8]| bytes.iter().fold(true, |fits, byte| fits & is_so(*byte));
     match bytes.last_chunk::<8>() {
         // The last group may overlap with the previous one.
@@ -104,7 +104,7 @@ pub fn lines(text: &str) -> Cow<'_, str> {
 
 fn escaped(text: &str, has_lines: bool) -> Cow<'_, str> {
     let stays = |letter: char| is_printed(letter) || has_lines && matches!(letter, '\n' | '\t');
-    if is_plain(text) || text.chars().all(stays) {
+    if is_plain(text.as_bytes()) || text.chars().all(stays) {
         return Cow::Borrowed(text);
     }
     let mut out = String::with_capacity(text.len() + 16);
@@ -145,7 +145,7 @@ pub fn file_name(path: &Path) -> String {
 pub fn json(text: &str) -> Cow<'_, str> {
     // Outside strings, JSON contains only whitespace and printable characters, so no parser is needed.
     let stays = |letter: char| is_printed(letter) || matches!(letter, '\n' | '\t' | '\r');
-    if is_plain(text) || text.chars().all(stays) {
+    if is_plain(text.as_bytes()) || text.chars().all(stays) {
         return Cow::Borrowed(text);
     }
     let mut out = String::with_capacity(text.len() + 16);
@@ -173,7 +173,7 @@ pub fn write_json(out: impl Write, value: &(impl serde::Serialize + ?Sized)) -> 
 /// Whether a text needs no escaping in a JSON string.
 #[inline(always)]
 pub(crate) fn is_plain_json(text: &str) -> bool {
-    all_bytes(text, |byte| matches!(byte, b' '..=b'~') & (byte != b'"') & (byte != b'\\'))
+    all_bytes(text.as_bytes(), |byte| matches!(byte, b' '..=b'~') & (byte != b'"') & (byte != b'\\'))
 }
 
 /// Writes a string like [`write_json`], with a fast path for strings without special characters.

@@ -123,13 +123,26 @@ impl ValueText {
 
     /// The value with another text for each part. `None` leaves the part out.
     pub fn map<'v, T: AsRef<str>>(&'v self, change: impl Fn(ValuePart, &'v str) -> Option<T>) -> ValueText {
-        let mut changed = ValueText { is_truncated: self.is_truncated, ..ValueText::default() };
+        let mut changed = ValueText::default();
+        self.map_into(&mut changed, change);
+        changed
+    }
+
+    /// The same in the memory of another value, which it overwrites.
+    pub fn map_into<'v, T: AsRef<str>>(
+        &'v self,
+        changed: &mut ValueText,
+        change: impl Fn(ValuePart, &'v str) -> Option<T>,
+    ) {
+        changed.clear();
+        changed.is_truncated = self.is_truncated;
         for (part, text) in self.parts() {
             if let Some(text) = change(part, text) {
-                changed.part(part, |out| out.extend_from_slice(text.as_ref().as_bytes()));
+                let ((opening, closing), start) = (part.delimiters(), changed.len());
+                changed.text.extend([opening, text.as_ref(), closing]);
+                changed.parts.push((part, start..changed.text.len()));
             }
         }
-        changed
     }
 
     /// Removes the encoding, which is the last part.

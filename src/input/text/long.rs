@@ -27,6 +27,9 @@ use super::{assertion, directions, dump, quotes};
 /// A shorter text is not worth the choice, in bytes.
 const LONG: usize = 16 << 10;
 
+/// Trying all notations on a text of this many bytes takes seconds.
+const HUGE: usize = 16 << 20;
+
 /// The length of the start, in bytes, without the rest of its last line.
 const START: usize = 4 << 10;
 
@@ -48,6 +51,27 @@ pub(super) fn read(text: &str, limits: TextLimits) -> Result<Option<Vec<Found>>,
         return Err(known_log.or_else(|| without_bytes(text)).unwrap_or_else(|| nothing(text)));
     }
     Ok(None)
+}
+
+/// Refuses a huge text that opens a list and never closes it. A shorter one is read as far as it goes.
+pub(super) fn refuse_open_list(text: &str) -> Result<(), PlacedError> {
+    if text.len() < HUGE {
+        return Ok(());
+    }
+    for (opening, closing) in [('[', ']'), ('{', '}'), ('(', ')')] {
+        let Some(at) = text.bytes().take(START).position(|byte| char::from(byte) == opening) else {
+            continue;
+        };
+        if !text[at..].contains(closing) {
+            let message = format!(
+                "expected a {closing} for this {opening}, but found none in the {} MiB after it. If the text is truncated, \
+                 add the {closing} at its end",
+                (text.len() - at) >> 20
+            );
+            return Err(PlacedError::new(at, message));
+        }
+    }
+    Ok(())
 }
 
 /// Whether a text is long, and begins with a dump.

@@ -43,6 +43,7 @@ fn read_with(
     if let Some(found) = long::read(text, limits).map_err(placed)? {
         return Ok(decoded(text, found));
     }
+    long::refuse_open_list(text).map_err(placed)?;
     let bare = &*lex::without_comments_of_code(text, limits);
     // Hex and lists of numbers, which can be long, need not be searched for the words of logs and tests.
     if !bare.bytes().any(|byte| matches!(byte.to_ascii_lowercase(), b'g'..=b'w')) {

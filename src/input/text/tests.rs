@@ -343,3 +343,19 @@ fn long_repetitions_do_not_panic_or_overflow_the_stack() {
         poke(format!("b'\\x00{text}'").as_bytes());
     }
 }
+
+#[test]
+fn only_a_huge_list_must_be_closed() {
+    let rows = "0, 0, 0, 1, 2,\n".repeat(1_200_000);
+    for (opening, closing) in [("[", "]"), ("byte[] all = {", "}")] {
+        let refusal = super::long::refuse_open_list(&format!("{opening}{rows}")).unwrap_err();
+        assert!(
+            refusal.message.starts_with(&format!("expected a {closing} for this")),
+            "{}",
+            refusal.message
+        );
+        assert_eq!(refusal.at, opening.len() - 1);
+        assert!(super::long::refuse_open_list(&format!("{opening}{rows}{closing}")).is_ok());
+    }
+    assert_eq!(bytes("[0, 0, 0, 8, 0, 18, 0, 0, 0, 0, 0, 1,"), [0, 0, 0, 8, 0, 18, 0, 0, 0, 0, 0, 1]);
+}

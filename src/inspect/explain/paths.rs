@@ -120,13 +120,13 @@ impl<'t> Paths<'t> {
         match node.kind() {
             Kind::Diagnostic => parent.path.clone(),
             Kind::Folded => join(&parent.inner, "folded") + &index(parent.elements),
-            Kind::Record => join(&parent.inner, "Record") + &format!("[{}]", parent.elements),
-            Kind::Tag | Kind::UnknownTag => format!("{}[{}]", parent.inner, before()),
+            Kind::Record => element(&join(&parent.inner, "Record"), parent.elements),
+            Kind::Tag | Kind::UnknownTag => element(&parent.inner, before()),
             // The header and the body both have some.
             Kind::TaggedFields if self.tree.nodes[parent.index].kind() == Kind::Header => {
                 join(&parent.path, self.name(node))
             }
-            _ if node.flags().contains(Flags::ELEMENT) => format!("{}[{}]", parent.inner, parent.elements),
+            _ if node.flags().contains(Flags::ELEMENT) => element(&parent.inner, parent.elements),
             _ => {
                 let field = self.tree.field_of(node);
                 let name = if field.name.is_empty() { &*field.type_name } else { &*field.name };
@@ -157,5 +157,9 @@ fn add<'t>(seen: &mut Vec<(&'t str, usize)>, name: &'t str, number: usize) {
 }
 
 fn join(path: &str, name: &str) -> String {
-    if path.is_empty() { name.to_owned() } else { format!("{path}.{name}") }
+    if path.is_empty() { name.to_owned() } else { [path, ".", name].concat() }
+}
+
+fn element(path: &str, index: usize) -> String {
+    [path, "[", itoa::Buffer::new().format(index), "]"].concat()
 }

@@ -133,6 +133,8 @@ pub enum Entity {
 struct Texts {
     label: Box<str>,
     short_doc: Box<str>,
+    escaped_summary: Box<str>,
+    escaped_doc: Box<str>,
 }
 
 /// The texts of a field in JSON.
@@ -222,6 +224,16 @@ impl Field {
         &self.texts().short_doc
     }
 
+    /// Its [summary](Field::summary) as one line.
+    pub(crate) fn escaped_summary(&self) -> &str {
+        &self.texts().escaped_summary
+    }
+
+    /// Its doc as one line.
+    pub(crate) fn escaped_doc(&self) -> &str {
+        &self.texts().escaped_doc
+    }
+
     /// Its name in Kafka's JSON: the first letter is lowercase.
     pub fn json_name(&self) -> &str {
         &self.json_texts().name
@@ -254,7 +266,8 @@ impl Field {
                 (_, true) => name.into(),
                 _ => format!("{name} {type_name}").into(),
             };
-            Texts { label, short_doc: short_doc(&doc).into() }
+            let escaped_doc = escape::line(&self.doc).into();
+            Texts { label, short_doc: short_doc(&doc).into(), escaped_summary: doc.into(), escaped_doc }
         })
     }
 }

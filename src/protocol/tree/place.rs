@@ -17,16 +17,21 @@ pub struct Place {
 impl Tree {
     /// Appends an offset as users see it: `0x0004`, or `lz4+0x0004` in decompressed data.
     pub fn write_offset(&self, out: &mut Vec<u8>, offset: u32) {
-        let shown = match self.buffer_at(offset) {
+        let shown = self.write_space(out, offset);
+        out.extend_from_slice(b"0x");
+        hex(out, shown, 4);
+    }
+
+    /// Writes `lz4+` or the like for an offset in decompressed data. Returns the number that is shown for the offset.
+    pub(crate) fn write_space(&self, out: &mut Vec<u8>, offset: u32) -> u64 {
+        match self.buffer_at(offset) {
             Some(buffer) => {
                 out.extend_from_slice(buffer.codec.as_bytes());
                 out.push(b'+');
                 u64::from(offset - buffer.start)
             }
             None => self.origin.wrapping_add(offset.into()),
-        };
-        out.extend_from_slice(b"0x");
-        hex(out, shown, 4);
+        }
     }
 }
 

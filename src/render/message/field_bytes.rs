@@ -6,7 +6,7 @@ use super::emphasis::Emphasis;
 use super::hidden_bytes::HiddenBytes;
 use super::region::Region;
 use crate::render::View;
-use crate::render::text::hex_byte;
+use crate::render::text::{hex, hex_byte, string};
 use crate::render::theme::{Role, Text, Theme};
 
 /// Bytes per row.
@@ -17,6 +17,23 @@ const WHOLE: usize = 64;
 /// The number of bytes that are shown of a field.
 pub fn shown_len(len: usize, is_full: bool) -> usize {
     if is_full || len <= WHOLE { len } else { 2 * ROW - 1 }
+}
+
+/// An offset as in the byte layout: `0004`, or `lz4+0004` in decompressed bytes.
+pub fn offset(view: View<'_>, at: u32) -> String {
+    string(|text| write_offset(text, view, at))
+}
+
+fn write_offset(out: &mut Vec<u8>, view: View<'_>, at: u32) {
+    let shown = view.tree.write_space(out, at);
+    hex(out, shown, 4);
+}
+
+/// The columns that the longest offset of a message takes, with the gap after it.
+pub fn margin(view: View<'_>) -> usize {
+    let ends = view.tree.buffers.iter().map(|buffer| buffer.start + buffer.len);
+    let ends = ends.chain([view.frame.bytes.len() as u32]);
+    ends.map(|end| offset(view, end).len()).max().unwrap_or(0) + 2
 }
 
 /// Writes the bytes of the fields of one message.
@@ -38,6 +55,13 @@ impl<'b> FieldBytes<'b> {
         self.view.marks.at(at).map_or(Role::Region(region), Emphasis::of_bytes)
     }
 
+    /// Writes an offset as in the byte layout.
+    pub fn offset(&self, out: &mut Text, at: u32) {
+        self.theme.begin(out, Role::Location);
+        write_offset(out, self.view, at);
+        self.theme.end(out, Role::Location);
+    }
+
     /// Writes bytes in hex. If `content` is the offset after a length prefix, a bar follows that prefix.
     pub fn hex(
         &self,
@@ -49,7 +73,7 @@ impl<'b> FieldBytes<'b> {
         let bytes = self.view.data().slice(range.start as usize..range.end as usize);
         let mut open = None;
         for (byte, at) in bytes.iter().zip(range.clone()) {
-            let role = role_at(at);
+            let role = if self.theme.is_colored() { role_at(at) } else { Role::Value };
             let follows_bar = content == Some(at);
             if let Some(last) = open.take_if(|last| *last != role || follows_bar) {
                 self.theme.end(out, last);

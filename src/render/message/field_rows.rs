@@ -3,13 +3,12 @@
 //! The rows are the lines of the object tree without those that only repeat their neighbors: a container shares a row
 //! with its length, and neither the frame, the body nor the only element of an array has a heading.
 
-use std::io;
 use std::ops::Range;
 
 use super::emphasis::Emphasis;
 use super::hidden_bytes::HiddenBytes;
 use super::tree::Piece;
-use super::tree::parts::{Line, LineKind, Lines, PRUNED};
+use super::tree::parts::{Extras, Line, LineKind, Lines, PRUNED};
 use crate::protocol::layout::{Flags, Kind};
 use crate::protocol::tree::Tree;
 use crate::render::theme::{Role, Text, Theme};
@@ -18,9 +17,10 @@ use crate::support::escape;
 use crate::support::value_text::{ValuePart, ValueSink, ValueText};
 
 /// What a row is.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
 pub enum RowKind {
     /// A name with a value.
+    #[default]
     Field,
     /// The name of a structure, with its key as the value.
     Heading,
@@ -31,6 +31,7 @@ pub enum RowKind {
 }
 
 /// A field with its bytes.
+#[derive(Default)]
 pub struct FieldRow {
     /// The line of the tree that it is made from.
     pub line: Line,
@@ -38,7 +39,6 @@ pub struct FieldRow {
     /// The number of levels by which the name is indented.
     pub indent: usize,
     pub name: String,
-    pub type_name: String,
     /// The value without what its bytes show anyway.
     pub value: ValueText,
     /// The bytes that no other row has.
@@ -57,19 +57,58 @@ impl FieldRow {
         Some(node.content(view.data()).start as u32).filter(|start| *start < self.bytes.end)
     }
 
-    /// The value in its colors.
-    pub fn painted_value(&self, view: View<'_>, theme: &Theme) -> Text {
-        let mut text = Text::new();
-        if self.value.is_empty() {
-            return text;
+    /// The type, unless it is a word such as `struct`, which is not a type of the definition.
+    pub fn type_name(&self, view: View<'_>) -> &str {
+        if has_defined_type(view, &self.line) { &self.line.type_name } else { "" }
+    }
+
+    /// Appends the value in its colors.
+    pub fn paint_value(&self, out: &mut Text, view: View<'_>, theme: &Theme) {
+        match self.kind {
+            _ if self.value.is_empty() => {}
+            RowKind::Field => theme.paint_value(out, view, self.line.node, &self.value),
+            _ => theme.paint(out, Role::Value, &self.value),
+        }
+    }
+
+    /// Makes the rest of the row from its line.
+    fn complete(&mut self, view: View<'_>, place: RowPlace) {
+        let FieldRow { line, name, value, .. } = self;
+        self.kind = match line.kind {
+            _ if line.is_sentence() => RowKind::Sentence,
+            _ if place.is_implied && !line.has_bytes() => RowKind::Implied,
+            LineKind::Structure => RowKind::Heading,
+            _ => RowKind::Field,
+        };
+        self.indent = place.indent;
+        self.bytes = if line.has_bytes() { line.bytes.clone() } else { line.bytes.start..line.bytes.start };
+        name.clear();
+        let is_record = view.tree.nodes[line.node].kind() == Kind::Record;
+        if self.kind == RowKind::Heading && is_record && place.is_only_element {
+            name.push_str(&line.name);
+        } else if has_defined_type(view, line) {
+            line.push_full_name(name);
+        } else {
+            line.push_title(name);
         }
         if self.kind == RowKind::Field {
-            theme.paint_value(&mut text, view, self.line.node, &self.value);
+            line.value.map_into(value, |part, text| match part {
+                ValuePart::Hex | ValuePart::Encoding => None,
+                _ => Some(escape::line(text)),
+            });
         } else {
-            theme.paint(&mut text, Role::Value, &self.value);
+            value.clear();
+            value.plain(&line.label);
         }
-        text
+        if line.is_pruned {
+            value.plain(if value.is_empty() { "" } else { " " });
+            value.plain(PRUNED);
+        }
     }
+}
+
+fn has_defined_type(view: View<'_>, line: &Line) -> bool {
+    !view.tree.field_of(&view.tree.nodes[line.node]).type_name.is_empty()
 }
 
 /// The role of the name of a line.
@@ -82,27 +121,39 @@ pub fn name_role(view: View<'_>, line: &Line) -> Role {
     }
 }
 
-/// Passes the rows of a message, of its section, or of a piece of a log file to `take`.
-pub fn each_row(
-    view: View<'_>,
-    options: &Options,
-    piece: Option<Piece>,
-    mut take: impl FnMut(FieldRow) -> io::Result<()>,
-) -> io::Result<()> {
-    let mut ancestors = Ancestors { tree: view.tree, part: view.part, parents: Vec::new() };
-    // A row waits for the next line, which can be its length.
-    let mut waiting: Option<FieldRow> = None;
-    for line in Lines::new(view, options, piece) {
-        if let Some(container) = &mut waiting
-            && is_length_of(view, &line, container)
-        {
-            container.bytes = line.bytes;
-            continue;
-        }
-        let place = ancestors.enter(line.node, line.depth);
-        waiting.replace(row(view, line, place)).map_or(Ok(()), &mut take)?;
+/// The rows of a message, of its section, or of a piece of a log file.
+pub struct FieldRows<'r> {
+    view: View<'r>,
+    lines: Lines<'r>,
+    ancestors: Ancestors<'r>,
+    /// The line after the last row. It is read ahead, since it can be the length of that row.
+    next: Line,
+    has_next: bool,
+}
+
+impl<'r> FieldRows<'r> {
+    pub fn new(view: View<'r>, options: &Options, piece: Option<Piece>) -> FieldRows<'r> {
+        let mut lines = Lines::new(view, options, piece).with_only(Extras::beside_bytes(options));
+        let ancestors = Ancestors { tree: view.tree, part: view.part, parents: Vec::new() };
+        let mut next = Line::default();
+        FieldRows { view, has_next: lines.read(&mut next), lines, ancestors, next }
     }
-    waiting.map_or(Ok(()), take)
+
+    /// Overwrites `row` with the next one, and returns whether there is one.
+    pub fn read(&mut self, row: &mut FieldRow) -> bool {
+        if !self.has_next {
+            return false;
+        }
+        std::mem::swap(&mut row.line, &mut self.next);
+        row.complete(self.view, self.ancestors.enter(row.line.node, row.line.depth));
+        loop {
+            self.has_next = self.lines.read(&mut self.next);
+            if !self.has_next || !is_length_of(self.view, &self.next, row) {
+                return true;
+            }
+            row.bytes = self.next.bytes.clone();
+        }
+    }
 }
 
 fn is_length_of(view: View<'_>, line: &Line, container: &FieldRow) -> bool {
@@ -110,38 +161,6 @@ fn is_length_of(view: View<'_>, line: &Line, container: &FieldRow) -> bool {
     let is_first_child = line.node == container.line.node + 1 && line.depth > container.line.depth;
     let is_length = node.is_framing() && !node.kind().is_container() && !view.hides(node);
     container.kind == RowKind::Field && container.bytes.is_empty() && is_first_child && is_length
-}
-
-fn row(view: View<'_>, line: Line, place: RowPlace) -> FieldRow {
-    let node = &view.tree.nodes[line.node];
-    let kind = match line.kind {
-        _ if line.is_sentence() => RowKind::Sentence,
-        _ if place.is_implied && !line.has_bytes() => RowKind::Implied,
-        LineKind::Structure => RowKind::Heading,
-        _ => RowKind::Field,
-    };
-    let (name, type_name) =
-        if kind == RowKind::Heading && node.kind() == Kind::Record && place.is_only_element {
-            (line.name.clone(), String::new())
-        } else if view.tree.field_of(node).type_name.is_empty() {
-            // A word such as `struct` is not a type of the definition.
-            (line.title(), String::new())
-        } else {
-            (line.full_name(), line.type_name.clone())
-        };
-    let mut value = match kind {
-        RowKind::Field => line.value.map(|part, text| match part {
-            ValuePart::Hex | ValuePart::Encoding => None,
-            _ => Some(escape::line(text)),
-        }),
-        _ => ValueText::of(&line.label),
-    };
-    if line.is_pruned {
-        value.plain(if value.is_empty() { "" } else { " " });
-        value.plain(PRUNED);
-    }
-    let bytes = if line.has_bytes() { line.bytes.clone() } else { line.bytes.start..line.bytes.start };
-    FieldRow { kind, indent: place.indent, name, type_name, value, bytes, line }
 }
 
 /// Where the row of a node stands.

@@ -8,14 +8,14 @@
 //! It cannot be read back. `input/text/field_table.rs` recognizes it by these columns, and refuses it.
 
 use std::borrow::Cow;
+use std::cell::Cell;
 use std::io;
 
 use super::emphasis::Emphasis;
-use super::field_bytes::{FieldBytes, ROW, shown_len};
-use super::field_rows::{FieldRow, RowKind, each_row, name_role};
-use super::tree::annotated::{margin, offset};
+use super::field_bytes::{FieldBytes, ROW, margin, shown_len};
+use super::field_rows::{FieldRow, FieldRows, RowKind, name_role};
 use super::tree::{FLUSH_AT, Piece};
-use crate::render::fit::{append_truncated, columns, pad, wrap};
+use crate::render::fit::{append_truncated, columns, pad, pad_from, wrap};
 use crate::render::theme::{Role, Sink, Text, Theme};
 use crate::render::{Docs, Options, View, shortened};
 
@@ -38,6 +38,22 @@ const FIRST_WORD: usize = 20;
 /// A long name is not shortened to less.
 const LEAST_NAME: usize = 12;
 
+thread_local! {
+    /// The memory of the last message. Most messages have few rows, so that growing it anew would take much of their time.
+    /// Values in full can be too large to keep.
+    static SPARE: Cell<(Vec<FieldRow>, Cells)> = Cell::default();
+}
+
+/// The text to the right of the bytes of a row, and the parts that it is made from.
+#[derive(Default)]
+struct Cells {
+    text: Text,
+    /// The indent of further lines.
+    below: Text,
+    value: Text,
+    mark: Text,
+}
+
 /// Passes the rows of a message, of a section of it, or of a piece of a log file to a sink.
 pub fn draw(
     sink: Sink<'_>,
@@ -55,23 +71,34 @@ pub fn draw(
         bytes: FieldBytes::new(view, theme),
         margin,
         room: options.width.saturating_sub(margin + BYTES).max(LEAST_VALUE),
-        text: Text::new(),
+        text: Text::with_capacity(FLUSH_AT / 4),
     };
-    let mut waiting = Vec::new();
+    let mut rows = FieldRows::new(view, options, piece);
+    let (mut waiting, mut cells) = SPARE.take();
     let mut layout = None;
-    each_row(view, options, piece, |row| {
-        if row.kind != RowKind::Implied {
-            waiting.push(row);
-        }
-        if waiting.len() < MEASURED_ROWS {
-            return Ok(());
-        }
-        let layout = *layout.get_or_insert_with(|| table.measure(&waiting));
-        waiting.drain(..).try_for_each(|row| table.row(&row, layout))
-    })?;
-    let layout = layout.unwrap_or_else(|| table.measure(&waiting));
-    waiting.iter().try_for_each(|row| table.row(row, layout))?;
+    while let shown @ [_, ..] = read_shown(&mut rows, &mut waiting) {
+        let layout = *layout.get_or_insert_with(|| table.measure(shown));
+        shown.iter().try_for_each(|row| table.row(row, &mut cells, layout))?;
+    }
+    if !options.full_values {
+        SPARE.set((waiting, cells));
+    }
     (table.sink)(&table.text)
+}
+
+/// Reads as many rows as are measured, into the memory of earlier ones.
+fn read_shown<'m>(rows: &mut FieldRows<'_>, memory: &'m mut Vec<FieldRow>) -> &'m [FieldRow] {
+    let mut count = 0;
+    while count < MEASURED_ROWS {
+        if count == memory.len() {
+            memory.push(FieldRow::default());
+        }
+        if !rows.read(&mut memory[count]) {
+            break;
+        }
+        count += usize::from(memory[count].kind != RowKind::Implied);
+    }
+    &memory[..count]
 }
 
 /// Where the columns begin, counted from that of the names.
@@ -102,7 +129,7 @@ impl Table<'_> {
         };
         let names = widest(&|row| self.indent(row) + columns(row.name.as_bytes())).min(MOST_NAME);
         let values = widest(&|row| columns(row.value.as_bytes())).min(MOST_VALUE);
-        let types = widest(&|row| columns(row.type_name.as_bytes())).min(MOST_TYPE);
+        let types = widest(&|row| columns(row.type_name(self.view).as_bytes())).min(MOST_TYPE);
         let value = (names + GAP).min(self.room - values.min(LEAST_VALUE));
         let type_name = value + values + GAP;
         let doc = type_name + types + GAP;
@@ -119,38 +146,37 @@ impl Table<'_> {
     }
 
     /// Writes as many lines as the bytes or the text of a row need.
-    fn row(&mut self, row: &FieldRow, layout: ColumnStarts) -> io::Result<()> {
+    fn row(&mut self, row: &FieldRow, cells: &mut Cells, layout: ColumnStarts) -> io::Result<()> {
         let remark = self.bytes.remark(row.bytes.clone());
-        let cells = self.cells(row, remark, layout);
+        self.cells(cells, row, remark, layout);
+        let cells = &cells.text;
         let content = row.content(self.view, &self.bytes.hidden);
         let end = row.bytes.start + shown_len(row.bytes.len(), self.options.full_values) as u32;
         let mut starts = (row.bytes.start..end).step_by(ROW);
         let mut lines_of_cells = cells.rows();
-        let mut line = Text::new();
         loop {
             let start = starts.next();
             let line_of_cells = lines_of_cells.next();
             if start.is_none() && line_of_cells.is_none() {
                 return Ok(());
             }
-            line.clear();
+            let (begin, text) = (self.text.len(), &mut self.text);
             if let Some(start) = start {
                 // Only the first line has an offset, which shows where a field begins.
                 if start == row.bytes.start {
-                    self.theme.paint(&mut line, Role::Location, &offset(self.view, start));
+                    self.bytes.offset(text, start);
                 }
-                pad(&mut line, self.margin);
+                pad_from(text, begin, self.margin);
                 let stop = end.min(start + ROW as u32);
-                self.bytes.hex(&mut line, start..stop, content, |at| self.bytes.role(at, row.line.region));
+                self.bytes.hex(text, start..stop, content, |at| self.bytes.role(at, row.line.region));
                 if stop == end && end < row.bytes.end {
-                    line.extend_from_slice(" \u{2026}".as_bytes());
+                    text.extend_from_slice(" \u{2026}".as_bytes());
                 }
             }
             if let Some(line_of_cells) = line_of_cells {
-                pad(&mut line, self.margin + BYTES);
-                line.copy(&cells, line_of_cells);
+                pad_from(text, begin, self.margin + BYTES);
+                text.copy(cells, line_of_cells);
             }
-            self.text.copy(&line, 0..line.len());
             self.text.push(b'\n');
             if self.text.len() >= FLUSH_AT {
                 (self.sink)(&self.text)?;
@@ -159,36 +185,41 @@ impl Table<'_> {
         }
     }
 
-    /// The text to the right of the bytes. It is one line, unless something is wanted in full or a mark is long.
-    fn cells(&self, row: &FieldRow, remark: Option<(Emphasis, &str)>, layout: ColumnStarts) -> Text {
-        let mut below = Text::new();
-        pad(&mut below, self.indent(row) + GAP);
-        let mut text = Text::new();
-        pad(&mut text, self.indent(row));
-        self.theme.paint(&mut text, name_role(self.view, &row.line), &self.name(row));
+    /// Writes the text to the right of the bytes. It is one line, unless something is wanted in full or a mark is long.
+    fn cells(
+        &self,
+        cells: &mut Cells,
+        row: &FieldRow,
+        remark: Option<(Emphasis, &str)>,
+        layout: ColumnStarts,
+    ) {
+        let Cells { text, below, value, mark } = cells;
+        [&mut *text, value, mark].into_iter().for_each(Text::clear);
+        below.resize(self.indent(row) + GAP, b' ');
+        text.resize(self.indent(row), b' ');
+        self.theme.paint(text, name_role(self.view, &row.line), &self.name(row));
 
-        let mut mark = Text::new();
         if let Some((emphasis, words)) = remark {
             mark.push(b' ');
-            self.theme.paint(&mut mark, emphasis.of_value(), words);
+            self.theme.paint(mark, emphasis.of_value(), words);
         }
         let column = if row.kind == RowKind::Field { layout.value } else { 0 };
-        self.value(&mut text, &row.painted_value(self.view, self.theme), &mark, column);
+        row.paint_value(value, self.view, self.theme);
+        self.value(text, value, mark, column);
         if row.kind == RowKind::Field {
-            self.cell(&mut text, layout.type_name, &row.type_name, layout.doc);
+            self.cell(text, value, layout.type_name, row.type_name(self.view), layout.doc);
         }
-        self.cell(&mut text, layout.doc, &row.line.summary, None);
-        wrap(&mut text, 0, self.room, &below);
+        self.cell(text, value, layout.doc, &row.line.summary, None);
+        wrap(text, 0, self.room, below);
 
         let doc = if self.options.docs == Docs::Full { row.line.long_remark() } else { String::new() };
         if !doc.is_empty() && doc != *row.value {
             text.push(b'\n');
             let begin = text.len();
-            text.copy(&below, 0..below.len());
-            self.theme.paint(&mut text, Role::Doc, &doc);
-            wrap(&mut text, begin, self.room, &below);
+            text.copy(below, 0..below.len());
+            self.theme.paint(text, Role::Doc, &doc);
+            wrap(text, begin, self.room, below);
         }
-        text
     }
 
     /// The name, shortened if it would leave no room for the value.
@@ -197,6 +228,10 @@ impl Table<'_> {
             return Cow::Borrowed(&row.name);
         }
         let room = self.room - self.indent(row) - GAP;
+        // No character has more columns than bytes.
+        if row.name.len() + row.value.len() + GAP <= room {
+            return Cow::Borrowed(&row.name);
+        }
         let is_too_long = columns(row.name.as_bytes()) + columns(row.value.as_bytes()) > room;
         match row.line.index {
             // The key of an element says more than its type.
@@ -210,16 +245,17 @@ impl Table<'_> {
         if value.is_empty() {
             return text.copy(mark, 0..mark.len());
         }
-        let after_name = columns(text) + GAP;
-        let column = if columns(text) < column { column } else { after_name };
+        let name = columns(text);
+        let after_name = name + GAP;
+        let column = if name < column { column } else { after_name };
         let room = self.room.saturating_sub(columns(mark));
-        let has_match = value.runs(0..value.len()).any(|(role, _)| role == Some(Role::Match));
+        let has_match = || value.runs(0..value.len()).any(|(role, _)| role == Some(Role::Match));
         match room.checked_sub(columns(value)) {
             Some(last_start) if last_start >= after_name.min(column) => {
                 pad(text, column.min(last_start));
                 text.copy(value, 0..value.len());
             }
-            _ if self.options.full_values || has_match => {
+            _ if self.options.full_values || has_match() => {
                 pad(text, after_name);
                 text.copy(value, 0..value.len());
             }
@@ -233,16 +269,24 @@ impl Table<'_> {
         text.copy(mark, 0..mark.len());
     }
 
-    /// Appends a type or a doc, if the table has its column and no long value has taken it. `next` is the column after it.
-    fn cell(&self, text: &mut Text, column: Option<usize>, words: &str, next: Option<usize>) {
+    /// Appends a type or a doc, if the table has its column and no long value has taken it. `next` is the column after it,
+    /// and `cell` is overwritten.
+    fn cell(
+        &self,
+        text: &mut Text,
+        cell: &mut Text,
+        column: Option<usize>,
+        words: &str,
+        next: Option<usize>,
+    ) {
         let Some(column) = column else { return };
         if words.is_empty() || columns(text) + GAP > column {
             return;
         }
-        let mut cell = Text::new();
-        self.theme.paint(&mut cell, Role::Doc, words);
+        cell.clear();
+        self.theme.paint(cell, Role::Doc, words);
         pad(text, column);
-        append_truncated(text, &cell, next.map_or(self.room, |next| next - GAP) - column);
+        append_truncated(text, cell, next.map_or(self.room, |next| next - GAP) - column);
     }
 }
 

@@ -17,6 +17,10 @@ impl HiddenBytes {
         HiddenBytes { ranges }
     }
 
+    pub fn is_empty(&self) -> bool {
+        self.ranges.is_empty()
+    }
+
     /// The numbers of the secrets that have any of these bytes.
     pub fn secrets_in(&self, bytes: &Range<u32>) -> Range<usize> {
         if bytes.is_empty() {

@@ -5,7 +5,7 @@ pub(crate) mod byte_layout;
 pub mod element_key;
 pub mod emphasis;
 pub(crate) mod explanation;
-mod field_bytes;
+pub(crate) mod field_bytes;
 mod field_rows;
 pub(crate) mod field_table;
 mod fields;

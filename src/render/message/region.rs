@@ -6,9 +6,10 @@ use crate::protocol::tree::Tree;
 use crate::render::theme::Role;
 
 /// A part of a frame, as the documentation's legend names them.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
 pub enum Region {
     /// The size field.
+    #[default]
     Frame,
     /// The request or response header.
     Header,

@@ -17,7 +17,7 @@ use std::io::{self, Write};
 use std::ops::Range;
 
 use super::field_bytes::{FieldBytes, ROW};
-use super::field_rows::{FieldRow, RowKind, each_row, name_role};
+use super::field_rows::{FieldRow, RowKind, name_role};
 use super::page::{self, title};
 use super::repair::Block;
 use super::svg::write_lines;
@@ -27,7 +27,7 @@ use crate::render::fit::{append_truncated, columns, pad, wrap};
 use crate::render::theme::{Role, Sink, Text, Theme};
 use crate::render::{Options, View};
 use crate::support::budget::Budget;
-use row_pairs::{MessageRows, RowPair, row_pairs};
+use row_pairs::{RowPair, RowPairs};
 
 /// The width of text in a pipe or a file, and of a picture.
 const PIPE_COLUMNS: usize = 80;
@@ -41,8 +41,8 @@ const LEAST_VALUE: usize = 7;
 const MOST_INDENT: usize = 12;
 const LABELS: [&str; 2] = ["a", "b"];
 
-/// The memory that the row of a node takes until all are written, in bytes.
-pub const MEMORY_PER_NODE: usize = 512;
+/// The memory that pairing the row of a node takes, in bytes.
+pub const MEMORY_PER_NODE: usize = 128;
 
 /// One of the two messages.
 #[derive(Clone, Copy)]
@@ -94,20 +94,10 @@ fn draw(
     theme: &Theme,
 ) -> io::Result<()> {
     let options = &Options { by_section: false, ..*options };
-    let mut rows = [Vec::new(), Vec::new()];
-    for (message, rows) in messages.iter().zip(&mut rows) {
-        each_row(message.view, options, None, |row| {
-            rows.push(row);
-            Ok(())
-        })?;
-    }
-    let pairs = row_pairs(
-        [0, 1].map(|side| MessageRows { view: messages[side].view, rows: &rows[side] }),
-        comparison,
-    );
+    let pairs = RowPairs::new(messages.map(|message| message.view), options, comparison);
     let mut writer = PairWriter {
         sides: messages.map(|message| FieldBytes::new(message.view, theme)),
-        layout: Layout::measure(&pairs, options.width),
+        layout: Layout::measure(pairs.widest_name(), options.width),
         options,
         theme,
         text: Text::new(),
@@ -116,17 +106,20 @@ fn draw(
     sink(&writer.text)?;
     // A suspected secret can span several rows, whose markers would say where in it the sides differ.
     let mut differing_secrets = HashSet::new();
-    for pair in pairs.iter().filter(|pair| writer.differs(pair)) {
-        differing_secrets.extend(writer.secrets(pair));
+    if writer.sides.iter().any(|side| !side.hidden.is_empty()) {
+        pairs.try_for_each(|pair| {
+            if writer.differs(pair) {
+                differing_secrets.extend(writer.secrets(pair));
+            }
+            Ok(())
+        })?;
     }
-    for pair in &pairs {
-        let has_differing_secret =
-            writer.secrets(pair).iter().any(|secret| differing_secrets.contains(secret));
+    pairs.try_for_each(|pair| {
+        let has_differing_secret = writer.secrets(pair).any(|secret| differing_secrets.contains(&secret));
         writer.text.clear();
         writer.pair(pair, has_differing_secret || writer.differs(pair));
-        sink(&writer.text)?;
-    }
-    Ok(())
+        sink(&writer.text)
+    })
 }
 
 /// The places of the columns.
@@ -139,14 +132,10 @@ struct Layout {
 }
 
 impl Layout {
-    fn measure(pairs: &[RowPair<'_>], width: usize) -> Layout {
+    fn measure(widest_name: usize, width: usize) -> Layout {
         let bytes_per_row = if width < PIPE_COLUMNS { ROW / 2 } else { ROW };
         let side = 3 * bytes_per_row + 1;
-        let name = |pair: &RowPair<'_>| {
-            let fields = pair.rows.iter().flatten().filter(|row| row.kind == RowKind::Field);
-            fields.map(|row| pair.indent + columns(row.name.as_bytes())).max()
-        };
-        let names = pairs.iter().filter_map(name).max().unwrap_or(0).min(MOST_NAME);
+        let names = widest_name.min(MOST_NAME);
         let first = (MARKER + names + 2).min(width.saturating_sub(2 * side + LEAST_VALUE)).max(MARKER);
         Layout { bytes_per_row, bytes: [first, first + side], value: first + 2 * side }
     }
@@ -202,9 +191,11 @@ impl PairWriter<'_> {
 
     /// Moves a line to the text, in several parts if it is too long.
     fn end_line(&mut self, line: &mut Text) {
-        let mut indent = Text::new();
-        pad(&mut indent, MARKER + line.iter().take_while(|byte| **byte == b' ').count().max(MARKER));
-        wrap(line, 0, self.options.width, &indent);
+        if line.len() > self.options.width {
+            let mut indent = Text::new();
+            pad(&mut indent, MARKER + line.iter().take_while(|byte| **byte == b' ').count().max(MARKER));
+            wrap(line, 0, self.options.width, &indent);
+        }
         self.text.copy(line, 0..line.len());
         self.text.push(b'\n');
         line.clear();
@@ -228,14 +219,10 @@ impl PairWriter<'_> {
     }
 
     /// The secrets that have bytes in these rows.
-    fn secrets(&self, pair: &RowPair<'_>) -> Vec<SecretId> {
-        let mut secrets = Vec::new();
-        for (side, row) in present(pair) {
-            secrets.extend(
-                self.sides[side].hidden.secrets_in(&row.bytes).map(|number| SecretId { side, number }),
-            );
-        }
-        secrets
+    fn secrets(&self, pair: &RowPair<'_>) -> impl Iterator<Item = SecretId> {
+        present(pair).flat_map(|(side, row)| {
+            self.sides[side].hidden.secrets_in(&row.bytes).map(move |number| SecretId { side, number })
+        })
     }
 
     fn pair(&mut self, pair: &RowPair<'_>, differs: bool) {
@@ -246,7 +233,9 @@ impl PairWriter<'_> {
         }
         let mut values = self.values(pair);
         let is_field = present(pair).any(|(_, row)| row.kind == RowKind::Field);
-        let marked = self.differing_bytes(pair);
+        let marked =
+            if differs && self.theme.is_colored() { self.differing_bytes(pair) } else { [None, None] };
+        let value_columns = values.first().map_or(0, |value| columns(value));
         let longest = present(pair).map(|(_, row)| row.bytes.len()).max().unwrap_or(0);
         for skipped in (0..longest.max(1)).step_by(self.layout.bytes_per_row) {
             for (side, row) in present(pair).filter(|(_, row)| skipped < row.bytes.len()) {
@@ -255,7 +244,7 @@ impl PairWriter<'_> {
             }
             if let [value] = &values[..] {
                 let column = (columns(&line) + 2).max(if is_field { self.layout.value } else { 0 });
-                if column + columns(value) <= self.options.width {
+                if column + value_columns <= self.options.width {
                     pad(&mut line, column);
                     line.copy(value, 0..value.len());
                     values.clear();
@@ -285,7 +274,7 @@ impl PairWriter<'_> {
 
     /// The marker and the name.
     fn name(&self, pair: &RowPair<'_>, differs: bool) -> Text {
-        let mut line = Text::new();
+        let mut line = Text::with_capacity(2 * PIPE_COLUMNS);
         match pair.rows {
             _ if pair.is_ignored => {}
             [_, None] => self.theme.paint(&mut line, Role::Removed, "-"),
@@ -296,10 +285,10 @@ impl PairWriter<'_> {
         pad(&mut line, MARKER + pair.indent.min(MOST_INDENT));
         let Some((side, row)) = present(pair).next() else { return line };
         let name = match pair.rows {
-            [Some(a), Some(b)] if self.is_renamed(a, b) => format!("{} -> {}", a.name, b.name),
-            _ => row.name.clone(),
+            [Some(a), Some(b)] if self.is_renamed(a, b) => &format!("{} -> {}", a.name, b.name),
+            _ => &row.name,
         };
-        self.theme.paint(&mut line, name_role(self.sides[side].view, &row.line), &name);
+        self.theme.paint(&mut line, name_role(self.sides[side].view, &row.line), name);
         line
     }
 
@@ -308,7 +297,8 @@ impl PairWriter<'_> {
         let mut values = Vec::new();
         let mut has_remark = false;
         for (side, row) in present(pair) {
-            let mut value = row.painted_value(self.sides[side].view, self.theme);
+            let mut value = Text::new();
+            row.paint_value(&mut value, self.sides[side].view, self.theme);
             if let Some((emphasis, words)) = self.sides[side].remark(row.bytes.clone()) {
                 value.push(b' ');
                 self.theme.paint(&mut value, emphasis.of_value(), words);
@@ -337,7 +327,7 @@ impl PairWriter<'_> {
 
     /// For each byte of each side, whether it differs. `None` if a side hides something.
     fn differing_bytes(&self, pair: &RowPair<'_>) -> [Option<Vec<bool>>; 2] {
-        if pair.is_ignored || !self.secrets(pair).is_empty() {
+        if pair.is_ignored || self.secrets(pair).next().is_some() {
             return [None, None];
         }
         let [Some(a), Some(b)] = pair.rows else {

@@ -85,6 +85,11 @@ impl Text {
         Text::default()
     }
 
+    /// An empty text with memory for so many bytes.
+    pub fn with_capacity(bytes: usize) -> Text {
+        Text { bytes: Vec::with_capacity(bytes), spans: Vec::new() }
+    }
+
     /// Removes everything, and keeps the memory.
     pub fn clear(&mut self) {
         self.bytes.clear();

@@ -33,7 +33,7 @@ use crate::protocol::tree::{BUFFERS_FROM, Severity, Tree};
 use crate::render::message::emphasis::Emphasis;
 use crate::render::message::fold_label::{FoldLabel, FoldLabels};
 use crate::render::message::tree::Piece;
-use crate::render::message::tree::parts::{Line, Lines};
+use crate::render::message::tree::parts::{Extras, Line, Lines};
 use crate::render::text::decimal;
 use crate::render::{Options, View};
 use crate::support::escape::{write_json, write_json_string};
@@ -90,17 +90,24 @@ pub fn write_data(
     let first_depth = usize::from(piece.is_some());
     // For each depth, the path of the last line and the expected position of the next one.
     let (mut paths, mut next): (Vec<String>, Vec<u64>) = (Vec::new(), vec![0]);
-    let (mut text, mut word) = (Vec::with_capacity(FLUSH_AT + 4096), Vec::new());
+    let (mut text, mut key, mut part) = (Vec::with_capacity(FLUSH_AT + 4096), Vec::new(), String::new());
     let mut searched = Searched::new(view);
     let mut marked = Vec::new();
     let mut labels = LabelList { labels: FoldLabels::new(view), json: Vec::new(), last: 0 };
-    for (number, line) in Lines::new(view, options, piece).enumerate() {
+    let mut lines = Lines::new(view, options, piece).with_only(Extras { location: false, doc: true });
+    let mut line = Line::default();
+    for number in 0.. {
+        if !lines.read(&mut line) {
+            break;
+        }
         let depth = line.depth - first_depth;
         let kind = LineKind::of(view.tree, line.node);
         let path = if kind.is_field() { explainer.path(line.node) } else { String::new() };
         paths.truncate(depth);
-        write_word(&mut word, &line, (kind, depth), &path, &paths)?;
-        let index = line.index.map(|index| index.to_string());
+        write_path_part(&mut part, &path, &paths, line.index);
+        let word = Word { line: &line, kind, depth, path_part: &part };
+        word.write_key(&mut key);
+        let index = line.index;
         paths.push(path);
         searched.add(&line)?;
         labels.add(number, &line)?;
@@ -109,7 +116,7 @@ pub fn write_data(
         }
 
         text.extend_from_slice(if number > 0 { b",[" } else { b"[" });
-        words.refer(&mut text, &word);
+        words.refer_by_key(&mut text, &key, || word.json())?;
         let len = u64::from(line.bytes.end - line.bytes.start);
         text.push(b',');
         decimal(&mut text, len);
@@ -123,7 +130,7 @@ pub fn write_data(
         }
         if index.is_some() || !is_expected {
             text.push(b',');
-            text.extend_from_slice(index.as_deref().unwrap_or("null").as_bytes());
+            write_json(&mut text, &index)?;
         }
         if !is_expected {
             text.push(b',');
@@ -194,56 +201,92 @@ impl LabelList<'_> {
     }
 }
 
-/// Writes the word of a line. `path` is that of the line, `paths` are those of its ancestors.
-fn write_word(
-    word: &mut Vec<u8>,
-    line: &Line,
-    (kind, depth): (LineKind, usize),
-    path: &str,
-    paths: &[String],
-) -> io::Result<()> {
-    let name = match line.index {
-        _ if !kind.is_field() => String::new(),
-        Some(_) => line.title_with(format!("{}[#]", line.name)),
-        None => line.title(),
-    };
-    word.clear();
-    word.push(b'[');
-    write_json_string(&mut *word, &name)?;
-    word.push(b',');
-    if line.summary == line.whole_doc() {
-        write_json_string(&mut *word, &line.summary)?;
-    } else {
-        write_json(&mut *word, &[vec![line.summary.clone()], line.details()].concat())?;
-    }
-    write!(word, ",\"{}\",{},{depth}", class(line.region), kind as u8)?;
-    let part = path_part(path, paths, line.index);
-    // The viewer takes the first word of the name by default.
-    let is_default = part.strip_prefix('.') == Some(&line.indexed_name()) && !line.name.contains(' ');
-    if kind.is_field() && !is_default {
-        word.push(b',');
-        write_json_string(&mut *word, &part)?;
-    }
-    word.push(b']');
-    Ok(())
+/// What the [word](super::words) of a line is made from.
+struct Word<'w> {
+    line: &'w Line,
+    kind: LineKind,
+    depth: usize,
+    path_part: &'w str,
 }
 
-/// The part of a path after that of an ancestor, with `^` for each ancestor that is skipped, and `#` for the
-/// index of an element.
-fn path_part(path: &str, ancestors: &[String], index: Option<usize>) -> String {
+impl Word<'_> {
+    /// Overwrites `key` with all that [`Word::json`] depends on, which takes far less time than that.
+    fn write_key(&self, key: &mut Vec<u8>) {
+        let Word { line, kind, depth, path_part } = *self;
+        key.clear();
+        key.extend([
+            kind as u8,
+            line.region as u8,
+            u8::from(line.index.is_some()),
+            u8::from(self.has_own_path()),
+        ]);
+        key.extend(depth.to_le_bytes());
+        let name = if kind.is_field() { &*line.name } else { "" };
+        let (about, action) = line.error.map_or(("", ""), |error| (error.about, error.action));
+        for text in
+            [name, &line.qualifier, &line.type_name, &line.summary, &line.doc, about, action, path_part]
+        {
+            key.extend_from_slice(text.as_bytes());
+            // UTF-8 does not have this byte.
+            key.push(0xff);
+        }
+    }
+
+    /// Whether the part of the path is another than the viewer's default, the first word of the name.
+    fn has_own_path(&self) -> bool {
+        let Word { line, path_part, .. } = *self;
+        let index = path_part.strip_prefix('.').and_then(|name| name.strip_prefix(line.name.as_str()));
+        let is_default = index.is_some_and(|rest| match line.index {
+            Some(index) => rest == format!("[{index}]"),
+            None => rest.is_empty(),
+        });
+        self.kind.is_field() && (!is_default || line.name.contains(' '))
+    }
+
+    fn json(&self) -> io::Result<Vec<u8>> {
+        let Word { line, kind, depth, path_part } = *self;
+        let name = match line.index {
+            _ if !kind.is_field() => String::new(),
+            Some(_) => line.title_with(format!("{}[#]", line.name)),
+            None => line.title(),
+        };
+        let mut word = vec![b'['];
+        write_json_string(&mut word, &name)?;
+        word.push(b',');
+        if line.summary == line.whole_doc() {
+            write_json_string(&mut word, &line.summary)?;
+        } else {
+            write_json(&mut word, &[vec![line.summary.clone()], line.details()].concat())?;
+        }
+        write!(word, ",\"{}\",{},{depth}", class(line.region), kind as u8)?;
+        if self.has_own_path() {
+            word.push(b',');
+            write_json_string(&mut word, path_part)?;
+        }
+        word.push(b']');
+        Ok(word)
+    }
+}
+
+/// Overwrites `out` with the part of a path after that of an ancestor, with `^` for each ancestor that is skipped, and `#`
+/// for the index of an element.
+fn write_path_part(out: &mut String, path: &str, ancestors: &[String], index: Option<usize>) {
+    out.clear();
     for (skipped, ancestor) in ancestors.iter().rev().enumerate() {
-        let part = match path.strip_prefix(ancestor.as_str()) {
-            Some(part) if part.is_empty() || part.starts_with(['.', '[']) => part.to_owned(),
-            Some(part) if ancestor.is_empty() => format!(".{part}"),
+        let (dot, part) = match path.strip_prefix(ancestor.as_str()) {
+            Some(part) if part.is_empty() || part.starts_with(['.', '[']) => ("", part),
+            Some(part) if ancestor.is_empty() => (".", part),
             _ => continue,
         };
-        let part = match index.and_then(|index| part.strip_suffix(&format!("[{index}]"))) {
-            Some(name) => format!("{name}[#]"),
-            None => part,
-        };
-        return "^".repeat(skipped) + &part;
+        let array = index.and_then(|index| {
+            part.strip_suffix(']')?.strip_suffix(itoa::Buffer::new().format(index))?.strip_suffix('[')
+        });
+        out.extend(std::iter::repeat_n('^', skipped));
+        return out.extend([dot, array.unwrap_or(part), array.map_or("", |_| "[#]")]);
     }
-    if path.is_empty() { String::new() } else { format!(".{path}") }
+    if !path.is_empty() {
+        out.extend([".", path]);
+    }
 }
 
 fn write_explanation(

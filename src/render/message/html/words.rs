@@ -5,7 +5,9 @@
 //! than the line, the doc is an array: the summary, and then the panel's paragraphs. The reasons for an encoding are
 //! words too, each a string.
 
-use std::collections::HashMap;
+use std::io;
+
+use foldhash::HashMap;
 
 /// Further names and docs are repeated in each line. Only unusual input has so many, such as unknown tags.
 const MOST: usize = 20_000;
@@ -14,6 +16,8 @@ const MOST: usize = 20_000;
 #[derive(Default, Debug)]
 pub struct Words {
     numbers: HashMap<Box<[u8]>, usize>,
+    /// The numbers by the keys of [`Words::refer_by_key`].
+    by_key: HashMap<Box<[u8]>, usize>,
     /// Those that the current message is the first to use.
     new: Vec<u8>,
 }
@@ -33,6 +37,25 @@ impl Words {
             }
         };
         out.extend_from_slice(itoa::Buffer::new().format(number).as_bytes());
+    }
+
+    /// The same for a word that is only made if its key is new. Equal keys must mean equal words.
+    pub fn refer_by_key(
+        &mut self,
+        out: &mut Vec<u8>,
+        key: &[u8],
+        word: impl FnOnce() -> io::Result<Vec<u8>>,
+    ) -> io::Result<()> {
+        if let Some(number) = self.by_key.get(key) {
+            out.extend_from_slice(itoa::Buffer::new().format(*number).as_bytes());
+            return Ok(());
+        }
+        let word = word()?;
+        self.refer(out, &word);
+        if let Some(number) = self.numbers.get(&*word).filter(|_| self.by_key.len() < MOST) {
+            self.by_key.insert(key.into(), *number);
+        }
+        Ok(())
     }
 
     /// Takes the new words, separated by commas.

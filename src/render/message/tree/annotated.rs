@@ -13,24 +13,41 @@
 //! ```
 
 use std::borrow::Cow;
+use std::cell::Cell;
 use std::io;
 
-use super::parts::{Line, LineKind, Lines, PRUNED};
+use super::parts::{Extras, Line, LineKind, Lines, PRUNED};
 use super::{FLUSH_AT, Piece};
 use crate::input::text::language::LiteralSyntax;
 use crate::protocol::schema::summary::MAX_SUMMARY;
 use crate::render::fit::{columns, wrap};
 use crate::render::message::emphasis::Emphasis;
-use crate::render::message::field_bytes::{FieldBytes, ROW, shown_len};
+use crate::render::message::field_bytes::{FieldBytes, ROW, margin, shown_len};
 use crate::render::message::field_rows::name_role;
 use crate::render::theme::{Role, Sink, Text, Theme};
 use crate::render::{Docs, Options, View};
 use crate::support::escape;
+use crate::support::value_text::ValueText;
 
 /// The columns that the indent of a comment leaves for its text.
 const LEAST_COMMENT: usize = 24;
 /// The text before a doc.
 const DASH: &str = "  -- ";
+
+thread_local! {
+    /// The memory of the last message. Most messages have few lines, so that growing it anew would take much of their time.
+    /// Values in full can be too large to keep.
+    static SPARE: Cell<(Line, Comment)> = Cell::default();
+}
+
+/// The comment of a line, and the parts that it is made from.
+#[derive(Default)]
+struct Comment {
+    text: Text,
+    indent: Text,
+    title: String,
+    value: ValueText,
+}
 
 /// Passes the rows of a message, of a section of it, or of a piece of a log file to a sink.
 pub fn draw(
@@ -46,7 +63,7 @@ pub fn draw(
         options,
         theme,
         sink,
-        text: Text::new(),
+        text: Text::with_capacity(FLUSH_AT / 4),
         bytes: FieldBytes::new(view, theme),
         margin: margin(view),
         top_depth: view.part.map_or(1, |part| view.tree.ancestors(part).count()),
@@ -55,9 +72,16 @@ pub fn draw(
     if let Some(syntax) = syntax {
         rows.text.extend_from_slice(format!("{}\n", syntax.open).as_bytes());
     }
-    // The title stands for the root.
-    for line in Lines::new(view, options, piece).filter(|line| line.depth > 0 || line.has_bytes()) {
-        rows.line(&line)?;
+    let mut lines = Lines::new(view, options, piece).with_only(Extras::beside_bytes(options));
+    let (mut line, mut comment) = SPARE.take();
+    while lines.read(&mut line) {
+        // The title stands for the root.
+        if line.depth > 0 || line.has_bytes() {
+            rows.line(&line, &mut comment)?;
+        }
+    }
+    if !options.full_values {
+        SPARE.set((line, comment));
     }
     if let Some(syntax) = syntax {
         rows.text.extend_from_slice(format!("{}\n", syntax.close).as_bytes());
@@ -83,31 +107,20 @@ fn comment_mark(options: &Options) -> &'static str {
 }
 
 /// Makes text safe for a comment. Java expands `\u` even there, so a value could end the comment with `\u000a`.
-fn in_comment<'t>(text: &'t str, options: &Options) -> Cow<'t, str> {
-    if options.literal.is_some() { Cow::Owned(text.replace("\\u", "\\U")) } else { Cow::Borrowed(text) }
+fn in_comment<'t>(text: impl Into<Cow<'t, str>>, options: &Options) -> Cow<'t, str> {
+    let text = text.into();
+    if options.literal.is_some() { Cow::Owned(text.replace("\\u", "\\U")) } else { text }
 }
 
 /// As many words of a doc as a summary has room for. Ours always fit.
-fn shortened(doc: &str) -> String {
+fn shortened(doc: &str) -> Cow<'_, str> {
     const ELLIPSIS: &str = "...";
-    if columns(doc.as_bytes()) <= MAX_SUMMARY {
-        return doc.to_owned();
+    if doc.len() <= MAX_SUMMARY || columns(doc.as_bytes()) <= MAX_SUMMARY {
+        return doc.into();
     }
     let rows = textwrap::wrap(doc, MAX_SUMMARY - ELLIPSIS.len());
     let first = rows.first().map_or("", |row| row.trim_end_matches(['.', ',', ';', ':', ' ']));
-    format!("{first}{ELLIPSIS}")
-}
-
-/// An offset as in the byte layout: `0004`, or `lz4+0004` in decompressed bytes.
-pub fn offset(view: View<'_>, at: u32) -> String {
-    crate::render::text::string(|text| view.tree.write_offset(text, at)).replace("0x", "")
-}
-
-/// The columns that the longest offset of a message takes, with the gap after it.
-pub fn margin(view: View<'_>) -> usize {
-    let ends = view.tree.buffers.iter().map(|buffer| buffer.start + buffer.len);
-    let ends = ends.chain([view.frame.bytes.len() as u32]);
-    ends.map(|end| offset(view, end).len()).max().unwrap_or(0) + 2
+    format!("{first}{ELLIPSIS}").into()
 }
 
 struct Rows<'r> {
@@ -127,14 +140,15 @@ struct Rows<'r> {
 
 impl Rows<'_> {
     /// Writes as many rows as the bytes or the comment of a line need.
-    fn line(&mut self, line: &Line) -> io::Result<()> {
+    fn line(&mut self, line: &Line, comment: &mut Comment) -> io::Result<()> {
         let start = line.bytes.start as usize;
         // Source code has only the bytes on the wire, from which the decompressed ones follow.
         let has_bytes = line.has_bytes() && (self.syntax.is_none() || start < self.view.frame.bytes.len());
         let bytes = if has_bytes { self.view.data().slice(start..line.bytes.end as usize) } else { &[] };
         let shown = shown_len(bytes.len(), self.options.full_values || self.syntax.is_some());
         let remark = if has_bytes { self.bytes.remark(line.bytes.clone()) } else { None };
-        let comment = self.comment(line, remark);
+        self.comment(comment, line, remark);
+        let comment = &comment.text;
         let (mut chunks, mut comments) =
             (bytes[..shown].chunks(ROW).zip((start..).step_by(ROW)), comment.rows());
         loop {
@@ -145,7 +159,7 @@ impl Rows<'_> {
             if let Some(syntax) = self.syntax {
                 self.elements(syntax, chunk.unwrap_or_default(), Role::Region(line.region));
             } else if let Some((chunk, at)) = chunk {
-                self.theme.paint(&mut self.text, Role::Location, &offset(self.view, at as u32));
+                self.bytes.offset(&mut self.text, at as u32);
                 self.text.resize(begin + self.margin, b' ');
                 let range = at as u32..(at + chunk.len()) as u32;
                 self.bytes.hex(&mut self.text, range, None, |at| self.bytes.role(at, line.region));
@@ -156,8 +170,8 @@ impl Rows<'_> {
             if let Some(row) = row {
                 let gap = self.comment_column().saturating_sub(columns(&self.text[begin..])).max(1);
                 self.text.extend(std::iter::repeat_n(b' ', gap));
-                self.theme.paint(&mut self.text, Role::Branch, &format!("{} ", comment_mark(self.options)));
-                self.text.copy(&comment, row);
+                self.theme.paint_escaped(&mut self.text, Role::Branch, &[comment_mark(self.options), " "]);
+                self.text.copy(comment, row);
             }
             self.text.push(b'\n');
             if self.text.len() >= FLUSH_AT {
@@ -187,51 +201,55 @@ impl Rows<'_> {
     }
 
     /// The name, value and doc of a line, in rows that fit beside the bytes. A repeated doc gets no row of its own.
-    fn comment(&self, line: &Line, remark: Option<(Emphasis, &str)>) -> Text {
+    fn comment(&self, comment: &mut Comment, line: &Line, remark: Option<(Emphasis, &str)>) {
         let Rows { options, theme, .. } = *self;
         let room = options.width.saturating_sub(self.comment_column() + comment_mark(options).len() + 1);
         let (width, step) = if options.fit { (room, 1 + usize::from(room > 60)) } else { (usize::MAX, 2) };
         let depth = (step * line.depth.saturating_sub(self.top_depth))
             .min(width.saturating_sub(LEAST_COMMENT + DASH.len()));
-        let (mut text, mut indent) = (Text::new(), Text::new());
+        let Comment { text, indent, title, value } = comment;
+        text.clear();
         text.resize(depth, b' ');
         indent.resize(depth + DASH.len(), b' ');
-        let role = name_role(self.view, line);
-        let title = if line.is_pruned { format!("{} {PRUNED}", line.title()) } else { line.title() };
-        theme.paint(&mut text, role, &in_comment(&title, options));
+        title.clear();
+        line.push_title(title);
+        if line.is_pruned {
+            title.extend([" ", PRUNED]);
+        }
+        theme.paint(text, name_role(self.view, line), &in_comment(title.as_str(), options));
         if line.kind == LineKind::Field && !line.value.is_empty() {
             text.extend_from_slice(b" = ");
-            let value = line.value.map(|_, text| Some(in_comment(&escape::line(text), options).into_owned()));
-            theme.paint_value(&mut text, self.view, line.node, &value);
+            line.value.map_into(value, |_, text| Some(in_comment(escape::line(text), options)));
+            theme.paint_value(text, self.view, line.node, value);
         }
         if let Some((emphasis, words)) = remark {
             text.push(b' ');
-            theme.paint(&mut text, emphasis.of_value(), words);
+            theme.paint(text, emphasis.of_value(), words);
         }
-        let beside = width.saturating_sub(columns(&text) + DASH.len()).min(MAX_SUMMARY);
-        wrap(&mut text, 0, width, &indent);
+        let beside = width.saturating_sub(columns(text) + DASH.len()).min(MAX_SUMMARY);
+        wrap(text, 0, width, indent);
         let doc = match options.docs {
-            Docs::None => return text,
+            Docs::None => return,
             Docs::Short if line.label.is_empty() => shortened(&line.summary),
-            Docs::Short => line.label.clone(),
-            Docs::Full => line.long_remark(),
+            Docs::Short => line.label.as_str().into(),
+            Docs::Full => line.long_remark().into(),
         };
         if doc.is_empty() {
-            return text;
+            return;
         }
-        let doc = in_comment(&doc, options);
-        if columns(doc.as_bytes()) <= beside {
-            theme.paint(&mut text, Role::Location, &format!("{DASH}{doc}"));
-            return text;
+        let doc = in_comment(doc, options);
+        let paint_doc =
+            |text: &mut Text| theme.paint_escaped(text, Role::Location, &[DASH, &escape::line(&doc)]);
+        if doc.len() <= beside || columns(doc.as_bytes()) <= beside {
+            return paint_doc(text);
         }
         if line.repeats_doc {
-            return text;
+            return;
         }
         text.push(b'\n');
         let begin = text.len();
         text.resize(begin + depth, b' ');
-        theme.paint(&mut text, Role::Location, &format!("{DASH}{doc}"));
-        wrap(&mut text, begin, room, &indent);
-        text
+        paint_doc(text);
+        wrap(text, begin, room, indent);
     }
 }

@@ -11,17 +11,17 @@ use crate::protocol::schema::ErrorAdvice;
 use crate::protocol::tree::Severity;
 use crate::render::message::region::Region;
 use crate::render::message::remarks::{about_value, error_advice};
-use crate::render::{Options, RecordsDepth, Theme, View};
-use crate::support::escape;
+use crate::render::{Docs, Options, RecordsDepth, Theme, View};
 use crate::support::value_text::ValueText;
 
 /// The words after a line whose children are beyond the maximum depth.
 pub(crate) const PRUNED: &str = "... (--max-depth)";
 
 /// What a line is.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
 pub enum LineKind {
     /// A name with a value.
+    #[default]
     Field,
     /// A name for the lines below it, such as that of a header, a structure or a record.
     Structure,
@@ -34,7 +34,7 @@ pub enum LineKind {
 }
 
 /// One line of the object tree.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub struct Line {
     /// The index of its node.
     pub node: usize,
@@ -87,22 +87,47 @@ impl Line {
 
     /// The name with the index of an element: `TopicData[0]`.
     pub fn indexed_name(&self) -> String {
-        self.index.map_or_else(|| self.name.clone(), |index| format!("{}[{index}]", self.name))
+        let mut name = String::new();
+        self.push_indexed_name(&mut name);
+        name
+    }
+
+    fn push_indexed_name(&self, out: &mut String) {
+        out.push_str(&self.name);
+        if let Some(index) = self.index {
+            out.extend(["[", itoa::Buffer::new().format(index), "]"]);
+        }
     }
 
     /// All of the name: `TopicData[0]`, `RequestHeader v2`.
     pub(crate) fn full_name(&self) -> String {
-        with_word(self.indexed_name(), &self.qualifier)
+        let mut name = String::new();
+        self.push_full_name(&mut name);
+        name
+    }
+
+    pub(crate) fn push_full_name(&self, out: &mut String) {
+        self.push_indexed_name(out);
+        push_word(out, &self.qualifier);
     }
 
     /// The name and the type, as the tree has them.
     pub fn title(&self) -> String {
-        self.title_with(self.indexed_name())
+        let mut title = String::new();
+        self.push_title(&mut title);
+        title
+    }
+
+    pub(crate) fn push_title(&self, out: &mut String) {
+        self.push_full_name(out);
+        push_word(out, &self.type_name);
     }
 
     /// The title with something else in the place of the indexed name.
-    pub fn title_with(&self, name: String) -> String {
-        with_word(with_word(name, &self.qualifier), &self.type_name)
+    pub fn title_with(&self, mut name: String) -> String {
+        push_word(&mut name, &self.qualifier);
+        push_word(&mut name, &self.type_name);
+        name
     }
 
     /// The text after the location.
@@ -135,14 +160,22 @@ impl Line {
         }
         paragraphs
     }
+
+    /// Removes the texts, and keeps their memory.
+    fn clear(&mut self) {
+        let Line { name, qualifier, type_name, location, doc, summary, label, .. } = self;
+        [name, qualifier, type_name, location, doc, summary, label].into_iter().for_each(String::clear);
+        self.value.clear();
+        self.index = None;
+        (self.kind, self.leaf, self.is_pruned, self.repeats_doc) = Default::default();
+    }
 }
 
-fn with_word(mut text: String, word: &str) -> String {
+fn push_word(text: &mut String, word: &str) {
     if !word.is_empty() {
         text.push(' ');
         text.push_str(word);
     }
-    text
 }
 
 /// Returns all lines of a message's object tree, in order.
@@ -154,6 +187,23 @@ pub fn lines(view: View<'_>) -> Vec<Line> {
 pub struct Lines<'l> {
     writer: TreeWriter<'l>,
     next: usize,
+    extras: Extras,
+}
+
+/// The texts of a [`Line`] that not all views need. Copying them takes a tenth of the time.
+#[derive(Clone, Copy)]
+pub(crate) struct Extras {
+    pub location: bool,
+    pub doc: bool,
+}
+
+impl Extras {
+    const ALL: Extras = Extras { location: true, doc: true };
+
+    /// For a view that has bytes in the place of locations.
+    pub fn beside_bytes(options: &Options) -> Extras {
+        Extras { location: false, doc: options.docs == Docs::Full }
+    }
 }
 
 impl<'l> Lines<'l> {
@@ -162,7 +212,7 @@ impl<'l> Lines<'l> {
     pub fn new(view: View<'l>, options: &Options, piece: Option<Piece>) -> Lines<'l> {
         static PLAIN: Theme = Theme::plain();
         let mut writer = TreeWriter::new(view, options, &PLAIN);
-        Lines { next: writer.begin(piece), writer }
+        Lines { next: writer.begin(piece), writer, extras: Extras::ALL }
     }
 
     /// Starts at a place, and leaves nothing out. `full_values` is whether long values are not shortened.
@@ -172,18 +222,29 @@ impl<'l> Lines<'l> {
         lines.next = place.node();
         lines
     }
+
+    /// Leaves the other extras empty.
+    pub(crate) fn with_only(self, extras: Extras) -> Lines<'l> {
+        Lines { extras, ..self }
+    }
+
+    /// Overwrites `line` with the next one, and returns whether there is one. Unlike the iterator, this reuses the memory
+    /// of the texts.
+    pub(crate) fn read(&mut self, line: &mut Line) -> bool {
+        let has_next = self.next < self.writer.view.tree.nodes.len().min(self.writer.end);
+        if has_next {
+            self.next = self.writer.parts(self.next, line, self.extras);
+        }
+        has_next
+    }
 }
 
 impl Iterator for Lines<'_> {
     type Item = Line;
 
     fn next(&mut self) -> Option<Line> {
-        if self.next >= self.writer.view.tree.nodes.len().min(self.writer.end) {
-            return None;
-        }
-        let (line, next) = self.writer.parts(self.next);
-        self.next = next;
-        Some(line)
+        let mut line = Line::default();
+        self.read(&mut line).then_some(line)
     }
 }
 
@@ -213,7 +274,7 @@ pub(crate) fn each_named_value(
     nodes: &[usize],
     mut take: impl FnMut(NamedValue<'_>),
 ) {
-    let Lines { mut writer, next: mut index } = Lines::new(view, options, piece);
+    let Lines { mut writer, next: mut index, .. } = Lines::new(view, options, piece);
     let tree = view.tree;
     let value = &mut ValueText::default();
     for &wanted in nodes {
@@ -228,8 +289,8 @@ pub(crate) fn each_named_value(
                     parent.next_element += usize::from(node.flags().contains(Flags::ELEMENT));
                 }
             } else if matches!(node.kind(), Kind::Diagnostic | Kind::Folded) {
-                let (line, after) = writer.parts(index);
-                next = after.max(index + 1);
+                let mut line = Line::default();
+                next = writer.parts(index, &mut line, Extras::ALL).max(index + 1);
                 take(NamedValue { node: index, region, name: &line.name, index: None, value });
             } else {
                 let field = tree.field_of(&node);
@@ -252,39 +313,25 @@ pub(crate) fn each_named_value(
 }
 
 impl TreeWriter<'_> {
-    /// The line of the node at `index`, and the index of the node of the next line.
-    fn parts(&mut self, index: usize) -> (Line, usize) {
+    /// Overwrites `line` with that of the node at `index`. Returns the index of the node of the next line.
+    fn parts(&mut self, index: usize, line: &mut Line, extras: Extras) -> usize {
         let tree = self.view.tree;
         let node = tree.nodes[index];
         let end = tree.end(index);
         self.leave(index, node);
-        let mut line = Line {
-            node: index,
-            kind: LineKind::Field,
-            depth: self.parents.len(),
-            region: Region::of(&node, self.surroundings(end).1),
-            leaf: false,
-            is_pruned: false,
-            name: String::new(),
-            index: None,
-            qualifier: String::new(),
-            type_name: String::new(),
-            value: ValueText::default(),
-            location: String::new(),
-            doc: String::new(),
-            summary: String::new(),
-            repeats_doc: false,
-            label: String::new(),
-            error: error_advice(&self.view, node),
-            bytes: node.start()..node.stop(),
-        };
+        line.clear();
+        line.node = index;
+        line.depth = self.parents.len();
+        line.region = Region::of(&node, self.surroundings(end).1);
+        line.error = error_advice(&self.view, node);
+        line.bytes = node.start()..node.stop();
         if node.kind() == Kind::Diagnostic {
             let is_note = tree.diagnostic(index).is_some_and(|found| found.severity() == Severity::Note);
             line.kind = if is_note { LineKind::Note } else { LineKind::Error };
             self.diagnostic(index);
-            line.name = self.take();
+            self.move_to(&mut line.name);
             line.bytes = node.start()..node.start();
-            return (line, end);
+            return end;
         }
         // Records that no option has left out are a field, as in a report that does not decode them.
         let is_plain =
@@ -292,35 +339,34 @@ impl TreeWriter<'_> {
         if !is_plain && let Some(omission) = self.omission(index, node) {
             line.kind = LineKind::Omission;
             omission.write(&mut self.line);
-            line.name = self.take();
+            self.move_to(&mut line.name);
             line.leaf = true;
             let beside =
                 tree.nodes[index..omission.next].iter().filter(|node| self.space.contains(node.start()));
             line.bytes.end = beside.map(|node| node.stop()).max().unwrap_or(node.stop());
-            return (line, omission.next);
+            return omission.next;
         }
-        self.describe(&mut line, node);
+        self.describe(line, node, extras);
         if end > index + 1 {
             self.enter(index, node.kind(), line.region, false);
             line.is_pruned = self.is_too_deep();
         }
         line.leaf = tree.is_leaf(index);
         line.repeats_doc = !line.remark().is_empty() && self.repeats_doc(index);
-        let next = if line.is_pruned { end } else { index + 1 };
-        (line, next)
+        if line.is_pruned { end } else { index + 1 }
     }
 
     /// Adds the texts of a field or a structure to its line.
-    fn describe(&mut self, line: &mut Line, node: Node) {
+    fn describe(&mut self, line: &mut Line, node: Node, extras: Extras) {
         let index = line.node;
         let field = self.view.tree.field_of(&node);
         let parts = self.name(index, node, field, line.region);
         // The type of raw bytes is their codec, which belongs to the name.
         let type_start = if node.kind() == Kind::Raw { self.line.len() } else { parts.type_start };
-        line.name = trimmed(&self.line[..parts.name_end]);
+        push_trimmed(&mut line.name, &self.line[..parts.name_end]);
         line.index = parts.index;
-        line.qualifier = trimmed(&self.line[parts.index_end..type_start]);
-        line.type_name = trimmed(&self.line[type_start..]);
+        push_trimmed(&mut line.qualifier, &self.line[parts.index_end..type_start]);
+        push_trimmed(&mut line.type_name, &self.line[type_start..]);
         self.line.clear();
         if has_value(node.kind()) {
             self.value_parts(&mut line.value, index, node, field);
@@ -328,31 +374,39 @@ impl TreeWriter<'_> {
         if !has_value(node.kind()) || node.kind() == Kind::Struct {
             line.kind = LineKind::Structure;
         }
-        self.location(node);
-        line.location = self.take();
+        if extras.location {
+            self.location(node);
+            self.move_to(&mut line.location);
+        }
         self.label(index, node);
-        line.label = self.take();
+        self.move_to(&mut line.label);
         if shows_field_doc(node, field) {
-            line.summary = escape::line(field.summary()).into_owned();
-            line.doc = escape::line(&field.doc).into_owned();
+            line.summary.push_str(field.escaped_summary());
+            if extras.doc {
+                line.doc.push_str(field.escaped_doc());
+            }
         } else {
             self.short_doc(index, node, field);
-            line.summary = self.take();
-            line.doc.clone_from(&line.summary);
+            self.move_to(&mut line.summary);
+            if extras.doc {
+                line.doc.push_str(&line.summary);
+            }
         }
         if let Some(words) = about_value(&self.view, node) {
             words.clone_into(&mut line.summary);
         }
     }
 
-    /// Returns the written text, trimmed, and clears it.
-    fn take(&mut self) -> String {
-        let text = trimmed(&self.line);
+    /// Moves the written text, trimmed, to a part of a line.
+    fn move_to(&mut self, part: &mut String) {
+        push_trimmed(part, &self.line);
         self.line.clear();
-        text
     }
 }
 
-fn trimmed(text: &[u8]) -> String {
-    utf8_lossy(text).trim().to_owned()
+#[inline]
+fn push_trimmed(out: &mut String, text: &[u8]) {
+    if !text.is_empty() {
+        out.push_str(&utf8_lossy(text.trim_ascii()));
+    }
 }
