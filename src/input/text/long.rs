@@ -18,7 +18,7 @@ use super::decoded::{Found, HEX};
 use super::lex::hex;
 use super::limits::TextLimits;
 use super::logs::{self, without_bytes};
-use super::place::PlacedError;
+use super::place::{PlacedError, TextErrorKind};
 use super::reading::{find, nothing, with_other_bytes};
 use super::unwrap::unwrap;
 use super::wholeness::is_whole;
@@ -68,7 +68,7 @@ pub(super) fn refuse_open_list(text: &str) -> Result<(), PlacedError> {
                  add the {closing} at its end",
                 (text.len() - at) >> 20
             );
-            return Err(PlacedError::new(at, message));
+            return Err(PlacedError { at, message, kind: TextErrorKind::Limit });
         }
     }
     Ok(())

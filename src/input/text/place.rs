@@ -22,7 +22,7 @@ pub(super) enum TextErrorKind {
     },
     /// The text is a printout of fields, some of which resemble bytes.
     LikeBytes,
-    /// The text exceeds the memory budget.
+    /// The text exceeds the memory budget, or is too long to be read in part.
     Limit,
     Other,
 }

@@ -24,6 +24,9 @@ pub fn by_key<K: Eq + Hash>(a: &[K], b: &[K]) -> Vec<Aligned> {
 
 /// Pairs equal keys without changing the order of either list.
 pub fn in_order<K: Eq + Hash>(a: &[K], b: &[K]) -> Vec<Aligned> {
+    if a == b {
+        return (0..a.len()).map(|place| Aligned::Both(place, place)).collect();
+    }
     let mut all = Vec::new();
     let mut next = (0, 0);
     for (x, y) in common(a, b).into_iter().chain([(a.len(), b.len())]) {

@@ -2,7 +2,6 @@
 
 use std::hash::{BuildHasher, Hash};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
 
 use foldhash::fast::RandomState;
 use hashbrown::{Equivalent, HashTable};
@@ -52,9 +51,6 @@ impl<A: HeapSize, B: HeapSize> HeapSize for (A, B) {
 pub struct Table<K, V> {
     rows: Vec<(K, V)>,
     indexes: Indexes,
-    /// The row of the last lookup. Clients name their partitions in the same order each time, so the next lookup is often
-    /// for this row or the one after it, and needs no hash.
-    last_found: AtomicU32,
     hasher: RandomState,
     account: Account,
     /// What each row pays for the memory that its value owns.
@@ -67,7 +63,6 @@ impl<K: Hash + Eq + HeapSize, V> Table<K, V> {
         Table {
             rows: Vec::new(),
             indexes: Indexes::default(),
-            last_found: AtomicU32::new(0),
             hasher: RandomState::default(),
             account,
             value_heap: 0,
@@ -196,12 +191,8 @@ impl<K: Hash + Eq + HeapSize, V> Table<K, V> {
 
     /// The index of the row of a key.
     pub fn index<Q: Hash + Equivalent<K> + ?Sized>(&self, key: &Q) -> Option<usize> {
-        let is_it = |&index: &u32| self.rows.get(index as usize).is_some_and(|row| key.equivalent(&row.0));
-        let last = self.last_found.load(Relaxed);
-        let found = [last, last + 1].into_iter().find(is_it);
-        let found = found.or_else(|| self.indexes.0.find(self.hasher.hash_one(key), is_it).copied())?;
-        self.last_found.store(found, Relaxed);
-        Some(found as usize)
+        let is_it = |&index: &u32| key.equivalent(&self.rows[index as usize].0);
+        self.indexes.0.find(self.hasher.hash_one(key), is_it).map(|&index| index as usize)
     }
 
     /// The memory of a row, with its part of the spare capacity of rows and indexes.

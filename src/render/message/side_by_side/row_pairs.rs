@@ -132,9 +132,6 @@ fn pair(sides: &[MessageRows<'_>; 2], comparison: &Comparison) -> Vec<Places> {
         }
         let children =
             [0, 1].map(|side| places[side].map_or_else(Vec::new, |place| sides[side].children(place)));
-        if children.iter().all(Vec::is_empty) {
-            continue;
-        }
         let [a, b] = [0, 1].map(|side| {
             let key = |place: &usize| {
                 let known = keys.get(&(side, sides[side].rows[*place].node as usize));

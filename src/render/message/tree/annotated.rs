@@ -238,8 +238,7 @@ impl Rows<'_> {
             return;
         }
         let doc = in_comment(doc, options);
-        let paint_doc =
-            |text: &mut Text| theme.paint_escaped(text, Role::Location, &[DASH, &escape::line(&doc)]);
+        let paint_doc = |text: &mut Text| theme.paint_escaped(text, Role::Location, &[DASH, &doc]);
         if doc.len() <= beside || columns(doc.as_bytes()) <= beside {
             return paint_doc(text);
         }
