@@ -54,7 +54,9 @@ impl Lack {
                 "the two directions of {connections} are out of time order, so messages can be missing or unpaired; \
                  sort the file first: reordercap FILE sorted.pcapng"
             ),
-            Lack::Omitted => format!("a partial copy has only selected messages ({connections})"),
+            Lack::Omitted => format!(
+                "a capture is a partial copy from `kdissect cut` or `scrub`, so it has only the selected messages of {connections}"
+            ),
             Lack::Encrypted => {
                 format!("TLS data of {connections} was not decrypted, so messages can be missing")
             }

@@ -44,7 +44,7 @@ fn check_compact(args: &OutputArgs) -> Result<(), Error> {
     }
     if args.records.is_some() && args.format.is_plain_text() && args.at.is_none() {
         say(
-            "note: --view compact ignores --records full; to see the records, use --fields key,value instead of both",
+            "note: --view compact ignores --records full; to see the records, replace both options with --fields key,value",
         );
     }
     Ok(())

@@ -164,7 +164,7 @@ impl Column {
             return Some(NO_OFFSET_YET.to_owned());
         }
         if self.lacks_values() {
-            return Some(format!("no value was found for {name}"));
+            return Some(format!("no value was found for {name} in the selected input"));
         }
         if let Some(nested) = self.nested()
             && observed.has(Fact::HadTooMany)

@@ -40,7 +40,7 @@ impl<'c> Scope<'c> {
                 if !self.selects_apis() || property.traits.contains(Traits::FIELD_AT_SEVERAL_LEVELS) {
                     let about = property.wider_meaning();
                     notes.add(format!(
-                        "{name} is only the top-level field of that name; use {other} for {about}"
+                        "{name} matches only the top-level field of that name; use {other} for {about}"
                     ));
                 }
                 Ok(written)

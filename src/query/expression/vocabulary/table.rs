@@ -40,21 +40,21 @@ fn headers() -> Vec<Property> {
     let api_key = coded("apiKey");
     vec![
         message(&["api", "api_name"], symbol("apiKey"), "name of the API", key),
-        message(&["api_key", "request_api_key"], api_key, "its key", key),
-        message(&["kafka.request_key"], api_key, "the same, only in requests", |one| {
+        message(&["api_key", "request_api_key"], api_key, "key of the API", key),
+        message(&["kafka.request_key"], api_key, "key of the API, only in requests", |one| {
             key(sent(one, Request)?)
         })
         .only(Request),
-        message(&["kafka.response_key"], api_key, "the same, only in responses", |one| {
+        message(&["kafka.response_key"], api_key, "key of the API, only in responses", |one| {
             key(sent(one, Response)?)
         })
         .only(Response),
         message(&["version", "api_version", "request_api_version"], NUMBER, "version of the API", version),
-        message(&["kafka.request.version"], NUMBER, "the same, only in requests", |one| {
+        message(&["kafka.request.version"], NUMBER, "version of the API, only in requests", |one| {
             version(sent(one, Request)?)
         })
         .only(Request),
-        message(&["kafka.response.version"], NUMBER, "the same, only in responses", |one| {
+        message(&["kafka.response.version"], NUMBER, "version of the API, only in responses", |one| {
             version(sent(one, Response)?)
         })
         .only(Response),
@@ -114,8 +114,13 @@ fn subjects() -> Vec<Property> {
         .or(&["group_id"])
         .needs(Need::Request)
         .marked(Marks::GROUP),
-        Property::new(&["first_group"], Type::String, "the first of them", InInput(first_group))
-            .needs(Need::Request),
+        Property::new(
+            &["first_group"],
+            Type::String,
+            "first group that the message names",
+            InInput(first_group),
+        )
+        .needs(Need::Request),
         Property::new(
             &["own_group"],
             Type::String,
@@ -134,10 +139,11 @@ fn subjects() -> Vec<Property> {
         .or(&["error_code"])
         .with(Traits::FIELD_AT_SEVERAL_LEVELS)
         .none_if_zero(),
-        message(&["first_error"], symbol("error"), "the first that is not 0", first_error)
+        message(&["first_error"], symbol("error"), "first error code that is not 0", first_error)
             .of(Origin::ErrorCodes)
             .none_if_zero(),
-        message(&["first_error_code"], coded("error"), "its number", first_error).of(Origin::ErrorCodes),
+        message(&["first_error_code"], coded("error"), "number of the first error", first_error)
+            .of(Origin::ErrorCodes),
         Property::new(
             &["about"],
             Type::String,
@@ -158,7 +164,7 @@ fn exchanges() -> Vec<Property> {
         )
         .needs(Need::Response)
         .only(Request),
-        message(&["unanswered_reason"], Type::String, "why it is not", |one| {
+        message(&["unanswered_reason"], Type::String, "why the response is missing", |one| {
             Some(Datum::text(one.other_half?.unanswered()?.text()))
         })
         .needs(Need::Response)
@@ -182,17 +188,15 @@ fn exchanges() -> Vec<Property> {
         )
         .quantity()
         .only(Response),
+        message(&["latency_ns", "latency_nanoseconds"], PLAIN_NANOSECONDS, "latency in nanoseconds", latency)
+            .quantity()
+            .only(Response),
         message(
-            &["latency_ns", "latency_nanoseconds"],
+            &["first_byte_ns"],
             PLAIN_NANOSECONDS,
-            "the same in nanoseconds",
-            latency,
+            "nanoseconds until the first byte of the response",
+            |one| Datum::integer(one.latency?.first),
         )
-        .quantity()
-        .only(Response),
-        message(&["first_byte_ns"], PLAIN_NANOSECONDS, "the same up to the first byte", |one| {
-            Datum::integer(one.latency?.first)
-        })
         .quantity()
         .only(Response),
     ]
@@ -203,7 +207,7 @@ fn sizes_and_times() -> Vec<Property> {
         message(&["size"], NUMBER, "size with the size field", |one| Datum::integer(one.size))
             .quantity()
             .with(Traits::MESSAGE_SIZE),
-        message(&["size_field", "kafka.len"], NUMBER, "size without it", |one| {
+        message(&["size_field", "kafka.len"], NUMBER, "size without the size field", |one| {
             Datum::integer(one.size.checked_sub(if one.frame.sized { 4 } else { 0 })?)
         })
         .quantity(),
@@ -238,10 +242,10 @@ fn sizes_and_times() -> Vec<Property> {
             Several(Level::Message, packets),
         )
         .differing(),
-        message(&["first_packet"], NUMBER, "the first of them", |one| {
+        message(&["first_packet"], NUMBER, "number of its first packet", |one| {
             Datum::integer(captured(one)?.first.number)
         }),
-        message(&["last_packet"], NUMBER, "the last of them", |one| {
+        message(&["last_packet"], NUMBER, "number of its last packet", |one| {
             Datum::integer(captured(one)?.last.number)
         }),
     ]
@@ -266,25 +270,33 @@ fn ends() -> Vec<Property> {
         message(&["client_address", "client_ip"], Type::Address, "address of the client", |one| {
             client(one).map(Datum::Endpoint)
         }),
-        message(&["client_port"], NUMBER, "its port", |one| port(client(one))),
+        message(&["client_port"], NUMBER, "port of the client", |one| port(client(one))),
         message(&["broker_address", "broker_ip"], Type::Address, "address of the broker", |one| {
             broker(one).map(Datum::Endpoint)
         }),
-        message(&["broker_port"], NUMBER, "its port", |one| port(broker(one))),
-        message(&["broker"], Type::Endpoint, "both", |one| broker(one).map(Datum::Endpoint)),
+        message(&["broker_port"], NUMBER, "port of the broker", |one| port(broker(one))),
+        message(&["broker"], Type::Endpoint, "address and port of the broker", |one| {
+            broker(one).map(Datum::Endpoint)
+        }),
         message(&["source_address", "ip.src", "ipv6.src"], Type::Address, "address of the sender", |one| {
             source(one).map(Datum::Endpoint)
         }),
-        message(&["source_port", "tcp.srcport"], NUMBER, "its port", |one| port(source(one))),
-        message(&["from"], Type::Endpoint, "both", |one| source(one).map(Datum::Endpoint)),
+        message(&["source_port", "tcp.srcport"], NUMBER, "port of the sender", |one| port(source(one))),
+        message(&["from"], Type::Endpoint, "address and port of the sender", |one| {
+            source(one).map(Datum::Endpoint)
+        }),
         message(
             &["destination_address", "ip.dst", "ipv6.dst"],
             Type::Address,
             "address of the receiver",
             |one| destination(one).map(Datum::Endpoint),
         ),
-        message(&["destination_port", "tcp.dstport"], NUMBER, "its port", |one| port(destination(one))),
-        message(&["to"], Type::Endpoint, "both", |one| destination(one).map(Datum::Endpoint)),
+        message(&["destination_port", "tcp.dstport"], NUMBER, "port of the receiver", |one| {
+            port(destination(one))
+        }),
+        message(&["to"], Type::Endpoint, "address and port of the receiver", |one| {
+            destination(one).map(Datum::Endpoint)
+        }),
     ]
 }
 
@@ -294,14 +306,19 @@ fn partitions() -> Vec<Property> {
     };
     vec![
         Property::new(&["partition.topic"], Type::Topic, "topic of a partition", Partition(own_topic)),
-        Property::new(&["partition.index"], NUMBER, "its number", Partition(own_partition)),
-        Property::new(&["partition.error"], symbol("error"), "its error", Partition(partition_error))
-            .of(Origin::ErrorCodes)
-            .none_if_zero(),
+        Property::new(&["partition.index"], NUMBER, "number of a partition", Partition(own_partition)),
+        Property::new(
+            &["partition.error"],
+            symbol("error"),
+            "error of a partition",
+            Partition(partition_error),
+        )
+        .of(Origin::ErrorCodes)
+        .none_if_zero(),
         Property::new(
             &["partition.error_code"],
             coded("error"),
-            "the same as a number",
+            "error of a partition, as a number",
             Partition(partition_error),
         )
         .of(Origin::ErrorCodes),
@@ -366,7 +383,7 @@ fn errors() -> Vec<Property> {
     vec![
         Property::new(&["error.name"], symbol("error"), "an error code other than 0", Error(own_error))
             .none_if_zero(),
-        Property::new(&["error.code"], coded("error"), "its number", Error(own_error)),
+        Property::new(&["error.code"], coded("error"), "number of an error", Error(own_error)),
         Property::new(&["error.message"], Type::String, "message that the broker sent with it", {
             Error(|at| at.error_message().map(Datum::Bytes))
         })

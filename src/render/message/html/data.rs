@@ -387,7 +387,11 @@ mod tests {
     #[test]
     fn paths_continue_those_of_an_ancestor() {
         let ancestors = ["", "Body", "Topics", "Topics[0]"].map(str::to_owned);
-        let part = |path, depth: usize, index| path_part(path, &ancestors[..depth], index);
+        let part = |path, depth: usize, index| {
+            let mut part = "of the line before".to_owned();
+            write_path_part(&mut part, path, &ancestors[..depth], index);
+            part
+        };
         assert_eq!([part("", 0, None), part("Body", 1, None)], ["", ".Body"]);
         assert_eq!([part("Topics", 2, None), part("Topics[0]", 3, Some(0))], ["^.Topics", "[#]"]);
         assert_eq!([part("Topics[0].Name", 4, None), part("Topics.length", 4, None)], [".Name", "^.length"]);
