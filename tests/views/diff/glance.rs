@@ -133,7 +133,7 @@ fn produced_records_are_found_among_the_fetched_ones() {
 
 #[test]
 fn messages_that_exceed_the_budget_are_refused_with_an_option_of_diff() {
-    let many = |value| produce("none", &[&vec![value; 3000]]);
+    let many = |value| produce("none", &[&vec![value; 5000]]);
     let ran = run(&many("p"), &many("q"), &["--view=annotated", "--max-memory", "16M"]);
     assert!(ran.status == 2 && ran.errors.contains("fit into memory; use --view changes"), "{}", ran.errors);
     assert_eq!(run(&many("p"), &many("q"), &["--max-memory", "16M"]).status, 1);
