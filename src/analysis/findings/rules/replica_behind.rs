@@ -756,18 +756,26 @@ mod tests {
     #[test]
     fn a_restart_can_lie_between_two_metadata_responses() {
         const NOT_LEADER_OR_FOLLOWER: i64 = 6;
-        let is_warned = |error: i64| {
+        let is_warned = |host: &str, error: i64| {
+            let listed = [text("Brokers.2.Host", host)];
             let mut talk = checked();
-            talk.replicas((1, 1), &[1, 3], &[1], &[]);
+            talk.replicas((1, 1), &[1, 3], &[1], &listed);
             talk.broker = (4, 9092);
             talk.produce(50001, 1, error);
             talk.wait(11_000);
             talk.ping(50002);
             talk.broker = (2, 9092);
-            talk.replicas((1, 1), &[1, 3], &[1], &[]);
+            talk.replicas((1, 1), &[1, 3], &[1], &listed);
             talk.causes().contains(&("replica-behind", Warning))
         };
-        assert_eq!([0, NOT_LEADER_OR_FOLLOWER].map(is_warned), [true, false]);
+        // Nothing ties the name to an address.
+        for host in ["10.0.0.4", "kafka-3"] {
+            assert_eq!(
+                [0, NOT_LEADER_OR_FOLLOWER].map(|error| is_warned(host, error)),
+                [true, false],
+                "{host}"
+            );
+        }
     }
 
     #[test]

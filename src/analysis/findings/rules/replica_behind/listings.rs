@@ -3,7 +3,7 @@
 use super::super::prelude::*;
 use super::{Cause, LASTING, Lagging, OUT_OF_SYNC};
 use crate::analysis::cluster::{LeaderPeriod, PartitionHistory};
-use crate::analysis::findings::views::absences::is_out;
+use crate::analysis::findings::views::absences::{is_out, possible_listeners};
 
 /// A broker with a consumer or a follower responds more often than this.
 const SILENT: Duration = Duration::from_millis(1500);
@@ -162,8 +162,8 @@ impl ListedReplica<'_> {
     /// The time at which its broker was listed again, or responded again after giving up its roles. Metadata can be
     /// too rare to show a restart.
     fn last_restart(&self, during: Period, report: &Report<'_>) -> Option<Time> {
-        let uptimes = report.cluster.endpoints_of(self.node).filter_map(|at| report.availability.at(at));
-        let responses = uptimes.filter_map(|uptime| {
+        let uptimes = possible_listeners(self.node, report.availability, report.cluster);
+        let responses = uptimes.filter_map(|(_, uptime)| {
             let pause = uptime.answers.longest_pause(during);
             uptime.answers.next(pause.end).filter(|_| uptime.stops_at(pause.start))
         });
