@@ -60,6 +60,9 @@ fn write_page(input: &[u8], name: &str, is_in_site: bool) -> Result<String> {
     if let Some(file) = LogFile::named(Path::new(name)) {
         // The input is not in any directory, so the files and the name of one say nothing about it.
         page.log_file(input, LogFile { directory: None, topic: None, partition: None, ..file })?;
+    } else if is_capture(input) {
+        // Its packets can carry text with bytes.
+        page.capture(input)?;
     } else if let Some(decoded) = text::read(input).map_err(|error| Error::Text(error.to_string()))? {
         match decoded.content {
             Content::Capture(packets) => page.capture(&packets)?,

@@ -5,6 +5,7 @@ use std::path::Path;
 use std::process::Command;
 
 use crate::common;
+use crate::common::conversation::{Conversation, produce};
 use crate::common::program::{self, Run};
 use kdissect::learn::render::playground::answer;
 use kdissect::learn::render::site::{Page, Site};
@@ -72,6 +73,20 @@ fn every_kind_of_input_becomes_a_page() {
     }
     let error = to_html(b"no bytes at all", "text").unwrap_err();
     assert!(error.to_string().contains("line 1"), "{error}");
+}
+
+#[test]
+fn a_capture_is_not_read_as_the_text_in_its_packets() {
+    let frame = fs::read(common::samples().join("end_txn_request_v4.bin")).unwrap();
+    let line = format!("\nsent: {}\n", kdissect::protocol::codec::hex::pairs(&frame));
+    assert!(to_html(line.as_bytes(), "log").unwrap().contains("EndTxnRequest"));
+    let mut conversation = Conversation::default();
+    conversation.connect(40_000);
+    conversation.send(40_000, &produce(1, 0, &[&line]));
+    let page = to_html(&conversation.file(), "capture").unwrap();
+    assert!(page.contains("ProduceRequest") && !page.contains("EndTxnRequest"));
+    let error = kdissect::learn::playground::frames(&conversation.file(), "").unwrap_err();
+    assert!(error.contains("packet capture"), "{error}");
 }
 
 #[test]

@@ -61,8 +61,10 @@ pub fn frames(input: &[u8], name: &str) -> Result<Vec<Opened>, String> {
     if input.len() > MAX_INPUT {
         return Err(format!("The input has {} bytes; the playground takes up to {MAX_INPUT}.", input.len()));
     }
+    if is_capture(input) {
+        return Err(CAPTURE.to_owned());
+    }
     let streams = match text::read(input).map_err(|error| error.to_string())?.map(|text| text.content) {
-        None if is_capture(input) => return Err(CAPTURE.to_owned()),
         None => vec![Dump { bytes: input.to_vec(), ..Dump::default() }],
         Some(Content::Capture(_)) => return Err(CAPTURE.to_owned()),
         Some(Content::Dumps(dumps)) => join(dumps),
