@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds the WebAssembly module and prints its path. The argument is the profile, by default release, which
-# optimizes for size. dev keeps the function names for stack traces, and is what the browser tests use.
+# optimizes for size. The browser tests use dev; CARGO_PROFILE_DEV_STRIP=false keeps its function names for stack traces.
 set -euo pipefail
 cd "$(dirname "$0")"
 
