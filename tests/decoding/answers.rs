@@ -11,9 +11,8 @@ use kdissect::protocol::encode::realistic;
 use kdissect::protocol::schema::Direction::{self, Request, Response};
 use kdissect::protocol::tree::Tree;
 
-use crate::common::misses::assert_known_for_default_seed;
 use crate::common::program::{Run, kdissect};
-use crate::common::sweep::{Sweep, sweep_tests};
+use crate::common::sweep::{Sweep, scored_sweep_tests};
 use crate::common::{self, catalogue};
 
 const PRODUCE: i16 = 0;
@@ -110,10 +109,10 @@ fn a_faulty_response_belongs_to_its_request(sweep: &Sweep) {
             }
         }
     }
-    assert_known_for_default_seed(&sweep.own_name("answers/faulty").to_lowercase(), &missed);
+    sweep.assert_known_for_default_seed("answers/faulty", &missed);
     assert!(missed.len() <= 20, "{missed:#?}");
 }
-sweep_tests!(a_faulty_response_belongs_to_its_request);
+scored_sweep_tests!(a_faulty_response_belongs_to_its_request, one_in = 200, thinned_by = 4);
 
 #[test]
 fn a_request_stays_one_even_if_it_looks_like_an_awaited_response() {

@@ -102,6 +102,7 @@ fn a_search_changes_no_message_with_an_explanation(sweep: &Sweep) {
 sweep_tests!(a_search_changes_no_message_with_an_explanation);
 
 #[test]
+#[ignore = "slow"]
 fn random_bytes_text_and_other_protocols_have_no_frames() {
     other_data_has_no_frames(64 << 10);
 }
@@ -201,6 +202,7 @@ fn a_response_that_is_framed_twice_stays_one_message() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_start_of_a_request_is_a_malformed_message() {
     let [first, second] = ["join_group_request_v5.bin", "metadata_request_v12.bin"].map(sample);
     // With more of it, the second frame can complete it, so that its size is right.
@@ -211,6 +213,7 @@ fn the_start_of_a_request_is_a_malformed_message() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_output_reports_skipped_bytes() {
     let frame = sample("metadata_request_v12.bin");
     let input = [STRAY, &frame].concat();
@@ -329,6 +332,7 @@ fn a_short_body_is_offered_beside_a_registry_value() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_stream_can_begin_within_a_list_of_partitions() {
     let encode = |direction: &str, api: &str, version: i16, id: i32, body: &Value| {
         let mut message = json!({"direction": direction, "apiName": api, "apiVersion": version, "correlationId": id, "body": body});

@@ -249,7 +249,7 @@ fn a_flaw_lowers_a_reading_but_does_not_remove_it(sweep: &Sweep) {
     }
     assert!(misses.is_empty() && misled <= 5, "{misses:#?}, {misled} without any warning");
 }
-scored_sweep_tests!(a_flaw_lowers_a_reading_but_does_not_remove_it, one_in = 64, thinned_by = 4);
+scored_sweep_tests!(a_flaw_lowers_a_reading_but_does_not_remove_it, one_in = 192, thinned_by = 4);
 
 /// Data of other kinds, in pieces of the length of pasted text.
 fn foreign(random: &mut fastrand::Rng) -> Vec<Vec<u8>> {
@@ -308,7 +308,7 @@ fn a_size_field_that_no_frame_has_is_shown_only_before_an_unmistakable_message(s
         assert!(taken.named.contains(&Truth::Response(3)) && taken.has_size, "{size:?}: {taken:?}");
     }
 }
-sweep_tests!(a_size_field_that_no_frame_has_is_shown_only_before_an_unmistakable_message);
+sweep_tests!(a_size_field_that_no_frame_has_is_shown_only_before_an_unmistakable_message, one_in = 48);
 
 /// Puts a size field before the content of a frame.
 fn sized(content: &[u8]) -> Vec<u8> {

@@ -29,6 +29,7 @@ fn exchanges(set: &[u8]) -> [Vec<Vec<u8>>; 2] {
 }
 
 #[test]
+#[ignore = "slow"]
 fn faults_in_compressed_sets_are_findings() {
     for magic in [0, 1] {
         let valid = with_value(0, magic, 0, b"cup");

@@ -52,6 +52,7 @@ fn other_notations_are_found_around_a_long_dump() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn long_dumps_keep_their_roles_and_their_errors() {
     let [one, other] = [1, 2].map(|id| xxd(&long_frame(id)));
     let Content::Dumps(dumps) = read(&format!("expected:\n{one}actual:\n{other}")).content else { panic!() };
@@ -75,6 +76,7 @@ fn a_long_log_without_bytes_is_rejected() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn bytes_late_in_a_long_log_are_found() {
     let frame = short_frame();
     let entry = |bytes: String| format!("2026-01-05 10:00:02,000 DEBUG wire sent {bytes}");

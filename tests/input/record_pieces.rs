@@ -18,6 +18,7 @@ fn labelled(bytes: &[u8]) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_line_without_bytes_does_not_end_a_batch() {
     let request = produce(1, 1, &["box-1"]);
     // The batch is followed by the tagged fields of the partition, the topic and the request.

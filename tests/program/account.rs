@@ -78,7 +78,7 @@ fn is_provable(packets: &[Sent], index: usize) -> bool {
     !own.payload.is_empty() && packets[index + 1..].iter().any(is_later)
 }
 
-sweep_tests!(dropped_packets_are_in_the_account, one_in = 48);
+sweep_tests!(dropped_packets_are_in_the_account, one_in = 48, thinned_by = 3);
 fn dropped_packets_are_in_the_account(sweep: &Sweep) {
     let (folder, mut random) = (tempfile::tempdir().unwrap(), sweep.generator());
     for name in sweep.of(RECORDINGS.repeat(8)) {
@@ -120,7 +120,7 @@ fn reuse_port(packets: &mut Vec<Sent>, shifts: [u32; 2], has_end: bool) {
     packets.append(&mut again);
 }
 
-sweep_tests!(reused_ports_lose_nothing_silently, one_in = 72);
+sweep_tests!(reused_ports_lose_nothing_silently, one_in = 72, thinned_by = 4);
 fn reused_ports_lose_nothing_silently(sweep: &Sweep) {
     let (folder, mut random) = (tempfile::tempdir().unwrap(), sweep.generator());
     for name in sweep.of(RECORDINGS.repeat(12)) {

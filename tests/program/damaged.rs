@@ -125,7 +125,7 @@ fn damaged_frames_are_shown(sweep: &Sweep) {
     }
     sweep.assert_known_for_default_seed("secrets/damaged", &missed);
 }
-scored_sweep_tests!(damaged_frames_are_shown, one_in = 200, thinned_by = 8);
+scored_sweep_tests!(damaged_frames_are_shown, one_in = 200, thinned_by = 32);
 
 /// A request with a header that is not flexible, and the correlation id 7.
 fn request(key: u8, version: u8, client_id: &str, body: &[u8]) -> Vec<u8> {

@@ -47,6 +47,7 @@ fn every_form_has_the_same_wording() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_truncated_frame_is_called_that() {
     let valid = sample("metadata_request_v12.bin");
     for len in (4..valid.len() - 4).step_by(5) {

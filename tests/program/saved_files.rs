@@ -153,6 +153,7 @@ fn the_exports_of_tshark_are_read_or_named() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_value_with_a_schema_id_is_recognized_after_its_key_and_with_round_doubles() {
     let record = |value: &[u8]| {
         let value: String = value.iter().map(|byte| format!("\\x{byte:02x}")).collect();

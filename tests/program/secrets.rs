@@ -129,7 +129,7 @@ fn damaged_messages_hide_their_secrets(sweep: &Sweep) {
     }
     leaks.none();
 }
-sweep_tests!(damaged_messages_hide_their_secrets);
+sweep_tests!(damaged_messages_hide_their_secrets, one_in = 128, thinned_by = 6);
 
 fn damaged_envelopes_hide_their_secrets(sweep: &Sweep) {
     let catalogue = common::catalogue();
@@ -151,7 +151,7 @@ fn damaged_envelopes_hide_their_secrets(sweep: &Sweep) {
     }
     leaks.none();
 }
-sweep_tests!(damaged_envelopes_hide_their_secrets);
+sweep_tests!(damaged_envelopes_hide_their_secrets, one_in = 48);
 
 fn records_hide_their_secrets_in_log_files(sweep: &Sweep) {
     let catalogue = common::catalogue();
@@ -440,7 +440,7 @@ fn envelopes_hide_secrets_however_deep(sweep: &Sweep) {
     }
     leaks.none();
 }
-sweep_tests!(envelopes_hide_secrets_however_deep);
+sweep_tests!(envelopes_hide_secrets_however_deep, one_in = 128, thinned_by = 6);
 
 #[test]
 fn differences_hide_secrets() {

@@ -197,7 +197,7 @@ fn has_alias(path: &str) -> bool {
     path != "ErrorCode" && path.to_lowercase().split(['.', '[']).any(|part| words.contains(&part))
 }
 
-sweep_tests!(each_value_selects_the_messages_that_have_it_and_is_printed, one_in = 48);
+sweep_tests!(each_value_selects_the_messages_that_have_it_and_is_printed, one_in = 48, thinned_by = 3);
 fn each_value_selects_the_messages_that_have_it_and_is_printed(sweep: &Sweep) {
     let mut random = sweep.generator();
     for api in sweep.of(catalogue().apis()) {

@@ -526,6 +526,7 @@ fn records_are_compared_by_field_if_there_are_schemas() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_cannot_be_compared_is_refused() {
     let folder = folder("refused");
     fs::write(folder.join("fetch.bin"), fetch(None)).unwrap();

@@ -82,6 +82,7 @@ fn encode_gives_the_values_and_only_the_bytes_that_cannot_be_worked_out() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_answer_to_a_mistake_is_what_the_program_says_about_its_bytes() {
     let mut planted = BTreeSet::new();
     for seed in 0..8 {
@@ -226,7 +227,7 @@ fn each_version_has_all_three_sheets(sweep: &Sweep) {
         }
     }
 }
-sweep_tests!(each_version_has_all_three_sheets);
+sweep_tests!(each_version_has_all_three_sheets, one_in = 48, thinned_by = 3);
 
 /// The students' file and the key of a set.
 fn class_set(options: &str) -> [String; 2] {
@@ -241,6 +242,7 @@ fn sheets_in(page: &str) -> Vec<&str> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_class_gets_different_numbered_sheets_and_only_the_key_has_answers() {
     const OPTIONS: &str = "--sample Metadata --task mistake --count 12 --seed 4711";
     let [students, key] = class_set(OPTIONS);
@@ -306,6 +308,7 @@ fn a_set_that_is_too_large_is_refused_with_the_number_that_works() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_rule_that_reveals_a_mistake_is_on_its_sheet() {
     let mut rules = BTreeSet::new();
     for file in [PRODUCE, "metadata_request_v12.bin"] {

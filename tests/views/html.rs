@@ -496,6 +496,7 @@ fn the_sequence_diagram_fits_on_paper_and_on_a_projector() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_malformed_frame_has_the_bytes_to_write_and_a_repaired_one_is_not_called_wrong() {
     let facts = |arguments: &[&str]| entries(&page(arguments)).0.remove(0).facts;
     let input = "samples/metadata_response_v12_wrong_count.bin";

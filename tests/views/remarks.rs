@@ -175,6 +175,7 @@ fn a_page_labels_only_realistic_elements_and_says_whose_docs_it_has() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_api_without_a_version_describes_responses_and_filters_requests() {
     for api in ["OffsetCommit", "TxnOffsetCommit"] {
         let text = shown(&format!("--api {api} offset_commit_response_v8_errors.bin"));

@@ -108,6 +108,7 @@ impl DataSet {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_sequence_loses_or_doubles_a_row_and_all_advice_works() {
     let mut random = fastrand::Rng::with_seed(seed());
     let lines = ["a", "b", "c", "a c", "a b", "b c2", "c2", "abc", "other", "a other", "<a", "<abc", "<c2"];

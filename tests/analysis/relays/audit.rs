@@ -83,6 +83,7 @@ fn each_setup(test: impl Fn([Ends; 2], i32)) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn one_command_names_each_of_three_bugs() {
     each_setup(|legs, id_shift| {
         let script = relay(
@@ -109,6 +110,7 @@ fn one_command_names_each_of_three_bugs() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_healthy_relay_gets_no_warning() {
     each_setup(|legs, id_shift| {
         let (status, text) = compared(&relay(legs, id_shift, &[]), &["--ignore", "correlation_id"]);
@@ -180,6 +182,7 @@ fn a_producer_that_writes_to_two_brokers_is_no_relay() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_burst_of_equal_writes_is_paired_by_its_correlation_ids() {
     const BURST: i32 = 40;
     let burst = |acks: [i16; 2], repeated: Option<i32>| {

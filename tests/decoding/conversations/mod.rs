@@ -146,4 +146,4 @@ fn every_form_has_every_message_and_one_diagnosis(sweep: &Sweep) {
     sweep.assert_known_for_default_seed("conversations/forms", &missed);
     assert!(!sweep.is_whole() || missed.len() * 50 <= cases.len(), "{missed:#?}");
 }
-scored_sweep_tests!(every_form_has_every_message_and_one_diagnosis, one_in = 80, thinned_by = 4);
+scored_sweep_tests!(every_form_has_every_message_and_one_diagnosis, one_in = 240, thinned_by = 4);

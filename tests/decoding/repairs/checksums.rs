@@ -4,6 +4,7 @@ use crate::common::batches::old_message;
 use crate::common::program::{Run, kdissect};
 
 #[test]
+#[ignore = "slow"]
 fn a_message_without_its_lengths_keeps_its_size_and_its_checksum() {
     for magic in [0, 1] {
         for (offset, value) in

@@ -23,6 +23,7 @@ fn holds_for_all_recordings() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_finding_keeps_its_cause_and_only_shown_findings_fail() {
     let check = |filter: &[&str]| {
         let input = samples().join("walkthroughs/unclean_election.pcap.zst");

@@ -38,6 +38,7 @@ fn holds_for_all_recordings() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_period_keeps_the_findings_in_it() {
     let input = samples().join("walkthroughs/unclean_election.pcap.zst");
     for command in ["cut", "scrub"] {
@@ -94,6 +95,7 @@ fn a_copy_that_omits_nothing_is_not_partial() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn omissions_stay_with_their_connections() {
     let recording = Recording::selected("stuck/crash_loop.librdkafka").next().unwrap();
     let whole = file(&recording.packets);

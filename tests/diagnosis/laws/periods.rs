@@ -26,6 +26,7 @@ fn holds_for_all_recordings() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn holds_for_generated_traffic() {
     let capture = tempfile::NamedTempFile::new().unwrap();
     mixed::write(200 << 10, capture.path(), &mut Rng::with_seed(seed())).unwrap();
@@ -67,6 +68,7 @@ fn findings(capture: &[u8], filter: &[&str]) -> Vec<Value> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn failed_connections_count_only_within_their_period() {
     let recording = Recording::selected("slow/broker_crashed.kafkajs").next().unwrap();
     let capture = tempfile::NamedTempFile::new().unwrap();

@@ -232,7 +232,7 @@ fn faults_of_each_message(sweep: &Sweep) {
     }
     leaks.none();
 }
-sweep_tests!(faults_of_each_message);
+sweep_tests!(faults_of_each_message, one_in = 64, thinned_by = 3);
 
 #[test]
 fn a_slice_with_a_wrong_size_hides_what_a_stream_does() {

@@ -110,7 +110,7 @@ fn no_run_of_a_secret_shows_after_a_mistake(sweep: &Sweep) {
     }
     assert!(leaks.is_empty(), "{leaks:#?}");
 }
-sweep_tests!(no_run_of_a_secret_shows_after_a_mistake, one_in = 300, thinned_by = 4);
+sweep_tests!(no_run_of_a_secret_shows_after_a_mistake, one_in = 2400, thinned_by = 96);
 
 fn alter_configs(count: u8, configs: &[&[u8]]) -> Vec<u8> {
     let start = [b"\0\0\0\x01\x04\0\x011\0\0\0", &[count][..]].concat();

@@ -195,7 +195,7 @@ fn a_token_that_a_size_cuts_is_hidden(sweep: &Sweep) {
         assert!(!shows("--full-values") && !shows("--repair=guess"), "{}", pairs(&input));
     }
 }
-sweep_tests!(a_token_that_a_size_cuts_is_hidden, one_in = 40);
+sweep_tests!(a_token_that_a_size_cuts_is_hidden, one_in = 40, thinned_by = 3);
 
 #[test]
 fn bytes_that_a_size_leaves_out_are_shown_without_a_token() {

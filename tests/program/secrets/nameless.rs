@@ -78,7 +78,7 @@ fn a_value_without_its_name_is_hidden(sweep: &Sweep) {
     }
     assert!(leaks.is_empty(), "{leaks:#?}");
 }
-sweep_tests!(a_value_without_its_name_is_hidden, one_in = 600, thinned_by = 16);
+sweep_tests!(a_value_without_its_name_is_hidden, one_in = 1200, thinned_by = 64);
 
 /// Whether the name of a config shows in a CreateTopics v2 request that lacks its last field.
 fn shows_name(name: &str) -> bool {

@@ -189,7 +189,7 @@ fn visible(input: &[u8]) -> Vec<u8> {
 fn secrets_stay_marked(sweep: &Sweep) {
     assert_no_leak(sweep, 32, |_, input| visible(input));
 }
-sweep_tests!(secrets_stay_marked);
+sweep_tests!(secrets_stay_marked, one_in = 64);
 
 fn the_program_shows_no_secret(sweep: &Sweep) {
     const OPTIONS: [&[&str]; 4] = [

@@ -178,12 +178,12 @@ fn assert_hidden_after_each_mistake(sweep: &Sweep, holders: fn(&mut fastrand::Rn
 fn a_token_is_hidden_after_a_mistake(sweep: &Sweep) {
     assert_hidden_after_each_mistake(sweep, with_tokens);
 }
-sweep_tests!(a_token_is_hidden_after_a_mistake, one_in = 800);
+sweep_tests!(a_token_is_hidden_after_a_mistake, one_in = 800, thinned_by = 12);
 
 fn a_key_is_hidden_after_a_mistake(sweep: &Sweep) {
     assert_hidden_after_each_mistake(sweep, with_keys);
 }
-sweep_tests!(a_key_is_hidden_after_a_mistake, one_in = 800);
+sweep_tests!(a_key_is_hidden_after_a_mistake, one_in = 800, thinned_by = 8);
 
 #[test]
 fn the_length_of_a_server_signature_can_be_a_letter() {

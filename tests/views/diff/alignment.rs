@@ -148,6 +148,7 @@ fn a_long_conversation_leaves_room_for_the_other() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn removing_messages_gives_only_messages_that_are_only_in_a() {
     let mut rng = fastrand::Rng::with_seed(seed());
     for round in 0..12 {

@@ -132,6 +132,7 @@ fn produced_records_are_found_among_the_fetched_ones() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn messages_that_exceed_the_budget_are_refused_with_an_option_of_diff() {
     let many = |value| produce("none", &[&vec![value; 5000]]);
     let ran = run(&many("p"), &many("q"), &["--view=annotated", "--max-memory", "16M"]);

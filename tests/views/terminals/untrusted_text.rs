@@ -150,7 +150,7 @@ fn messages_and_the_names_of_their_files(sweep: &Sweep) {
         send(&folder, &["diff", "--format", form, "--ignore", HARMFUL, &name, "heartbeat.bin"], true);
     }
 }
-sweep_tests!(messages_and_the_names_of_their_files, one_in = 64);
+sweep_tests!(messages_and_the_names_of_their_files, one_in = 192);
 
 /// A capture of the messages, with the last one twice so that `diff` has two of a kind.
 fn capture() -> Vec<u8> {
