@@ -184,39 +184,81 @@ fn is_same_type(one: &Site<'_>, other: &Site<'_>) -> bool {
 ///
 /// A walk does not have to choose among them until it comes to a site that only some of them cover.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Reaches([Option<i8>; Reach::ALL.len()]);
+pub struct Reaches {
+    /// A bit for each reach that is possible. Each step of each walk asks for these (`cargo bench --bench hints`).
+    possible: u8,
+    /// The cost of each reach, or 0 if it is not possible.
+    costs: [i8; Reach::ALL.len()],
+}
 
 impl Reaches {
+    const NONE: Reaches = Reaches { possible: 0, costs: [0; Reach::ALL.len()] };
+
     pub fn only(reach: Reach) -> Reaches {
-        Reaches::of(|other| (other == reach).then_some(0))
+        Reaches { possible: 1 << reach as u8, ..Reaches::NONE }
     }
 
     pub fn of(cost: impl Fn(Reach) -> Option<i32>) -> Reaches {
-        Reaches(Reach::ALL.map(|reach| cost(reach).and_then(|cost| i8::try_from(cost).ok())))
+        let mut reaches = Reaches::NONE;
+        for reach in &Reach::ALL {
+            if let Some(cost) = cost(*reach)
+                && let Ok(cost) = i8::try_from(cost)
+            {
+                reaches.add(*reach, cost);
+            }
+        }
+        reaches
     }
 
-    fn cost(self, reach: Reach) -> Option<i32> {
-        self.0[reach as usize].map(i32::from)
+    fn add(&mut self, reach: Reach, cost: i8) {
+        self.possible |= 1 << reach as u8;
+        self.costs[reach as usize] = cost;
+    }
+
+    /// Removes the narrowest reach, and returns it with its cost.
+    fn pop(&mut self) -> Option<(Reach, i8)> {
+        if self.possible == 0 {
+            return None;
+        }
+        let index = self.possible.trailing_zeros() as usize;
+        self.possible &= self.possible - 1;
+        Some((Reach::ALL[index], self.costs[index]))
     }
 
     /// The cheapest with its cost, and of equal ones the narrowest.
-    pub fn cheapest(self) -> Option<(Reach, i32)> {
-        let costs = Reach::ALL.into_iter().filter_map(|reach| Some((reach, self.cost(reach)?)));
-        costs.min_by_key(|(_, cost)| *cost)
+    pub fn cheapest(mut self) -> Option<(Reach, i32)> {
+        let mut cheapest = self.pop()?;
+        while let Some(next) = self.pop() {
+            if next.1 < cheapest.1 {
+                cheapest = next;
+            }
+        }
+        Some((cheapest.0, cheapest.1.into()))
     }
 
     /// Those for which a condition holds.
-    pub fn with(self, is_kept: impl Fn(Reach) -> bool) -> Reaches {
-        Reaches::of(|reach| self.cost(reach).filter(|_| is_kept(reach)))
+    pub fn with(mut self, is_kept: impl Fn(Reach) -> bool) -> Reaches {
+        let mut kept = Reaches::NONE;
+        while let Some((reach, cost)) = self.pop() {
+            if is_kept(reach) {
+                kept.add(reach, cost);
+            }
+        }
+        kept
     }
 
     /// Whether there is more than one.
     pub fn is_choice(self) -> bool {
-        self.0.iter().flatten().nth(1).is_some()
+        self.possible.count_ones() > 1
     }
 
-    pub fn any(self, is_wanted: impl Fn(Reach) -> bool) -> bool {
-        Reach::ALL.into_iter().any(|reach| self.cost(reach).is_some() && is_wanted(reach))
+    pub fn any(mut self, is_wanted: impl Fn(Reach) -> bool) -> bool {
+        while let Some((reach, _)) = self.pop() {
+            if is_wanted(reach) {
+                return true;
+            }
+        }
+        false
     }
 }
 

@@ -14,6 +14,8 @@ use crate::inspect::matching::repair::values::{Read, Stop, Value, count_bits};
 /// The maximum number of mistakes of a walk that drops bytes other than zeros, and the distance that they must keep.
 const MAX_WITH_JUNK: usize = 2;
 const NEAR_JUNK: usize = 2;
+/// The depth that a copy of a walk has room for beyond its own: an array and its element.
+const SPARE_DEPTH: usize = 2;
 
 impl<'l, 'b> Walk<'l, 'b> {
     /// The edits in the order of their first sites.
@@ -59,10 +61,17 @@ impl<'l, 'b> Walk<'l, 'b> {
 
     /// Returns a copy that follows one more edit.
     pub fn with(&self, edit: Edit<'l>) -> Walk<'l, 'b> {
-        let mut walk = self.clone();
-        walk.edits = self.edits.iter().copied().chain([edit]).collect();
+        let mut walk = self.branch(self.edits.iter().copied().chain([edit]).collect());
         walk.pay(edit.cost);
         walk
+    }
+
+    /// Returns a copy with other edits.
+    fn branch(&self, edits: Rc<[Edit<'l>]>) -> Walk<'l, 'b> {
+        // With the exact capacity of a clone, entering the next structure would copy all that is open once more.
+        let mut open = Vec::with_capacity(self.open.len() + SPARE_DEPTH);
+        open.extend_from_slice(&self.open);
+        Walk { edits, open, ..*self }
     }
 
     fn pay(&mut self, cost: i32) {
@@ -120,7 +129,7 @@ impl<'l, 'b> Walk<'l, 'b> {
             }
             let Some(spared) = edit.narrowed(edit.reaches.with(|reach| !is_due(reach))) else { continue };
             let extended = edit.narrowed(edit.reaches.with(is_due))?;
-            let mut other = self.clone();
+            let mut other = self.branch(self.edits.clone());
             other.replace_edit(index, spared);
             self.replace_edit(index, extended);
             return Some(other);
@@ -147,7 +156,7 @@ impl<'l, 'b> Walk<'l, 'b> {
             Some(stated) => (Change::Off(stated - count), cost_of_excess(stated - count)),
             None => (Change::NoLength(count), 0),
         };
-        let mut walk = self.clone();
+        let mut walk = self.branch(self.edits.clone());
         walk.open.pop();
         walk.replace_edit(doubted.edit, Edit { change, cost: edit.cost + cost, ..edit });
         let read = Read::new(Value::Length(count), 0, count_bits(count, 0));
