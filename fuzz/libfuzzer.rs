@@ -10,7 +10,7 @@ mod seeds;
 use std::path::Path;
 use std::sync::LazyLock;
 
-const REPOSITORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
+const REPOSITORY: &str = env!("CARGO_MANIFEST_DIR");
 
 static ENTRY: LazyLock<String> =
     LazyLock::new(|| std::env::var("KDISSECT_FUZZ").expect("KDISSECT_FUZZ names the function"));

@@ -16,6 +16,8 @@ for option in level=4 inline-8bit-counters pc-table trace-compares; do
 done
 export KDISSECT_FUZZ_SEEDS="$here/corpus/$KDISSECT_FUZZ"
 mkdir -p "$KDISSECT_FUZZ_SEEDS" "$here/artifacts"
+export CARGO_PROFILE_RELEASE_DEBUG_ASSERTIONS=true CARGO_PROFILE_RELEASE_OVERFLOW_CHECKS=true
 # With a target, build scripts are not instrumented.
-exec cargo run --manifest-path "$here/Cargo.toml" --profile "${PROFILE:-release}" --example libfuzzer --features export,network \
+exec cargo run --manifest-path "$here/../Cargo.toml" --target-dir "$here/target" --profile "${PROFILE:-release}" \
+    --example libfuzzer --no-default-features --features export,network,libfuzzer,libfuzzer-sys/link_libfuzzer \
     --target "$(rustc --print host-tuple)" -- -artifact_prefix="$here/artifacts/" "$KDISSECT_FUZZ_SEEDS" "$@"

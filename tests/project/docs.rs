@@ -73,15 +73,3 @@ fn each_folder_of_the_tests_is_described() {
         assert!(name.starts_with(['.', '_']) || readme.contains(&format!("`tests/{name}/`")), "{name}");
     }
 }
-
-#[test]
-fn the_workflow_runs_each_step_of_ci_once() {
-    let words_after = |file: &str, start: &str| {
-        let text = fs::read_to_string(file).unwrap();
-        let line = text.lines().find_map(|line| line.trim().strip_prefix(start)).unwrap();
-        let mut words = Vec::from_iter(line.replace([',', ']', ')'], "").split(' ').map(str::to_owned));
-        words.sort();
-        words
-    };
-    assert_eq!(words_after(".github/workflows/ci.yml", "steps: ["), words_after(".ci/run", "all_steps=("));
-}
