@@ -35,8 +35,7 @@ tools=(
     "C++ c++ g++"
 )
 python_modules=(DuckDB pandas fastavro protobuf grpcio-tools confluent-kafka kafka-python)
-# Every machine that can build the tests has the memory and the disk space.
-known=("${python_modules[@]}" Kafka ../shared Linux memory disk)
+known=("${python_modules[@]}" Kafka Linux)
 unavailable=()
 
 apt_install() { # PACKAGE...
@@ -86,8 +85,5 @@ if KAFKA_CLASSPATH=$(timeout 600 tests/kafka/classpath.sh); then
 else
     unavailable+=(Maven Kafka)
 fi
-
-# Captures of other people, which are not part of the repository.
-[ -d ../shared/corpus ] || unavailable+=(../shared)
 
 [ "$(uname)" = Linux ] || unavailable+=(Linux)

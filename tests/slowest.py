@@ -74,7 +74,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("filters", nargs="*", metavar="FILTER", help="run only tests whose names contain this")
     parser.add_argument("--top", type=int, default=30, metavar="N", help="number of tests to list (default: 30)")
-    parser.add_argument("--ignored", action="store_true", help="run the ignored integration tests, optimized as in CI")
+    parser.add_argument("--ignored", action="store_true", help="run the ignored integration tests, optimized as in the long run")
     arguments = parser.parse_args()
 
     executables = build(arguments.ignored)

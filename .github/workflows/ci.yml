@@ -16,7 +16,7 @@ jobs:
       fail-fast: false
       matrix:
         # The steps of .ci/run. Those that need the same build share a job.
-        steps: [fmt, clippy, docs fuzz_crate, examples test, ignored fuzz]
+        steps: [fmt, clippy docs, examples test ignored]
     steps:
       - uses: actions/checkout@v6
       - uses: Swatinem/rust-cache@v2

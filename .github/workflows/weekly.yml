@@ -10,9 +10,13 @@ permissions:
 
 jobs:
   exhaustive:
-    name: All checks, with all cases of the long sweeps
+    name: ${{ matrix.steps }}, with all cases of the long sweeps
     runs-on: ubuntu-latest
+    strategy:
+      fail-fast: false
+      matrix:
+        steps: [test ignored, long library slow fuzz, long secrets]
     steps:
       - uses: actions/checkout@v6
       - uses: Swatinem/rust-cache@v2
-      - run: KDISSECT_EXHAUSTIVE=1 .ci/run
+      - run: KDISSECT_EXHAUSTIVE=1 .ci/run ${{ matrix.steps }}

@@ -202,7 +202,11 @@ fn assert_exact(fleet: Fleet, requests: u64, notes: &str) {
 const BY_CHANCE: [Timing; 2] = [Timing::Staggered, Timing::InStep];
 const ALL_TIMINGS: [Timing; 3] = [Timing::Staggered, Timing::InStep, Timing::Nested];
 
-sweep_tests!(each_copy_counts_once, one_in = 24);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    each_copy_counts_once,
+    one_in = 24
+);
 fn each_copy_counts_once(sweep: &Sweep) {
     let sizes = [20, 2, 9, 40];
     let mut all =
@@ -311,7 +315,11 @@ fn different_brokers_are_not_the_ends_of_a_relay() {
     assert_eq!(requests(["east", "east"].map(cluster)), 12);
 }
 
-sweep_tests!(with_any_memory_a_count_is_exact_or_incomplete, one_in = 24);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    with_any_memory_a_count_is_exact_or_incomplete,
+    one_in = 24
+);
 fn with_any_memory_a_count_is_exact_or_incomplete(sweep: &Sweep) {
     let ways = [Way::Relay, Way::RelayWithTwoAddresses, Way::Sidecar, Way::Direct, Way::TwoListeners];
     let all = fleets(&[40], 14, &ways, &BY_CHANCE);

@@ -23,6 +23,7 @@ pub(super) fn assert_same_counts(capture: &[u8]) {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn counts_agree_on_generated_traffic() {
     let capture = tempfile::NamedTempFile::new().unwrap();
     mixed::write(200 << 10, capture.path(), &mut Rng::with_seed(seed())).unwrap();

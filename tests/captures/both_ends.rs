@@ -216,7 +216,12 @@ fn a_shifted_copy_changes_no_finding(sweep: &Sweep) {
     }
     assert!(changed.is_empty(), "{changed:#?}");
 }
-sweep_tests!(a_shifted_copy_changes_no_finding, one_in = 64, thinned_by = 4);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    a_shifted_copy_changes_no_finding,
+    one_in = 64,
+    thinned_by = 4
+);
 
 /// One of the two hosts has recorded everything, so the other can only confirm it.
 fn two_captures_are_never_worse_than_one(sweep: &Sweep) {
@@ -261,7 +266,12 @@ fn two_captures_are_never_worse_than_one(sweep: &Sweep) {
     }
     assert!(worse.is_empty(), "{alone:?} became {worse:#?}");
 }
-sweep_tests!(two_captures_are_never_worse_than_one, one_in = 64, thinned_by = 4);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    two_captures_are_never_worse_than_one,
+    one_in = 64,
+    thinned_by = 4
+);
 
 #[test]
 #[ignore = "slow"]

@@ -721,7 +721,10 @@ fn segments_in_other_order_and_other_pieces(sweep: &Sweep) {
         original.assert_same_streams(&found, &format!("{name} byte by byte"));
     }
 }
-sweep_tests!(segments_in_other_order_and_other_pieces);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    segments_in_other_order_and_other_pieces
+);
 
 #[test]
 #[ignore = "slow"]

@@ -40,6 +40,7 @@ fn notes(capture: &Path, mut sink: Notes) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn a_sink_that_swaps_trees_gets_the_same_notes() {
     let capture = tempfile::NamedTempFile::new().unwrap();
     mixed::write(1 << 20, capture.path(), &mut Rng::with_seed(seed())).unwrap();

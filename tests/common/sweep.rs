@@ -1,5 +1,5 @@
-//! Sweeps that take long without optimization. `cargo test` tries a sample of their cases, and
-//! `cargo test -- --ignored` all the others. Sweeps with too many cases even for that are [thinned](thinning).
+//! Sweeps that take long without optimization. Each change tries a sample of their cases, and
+//! `.ci/run long` all the others. Sweeps with too many cases even for that are [thinned](thinning).
 
 use std::cell::{Cell, RefCell};
 
@@ -145,19 +145,22 @@ impl Sweep {
 }
 
 /// Makes the two tests of a function that takes a [`Sweep`]. `one_in` sets the share of the cases in the sample, and
-/// `thinned_by` [thins](Sweep::thinned_by) the ignored test.
+/// `thinned_by` [thins](Sweep::thinned_by) the other test. An `#[ignore]` before the name applies to the sample.
 macro_rules! sweep_tests {
-    ($name:ident) => {
-        $crate::common::sweep::sweep_tests!($name, one_in = $crate::common::sweep::ONE_IN);
+    ($(#[$ignore:meta])? $name:ident) => {
+        $crate::common::sweep::sweep_tests!($(#[$ignore])? $name, one_in = $crate::common::sweep::ONE_IN);
     };
-    ($name:ident, one_in = $one_in:expr $(, thinned_by = $factor:expr)?) => {
-        $crate::common::sweep::sweep_tests!(@tests $name, $one_in, in_the_other_cases: Rest $(, $factor)?);
+    ($(#[$ignore:meta])? $name:ident, one_in = $one_in:expr $(, thinned_by = $factor:expr)?) => {
+        $crate::common::sweep::sweep_tests!(
+            @tests $(#[$ignore])? $name, $one_in, in_the_other_cases: Rest $(, $factor)?
+        );
     };
-    (@tests $name:ident, $one_in:expr, $slow_test:ident: $portion:ident $(, $factor:expr)?) => {
+    (@tests $(#[$ignore:meta])? $name:ident, $one_in:expr, $slow_test:ident: $portion:ident $(, $factor:expr)?) => {
         mod $name {
             use $crate::common::sweep::{Portion, Sweep};
 
             #[test]
+            $(#[$ignore])?
             fn in_a_sample() {
                 super::$name(&Sweep::new(Portion::Sample, $one_in));
             }
@@ -175,8 +178,8 @@ pub(crate) use sweep_tests;
 /// Like [`sweep_tests`], for a function with a floor or a miss list. These need all cases in one test. A sweep with a
 /// floor but no miss list must not be thinned, since nothing would judge its part.
 macro_rules! scored_sweep_tests {
-    ($name:ident, one_in = $one_in:expr $(, thinned_by = $factor:expr)?) => {
-        $crate::common::sweep::sweep_tests!(@tests $name, $one_in, in_all_cases: Whole $(, $factor)?);
+    ($(#[$ignore:meta])? $name:ident, one_in = $one_in:expr $(, thinned_by = $factor:expr)?) => {
+        $crate::common::sweep::sweep_tests!(@tests $(#[$ignore])? $name, $one_in, in_all_cases: Whole $(, $factor)?);
     };
 }
 pub(crate) use scored_sweep_tests;

@@ -80,6 +80,7 @@ fn refusal(text: &str) -> Vec<u8> {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn a_refusal_with_a_mistake_is_still_malformed() {
     let mut frame = refusal("The principal may not alter the access control lists of this cluster.");
     assert_eq!(kdissect(["-"]).run_with(&frame).status, 0);

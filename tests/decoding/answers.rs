@@ -112,7 +112,12 @@ fn a_faulty_response_belongs_to_its_request(sweep: &Sweep) {
     sweep.assert_known_for_default_seed("answers/faulty", &missed);
     assert!(missed.len() <= 20, "{missed:#?}");
 }
-scored_sweep_tests!(a_faulty_response_belongs_to_its_request, one_in = 200, thinned_by = 4);
+scored_sweep_tests!(
+    #[ignore = "takes seconds"]
+    a_faulty_response_belongs_to_its_request,
+    one_in = 200,
+    thinned_by = 4
+);
 
 #[test]
 fn a_request_stays_one_even_if_it_looks_like_an_awaited_response() {

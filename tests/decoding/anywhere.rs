@@ -83,7 +83,10 @@ fn requests_are_found_behind_and_between_other_bytes(sweep: &Sweep) {
         }
     }
 }
-sweep_tests!(requests_are_found_behind_and_between_other_bytes);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    requests_are_found_behind_and_between_other_bytes
+);
 
 fn a_search_changes_no_message_with_an_explanation(sweep: &Sweep) {
     for exchange in sweep.of(exchange_of_each_version()) {
@@ -99,7 +102,10 @@ fn a_search_changes_no_message_with_an_explanation(sweep: &Sweep) {
         }
     }
 }
-sweep_tests!(a_search_changes_no_message_with_an_explanation);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    a_search_changes_no_message_with_an_explanation
+);
 
 #[test]
 #[ignore = "slow"]
@@ -185,6 +191,7 @@ fn a_response_needs_its_request_its_api_or_another_frame() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn a_frame_within_a_message_is_a_value() {
     let inner = sample("metadata_request_v12.bin");
     let outer = hostile::request(12, 0, "till", &[STRAY, &inner].concat());
@@ -244,6 +251,7 @@ fn each_output_reports_skipped_bytes() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn skipped_bytes_keep_their_secrets() {
     let (login, frame) = (login(), sample("metadata_request_v12.bin"));
     for start in 1..login.len() - 4 {
@@ -283,6 +291,7 @@ fn skip_and_length_choose_bytes() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn a_part_hides_what_its_input_hides() {
     let login = login();
     let password_at = login.len() - PASSWORD.len();

@@ -156,6 +156,7 @@ fn no_part_is_shown_as_something_else_without_a_warning_and_checksums_are_found(
     assert!(wrong.is_empty() && checksums > 50, "{checksums} {wrong:#?}");
 }
 sweep_tests!(
+    #[ignore = "takes seconds"]
     no_part_is_shown_as_something_else_without_a_warning_and_checksums_are_found,
     one_in = 48,
     thinned_by = 4

@@ -71,7 +71,10 @@ fn no_response_is_taken_for_a_request(corpus: bool) {
     }
     assert_eq!(wrong, 0);
 }
-test_with_and_without_corpus!(no_response_is_taken_for_a_request);
+test_with_and_without_corpus!(
+    #[ignore = "takes seconds"]
+    no_response_is_taken_for_a_request
+);
 
 /// A response with the wrong header version, a common error of brokers and their replacements, has the correlation id
 /// of its request.
@@ -195,7 +198,10 @@ fn requests_without_the_tagged_fields_of_their_header_are_requests(corpus: bool)
     let least = if corpus { 500 } else { 200 };
     assert!(all > least && wrong.len() * 20 < all, "{} of {all}", wrong.len());
 }
-test_with_and_without_corpus!(requests_without_the_tagged_fields_of_their_header_are_requests);
+test_with_and_without_corpus!(
+    #[ignore = "takes seconds"]
+    requests_without_the_tagged_fields_of_their_header_are_requests
+);
 
 /// The header of a request can be damaged after its API and version, for example by a client that writes the length of
 /// its client id as other strings of the message.
@@ -228,7 +234,10 @@ fn requests_with_a_wrong_length_of_the_client_id_are_requests(corpus: bool) {
     assert_known(&list_name("identify/wrong_length_of_the_client_id", corpus), &wrong);
     assert!(all > 200 && wrong.len() * 20 < all, "{} of {all}", wrong.len());
 }
-test_with_and_without_corpus!(requests_with_a_wrong_length_of_the_client_id_are_requests);
+test_with_and_without_corpus!(
+    #[ignore = "takes seconds"]
+    requests_with_a_wrong_length_of_the_client_id_are_requests
+);
 
 /// The search leaves out layouts and weighs several versions at once, which must not change its result.
 fn the_search_finds_the_best_of_all_responses(sweep: &Sweep) {

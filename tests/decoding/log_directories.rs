@@ -155,6 +155,7 @@ fn indexes_are_compared_with_their_segment() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn old_entries_of_a_preallocated_index_get_one_note() {
     let log = Vec::from_iter((0..4).map(|index| batch(2 * index, 0, 2, 5)));
     let (len, log) = (log[0].len() as i32, log.concat());

@@ -3,9 +3,10 @@
 /// Makes two tests of a function whose argument says whether to use the corpus in addition to the samples.
 /// With `one_in`, the function also takes a sweep, and `cargo test` tries only a part of the cases.
 macro_rules! test_with_and_without_corpus {
-    ($name:ident) => {
+    ($(#[$ignore:meta])? $name:ident) => {
         mod $name {
             #[test]
+            $(#[$ignore])?
             fn in_the_samples() {
                 super::$name(false);
             }
@@ -17,14 +18,14 @@ macro_rules! test_with_and_without_corpus {
             }
         }
     };
-    ($name:ident, one_in = $one_in:expr $(, thinned_by = $factor:expr)?) => {
+    ($(#[$ignore:meta])? $name:ident, one_in = $one_in:expr $(, thinned_by = $factor:expr)?) => {
         mod $name {
             use $crate::common::sweep::{Sweep, scored_sweep_tests};
 
             fn without_the_corpus(sweep: &Sweep) {
                 super::$name(sweep, false);
             }
-            scored_sweep_tests!(without_the_corpus, one_in = $one_in $(, thinned_by = $factor)?);
+            scored_sweep_tests!($(#[$ignore])? without_the_corpus, one_in = $one_in $(, thinned_by = $factor)?);
 
             #[test]
             #[ignore = "needs ../shared"]

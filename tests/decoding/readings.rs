@@ -308,7 +308,11 @@ fn a_size_field_that_no_frame_has_is_shown_only_before_an_unmistakable_message(s
         assert!(taken.named.contains(&Truth::Response(3)) && taken.has_size, "{size:?}: {taken:?}");
     }
 }
-sweep_tests!(a_size_field_that_no_frame_has_is_shown_only_before_an_unmistakable_message, one_in = 48);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    a_size_field_that_no_frame_has_is_shown_only_before_an_unmistakable_message,
+    one_in = 48
+);
 
 /// Puts a size field before the content of a frame.
 fn sized(content: &[u8]) -> Vec<u8> {

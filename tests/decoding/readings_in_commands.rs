@@ -58,7 +58,10 @@ fn check_list_and_diff_take_what_the_main_command_takes(sweep: &Sweep) {
         assert!(list.status == 1 && list.text().contains("Metadata v1"), "{options}: {list:?}");
     }
 }
-sweep_tests!(check_list_and_diff_take_what_the_main_command_takes);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    check_list_and_diff_take_what_the_main_command_takes
+);
 
 fn a_damaged_batch_is_a_batch_for_every_command(sweep: &Sweep) {
     let segment = sample("orders-0/00000000000000000000.log");
@@ -87,7 +90,10 @@ fn a_damaged_batch_is_a_batch_for_every_command(sweep: &Sweep) {
         }
     }
 }
-sweep_tests!(a_damaged_batch_is_a_batch_for_every_command);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    a_damaged_batch_is_a_batch_for_every_command
+);
 
 #[test]
 fn compressed_data_is_named_and_not_guessed_to_be_a_message() {

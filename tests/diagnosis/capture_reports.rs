@@ -216,6 +216,7 @@ fn names_cannot_become_markup() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn a_report_names_its_filter_also_after_an_option_before_the_command() {
     let filter_of = |arguments: &[&str]| {
         let html = kdissect(&[arguments, &["--format", "html"]].concat(), &errors()).stdout;

@@ -30,7 +30,11 @@ fn names_the_cause_of_one_incident_for_each_finding(sweep: &Sweep) {
         assert_eq!(states(first, &labels[&name].facts_of_the_whole()), Ok(()), "{name}");
     }
 }
-sweep_tests!(names_the_cause_of_one_incident_for_each_finding, one_in = 6);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    names_the_cause_of_one_incident_for_each_finding,
+    one_in = 6
+);
 
 #[test]
 #[ignore = "slow"]
@@ -61,6 +65,7 @@ fn dropped_packets_are_part_of_an_outage_unless_the_broker_was_killed_later() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn a_sample_of_healthy_workloads_has_no_warning() {
     for name in ["healthy/idle.aiokafka", "healthy/rolling_restart.kafkajs", "healthy/transactions.java"] {
         judge(name, |findings, _| is_healthy(findings));

@@ -121,7 +121,11 @@ fn the_line_to_type_is_short_and_shows_the_same_as_the_command(sweep: &Sweep) {
         assert_eq!(kdissect(["check", "--show", absent, capture]).run().status, 2, "{absent}");
     }
 }
-sweep_tests!(the_line_to_type_is_short_and_shows_the_same_as_the_command, one_in = 32);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    the_line_to_type_is_short_and_shows_the_same_as_the_command,
+    one_in = 32
+);
 
 fn stuck(arguments: &[&str]) -> String {
     kdissect(arguments).arg(samples().join("walkthroughs/stuck.pcap.zst")).run().ok()

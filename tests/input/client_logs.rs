@@ -169,7 +169,10 @@ fn the_wrapping_of_collectors_does_not_matter(sweep: &Sweep) {
         }
     }
 }
-sweep_tests!(the_wrapping_of_collectors_does_not_matter);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    the_wrapping_of_collectors_does_not_matter
+);
 
 #[test]
 #[ignore = "slow"]
@@ -248,6 +251,7 @@ fn records_that_alternate_are_joined_only_where_that_is_certain() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn secrets_stay_hidden() {
     for name in ["python_parser", "java_tls13"] {
         let shows = |arguments: &[&str]| {
@@ -360,6 +364,7 @@ fn addresses_can_be_replaced_by_names() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn a_password_counts_as_unencrypted_only_without_tls() {
     let with = |transport| {
         format!("<{transport} [127.0.0.1:9092<-40000]>: Resumed reading\n") + &log("python_parser")

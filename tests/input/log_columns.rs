@@ -316,7 +316,12 @@ fn a_log_gives_exactly_its_messages(sweep: &Sweep) {
     }
     assert_none(&failures);
 }
-sweep_tests!(a_log_gives_exactly_its_messages, one_in = 64, thinned_by = 8);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    a_log_gives_exactly_its_messages,
+    one_in = 64,
+    thinned_by = 8
+);
 
 #[test]
 #[ignore = "slow"]
@@ -375,4 +380,9 @@ fn a_log_is_listed_like_its_bytes_unless_a_piece_is_lost(sweep: &Sweep) {
     }
     assert_none(&failures);
 }
-sweep_tests!(a_log_is_listed_like_its_bytes_unless_a_piece_is_lost, one_in = 120, thinned_by = 8);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    a_log_is_listed_like_its_bytes_unless_a_piece_is_lost,
+    one_in = 120,
+    thinned_by = 8
+);

@@ -156,6 +156,7 @@ fn a_subscription_can_end_within_a_topic_name() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn a_count_without_its_plus_one_does_not_hide_api_versions() {
     for id in [7_i32, 0x4f74_d28b] {
         for api in [[0, 18, 0, 3, 0, 4], [0, 1, 0, 0, 0, 16]] {

@@ -141,7 +141,12 @@ fn all_agree_on_frames_with_one_mistake(sweep: &Sweep) {
     }
     assert!(disputed.is_empty(), "{disputed:#?}");
 }
-sweep_tests!(all_agree_on_frames_with_one_mistake, one_in = 1000, thinned_by = 64);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    all_agree_on_frames_with_one_mistake,
+    one_in = 1000,
+    thinned_by = 64
+);
 
 #[test]
 fn a_size_that_is_too_small_is_diagnosed() {

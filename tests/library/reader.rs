@@ -135,7 +135,11 @@ fn the_program_the_library_and_the_page_agree(sweep: &Sweep) {
         assert!(kdissect::to_html(&bytes, "capture").unwrap() == program("html").text());
     }
 }
-sweep_tests!(the_program_the_library_and_the_page_agree, one_in = 64);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    the_program_the_library_and_the_page_agree,
+    one_in = 64
+);
 
 #[test]
 fn a_connection_can_be_fed_in_any_pieces() {

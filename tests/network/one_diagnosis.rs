@@ -169,6 +169,7 @@ fn generated(count: usize) -> Vec<Case> {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn a_sample_of_generated_mistakes_gets_one_diagnosis() {
     common::misses::assert_known_for_default_seed("one_diagnosis/sample", &misses_of(&generated(4)));
 }

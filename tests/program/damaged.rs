@@ -125,7 +125,12 @@ fn damaged_frames_are_shown(sweep: &Sweep) {
     }
     sweep.assert_known_for_default_seed("secrets/damaged", &missed);
 }
-scored_sweep_tests!(damaged_frames_are_shown, one_in = 200, thinned_by = 32);
+scored_sweep_tests!(
+    #[ignore = "takes seconds"]
+    damaged_frames_are_shown,
+    one_in = 200,
+    thinned_by = 32
+);
 
 /// A request with a header that is not flexible, and the correlation id 7.
 fn request(key: u8, version: u8, client_id: &str, body: &[u8]) -> Vec<u8> {
@@ -163,6 +168,7 @@ fn a_password_that_a_missing_string_makes_a_name_is_hidden() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn a_captured_request_without_its_api_key_hides_a_key() {
     let mut random = fastrand::Rng::with_seed(1);
     let hmac = Vec::from_iter((0..32).map(|_| random.u8(..)));

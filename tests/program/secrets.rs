@@ -98,7 +98,10 @@ fn cut_messages_hide_their_secrets(sweep: &Sweep) {
     }
     leaks.none();
 }
-sweep_tests!(cut_messages_hide_their_secrets);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    cut_messages_hide_their_secrets
+);
 
 /// Changes each byte of a frame that determines a type or a length.
 fn damage(sweep: &Sweep, decoder: &mut Decoder<'_>, planted: &Planted, leaks: &mut Leaks) {
@@ -129,7 +132,11 @@ fn damaged_messages_hide_their_secrets(sweep: &Sweep) {
     }
     leaks.none();
 }
-sweep_tests!(damaged_messages_hide_their_secrets, one_in = 128, thinned_by = 6);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    damaged_messages_hide_their_secrets,
+    one_in = 128
+);
 
 fn damaged_envelopes_hide_their_secrets(sweep: &Sweep) {
     let catalogue = common::catalogue();
@@ -151,7 +158,11 @@ fn damaged_envelopes_hide_their_secrets(sweep: &Sweep) {
     }
     leaks.none();
 }
-sweep_tests!(damaged_envelopes_hide_their_secrets, one_in = 48);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    damaged_envelopes_hide_their_secrets,
+    one_in = 48
+);
 
 fn records_hide_their_secrets_in_log_files(sweep: &Sweep) {
     let catalogue = common::catalogue();
@@ -251,7 +262,10 @@ fn records_hide_their_secrets_in_messages(sweep: &Sweep) {
     }
     leaks.none();
 }
-sweep_tests!(records_hide_their_secrets_in_messages);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    records_hide_their_secrets_in_messages
+);
 
 #[test]
 fn unknown_metadata_records_are_hidden() {
@@ -313,6 +327,7 @@ fn tokens() -> Vec<(bool, Vec<u8>, String)> {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn tokens_are_known_by_their_shape() {
     let catalogue = common::catalogue();
     let mut decoder = Decoder::new(catalogue);
@@ -440,7 +455,11 @@ fn envelopes_hide_secrets_however_deep(sweep: &Sweep) {
     }
     leaks.none();
 }
-sweep_tests!(envelopes_hide_secrets_however_deep, one_in = 128, thinned_by = 6);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    envelopes_hide_secrets_however_deep,
+    one_in = 128
+);
 
 #[test]
 fn differences_hide_secrets() {
@@ -485,6 +504,7 @@ fn errors_of_the_encoder_quote_no_secrets() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn the_program_hides_the_password_of_a_damaged_authentication() {
     let password = plant::secret(820);
     let needles = Needles::new([password.as_bytes()]);

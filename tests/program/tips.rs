@@ -203,7 +203,12 @@ fn every_suggested_command_works(sweep: &Sweep) {
     let tips: usize = mistakes.iter().map(|mistake| desk.follow_tips(mistake).len()).sum();
     assert!(2 * tips > mistakes.len(), "{tips} tips for {} mistakes", mistakes.len());
 }
-sweep_tests!(every_suggested_command_works, one_in = 200, thinned_by = 16);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    every_suggested_command_works,
+    one_in = 200,
+    thinned_by = 16
+);
 
 #[test]
 #[ignore = "slow"]

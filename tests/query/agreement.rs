@@ -199,7 +199,12 @@ fn none_fails_in_silence(script: &Script, file: &Path, form: Form) {
     }
 }
 
-sweep_tests!(commands_agree_on_valid_and_damaged_input, one_in = 200, thinned_by = 4);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    commands_agree_on_valid_and_damaged_input,
+    one_in = 200,
+    thinned_by = 4
+);
 fn commands_agree_on_valid_and_damaged_input(sweep: &Sweep) {
     let mut random = sweep.generator();
     let mut cases = Vec::new();

@@ -197,7 +197,12 @@ fn has_alias(path: &str) -> bool {
     path != "ErrorCode" && path.to_lowercase().split(['.', '[']).any(|part| words.contains(&part))
 }
 
-sweep_tests!(each_value_selects_the_messages_that_have_it_and_is_printed, one_in = 48, thinned_by = 3);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    each_value_selects_the_messages_that_have_it_and_is_printed,
+    one_in = 48,
+    thinned_by = 3
+);
 fn each_value_selects_the_messages_that_have_it_and_is_printed(sweep: &Sweep) {
     let mut random = sweep.generator();
     for api in sweep.of(catalogue().apis()) {
@@ -460,7 +465,11 @@ const EXPRESSIONS: [&str; 16] = [
     "text ~ 'payments' && !error",
 ];
 
-sweep_tests!(all_commands_agree_on_a_capture_and_on_frames, one_in = 6);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    all_commands_agree_on_a_capture_and_on_frames,
+    one_in = 6
+);
 fn all_commands_agree_on_a_capture_and_on_frames(sweep: &Sweep) {
     let mut traffic = Traffic::default();
     // The names of the topic ids come last.

@@ -19,7 +19,11 @@ fn has_id(text: &str) -> bool {
     TOPICS.iter().any(|topic| text.contains(&id_of(topic)))
 }
 
-sweep_tests!(no_command_gives_a_topic_as_an_id_that_the_file_names, one_in = 8);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    no_command_gives_a_topic_as_an_id_that_the_file_names,
+    one_in = 8
+);
 fn no_command_gives_a_topic_as_an_id_that_the_file_names(sweep: &Sweep) {
     for round in sweep.of(0..8) {
         let traffic = Traffic::random(&mut Rng::with_seed(seed() + round));

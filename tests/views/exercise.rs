@@ -227,7 +227,12 @@ fn each_version_has_all_three_sheets(sweep: &Sweep) {
         }
     }
 }
-sweep_tests!(each_version_has_all_three_sheets, one_in = 48, thinned_by = 3);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    each_version_has_all_three_sheets,
+    one_in = 48,
+    thinned_by = 3
+);
 
 /// The students' file and the key of a set.
 fn class_set(options: &str) -> [String; 2] {
@@ -290,6 +295,7 @@ fn the_key_has_the_values_or_the_bytes_that_are_asked_for() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn a_set_that_is_too_large_is_refused_with_the_number_that_works() {
     for task in ["decode", "mistake"] {
         let line = format!("exercise --task {task} heartbeat_request_v4.hex --count");

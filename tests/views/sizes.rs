@@ -65,6 +65,7 @@ Keys, values and record headers are 40 %. The rest is 64 bytes for each record.
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn the_parts_add_up_for_generated_messages_of_all_versions() {
     let seed = common::seed();
     let mut random = fastrand::Rng::with_seed(seed);
@@ -94,6 +95,7 @@ fn the_parts_add_up_for_generated_messages_of_all_versions() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn a_capture_has_the_bytes_and_the_records_that_list_shows() {
     for file in ["captures/java_codecs.pcap", "clients/java_0_10_fetch_magic_0_snappy.bin"] {
         let table = json(file);

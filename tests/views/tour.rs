@@ -424,6 +424,7 @@ fn each_broker_has_a_lane() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn html_has_every_byte_of_each_message_but_those_of_secrets() {
     for tour in tours() {
         let html = html_text(&tour);
@@ -522,6 +523,7 @@ fn a_capture_can_be_saved_and_a_wrong_name_gets_a_suggestion() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn colors_change_nothing_but_colors() {
     for tour in TOURS {
         let colored = printed(&["tour", tour.name, "--color", "always"]);

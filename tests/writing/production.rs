@@ -77,7 +77,7 @@ fn a_fiftieth_of_production_traffic_is_counted_exactly() {
 }
 
 #[test]
-#[ignore = "needs 1 GB of memory and of disk space"]
+#[ignore = "slow: takes 1 GB of memory and of disk space"]
 fn production_traffic_is_counted_exactly() {
     counts_are_exact(1, "64M");
 }

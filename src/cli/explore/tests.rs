@@ -234,6 +234,7 @@ fn a_filter_knows_which_messages_were_encrypted() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn a_filter_on_topics_notes_ids_without_a_name() {
     for (file, has_only_ids) in [("fetch_request_v17.bin", true), ("fetch_request_v12_tagged.bin", false)] {
         for filter in ["topic == stock", "topic == stock || api == Fetch"] {
@@ -328,6 +329,7 @@ fn lines_fold_and_bytes_select_fields() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn secrets_are_neither_shown_nor_copied() {
     let mut explorer = explorer("captures/java_sasl_plain.pcap");
     explorer.press("f--api SaslAuthenticate<enter>", WIDE);
@@ -388,6 +390,7 @@ impl Explorer {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn a_value_in_the_tree_is_whole_or_has_a_mark() {
     let mut marks = 0;
     for file in

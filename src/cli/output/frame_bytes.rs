@@ -64,6 +64,7 @@ mod tests {
     use kdissect::input::text;
 
     #[test]
+    #[ignore = "takes seconds"]
     fn hex_is_read_back_as_the_same_bytes() {
         let mut random = fastrand::Rng::with_seed(7);
         for size in 1..200 {

@@ -258,6 +258,7 @@ fn mutilated_text_does_not_panic() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn hex_in_any_grouping() {
     let mut random = Random::new("grouping");
     for _ in 0..600 {

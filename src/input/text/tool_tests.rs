@@ -220,6 +220,7 @@ func main() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn rust() {
     let mut random = Random::new("rust");
     for _ in 0..50 {

@@ -313,6 +313,7 @@ mod tests {
     const ISSUED: u64 = 1_577_836_800;
 
     #[test]
+    #[ignore = "takes seconds"]
     fn a_certificate_that_is_changed_cut_or_extended_is_refused() {
         for name in ["v1", "cn"] {
             let whole = CertificateDer::from_pem_file(fixture(name)).unwrap().to_vec();

@@ -85,7 +85,11 @@ fn a_repair_of_a_file_restores_what_it_changes(sweep: &Sweep) {
     }
     assert!(repaired * 50 >= rounds, "{repaired} of {rounds}");
 }
-sweep_tests!(a_repair_of_a_file_restores_what_it_changes, one_in = 32);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    a_repair_of_a_file_restores_what_it_changes,
+    one_in = 32
+);
 
 #[test]
 #[ignore = "slow"]

@@ -142,6 +142,7 @@ fn bugs_in_fields_are_repaired(messages: usize, max_wrong: usize, list: &str) {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn a_sample_of_groups_of_bugs_is_repaired() {
     bugs_in_fields_are_repaired(2 * MAX_BUGS, 1, "repairs/groups_sample");
 }

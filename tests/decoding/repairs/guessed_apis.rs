@@ -47,7 +47,11 @@ fn sure_repairs_of_a_named_api_are_right(sweep: &Sweep) {
     assert!(wrong.len() <= 4, "{wrong:#?}");
     assert!(!sweep.is_whole() || right >= 20, "{right}");
 }
-scored_sweep_tests!(sure_repairs_of_a_named_api_are_right, one_in = 200);
+scored_sweep_tests!(
+    #[ignore = "takes seconds"]
+    sure_repairs_of_a_named_api_are_right,
+    one_in = 200
+);
 
 #[test]
 #[ignore = "slow"]

@@ -148,4 +148,8 @@ fn damage_is_not_sealed_with_a_new_checksum(sweep: &Sweep) {
     // Only a damaged length can be told from the other bytes.
     assert!(restored < 50, "{restored}");
 }
-scored_sweep_tests!(damage_is_not_sealed_with_a_new_checksum, one_in = 32);
+scored_sweep_tests!(
+    #[ignore = "takes seconds"]
+    damage_is_not_sealed_with_a_new_checksum,
+    one_in = 32
+);

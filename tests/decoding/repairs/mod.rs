@@ -147,7 +147,12 @@ fn generated_mistakes_are_named(sweep: &Sweep, corpus: bool) {
     }
     sweep.assert_known_for_default_seed(&list_name("repairs/mistakes_in_fields", corpus), &misses);
 }
-test_with_and_without_corpus!(generated_mistakes_are_named, one_in = 16, thinned_by = 4);
+test_with_and_without_corpus!(
+    #[ignore = "takes seconds"]
+    generated_mistakes_are_named,
+    one_in = 16,
+    thinned_by = 4
+);
 
 fn a_frame_that_is_cut_off_has_no_mistake(sweep: &Sweep) {
     let mut rng = fastrand::Rng::with_seed(common::seed());
@@ -243,7 +248,12 @@ fn other_versions_are_named(sweep: &Sweep, corpus: bool) {
     }
     sweep.assert_known(&list_name("repairs/responses_of_other_versions", corpus), &misses);
 }
-test_with_and_without_corpus!(other_versions_are_named, one_in = 100, thinned_by = 8);
+test_with_and_without_corpus!(
+    #[ignore = "takes seconds"]
+    other_versions_are_named,
+    one_in = 100,
+    thinned_by = 8
+);
 
 fn nothing_is_said_of_random_bytes(sweep: &Sweep) {
     let mut rng = fastrand::Rng::with_seed(common::seed());
@@ -271,7 +281,11 @@ fn nothing_is_said_of_random_bytes(sweep: &Sweep) {
         assert!(found.explanations.is_empty(), "{message:?} {bytes:02x?}: {found:?}");
     }
 }
-sweep_tests!(nothing_is_said_of_random_bytes, one_in = 32);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    nothing_is_said_of_random_bytes,
+    one_in = 32
+);
 
 fn requests_with_another_version_in_their_header_are_named(sweep: &Sweep, corpus: bool) {
     let catalogue = Catalogue::embedded();
@@ -310,7 +324,11 @@ fn requests_with_another_version_in_their_header_are_named(sweep: &Sweep, corpus
     }
     sweep.assert_known(&list_name("repairs/requests_of_other_versions", corpus), &misses);
 }
-test_with_and_without_corpus!(requests_with_another_version_in_their_header_are_named, one_in = 32);
+test_with_and_without_corpus!(
+    #[ignore = "takes seconds"]
+    requests_with_another_version_in_their_header_are_named,
+    one_in = 32
+);
 
 fn lengths_that_are_not_those_of_the_record_batches_are_named(sweep: &Sweep, corpus: bool) {
     let catalogue = Catalogue::embedded();
@@ -349,4 +367,8 @@ fn lengths_that_are_not_those_of_the_record_batches_are_named(sweep: &Sweep, cor
         assert!(all > 50, "{all}");
     }
 }
-test_with_and_without_corpus!(lengths_that_are_not_those_of_the_record_batches_are_named, one_in = 8);
+test_with_and_without_corpus!(
+    #[ignore = "takes seconds"]
+    lengths_that_are_not_those_of_the_record_batches_are_named,
+    one_in = 8
+);

@@ -112,6 +112,7 @@ fn hints_escape_text_and_quote_no_secret() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn batches_are_no_guessed_secrets() {
     const QUINCE: &str = "71 75 69 6e 63 65";
     let shown = |options: &[&str], bytes: &[u8]| {
@@ -147,6 +148,7 @@ fn no_correction_changes_what_the_sender_has_clearly_said() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn a_placeholder_for_a_checksum_does_not_hide_a_wrong_size() {
     let mut frame = std::fs::read("samples/clients/java_produce_none.bin").unwrap();
     let size = u32::from_be_bytes(*frame.first_chunk().unwrap());

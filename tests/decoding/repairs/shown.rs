@@ -100,7 +100,11 @@ fn edits_and_carets_fit_the_bytes(sweep: &Sweep) {
     let floor = if sweep.is_whole() { rounds * BUGS.len() } else { 1 };
     assert!(suggestions >= floor, "{suggestions}");
 }
-scored_sweep_tests!(edits_and_carets_fit_the_bytes, one_in = 16);
+scored_sweep_tests!(
+    #[ignore = "takes seconds"]
+    edits_and_carets_fit_the_bytes,
+    one_in = 16
+);
 
 #[test]
 #[ignore = "slow"]

@@ -11,6 +11,7 @@ use super::{Verdicts, Violation};
 const SAMPLE: &str = "silent/assigned_twice.librdkafka,java_transactions";
 
 #[test]
+#[ignore = "takes seconds"]
 fn holds_for_a_sample() {
     super::hold(law, SAMPLE);
 }

@@ -55,7 +55,7 @@ fn in_blocks(recording: &Recording, block: i64, is_second: fn(&Packet) -> bool) 
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "takes seconds"]
 fn only_directions_in_blocks_get_the_note() {
     let recording = Recording::selected("java_transactions").next().unwrap();
     let notes = |packets: &[Packet]| kdissect(["list", "-"]).run_with(&file(packets)).errors;

@@ -12,6 +12,7 @@ use crate::common::program::{Run, kdissect};
 use crate::common::{samples, seed};
 
 #[test]
+#[ignore = "takes seconds"]
 fn holds_for_a_sample() {
     super::hold(law, "lost/offset_reset.kafkajs,stuck/open_transaction.kafkajs,slow/broker_crashed.kafkajs");
 }
@@ -23,7 +24,7 @@ fn holds_for_all_recordings() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "takes seconds"]
 fn a_finding_keeps_its_cause_and_only_shown_findings_fail() {
     let check = |filter: &[&str]| {
         let input = samples().join("walkthroughs/unclean_election.pcap.zst");

@@ -34,6 +34,7 @@ pub const VANTAGES: [Vantage; 9] = [
 ];
 
 #[test]
+#[ignore = "takes seconds"]
 fn holds_for_a_sample() {
     super::hold(law, super::SAMPLE);
 }

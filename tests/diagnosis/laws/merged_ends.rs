@@ -12,6 +12,7 @@ use crate::common::program::{Run, kdissect};
 const MILLISECOND: i64 = SECOND / 1000;
 
 #[test]
+#[ignore = "takes seconds"]
 fn holds_for_a_sample() {
     super::hold(law, "healthy/catching_up.librdkafka,slow/broker_crashed.kafkajs,java_transactions");
 }

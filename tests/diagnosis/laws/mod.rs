@@ -1,6 +1,6 @@
 //! Laws that hold for every recording, from any vantage point.
 //!
-//! `cargo test` tries a sample, and `cargo test --test integration laws -- --ignored` a part of all recordings, which
+//! `.ci/run` tries a sample, and `.ci/run long` a part of all recordings, which
 //! differs from law to law. With `KDISSECT_EXHAUSTIVE=1`, it tries them all.
 //!
 //! | Variable | Effect |
@@ -37,7 +37,7 @@ use kdissect::findings::Finding;
 use crate::common::sweep::Sweep;
 use recording::{Packet, Recording};
 
-/// The recordings that `cargo test` tries.
+/// The recordings that each change tries.
 const SAMPLE: &str = "healthy/idle.librdkafka,lost/offset_reset.kafkajs,slow/slow_responses.librdkafka,\
                       stuck/open_transaction.kafkajs,connecting/bootstrap_refused.kafkajs,java_transactions,\
                       connecting/advertised_refused.librdkafka";

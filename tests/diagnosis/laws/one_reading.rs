@@ -38,7 +38,7 @@ const TABLES: [TableKind; 14] = [
 ];
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "takes seconds"]
 fn a_file_and_a_pipe_give_the_same() {
     hold(delivery, SAMPLE);
 }
@@ -50,7 +50,7 @@ fn a_file_and_a_pipe_give_the_same_for_all() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "takes seconds"]
 fn a_full_backlog_adds_no_finding() {
     hold(impatience, SAMPLE);
     hold(impatience, "lost/topic_recreated.java");

@@ -27,6 +27,7 @@ const STAND_INS: [(&str, &str); 3] = [
 ];
 
 #[test]
+#[ignore = "takes seconds"]
 fn holds_for_a_sample() {
     super::hold(law, "lost/offset_reset.kafkajs,slow/broker_crashed.kafkajs");
 }
@@ -38,7 +39,7 @@ fn holds_for_all_recordings() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "takes seconds"]
 fn a_period_keeps_the_findings_in_it() {
     let input = samples().join("walkthroughs/unclean_election.pcap.zst");
     for command in ["cut", "scrub"] {
@@ -95,7 +96,7 @@ fn a_copy_that_omits_nothing_is_not_partial() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "takes seconds"]
 fn omissions_stay_with_their_connections() {
     let recording = Recording::selected("stuck/crash_loop.librdkafka").next().unwrap();
     let whole = file(&recording.packets);

@@ -12,6 +12,7 @@ use crate::common::{samples, seed};
 use crate::writing::production::make_capture::mixed;
 
 #[test]
+#[ignore = "takes seconds"]
 fn holds_for_a_sample() {
     super::hold(
         law,
@@ -26,7 +27,7 @@ fn holds_for_all_recordings() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "takes seconds"]
 fn holds_for_generated_traffic() {
     let capture = tempfile::NamedTempFile::new().unwrap();
     mixed::write(200 << 10, capture.path(), &mut Rng::with_seed(seed())).unwrap();
@@ -68,7 +69,7 @@ fn findings(capture: &[u8], filter: &[&str]) -> Vec<Value> {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "takes seconds"]
 fn failed_connections_count_only_within_their_period() {
     let recording = Recording::selected("slow/broker_crashed.kafkajs").next().unwrap();
     let capture = tempfile::NamedTempFile::new().unwrap();

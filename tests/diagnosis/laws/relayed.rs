@@ -24,6 +24,7 @@ const REPLICAS: u8 = 77;
 const BACKENDS: u8 = 88;
 
 #[test]
+#[ignore = "takes seconds"]
 fn holds_for_a_sample() {
     super::hold(law, super::SAMPLE);
 }

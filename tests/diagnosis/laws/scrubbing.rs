@@ -36,6 +36,7 @@ const ABOUT_CONTENT: [&str; 6] = [
 ];
 
 #[test]
+#[ignore = "takes seconds"]
 fn holds_for_a_sample() {
     // They have keys in several partitions, batches of equal size after a lost response, and quotas.
     super::hold(
@@ -52,6 +53,7 @@ fn holds_for_all_recordings() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn copies_accuse_nobody_in_a_sample() {
     super::hold(accuse_nobody, "kafkajs_tls,java_sasl_scram");
 }
@@ -64,7 +66,7 @@ fn copies_accuse_nobody_in_any_recording() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "takes seconds"]
 fn copies_keep_the_signs_of_an_outage() {
     super::hold(add_no_alarm, "encrypted/blocked_broker,further/leader_port_blocked");
     super::hold_for_all("whole copies", add_no_alarm, 24);
@@ -106,7 +108,7 @@ fn scrubbing_keeps_the_gap_whichever_packet_is_missing(sweep: &Sweep) {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "takes seconds"]
 fn scrubbing_invents_no_gap() {
     let recording = Recording::selected("silent/queue_backoff.librdkafka").next().unwrap();
     // A capture that begins midway can begin with a response, which is left out.

@@ -12,6 +12,7 @@ use super::recording::{Packet, Recording, SECOND, describe, file};
 use super::{Verdicts, Violation};
 
 #[test]
+#[ignore = "takes seconds"]
 fn holds_for_a_sample() {
     super::hold(law, super::SAMPLE);
 }

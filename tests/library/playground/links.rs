@@ -26,6 +26,7 @@ fn has(bytes: &[u8], part: &[u8]) -> bool {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn a_link_opens_the_same_frame_but_for_its_secrets() {
     let mut with_secrets = 0;
     for (name, draft) in samples() {
@@ -68,6 +69,7 @@ fn every_message_of_the_tours_opens() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn no_edit_lets_a_secret_into_a_link() {
     let (mut random, mut checked) = (fastrand::Rng::with_seed(common::seed()), 0);
     for (name, start) in samples().into_iter().filter(|(name, _)| name.contains("sasl")) {

@@ -107,12 +107,20 @@ fn check_wrong_lengths(sweep: &Sweep, with_secrets: bool) {
 fn a_corrected_length_gives_the_link_of_the_sample(sweep: &Sweep) {
     check_wrong_lengths(sweep, false);
 }
-sweep_tests!(a_corrected_length_gives_the_link_of_the_sample, one_in = 768, thinned_by = 48);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    a_corrected_length_gives_the_link_of_the_sample,
+    one_in = 768,
+    thinned_by = 16
+);
 
 fn a_corrected_length_gives_the_link_of_a_sample_with_secrets(sweep: &Sweep) {
     check_wrong_lengths(sweep, true);
 }
-sweep_tests!(a_corrected_length_gives_the_link_of_a_sample_with_secrets);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    a_corrected_length_gives_the_link_of_a_sample_with_secrets
+);
 
 #[test]
 fn a_repair_hides_the_password_and_no_more() {

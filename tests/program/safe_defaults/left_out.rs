@@ -46,6 +46,7 @@ fn a_filtered_report_names_its_filter_and_nothing_else() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn a_report_embeds_only_selected_messages() {
     let input = samples().join("walkthroughs/unclean_election.pcap.zst");
     let page = |filter: &[&str]| kdissect(["check", "--format", "html"]).args(filter).arg(&input).run().ok();
@@ -72,6 +73,7 @@ fn a_search_that_finds_nothing_is_in_doubt_only_without_a_schema_or_a_name() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn a_filter_by_content_is_in_doubt_beside_encrypted_connections() {
     let inputs = ["java_errors.pcap", "kafkajs_tls.pcap"].map(|name| samples().join("captures").join(name));
     let first_port = kdissect(["list", "--first", "1", "--fields", "broker", "--format", "csv"])
@@ -93,6 +95,7 @@ fn a_filter_by_content_is_in_doubt_beside_encrypted_connections() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn bytes_beside_a_log_or_packets_are_not_dropped_in_silence() {
     let place = Workplace::new();
     let request = produce(1, &[("orders", json!([{"value": "v"}]))]);
@@ -165,6 +168,7 @@ fn check_and_the_json_of_a_list_see_a_malformed_record() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn an_option_that_shortens_the_output_does_so_or_is_refused() {
     let mut place = Workplace::new();
     let value = place.word();

@@ -5,6 +5,7 @@ use crate::common::commands::outputs;
 use crate::common::samples;
 
 #[test]
+#[ignore = "takes seconds"]
 fn rows_and_reports_have_no_records_that_were_not_asked_for() {
     let mut place = Workplace::new();
     let [wanted, other] = [(); 2].map(|()| place.word());

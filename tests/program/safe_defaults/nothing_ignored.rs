@@ -5,6 +5,7 @@ use crate::common::commands::outputs;
 use crate::common::samples;
 
 #[test]
+#[ignore = "takes seconds"]
 fn every_command_applies_or_refuses_a_filter_on_frames() {
     let mut place = Workplace::new();
     let [wanted, other] = [(); 2].map(|()| place.word());
@@ -88,6 +89,7 @@ fn a_host_name_matches_the_brokers_of_metadata() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn a_copy_of_messages_stays_partial_and_has_no_new_findings() {
     let place = Workplace::new();
     let input = samples().join("walkthroughs/stuck.pcap.zst");

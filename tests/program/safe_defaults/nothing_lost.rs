@@ -5,6 +5,7 @@ use crate::common::commands::outputs;
 use crate::common::{copy_directory, samples};
 
 #[test]
+#[ignore = "takes seconds"]
 fn no_command_replaces_a_foreign_capture_or_a_segment() {
     let mut place = Workplace::new();
     let value = place.word();
@@ -89,6 +90,7 @@ fn text_replaces_only_text_and_nothing_replaces_a_file_of_a_broker() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn text_does_not_replace_a_dump_with_the_extension_of_an_input() {
     let mut place = Workplace::new();
     let [first, second] = [1, 2].map(|id| produce(id, &[("parcels", json!([{"value": place.word()}]))]));
@@ -117,6 +119,7 @@ fn text_does_not_replace_a_dump_with_the_extension_of_an_input() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn a_list_of_values_replaces_binary_values_only_under_the_name_of_a_text() {
     let place = Workplace::new();
     let [binary, plain] =
@@ -143,6 +146,7 @@ fn a_list_of_values_replaces_binary_values_only_under_the_name_of_a_text() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn the_names_of_tsv_and_of_repaired_bytes_choose_the_format() {
     let place = Workplace::new();
     let valid = produce(1, &[("parcels", json!([{"value": "x"}]))]);

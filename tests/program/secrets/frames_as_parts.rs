@@ -38,6 +38,7 @@ fn a_key_is_hidden_in_a_body_whose_first_bytes_may_be_a_size() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn an_envelope_without_its_header_is_no_batch() {
     // The version of the RenewDelegationToken request in it is in the place of the magic byte.
     let key = random_bytes(&mut fastrand::Rng::with_seed(1), 64);

@@ -96,7 +96,12 @@ fn no_output_depends_on_masked_bytes(sweep: &Sweep) {
     }
     assert!(compared > 0);
 }
-sweep_tests!(no_output_depends_on_masked_bytes, one_in = 1000, thinned_by = 64);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    no_output_depends_on_masked_bytes,
+    one_in = 1000,
+    thinned_by = 8
+);
 
 #[test]
 fn the_length_of_a_token_is_diagnosed_and_only_the_token_is_hidden() {

@@ -185,6 +185,7 @@ fn framing_bugs_in_conversations(sweep: &Sweep) {
 sweep_tests!(framing_bugs_in_conversations, one_in = 40);
 
 #[test]
+#[ignore = "takes seconds"]
 fn a_correlation_id_that_matches_by_chance_does_not_expose_an_hmac() {
     let mut decoder = Decoder::new(catalogue());
     let needles = super::Needles::new([&b"Wjr2Md4O7KnaikXt"[..]]);
@@ -232,9 +233,10 @@ fn faults_of_each_message(sweep: &Sweep) {
     }
     leaks.none();
 }
-sweep_tests!(faults_of_each_message, one_in = 64, thinned_by = 3);
+sweep_tests!(faults_of_each_message, one_in = 64);
 
 #[test]
+#[ignore = "takes seconds"]
 fn a_slice_with_a_wrong_size_hides_what_a_stream_does() {
     let catalogue = Catalogue::embedded();
     let mut decoder = Decoder::new(&catalogue);
@@ -301,7 +303,10 @@ fn diagnoses_hide_secrets(sweep: &Sweep) {
     }
     leaks.none();
 }
-sweep_tests!(diagnoses_hide_secrets);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    diagnoses_hide_secrets
+);
 
 #[test]
 fn a_diagnosis_has_a_password_only_if_it_is_asked_for() {
@@ -346,6 +351,7 @@ fn the_rest_of_a_password_is_hidden_with_any_client_id() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn a_login_after_a_truncated_request_stays_hidden() {
     let mut decoder = Decoder::new(catalogue());
     let needles = super::Needles::new([&b"Hn4tRw8Zpc"[..]]);

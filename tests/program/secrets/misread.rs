@@ -110,7 +110,12 @@ fn no_run_of_a_secret_shows_after_a_mistake(sweep: &Sweep) {
     }
     assert!(leaks.is_empty(), "{leaks:#?}");
 }
-sweep_tests!(no_run_of_a_secret_shows_after_a_mistake, one_in = 2400, thinned_by = 96);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    no_run_of_a_secret_shows_after_a_mistake,
+    one_in = 2400,
+    thinned_by = 4
+);
 
 fn alter_configs(count: u8, configs: &[&[u8]]) -> Vec<u8> {
     let start = [b"\0\0\0\x01\x04\0\x011\0\0\0", &[count][..]].concat();
@@ -157,6 +162,7 @@ fn configs_without_a_secret_keep_their_values_and_their_error() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn no_error_quotes_two_bytes_of_a_key_as_a_varint() {
     // RenewDelegationToken v2 without the length of the HMAC.
     let input = request(b"\0\x27\0\x02", &[&b"\0\xc7\x15"[..], &[0x9e; 62], &[0; 9]].concat());
@@ -233,6 +239,7 @@ fn the_end_of_a_key_is_not_shown_in_the_next_number() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn no_character_of_a_value_is_shown_as_a_tag() {
     // The length of the value is too small. Its rest is a count of tagged fields, and the tags "z" and "w".
     let value = [&b"Qgr7!z!"[..], &[b'x'; 33], b"w!", &[b'x'; 40]].concat();

@@ -91,7 +91,12 @@ fn a_repair_shows_nothing_that_the_plain_view_hides(sweep: &Sweep) {
     }
     assert!(leaks.is_empty(), "{leaks:#?}");
 }
-sweep_tests!(a_repair_shows_nothing_that_the_plain_view_hides, one_in = 600, thinned_by = 32);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    a_repair_shows_nothing_that_the_plain_view_hides,
+    one_in = 600,
+    thinned_by = 32
+);
 
 pub(super) fn request(start: &[u8], body: &[u8]) -> Vec<u8> {
     sized(&[start, b"\0\0\0\x02\0\x07rdkafka", body].concat())
@@ -117,6 +122,7 @@ pub(super) fn assert_hidden(secret: &[u8], input: &[u8]) {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn a_repair_of_a_login_with_a_wrong_header_hides_the_password() {
     for start in [&b"\0\0\0\x24\0\x01"[..], b"\x24\0\x01", b"\0\x24\0\0\0\x01", b"\0\x24", b"\0\x01\0\x24"] {
         assert_hidden(PASSWORD, &request(start, &sized(&token("carol"))));
@@ -131,6 +137,7 @@ fn a_repair_of_a_login_with_a_wrong_header_hides_the_password() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn a_whole_plain_token_is_hidden_under_any_header() {
     let handshake = |end: &[u8]| request(b"\0\x11\0\x01", &[b"\0\x05PLAIN", end].concat());
     let with_identity = [b"admin", &token("carol")[..]].concat();
@@ -195,7 +202,11 @@ fn a_token_that_a_size_cuts_is_hidden(sweep: &Sweep) {
         assert!(!shows("--full-values") && !shows("--repair=guess"), "{}", pairs(&input));
     }
 }
-sweep_tests!(a_token_that_a_size_cuts_is_hidden, one_in = 40, thinned_by = 3);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    a_token_that_a_size_cuts_is_hidden,
+    one_in = 40
+);
 
 #[test]
 fn bytes_that_a_size_leaves_out_are_shown_without_a_token() {
@@ -217,6 +228,7 @@ fn a_real_leader_and_its_members_are_no_plain_token() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn a_token_is_hidden_where_it_passes_for_the_length_of_records() {
     let produce = |partition: &[u8]| {
         request(
@@ -243,6 +255,7 @@ fn a_size_and_an_api_key_are_no_plain_token() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn a_token_response_that_passes_for_a_request_hides_its_hmac() {
     let mut random = fastrand::Rng::with_seed(1);
     let hmac = Vec::from_iter((0..64).map(|_| random.u8(..)));
@@ -315,7 +328,12 @@ fn a_token_is_hidden_at_any_offset_of_a_real_message(sweep: &Sweep) {
     }
     assert!(leaks.is_empty(), "{leaks:#?}");
 }
-sweep_tests!(a_token_is_hidden_at_any_offset_of_a_real_message, one_in = 200, thinned_by = 4);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    a_token_is_hidden_at_any_offset_of_a_real_message,
+    one_in = 200,
+    thinned_by = 4
+);
 
 #[test]
 fn a_secret_config_is_hidden_within_a_string_of_a_guessed_response() {
@@ -366,6 +384,7 @@ fn assert_shown_only_on_request(frame: &[u8]) {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn a_token_is_hidden_in_a_frame_that_passes_for_an_old_message() {
     // A SaslAuthenticate response with an error code of four bytes.
     let frame = sized(&[&b"\0\0\0\x07\0\0\0\0\0\x07welcome"[..], &sized(&token("carol"))].concat());
@@ -373,6 +392,7 @@ fn a_token_is_hidden_in_a_frame_that_passes_for_an_old_message() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn any_kind_of_token_is_hidden_in_a_request_that_passes_for_an_old_message() {
     // The API key of SaslAuthenticate is little-endian. The client id then passes for a key, and the token for a value.
     let frame = |token: &[u8]| sized(&[&b"\x24\0\0\0\0\0\0\0\0\x07rdkafka"[..], &sized(token)].concat());

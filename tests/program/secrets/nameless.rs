@@ -78,7 +78,12 @@ fn a_value_without_its_name_is_hidden(sweep: &Sweep) {
     }
     assert!(leaks.is_empty(), "{leaks:#?}");
 }
-sweep_tests!(a_value_without_its_name_is_hidden, one_in = 1200, thinned_by = 64);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    a_value_without_its_name_is_hidden,
+    one_in = 1200,
+    thinned_by = 16
+);
 
 /// Whether the name of a config shows in a CreateTopics v2 request that lacks its last field.
 fn shows_name(name: &str) -> bool {
@@ -110,6 +115,7 @@ fn a_value_without_its_name_is_hidden_if_the_next_bytes_complete_the_body() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn a_value_without_its_name_is_hidden_if_its_response_passes_for_something_else() {
     // The size of DescribeConfigs v4 counts the name of the first config.
     let config = |name: &[u8], value: &str| {
@@ -148,6 +154,7 @@ fn a_value_without_its_name_is_hidden_if_its_response_passes_for_a_request() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn a_misidentified_response_without_configs_hides_nothing() {
     // The size of Produce v2 counts a byte that is missing.
     let partition = [&[0; 13][..], b"\x2a", &[0xff; 7], &[0; 4]].concat();

@@ -203,9 +203,13 @@ fn the_program_shows_no_secret(sweep: &Sweep) {
         [ran.bytes, ran.errors.into_bytes()].concat()
     });
 }
-sweep_tests!(the_program_shows_no_secret);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    the_program_shows_no_secret
+);
 
 #[test]
+#[ignore = "takes seconds"]
 fn a_repair_that_moves_a_field_hides_what_takes_its_place() {
     let all = planted(&mut Decoder::new(catalogue()), false);
     let planted = all.iter().find(|planted| planted.name == "DescribeDelegationTokenResponse v1").unwrap();
@@ -250,6 +254,7 @@ fn a_token_after_a_stray_byte_is_no_batch() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn a_batch_with_a_wrong_checksum_shows_its_records_unless_its_start_is_guessed() {
     let mut segment = std::fs::read(common::samples().join("orders-0/00000000000000000000.log")).unwrap();
     let end = 12 + u32::from_be_bytes(segment[8..12].try_into().unwrap()) as usize;

@@ -178,12 +178,12 @@ fn assert_hidden_after_each_mistake(sweep: &Sweep, holders: fn(&mut fastrand::Rn
 fn a_token_is_hidden_after_a_mistake(sweep: &Sweep) {
     assert_hidden_after_each_mistake(sweep, with_tokens);
 }
-sweep_tests!(a_token_is_hidden_after_a_mistake, one_in = 800, thinned_by = 12);
+sweep_tests!(a_token_is_hidden_after_a_mistake, one_in = 800);
 
 fn a_key_is_hidden_after_a_mistake(sweep: &Sweep) {
     assert_hidden_after_each_mistake(sweep, with_keys);
 }
-sweep_tests!(a_key_is_hidden_after_a_mistake, one_in = 800, thinned_by = 8);
+sweep_tests!(a_key_is_hidden_after_a_mistake, one_in = 800);
 
 #[test]
 fn the_length_of_a_server_signature_can_be_a_letter() {
@@ -207,6 +207,7 @@ fn a_token_is_not_shown_as_a_missing_client_id() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn a_token_is_hidden_in_a_client_id_that_has_more_or_less_than_the_token() {
     let proof = random_base64(&mut fastrand::Rng::with_seed(1), 32);
     // Without its API key, SaslAuthenticate v2 is a truncated ListOffsets request. The length of its client id is the first
@@ -281,6 +282,7 @@ fn a_response_that_passes_for_another_may_be_the_awaited_one() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn a_response_that_overtakes_a_token_request_may_be_its_own() {
     let asked = |key: u8, id: u8, body: &[u8]| {
         sized(&[&[0, key, 0, 1, 0, 0, 0, id, 0, 3], &b"app"[..], body].concat())

@@ -79,7 +79,11 @@ fn logs_with_control_characters_hide_their_secrets(sweep: &Sweep) {
     }
     leaks.none();
 }
-sweep_tests!(logs_with_control_characters_hide_their_secrets, one_in = 40, thinned_by = 6);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    logs_with_control_characters_hide_their_secrets,
+    one_in = 40
+);
 
 /// A piece that is shown alone may begin inside a secret.
 fn faulty_messages_in_pieces_hide_their_secrets(sweep: &Sweep) {
@@ -109,7 +113,10 @@ fn faulty_messages_in_pieces_hide_their_secrets(sweep: &Sweep) {
     }
     leaks.none();
 }
-sweep_tests!(faulty_messages_in_pieces_hide_their_secrets, one_in = 16, thinned_by = 2);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    faulty_messages_in_pieces_hide_their_secrets
+);
 
 fn sessions_without_bytes_are_not_dumped(sweep: &Sweep) {
     let mut random = sweep.generator();
@@ -128,7 +135,11 @@ fn sessions_without_bytes_are_not_dumped(sweep: &Sweep) {
     }
     leaks.none();
 }
-sweep_tests!(sessions_without_bytes_are_not_dumped, one_in = 40, thinned_by = 6);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    sessions_without_bytes_are_not_dumped,
+    one_in = 40
+);
 
 #[test]
 fn control_characters_around_the_lines_change_no_message() {

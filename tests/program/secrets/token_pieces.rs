@@ -107,6 +107,7 @@ fn no_hint_quotes_a_token_after_the_end_of_its_frame() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn a_password_is_hidden_where_a_size_ends_before_it() {
     let sent = [&request(b"\0\x0c\0\0", b"\0\x07billing\0\0\0\x01\0\0")[4..], b"\0alice"].concat();
     // The zero and three characters are the size of a second frame, and the others are its header. A file must be long
@@ -153,6 +154,7 @@ fn no_hint_quotes_the_first_character_of_a_password() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn a_size_and_an_api_key_are_no_plain_token_after_a_mistake() {
     // DeleteGroups, whose API key is "*", with and without a client id. Each size is a character.
     let body = b"\0\0\0\x01\0\x13billing-and-returns";

@@ -37,6 +37,7 @@ fn shows_password(options: &str, input: &[u8]) -> bool {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn a_text_shows_only_as_the_value_of_a_config_that_kafka_defines() {
     for (name, is_shown) in [
         ("ssl.keystore.location", true),

@@ -212,6 +212,7 @@ fn a_commit_keeps_its_order_only_against_commits_and_changes_of_membership() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn per_run_skips_chance_but_no_setting_and_no_broken_rule() {
     let message = |api: &str, version: i16, body| {
         let message = json!({"direction": "request", "apiName": api, "apiVersion": version, "body": body});

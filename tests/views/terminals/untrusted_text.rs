@@ -150,7 +150,11 @@ fn messages_and_the_names_of_their_files(sweep: &Sweep) {
         send(&folder, &["diff", "--format", form, "--ignore", HARMFUL, &name, "heartbeat.bin"], true);
     }
 }
-sweep_tests!(messages_and_the_names_of_their_files, one_in = 192);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    messages_and_the_names_of_their_files,
+    one_in = 192
+);
 
 /// A capture of the messages, with the last one twice so that `diff` has two of a kind.
 fn capture() -> Vec<u8> {
@@ -215,7 +219,10 @@ fn captures(sweep: &Sweep) {
     let tree = text(&kdissect(&folder).args(["--view", "tree", "--api", "Fetch", &name]).output().unwrap());
     assert!(tree.contains("bZlUgAAAQACAAAAAAAAAAA (evil\\u{1b}"), "{tree}");
 }
-sweep_tests!(captures);
+sweep_tests!(
+    #[ignore = "takes seconds"]
+    captures
+);
 
 #[test]
 #[ignore = "needs script"]

@@ -186,6 +186,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "takes seconds"]
     fn most_data_in_one_partition() {
         let found = |partition: fn(u16) -> u16, count| {
             checked()

@@ -117,6 +117,7 @@ mod tests {
     use crate::analysis::findings::testing::*;
 
     #[test]
+    #[ignore = "takes seconds"]
     fn small_batches_matter_at_high_rates() {
         assert_eq!(batches(1000, (10, 1), 5, 1), [("small-batches", 1000)]);
         assert_eq!(batches(1000, (10, 3), 5, 1), []);
@@ -125,6 +126,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "takes seconds"]
     fn the_rates_of_replicas_do_not_add_up() {
         let found = |replicas: u16| {
             checked().repeat(2000, 6, |talk, number| talk.produce(50000 + number % replicas, 1, 0)).found()

@@ -70,6 +70,7 @@ mod tests {
     use crate::analysis::findings::testing::*;
 
     #[test]
+    #[ignore = "takes seconds"]
     fn small_responses_at_high_rates() {
         let found = |count, latency| fetched(-1, count, (500, latency), Some(records(1, 10, |_| {})));
         assert_eq!(found(1500, 2), [("small-fetches", 1500)]);

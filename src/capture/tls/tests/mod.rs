@@ -137,6 +137,7 @@ fn records_of_every_suite_are_decrypted() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn without_the_right_secrets_the_reason_is_given() {
     let mut rng = Rng::with_seed(seed());
     for mut peer in peers() {

@@ -273,6 +273,7 @@ fn rows_of_any_shape_give_their_bytes_and_a_lost_row_is_an_error() {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn each_dump_of_a_text_has_a_format_of_its_own() {
     let mut random = Random::new("formats");
     for round in 0..60 {

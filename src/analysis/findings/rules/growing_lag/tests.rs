@@ -46,6 +46,7 @@ fn group(partitions: i64, seconds: u16, committed: impl Fn(i64, i64) -> Option<i
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn healthy_partitions_and_minutes_do_not_hide_a_stall() {
     for (partitions, healthy, backlog) in [(2, 4, 0), (8, 4, 0), (2, 600, 0), (2, 600, 5000)] {
         for repeats_offsets in [true, false] {

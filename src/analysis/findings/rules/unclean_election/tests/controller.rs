@@ -187,6 +187,7 @@ fn simulate(histories: u64) -> (u32, u32) {
 }
 
 #[test]
+#[ignore = "takes seconds"]
 fn descriptions_show_each_unclean_election_after_an_outage() {
     let mut found = 0;
     for seed in 0..100 {
