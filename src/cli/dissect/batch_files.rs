@@ -121,7 +121,7 @@ impl LogFilePrinter<'_, '_> {
         bytes: &[u8],
         judge: impl FnOnce(&mut Self, &Suspect<'_>) -> T,
     ) -> Option<T> {
-        let batches = Batches::decode(&mut self.presenter.decoder(), bytes, topic_of(log))?;
+        let batches = Batches::decode(&mut self.presenter.new_decoder(), bytes, topic_of(log))?;
         Some(judge(self, &batches.suspect()))
     }
 }

@@ -3,17 +3,16 @@
 use std::io::{self, Write};
 
 use super::log_files::LogFilePrinter;
+use super::messages::{Surroundings, show_message};
 use super::repair::Examined;
 use super::{Diagnostics, Presenter};
 use crate::cli::budget;
 use kdissect::capture::diagnosis::Diagnosis;
 use kdissect::capture::{FrameNeeds, FrameOrigin, Message, Needs, Note, Sink, TopicNames};
 use kdissect::input::flaw::InputFlaw;
-use kdissect::input::frames::{Identified, NO_SIZE};
+use kdissect::input::frames::NO_SIZE;
 use kdissect::input::log::OpenLog;
 use kdissect::inspect::matching::names::alternatives;
-use kdissect::protocol::decode::Decoder;
-use kdissect::query::expression::Context;
 use kdissect::render::View;
 use kdissect::render::message::repair::Block;
 use kdissect::render::printer::AboutFrame;
@@ -21,11 +20,7 @@ use kdissect::render::printer::AboutFrame;
 /// Shows frames and log files.
 pub(super) struct FilePrinter<'p, 'a> {
     pub presenter: &'p mut Presenter<'a>,
-    /// For repaired messages and further sections.
-    pub decoder: Decoder<'static>,
     pub is_one_of_several: bool,
-    /// The number of the frame whose diagnosis has opened the output, if any.
-    pub opened_with: Option<u64>,
     /// The number of the last frame that was shown.
     pub last_shown: Option<u64>,
     /// Whether options select among the frames, so that the bytes between them are not shown.
@@ -47,16 +42,13 @@ impl Sink for FilePrinter<'_, '_> {
     }
 
     fn message(&mut self, message: &mut Message<'_>, names: &TopicNames) -> io::Result<()> {
-        let Some(origin) = message.origin else { return Ok(()) };
-        let place = self.place(origin);
-        let comments = self.comment(message, origin);
-        let about = self.about(message, origin, &comments, place.as_deref());
-        self.show_frame((message, origin), names, &comments, about, place.as_deref().unwrap_or(origin.input))
+        if message.origin.is_some() { show_message(self, message, names) } else { Ok(()) }
     }
 
     fn rest(&mut self, rest: &mut Message<'_>, names: &TopicNames) -> io::Result<()> {
         if let Some(origin) = rest.origin
-            && let Some(headline) = origin.found.about_skipped(self.decoder.catalogue(), origin.place.offset)
+            && let Some(headline) =
+                origin.found.about_skipped(self.presenter.printer.catalogue, origin.place.offset)
         {
             self.has_skipped = true;
             return self.presenter.skipped(rest, origin, &headline, !self.is_filtered);
@@ -89,12 +81,9 @@ impl Sink for FilePrinter<'_, '_> {
 impl<'p, 'a> FilePrinter<'p, 'a> {
     /// Creates a printer for a single input.
     pub(super) fn new(presenter: &'p mut Presenter<'a>) -> Self {
-        let decoder = presenter.decoder();
         FilePrinter {
             presenter,
-            decoder,
             is_one_of_several: false,
-            opened_with: None,
             last_shown: None,
             is_filtered: false,
             has_skipped: false,
@@ -116,46 +105,44 @@ impl<'p, 'a> FilePrinter<'p, 'a> {
         }
     }
 
-    /// Examines a frame, and chooses its hint.
-    fn comment(&mut self, frame: &Message<'_>, origin: &FrameOrigin<'_>) -> Comments {
-        let FrameOrigin { input, number, found, .. } = *origin;
-        let suspect = found.suspect(frame.tree);
-        // The rest of a message has no mistake of its own.
-        let mut examined = if found.is_rest {
-            Examined::default()
-        } else {
-            self.presenter.examine(&suspect, frame.diagnosis.cloned())
-        };
-        let mut is_repeated = false;
-        if let Some(diagnosis) = examined.diagnosis.as_deref_mut()
-            && self.presenter.printer.has_blocks()
-        {
-            let label = if self.is_one_of_several {
-                format!("frame {number} of {input}")
-            } else {
-                format!("frame {number}")
-            };
-            self.presenter.repeats.link(&suspect, diagnosis, &label);
-            is_repeated = diagnosis.is_explanation() && diagnosis.reference.is_some();
-            if self.opened_with == Some(frame.number) {
-                diagnosis.reference = Some("see the diagnosis at the top".to_owned());
-            }
-        }
-        let mut hint = examined.hint.clone();
-        if hint.is_none() && frame.number == 1 {
-            hint = found.advice().map(str::to_owned);
-        }
-        Comments { examined, hint, is_repeated }
+    /// The place of a frame for standard error, which always names the input.
+    fn place_or_input(&self, frame: &FrameOrigin<'_>) -> String {
+        self.place(frame).unwrap_or_else(|| frame.input.to_owned())
+    }
+}
+
+impl<'a> Surroundings<'a> for FilePrinter<'_, 'a> {
+    type Report = FrameFlaws;
+
+    fn presenter(&mut self) -> &mut Presenter<'a> {
+        self.presenter
     }
 
-    /// What the printer shows around a frame: its place, the doubts about it, and the other interpretations.
-    fn about(
-        &self,
-        frame: &Message<'_>,
-        origin: &FrameOrigin<'_>,
-        comments: &Comments,
-        place: Option<&str>,
-    ) -> AboutFrame {
+    fn label(&self, frame: &Message<'_>) -> String {
+        let FrameOrigin { input, number, .. } = origin_of(frame);
+        if self.is_one_of_several { format!("frame {number} of {input}") } else { format!("frame {number}") }
+    }
+
+    fn begin(&mut self, frame: &Message<'_>, examined: &Examined) -> io::Result<FrameFlaws> {
+        let origin = origin_of(frame);
+        let mut diagnostics = Diagnostics::default();
+        if !origin.found.is_rest {
+            diagnostics.add(frame.tree);
+        }
+        let lacks_size = origin.found.is_unsized && examined.repaired.is_none();
+        Ok(FrameFlaws {
+            place: self.place_or_input(origin),
+            diagnostics,
+            lacks_size,
+            is_first_unsized: lacks_size && origin.is_first_unsized,
+            has_headline: false,
+            headline: None,
+        })
+    }
+
+    /// The place of a frame, the doubts about it, and the other interpretations.
+    fn about(&mut self, frame: &Message<'_>, examined: &Examined) -> io::Result<AboutFrame> {
+        let origin = origin_of(frame);
         let found = origin.found;
         let is_confirmed = frame.diagnosis.is_some_and(Diagnosis::is_confident);
         let mut doubts = found.doubts(self.presenter.printer.catalogue, is_confirmed);
@@ -170,116 +157,77 @@ impl<'p, 'a> FilePrinter<'p, 'a> {
             [] => payloads.clone(),
         };
         let parts = found.other_parts(self.presenter.printer.catalogue, is_confirmed);
-        let hints = comments.hint.iter().chain(&found.unmatched).chain(&parts).cloned().collect();
+        let hint = hint_of(frame, examined).map(str::to_owned);
         let mut about = AboutFrame {
-            place: place.map(str::to_owned),
+            place: self.place(origin),
             doubts,
             alternatives,
-            hints,
+            hints: hint.into_iter().chain(found.unmatched.clone()).chain(parts).collect(),
             response_to: found.response_to,
-            has_guessed_repair: comments.examined.repaired.is_some() && !is_confirmed,
+            has_guessed_repair: examined.repaired.is_some() && !is_confirmed,
             ..AboutFrame::default()
         };
-        if comments.examined.diagnosis.is_some() || !frame.tree.diagnostics.is_empty() {
+        if frame.diagnosis.is_some() || !frame.tree.diagnostics.is_empty() {
             origin.input.clone_into(&mut about.source);
         }
-        about
+        Ok(about)
     }
 
-    /// Writes a frame or its repair, and reports its flaws, unless it lacks the place of `--at`.
-    fn show_frame(
+    fn write(
         &mut self,
-        (read, origin): (&mut Message<'_>, &FrameOrigin<'_>),
-        all_names: &TopicNames,
-        comments: &Comments,
-        mut about: AboutFrame,
-        place: &str,
+        frame: &mut Message<'_>,
+        names: &TopicNames,
+        examined: &Examined,
+        flaws: &mut FrameFlaws,
     ) -> io::Result<()> {
-        let Identified { mut frame, is_rest, is_unsized: mut lacks_size, topic, .. } = *origin.found;
-        let mut heading = read.heading.clone();
-        let examined = &comments.examined;
-        let decoder = &mut self.decoder;
-        decoder.topic = topic;
-        let mut summary = None;
-        if let Some(repaired) = &examined.repaired {
-            heading = repaired.show(decoder, self.presenter.printer.show_secrets, read.tree);
-            frame = repaired.frame();
-            lacks_size = false;
-        } else if !is_rest {
-            summary = self.presenter.printer.summary(read, all_names);
+        let printer = self.presenter.printer;
+        let about = AboutFrame { is_first: self.presenter.is_first(), ..self.about(frame, examined)? };
+        // The summary of a repaired message is that of its faulty bytes.
+        let has_summary = examined.repaired.is_none() && !origin_of(frame).found.is_rest;
+        let summary = if has_summary { printer.summary(frame, names) } else { None };
+        let tree = &*frame.tree;
+        let names = names.of_message(tree, tree.data(frame.frame.bytes));
+        let changes = examined.changes(tree);
+        let view =
+            printer.view(tree, frame.frame, frame.heading).with_names(&names).with_number(frame.number);
+        let view = view.with_marks(&changes).with_diagnosis(examined.diagnosis.as_deref());
+        let view = View { summary: summary.as_ref(), ..view };
+        if self.presenter.is_undivided() {
+            tree.report_sections(budget::get());
         }
-        let number = read.number;
-        let tree = &mut *read.tree;
-        let names = all_names.of_message(tree, tree.data(frame.bytes));
-        if let Some(query) = &self.presenter.query
-            && self.presenter.at.is_none()
-            && !tree.has_next_section()
-        {
-            let context = Context {
-                catalogue: self.presenter.printer.catalogue,
-                budget: budget::get(),
-                names: all_names,
-            };
-            query.keep_shown_records(context, tree, frame.bytes, heading.direction);
+        flaws.has_headline = Block::of(view).is_some();
+        flaws.headline = self.presenter.headline(view, &flaws.place);
+        // Each further frame without a size field would only repeat the line.
+        if flaws.lacks_size && !flaws.is_first_unsized && tree.is_sound() {
+            flaws.headline = None;
         }
-        let mut flaws = FrameFlaws {
-            diagnostics: Diagnostics::default(),
-            is_first_unsized: lacks_size && origin.is_first_unsized,
-            has_headline: false,
-            headline: None,
-        };
-        if !is_rest {
-            flaws.diagnostics.add(tree);
+        // The reader may leave the pager before the errors are reported.
+        if flaws.lacks_size || flaws.diagnostics.count() > 0 {
+            self.presenter.set_malformed();
         }
-        let message = (frame, &heading, number);
-        if examined.is_withheld {
-            // Faulty bytes must not pass for corrected ones.
-        } else if self.presenter.at.is_some() {
-            if !self.presenter.explain(decoder, message, Some(&names), tree, about)? {
-                return Ok(());
-            }
-        } else {
-            about.is_first = self.presenter.is_first();
-            let changes = examined.changes(tree);
-            let view =
-                self.presenter.printer.view(tree, frame, &heading).with_names(&names).with_number(number);
-            let view = view.with_marks(&changes).with_diagnosis(examined.diagnosis.as_deref());
-            let view = View { summary: summary.as_ref(), ..view };
-            if self.presenter.is_undivided() {
-                tree.report_sections(budget::get());
-            }
-            flaws.has_headline = Block::of(view).is_some();
-            flaws.headline = self.presenter.headline(view, place);
-            // Each further frame without a size field would only repeat the line.
-            if lacks_size && !flaws.is_first_unsized && tree.is_sound() {
-                flaws.headline = None;
-            }
-            // The reader may leave the pager before the errors are reported.
-            if lacks_size || flaws.diagnostics.count() > 0 {
-                self.presenter.set_malformed();
-            }
-            self.presenter.printer.frame(&mut self.presenter.out, view, &about)?;
-            if self.presenter.printer.is_text() || self.presenter.printer.has_sections() {
-                self.presenter.other_sections(
-                    decoder,
-                    message,
-                    Some(&names),
-                    tree,
-                    &mut flaws.diagnostics,
-                )?;
-            }
+        printer.frame(&mut self.presenter.out, view, &about)?;
+        if printer.is_text() || printer.has_sections() {
+            self.presenter.other_sections(frame, &names, &mut flaws.diagnostics)?;
         }
-        self.last_shown = Some(number);
-        self.report_frame(place, flaws, comments)
+        Ok(())
     }
 
     /// Says on standard error what is wrong with a frame: in the words of its headline if it has one, and not at all if
     /// the terminal shows that already.
-    fn report_frame(&mut self, place: &str, flaws: FrameFlaws, comments: &Comments) -> io::Result<()> {
-        let Comments { examined, hint, is_repeated } = comments;
-        let FrameFlaws { diagnostics, is_first_unsized, has_headline, headline } = flaws;
+    fn end(
+        &mut self,
+        frame: &Message<'_>,
+        examined: &Examined,
+        flaws: FrameFlaws,
+        lacks_place: bool,
+    ) -> io::Result<()> {
+        if lacks_place {
+            return Ok(());
+        }
+        self.last_shown = Some(frame.number);
+        let FrameFlaws { ref place, diagnostics, is_first_unsized, has_headline, headline, .. } = flaws;
         let has_errors = diagnostics.count() > 0;
-        let hint = match hint {
+        let hint = match hint_of(frame, examined) {
             Some(hint) if examined.repaired.is_none() => Some(format!("hint: {hint}")),
             _ => None,
         };
@@ -304,7 +252,7 @@ impl<'p, 'a> FilePrinter<'p, 'a> {
             if !is_explained && !has_help && (has_errors || !is_first_unsized) {
                 parts.extend(hint);
             }
-            if !parts.is_empty() && (is_first_unsized || !is_repeated) {
+            if !parts.is_empty() && (is_first_unsized || !examined.is_repeated) {
                 self.presenter.remark(place, &parts.join("; "))?;
             }
         }
@@ -312,18 +260,23 @@ impl<'p, 'a> FilePrinter<'p, 'a> {
     }
 }
 
-/// What there is to say about a frame that is shown.
-struct Comments {
-    examined: Examined,
-    /// The hint of its diagnosis, or else advice about the options.
-    hint: Option<String>,
-    /// Whether an earlier frame has the same mistake.
-    is_repeated: bool,
+fn origin_of<'m>(frame: &Message<'m>) -> &'m FrameOrigin<'m> {
+    frame.origin.expect("`FilePrinter::message` shows only messages with an origin")
+}
+
+/// The hint of a frame's diagnosis, or else advice about the options.
+fn hint_of<'e>(frame: &Message<'_>, examined: &'e Examined) -> Option<&'e str> {
+    match &examined.hint {
+        None if frame.number == 1 => origin_of(frame).found.advice(),
+        hint => hint.as_deref(),
+    }
 }
 
 /// What is wrong with a frame as it is shown.
-struct FrameFlaws {
+pub(super) struct FrameFlaws {
+    place: String,
     diagnostics: Diagnostics,
+    lacks_size: bool,
     /// Whether it is the first frame without a size field.
     is_first_unsized: bool,
     /// Whether the output has been given a diagnosis.

@@ -2,7 +2,7 @@
 //!
 //! `run` opens the inputs, and asks what the options mean for them. `print` passes them to the reader, with a sink:
 //! `frames` for frames and log files, the threaded `capture_trees` for captures, or `sizes`, which adds them all up.
-//! They all write through one `Presenter`.
+//! They all write through one `Presenter`, and the first two show each message with `messages`.
 
 mod at;
 mod batch_files;
@@ -11,6 +11,7 @@ mod conflicts;
 mod diagnostics;
 mod frames;
 mod log_files;
+mod messages;
 mod opening;
 mod overview;
 mod presenter;
@@ -38,6 +39,7 @@ use crate::cli::inputs::{FrameOptions, Inputs};
 use crate::cli::output::output_files::Yield;
 use kdissect::capture::diagnosis::{Hints, Repeats};
 use kdissect::input::frames::Stated;
+use kdissect::protocol::decode::Decoder;
 use kdissect::protocol::layout::Catalogue;
 use kdissect::query::Filter;
 use kdissect::query::expression::{Names, Query};
@@ -130,9 +132,12 @@ pub fn show(
         shown: 0,
         hints: Hints::default(),
         repeats: Repeats::default(),
+        opened_with: None,
+        decoder: Decoder::new(catalogue),
         is_input_malformed: false,
         outcome: Outcome::Fine,
     };
+    presenter.decoder.limits = presenter.limits();
     let result = print(&mut presenter, inputs, given.live);
     // After an error of the input, what was written before it is still complete.
     let finished = printer.finish(&mut presenter.out).and_then(|()| presenter.out.flush());
@@ -150,14 +155,13 @@ fn print(presenter: &mut Presenter<'_>, inputs: Inputs, live: Option<Filter>) ->
     if presenter.args.output.view == ViewArg::Sizes {
         return presenter.sizes(inputs, live);
     }
-    let opened_with = presenter.open_with_problem(&inputs)?;
+    presenter.opened_with = presenter.open_with_problem(&inputs)?;
     let is_one_of_several = inputs.names().count() > 1;
     let has_logs = inputs.has_logs();
     let Inputs { captures, others, frame_options, .. } = inputs;
     let decoding = (presenter.printer.catalogue, presenter.limits());
     let is_filtered = frame_options.filter != Filter::default() || frame_options.first.is_some();
-    let mut files =
-        FilePrinter { is_one_of_several, opened_with, is_filtered, ..FilePrinter::new(presenter) };
+    let mut files = FilePrinter { is_one_of_several, is_filtered, ..FilePrinter::new(presenter) };
     let (read, result) = read_files(decoding, others, frame_options, &mut files);
     result?;
     if has_logs || read.messages > 0 {

@@ -10,13 +10,12 @@ use crate::cli::arguments::options::Args;
 use crate::cli::arguments::similar_names::did_you_mean;
 use crate::cli::exit::Outcome;
 use crate::cli::terminal::streams::{Output, say, say_wrapped};
-use kdissect::capture::TopicNames;
 use kdissect::capture::diagnosis::{Hints, Repeats};
+use kdissect::capture::{Message, TopicNames};
 use kdissect::inspect::paths::Path;
-use kdissect::protocol::decode::{Decoder, Frame, Heading};
-use kdissect::protocol::tree::{Limits, Tree};
+use kdissect::protocol::decode::Decoder;
+use kdissect::protocol::tree::Limits;
 use kdissect::query::expression::{Names, Query};
-use kdissect::render::View;
 use kdissect::render::printer::{AboutFrame, Printer};
 use kdissect::support::escape;
 
@@ -35,6 +34,10 @@ pub(super) struct Presenter<'a> {
     /// The search in files of batches, each of which is examined as a whole.
     pub hints: Hints,
     pub repeats: Repeats,
+    /// The number of the frame whose diagnosis has opened the output, if any.
+    pub opened_with: Option<u64>,
+    /// For repaired messages and further sections.
+    pub decoder: Decoder<'static>,
     /// Whether the current input has made the outcome malformed.
     pub is_input_malformed: bool,
     pub outcome: Outcome,
@@ -52,7 +55,7 @@ impl Presenter<'_> {
     }
 
     /// A decoder with these limits.
-    pub(super) fn decoder(&self) -> Decoder<'static> {
+    pub(super) fn new_decoder(&self) -> Decoder<'static> {
         let mut decoder = Decoder::new(self.printer.catalogue);
         decoder.limits = self.limits();
         decoder
@@ -89,22 +92,20 @@ impl Presenter<'_> {
         self.shown == 1
     }
 
-    /// Explains the place that `--at` names in a message, which is given with its number. Returns whether the
-    /// message has it.
+    /// Explains the place that `--at` names in a message. Returns whether the message has it.
     pub(super) fn explain(
         &mut self,
-        decoder: &mut Decoder<'_>,
-        (frame, heading, number): (Frame<'_>, &Heading, u64),
-        names: Option<&TopicNames>,
-        tree: &mut Tree,
+        message: &mut Message<'_>,
+        names: &TopicNames,
         mut about: AboutFrame,
     ) -> io::Result<bool> {
-        let Presenter { printer, at, out, shown, .. } = self;
+        let Presenter { printer, at, out, shown, decoder, .. } = self;
         let Some(at) = at else { return Ok(false) };
-        at.find(decoder, frame, tree, |tree, index| {
+        let Message { frame, heading, number, .. } = *message;
+        at.find(decoder, frame, message.tree, |tree, index| {
             *shown += 1;
             about.is_first = *shown == 1;
-            let view = View { names, ..printer.view(tree, frame, heading).with_number(number) };
+            let view = printer.view(tree, frame, heading).with_names(names).with_number(number);
             printer.explanation(out, view, index, &about)
         })
     }
@@ -113,23 +114,23 @@ impl Presenter<'_> {
     /// shown in full.
     pub(super) fn other_sections(
         &mut self,
-        decoder: &mut Decoder<'_>,
-        (frame, heading, number): (Frame<'_>, &Heading, u64),
-        names: Option<&TopicNames>,
-        tree: &mut Tree,
+        message: &mut Message<'_>,
+        names: &TopicNames,
         diagnostics: &mut Diagnostics,
     ) -> io::Result<()> {
+        let Message { frame, heading, number, .. } = *message;
+        let tree = &mut *message.tree;
         let printer = self.printer;
         if !printer.has_sections() {
             diagnostics.more += tree.malformed_elsewhere();
             return Ok(());
         }
         while diagnostics.count() < MAX_MALFORMED {
-            if !decoder.next_section(frame, tree) {
+            if !self.decoder.next_section(frame, tree) {
                 return Ok(());
             }
             diagnostics.add(tree);
-            let view = View { names, ..printer.view(tree, frame, heading).with_number(number) };
+            let view = printer.view(tree, frame, heading).with_names(names).with_number(number);
             printer.fields(&mut self.out, view, None)?;
         }
         if tree.has_next_section() {

@@ -30,6 +30,8 @@ pub(super) struct Examined {
     pub remark: Option<String>,
     /// Whether nothing is shown, since the output would be taken for corrected bytes.
     pub is_withheld: bool,
+    /// Whether an earlier message has the same mistake.
+    pub is_repeated: bool,
 }
 
 impl Examined {

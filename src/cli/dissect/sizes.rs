@@ -31,7 +31,7 @@ impl Presenter<'_> {
         let mut counter = Counter {
             sizes: Sizes::default(),
             topics: live.as_ref().map_or_else(|| listed(&self.args.input.topic), |live| live.topics.clone()),
-            decoder: self.decoder(),
+            decoder: self.new_decoder(),
             has_captures: inputs.has_packets(),
             presenter: self,
         };
