@@ -1,20 +1,14 @@
 //! A mistake in its first bytes makes a message look like another one. The valid side says what it was meant to be.
 
-use std::ops::RangeInclusive;
-
 use super::message::Compared;
 use kdissect::capture::OwnedMessage;
 use kdissect::capture::diagnosis::{Diagnosis, Hints};
 use kdissect::input::conversation::Reason;
 use kdissect::inspect::mask::conceal;
-use kdissect::inspect::matching::repair::Suspect;
-use kdissect::protocol::codec::hex;
-use kdissect::protocol::decode::{Decoder, Frame, Heading};
+use kdissect::inspect::matching::repair::{ReplacedStart, Suspect};
+use kdissect::protocol::decode::{Decoder, Heading};
 use kdissect::protocol::schema::Direction;
 use kdissect::protocol::tree::Tree;
-
-/// The lengths that a sender may give to the size field, the API key and the version together.
-const START_LENS: RangeInclusive<usize> = 4..=16;
 
 /// Replaces a flawed message with its correction, if that is of the API of the valid one. Returns whether it has.
 pub fn correct(flawed: &mut Compared, valid: &Compared, decoder: &mut Decoder<'_>) -> bool {
@@ -27,7 +21,7 @@ pub fn correct(flawed: &mut Compared, valid: &Compared, decoder: &mut Decoder<'_
     let found = repaired(flawed, flawed.diagnosis.as_deref(), meant, decoder).or_else(|| {
         match repaired_as(flawed, meant.direction, api, decoder) {
             Some(found) if found.is_sure => Some(found),
-            guess => with_start_of(flawed, valid, decoder).or(guess),
+            guess => with_start_of(flawed, meant.direction, api, decoder).or(guess),
         }
     });
     let Some(Corrected { message, cause, .. }) = found else { return false };
@@ -89,40 +83,18 @@ fn repaired_as(
     repaired(flawed, diagnosis.as_ref(), &heading, decoder)
 }
 
-/// Replaces all that is before the correlation id of a request, for mistakes that the search has no name for.
-fn with_start_of(flawed: &Compared, valid: &Compared, decoder: &mut Decoder<'_>) -> Option<Corrected> {
-    if valid.owned.heading.direction != Direction::Request {
+/// Gives a request the size field, the API key and the version that the valid side calls for.
+fn with_start_of(
+    flawed: &Compared,
+    direction: Direction,
+    api: (i16, i16),
+    decoder: &mut Decoder<'_>,
+) -> Option<Corrected> {
+    if direction != Direction::Request {
         return None;
     }
-    let key_and_version = valid.owned.frame().content().get(..4)?;
-    let written = &flawed.owned.bytes;
-    for len in START_LENS {
-        let rest = written.get(len..)?;
-        let size = u32::try_from(key_and_version.len() + rest.len()).ok()?;
-        let start = [&size.to_be_bytes(), key_and_version].concat();
-        let bytes = [&start, rest].concat();
-        let frame = Frame { bytes: &bytes, sized: true };
-        let mut tree = Tree::new();
-        let mut heading = decoder.request(frame, &mut tree);
-        // A few numbers are valid as many requests, so a client id has to confirm it.
-        let has_client = heading.client_id.as_ref().is_some_and(|id| !id.is_empty());
-        if !tree.is_sound() || !has_client && flawed.is_sound() {
-            continue;
-        }
-        conceal(decoder, frame, &mut heading, &mut tree);
-        // It is a guess, so what was hidden stays hidden.
-        let moved = |offset: usize| offset.saturating_sub(len) + start.len();
-        let secrets = flawed.owned.tree.secret_ranges(written);
-        tree.hide(&bytes, &Vec::from_iter(secrets.iter().map(|range| moved(range.start)..moved(range.end))));
-        let cause = format!(
-            "the first {len} bytes may be wrong: the rest is valid after {} (size, API key and API version)",
-            hex::pairs(&start)
-        );
-        return Some(Corrected {
-            message: OwnedMessage::of_frame(frame, heading, tree),
-            cause,
-            is_sure: false,
-        });
-    }
-    None
+    let faulty = Suspect::certain(flawed.owned.frame(), &flawed.owned.heading, &flawed.owned.tree);
+    let ReplacedStart { bytes, heading, tree, cause } =
+        ReplacedStart::of(decoder, &faulty, api, flawed.is_sound())?;
+    Some(Corrected { message: OwnedMessage::new(bytes, true, heading, tree), cause, is_sure: false })
 }

@@ -43,6 +43,7 @@ mod rival_apis;
 mod search;
 mod site;
 mod size;
+mod start;
 mod subjects;
 mod suspect;
 mod values;
@@ -63,6 +64,7 @@ pub use search::steps_taken;
 pub(crate) use site::{Code, Encoding, Place, Site, SiteKind};
 pub use size::WrongSize;
 pub(crate) use size::size_hint;
+pub use start::ReplacedStart;
 pub use suspect::{Batches, Circumstances, Suspect};
 pub use verdict::Verdict;
 
