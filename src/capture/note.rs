@@ -201,6 +201,8 @@ pub enum CaptureNote {
         connections: u64,
         /// The number of messages in other connections.
         messages: u64,
+        /// Whether some were not searched for a malformed request, since too many others had none.
+        is_limited: bool,
     },
     /// Data was dropped to stay within the memory limit.
     Dropped(Dropped),
@@ -316,7 +318,7 @@ impl CaptureNote {
             CaptureNote::File { note, .. } if !note.kind.is_error() => NoteSubject::Traffic,
             CaptureNote::Tls { .. }
             | CaptureNote::Foreign { was_kafka: false, .. }
-            | CaptureNote::ForeignConnections { messages: 1.., .. }
+            | CaptureNote::ForeignConnections { messages: 1.., is_limited: false, .. }
             | CaptureNote::Unanswered { .. }
             | CaptureNote::ForeignResponse { .. }
             | CaptureNote::HelloUnanswered { .. }
@@ -576,10 +578,13 @@ impl fmt::Display for CaptureNote {
                      shown as {from} -> {to}"
                 )
             }
-            CaptureNote::ForeignConnections { connections, messages } => {
+            CaptureNote::ForeignConnections { connections, messages, is_limited } => {
                 let plural = if *connections == 1 { "" } else { "s" };
                 write!(f, "{connections} connection{plural} without Kafka messages")?;
-                if *messages == 0 {
+                if *is_limited {
+                    write!(f, " (the search for malformed requests in them reached its limit)")?;
+                }
+                if *messages == 0 || *is_limited {
                     write!(f, "; use --port N to treat connections to port N as Kafka")?;
                 }
                 Ok(())

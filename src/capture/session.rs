@@ -189,6 +189,7 @@ impl<'c> Session<'c> {
             output.see_note(&CaptureNote::ForeignConnections {
                 connections: self.state.foreign_connections,
                 messages: self.state.current.count,
+                is_limited: self.state.first_requests.is_limited,
             });
         }
     }

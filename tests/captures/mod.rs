@@ -25,3 +25,4 @@ mod tls_captures;
 mod tls_secrets;
 mod topic_ids;
 pub mod wire;
+mod wrapped;

@@ -144,13 +144,18 @@ impl Wire {
     }
 
     pub fn read_with(&self, settings: Settings) -> Found {
-        let (mut session, mut found) = (Session::new(catalogue(), settings), Found::default());
+        let mut found = Found::default();
+        self.pass_to(settings, &mut found);
+        found
+    }
+
+    pub fn pass_to(&self, settings: Settings, sink: &mut dyn Sink) {
+        let mut session = Session::new(catalogue(), settings);
         for ((segment, payload), packet) in self.segments.iter().zip(1..) {
             let time = Some(Time(packet as i64 * 1_000_000));
-            session.segment(&Segment { packet, time, payload, ..*segment }, &mut found);
+            session.segment(&Segment { packet, time, payload, ..*segment }, sink);
         }
-        session.finish(&mut found);
-        found
+        session.finish(sink);
     }
 }
 

@@ -86,6 +86,8 @@ pub(super) struct HalfConnection {
     pub is_aligned: bool,
     /// Whether its sender cannot be the broker.
     pub is_client: bool,
+    /// The number of bytes that have been [diagnosed](super::FirstRequests).
+    pub diagnosed: usize,
 }
 
 impl HalfConnection {

@@ -3,13 +3,16 @@
 //! Other protocols have frames with a size field, too, and a capture can begin within a connection, with a
 //! response as well as with a request. So data is buffered until there is enough evidence: the frames of each
 //! side are evaluated as requests and as responses, and the evidence is added up. Ports matter only if the
-//! data is inconclusive.
+//! data is inconclusive. Before data is given up, `first_request` looks for a mistake in it.
 
 mod backlog;
+mod first_request;
 mod half_connection;
 mod weight;
 
 pub(crate) use backlog::{Backlog, ReleasedSegment};
+use first_request::may_name_api;
+pub(crate) use first_request::{FirstRequests, Server};
 use half_connection::{HalfConnection, MAX_FRAME_SIZE};
 use weight::BIT;
 
@@ -73,12 +76,20 @@ pub struct Recognition {
     prior: [i32; 2],
     halves: [HalfConnection; 2],
     held: Vec<Held>,
+    /// Whether the first bytes of the connection have been discarded.
+    has_forgotten: bool,
+    /// The direction whose first bytes are a malformed request.
+    faulty_client: Option<Flow>,
 }
 
 /// The weight of an endpoint that was a broker in another connection.
 const KNOWN_BROKER: i32 = 64 * BIT;
 /// The weight of a port commonly used by brokers.
 const USUAL_PORT: i32 = 14 * BIT;
+/// The weight of such a port that a client can get too, like 39092. It loses against a lower one.
+const USUAL_CLIENT_PORT: i32 = USUAL_PORT - 1;
+/// The first port that Linux gives to clients.
+const FIRST_CLIENT_PORT: u16 = 32768;
 
 /// Whether brokers commonly use a port: 9092 by default, and similar ones in most examples.
 pub fn is_usual_port(port: u16) -> bool {
@@ -89,7 +100,8 @@ pub fn is_usual_port(port: u16) -> bool {
 fn prior(opening: &Opening, is_broker: impl Fn(&Endpoint) -> bool) -> [i32; 2] {
     [&opening.to, &opening.from].map(|end| match is_broker(end) {
         true => KNOWN_BROKER,
-        false if is_usual_port(end.port) => USUAL_PORT,
+        false if is_usual_port(end.port) && end.port < FIRST_CLIENT_PORT => USUAL_PORT,
+        false if is_usual_port(end.port) => USUAL_CLIENT_PORT,
         false => 0,
     })
 }
@@ -121,6 +133,8 @@ impl Recognition {
             prior: prior(opening, is_broker),
             halves: Default::default(),
             held: Vec::new(),
+            has_forgotten: false,
+            faulty_client: None,
         }
     }
 
@@ -197,6 +211,62 @@ impl Recognition {
         is_known || frame.is_whole() && has_client_id
     }
 
+    /// Whether the first bytes of a direction can be those of a malformed request.
+    fn may_begin_request(&self, flow: Flow, catalogue: &Catalogue) -> bool {
+        let may_be_client = self.client.map_or(!self.is_from_likely_broker(flow), |client| client == flow);
+        may_be_client
+            && !self.has_forgotten
+            && self.holds(flow)
+            && may_name_api(catalogue, &self.halves[flow].bytes)
+    }
+
+    /// Whether the rest of a malformed first request can still arrive. A client may write it field by field, and only
+    /// the server's turn shows that it is done.
+    pub fn awaits_rest_of_request(&self, catalogue: &Catalogue) -> bool {
+        self.client.is_some_and(|client| !self.holds(!client) && self.may_begin_request(client, catalogue))
+    }
+
+    /// Finds the direction whose first bytes `is_request` accepts. It gets them once they fill their size field, and
+    /// once more if they have grown when the server answers or the connection `has_ended`.
+    pub fn find_faulty_client(
+        &mut self,
+        has_ended: bool,
+        catalogue: &Catalogue,
+        mut is_request: impl FnMut(Flow, &[u8]) -> bool,
+    ) -> Option<Flow> {
+        for flow in Flow::BOTH {
+            if !self.may_begin_request(flow, catalogue) {
+                continue;
+            }
+            let is_over = has_ended || self.client.is_some() && self.holds(!flow);
+            let half = &mut self.halves[flow];
+            let is_due = is_over || half.diagnosed == 0 && Frame::split(&half.bytes).0.is_whole();
+            if is_due && half.bytes.len() > half.diagnosed.max(MIN_REQUEST_SIZE as usize) {
+                half.diagnosed = half.bytes.len();
+                if is_request(flow, &half.bytes) {
+                    self.faulty_client = Some(flow);
+                    break;
+                }
+            }
+        }
+        self.faulty_client
+    }
+
+    /// Whether the endpoints suggest that the sender of a direction is the broker.
+    fn is_from_likely_broker(&self, flow: Flow) -> bool {
+        self.prior[!flow] > self.prior[flow]
+    }
+
+    /// Whether the only evidence for a client would be responses that are sent to a broker. Many malformed requests are
+    /// valid as some response. A series of responses shows that a client has got such a port by chance.
+    fn would_answer_broker(&self, client: Flow) -> bool {
+        let is_chance =
+            self.prior[!client] == USUAL_CLIENT_PORT && self.halves[!client].frames(Direction::Response) >= 2;
+        self.is_from_likely_broker(client)
+            && self.halves[client].weight(Direction::Request) <= 0
+            && !is_chance
+    }
+
     /// Whether data does not need buffering, since it consists of frames from a known broker.
     pub fn is_from_broker(&self, flow: Flow, bytes: &[u8]) -> bool {
         self.held.is_empty()
@@ -270,6 +340,7 @@ impl Recognition {
     /// Discards the buffered data. Returns the segments without their bytes.
     pub fn forget(&mut self) -> Vec<ReleasedSegment> {
         self.halves = Default::default();
+        self.has_forgotten = true;
         let skip = |Held { flow, length, packet, is_ahead }| ReleasedSegment {
             flow,
             packet,
@@ -283,7 +354,13 @@ impl Recognition {
     /// The offset of the first message in a direction, if it is known.
     fn start(&self, flow: Flow, direction: Direction) -> Option<usize> {
         let half = &self.halves[flow];
-        if half.is_aligned { None } else { half.start(direction) }
+        if half.is_aligned {
+            None
+        } else if self.faulty_client == Some(flow) {
+            Some(0)
+        } else {
+            half.start(direction)
+        }
     }
 
     fn follow(&mut self, decoder: &mut Decoder<'_>, ended: bool) {
@@ -311,6 +388,7 @@ impl Recognition {
         }
         let [forward, backward] = [Flow::Forward, Flow::Backward].map(|client| match self.client {
             Some(known) if known != client => i32::MIN / 2,
+            None if self.would_answer_broker(client) => i32::MIN / 2,
             // Responses alone are not enough if the other side sends no requests.
             _ if !may_be_client(client) => i32::MIN / 2,
             _ => self.weight(client),
@@ -348,7 +426,13 @@ impl Recognition {
     }
 
     /// Decides with all data, since no more arrives.
-    pub fn conclude(&mut self, decoder: &mut Decoder<'_>) -> Verdict {
+    pub fn conclude(
+        &mut self,
+        opening: &Opening,
+        is_broker: impl Fn(&Endpoint) -> bool,
+        decoder: &mut Decoder<'_>,
+    ) -> Verdict {
+        self.prior = prior(opening, is_broker);
         self.follow(decoder, true);
         self.verdict(LIKELY)
     }

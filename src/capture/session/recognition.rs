@@ -1,11 +1,11 @@
 //! Recognition of connections, and processing of the data buffered for it.
 
-use super::StreamHandler;
 use super::event_queue::{Event, Queued};
 use super::state::UndecidedConnection;
+use super::{SessionState, StreamHandler};
 use crate::capture::connection::SessionConnection;
 use crate::capture::framing::{Plausibility, are_frames, boundary};
-use crate::capture::recognition::{Recognition, ReleasedSegment, Urgency, Verdict, is_plausible};
+use crate::capture::recognition::{Recognition, ReleasedSegment, Server, Urgency, Verdict, is_plausible};
 use crate::capture::tcp::{ConnectionId, Flow, PacketRef, StreamPosition};
 use crate::capture::{Endpoint, Side};
 use crate::input::conversation::response_id;
@@ -66,6 +66,7 @@ impl StreamHandler<'_, '_> {
             });
         }
         let verdict = recognition.data(position, bytes, packet, &mut self.state.current.decoder);
+        let verdict = self.reconsider(conn, &mut recognition, verdict);
         let is_full = recognition.is_full();
         if conn.backlog.was_postponed() && self.state.waits.events.is_empty() {
             conn.backlog.postpone();
@@ -120,6 +121,7 @@ impl StreamHandler<'_, '_> {
         if let Some(mut recognition) = holding {
             let is_broker = |end: &Endpoint| self.state.brokers.contains(end);
             let verdict = recognition.verdict_so_far(&conn.opening, is_broker, urgency);
+            let verdict = self.reconsider(&conn, &mut recognition, verdict);
             self.settle(&mut conn, recognition, verdict);
         }
         let is_open = was_holding && !conn.is_recognized();
@@ -142,10 +144,17 @@ impl StreamHandler<'_, '_> {
         let Some(mut recognition) = conn.recognition.take_if(|recognition| recognition.is_holding()) else {
             return;
         };
-        let verdict = match recognition.conclude(&mut self.state.current.decoder) {
-            Verdict::Undecided if reason == Reason::End => Verdict::Foreign,
-            verdict => verdict,
-        };
+        let is_broker = |end: &Endpoint| self.state.brokers.contains(end);
+        let mut verdict = recognition.conclude(&conn.opening, is_broker, &mut self.state.current.decoder);
+        let has_ended = reason == Reason::End;
+        if verdict == Verdict::Undecided && has_ended {
+            verdict = Verdict::Foreign;
+        }
+        if !matches!(verdict, Verdict::Kafka(_))
+            && let Some(client) = self.faulty_client(conn, &mut recognition, verdict, has_ended)
+        {
+            verdict = Verdict::Kafka(client);
+        }
         if verdict == Verdict::Undecided {
             // Later data can be more conclusive.
             self.release(conn, recognition.forget());
@@ -164,7 +173,6 @@ impl StreamHandler<'_, '_> {
     fn settle(&mut self, conn: &mut SessionConnection, recognition: Box<Recognition>, verdict: Verdict) {
         let client = match verdict {
             Verdict::Undecided => return conn.recognition = Some(recognition),
-            Verdict::Foreign if self.is_faulty_client(conn, &recognition) => Flow::Forward,
             Verdict::Foreign => return conn.set_foreign(),
             Verdict::Kafka(client) => client,
         };
@@ -173,8 +181,49 @@ impl StreamHandler<'_, '_> {
         self.release(conn, recognition.release(client));
     }
 
-    /// Whether data that fits no request is the mistake of a broker's client, rather than another protocol.
-    fn is_faulty_client(&self, conn: &SessionConnection, recognition: &Recognition) -> bool {
+    /// Takes back the verdict that an open connection is of another protocol, if a mistake explains its data or still may.
+    fn reconsider(
+        &mut self,
+        conn: &SessionConnection,
+        recognition: &mut Recognition,
+        verdict: Verdict,
+    ) -> Verdict {
+        if verdict != Verdict::Foreign {
+            return verdict;
+        }
+        match self.faulty_client(conn, recognition, verdict, false) {
+            Some(client) => Verdict::Kafka(client),
+            None if recognition.awaits_rest_of_request(self.state.catalogue) => Verdict::Undecided,
+            None => Verdict::Foreign,
+        }
+    }
+
+    /// The direction whose data is the mistake of a Kafka client, although the `verdict` would give it up.
+    fn faulty_client(
+        &mut self,
+        conn: &SessionConnection,
+        recognition: &mut Recognition,
+        verdict: Verdict,
+        has_ended: bool,
+    ) -> Option<Flow> {
+        if verdict == Verdict::Foreign && self.has_request_for_broker(conn, recognition) {
+            return Some(Flow::Forward);
+        }
+        let SessionState { first_requests, brokers, settings, catalogue, .. } = &mut *self.state;
+        recognition.find_faulty_client(has_ended, catalogue, |flow, bytes| {
+            let receiver = conn.endpoints(flow).1;
+            // A proxy that has carried Kafka can carry anything.
+            let is_expected_broker = match conn.proxy.tunnel_server() {
+                Some(server) => brokers.is_expected_behind(receiver, server, &settings.ports),
+                None => brokers.is_expected_at(receiver),
+            };
+            let server = Server { port: receiver.port, is_expected_broker };
+            first_requests.is_request(catalogue, bytes, server, &settings.budget)
+        })
+    }
+
+    /// Whether data that fits no request is meant as one, since it is sent to a broker.
+    fn has_request_for_broker(&self, conn: &SessionConnection, recognition: &Recognition) -> bool {
         let brokers = &self.state.brokers;
         // A proxy that has carried Kafka can carry anything.
         if conn.proxy.tunnel_server().is_some() {

@@ -15,6 +15,7 @@ use crate::capture::dropped::Dropped;
 use crate::capture::nat::Translations;
 use crate::capture::other_traffic::OtherTraffic;
 use crate::capture::points::EarlyEnds;
+use crate::capture::recognition::FirstRequests;
 use crate::capture::silences::Silences;
 use crate::capture::tcp::ConnectionId;
 use crate::capture::tls::Decryption;
@@ -37,6 +38,7 @@ pub(super) struct SessionState<'c> {
     pub other_traffic: OtherTraffic,
     /// Known endpoints of brokers.
     pub brokers: Brokers,
+    pub first_requests: FirstRequests,
     pub tls_servers: TlsServers,
     pub translations: Translations,
     /// The secrets of TLS sessions, if any were given.
@@ -141,6 +143,7 @@ impl<'c> SessionState<'c> {
             foreign_connections: 0,
             other_traffic: OtherTraffic::default(),
             brokers: Brokers::new(budget),
+            first_requests: FirstRequests::new(),
             tls_servers: TlsServers::new(budget),
             translations: Translations::default(),
             tls: None,

@@ -1,0 +1,244 @@
+//! A request has one diagnosis, however its bytes arrive, and no second message appears beside it.
+
+use std::io::Cursor;
+use std::ops::Range;
+
+use kdissect::capture::diagnosis::{Diagnosis, Hints};
+use kdissect::capture::{Message, PacketReader, Session, Settings, Side, Sink, TopicNames};
+use kdissect::input::frames::Stated;
+use kdissect::input::text::{self, Content};
+use kdissect::protocol::codec::hex::pairs;
+use kdissect::protocol::decode::Heading;
+use kdissect::protocol::encode::realistic;
+use kdissect::protocol::schema::Direction::{self, Request};
+use kdissect::protocol::tree::Limits;
+use kdissect::query::frames::{FrameReader, Next, Preview};
+use kdissect::support::budget::Budget;
+
+use super::wire::{Wire, heartbeat};
+use crate::common::mistakes::sized;
+use crate::common::packets::{Layer, TcpSegment, wrap};
+use crate::common::sweep::{Sweep, scored_sweep_tests};
+use crate::common::{self, catalogue};
+
+/// A port that suggests no broker.
+const OTHER_PORT: u16 = 41234;
+
+/// What a message is taken for, and its likeliest repair.
+#[derive(PartialEq, Eq, Debug)]
+struct Judgement {
+    direction: Direction,
+    api: Option<(i16, i16)>,
+    edits: Vec<(Range<usize>, Vec<u8>)>,
+}
+
+/// The judgements of all messages of an input.
+#[derive(Default)]
+struct Judgements {
+    all: Vec<Judgement>,
+    is_unsure: bool,
+}
+
+impl Judgements {
+    fn add(&mut self, heading: &Heading, diagnosis: Option<Diagnosis>) {
+        let mut edits = Vec::new();
+        if let Some(diagnosis) = diagnosis {
+            self.is_unsure |= !diagnosis.is_confident();
+            if let Ok(repair) = diagnosis.repair {
+                for edit in repair.edits {
+                    edits.push((edit.written, repair.repaired.bytes[edit.meant].to_vec()));
+                }
+            }
+        }
+        let api = heading.api_key.zip(heading.api_version);
+        self.all.push(Judgement { direction: heading.direction, api, edits });
+    }
+
+    fn of_file(bytes: &[u8]) -> Judgements {
+        let stated = Stated { searches: true, ..Stated::default() };
+        let mut found = Judgements::default();
+        let mut reader = FrameReader::new(catalogue(), Limits::default(), stated, &Budget::default());
+        reader.preview([Preview::in_memory(bytes)], |frame| {
+            if !frame.found.is_rest {
+                let suspect = frame.found.suspect(frame.tree);
+                let diagnosis =
+                    Hints::default().diagnose_frame(catalogue(), &suspect, frame.found.is_unsized);
+                found.add(&frame.found.heading, diagnosis);
+            }
+            Next::Message
+        });
+        found
+    }
+
+    fn of_capture(wire: &Wire) -> Judgements {
+        let mut found = Judgements::default();
+        wire.pass_to(Settings::default(), &mut found);
+        found
+    }
+
+    /// Those of the dump of one packet to the port 9092.
+    fn of_pasted_packet(payload: &[u8]) -> Judgements {
+        let packet = wrap(&TcpSegment::v4(payload), &[Layer::Ip]);
+        let rows =
+            packet.chunks(16).enumerate().map(|(row, bytes)| format!("\t0x{row:03x}0:  {}\n", pairs(bytes)));
+        let decoded = text::read(String::from_iter(rows).as_bytes()).unwrap().unwrap();
+        let Content::Capture(capture) = decoded.content else { panic!("not a packet") };
+        let mut found = Judgements::default();
+        let mut session = Session::new(catalogue(), Settings::default());
+        let mut reader = PacketReader::new(Cursor::new(capture));
+        while let Some(packet) = reader.next_packet() {
+            session.packet(&packet.unwrap(), &mut found);
+        }
+        session.finish(&mut found);
+        found
+    }
+}
+
+impl Sink for Judgements {
+    fn message(&mut self, message: &mut Message<'_>, _: &TopicNames) -> std::io::Result<()> {
+        self.add(message.heading, Hints::default().diagnose_message(catalogue(), message));
+        Ok(())
+    }
+}
+
+/// A valid request, and its copies with one mistake.
+fn variants(valid: &[u8]) -> Vec<(&'static str, Vec<u8>)> {
+    let content = &valid[4..];
+    let longer = [content[9].wrapping_add(1)];
+    let with_size = |size: [u8; 4]| [&size, content].concat();
+    vec![
+        ("no mistake", valid.to_vec()),
+        ("its last byte missing", sized(&content[..content.len() - 1])),
+        ("a compact client id", compact_client_id(valid)),
+        ("a client id length of one more", sized(&[&content[..9], &longer, &content[10..]].concat())),
+        ("a size that counts itself", with_size((valid.len() as u32).to_be_bytes())),
+        ("a little-endian size", with_size((content.len() as u32).to_le_bytes())),
+    ]
+}
+
+fn compact_client_id(valid: &[u8]) -> Vec<u8> {
+    sized(&[&valid[4..12], &[valid[13] + 1], &valid[14..]].concat())
+}
+
+fn connected(port: u16) -> Wire {
+    Wire::joined(port).syn(Side::Client).syn(Side::Broker)
+}
+
+fn reconnected(wire: Wire, port: u16) -> Wire {
+    wire.to(port).syn(Side::Client).syn(Side::Broker)
+}
+
+/// The judgements of a request in each form.
+fn wrapped(frame: &[u8], random: &mut fastrand::Rng) -> Vec<(&'static str, Judgements)> {
+    let refused = |wire: Wire| Judgements::of_capture(&wire.reset(Side::Broker));
+    let piece_len = random.usize(1..12);
+    vec![
+        ("in one pasted packet", Judgements::of_pasted_packet(frame)),
+        ("in a capture", refused(Wire::open().client(frame))),
+        (
+            "on another port, in two writes",
+            refused(connected(OTHER_PORT).client(&frame[..4]).client(&frame[4..])),
+        ),
+        ("in many writes", refused(connected(OTHER_PORT).pieces(Side::Client, frame, piece_len))),
+    ]
+}
+
+fn a_request_has_one_diagnosis_in_all_forms(sweep: &Sweep) {
+    let mut tries = 0;
+    let mut missed = Vec::new();
+    for (direction, key, version) in common::all_messages(catalogue()) {
+        let name = format!("{} v{version}", catalogue().api_name(key));
+        if direction != Request || !sweep.takes_named(&name) {
+            continue;
+        }
+        let valid = realistic::frame(catalogue(), Request, key, version, common::seed()).unwrap().unwrap();
+        // The oldest header has no client id.
+        if catalogue().message_layout(Request, key, version).unwrap().0.version == 0 {
+            continue;
+        }
+        let mut random = fastrand::Rng::with_seed(common::seed() ^ u64::from(crc32fast::hash(&valid)));
+        for (mistake, frame) in variants(&valid) {
+            let alone = Judgements::of_file(&frame);
+            let is_named = matches!(&alone.all[..], [only] if (only.direction, only.api) == (Request, Some((key, version))));
+            if alone.is_unsure || !is_named {
+                continue;
+            }
+            for (form, found) in wrapped(&frame, &mut random) {
+                tries += 1;
+                if found.all != alone.all {
+                    println!("{name} with {mistake} {form}: {:?} instead of {:?}", found.all, alone.all);
+                    missed.push(format!("{name} with {mistake} {form}"));
+                }
+            }
+        }
+    }
+    sweep.assert_known_for_default_seed("wrapped", &missed);
+    assert!(!sweep.is_whole() || tries > 5000 && missed.len() * 100 < tries, "{} of {tries}", missed.len());
+}
+scored_sweep_tests!(a_request_has_one_diagnosis_in_all_forms, one_in = 200, thinned_by = 4);
+
+#[test]
+fn a_packet_to_a_broker_is_no_response() {
+    let [_, response] = heartbeat(7);
+    let metadata = std::fs::read(common::samples().join("metadata_response_v12.bin")).unwrap();
+    let directions =
+        |wire: Wire| Vec::from_iter(Judgements::of_capture(&wire).all.iter().map(|found| found.direction));
+    for port in [9092, 39092] {
+        assert_eq!(directions(Wire::joined(port).client(&metadata)), []);
+        assert_eq!(directions(Wire::joined(port).broker(&metadata)), [Direction::Response]);
+    }
+    // The broker is known from another connection.
+    let known = connected(OTHER_PORT).exchange(heartbeat(1)).to(OTHER_PORT);
+    assert!(!directions(known.client(&metadata))[2..].contains(&Direction::Response));
+    // A client can get such a port by chance.
+    let [_, next] = heartbeat(8);
+    let responses = Wire::joined(39092).client(&metadata).client(&response).client(&next);
+    assert_eq!(directions(responses), [Direction::Response; 3]);
+}
+
+/// The first bytes of a PostgreSQL client, which begin like a Metadata request.
+fn startup(user: usize) -> Vec<u8> {
+    let fields = format!("\0\x03\0\0user\0app{user}\0database\0orders\0\0");
+    [&(fields.len() as u32 + 4).to_be_bytes(), fields.as_bytes()].concat()
+}
+
+#[test]
+fn other_protocols_leave_tries_for_clients_and_a_limit_is_reported() {
+    let [request, _] = heartbeat(1);
+    let faulty = compact_client_id(&request);
+    for (users, is_limited) in [(1, false), (50, true)] {
+        let mut wire = Wire::joined(5432);
+        for user in (0..users).cycle().take(50) {
+            wire = reconnected(wire, 5432).client(&startup(user)).broker(b"R\0\0\0\x08\0\0\0\0");
+        }
+        let found = reconnected(reconnected(wire, 9092).client(&faulty), OTHER_PORT).client(&faulty).read();
+        assert_eq!(found.malformed, [true; 2]);
+        assert!(found.text().contains("50 connections without Kafka messages"), "{}", found.text());
+        assert_eq!(found.text().contains("reached its limit"), is_limited, "{}", found.text());
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn too_many_tries_on_the_port_of_a_broker_make_the_result_incomplete() {
+    for (users, is_limited) in [(200, false), (201, true)] {
+        let connect = |wire, user| reconnected(wire, 9092).client(&startup(user));
+        let settings = Settings::default();
+        let budget = settings.budget.clone();
+        assert!((0..users).fold(Wire::joined(9092), connect).read_with(settings).malformed.is_empty());
+        assert_eq!(budget.incomplete().len(), usize::from(is_limited));
+    }
+}
+
+#[test]
+fn random_bytes_behind_a_known_api_key_are_no_message() {
+    let mut random = fastrand::Rng::with_seed(common::seed());
+    for _ in 0..10 {
+        let mut content = vec![0, random.u8(1..20), 0, random.u8(..3)];
+        content.extend((0..random.usize(8..80)).map(|_| random.u8(..)));
+        let frame = sized(&content);
+        for wire in [connected(OTHER_PORT), Wire::joined(OTHER_PORT)] {
+            assert!(wire.client(&frame).read().malformed.is_empty(), "{}", pairs(&frame));
+        }
+    }
+}
