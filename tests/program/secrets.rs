@@ -18,6 +18,7 @@ mod one_byte;
 mod parts;
 mod plant;
 mod real_lengths;
+mod repaired;
 mod texts;
 mod token_pieces;
 mod valid;

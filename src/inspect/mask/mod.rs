@@ -72,6 +72,17 @@ pub fn conceal(decoder: &mut Decoder<'_>, frame: Frame<'_>, heading: &mut Headin
     Masker::default().conceal(decoder, &Exposed::named(frame), &mut Seam::default(), heading, tree);
 }
 
+/// Masks a frame that is all of its input, and was decoded into `tree` as a type that it may have.
+pub(crate) fn conceal_guess(
+    decoder: &mut Decoder<'_>,
+    frame: Frame<'_>,
+    heading: &mut Heading,
+    tree: &mut Tree,
+) {
+    let guessed = Exposed { guess: Some(&[]), ..Exposed::named(frame) };
+    Masker::default().conceal(decoder, &guessed, &mut Seam::default(), heading, tree);
+}
+
 impl Masker {
     /// Masks the next message of a stream, which was decoded into `tree`.
     #[inline]

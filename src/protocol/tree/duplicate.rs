@@ -15,6 +15,7 @@ impl Tree {
             sensitive_records: self.sensitive_records,
             mask: self.mask.clone(),
             is_mask_complete: self.is_mask_complete,
+            hides_decompressed: self.hides_decompressed,
             section: self.section.clone(),
             next_section: self.next_section.clone(),
             read_as: self.read_as.clone(),

@@ -16,7 +16,9 @@ impl Tree {
     /// Hides ranges of the frame in addition to what is secret already.
     pub fn hide(&mut self, frame: &[u8], ranges: &[Range<usize>]) {
         if !ranges.is_empty() {
-            let mask = merged(self.secret_ranges(frame).into_iter().chain(ranges.iter().cloned()));
+            // The mask also covers the bytes that the size field leaves out.
+            let masked = self.mask().unwrap_or_default().iter().chain(ranges).cloned();
+            let mask = merged(self.secret_ranges(frame).into_iter().chain(masked));
             self.set_mask(frame, mask);
         }
     }
@@ -36,6 +38,7 @@ impl Tree {
 
     /// Hides all that was decompressed. A mask covers only the bytes of the frame.
     pub(crate) fn hide_decompressed(&mut self) {
+        self.hides_decompressed = true;
         for index in 0..self.nodes.len() {
             if !self.nodes[index].is_in_frame() && self.is_leaf(index) {
                 self.nodes[index] = self.nodes[index].hidden();

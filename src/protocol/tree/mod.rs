@@ -57,6 +57,8 @@ pub struct Tree {
     pub(crate) mask: Option<Box<[std::ops::Range<usize>]>>,
     /// Whether nothing is hidden but the mask, whatever the other bytes look like.
     is_mask_complete: bool,
+    /// Whether [all that was decompressed](Tree::hide_decompressed) is hidden.
+    pub(crate) hides_decompressed: bool,
     /// Memory of unused buffers, kept for reuse.
     pub(crate) spare: Vec<Vec<u8>>,
     /// The section of the message whose nodes are in memory.
@@ -186,6 +188,7 @@ impl Tree {
         self.diagnostics.clear();
         self.mask = None;
         self.is_mask_complete = false;
+        self.hides_decompressed = false;
         self.carry_over();
         while let Some(buffer) = self.buffers.pop() {
             self.keep_spare(buffer.bytes);

@@ -5,6 +5,7 @@ use std::ops::Range;
 use super::difference::{Cause, Difference, replacements};
 use super::repaired::Repaired;
 use super::suspect::Suspect;
+use crate::inspect::mask::conceal_guess;
 use crate::inspect::mask::runs::{MIN_BINARY, runs};
 use crate::protocol::decode::Decoder;
 use crate::protocol::tree::Tree;
@@ -18,7 +19,13 @@ impl Suspect<'_> {
         // The size field can divide a run.
         let found = runs(self.input, start.saturating_sub(MIN_BINARY)..end);
         let beyond = within(&found, start..end);
-        merged(self.tree.secret_ranges(self.frame.bytes).into_iter().chain(beyond))
+        merged(self.masked(len).into_iter().chain(beyond))
+    }
+
+    /// The secrets of its frame, and what its mask hides of the further bytes up to `len`.
+    fn masked(&self, len: usize) -> Vec<Range<usize>> {
+        let mask = within(self.tree.mask().unwrap_or_default(), 0..len);
+        merged(self.tree.secret_ranges(self.frame.bytes).into_iter().chain(mask))
     }
 }
 
@@ -37,6 +44,14 @@ impl Repaired {
         (merged(secrets), first)
     }
 
+    /// The ranges that would be hidden if it came as a guess.
+    fn secrets_as_guess(&self, decoder: &mut Decoder<'_>) -> Vec<Range<usize>> {
+        let mut tree = Tree::new();
+        let mut heading = self.decode(decoder, &mut tree);
+        conceal_guess(decoder, self.frame(), &mut heading, &mut tree);
+        tree.secret_ranges(&self.bytes)
+    }
+
     /// Hides in each of the two messages what the other one hides. `written` are the bytes that it replaces. Returns
     /// the first section of its tree.
     pub(crate) fn carry_mask(
@@ -46,9 +61,15 @@ impl Repaired {
         written: &[u8],
         is_sure: bool,
     ) -> Tree {
-        let (own, mut tree) = self.own_secrets(decoder);
-        // A confident repair without secrets explains the bytes beyond the frame.
-        let mask = faulty.hidden(if is_sure && own.is_empty() { 0 } else { written.len() });
+        let (mut own, mut tree) = self.own_secrets(decoder);
+        // A confident repair without secrets explains the bytes beyond the frame, unless they show signs of a secret.
+        // It may have taken in the next message.
+        let is_harmless = is_sure && own.is_empty();
+        let mask = if is_harmless { faulty.masked(written.len()) } else { faulty.hidden(written.len()) };
+        if is_harmless && written.len() > faulty.frame.bytes.len() {
+            own = self.secrets_as_guess(decoder);
+        }
+        self.hides_decompressed = faulty.tree.hides_decompressed;
         let forward = self.edits(written);
         let backward = Vec::from_iter(forward.iter().cloned().map(|[before, after]| [after, before]));
         self.hidden_written = merged(carried(&own, &backward).into_iter().chain(mask.iter().cloned()));

@@ -30,6 +30,8 @@ pub struct Repaired {
     pub(crate) hidden: Vec<Range<usize>>,
     /// The same for the bytes that it replaces.
     pub(crate) hidden_written: Vec<Range<usize>>,
+    /// Whether all that is decompressed from its bytes is hidden too.
+    pub(super) hides_decompressed: bool,
 }
 
 impl Repaired {
@@ -57,6 +59,7 @@ impl Repaired {
             read_as,
             hidden: Vec::new(),
             hidden_written: Vec::new(),
+            hides_decompressed: false,
         }
     }
 
@@ -72,6 +75,7 @@ impl Repaired {
             read_as: tree.read_as.clone(),
             hidden: Vec::new(),
             hidden_written: Vec::new(),
+            hides_decompressed: false,
         };
         unchanged.with_size()
     }
@@ -98,6 +102,7 @@ impl Repaired {
             read_as,
             hidden: Vec::new(),
             hidden_written: Vec::new(),
+            hides_decompressed: false,
         }
     }
 
@@ -136,6 +141,9 @@ impl Repaired {
             !shows_secrets && [&self.hidden, &self.hidden_written].iter().any(|ranges| !ranges.is_empty());
         if hides_bytes {
             tree.hide(&self.bytes, &self.hidden);
+            if self.hides_decompressed {
+                tree.hide_decompressed();
+            }
             heading.forget_hidden(self.frame(), tree);
         }
         let fields = Fields::of(tree);
