@@ -45,6 +45,37 @@ fn each_socket_is_a_connection() {
     );
 }
 
+/// The strings are short, but the dumps have all bytes. Those of the first buffer also look like hex as characters.
+const DUMPED: &str = r#"7 write(1, "ab", 2) = 2
+ | 00000  61 62                                             ab               |
+7 connect(3, {sa_family=AF_INET, sin_port=htons(9092), sin_addr=inet_addr("192.0.2.1")}, 16) = 0
+7 writev(3, [{iov_base="\0\0"..., iov_len=4}, {iov_base="\0\22"..., iov_len=18}], 2) = 22
+ * 4 bytes in buffer 0
+ | 00000  00 00 00 12                                       ....             |
+ * 18 bytes in buffer 1
+ | 00000  00 12 00 00 00 00 00 07  00 08 66 28 78 29 3d 31  ..........f(x)=1 |
+ | 00010  61 62                                             ab               |
+7 read(3,  <unfinished ...>
+8 write(4, "\1\0"..., 8) = 8
+ | 00000  01 00 00 00 00 00 00 00                           ........         |
+7 <... read resumed>"\0\0"..., 99) = 14
+ | 00000  00 00 00 0a 00 00 00 07  00 00 00 00 00 00        ..............   |
+"#;
+
+#[test]
+fn dumps_have_the_bytes_that_strings_omit() {
+    let collapsed = Vec::from_iter(DUMPED.split(' ').filter(|word| !word.is_empty())).join(" ");
+    for log in [DUMPED, &collapsed] {
+        assert_eq!(messages(log), ["ApiVersions 0.0.0.0:2", "ApiVersions 192.0.2.1:9092"]);
+    }
+    // A row is missing, or the call of a dump.
+    for missing in ["f(x)=1", "writev"] {
+        let log = String::from_iter(DUMPED.split_inclusive('\n').filter(|line| !line.contains(missing)));
+        let ran = kdissect(["list", "-"]).run_with(log.as_bytes());
+        assert!(ran.status == 1 && ran.errors.contains("starting here"), "{missing}: {ran:?}");
+    }
+}
+
 #[test]
 fn missing_bytes_are_named() {
     let errors = |log: &str| kdissect(["-"]).run_with(log.as_bytes()).errors;
@@ -131,9 +162,14 @@ client = socket.create_connection(server.getsockname())
 client.sendmsg([bytes.fromhex('0000000a'), bytes.fromhex('0012 0000 00000007 ffff')])
 client.recv(99)";
     // Without addresses, the two ends are two connections.
-    for (options, count) in
-        [("-f -xx", 4), ("-f -tt -T -y", 4), ("-f -ttt -yy -xx", 2), ("-f -Y -i -n -r -yy", 2)]
-    {
+    for (options, count) in [
+        ("-f -xx", 4),
+        ("-f -s 2 -e read=all -e write=all", 4),
+        ("-f -yy -s 0 -e read=all -e write=all", 2),
+        ("-f -tt -T -y", 4),
+        ("-f -ttt -yy -xx", 2),
+        ("-f -Y -i -n -r -yy", 2),
+    ] {
         let log = tempfile::NamedTempFile::new().unwrap();
         Command::new("strace")
             .args(options.split(' '))

@@ -1,6 +1,7 @@
 //! Logs of strace: the system calls on each TCP socket.
 
 mod call;
+mod dump;
 mod prefix;
 
 use std::collections::{HashMap, HashSet};
@@ -22,8 +23,7 @@ pub const NO_SOCKETS: &str = "this strace log has no TCP socket data; use strace
 const OMITTED: &str = "strace omitted bytes, starting here; use a larger -s (it never shows sendfile data)";
 
 pub(super) fn is_possible(text: &str) -> bool {
-    // With `-e write=all`, dumps have the data.
-    text.contains('=') && text.contains('(') && !text.contains("\n | 00000 ")
+    text.contains('=') && text.contains('(')
 }
 
 /// Reads a log. Returns `None` for other text.

@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 use std::net::SocketAddr;
 
+use super::dump::{Dump, DumpLine};
 use super::prefix::Prefix;
 use crate::input::text::logs::exchange::header_length;
 use crate::input::text::logs::literal::{Literal, guessed_in};
@@ -24,6 +25,7 @@ pub(super) struct Call<'a> {
     lines: [&'a Line<'a>; 2],
     /// The text after the equals sign. Empty if the line is cut before it.
     pub result: &'a str,
+    dump: Dump,
 }
 
 /// Whether a text has a string that begins with a zero, as most messages do.
@@ -34,10 +36,18 @@ fn may_have_message(text: &str) -> bool {
 /// Returns the calls of a log, and the indexes of lines with data whose start is missing. Sent data counts at
 /// the start of its call, and all else at the end.
 pub(super) fn calls<'a>(lines: &'a [Line<'a>]) -> (Vec<Call<'a>>, Vec<usize>) {
-    let mut calls = Vec::new();
+    let mut calls: Vec<Call<'_>> = Vec::new();
     let mut unfinished = HashMap::new();
     let mut orphans = Vec::new();
+    // The index of the call that has just returned, to which a dump belongs.
+    let mut dumped: Option<usize> = None;
     for (index, line) in lines.iter().enumerate() {
+        if let Some(row) = DumpLine::of(&line.text) {
+            if !dumped.is_some_and(|call| calls[call].dump.add(row)) {
+                orphans.push(index);
+            }
+            continue;
+        }
         let Some((Prefix { thread, time }, rest)) = Prefix::split(&line.text) else {
             let has_long_prefix = !head(&line.text).contains('"');
             if has_long_prefix && may_have_message(&line.text) {
@@ -54,6 +64,7 @@ pub(super) fn calls<'a>(lines: &'a [Line<'a>]) -> (Vec<Call<'a>>, Vec<usize>) {
                 if may_have_message(more) {
                     orphans.push(index);
                 }
+                dumped = None;
                 continue;
             };
             let call = Call {
@@ -63,6 +74,7 @@ pub(super) fn calls<'a>(lines: &'a [Line<'a>]) -> (Vec<Call<'a>>, Vec<usize>) {
                 ..begun
             };
             let counts_at_start = call.is_sending() == Some(true) || name == "close";
+            dumped = Some(calls.len());
             calls.push(if counts_at_start { call } else { Call { line: index, time, ..call } });
         } else if let Some((name, rest)) = rest.split_once('(') {
             let call = |(arguments, result)| Call {
@@ -73,10 +85,18 @@ pub(super) fn calls<'a>(lines: &'a [Line<'a>]) -> (Vec<Call<'a>>, Vec<usize>) {
                 arguments: [arguments, ""],
                 lines: [line; 2],
                 result,
+                dump: Dump::default(),
             };
             match rest.trim_end().strip_suffix("<unfinished ...>") {
                 Some(arguments) => _ = unfinished.insert(thread, call((arguments, ""))),
-                None => calls.push(call(returned(rest))),
+                None => {
+                    let call = call(returned(rest));
+                    // The program's own output can look like a call that is cut.
+                    if !call.is_cut() || call.is_sending().is_some() {
+                        dumped = Some(calls.len());
+                    }
+                    calls.push(call);
+                }
             }
         }
     }
@@ -176,9 +196,20 @@ impl<'a> Call<'a> {
         Some(SocketAddr::new(str::from_utf8(&address).ok()?.parse().ok()?, port.try_into().ok()?))
     }
 
-    /// The data of a call that has returned `length`, if the line has that. Also returns whether the line is
+    /// The data of a call that has returned `length`, if the line has that. Also returns whether its lines are
     /// damaged.
     pub fn data(&self, length: Option<usize>) -> (Data, bool) {
+        let quoted = self.quoted_data(length);
+        let dumped = &self.dump.bytes[..self.dump.bytes.len().min(length.unwrap_or(usize::MAX))];
+        match length {
+            _ if dumped.len() <= quoted.0.bytes.len() => quoted,
+            Some(length) => (Data::part(dumped.to_vec(), length - dumped.len()), dumped.len() < length),
+            None => (Data::cut(dumped.to_vec()), true),
+        }
+    }
+
+    /// The [data](Call::data) in the strings among its arguments.
+    fn quoted_data(&self, length: Option<usize>) -> (Data, bool) {
         let is_vector = self.name.ends_with('v') || self.name.ends_with("msg");
         let start = self.after(if self.name.ends_with("msg") { "msg_iov" } else { "" });
         let (mut rest, line) = match start.filter(|text| text.contains('"')) {
