@@ -1,9 +1,12 @@
 //! A request with a wrong size or header is compared with the valid one that it was meant to be.
 
 use kdissect::protocol::codec::hex::digits;
+use kdissect::protocol::encode::realistic;
+use kdissect::protocol::schema::Direction::Request;
 
 use crate::common::program::{Ran, Run, kdissect};
-use crate::common::samples;
+use crate::common::sweep::{Sweep, sweep_tests};
+use crate::common::{self, catalogue, samples};
 
 fn sample(name: &str) -> Vec<u8> {
     std::fs::read(samples().join(name)).unwrap()
@@ -38,6 +41,33 @@ fn a_wrong_start_is_named_on_either_side() {
         }
     }
 }
+
+fn each_request_is_compared_with_a_copy_whose_start_is_wrong(sweep: &Sweep) {
+    let mut cases = Vec::new();
+    for (_, key, version) in common::all_messages(catalogue()).into_iter().filter(|(to, ..)| *to == Request) {
+        cases.extend((0..WRONG_STARTS.len()).map(|mistake| (key, version, mistake)));
+    }
+    for (key, version, mistake) in sweep.of(cases) {
+        let valid = realistic::frame(catalogue(), Request, key, version, common::seed()).unwrap().unwrap();
+        let ran = diff(&valid, &WRONG_STARTS[mistake](&valid), &[]);
+        assert_eq!(ran.status, 1, "{} v{version}, mistake {mistake}: {ran:?}", catalogue().api_name(key));
+    }
+}
+sweep_tests!(each_request_is_compared_with_a_copy_whose_start_is_wrong, one_in = 1000, thinned_by = 16);
+
+type Mistake = fn(&[u8]) -> Vec<u8>;
+
+/// No size, one of two bytes, a little-endian one, one that counts itself, two sizes, an API key of four bytes, and no
+/// correlation id.
+const WRONG_STARTS: [Mistake; 7] = [
+    |valid| valid[4..].to_vec(),
+    |valid| valid[2..].to_vec(),
+    |valid| [&(valid.len() as u32 - 4).to_le_bytes(), &valid[4..]].concat(),
+    |valid| [&(valid.len() as u32).to_be_bytes(), &valid[4..]].concat(),
+    |valid| framed(&[valid]),
+    |valid| framed(&[&[0, 0], &valid[4..]]),
+    |valid| framed(&[&valid[4..8], &valid[12..]]),
+];
 
 #[test]
 fn a_corrected_side_keeps_its_differences_and_is_called_malformed() {
