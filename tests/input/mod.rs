@@ -19,6 +19,7 @@ mod pasted_texts;
 mod payload_names;
 mod printed;
 mod queries;
+mod raw_files;
 mod record_pieces;
 mod record_schemas;
 mod records_json;

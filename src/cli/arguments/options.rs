@@ -1,6 +1,7 @@
 //! Command line arguments, as clap parses them.
 
 use std::path::PathBuf;
+use std::sync::Arc;
 
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use clap::{Parser, ValueEnum};
@@ -13,6 +14,8 @@ use crate::cli::commands::Command;
 use crate::cli::exit::Error;
 use crate::cli::inputs::related_messages::{Relation, relation};
 use kdissect::input::text::language::{LANGUAGES, Language};
+use kdissect::inspect::matching::Part;
+use kdissect::protocol::layout::{Catalogue, Layout};
 use kdissect::render::message::outline::Selection;
 use kdissect::render::printer::{Form, Format, MESSAGE_FORMATS};
 use kdissect::support::escape;
@@ -161,6 +164,10 @@ pub struct InputArgs {
     #[arg(skip)]
     pub takes_tokens: bool,
 
+    /// The layout that `--body` states. An input that is valid as that can look like text.
+    #[arg(skip)]
+    pub stated_body: Option<Arc<Layout>>,
+
     /// Whether a records field is shown with its length. Otherwise its batches are read as a log segment.
     #[arg(skip)]
     pub shows_parts: bool,
@@ -213,6 +220,12 @@ impl InputArgs {
             ));
         }
         Ok((self.api.first().map(String::as_str), self.api_version.first().copied()))
+    }
+
+    /// Adds what the user says that each input is.
+    pub fn with_part(self, part: Option<&Part>, catalogue: &Catalogue) -> InputArgs {
+        let Some(&Part::Body(direction, key, version)) = part else { return self };
+        InputArgs { stated_body: catalogue.body_layout(direction, key, version).cloned(), ..self }
     }
 
     /// The topic, unless there are several.

@@ -53,6 +53,7 @@ pub fn run(args: &Args, account: &RunAccount) -> Result<Outcome, Error> {
     let catalogue = settings::catalogue_with_records(&args.schemas, &args.values, account)?;
     let part = args.part.part(&args.input, catalogue)?;
     let input = InputArgs { has_range: args.range.range().is_some(), ..args.input.clone() };
+    let input = input.with_part(part.as_ref(), catalogue);
     let mut inputs = Inputs::open(Task::Show, &args.files, &input, account)?;
     inputs.keep_parts(args.range, &args.input.messages(), catalogue)?;
     let kinds = inputs.kinds(part.is_some());

@@ -48,6 +48,7 @@ pub fn read_dumps(files: &[PathBuf], args: &InputArgs, account: &RunAccount) -> 
         no_size: true,
         input: InputArg::Frames,
         reads_titles: true,
+        stated_body: args.stated_body.clone(),
         ..InputArgs::default()
     };
     let origin = |(name, mut inputs): (String, Inputs)| {

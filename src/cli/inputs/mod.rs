@@ -19,6 +19,7 @@ pub mod rows;
 pub mod selectors;
 pub mod sources;
 mod stated_frames;
+mod tcpflow;
 pub mod topic_names;
 
 pub use resolved::{FrameOptions, Inputs};

@@ -10,6 +10,7 @@ use super::sources::{
     sources_by_origin,
 };
 use super::stated_frames::settle;
+use super::tcpflow;
 use crate::cli::account::RunAccount;
 use crate::cli::arguments::byte_range::{NO_RANGE, RangeArgs};
 use crate::cli::arguments::filter::{CaptureArgs, MessageArgs};
@@ -80,7 +81,8 @@ impl Inputs {
         // Only a text gives several inputs, and a piece of a message in a log can look like anything.
         let is_whole = found.len() <= files.len().max(1);
         let is_detected = !args.no_size && !args.has_range && args.input != InputArg::Frames;
-        Inputs::accept(task, found, is_whole && is_detected, account)
+        let inputs = Inputs::accept(task, found, is_whole && is_detected, account)?;
+        Ok(Inputs { others: tcpflow::in_order(inputs.others), ..inputs })
     }
 
     /// Opens each file and text by itself, and returns it with its name.
@@ -113,8 +115,8 @@ impl Inputs {
         account: &RunAccount,
     ) -> Result<Inputs, Error> {
         let rules = task.opening_rules();
-        let mut input = extent.input();
         let stated = extent.stated(&args.messages, catalogue)?;
+        let mut input = extent.input().with_part(stated.part.as_ref(), catalogue);
         if rules.detection == Detection::SegmentsFirst && extent.payload.as_deref() == Some("records") {
             input.input = InputArg::Segment;
         }

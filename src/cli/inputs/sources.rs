@@ -24,9 +24,11 @@ use kdissect::input::packed_files::{MAX_POINTER_LEN, PackedFile};
 use kdissect::input::saved_files::Mishap;
 use kdissect::input::text::{self, Content, Decoded, Dump};
 use kdissect::input::titles::{Extent, Title, titles};
+use kdissect::inspect::matching::Grade;
+use kdissect::inspect::matching::evidence::body_fit;
 use kdissect::inspect::matching::ranking::{Segment, as_segment};
 use kdissect::protocol::decode::{Frame, payload};
-use kdissect::protocol::layout::Catalogue;
+use kdissect::protocol::layout::{Catalogue, Layout};
 use kdissect::query::frames::FrameInput;
 pub use kdissect::query::reader::Input;
 use kdissect::support::escape;
@@ -52,7 +54,7 @@ pub(super) struct Unusable {
 const EMPTY: &str = "empty input";
 
 /// The definitions by which the type of an input is detected.
-static EMBEDDED: LazyLock<Catalogue> = LazyLock::new(Catalogue::embedded);
+pub(super) static EMBEDDED: LazyLock<Catalogue> = LazyLock::new(Catalogue::embedded);
 
 impl Source {
     fn unusable(name: String, reason: impl ToString) -> Source {
@@ -427,6 +429,9 @@ fn source(
         bytes.truncate(len);
         return Ok(vec![Source::of_frames(FrameInput::new(name(path), bytes))]);
     }
+    if args.stated_body.as_ref().is_some_and(|body| is_raw_body(&bytes, body)) {
+        return Ok(vec![Source::of_frames(FrameInput::new(name(path), bytes))]);
+    }
     Ok(match read_text(&name(path), &bytes, content, account) {
         Some(decoded) if matches!(specified, Specified::Nothing) || args.reads_titles => {
             with_titles(text_sources(name(path), decoded, path, args, account), titles(&bytes))
@@ -434,6 +439,16 @@ fn source(
         Some(decoded) => text_sources(name(path), decoded, path, args, account),
         None => vec![by_content(FrameInput::new(name(path), bytes), path, args)],
     })
+}
+
+/// Whether an input is a body as it is, and no notation for one. A body of names has few bytes that text lacks, but
+/// any four hex digits are also a valid int32.
+fn is_raw_body(bytes: &[u8], body: &Layout) -> bool {
+    let is_notation = || {
+        bytes.iter().all(|byte| byte.is_ascii_graphic() || byte.is_ascii_whitespace())
+            && text::read_unsized(bytes, budget::get()).is_ok()
+    };
+    body_fit(bytes, body).grade == Grade::Sound && !is_notation()
 }
 
 /// Whether an input has frames after other bytes. It may begin within the records of a message, which look like text or

@@ -119,7 +119,7 @@ pub fn fit(frame: Frame<'_>, header: &Layout, body: Option<&Layout>) -> Fit {
 }
 
 /// Decodes bytes as a body without a header.
-pub(crate) fn body_fit(bytes: &[u8], body: &Layout) -> Fit {
+pub fn body_fit(bytes: &[u8], body: &Layout) -> Fit {
     fit_of(Frame::unsized_bytes(bytes), body, None)
 }
 

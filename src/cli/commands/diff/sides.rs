@@ -44,7 +44,7 @@ pub fn read(args: &DiffArgs, decoder: &Decoder<'_>, account: &RunAccount) -> Res
     if messages.is_some() && connections.is_some() {
         return Err(Error("--connection cannot be used with --message or --frame".to_owned()));
     }
-    let mut origins = open(args, account)?.into_iter();
+    let mut origins = open(args, decoder.catalogue(), account)?.into_iter();
     match (origins.next(), origins.next()) {
         (Some(Origin::Capture(both)), None) => one_capture(reading, both, messages, connections),
         (Some(Origin::Dumps(both)), None) if connections.is_none() => {
@@ -73,7 +73,7 @@ fn two_numbers(option: &str, ranges: &[RangeInclusive<u64>]) -> Result<Option<Fr
     }
 }
 
-fn open(args: &DiffArgs, account: &RunAccount) -> Result<Vec<Origin>, Error> {
+fn open(args: &DiffArgs, catalogue: &Catalogue, account: &RunAccount) -> Result<Vec<Origin>, Error> {
     let (input, filter) = (&args.input, &args.filter);
     let texts = input.hex.len() + input.base64.len();
     if args.files.iter().filter(|file| file.as_os_str() == "-").count() == 2 {
@@ -90,13 +90,14 @@ fn open(args: &DiffArgs, account: &RunAccount) -> Result<Vec<Origin>, Error> {
             && args.files.len() == 1
             && !(filter.connection.is_empty() && filter.port.is_empty() && filter.keylog.is_empty());
     let is_capture = |file: &PathBuf| !describes_frames && (describes_capture || is_capture_file(file));
+    let of_file = InputArgs::default().with_part(args.part.part(input, catalogue)?.as_ref(), catalogue);
     let mut origins = Vec::new();
     for file in &args.files {
         if is_capture(file) {
             origins
                 .extend(sources::captures(slice::from_ref(file), account)?.into_iter().map(Origin::Capture));
         } else {
-            origins.extend(read_dumps(slice::from_ref(file), &InputArgs::default(), account)?);
+            origins.extend(read_dumps(slice::from_ref(file), &of_file, account)?);
         }
     }
     if texts > 0 {
