@@ -201,7 +201,7 @@ pub enum CaptureNote {
         connections: u64,
         /// The number of messages in other connections.
         messages: u64,
-        /// Whether some were not searched for a malformed request, since too many others had none.
+        /// Whether the search for a malformed first request was skipped or given up for some of them.
         is_limited: bool,
     },
     /// Data was dropped to stay within the memory limit.

@@ -203,29 +203,31 @@ fn startup(user: usize) -> Vec<u8> {
 }
 
 #[test]
-fn other_protocols_leave_tries_for_clients_and_a_limit_is_reported() {
+fn other_protocols_leave_tries_for_the_clients_of_a_broker() {
     let [request, _] = heartbeat(1);
     let faulty = compact_client_id(&request);
-    for (users, is_limited) in [(1, false), (50, true)] {
-        let mut wire = Wire::joined(5432);
-        for user in (0..users).cycle().take(50) {
-            wire = reconnected(wire, 5432).client(&startup(user)).broker(b"R\0\0\0\x08\0\0\0\0");
-        }
-        let found = reconnected(reconnected(wire, 9092).client(&faulty), OTHER_PORT).client(&faulty).read();
-        assert_eq!(found.malformed, [true; 2]);
-        assert!(found.text().contains("50 connections without Kafka messages"), "{}", found.text());
+    // Without its reply, only a search shows that the server is no broker.
+    for (reply, port, is_limited) in [(&b"R\0\0\0\x08\0\0\0\0"[..], OTHER_PORT, false), (b"", 9092, true)] {
+        let connect = |wire, user| reconnected(wire, 5432).client(&startup(user)).broker(reply);
+        let wire = (0..100).fold(Wire::joined(5432), connect);
+        let settings = Settings::default();
+        let budget = settings.budget.clone();
+        let found = reconnected(wire, port).client(&faulty).read_with(settings);
+        assert_eq!(found.malformed, [true]);
+        assert!(found.text().contains("100 connections without Kafka messages"), "{}", found.text());
         assert_eq!(found.text().contains("reached its limit"), is_limited, "{}", found.text());
+        assert_eq!(budget.incomplete(), []);
     }
 }
 
 #[test]
 #[ignore = "slow"]
 fn too_many_tries_on_the_port_of_a_broker_make_the_result_incomplete() {
-    for (users, is_limited) in [(200, false), (201, true)] {
-        let connect = |wire, user| reconnected(wire, 9092).client(&startup(user));
+    for (users, is_limited) in [(1, false), (201, true)] {
+        let connect = |wire, user| reconnected(wire, 9092).client(&startup(user % users));
         let settings = Settings::default();
         let budget = settings.budget.clone();
-        assert!((0..users).fold(Wire::joined(9092), connect).read_with(settings).malformed.is_empty());
+        assert!((0..201).fold(Wire::joined(9092), connect).read_with(settings).malformed.is_empty());
         assert_eq!(budget.incomplete().len(), usize::from(is_limited));
     }
 }

@@ -21,7 +21,7 @@ use crate::inspect::matching::evidence::{End, fit};
 use crate::inspect::matching::instead::instead;
 use crate::inspect::matching::missing_start::MissingStart;
 use crate::inspect::matching::repair::{
-    Explanation, Message, Repairer, Suspect, Verdict, is_flawed, is_near_id, size_hint,
+    Explanation, INPUT_WORK, Message, Repairer, Suspect, Verdict, is_flawed, is_near_id, size_hint,
 };
 use crate::protocol::decode::frame::BYTE_ORDER_MARK;
 use crate::protocol::decode::{Decoder, Frame, Heading, Rival};
@@ -290,6 +290,16 @@ impl Hints {
     /// Searches in any number of messages, as far as the limit of work for an input allows.
     pub fn for_all() -> Hints {
         Hints { wants_all: true, ..Hints::default() }
+    }
+
+    /// Searches with at most this number of steps.
+    pub(crate) fn within(steps: usize) -> Hints {
+        Hints { work: INPUT_WORK.saturating_sub(steps), ..Hints::for_all() }
+    }
+
+    /// The number of steps that further searches may take.
+    pub(crate) fn steps_left(&self) -> usize {
+        INPUT_WORK.saturating_sub(self.work)
     }
 
     /// Searches the mistake in a message. Returns `None` if it [has no flaw](Suspect::has_flaw).

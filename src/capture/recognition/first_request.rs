@@ -1,7 +1,7 @@
 //! The last chance of a connection: its first bytes get the diagnosis that they would get in a file. If that is a
 //! high-confidence repair of a request, they are from a Kafka client with a bug.
 
-use crate::capture::diagnosis::Hints;
+use crate::capture::diagnosis::{Diagnosis, Hints};
 use crate::input::conversation::Wanted;
 use crate::input::frame_stream::FrameStream;
 use crate::input::frames::Frames;
@@ -14,104 +14,104 @@ use crate::support::budget::Budget;
 
 /// The maximum number of tries in a capture.
 const MAX_TRIES: usize = 200;
-/// The maximum number of failed tries where no broker is expected, in all and for one port. A database can have
-/// thousands of connections that begin like a request, and must not use up the tries of a broker's clients.
-const MAX_FAILURES: usize = 40;
-const MAX_FAILURES_PER_PORT: usize = 8;
-
-/// The receiver of the bytes.
-#[derive(Clone, Copy)]
-pub struct Server {
-    pub port: u16,
-    /// Whether the rest of the capture or its port suggests a broker.
-    pub is_expected_broker: bool,
-}
+/// The steps that searches without a result may take in a capture, where a broker is expected and elsewhere. Bytes
+/// without a repair take the most, and other protocols must not use up the steps of a broker's clients.
+const STEPS_FOR_BROKERS: usize = 1 << 21;
+const STEPS_FOR_OTHERS: usize = 1 << 18;
+/// The steps that a try is worth apart from its search.
+const MIN_STEPS: usize = 1 << 12;
 
 /// Diagnoses the first bytes of connections, within the limits for one capture.
 pub struct FirstRequests {
-    hints: Hints,
     tries: usize,
-    /// The port of each failed try where no broker was expected.
-    failed_ports: Vec<u16>,
-    /// The checksums of the bytes that have failed. The connections of a pool often begin alike.
-    failed_bytes: Vec<u32>,
-    /// Whether a connection was not tried, or not to the end.
+    steps_for_brokers: usize,
+    steps_for_others: usize,
+    /// The checksums of the bytes that have failed. The connections of one client often begin alike.
+    failed: Vec<u32>,
+    /// Whether a limit has prevented or ended a try.
     pub is_limited: bool,
 }
 
 impl FirstRequests {
     pub fn new() -> FirstRequests {
         FirstRequests {
-            hints: Hints::for_all(),
             tries: 0,
-            failed_ports: Vec::new(),
-            failed_bytes: Vec::new(),
+            steps_for_brokers: STEPS_FOR_BROKERS,
+            steps_for_others: STEPS_FOR_OTHERS,
+            failed: Vec::new(),
             is_limited: false,
         }
     }
 
-    /// Whether bytes begin with a request whose mistake is clear.
+    /// Whether bytes begin with a request whose mistake is clear. If they are `for_broker` and cannot be tried, the
+    /// result of the run is incomplete.
     pub fn is_request(
         &mut self,
         catalogue: &Catalogue,
         bytes: &[u8],
-        server: Server,
+        for_broker: bool,
         budget: &Budget,
     ) -> bool {
         let checksum = crc32fast::hash(bytes);
-        if self.failed_bytes.contains(&checksum) {
+        if self.failed.contains(&checksum) {
             return false;
         }
-        if !server.is_expected_broker && self.has_failed_too_often(server.port) {
+        let steps_left = if for_broker { &mut self.steps_for_brokers } else { &mut self.steps_for_others };
+        // Each try leaves some steps for the next one.
+        let steps = *steps_left / 2;
+        if self.tries == MAX_TRIES || steps < MIN_STEPS {
             self.is_limited = true;
-            return false;
-        }
-        if self.tries == MAX_TRIES {
-            budget.report_limit(
-                "the search for malformed first requests reached its limit, so some connections were not read as Kafka",
-                "name the port of the broker with --port N",
-            );
+            if for_broker {
+                budget.report_limit(
+                    "some connections to a broker were not searched for a malformed first request",
+                    "name its port with --port N",
+                );
+            }
             return false;
         }
         self.tries += 1;
         // Most bytes fail as a request, and need not be compared with all responses.
-        if self.is_confident(catalogue, bytes, Wanted::Requests)
-            && self.is_confident(catalogue, bytes, Wanted::Any)
-        {
-            return true;
+        for wanted in [Wanted::Requests, Wanted::Any] {
+            let mut hints = Hints::within(steps);
+            let diagnosis = diagnose_request(&mut hints, catalogue, bytes, wanted);
+            if !diagnosis.as_ref().is_some_and(Diagnosis::is_confident) {
+                self.is_limited |= hints.steps_left() == 0;
+                *steps_left -= (steps - hints.steps_left()).max(MIN_STEPS);
+                self.failed.push(checksum);
+                return false;
+            }
         }
-        self.failed_bytes.push(checksum);
-        if !server.is_expected_broker {
-            self.failed_ports.push(server.port);
-        }
-        false
+        true
     }
+}
 
-    fn has_failed_too_often(&self, port: u16) -> bool {
-        self.failed_ports.len() >= MAX_FAILURES
-            || self.failed_ports.iter().filter(|failed| **failed == port).count() >= MAX_FAILURES_PER_PORT
+/// The diagnosis of the first message of a file with these bytes, if that is a flawed request.
+fn diagnose_request(
+    hints: &mut Hints,
+    catalogue: &Catalogue,
+    bytes: &[u8],
+    wanted: Wanted,
+) -> Option<Diagnosis> {
+    let mut decoder = Decoder::for_judging(catalogue);
+    // Nothing is shown, and a mask would take a search of its own.
+    decoder.limits.shows_secrets = true;
+    let mut stream = FrameStream::in_memory(bytes);
+    let mut tree = Tree::new();
+    let frames = Frames::new(wanted);
+    let mut frames = if wanted == Wanted::Any { frames.with_parts() } else { frames };
+    let (found, _) = frames.read(&mut stream, &mut decoder, &mut tree).ok()??;
+    if found.is_rest || found.heading.direction != Direction::Request {
+        return None;
     }
+    hints.diagnose_frame(catalogue, &found.suspect(&tree), found.is_unsized)
+}
 
-    /// Whether the first message of a file with these bytes is a request with a high-confidence repair.
-    fn is_confident(&mut self, catalogue: &Catalogue, bytes: &[u8], wanted: Wanted) -> bool {
-        let mut decoder = Decoder::for_judging(catalogue);
-        // Nothing is shown, and a mask would take a search of its own.
-        decoder.limits.shows_secrets = true;
-        let mut stream = FrameStream::in_memory(bytes);
-        let mut tree = Tree::new();
-        let Ok(Some((found, _))) = Frames::new(wanted).read(&mut stream, &mut decoder, &mut tree) else {
-            return false;
-        };
-        if found.is_rest || found.heading.direction != Direction::Request {
-            return false;
-        }
-        let Some(diagnosis) = self.hints.diagnose_frame(catalogue, &found.suspect(&tree), found.is_unsized)
-        else {
-            return false;
-        };
-        self.is_limited |= diagnosis.is_limited();
-        diagnosis.is_confident()
-    }
+/// Whether a server's first bytes can be those of a broker. That closes the connection after a malformed request, or
+/// answers with the correlation id. Both messages may lack their size fields.
+pub(super) fn may_answer(request: &[u8], reply: &[u8]) -> bool {
+    let has_id = request.get(8..12) == reply.get(4..8) || request.get(4..8) == reply.get(..4);
+    // Both sides of ZooKeeper begin with zeros.
+    reply.len() < 8 || has_id && request.get(4..12) != Some(&[0; 8])
 }
 
 /// Whether a try is worth its time, or may be after more bytes. A repair needs the layout that an API key names. That

@@ -11,8 +11,8 @@ mod half_connection;
 mod weight;
 
 pub(crate) use backlog::{Backlog, ReleasedSegment};
-use first_request::may_name_api;
-pub(crate) use first_request::{FirstRequests, Server};
+pub(crate) use first_request::FirstRequests;
+use first_request::{may_answer, may_name_api};
 use half_connection::{HalfConnection, MAX_FRAME_SIZE};
 use weight::BIT;
 
@@ -226,8 +226,9 @@ impl Recognition {
         self.client.is_some_and(|client| !self.holds(!client) && self.may_begin_request(client, catalogue))
     }
 
-    /// Finds the direction whose first bytes `is_request` accepts. It gets them once they fill their size field, and
-    /// once more if they have grown when the server answers or the connection `has_ended`.
+    /// Finds the direction whose first bytes `is_request` accepts. It gets them when the server answers or the connection
+    /// `has_ended`. Bytes for a likely broker are also tried once they fill their size field, so that they keep their
+    /// place among the other messages.
     pub fn find_faulty_client(
         &mut self,
         has_ended: bool,
@@ -235,12 +236,15 @@ impl Recognition {
         mut is_request: impl FnMut(Flow, &[u8]) -> bool,
     ) -> Option<Flow> {
         for flow in Flow::BOTH {
-            if !self.may_begin_request(flow, catalogue) {
+            let is_for_broker = self.prior[flow] > 0;
+            let is_other_server = !may_answer(&self.halves[flow].bytes, &self.halves[!flow].bytes);
+            if !self.may_begin_request(flow, catalogue) || is_other_server && !is_for_broker {
                 continue;
             }
             let is_over = has_ended || self.client.is_some() && self.holds(!flow);
             let half = &mut self.halves[flow];
-            let is_due = is_over || half.diagnosed == 0 && Frame::split(&half.bytes).0.is_whole();
+            let is_due =
+                is_over || is_for_broker && half.diagnosed == 0 && Frame::split(&half.bytes).0.is_whole();
             if is_due && half.bytes.len() > half.diagnosed.max(MIN_REQUEST_SIZE as usize) {
                 half.diagnosed = half.bytes.len();
                 if is_request(flow, &half.bytes) {
@@ -364,6 +368,10 @@ impl Recognition {
     }
 
     fn follow(&mut self, decoder: &mut Decoder<'_>, ended: bool) {
+        // Further data is only kept for a diagnosis.
+        if self.has_misfit_client() {
+            return;
+        }
         // Comparing a frame with all responses takes long, so it is not done where the sides are known.
         let [to_broker, from_broker] = self.are_known_brokers();
         let [forward, backward] = &mut self.halves;
@@ -381,9 +389,15 @@ impl Recognition {
         prior + requests.weight(Direction::Request) + responses.weight(Direction::Response)
     }
 
+    /// Whether the client is known, and its data does not begin with requests.
+    fn has_misfit_client(&self) -> bool {
+        let half = self.client.map(|client| &self.halves[client]);
+        half.is_some_and(|half| half.is_aligned && half.weight(Direction::Request) < 0)
+    }
+
     fn verdict(&self, least: i32) -> Verdict {
         let may_be_client = |client: Flow| self.halves[client].weight(Direction::Request) >= 0;
-        if self.client.is_some_and(|client| self.halves[client].is_aligned && !may_be_client(client)) {
+        if self.has_misfit_client() {
             return Verdict::Foreign;
         }
         let [forward, backward] = [Flow::Forward, Flow::Backward].map(|client| match self.client {

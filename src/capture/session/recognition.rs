@@ -5,7 +5,7 @@ use super::state::UndecidedConnection;
 use super::{SessionState, StreamHandler};
 use crate::capture::connection::SessionConnection;
 use crate::capture::framing::{Plausibility, are_frames, boundary};
-use crate::capture::recognition::{Recognition, ReleasedSegment, Server, Urgency, Verdict, is_plausible};
+use crate::capture::recognition::{Recognition, ReleasedSegment, Urgency, Verdict, is_plausible};
 use crate::capture::tcp::{ConnectionId, Flow, PacketRef, StreamPosition};
 use crate::capture::{Endpoint, Side};
 use crate::input::conversation::response_id;
@@ -213,12 +213,11 @@ impl StreamHandler<'_, '_> {
         recognition.find_faulty_client(has_ended, catalogue, |flow, bytes| {
             let receiver = conn.endpoints(flow).1;
             // A proxy that has carried Kafka can carry anything.
-            let is_expected_broker = match conn.proxy.tunnel_server() {
+            let is_for_broker = match conn.proxy.tunnel_server() {
                 Some(server) => brokers.is_expected_behind(receiver, server, &settings.ports),
                 None => brokers.is_expected_at(receiver),
             };
-            let server = Server { port: receiver.port, is_expected_broker };
-            first_requests.is_request(catalogue, bytes, server, &settings.budget)
+            first_requests.is_request(catalogue, bytes, is_for_broker, &settings.budget)
         })
     }
 

@@ -101,7 +101,7 @@ const DESPITE_CUT: i64 = bits(8) as i64;
 /// A size field that announces more missing bytes is wrong.
 const MAX_TRUNCATED: i64 = 16 << 20;
 /// The maximum work for all messages of an input.
-const INPUT_WORK: usize = 20 * MAX_WORK;
+pub(crate) const INPUT_WORK: usize = 20 * MAX_WORK;
 
 /// Finds the repairs of the messages of an input, within one limit of work for all of them.
 pub struct Repairer<'c> {
