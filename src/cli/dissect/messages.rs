@@ -103,7 +103,7 @@ impl Presenter<'_> {
     /// Lets the diagnosis of a message refer to the place where the output has already explained its flaw.
     fn link_repeat(&mut self, message: &Message<'_>, examined: &mut Examined, label: &str) {
         let (Some(diagnosis), Some(suspect)) = (&mut examined.diagnosis, message.suspect()) else { return };
-        if !self.printer.has_blocks() || message.origin.is_none() && self.args.output.repair.is_some() {
+        if !self.printer.has_blocks() {
             return;
         }
         self.repeats.link(&suspect, diagnosis, label);
