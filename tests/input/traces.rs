@@ -68,6 +68,8 @@ fn dumps_have_the_bytes_that_strings_omit() {
     for log in [DUMPED, &collapsed] {
         assert_eq!(messages(log), ["ApiVersions 0.0.0.0:2", "ApiVersions 192.0.2.1:9092"]);
     }
+    let beside = format!("{DUMPED}\n00000000: 0000 000a 0012 0000 0000 0007 ffff       ..............\n");
+    assert!(kdissect(["list", "-"]).run_with(beside.as_bytes()).errors.contains("beside a log"));
     // A row is missing, or the call of a dump.
     for missing in ["f(x)=1", "writev"] {
         let log = String::from_iter(DUMPED.split_inclusive('\n').filter(|line| !line.contains(missing)));

@@ -1,6 +1,7 @@
 //! Dumps and hex beside packets or the lines of a log. Such a text becomes a capture, which has no place for bytes
 //! without a connection, so these get a note.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use super::decoded::Found;
@@ -12,18 +13,30 @@ use super::place::{Piece, PlacedError};
 use super::wholeness::{has_request_header, is_whole};
 use super::{dump, logs};
 
-/// The notes for a log.
-pub(super) fn log(text: &str, limits: TextLimits) -> Vec<PlacedError> {
+/// The notes for a log. The lines at the positions `own_dumps` belong to it.
+pub(super) fn log(text: &str, own_dumps: &[usize], limits: TextLimits) -> Vec<PlacedError> {
     // The entries of this log are dumps themselves.
     if logs::is_of_tls(text) {
         return Vec::new();
     }
     let mut places = Vec::from_iter(hex_messages(text));
-    match dump::read(text, limits) {
+    match dump::read(&without_lines(text, own_dumps), limits) {
         Ok(dumps) => places.extend(dumps.iter().flat_map(|dumps| &dumps.found).map(|found| found.at)),
         Err(damage) => places.push(damage.at),
     }
     notes(places, "a log")
+}
+
+/// Replaces lines with spaces from these positions on, so that all other positions stay.
+fn without_lines<'t>(text: &'t str, starts: &[usize]) -> Cow<'t, str> {
+    if starts.is_empty() {
+        return Cow::Borrowed(text);
+    }
+    let mut bytes = text.as_bytes().to_vec();
+    for start in starts {
+        bytes.iter_mut().skip(*start).take_while(|byte| **byte != b'\n').for_each(|byte| *byte = b' ');
+    }
+    Cow::Owned(String::from_utf8_lossy(&bytes).into_owned())
 }
 
 /// The notes for a text in which some of the bytes that were `found` are packets.

@@ -51,7 +51,7 @@ fn read_with(
     }
     if let Some(log) = logs::read(bare, limits) {
         let mut decoded = of_log(text, &log)?;
-        decoded.notes.extend(placed_notes(text, beside::log(bare, limits)));
+        decoded.notes.extend(placed_notes(text, beside::log(bare, &log.dump_lines, limits)));
         return Ok(decoded);
     }
     Ok(decoded(text, unwrapped(bare, limits).map_err(placed)?))

@@ -8,6 +8,7 @@ use std::collections::{HashMap, HashSet};
 use std::net::SocketAddr;
 
 use self::call::{Call, calls, number};
+use self::dump::DumpLine;
 use super::traffic::{CUT, Event, Kind, Moment, Socket, Traffic};
 use crate::input::text::unwrap::Line;
 
@@ -42,7 +43,8 @@ pub(super) fn read(lines: &[Line<'_>]) -> Option<Traffic> {
         trace.call(call, processes.get(&call.thread).copied().unwrap_or(0));
     }
     let is_trace = !trace.files.is_empty() || calls.iter().any(|call| FIRST_CALLS.contains(&call.name));
-    is_trace.then(|| trace.into_traffic(&orphans))
+    let dump_lines = lines.iter().filter(|line| DumpLine::of(&line.text).is_some()).map(|line| line.at);
+    is_trace.then(|| Traffic { dump_lines: dump_lines.collect(), ..trace.into_traffic(&orphans) })
 }
 
 /// What a traced program did with its file descriptors.

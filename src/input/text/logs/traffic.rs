@@ -39,6 +39,8 @@ pub(in crate::input::text) struct Traffic {
     pub is_incomplete: bool,
     /// The indexes of the lines with bytes whose socket is unknown, in ascending order.
     pub(super) unread: Vec<usize>,
+    /// The positions of the lines that are dumps of the log itself.
+    pub dump_lines: Vec<usize>,
     /// `None` if the bytes are those on the network.
     pub(super) tls: Option<TlsMark>,
     /// The error for a log without events.

@@ -9,6 +9,8 @@ use super::call::number;
 
 /// The number of bytes in a full row.
 const ROW_LEN: usize = 16;
+/// The minimum number of digits of its offset.
+const OFFSET_DIGITS: usize = 5;
 
 /// A line of a dump.
 pub(super) enum DumpLine {
@@ -29,6 +31,9 @@ impl DumpLine {
             return rest.starts_with(" bytes in buffer ").then_some(DumpLine::Buffer(len as usize));
         }
         let (offset, cells) = line.strip_prefix("| ")?.split_once(' ')?;
+        if offset.len() < OFFSET_DIGITS {
+            return None;
+        }
         let offset = usize::from_str_radix(offset, 16).ok()?;
         // The characters after a short row can look like hex.
         let cells = cells.trim_start().split("   ").next()?.split_whitespace().take(ROW_LEN);
