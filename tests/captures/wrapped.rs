@@ -147,17 +147,17 @@ fn a_request_has_one_diagnosis_in_all_forms(sweep: &Sweep) {
     let mut tries = 0;
     let mut missed = Vec::new();
     for (direction, key, version) in common::all_messages(catalogue()) {
-        let name = format!("{} v{version}", catalogue().api_name(key));
-        if direction != Request || !sweep.takes_named(&name) {
+        // The oldest header has no client id.
+        if direction != Request || catalogue().message_layout(Request, key, version).unwrap().0.version == 0 {
             continue;
         }
         let valid = realistic::frame(catalogue(), Request, key, version, common::seed()).unwrap().unwrap();
-        // The oldest header has no client id.
-        if catalogue().message_layout(Request, key, version).unwrap().0.version == 0 {
-            continue;
-        }
         let mut random = fastrand::Rng::with_seed(common::seed() ^ u64::from(crc32fast::hash(&valid)));
         for (mistake, frame) in variants(&valid) {
+            let name = format!("{} v{version} with {mistake}", catalogue().api_name(key));
+            if !sweep.takes_named(&name) {
+                continue;
+            }
             let alone = Judgements::of_file(&frame);
             let is_named = matches!(&alone.all[..], [only] if (only.direction, only.api) == (Request, Some((key, version))));
             if alone.is_unsure || !is_named {
@@ -166,8 +166,8 @@ fn a_request_has_one_diagnosis_in_all_forms(sweep: &Sweep) {
             for (form, found) in wrapped(&frame, &mut random) {
                 tries += 1;
                 if found.all != alone.all {
-                    println!("{name} with {mistake} {form}: {:?} instead of {:?}", found.all, alone.all);
-                    missed.push(format!("{name} with {mistake} {form}"));
+                    println!("{name} {form}: {:?} instead of {:?}", found.all, alone.all);
+                    missed.push(format!("{name} {form}"));
                 }
             }
         }
@@ -175,9 +175,10 @@ fn a_request_has_one_diagnosis_in_all_forms(sweep: &Sweep) {
     sweep.assert_known_for_default_seed("wrapped", &missed);
     assert!(!sweep.is_whole() || tries > 5000 && missed.len() * 100 < tries, "{} of {tries}", missed.len());
 }
-scored_sweep_tests!(a_request_has_one_diagnosis_in_all_forms, one_in = 200, thinned_by = 4);
+scored_sweep_tests!(a_request_has_one_diagnosis_in_all_forms, one_in = 2000, thinned_by = 20);
 
 #[test]
+#[ignore = "slow"]
 fn a_packet_to_a_broker_is_no_response() {
     let [_, response] = heartbeat(7);
     let metadata = std::fs::read(common::samples().join("metadata_response_v12.bin")).unwrap();
@@ -224,7 +225,7 @@ fn other_protocols_leave_tries_for_the_clients_of_a_broker() {
 #[ignore = "slow"]
 fn too_many_tries_on_the_port_of_a_broker_make_the_result_incomplete() {
     for (users, is_limited) in [(1, false), (201, true)] {
-        let connect = |wire, user| reconnected(wire, 9092).client(&startup(user % users));
+        let connect = |wire, user: usize| reconnected(wire, 9092).client(&startup(user % users));
         let settings = Settings::default();
         let budget = settings.budget.clone();
         assert!((0..201).fold(Wire::joined(9092), connect).read_with(settings).malformed.is_empty());

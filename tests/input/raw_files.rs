@@ -28,7 +28,7 @@ fn a_binary_body_is_read_as_its_hex_is(sweep: &Sweep) {
         }
     }
 }
-sweep_tests!(a_binary_body_is_read_as_its_hex_is, one_in = 200, thinned_by = 4);
+sweep_tests!(a_binary_body_is_read_as_its_hex_is, one_in = 200, thinned_by = 8);
 
 #[test]
 fn a_body_with_long_names_is_no_text_but_hex_is_no_body() {

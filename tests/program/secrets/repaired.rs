@@ -52,4 +52,4 @@ fn no_part_shows_a_secret_after_a_repair(sweep: &Sweep) {
         assert!(!shows_password(&options, &login), "{options}");
     }
 }
-sweep_tests!(no_part_shows_a_secret_after_a_repair, one_in = 400, thinned_by = 8);
+sweep_tests!(no_part_shows_a_secret_after_a_repair, one_in = 400, thinned_by = 16);

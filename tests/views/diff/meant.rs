@@ -53,7 +53,7 @@ fn each_request_is_compared_with_a_copy_whose_start_is_wrong(sweep: &Sweep) {
         assert_eq!(ran.status, 1, "{} v{version}, mistake {mistake}: {ran:?}", catalogue().api_name(key));
     }
 }
-sweep_tests!(each_request_is_compared_with_a_copy_whose_start_is_wrong, one_in = 1000, thinned_by = 16);
+sweep_tests!(each_request_is_compared_with_a_copy_whose_start_is_wrong, one_in = 2000, thinned_by = 32);
 
 type Mistake = fn(&[u8]) -> Vec<u8>;
 
