@@ -74,7 +74,7 @@ pub(super) fn calls<'a>(lines: &'a [Line<'a>]) -> (Vec<Call<'a>>, Vec<usize>) {
                 ..begun
             };
             let counts_at_start = call.is_sending() == Some(true) || name == "close";
-            dumped = Some(calls.len());
+            dumped = call.may_have_dump().then_some(calls.len());
             calls.push(if counts_at_start { call } else { Call { line: index, time, ..call } });
         } else if let Some((name, rest)) = rest.split_once('(') {
             let call = |(arguments, result)| Call {
@@ -93,7 +93,7 @@ pub(super) fn calls<'a>(lines: &'a [Line<'a>]) -> (Vec<Call<'a>>, Vec<usize>) {
                     let call = call(returned(rest));
                     // The program's own output can look like a call that is cut.
                     if !call.is_cut() || call.is_sending().is_some() {
-                        dumped = Some(calls.len());
+                        dumped = call.may_have_dump().then_some(calls.len());
                     }
                     calls.push(call);
                 }
@@ -148,6 +148,11 @@ impl<'a> Call<'a> {
             "read" | "readv" | "recv" | "recvfrom" | "recvmsg" => Some(false),
             _ => None,
         }
+    }
+
+    /// Whether strace dumps its data, also for files and for several messages at once.
+    fn may_have_dump(&self) -> bool {
+        ["read", "write", "send", "recv", "receive", "splice"].iter().any(|verb| self.name.contains(verb))
     }
 
     /// The file descriptor in the first argument, and the text after it.
