@@ -17,7 +17,7 @@ const MAX_TRIES: usize = 200;
 /// The steps that searches without a result may take in a capture, where a broker is expected and elsewhere. Bytes
 /// without a repair take the most, and other protocols must not use up the steps of a broker's clients.
 const STEPS_FOR_BROKERS: usize = 1 << 21;
-const STEPS_FOR_OTHERS: usize = 1 << 18;
+const STEPS_FOR_OTHERS: usize = 1 << 19;
 /// The steps that a try is worth apart from its search.
 const MIN_STEPS: usize = 1 << 12;
 
@@ -58,7 +58,7 @@ impl FirstRequests {
         }
         let steps_left = if for_broker { &mut self.steps_for_brokers } else { &mut self.steps_for_others };
         // Each try leaves some steps for the next one.
-        let steps = *steps_left / 2;
+        let steps = *steps_left / 4 * 3;
         if self.tries == MAX_TRIES || steps < MIN_STEPS {
             self.is_limited = true;
             if for_broker {
