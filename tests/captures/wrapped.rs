@@ -210,12 +210,12 @@ fn other_protocols_leave_tries_for_the_clients_of_a_broker() {
     // Without its reply, only a search shows that the server is no broker.
     for (reply, port, is_limited) in [(&b"R\0\0\0\x08\0\0\0\0"[..], OTHER_PORT, false), (b"", 9092, true)] {
         let connect = |wire, user| reconnected(wire, 5432).client(&startup(user)).broker(reply);
-        let wire = (0..100).fold(Wire::joined(5432), connect);
+        let wire = (0..150).fold(Wire::joined(5432), connect);
         let settings = Settings::default();
         let budget = settings.budget.clone();
         let found = reconnected(wire, port).client(&faulty).read_with(settings);
         assert_eq!(found.malformed, [true]);
-        assert!(found.text().contains("100 connections without Kafka messages"), "{}", found.text());
+        assert!(found.text().contains("150 connections without Kafka messages"), "{}", found.text());
         assert_eq!(found.text().contains("reached its limit"), is_limited, "{}", found.text());
         assert_eq!(budget.incomplete(), []);
     }
