@@ -73,7 +73,9 @@ impl Doubtful<'_> {
         let runs_beside = |shown: &[Range<usize>]| self.runs_in(&without(&open, &without(shown, &suspected)));
         // Reasons 1 and 3 hold for the whole message.
         let mut runs = runs_beside(all);
-        if !self.is_settled() {
+        if self.has_only_stray_bytes() {
+            runs = runs_beside(std::slice::from_ref(&(0..self.message.frame.bytes.len())));
+        } else if !self.is_settled() {
             // Reason 2: names and ids.
             let beside_names = runs_beside(&self.names(fields));
             if beside_names != runs && !self.has_harmless_repair(work) {
@@ -181,6 +183,13 @@ impl Doubtful<'_> {
     /// Whether it is valid as far as its input goes, and that ends before its frame does.
     fn is_cut(&self) -> bool {
         self.message.frame.sized && !self.message.frame.is_whole() && only_ends_early(self.tree)
+    }
+
+    /// Whether reason 1 holds for its frame, which is valid, and only the bytes before the next frame are in doubt.
+    fn has_only_stray_bytes(&self) -> bool {
+        let Exposed { frame, len, awaits_secret, .. } = *self.message;
+        let is_delimited = frame.is_whole() && len > frame.bytes.len() && self.heading.placement.is_delimited;
+        is_delimited && self.tree.is_sound() && self.is_named() && !awaits_secret()
     }
 
     /// Whether reason 1 holds.
