@@ -105,7 +105,8 @@ pub fn request(catalogue: &Catalogue, frame: Frame<'_>) -> Option<Candidate> {
     }
     let header = catalogue.header_layout(direction, 1)?;
     let fit = fit(header, None);
-    (fit.grade == Grade::Partial && fit.stop > frame.header_at() + 8).then(|| {
+    let has_client_id = fit.stop > frame.header_at() + 8 || start_of_client_id(frame).is_some();
+    (fit.grade == Grade::Partial && has_client_id).then(|| {
         let candidate = Candidate::new(direction, api_key, version, fit);
         Candidate { is_known: false, ..candidate }
     })
@@ -119,6 +120,19 @@ pub(crate) fn client_id(frame: Frame<'_>) -> Option<&[u8]> {
 /// Whether a frame that is decoded as a request has a client id of printable text.
 pub fn names_client(frame: Frame<'_>) -> bool {
     client_id(frame).is_some_and(|id| id.len() > 1 && is_readable(id))
+}
+
+/// Returns what a truncated request has of its client id, if it ends before the end of that, and it is readable so far.
+pub(super) fn start_of_client_id(frame: Frame<'_>) -> Option<&[u8]> {
+    let size = usize::try_from(frame.size()?).ok().filter(|size| *size > frame.content().len())?;
+    match frame.content().get(8..)? {
+        [] | [0 | 0xff] => Some(&[]),
+        [0, len, start @ ..] => {
+            let len = usize::from(*len);
+            (start.len() < len && 10 + len <= size && is_readable(start)).then_some(start)
+        }
+        _ => None,
+    }
 }
 
 fn is_readable(client_id: &[u8]) -> bool {

@@ -4,14 +4,15 @@ use super::reading::{Flaw, Reading, SizeField, Subject};
 use super::valid::with_payloads;
 use super::{Clues, Wanted};
 use crate::inspect::matching::evidence::{BIT, End, Fit, Grade, fit};
-use crate::inspect::matching::judge::rarity;
+use crate::inspect::matching::judge::{rarity, start_of_client_id};
 use crate::inspect::matching::layouts::{PROMISING, filling, nearest, possible};
 use crate::inspect::matching::repair::repaired_evidence;
-use crate::inspect::matching::{names_client, request, response};
+use crate::inspect::matching::{Candidate, names_client, request, response};
 use crate::protocol::api_keys::{API_VERSIONS, METADATA, PRODUCE};
 use crate::protocol::codec::frame::{client_id, request_header, response_header};
 use crate::protocol::codec::primitive::parsed;
 use crate::protocol::decode::Frame;
+use crate::protocol::decode::frame::MIN_REQUEST_SIZE;
 use crate::protocol::layout::Catalogue;
 use crate::protocol::layout::compiled::Op;
 use crate::protocol::layout::responses::Responses;
@@ -24,7 +25,7 @@ const FIRST_APIS: [i16; 2] = [METADATA, API_VERSIONS];
 const ID_ZERO: i32 = 12 * BIT;
 /// The evidence from a correlation id that a request is waiting for.
 pub(super) const AWAITED: i32 = 24 * BIT;
-/// The evidence from a well-formed request that has nothing but its API key and version.
+/// The evidence from a request that has nothing but its API key and version, or ends within its client id.
 const ONLY_HEADER: i32 = 64 * BIT;
 /// The evidence without zeros with which a body agrees with its header. It is that of a topic name.
 const AGREEING_BODY: i32 = 20 * BIT;
@@ -199,6 +200,14 @@ impl<'f> Extent<'f> {
         if !is_known_api || self.size == SizeField::Absurd {
             return Some(reading);
         }
+        if self.ends_within_header(&found) {
+            // Its few values weigh little, and some response fits the same bytes as numbers.
+            let has_length = self.frame.content().len() > MIN_REQUEST_SIZE as usize;
+            return Some(Reading {
+                is_credible: true,
+                ..reading.plus(if has_length { ONLY_HEADER } else { 0 })
+            });
+        }
         if api_key == PRODUCE {
             let has_values = found.is_known && found.fit.is_significant();
             reading.is_credible |= names_client(frame) && (self.size.delimits() || has_values);
@@ -210,17 +219,25 @@ impl<'f> Extent<'f> {
         }
         let has_header = found.is_known || client_id(frame.content()).is_ok();
         reading.is_credible |= names_client(frame) || self.size.delimits() && has_header;
-        reading.is_credible |= found.is_known && self.ends_before_client_id();
         if reading.flaw == Flaw::None && self.size.delimits() && has_only_defaults(frame) {
             return Some(reading.plus(ONLY_HEADER));
         }
         Some(reading)
     }
 
-    /// Whether a frame of a usual size is cut after the API key, the version and the correlation id of a request.
-    fn ends_before_client_id(&self) -> bool {
-        const FIXED_FIELDS: usize = 8;
-        matches!(self.size, SizeField::Larger(..0x1_0000)) && self.frame.content().len() == FIXED_FIELDS
+    /// Whether a frame is a request that is truncated after its correlation id, and before the end of its client id.
+    fn ends_within_header(&self, request: &Candidate) -> bool {
+        let (SizeField::Larger(size), Some(letters)) = (self.size, start_of_client_id(self.frame)) else {
+            return false;
+        };
+        if request.api_key == PRODUCE {
+            // A response with a small correlation id, one topic and the start of its name has the same bytes.
+            let has_one_topic = self.frame.content()[4..].starts_with(&[0, 0, 0, 1]);
+            return request.is_known && !letters.is_empty() && !has_one_topic;
+        }
+        // Clients probe with any version of ApiVersions.
+        let has_version = request.is_known || request.api_key == API_VERSIONS;
+        !letters.is_empty() || has_version && size < 0x1_0000
     }
 
     fn specified_response(&self, catalogue: &Catalogue, (api_key, version): (i16, i16)) -> Option<Reading> {
