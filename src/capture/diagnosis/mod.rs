@@ -419,6 +419,7 @@ impl Hints {
         repairer.topic = suspect.topic;
         repairer.asked = suspect.asked;
         repairer.is_guess = suspect.is_guess;
+        repairer.has_guessed_api = suspect.has_guessed_api;
         repairer.is_inside = tree.is_sound() && suspect.wrong_id().is_none();
         repairer.is_stored = suspect.is_stored;
         repairer.is_delimited = heading.placement.is_delimited;

@@ -5,7 +5,8 @@
 //! the evidence of the ranking. An `edit` says how the sender deviated, and has one of the `costs`. The `search` lets
 //! walks with any number of edits compete in a `beam`. `rewrite` gives the bytes that the sender meant, and the `proof`
 //! decodes them. The `verdict` is sure if one message is clearly ahead, and a guess otherwise. That the bytes are
-//! `other_content` altogether competes with all edits, and so do `rival_apis` if the layout is a guess.
+//! `other_content` altogether competes with all edits, and so do `rival_apis` if the layout is a guess. That
+//! they are no message beats a repair that drops or invents most of one, unless something else speaks for a message.
 //!
 //! # An example
 //!
@@ -68,7 +69,8 @@ pub use start::ReplacedStart;
 pub use suspect::{Batches, Circumstances, Suspect};
 pub use verdict::Verdict;
 
-use crate::protocol::codec::frame::request_header;
+use crate::protocol::codec::frame::{request_header, response_header};
+use crate::protocol::codec::primitive::parsed;
 use crate::protocol::decode::Frame;
 use crate::protocol::layout::{Catalogue, Flags, Kind};
 use crate::protocol::schema::{Direction, Payload, Topic};
@@ -112,6 +114,8 @@ pub struct Repairer<'c> {
     pub asked: Option<&'c Asked>,
     /// Whether the type of the message is a guess. Some layout fits almost any bytes after two mistakes.
     pub is_guess: bool,
+    /// See [`Suspect::has_guessed_api`].
+    pub has_guessed_api: bool,
     /// Whether the message is well-formed, so that the mistake can only be in its payloads and batches.
     pub is_inside: bool,
     /// See [`Suspect::is_stored`].
@@ -132,6 +136,7 @@ impl<'c> Repairer<'c> {
             topic: None,
             asked: None,
             is_guess: false,
+            has_guessed_api: false,
             is_inside: false,
             is_stored: false,
             is_delimited: false,
@@ -169,10 +174,28 @@ impl<'c> Repairer<'c> {
         }
         let is_followed = self.is_delimited || has_size && stated[0].subject.bytes.len() < input.len();
         let mut verdict = self.explain(stated, others, is_followed);
+        if !self.is_expected(frame, message) {
+            let is_far_fetched = |found: &Explanation<'_>| {
+                let has_right_size = found.repaired.is_sized && found.size.is_none();
+                !has_right_size && found.repaired.changes_most()
+            };
+            if verdict.explanations.first().is_some_and(is_far_fetched) {
+                return Verdict::default();
+            }
+            verdict.explanations.retain(|found| !is_far_fetched(found));
+        }
         if self.is_guess && verdict.is_sure && !self.is_inside {
             self.weigh_other_apis(all, &mut verdict);
         }
         verdict
+    }
+
+    /// Whether a frame is a response with the correlation id of its request, or of the API that the user has named.
+    fn is_expected(&self, frame: Frame<'_>, (direction, ..): Message) -> bool {
+        match self.asked {
+            Some(asked) => parsed(response_header(frame.content())) == Some(asked.correlation_id),
+            None => direction == Direction::Response && !self.has_guessed_api,
+        }
     }
 
     /// Finds the mistakes in a body that is given alone.

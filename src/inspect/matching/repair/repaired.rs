@@ -63,6 +63,28 @@ impl Repaired {
         }
     }
 
+    /// The number of its sender's bytes that it leaves out.
+    pub(crate) fn dropped(&self) -> usize {
+        self.edited_lens().map(|(written, meant)| written.saturating_sub(meant)).sum()
+    }
+
+    /// Whether it leaves out most of its sender's bytes, or most of its own are made up.
+    pub(super) fn changes_most(&self) -> bool {
+        let size_field = if self.is_sized { 4 } else { 0 };
+        let invented: usize = self.edited_lens().map(|(written, meant)| meant.saturating_sub(written)).sum();
+        2 * self.dropped() + size_field > self.replaces || 2 * invented + size_field > self.bytes.len()
+    }
+
+    /// The written and the meant length of each place in the message itself that has a mistake.
+    fn edited_lens(&self) -> impl Iterator<Item = (usize, usize)> {
+        self.differences
+            .iter()
+            .filter(|one| {
+                matches!(one.cause, Cause::Version | Cause::Mistake(_)) && one.written.packed_at.is_none()
+            })
+            .map(|one| (one.written.range().len(), one.meant.range().len()))
+    }
+
     /// The repair of a frame that is sound, but lacks its size field.
     pub fn of_unsized(bytes: &[u8], tree: &Tree) -> Repaired {
         let unchanged = Repaired {
