@@ -168,7 +168,12 @@ impl Sink for Page<'_> {
     }
 
     fn rest(&mut self, rest: &mut Message<'_>, names: &TopicNames) -> io::Result<()> {
-        self.message(rest, names)
+        // Padding gets only a note.
+        if rest.origin.is_some_and(|origin| origin.found.is_padding()) {
+            Ok(())
+        } else {
+            self.message(rest, names)
+        }
     }
 
     fn log(&mut self, log: &mut OpenLog<'_>) -> io::Result<()> {

@@ -23,7 +23,7 @@ pub enum InputFlaw {
     Lost,
     /// Bytes follow a complete message, and belong neither to it nor to the next one.
     Stray(StrayBytes),
-    /// Bytes were skipped to find a valid frame. Each such place has a note of its own.
+    /// Bytes are padding, or were skipped to find a frame. Each such place has a note of its own.
     Skipped,
     /// The input is in this format, and is not Kafka's.
     OtherFormat(&'static str),

@@ -20,7 +20,7 @@
 use std::io::{self, Read};
 
 use crate::input::conversation::{
-    Conversation, Decoded, FoundFrame, Pending, Reason, Wanted, begins_with_frame,
+    Conversation, Decoded, FoundFrame, Pending, Reason, Skipped, Wanted, begins_with_frame,
 };
 use crate::input::frame_stream::{FrameStream, Streamed};
 use crate::input::titles::Extent;
@@ -120,11 +120,11 @@ pub struct Identified<'f> {
     /// Whether it has no size field although nothing said so. Whoever copied the bytes may have left that out; its
     /// heading says whether the sender did.
     pub is_unsized: bool,
-    /// Whether it is no message, but bytes that a wrong size field leaves out or that a search has skipped. They have no
+    /// Whether it is no message, but bytes that a wrong size field leaves out or that are skipped. They have no
     /// number of their own.
     pub is_rest: bool,
-    /// The valid frame that follows, if a search has skipped these bytes.
-    pub next_frame: Option<FoundFrame>,
+    /// Why these bytes are skipped, if they belong to no frame.
+    pub skipped: Option<Skipped>,
     /// Whether it is such a rest, although the message is complete without it.
     pub is_stray: bool,
     /// Whether the user has named its API, so that only the version can be a guess.
@@ -270,10 +270,10 @@ impl Frames {
         tree: &Tree,
     ) -> Identified<'f> {
         let catalogue = decoder.catalogue();
-        let Decoded { extent, mut heading, reason, request, unanswered, ranking, next_frame } = decoded;
+        let Decoded { extent, mut heading, reason, request, unanswered, ranking, skipped } = decoded;
         let frame = extent.frame(window);
-        if next_frame.is_some() {
-            return Identified { reason, is_rest: true, next_frame, ..Identified::certain(frame, heading) };
+        if skipped.is_some() {
+            return Identified { reason, is_rest: true, skipped, ..Identified::certain(frame, heading) };
         }
         if heading.direction == Direction::Request {
             self.has_sized_request = frame.sized;
@@ -339,7 +339,7 @@ impl<'f> Identified<'f> {
             alternatives: Vec::new(),
             is_unsized: false,
             is_rest: false,
-            next_frame: None,
+            skipped: None,
             is_stray: false,
             has_stated_api: false,
             topic: None,
@@ -430,19 +430,34 @@ impl<'f> Identified<'f> {
         self.ranking.text(catalogue, self.following)
     }
 
+    /// Whether it is no message, but zeros before, between or after frames.
+    pub fn is_padding(&self) -> bool {
+        matches!(self.skipped, Some(Skipped::Padding))
+    }
+
     /// Says that the bytes were skipped and what follows them, if that is so. They are at `offset` of their input.
     pub fn about_skipped(&self, catalogue: &Catalogue, offset: u64) -> Option<String> {
-        let FoundFrame { at, direction, api, .. } = self.next_frame?;
+        let len = self.frame.bytes.len();
+        let (bytes, belong) = if len == 1 { ("byte", "belongs") } else { ("bytes", "belong") };
+        let FoundFrame { direction, api, is_valid, .. } = match self.skipped? {
+            Skipped::Before(found) => found,
+            Skipped::Padding => {
+                return Some(format!("{len} zeros at {offset:#06x} are padding, and belong to no frame"));
+            }
+            Skipped::Tail => {
+                return Some(format!("the last {len} {bytes} at {offset:#06x} {belong} to no frame"));
+            }
+        };
         let layout = api.and_then(|(key, version)| catalogue.body_layout(direction, key, version));
         let name = match layout {
             Some(layout) => format!("{} v{}", escape::line(&layout.name), layout.version),
             None => direction.word().to_owned(),
         };
-        let (bytes, belong) = if at == 1 { ("byte", "belongs") } else { ("bytes", "belong") };
-        let end = offset + at as u64;
+        let end = offset + len as u64;
+        let kind = if is_valid { "valid" } else { "malformed" };
         let mark = if self.frame.bytes == BYTE_ORDER_MARK { " (a byte order mark)" } else { "" };
         Some(format!(
-            "{at} {bytes} at {offset:#06x}{mark} {belong} to no frame; a valid {name} begins at {end:#06x}"
+            "{len} {bytes} at {offset:#06x}{mark} {belong} to no frame; a {kind} {name} begins at {end:#06x}"
         ))
     }
 

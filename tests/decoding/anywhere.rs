@@ -24,18 +24,18 @@ const PASSWORD: &str = "quiet-lantern-81";
 
 /// What a reader makes of some bytes.
 #[derive(PartialEq, Eq, Debug)]
-enum Piece {
+pub(super) enum Piece {
     Valid(usize),
     Malformed(usize),
     Skipped(usize),
 }
 
-fn pieces(bytes: &[u8], searches: bool) -> Vec<Piece> {
+pub(super) fn pieces(bytes: &[u8], searches: bool) -> Vec<Piece> {
     let stated = Stated { searches, ..Stated::default() };
     let mut reader = FrameReader::new(catalogue(), Limits::default(), stated, &Budget::default());
     let mut pieces = Vec::new();
     reader.preview([Preview::in_memory(bytes)], |frame| {
-        pieces.push(match frame.found.next_frame {
+        pieces.push(match frame.found.skipped {
             Some(_) => Piece::Skipped(frame.found.len),
             None if frame.tree.is_sound() => Piece::Valid(frame.found.len),
             None => Piece::Malformed(frame.found.len),
@@ -45,15 +45,15 @@ fn pieces(bytes: &[u8], searches: bool) -> Vec<Piece> {
     pieces
 }
 
-fn sample(name: &str) -> Vec<u8> {
+pub(super) fn sample(name: &str) -> Vec<u8> {
     fs::read(common::samples().join(name)).unwrap()
 }
 
-fn noise(random: &mut Rng, len: usize) -> Vec<u8> {
+pub(super) fn noise(random: &mut Rng, len: usize) -> Vec<u8> {
     Vec::from_iter((0..len).map(|_| random.u8(..)))
 }
 
-fn run(arguments: &str, input: &[u8]) -> Ran {
+pub(super) fn run(arguments: &str, input: &[u8]) -> Ran {
     kdissect(arguments.split_whitespace().chain(["-"])).run_with(input)
 }
 

@@ -24,7 +24,8 @@ impl Presenter<'_> {
         // These formats have nothing but messages.
         let has_no_place =
             matches!(printer.form, Form::Json | Form::Nodes | Form::Svg) || printer.is_outline();
-        if !is_wanted || has_no_place || self.at.is_some() {
+        let is_one_line = origin.found.is_padding() && !self.gives_bytes() && !printer.is_dump();
+        if !is_wanted || has_no_place || is_one_line || self.at.is_some() {
             return self.remark(origin.input, headline);
         }
         let view = printer.view(bytes.tree, bytes.frame, bytes.heading).with_number(bytes.number);

@@ -23,7 +23,7 @@ use kdissect::input::frames::Stated;
 use kdissect::protocol::decode::frame::{other_format, other_kind_of_file};
 use kdissect::protocol::layout::Catalogue;
 use kdissect::query::Filter;
-use kdissect::query::frames::{FrameInput, begins_with_messages};
+use kdissect::query::frames::FrameInput;
 use kdissect::query::reader::previews;
 use kdissect::support::escape;
 
@@ -265,19 +265,23 @@ impl Inputs {
     }
 
     /// Refuses bytes of which only a tree can say more.
-    fn refuse_without_messages(&self, files: usize, catalogue: &Catalogue) -> Result<(), Error> {
+    fn refuse_without_messages(&mut self, files: usize, catalogue: &Catalogue) -> Result<(), Error> {
         // Only a text gives several inputs, and a piece of a message in a log can look like anything.
         let has_pieces = self.frames().count() > files.max(1);
-        for FrameInput { name, begun, .. } in self.frames() {
-            if !has_pieces
-                && let Some(other) = other_format(begun)
-                && !begins_with_messages(catalogue, begun)
+        for input in &mut self.others {
+            let Input::Frames(input) = input else { continue };
+            let reason = match other_format(&input.begun) {
+                Some(other) if !has_pieces => format!("it looks like {other}"),
+                // Any bytes can be split into malformed frames, and a pipe of them may never end.
+                _ if input.begun.len() >= SHORT => "it does not begin with Kafka messages".to_owned(),
+                _ => continue,
+            };
+            let name = input.name.clone();
+            if !input
+                .has_messages(catalogue, budget::get())
+                .map_err(|error| Error(format!("{name}: {error}")))?
             {
-                return Err(Error(format!("{name}: {NEITHER}: it looks like {other}")));
-            }
-            // Any bytes can be split into malformed frames, and a pipe of them may never end.
-            if begun.len() >= SHORT && !begins_with_messages(catalogue, begun) {
-                return Err(Error(format!("{name}: {NEITHER}: it does not begin with Kafka messages")));
+                return Err(Error(format!("{name}: {NEITHER}: {reason}")));
             }
         }
         Ok(())

@@ -27,6 +27,7 @@ use kdissect::input::titles::{Extent, Title, titles};
 use kdissect::inspect::matching::Grade;
 use kdissect::inspect::matching::evidence::body_fit;
 use kdissect::inspect::matching::ranking::{Segment, as_segment};
+use kdissect::protocol::decode::fragment::whole_entries;
 use kdissect::protocol::decode::{Frame, payload};
 use kdissect::protocol::layout::{Catalogue, Layout};
 use kdissect::query::frames::FrameInput;
@@ -404,8 +405,11 @@ fn source(
     if is_detected && let Some(mishap) = Mishap::of(&bytes) {
         return Ok(vec![Source::unusable(name(path), mishap)]);
     }
+    if matches!(specified, Specified::Nothing) && is_segment(&bytes) {
+        read_up_to(&mut open, SHORT, &mut bytes).map_err(unreadable)?;
+    }
     let kind = match specified {
-        Specified::Nothing if is_segment(&bytes) => Some(LogFileKind::Segment),
+        Specified::Nothing if are_batches(&bytes) => Some(LogFileKind::Segment),
         Specified::Log(kind) if !text::is_text(&bytes) => Some(kind),
         _ => None,
     };
@@ -449,6 +453,15 @@ fn is_raw_body(bytes: &[u8], body: &Layout) -> bool {
             && text::read_unsized(bytes, budget::get()).is_ok()
     };
     body_fit(bytes, body).grade == Grade::Sound && !is_notation()
+}
+
+/// Whether an input is a log segment. A consumer's stream can begin with batches too, but goes on with frames.
+fn are_batches(bytes: &[u8]) -> bool {
+    if !is_segment(&bytes[..bytes.len().min(HEAD)]) {
+        return false;
+    }
+    let rest = &bytes[whole_entries(bytes)..];
+    is_segment(rest) || !has_frames(&EMBEDDED, rest)
 }
 
 /// Whether an input has frames after other bytes. It may begin within the records of a message, which look like text or
@@ -564,7 +577,7 @@ pub(super) fn by_content(mut input: FrameInput, path: &Path, args: &InputArgs) -
     let mut has_guessed_start = false;
     let kind = match specified(args) {
         Specified::Log(kind) => Some(kind),
-        Specified::Nothing if is_segment(&bytes[..bytes.len().min(HEAD)]) => Some(LogFileKind::Segment),
+        Specified::Nothing if are_batches(bytes) => Some(LogFileKind::Segment),
         // A guessed start would move the offsets, and take the frames for damage.
         Specified::Nothing if args.has_range || is_midstream(bytes) => None,
         Specified::Nothing => make_segment(name, bytes, args.shows_parts).map(|segment| {

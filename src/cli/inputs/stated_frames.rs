@@ -180,7 +180,7 @@ impl Look<'_> {
         let mut guesses = 0;
         reader.preview((self.previews)(), |frame| {
             if frame.found.is_rest {
-                seen.has_skipped = true;
+                seen.has_skipped |= !frame.found.is_padding();
                 return Next::Message;
             }
             // The last frame of a long input's preview is truncated.

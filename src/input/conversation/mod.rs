@@ -2,8 +2,9 @@
 //!
 //! | Step | Question |
 //! |---|---|
+//! | `padding` | Are zeros before or after the next frames a part of any message? |
 //! | `split` | Where does the next message end, and who sent it? A valid frame skips this step. |
-//! | `skip`, `search` | If the bytes are no message, where does the next valid frame begin? |
+//! | `skip`, `search`, `tries` | If the bytes are no message, where does the next frame begin? |
 //! | `identify`, `alone`, `tokens` | Which layout does it have? |
 //! | `inspect::mask` | What must stay hidden if these answers are wrong? |
 //! | `pair` | Which requests are open after it? |
@@ -13,11 +14,13 @@
 mod alone;
 pub(crate) mod boundary;
 mod identify;
+mod padding;
 mod pair;
 mod search;
 mod skip;
 pub(crate) mod split;
 mod tokens;
+mod tries;
 
 use std::ops::Range;
 
@@ -35,11 +38,15 @@ use crate::support::budget::Budget;
 use crate::support::ranges::within;
 use alone::{is_fragment, is_valid_whole, lacks_size};
 use identify::{Allowance, Delimited, Identifier, Identity};
+use padding::begins_with_zeros;
 use pair::Pairing;
+pub(crate) use search::reaches_frames;
 pub use search::{FoundFrame, has_frames};
+pub use skip::Skipped;
 pub use split::Framing;
 use split::{Body, Outcome, Split, Splitter, Support, Window, WindowEnd, sizes_agree};
 use tokens::Authentication;
+use tries::Tries;
 
 /// The number of bytes after a frame that are read before it is decided.
 pub(super) const AHEAD: usize = 32 << 10;
@@ -86,14 +93,14 @@ pub(crate) struct Decoded {
     pub unanswered: Option<Pending>,
     /// The interpretations of its input, if that may be a part of a message.
     pub ranking: Ranking,
-    /// The valid frame after it, if it is no message but the bytes that a search has skipped.
-    pub next_frame: Option<FoundFrame>,
+    /// Why its bytes are skipped, if it is no message.
+    pub skipped: Option<Skipped>,
 }
 
 impl Decoded {
     fn new(extent: Extent, heading: Heading, reason: Reason) -> Decoded {
         let ranking = Ranking::default();
-        Decoded { extent, heading, reason, request: None, unanswered: None, ranking, next_frame: None }
+        Decoded { extent, heading, reason, request: None, unanswered: None, ranking, skipped: None }
     }
 }
 
@@ -142,6 +149,7 @@ pub struct Conversation {
     budget: Budget,
     splitter: Splitter,
     allowance: Allowance,
+    tries: Tries,
     authentication: Authentication,
     masker: Masker,
     seam: Seam,
@@ -158,10 +166,23 @@ struct Progress {
     bytes: u64,
     /// Whether the next bytes can be the rest of the previous message.
     is_adrift: bool,
+    /// What is known about the bytes that follow skipped ones.
+    upcoming: Upcoming,
     /// Whether any message has filled its frame.
     has_whole_frame: bool,
     /// The offset in the current input up to which a search has found no frame.
     searched_until: usize,
+}
+
+/// What follows skipped bytes.
+#[derive(Clone, Copy, PartialEq, Eq, Default)]
+enum Upcoming {
+    #[default]
+    Unknown,
+    /// A request that was found by its diagnosis alone, which it must keep.
+    FaultyRequest,
+    /// Bytes after padding that do not begin with a frame.
+    NoFrame,
 }
 
 impl Conversation {
@@ -175,6 +196,7 @@ impl Conversation {
             budget: Budget::default(),
             splitter: Splitter::default(),
             allowance: Allowance::USUAL,
+            tries: Tries::default(),
             authentication: Authentication::default(),
             masker: Masker::default(),
             seam: Seam::default(),
@@ -300,24 +322,52 @@ impl Conversation {
         scope: Scope<'_>,
         tree: &mut Tree,
     ) -> Result<Decoded, Needed> {
-        let catalogue = decoder.catalogue();
-        let (stated, rest) = self.split(window.bytes);
         if window.offset == 0 {
             self.progress.searched_until = 0;
+            self.progress.upcoming = Upcoming::Unknown;
+            self.tries.begin_input();
         }
+        let decoded = self.first_in(decoder, window, scope, tree)?;
+        self.tries.report(&self.budget);
+        Ok(decoded)
+    }
+
+    fn first_in(
+        &mut self,
+        decoder: &mut Decoder<'_>,
+        window: Window<'_>,
+        scope: Scope<'_>,
+        tree: &mut Tree,
+    ) -> Result<Decoded, Needed> {
+        let catalogue = decoder.catalogue();
+        let (stated, rest) = self.split(window.bytes);
         if !self.splitter.distrusts(Direction::Request) && !self.splitter.distrusts(Direction::Response) {
             self.require_frame(window)?;
         }
         if stated.is_whole()
-            && (sizes_agree(window.bytes, CONFIRMING_SIZES) || self.begins_message(catalogue, stated, rest))
+            && (sizes_agree(window.bytes, CONFIRMING_SIZES)
+                || begins_with_zeros(rest)
+                || self.begins_message(catalogue, stated, rest))
             && let Some(identified) = self.identifier().valid(decoder, stated, tree)
         {
             self.splitter.learn(identified.0.direction, Framing::Correct);
             return Ok(self.conclude(decoder, window.bytes, Extent::of(stated), identified, tree));
         }
+        if let Some(decoded) = self.padding(decoder, window, scope, tree)? {
+            return Ok(decoded);
+        }
         if self.is_token(stated) {
             self.require_frame(window)?;
             return Ok(self.titled(decoder, stated, None, tree));
+        }
+        if self.progress.upcoming == Upcoming::FaultyRequest {
+            self.progress.upcoming = Upcoming::Unknown;
+            let alone = Window { bytes: stated.bytes, end: WindowEnd::Input, ..window };
+            return self.delimited(decoder, alone, self.scope_of(alone.bytes), tree);
+        }
+        if let Some(frames) = self.before_padding(decoder, window, scope)? {
+            let scope = if scope.bytes().is_some() { self.scope_of(frames.bytes) } else { Scope::Frame };
+            return self.delimited(decoder, frames, scope, tree);
         }
         if let Some(decoded) = self.valid_line(decoder, window, tree) {
             return Ok(decoded);
@@ -338,6 +388,19 @@ impl Conversation {
             return Ok(decoded);
         }
         Ok(self.doubtful(decoder, window, split, scope, tree))
+    }
+
+    /// Decodes the first message of a window that has been shortened to its frames.
+    fn delimited(
+        &mut self,
+        decoder: &mut Decoder<'_>,
+        window: Window<'_>,
+        scope: Scope<'_>,
+        tree: &mut Tree,
+    ) -> Result<Decoded, Needed> {
+        let mut decoded = self.first_in(decoder, window, scope, tree)?;
+        decoded.extent.len.get_or_insert(decoded.extent.frame_len);
+        Ok(decoded)
     }
 
     /// Decodes a message that is not plainly valid. `split` is where the splitter ends it.
@@ -520,6 +583,7 @@ impl Conversation {
             self.authentication = self.authentication.after(&identity, &heading, tree);
         }
         self.progress.messages += 1;
+        self.progress.upcoming = Upcoming::Unknown;
         self.progress.bytes += len as u64;
         self.progress.is_adrift = !tree.is_sound() && !heading.placement.is_delimited;
         self.pairing.add(

@@ -318,8 +318,11 @@ impl<'s> Scorer<'s> {
             _ => self.weigh(bits),
         }
         let Some(field) = field else { return };
-        // Clients may choose their correlation ids at random, and the id of a subscription to metrics is a checksum.
-        let is_random = || field.role == Some(Role::CorrelationId) || &*field.name == "SubscriptionId";
+        // Clients may choose their correlation ids at random, as brokers do the ids of fetch sessions. The id of a
+        // subscription to metrics is a checksum.
+        let is_random = || {
+            field.role == Some(Role::CorrelationId) || matches!(&*field.name, "SessionId" | "SubscriptionId")
+        };
         self.has_unlikely_value |= bits < 0 && !is_random();
         self.has_misread_text |=
             size == 4 && (number as i32).to_be_bytes().iter().all(u8::is_ascii_lowercase);

@@ -75,6 +75,12 @@ pub fn frames(input: &[u8], name: &str) -> Result<Vec<Opened>, String> {
         let stream = FrameStream::in_memory(&bytes).with_line_ends(line_ends);
         // A short input in memory is always read to its end.
         _ = reader.read(stream, |NumberedFrame { found, place, tree, .. }| {
+            if found.is_padding() {
+                if let Some(Opened { notes, .. }) = all.last_mut() {
+                    notes.push(format!("The {} zeros after this frame are padding.", found.len));
+                }
+                return Ok(Next::Message);
+            }
             if all.len() == MAX_FRAMES {
                 return Err(format!("The input has more than {MAX_FRAMES} frames."));
             }

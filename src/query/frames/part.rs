@@ -68,7 +68,7 @@ impl FrameInput {
         let mut secrets = Vec::new();
         reader.preview([self.preview()], |NumberedFrame { found, place, tree, decoder, .. }| {
             let (bytes, offset) = (found.frame.bytes, place.offset as usize);
-            let mut has_section = counts(&found.reason) || found.is_rest && found.next_frame.is_none();
+            let mut has_section = counts(&found.reason) || found.is_rest && found.skipped.is_none();
             while has_section {
                 let ranges = tree.all_secret_ranges(bytes);
                 secrets

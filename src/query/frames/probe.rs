@@ -1,8 +1,11 @@
 //! Tells a file of frames from other data, before a command for captures reads it.
 
-use super::{FrameReader, Next};
+use std::io::{self, Cursor, Read};
+
+use super::{FrameInput, FrameReader, Next};
 use crate::capture::framing::{Plausibility, boundary};
-use crate::input::conversation::has_frames;
+use crate::input::conversation::split::{Window, WindowEnd};
+use crate::input::conversation::{Needed, has_frames, reaches_frames};
 use crate::input::frame_stream::FrameStream;
 use crate::input::frames::{Identified, Stated};
 use crate::inspect::matching::{Grade, request, response};
@@ -11,6 +14,43 @@ use crate::protocol::layout::Catalogue;
 use crate::protocol::schema::Direction;
 use crate::protocol::tree::{Limits, Tree};
 use crate::support::budget::Budget;
+
+impl FrameInput {
+    /// Whether it begins with messages, or a search finds frames behind its first bytes. What is read for that is kept.
+    ///
+    /// # Errors
+    /// If the input cannot be read.
+    pub fn has_messages(&mut self, catalogue: &Catalogue, budget: &Budget) -> io::Result<bool> {
+        if begins_with_messages(catalogue, &self.begun) {
+            return Ok(true);
+        }
+        let limit = budget.bytes() / 2;
+        let mut bytes = self.begun.clone();
+        let mut needed = 2 * bytes.len();
+        let has_frames = loop {
+            let wanted = needed.min(limit).saturating_sub(bytes.len());
+            let count = self.rest.by_ref().take(wanted as u64).read_to_end(&mut bytes)?;
+            if bytes.len() == self.begun.len() {
+                return Ok(false);
+            }
+            let end = if count < wanted {
+                WindowEnd::Input
+            } else if needed >= limit {
+                WindowEnd::Limit
+            } else {
+                WindowEnd::Buffer
+            };
+            match reaches_frames(catalogue, Window::new(&bytes, end)) {
+                Ok(has_frames) => break has_frames,
+                Err(Needed(len)) => needed = len,
+            }
+        };
+        let mut read = Cursor::new(bytes);
+        read.set_position(self.begun.len() as u64);
+        self.rest = Box::new(read.chain(std::mem::replace(&mut self.rest, Box::new(io::empty()))));
+        Ok(has_frames)
+    }
+}
 
 /// Whether most bytes at the start of an input are those of messages, of which the last may be truncated, or valid
 /// frames follow other bytes there.
@@ -24,7 +64,9 @@ pub fn begins_with_messages(catalogue: &Catalogue, bytes: &[u8]) -> bool {
     let mut known = 0;
     let mut all = 0;
     reader.preview([FrameStream::in_memory(bytes)], |frame| {
-        all += frame.found.len;
+        if !frame.found.is_padding() {
+            all += frame.found.len;
+        }
         if is_message(catalogue, &frame.found, frame.tree) {
             known += frame.found.len;
         }

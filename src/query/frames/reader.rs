@@ -96,7 +96,7 @@ impl<'d> FrameReader<'d> {
         FrameReader { frames: Frames::of(self.stated.clone()), ..reader }
     }
 
-    /// Passes on each message of an input, and the bytes that a search has [skipped](Identified::next_frame).
+    /// Passes on each message of an input, and the bytes that are [skipped](Identified::skipped).
     ///
     /// # Errors
     /// Returns the first error of `receive`.
