@@ -132,7 +132,7 @@ fn reconnected(wire: Wire, port: u16) -> Wire {
 fn wrapped(frame: &[u8], random: &mut fastrand::Rng) -> Vec<(&'static str, Judgements)> {
     let refused = |wire: Wire| Judgements::of_capture(&wire.reset(Side::Broker));
     let piece_len = random.usize(1..12);
-    vec![
+    let mut forms = vec![
         ("in one pasted packet", Judgements::of_pasted_packet(frame)),
         ("in a capture", refused(Wire::open().client(frame))),
         (
@@ -140,7 +140,15 @@ fn wrapped(frame: &[u8], random: &mut fastrand::Rng) -> Vec<(&'static str, Judge
             refused(connected(OTHER_PORT).client(&frame[..4]).client(&frame[4..])),
         ),
         ("in many writes", refused(connected(OTHER_PORT).pieces(Side::Client, frame, piece_len))),
-    ]
+    ];
+    // Among other bytes, only its size field says where a request ends.
+    if frame == sized(&frame[4..]) {
+        let zeros = vec![0; random.usize(8..900)];
+        let other_bytes = Vec::from_iter((0..random.usize(4..48)).map(|_| random.u8(..)));
+        forms.push(("in a zeroed buffer", Judgements::of_file(&[frame, &zeros].concat())));
+        forms.push(("behind other bytes", Judgements::of_file(&[&other_bytes, frame].concat())));
+    }
+    forms
 }
 
 fn a_request_has_one_diagnosis_in_all_forms(sweep: &Sweep) {
@@ -175,7 +183,12 @@ fn a_request_has_one_diagnosis_in_all_forms(sweep: &Sweep) {
     sweep.assert_known_for_default_seed("wrapped", &missed);
     assert!(!sweep.is_whole() || tries > 5000 && missed.len() * 100 < tries, "{} of {tries}", missed.len());
 }
-scored_sweep_tests!(a_request_has_one_diagnosis_in_all_forms, one_in = 2000, thinned_by = 20);
+scored_sweep_tests!(
+    #[ignore = "takes seconds"]
+    a_request_has_one_diagnosis_in_all_forms,
+    one_in = 200,
+    thinned_by = 8
+);
 
 #[test]
 #[ignore = "slow"]
