@@ -38,6 +38,8 @@ pub struct ArrangedTable {
     pub for_errors: Range<usize>,
     /// The heading that was given for its order.
     pub sort: Option<String>,
+    /// What the figures from the state of the cluster cover, if that is more than the selected messages.
+    pub scope: Option<&'static str>,
 }
 
 impl TableChoice {
@@ -90,7 +92,13 @@ impl TableChoice {
         catalogue: &Catalogue,
     ) -> ArrangedTable {
         if self.sort.is_none() && !self.is_reversed {
-            return ArrangedTable { table, summed: limit.summed, for_errors: limit.for_errors, sort: None };
+            return ArrangedTable {
+                table,
+                summed: limit.summed,
+                for_errors: limit.for_errors,
+                sort: None,
+                scope: None,
+            };
         }
         let places = self.places(&table, catalogue);
         limit.kept = self.top;
@@ -117,7 +125,7 @@ impl TableChoice {
             Table::Followers(rows) => keep(rows, &places, top),
             Table::Values(table) => keep(&mut table.rows, &places, top),
         }
-        ArrangedTable { table, summed: limit.summed, for_errors: 0..0, sort: self.sort.clone() }
+        ArrangedTable { table, summed: limit.summed, for_errors: 0..0, sort: self.sort.clone(), scope: None }
     }
 
     /// The indexes of the rows of a table in the wanted order. Rows without a figure are always last.

@@ -72,12 +72,25 @@ trait Counter: Send {
     fn finish(&mut self, top: &mut RowLimit, cluster: &Cluster, ledger: &Ledger) -> Table;
 }
 
+/// What the state of the ledger and the cluster covers, if a filter selects less than that of its topics.
+pub(super) fn whole_capture(filter: &Filter) -> Option<&'static str> {
+    let others = Filter { topics: Vec::new(), to: None, ..filter.clone() };
+    if others == Filter::default() {
+        None
+    } else if filter.to.is_some() {
+        Some("the whole capture up to the end of the period")
+    } else {
+        Some("the whole capture")
+    }
+}
+
 /// Collects tables from events.
 pub struct Tables<'c> {
     choice: TableChoice,
     /// One for each kind, and possibly one for failed connections.
     counters: Vec<Box<dyn Counter>>,
     values: ValueTables<'c>,
+    filter: Filter,
 }
 
 impl<'c> Tables<'c> {
@@ -118,6 +131,7 @@ impl<'c> Tables<'c> {
             choice: choice.clone(),
             counters: kinds.iter().chain(&implied).map(counter).collect(),
             values: ValueTables::new(filter, choice, basis),
+            filter: filter.clone(),
         }
     }
 
@@ -201,14 +215,23 @@ impl<'c> Tables<'c> {
 
     /// Returns the tables.
     pub fn finish(self, cluster: &Cluster, ledger: &Ledger, catalogue: &Catalogue) -> Vec<ArrangedTable> {
-        let Tables { choice, counters, values } = self;
+        let Tables { choice, counters, values, filter } = self;
         let mut tables = Vec::new();
         for mut counter in counters {
             let mut limit = RowLimit::new(choice.collected());
             let table = counter.finish(&mut limit, cluster, ledger);
             let is_implied = tables.len() == choice.kinds.len();
             if !(is_implied && table.is_empty()) {
-                tables.push(choice.arrange(table, limit, catalogue));
+                let scope = match table {
+                    Table::Ledger(_) | Table::Flows(_) | Table::Leaders(_) | Table::Followers(_) => {
+                        whole_capture(&filter)
+                    }
+                    Table::Groups(_) | Table::Commits(_) => {
+                        whole_capture(&Filter { groups: Vec::new(), ..filter.clone() })
+                    }
+                    _ => None,
+                };
+                tables.push(ArrangedTable { scope, ..choice.arrange(table, limit, catalogue) });
             }
         }
         tables.extend(values.finish(&choice));

@@ -6,7 +6,7 @@ use std::net::{IpAddr, SocketAddr};
 use std::ops::RangeInclusive;
 use std::sync::{Arc, OnceLock};
 
-use crate::capture::{CaptureNote, ClosedConnection, Endpoint, FirstLeg, Message, Time};
+use crate::capture::{CaptureNote, ClosedConnection, Endpoint, FirstLeg, Message, Period, Time};
 use crate::inspect::topic_names::{TopicId, parse_topic_id};
 use crate::protocol::decode::Heading;
 use crate::protocol::schema::Direction;
@@ -144,6 +144,11 @@ impl Filter {
     pub(crate) fn scope(&self) -> Filter {
         let Filter { connections, hosts, from, to, origin, .. } = self.clone();
         Filter { connections, hosts, from, to, origin, ..Filter::default() }
+    }
+
+    /// Its conditions other than `--from` and `--to`.
+    pub(crate) fn without_period(&self) -> Filter {
+        Filter { from: None, to: None, ..self.clone() }
     }
 
     /// Whether it has other conditions than those of its [scope](Filter::scope).
@@ -323,6 +328,12 @@ impl Filter {
         } else {
             Ordering::Equal
         }
+    }
+
+    /// Whether something lasts into the period of `--from` and `--to`; see [`Filter::compare_with_period`].
+    pub(crate) fn touches_period(&self, times: Period, first_packet: Time) -> bool {
+        self.compare_with_period(times.end, first_packet).is_ge()
+            && self.compare_with_period(times.start, first_packet).is_le()
     }
 
     /// Whether it has `--from` or `--to`.

@@ -115,7 +115,7 @@ fn the_line_to_type_is_short_and_shows_the_same_as_the_command(sweep: &Sweep) {
         }
     }
     let searched = kdissect(["check", "--grep", "ountrie", capture]).run().ok();
-    let below_filter = searched.strip_prefix("filter: --grep (not shown)\n").unwrap();
+    let below_filter = searched.strip_prefix("filter: --grep (not shown) (findings keep").unwrap();
     assert!(below_filter.contains("show: ") && !below_filter.contains("--grep"), "{searched}");
     for absent in ["throttled", "records-too-large:info", "records-too-large:grave", "records-too-big"] {
         assert_eq!(kdissect(["check", "--show", absent, capture]).run().status, 2, "{absent}");

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use crate::analysis::cluster::{Cluster, TopicKey};
-use crate::analysis::ledger::Ledger;
+use crate::analysis::ledger::{Ledger, MatchedRecords};
 
 /// A topic with its producers and readers, each with the most records first.
 #[derive(Default)]
@@ -17,7 +17,7 @@ pub struct Flow {
 /// The producers or readers of a topic that have the same name.
 pub struct Party {
     pub name: String,
-    /// The records that it wrote or got; `None` if the capture has only its commits.
+    /// The records that it wrote or got in the matching messages; `None` if those have only its commits.
     pub records: Option<u64>,
 }
 
@@ -25,15 +25,14 @@ pub struct Party {
 pub(super) fn flows(ledger: &Ledger, cluster: &Cluster, is_wanted: impl Fn(TopicKey) -> bool) -> Vec<Flow> {
     let mut topics: BTreeMap<TopicKey, Flow> = BTreeMap::new();
     for (topic, producers) in ledger.producers() {
-        for (client, sending) in producers.into_iter().filter(|(_, sending)| sending.is_selected) {
-            let party = Party { name: cluster.client_name(client), records: Some(sending.records) };
+        for (client, sending) in producers.into_iter().filter(|(_, sending)| sending.matched > 0) {
+            let party = Party { name: cluster.client_name(client), records: Some(sending.matched) };
             topics.entry(topic).or_default().producers.push(party);
         }
     }
     for ((topic, reader), accounts) in ledger.readings() {
-        if accounts.iter().any(|account| account.is_selected) {
-            let fetched = accounts.iter().filter(|account| account.has_fetched());
-            let records = fetched.map(|account| account.tally.delivered).reduce(u64::saturating_add);
+        let records = MatchedRecords::of(&accounts).map(|matched| matched.delivered);
+        if records.is_some() || accounts.iter().any(|account| account.is_selected) {
             topics.entry(topic).or_default().readers.push(Party { name: reader.name(cluster), records });
         }
     }

@@ -16,6 +16,7 @@ pub(crate) use offsets::{Level, Progress};
 pub(crate) use topics::Throughput;
 
 use super::cluster::Cluster;
+use super::counts::whole_capture;
 use super::events::Event;
 use super::ledger::Ledger;
 use super::timeline::{OverTime, Timeline, Track};
@@ -41,7 +42,7 @@ pub struct Charts {
     groups: Groups,
     connections: Connections,
     errors: Errors,
-    wanted_topics: Vec<String>,
+    filter: Filter,
     times: Option<Period>,
 }
 
@@ -65,6 +66,8 @@ pub struct ChartData {
     pub(crate) flows: Vec<Flow>,
     /// All partitions. Those of findings are shown first, which are only known later.
     pub(crate) offsets: Vec<Progress>,
+    /// What their curves cover, if that is more than the selected messages.
+    pub(crate) offsets_scope: Option<&'static str>,
     /// The maximum number of items of each kind to show at once.
     pub(crate) top: usize,
 }
@@ -81,7 +84,7 @@ impl Charts {
             groups: Groups::new(budget),
             connections: Connections::new(budget),
             errors: Errors::new(budget),
-            wanted_topics: filter.topics.clone(),
+            filter: filter.clone(),
             times: None,
         }
     }
@@ -118,13 +121,14 @@ impl Charts {
 
     /// Returns the data for charts with up to `top` APIs, topics, groups and clients.
     pub fn finish(self, top: usize, cluster: &Cluster, ledger: &Ledger) -> ChartData {
-        let Charts { timeline, topics, offsets, groups, connections, errors, wanted_topics, times } = self;
-        let is_wanted = |topic| cluster.is_topic_selected(&wanted_topics, topic);
+        let Charts { timeline, topics, offsets, groups, connections, errors, filter, times } = self;
+        let is_wanted = |topic| cluster.is_topic_selected(&filter.topics, topic);
         ChartData {
             times,
             top,
             flows: flows::flows(ledger, cluster, is_wanted),
-            offsets: offsets.finish(ledger, cluster, is_wanted),
+            offsets: offsets.finish(ledger, cluster, filter.to.is_some(), is_wanted),
+            offsets_scope: whole_capture(&filter),
             over_time: timeline.finish(top),
             topics: topics.finish(cluster, is_wanted),
             groups: groups.finish(cluster),

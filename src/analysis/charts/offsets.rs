@@ -119,13 +119,16 @@ impl Offsets {
         }
     }
 
-    /// All partitions with each of their readers, those whose offsets differ most first.
+    /// All partitions with each of their readers, those whose offsets differ most first. If the filter `has_end`, later
+    /// readers are unknown.
     pub fn finish(
         mut self,
         ledger: &Ledger,
         cluster: &Cluster,
+        has_end: bool,
         is_wanted: impl Fn(TopicKey) -> bool,
     ) -> Vec<Progress> {
+        let seen = if has_end { "up to the end of the period" } else { "in the capture" };
         let mut tracks = self.series.take();
         // An offset that does not change has no entries, but holds for as long as the reader is seen.
         let mut levels = |curve: Curve, until: Option<Time>| {
@@ -143,7 +146,7 @@ impl Offsets {
             let unread = || Progress {
                 topic: cluster.topic_name(partition.topic).to_owned(),
                 partition: partition.index,
-                name: format!("{name}, no consumer in the capture"),
+                name: format!("{name}, no consumer {seen}"),
                 group: None,
                 client_id: None,
                 end: Arc::clone(&end),

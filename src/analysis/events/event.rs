@@ -51,10 +51,12 @@ pub struct Stamp {
     pub time: Option<Time>,
     /// Its size on the wire, in bytes.
     pub size: u32,
-    /// Whether it matches the filter. A check disregards the conditions for content here.
+    /// Whether it matches the filter. A check disregards the period and the conditions for content here.
     pub is_selected: bool,
-    /// Whether it matches those too. Once an exchange is complete, it is enough that either of its messages does.
+    /// Whether it matches those too.
     pub matches_filter: bool,
+    /// Whether it does apart from the period. Once an exchange is complete, it is enough that either of its messages does.
+    pub matches_content: bool,
     /// Whether it was captured completely and is well-formed. If not, facts can be missing.
     pub is_whole: bool,
     /// Whether it is malformed or has an error code. Those of topics that `--topic` leaves out do not count.

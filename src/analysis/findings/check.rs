@@ -4,7 +4,7 @@ use std::cell::OnceCell;
 use std::io;
 
 use super::diagnosis::{diagnose, without_cause};
-use super::focus::Focus;
+use super::focus::{self, Focus};
 use super::listener::{Listener, Listening};
 use super::report::not_judged::NotJudged;
 use super::report::{Report, advice};
@@ -27,11 +27,9 @@ use crate::analysis::cluster::{ClientKey, Cluster};
 use crate::analysis::connections::ConnectionHistories;
 use crate::analysis::coverage::View;
 use crate::analysis::events::{Details, Event, Exchange, Outcome, Undecrypted};
-use crate::analysis::findings::Finding;
+
 use crate::analysis::ledger::{Ledger, summary};
-use crate::analysis::pipeline::{
-    Counting, EventReceiver, EventSink, Patience, SelectedPeriod, forward_to_event_sink,
-};
+use crate::analysis::pipeline::{Counting, EventReceiver, EventSink, forward_to_event_sink};
 use crate::analysis::profiles::{Profiles, Purpose};
 use crate::analysis::waits::Waits;
 use crate::capture::{CaptureNote, Gap, Message, Note, Period, Sink, TopicNames};
@@ -47,7 +45,7 @@ pub struct Check<'c, L = ()> {
     catalogue: &'c Catalogue,
     budget: Budget,
     sink: EventSink<'c, Checked<'c, L>>,
-    has_filter: bool,
+    filter: Filter,
     /// The ids of the findings and message rules to leave out.
     pub ignored: Vec<String>,
     /// Whether findings can quote the keys of records.
@@ -85,8 +83,8 @@ struct Judge {
 }
 
 impl<'c, L: Listener> Check<'c, L> {
-    /// Creates a check for a reader with this filter. Its times, hosts and connections limit what is checked. Its other
-    /// conditions select among the findings.
+    /// Creates a check for a reader with this filter. Its hosts and connections limit what is checked. Its period and
+    /// its other conditions select among the findings.
     pub fn new(
         catalogue: &'c Catalogue,
         filter: &Filter,
@@ -94,14 +92,14 @@ impl<'c, L: Listener> Check<'c, L> {
         wording: Wording,
         listener: L,
     ) -> Self {
-        let judge = Box::new(Judge::new(budget));
+        let judge = Box::new(Judge::new(filter, budget));
         let conformance = Conformance::new(catalogue, budget, wording);
         let listener = Listening::new(listener, catalogue, filter, budget);
         let focus = Focus::of(filter, budget);
         let checked = Checked { judge, listener, focus, conformance, capture_points: Vec::new() };
-        let sink = EventSink::new(catalogue, filter, Patience::All, budget, checked);
-        let has_filter = *filter != Filter::default();
-        Check { catalogue, budget: budget.clone(), sink, has_filter, ignored: Vec::new(), quotes_keys: true }
+        let sink = EventSink::deferring(catalogue, filter, budget, checked);
+        let filter = filter.clone();
+        Check { catalogue, budget: budget.clone(), sink, filter, ignored: Vec::new(), quotes_keys: true }
     }
 
     /// Receives the inputs that are not captures.
@@ -193,14 +191,14 @@ impl<'c, L: Listener> Check<'c, L> {
         conformance.report(&mut report, &self.ignored);
         rules.report(&mut report);
         conformance.relays.take_blame(&mut report);
-        let not_judged = report.not_judged.phrases(&report, messages);
-        let candidates = in_period(unexplained::candidates(&long_waits, &report), &self.sink.period);
-        let mut list = in_period(report.finish(), &self.sink.period);
+        let filter = &self.filter;
+        let is_selection = focus.is_some() || filter.has_period();
+        let not_judged = report.not_judged.phrases(&report, messages, is_selection);
+        let candidates = unexplained::candidates(&long_waits, &report);
+        let mut list = report.finish();
         let mut leftovers = without_cause(candidates, &mut list);
         leftovers.retain(|one| self.ignored.iter().all(|id| id != one.kind.id));
-        if let Some(focus) = focus {
-            leftovers = focus.select(leftovers, cluster);
-        }
+        let leftovers = focus::select(leftovers, filter, focus, cluster);
         let mut findings = Findings {
             not_judged,
             unexplained: unexplained::lines(&leftovers, cluster),
@@ -209,9 +207,9 @@ impl<'c, L: Listener> Check<'c, L> {
             is_lower_bound: !cluster.coverage().is_whole(View::CAPTURE),
             summary: if messages > 0 {
                 let is_user = |topic, client| focus.is_none_or(|focus| focus.is_user(topic, client, cluster));
-                let selected = summary::Selected { has_filter: self.has_filter, is_user: &is_user };
+                let selected = summary::Selected::new(filter, &is_user);
                 // An application can have other topics and clients.
-                let first_lines = if focus.is_none() { applications.lines(cluster) } else { Vec::new() };
+                let first_lines = if selected.has_filter { Vec::new() } else { applications.lines(cluster) };
                 summary::lines(first_lines, ledger, cluster, &profiles.null_shares(), selected)
             } else {
                 Vec::new()
@@ -220,28 +218,18 @@ impl<'c, L: Listener> Check<'c, L> {
             files: conformance.files,
             is_only_padded: conformance.is_only_padded(),
             incomplete: self.budget.incomplete(),
+            is_selection,
             duration: cluster.times().map(Period::duration),
             start: cluster.start().or(cluster.times().map(|times| times.start)),
         };
         advice::refer_to_causes(&mut findings.list);
-        if let Some(focus) = focus {
-            findings.list = focus.select(findings.list, cluster);
-        }
+
         for finding in &mut findings.list {
             finding.complete();
         }
+        findings.list = focus::select(findings.list, filter, focus, cluster);
         (findings, result)
     }
-}
-
-/// Leaves out the findings that only the messages around the period have led to.
-fn in_period(mut findings: Vec<Finding>, period: &SelectedPeriod) -> Vec<Finding> {
-    findings.retain_mut(|Finding { evidence, .. }| {
-        let Some(times) = evidence.times else { return true };
-        evidence.times = period.times_of(times, &evidence.messages);
-        evidence.times.is_some()
-    });
-    findings
 }
 
 impl<L: Listener> Sink for Check<'_, L> {
@@ -271,14 +259,6 @@ impl<L: Listener> EventReceiver for Checked<'_, L> {
             listener.message(message, names, is_selected);
         }
         true
-    }
-
-    fn needs_past(&self) -> bool {
-        false
-    }
-
-    fn deferred_filter(&self) -> Option<&Filter> {
-        self.focus.as_ref().map(|focus| &focus.filter)
     }
 
     fn companion(&mut self) -> Option<&mut dyn Sink> {
@@ -329,7 +309,7 @@ impl<L: Listener> EventReceiver for Checked<'_, L> {
 }
 
 impl Judge {
-    fn new(budget: &Budget) -> Judge {
+    fn new(filter: &Filter, budget: &Budget) -> Judge {
         Judge {
             messages: 0,
             availability: Availability::new(budget),
@@ -340,7 +320,7 @@ impl Judge {
             lifetimes: Lifetimes::new(budget),
             relays: Relays::new(budget),
             waits: Waits::new(budget),
-            long_waits: LongWaits::new(budget),
+            long_waits: LongWaits::new(filter, budget),
             stalls: Stalls::new(budget),
             failures: Failures::new(budget),
             not_judged: NotJudged::default(),
@@ -371,7 +351,7 @@ impl Judge {
             Event::Sent(sent) => {
                 self.availability.sent(sent, self.waits.sent(sent), cluster);
                 if sent.stamp.is_selected {
-                    self.messages += 1;
+                    self.messages += u64::from(sent.stamp.matches_filter);
                     self.rules.sent(sent);
                 }
             }

@@ -1,7 +1,8 @@
-//! Applies a filter by content to the findings.
+//! Applies a period and a filter by content to the findings.
 //!
 //! Such a filter is a question about the result. The rules see all messages, so that a finding has the same cause and
-//! severity with any filter. What remains are the findings that concern the selected messages, and their causes.
+//! severity with any filter. What remains are the findings that concern the selected content and last into the period,
+//! and their causes.
 
 use std::net::IpAddr;
 
@@ -17,12 +18,36 @@ use crate::capture::MessageNumbers;
 use crate::query::Filter;
 use crate::support::budget::Budget;
 
-/// What the messages that match a filter are about.
+/// Keeps the findings of a diagnosis that a filter selects, and their causes.
+pub(super) fn select(
+    mut findings: Vec<Finding>,
+    filter: &Filter,
+    focus: Option<&Focus>,
+    cluster: &Cluster,
+) -> Vec<Finding> {
+    let is_by_names = filter.selects_by_names();
+    let mut is_shown = vec![false; findings.len()];
+    for (index, finding) in findings.iter_mut().enumerate() {
+        finding.is_outside_period = !finding.lasts_into(filter, cluster);
+        if !finding.is_outside_period
+            && focus.is_none_or(|focus| focus.concerns(finding, is_by_names, cluster))
+        {
+            is_shown[index] = true;
+            is_shown[finding.cause.unwrap_or(index)] = true;
+        }
+    }
+    let shown = Vec::from_iter((0..findings.len()).filter(|index| is_shown[*index]));
+    let kept = findings.into_iter().zip(is_shown).filter(|(_, is_shown)| *is_shown);
+    let moved = |index: usize| shown.partition_point(|earlier| *earlier < index);
+    kept.map(|(finding, _)| Finding { cause: finding.cause.map(moved), ..finding }).collect()
+}
+
+/// What the messages with the content of a filter are about, at any time.
 pub(super) struct Focus {
-    pub filter: Filter,
+    filter: Filter,
     /// These messages, with their requests or responses.
     numbers: MessageNumbers,
-    /// Their number, and that of those which a relay has repeated.
+    /// Their number within the period, and that of those which a relay has repeated.
     counted: u64,
     repeated: u64,
     /// Their clients, hosts, brokers, topics, groups and transactions.
@@ -58,7 +83,7 @@ impl Focus {
                 self.add_message(sent);
             }
             Event::Completed(exchange, _) | Event::Unmatched(exchange, _)
-                if exchange.request.matches_filter =>
+                if exchange.request.matches_content =>
             {
                 self.add_exchange(exchange, cluster);
             }
@@ -104,22 +129,6 @@ impl Focus {
         self.uses.get((cluster.canonical(topic), client)).is_some()
     }
 
-    /// Keeps the findings of a diagnosis that concern the matching messages, and their causes.
-    pub fn select(&self, findings: Vec<Finding>, cluster: &Cluster) -> Vec<Finding> {
-        let is_by_names = self.filter.selects_by_names();
-        let mut is_shown = vec![false; findings.len()];
-        for (index, finding) in findings.iter().enumerate() {
-            if self.concerns(finding, is_by_names, cluster) {
-                is_shown[index] = true;
-                is_shown[finding.cause.unwrap_or(index)] = true;
-            }
-        }
-        let shown = Vec::from_iter((0..findings.len()).filter(|index| is_shown[*index]));
-        let kept = findings.into_iter().zip(is_shown).filter(|(_, is_shown)| *is_shown);
-        let moved = |index: usize| shown.partition_point(|earlier| *earlier < index);
-        kept.map(|(finding, _)| Finding { cause: finding.cause.map(moved), ..finding }).collect()
-    }
-
     fn concerns(&self, finding: &Finding, is_by_names: bool, cluster: &Cluster) -> bool {
         // The reader of frames has applied the filter.
         if matches!(finding.subject, Subject::File(_)) {
@@ -131,7 +140,7 @@ impl Focus {
             return false;
         }
         let cited = &finding.evidence.messages;
-        if finding.evidence.matches_filter || cited.iter().any(|number| self.numbers.has(*number)) {
+        if finding.evidence.matches_content || cited.iter().any(|number| self.numbers.has(*number)) {
             return true;
         }
         // A filter such as `--api` asks for certain messages, and not for all that their senders do.
@@ -173,8 +182,8 @@ impl Focus {
 
     fn add_message(&mut self, sent: &Sent) {
         let [from, broker] = sent.ends;
-        self.routes.update((from.address, broker), |has_match| *has_match |= sent.stamp.matches_filter);
-        if sent.stamp.matches_filter {
+        self.routes.update((from.address, broker), |has_match| *has_match |= sent.stamp.matches_content);
+        if sent.stamp.matches_content {
             self.numbers.add(sent.stamp.number);
             for key in [Key::Client(sent.client), Key::Host(from.address), Key::Broker(broker)] {
                 self.keys.set(key, ());

@@ -39,8 +39,7 @@ impl Listener for () {}
 pub(super) enum Listening<'c, L> {
     /// It gets those of the rules.
     Shared(L),
-    /// It has its own, since it counts only the messages that a filter by content selects, and the rules judge all.
-    /// Its ledger also covers the time before `--from`.
+    /// It has its own, since it counts only the messages that the filter selects, and the rules judge all.
     Apart(Box<EventSink<'c, Receiver<L>>>),
 }
 
@@ -48,7 +47,7 @@ pub(super) struct Receiver<L>(L);
 
 impl<'c, L: Listener> Listening<'c, L> {
     pub fn new(listener: L, catalogue: &'c Catalogue, filter: &Filter, budget: &Budget) -> Self {
-        if !(L::COUNTS && (filter.selects_by_content() || filter.from.is_some())) {
+        if !(L::COUNTS && (filter.selects_by_content() || filter.has_period())) {
             return Listening::Shared(listener);
         }
         let mut sink = EventSink::new(catalogue, filter, Patience::All, budget, Receiver(listener));

@@ -19,6 +19,7 @@ use crate::analysis::names::{listed, listed_as};
 use crate::analysis::waits::{Turn, Wait};
 use crate::capture::{Endpoint, SECOND};
 use crate::protocol::error_codes::CONCURRENT_TRANSACTIONS;
+use crate::query::Filter;
 use crate::support::budget::Budget;
 
 const MAX_LINES: usize = 3;
@@ -26,7 +27,11 @@ const MAX_LINES: usize = 3;
 const ABOUT_WAITS: &[Id] = &[Id::SlowResponses, Id::SlowConnect, Id::RequestTimeout, Id::NoResponse];
 
 /// The longest unexpected wait of each client, by broker and API key.
-pub(super) struct LongWaits(Rows<(ClientKey, Endpoint, i16), LongWait, 0>);
+pub(super) struct LongWaits {
+    longest: Rows<(ClientKey, Endpoint, i16), LongWait, 0>,
+    /// Only waits that last into its period count.
+    filter: Filter,
+}
 
 struct LongWait {
     request: Stamp,
@@ -35,16 +40,18 @@ struct LongWait {
 }
 
 impl LongWaits {
-    pub fn new(budget: &Budget) -> LongWaits {
-        LongWaits(Rows::new(budget))
+    pub fn new(filter: &Filter, budget: &Budget) -> LongWaits {
+        LongWaits { longest: Rows::new(budget), filter: filter.scope() }
     }
 
     pub fn completed(&mut self, exchange: &Exchange, turn: &Turn) {
         let Some(wait) = turn.wait.filter(|wait| wait.excess >= SECOND) else { return };
         let key = (exchange.client, exchange.broker, exchange.api);
-        if self.0.get(key).is_none_or(|longest| wait.excess > longest.wait.excess) {
+        if self.longest.get(key).is_none_or(|longest| wait.excess > longest.wait.excess)
+            && self.filter.touches_period(wait.period, wait.period.start)
+        {
             let is_answered = exchange.response.is_some();
-            self.0.set(key, LongWait { request: exchange.request, wait, is_answered });
+            self.longest.set(key, LongWait { request: exchange.request, wait, is_answered });
         }
     }
 }
@@ -64,7 +71,7 @@ pub(super) fn candidates(waits: &LongWaits, report: &Report<'_>) -> Vec<Finding>
             all.push(of_failure(failure, report));
         }
     }
-    for (key @ (_, broker, _), longest) in waits.0.iter() {
+    for (key @ (_, broker, _), longest) in waits.longest.iter() {
         let is_stated = about(Key::Broker(broker)).any(|finding| {
             finding.kind.is_among(ABOUT_WAITS)
                 && finding.time_in_effect().is_some_and(|times| times.overlaps(longest.wait.period))

@@ -4,7 +4,7 @@ use super::Intervals;
 use crate::capture::{Duration, Period, Time};
 
 /// The periods in which something happened at least once per [`Periods::GAP`], in order.
-#[derive(Default, Debug)]
+#[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub struct Periods(Intervals<Period>);
 
 impl Periods {
@@ -20,9 +20,19 @@ impl Periods {
 
     /// Adds a time, which continues a period only after a pause of at most `gap`.
     pub fn add_within(&mut self, time: Option<Time>, gap: Duration) {
-        let Some(time) = time else { return };
-        let continued = self.previous(time).filter(|before| time - *before <= gap);
-        self.0.insert(Period { start: continued.unwrap_or(time), end: time });
+        if let Some(time) = time {
+            self.insert(Period::at(time), gap);
+        }
+    }
+
+    /// Adds something that has lasted for a time.
+    pub fn add_period(&mut self, period: Period) {
+        self.insert(period, Self::GAP);
+    }
+
+    fn insert(&mut self, Period { start, end }: Period, gap: Duration) {
+        let continued = self.previous(start).filter(|before| start - *before <= gap);
+        self.0.insert(Period { start: continued.unwrap_or(start), end: end.max(start) });
         if self.0.all().len() == Self::KEPT {
             let pauses = self.0.spaces().enumerate().take(Self::KEPT - Self::LATEST - 1);
             let shortest = pauses.min_by_key(|(_, width)| *width).map(|(index, _)| index);

@@ -70,6 +70,24 @@ impl Tally {
     }
 }
 
+/// The records in the Fetch responses that match the filter.
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
+pub struct MatchedRecords {
+    /// Those that the reader got for the first time.
+    pub delivered: u64,
+    pub repeated: u64,
+}
+
+impl MatchedRecords {
+    /// The sum for some accounts. `None` if none of their Fetch requests and responses matches.
+    pub fn of(accounts: &[&ReaderAccount]) -> Option<MatchedRecords> {
+        accounts.iter().filter_map(|account| account.matched).reduce(|sum, more| MatchedRecords {
+            delivered: sum.delivered + more.delivered,
+            repeated: sum.repeated + more.repeated,
+        })
+    }
+}
+
 #[derive(Debug)]
 pub struct ReaderAccount {
     pub key: AccountKey,
@@ -96,6 +114,8 @@ pub struct ReaderAccount {
     /// The offsets that responses have covered.
     pub passed: OffsetRanges,
     pub tally: Tally,
+    /// `None` unless one of its Fetch requests or responses matches the filter.
+    pub matched: Option<MatchedRecords>,
     pub committed: Option<i64>,
     /// The first request that has committed this offset for the present log.
     pub committed_by: Option<Stamp>,
@@ -203,6 +223,7 @@ impl ReaderAccount {
             last: Stamp::default(),
             passed: OffsetRanges::EMPTY,
             tally: Tally::default(),
+            matched: None,
             committed: None,
             committed_by: None,
             is_commit_erased: false,
@@ -238,6 +259,21 @@ impl ReaderAccount {
 
     pub(super) fn exceptions_mut(&mut self) -> &mut Exceptions {
         self.exceptions.get_or_insert_with(|| Box::new(Exceptions::NONE))
+    }
+
+    /// Counts the new and the repeated records of a Fetch request or response.
+    pub(super) fn add_records(&mut self, message: Stamp, delivered: u64, repeated: u64) {
+        self.tally.delivered += delivered;
+        self.tally.repeated += repeated;
+        if message.matches_filter {
+            self.add_matched(MatchedRecords { delivered, repeated });
+        }
+    }
+
+    pub(super) fn add_matched(&mut self, more: MatchedRecords) {
+        let matched = self.matched.get_or_insert_default();
+        matched.delivered += more.delivered;
+        matched.repeated += more.repeated;
     }
 
     /// Whether the capture has its Fetch requests.

@@ -20,8 +20,7 @@ impl Ledger {
         let known = account.passed.count_within(offsets.clone());
         let repeated = known.min(cut.records);
         let records = cut.records - repeated;
-        account.tally.delivered += records;
-        account.tally.repeated += repeated;
+        account.add_records(exchange.request, records, repeated);
         let without_record = cut.end_offset.abs_diff(position).saturating_sub(known + records);
         account.tally.compacted = account.tally.compacted.saturating_add(without_record);
         account.pass(offsets.clone());

@@ -133,6 +133,7 @@ impl Ledger {
         // A member can get a response after another has taken over.
         let is_current = is_latest && account.connection == exchange.connection;
         account.is_selected |= response.is_selected;
+        account.add_records(response, 0, 0);
         if let Status::Refused(code) = row.status {
             account.is_out_of_range = code == OFFSET_OUT_OF_RANGE;
             if account.is_exact && !account.is_out_of_range {
@@ -214,8 +215,7 @@ impl Ledger {
         let account = self.accounts.at_mut(index);
         (account.client, account.last) = (exchange.client, exchange.last());
         account.is_selected |= exchange.is_selected();
-        account.tally.delivered += row.delivered - row.repeated;
-        account.tally.repeated += row.repeated;
+        account.add_records(exchange.last(), row.delivered - row.repeated, row.repeated);
         Some(())
     }
 
@@ -287,8 +287,7 @@ impl ReaderAccount {
                 }
             }
         }
-        self.tally.delivered += delivery.records;
-        self.tally.repeated += delivery.repeated;
+        self.add_records(exchange.last(), delivery.records, delivery.repeated);
         self.tally.aborted_delivered += delivery.aborted;
         self.tally.compacted = self.tally.compacted.saturating_add(without_record);
     }

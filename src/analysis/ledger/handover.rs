@@ -1,6 +1,9 @@
 //! One consumer takes over from another, although the capture does not show that both are in one group.
 
-use super::{AccountKey, Delivery, Ledger, LedgerEntry, Move, Reader, ReaderAccount, Recount, StartReason};
+use super::{
+    AccountKey, Delivery, Ledger, LedgerEntry, MatchedRecords, Move, Reader, ReaderAccount, Recount,
+    StartReason,
+};
 use crate::analysis::cluster::{ClientKey, Cluster};
 
 impl Ledger {
@@ -70,6 +73,10 @@ impl Ledger {
         own.tally.delivered -= again;
         own.tally.repeated += again;
         group.tally.merge(&own.tally);
+        if let Some(MatchedRecords { delivered, repeated }) = own.matched {
+            let again = again.min(delivered);
+            group.add_matched(MatchedRecords { delivered: delivered - again, repeated: repeated + again });
+        }
         group.age.merge(&own.age);
         own.passed.ranges().iter().for_each(|range| group.pass(range.clone()));
         (group.client, group.connection, group.last, group.closed) =

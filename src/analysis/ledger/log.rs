@@ -36,6 +36,8 @@ pub struct Log {
 #[derive(Default, Debug)]
 pub struct Sending {
     pub records: u64,
+    /// Those in requests that match the filter.
+    pub matched: u64,
     pub is_selected: bool,
     /// The times from the timestamps of records to their request, and from there to its response.
     pub age: Delays,
@@ -111,6 +113,9 @@ impl Ledger {
     }
 
     pub(super) fn add_to_logs(&mut self, exchange: &Exchange, cluster: &Cluster) {
+        if let Details::Fetch(fetch) = &exchange.details {
+            self.has_fetched_records |= fetch.partitions.iter().any(|row| row.received.count > 0);
+        }
         let mut bound = |partition, start: Option<i64>, end: Option<i64>| {
             let Some(log) = self.open_log(partition, cluster).map(|index| self.logs.at_mut(index)) else {
                 return;
@@ -142,7 +147,7 @@ impl Ledger {
                 for row in produce.partitions.iter().filter(|row| row.sent.records > 0) {
                     if row.status == Status::Succeeded || needs_no_response {
                         self.add_write(exchange, row, is_idempotent, cluster);
-                    } else if exchange.is_selected()
+                    } else if exchange.request.matches_filter
                         && let Some(records) =
                             self.unconfirmed.get_or_default(&(row.partition.topic, exchange.client))
                     {
@@ -185,6 +190,9 @@ impl Ledger {
         });
         if let Some(sending) = self.sendings.get_or_default(&(partition.topic, client)) {
             sending.records += records;
+            if exchange.request.matches_filter {
+                sending.matched += records;
+            }
             sending.longest_pause =
                 sending.longest_pause.max(elapsed(sending.last, sent).unwrap_or_default());
             sending.last = sending.last.max(sent);

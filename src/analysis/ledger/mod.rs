@@ -33,7 +33,7 @@ use std::collections::BTreeMap;
 use std::hash::Hash;
 use std::ops::Range;
 
-pub use account::{Reader, ReaderAccount, Tally};
+pub use account::{MatchedRecords, Reader, ReaderAccount, Tally};
 pub use delays::Delays;
 pub use deletions::Deletion;
 pub use log::{Log, Sending};
@@ -54,7 +54,7 @@ pub struct Ledger {
     readers: readers::Readers,
     deletions: Table<TopicKey, Deletion>,
     sendings: Table<(TopicKey, ClientKey), Sending>,
-    /// The number of selected records that were sent, and have no acknowledgment in the capture.
+    /// The number of records in matching requests that have no acknowledgment in the capture.
     unconfirmed: Table<(TopicKey, ClientKey), u64>,
     transits: Table<(Reader, (TopicKey, ClientKey)), Transit>,
     /// The accounts with a commit in each open transaction.
@@ -64,6 +64,8 @@ pub struct Ledger {
     /// What those own, and the ranges and samples of accounts.
     memory: Account,
     news: Vec<LedgerEntry>,
+    /// Whether any Fetch response had records, also one to a follower or to an unknown client.
+    has_fetched_records: bool,
     budget: Budget,
 }
 
@@ -165,6 +167,7 @@ impl Ledger {
             early_responses: table(budget),
             memory: budget.account(Share::Tables, INCOMPLETE),
             news: Vec::new(),
+            has_fetched_records: false,
             budget: budget.clone(),
         }
     }

@@ -268,6 +268,7 @@ impl ReaderAccount {
         (self.position, self.is_exact, self.is_out_of_range) = (Some(offset), true, false);
         self.refused_by = None;
         self.is_selected |= exchange.request.is_selected;
+        self.add_records(exchange.request, 0, 0);
     }
 
     /// Books the offsets that a move leaves out. `committed` is what the client has just been told.

@@ -1,13 +1,17 @@
 //! The ledger in a few lines: who wrote what, who read it, how late, and what is left.
+//!
+//! With a filter, the records are those of the matching messages. The other figures of the ledger cover the whole capture,
+//! so a line has them only if the filter selects all of its records by the names of their topic, client or group.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Delays, Ledger, ReaderAccount, Sending, StartReason};
+use super::{Delays, Ledger, MatchedRecords, ReaderAccount, Sending, StartReason};
 use crate::analysis::cluster::{ClientKey, Cluster, TopicKey};
 use crate::analysis::coverage::View;
 use crate::analysis::names::{counted, listed};
 use crate::capture::{Duration, long_duration};
+use crate::query::Filter;
 
 /// With a heading, these are 15 lines.
 const MAX_LINES: usize = 14;
@@ -22,7 +26,21 @@ pub(in crate::analysis) struct Selected<'s> {
     /// Whether the capture can have others.
     pub has_filter: bool,
     /// Whether a filter by content selects what a client does with a topic.
-    pub is_user: &'s dyn Fn(TopicKey, ClientKey) -> bool,
+    is_user: &'s dyn Fn(TopicKey, ClientKey) -> bool,
+    /// Whether the filter does no more than name topics, clients and groups.
+    is_by_names: bool,
+    names_groups: bool,
+}
+
+impl<'s> Selected<'s> {
+    pub fn new(filter: &Filter, is_user: &'s dyn Fn(TopicKey, ClientKey) -> bool) -> Selected<'s> {
+        Selected {
+            has_filter: *filter != Filter::default(),
+            is_user,
+            is_by_names: filter.selects_by_names() && filter.scope() == Filter::default(),
+            names_groups: !filter.groups.is_empty(),
+        }
+    }
 }
 
 #[derive(Default)]
@@ -47,19 +65,28 @@ pub(in crate::analysis) fn lines(
     selected: Selected<'_>,
 ) -> Vec<String> {
     let mut topics: BTreeMap<TopicKey, Topic> = BTreeMap::new();
+    // The topics with writes that the filter leaves out, or can leave out.
+    let mut partly_selected = BTreeSet::new();
     for (topic, mut producers) in ledger.producers() {
-        producers.retain(|(client, sending)| sending.is_selected && (selected.is_user)(topic, *client));
-        let records = producers.iter().map(|(_, sending)| sending.records).sum();
-        if records > 0 {
-            topics.insert(
-                topic,
-                Topic {
-                    records,
-                    written: Some(written(&producers, records, null_shares.get(&topic).copied(), cluster)),
-                    ..Topic::default()
-                },
-            );
+        let all: u64 = producers.iter().map(|(_, sending)| sending.records).sum();
+        producers.retain(|(client, sending)| sending.matched > 0 && (selected.is_user)(topic, *client));
+        let records = producers.iter().map(|(_, sending)| sending.matched).sum();
+        let is_partial = records < all || !selected.is_by_names;
+        if records == 0 {
+            partly_selected.insert(topic);
+            continue;
         }
+        let written = if selected.is_by_names && producers.iter().all(|(_, one)| one.matched == one.records) {
+            let null_share = if is_partial { None } else { null_shares.get(&topic).copied() };
+            written(&producers, records, null_share, cluster)
+        } else {
+            let who = producer_names(producers.iter().map(|(client, _)| *client), cluster);
+            format!("{who} wrote {}", counted(records, "record"))
+        };
+        if is_partial {
+            partly_selected.insert(topic);
+        }
+        topics.insert(topic, Topic { records, written: Some(written), ..Topic::default() });
     }
     add_unconfirmed(&mut topics, ledger, cluster, selected);
     let transits = ledger.transits();
@@ -68,22 +95,31 @@ pub(in crate::analysis) fn lines(
         partitions.entry(partition.topic).or_default().insert(partition.index);
     }
     for (key @ (topic, reader), accounts) in ledger.readings() {
-        if accounts.iter().any(|account| account.is_selected && (selected.is_user)(topic, account.client)) {
-            let records = accounts.iter().map(|account| account.tally.delivered).sum();
+        let is_user = accounts.iter().any(|one| one.is_selected && (selected.is_user)(topic, one.client));
+        let records = accounts.iter().map(|account| account.tally.delivered).sum();
+        let repeated = accounts.iter().map(|account| account.tally.repeated).sum();
+        let matched = MatchedRecords::of(&accounts);
+        let is_whole = matched.unwrap_or_default() == MatchedRecords { delivered: records, repeated };
+        // A Fetch request names no group, so it does not match a filter for one.
+        let is_of_group = selected.names_groups && matched.is_none();
+        let described = if !is_user {
+            None
+        } else if selected.is_by_names && (is_whole || is_of_group) {
             let transit = transits.get(&key).map(|all| all.values().sum()).unwrap_or_default();
             let fetched = accounts.iter().filter(|account| account.has_fetched());
             let fetched = BTreeSet::from_iter(fetched.map(|account| account.partition.index));
             let reads_all = partitions.get(&topic).is_none_or(|written| written.is_subset(&fetched));
+            let text = read(&accounts, records, transit, reads_all, ledger, cluster, selected);
+            Some((records, if is_whole { text } else { format!("{text} (in the whole capture)") }))
+        } else {
+            matched.map(|MatchedRecords { delivered, repeated }| {
+                (delivered, format!("received {}{}", counted(delivered, "record"), redeliveries(repeated)))
+            })
+        };
+        if let Some((records, text)) = described {
             let topic = topics.entry(topic).or_default();
             topic.records = topic.records.max(records);
-            topic.readers.push((
-                Reverse(records),
-                format!(
-                    "  {} {}",
-                    reader.name(cluster),
-                    read(&accounts, records, transit, reads_all, ledger, cluster, selected)
-                ),
-            ));
+            topic.readers.push((Reverse(records), format!("  {} {text}", reader.name(cluster))));
         } else if let Some(topic) = topics.get_mut(&topic) {
             topic.has_other_readers = true;
         }
@@ -95,6 +131,17 @@ pub(in crate::analysis) fn lines(
     }
     for (partition, history) in cluster.histories() {
         topics.entry(partition.topic).and_modify(|topic| topic.lost += history.lost_records());
+    }
+
+    for (key, topic) in &mut topics {
+        if partly_selected.contains(key) || !selected.is_by_names {
+            topic.lost = 0;
+            // That nobody reads a topic is true of any part of it.
+            topic.has_other_readers |= !topic.readers.is_empty();
+            if topic.has_other_readers {
+                topic.unread.clear();
+            }
+        }
     }
 
     let mut topics = Vec::from_iter(topics);
@@ -111,8 +158,10 @@ pub(in crate::analysis) fn lines(
     }
     if lines.is_empty() {
         let line = if selected.has_filter {
-            "the selected messages show no produced or fetched records"
-        } else if cluster.coverage().has_all_messages(View::CAPTURE, None, None) {
+            "the selected messages show no records of producers or consumers"
+        } else if ledger.has_fetched_records {
+            "records were fetched, but only by followers or unidentified clients"
+        } else if cluster.coverage().is_whole(View::CAPTURE) {
             "no records were produced or fetched in the capture"
         } else {
             "the exchanges that could be read in full show no produced or fetched records"
@@ -160,10 +209,8 @@ impl Topic {
         let written = match &self.written {
             Some(written) => written,
             None if has_filter => "no producer in the selected messages",
-            None if cluster.coverage().has_all_messages(View::CAPTURE.requests(), None, None) => {
-                "no producer in the capture"
-            }
-            None => "producers unknown, because requests are missing",
+            None if cluster.coverage().is_whole(View::CAPTURE.requests()) => "no producer in the capture",
+            None => "producers unknown, because requests are missing or truncated",
         };
         let mut lines = vec![format!("{name}{mark}: {written}")];
         if self.lost > 0 {
@@ -235,11 +282,10 @@ fn read(
     if !accounts.iter().any(|account| account.has_fetched()) {
         return "committed offsets, but no captured Fetch could be matched to this group".to_owned();
     }
-    let lacks_responses = |account: &&ReaderAccount| {
-        !cluster.coverage().has_all_messages(View::from(account.client).responses(), None, None)
-    };
+    let lacks_responses =
+        |account: &&ReaderAccount| !cluster.coverage().is_whole(View::from(account.client).responses());
     if records == 0 && accounts.iter().any(lacks_responses) {
-        return "fetched an unknown number of records, because responses are missing".to_owned();
+        return "fetched an unknown number of records, because responses are missing or truncated".to_owned();
     }
     if accounts.iter().all(|account| account.is_restoring) {
         return format!("received {} to restore its state stores", counted(records, "record"));
@@ -280,11 +326,7 @@ fn read(
         Some(_) => timed(", average delay ", transit),
         None => timed(", average age ~", accounts.iter().map(|account| &account.age).sum()),
     };
-    match sum(&|one| Some(one.tally.repeated)) {
-        None | Some(0) => {}
-        Some(1) => text += ", 1 redelivery",
-        Some(count) => text += &format!(", {count} redeliveries"),
-    }
+    text += &redeliveries(sum(&|one| Some(one.tally.repeated)).unwrap_or(0));
     let uncommitted = sum(&uncommitted).unwrap_or(0);
     for (count, fate) in [
         (sum(&|one| Some(one.exceptions().skipped.count())), "skipped"),
@@ -315,6 +357,14 @@ fn read(
         text += &format!(", total lag {}{lag}", if is_lower_bound { "at least " } else { "" });
     }
     text
+}
+
+fn redeliveries(count: u64) -> String {
+    match count {
+        0 => String::new(),
+        1 => ", 1 redelivery".to_owned(),
+        _ => format!(", {count} redeliveries"),
+    }
 }
 
 /// The distance from the committed offsets to the high watermarks, and whether it is only a lower bound.

@@ -11,7 +11,7 @@ use crate::analysis::events::{
     Challenge, Details, Exchange, Membership, Outcome, RoundTrip, Sent, Stamp, Status, Transfer, refusals,
     scan,
 };
-use crate::capture::{Message, Time, TopicNames};
+use crate::capture::{Message, TopicNames};
 use crate::protocol::api_keys::{LIST_PARTITION_REASSIGNMENTS, METADATA, SASL_AUTHENTICATE};
 use crate::support::budget::Share;
 
@@ -197,11 +197,12 @@ impl Events<'_> {
         labeled.memory += reading.memory;
     }
 
-    /// The time of the selected request that waits for this response.
-    pub(super) fn time_of_selected_request(&self, response: &Message<'_>) -> Option<Time> {
-        let pending = &self.connections.get(&response.connection)?.pending.as_ref()?.0;
-        let mut requests = pending.iter().map(|labeled| labeled.exchange.request);
-        requests.find(|request| Some(request.number) == response.response_to && request.is_selected)?.time
+    /// Whether a selected request waits for this response.
+    pub(super) fn has_selected_request(&self, response: &Message<'_>) -> bool {
+        let connection = self.connections.get(&response.connection);
+        let pending = connection.and_then(|connection| connection.pending.as_ref());
+        let mut requests = pending.into_iter().flat_map(|all| &all.0).map(|labeled| labeled.exchange.request);
+        requests.any(|request| Some(request.number) == response.response_to && request.is_selected)
     }
 
     /// Takes a pending request by its number.

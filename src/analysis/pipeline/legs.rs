@@ -11,6 +11,8 @@ use crate::protocol::schema::Direction;
 pub(in crate::analysis) struct Counting {
     pub is_selected: bool,
     pub matches_filter: bool,
+    /// Whether it would match if the filter had no period.
+    pub matches_content: bool,
     /// Whether it is counted on the other leg of a relay.
     pub is_repeated: bool,
 }
@@ -25,7 +27,8 @@ impl Events<'_> {
         matches_filter: bool,
     ) -> Counting {
         let has_legs = message.first_leg.is_some() || !self.legs.is_empty();
-        Counting { is_selected, matches_filter, is_repeated: has_legs && self.add_leg(message, is_selected) }
+        let is_repeated = has_legs && self.add_leg(message, is_selected);
+        Counting { is_selected, matches_filter, matches_content: matches_filter, is_repeated }
     }
 
     /// Whether the messages of a connection are counted on another one.

@@ -5,6 +5,7 @@
 //! findings and stories read only these three, each as the receiver of an [`EventSink`].
 
 mod backlog;
+mod deferred;
 mod exchanges;
 mod greetings;
 mod inference;
@@ -18,7 +19,7 @@ use std::sync::LazyLock;
 
 pub use backlog::Patience;
 pub(super) use legs::Counting;
-pub(super) use period::SelectedPeriod;
+
 pub(super) use sink::{EventReceiver, EventSink, forward_to_event_sink};
 
 use super::cluster::{ClientKey, Cluster, Placement};
@@ -183,33 +184,14 @@ impl<'c> Events<'c> {
         sent.client
     }
 
-    /// Adds a message outside of the period. Like one that a relay repeats, it only shows that its sender is up.
+    /// Adds a message after the period. Like one that a relay repeats, it only shows that its sender is up.
     fn message_outside(&mut self, message: &Message<'_>, names: &TopicNames, emit: Observer<'_>) {
         self.sent(
             message,
             names,
-            Counting { is_selected: false, matches_filter: false, is_repeated: true },
+            Counting { is_selected: false, matches_filter: false, matches_content: false, is_repeated: true },
             emit,
         );
-    }
-
-    /// Sees a message before the period, whose connection is therefore joined midway.
-    fn join_midway(&mut self, message: &Message<'_>, emit: Observer<'_>) {
-        // Relative times still count from the first message.
-        self.backlog.cluster.add_message(message.first.time, None);
-        if self.connections.get(&message.connection).is_none() {
-            let [client, broker] = message.ends();
-            let gap = ConnectionGap {
-                kind: GapKind::Beginning,
-                period: Period::covering(None, message.first.time),
-                connection: message.connection,
-                client,
-                broker,
-                sender: None,
-                is_kafka: true,
-            };
-            self.gap(&Gap::Connection(gap), emit);
-        }
     }
 
     /// Adds a note about the capture. Returns whether it is about a request that brokers hold on purpose, and that
@@ -351,7 +333,7 @@ impl<'c> Events<'c> {
         counting: Counting,
         emit: Observer<'_>,
     ) -> (Sent, Placement) {
-        let Counting { is_selected, matches_filter, is_repeated } = counting;
+        let Counting { is_selected, matches_filter, matches_content, is_repeated } = counting;
         let is_of_client = message.first_leg.is_none() || !is_repeated;
         if self.backlog.labels.has_unnamed_ids() && message.tree.names_topics() && is_of_client {
             self.learn_names(message, names, emit);
@@ -394,7 +376,8 @@ impl<'c> Events<'c> {
             time: message.last.time,
             size: u32::try_from(message.size).unwrap_or(u32::MAX),
             is_selected,
-            matches_filter,
+            matches_filter: matches_filter && is_selected,
+            matches_content,
             is_whole: is_complete && scan::is_reliable(message),
             has_error: error.is_some() || is_complete && message.is_malformed(),
             has_secrets: exposure != Exposure::None,

@@ -3,8 +3,10 @@
 use std::cmp::Ordering;
 use std::io;
 
+use super::deferred::DeferredFilter;
+use super::period::SelectedPeriod;
 use super::step::Stage;
-use super::{Counting, Events, Patience, SelectedPeriod};
+use super::{Counting, Events, Patience};
 use crate::analysis::cluster::{ClientKey, Cluster};
 use crate::analysis::events::Event;
 use crate::analysis::ledger::Ledger;
@@ -15,6 +17,7 @@ use crate::capture::{
 };
 use crate::protocol::layout::Catalogue;
 use crate::query::Filter;
+use crate::query::expression::Basis;
 use crate::support::budget::Budget;
 
 /// Follows the events of a capture: statistics, a check or a story.
@@ -25,17 +28,6 @@ pub(in crate::analysis) trait EventReceiver {
     /// Whether the ledger is to be kept. Without it, all fetched records count as new.
     fn needs_ledger(&self) -> bool {
         true
-    }
-
-    /// Whether the messages before the period of the filter become events, although they are not selected.
-    fn needs_past(&self) -> bool {
-        true
-    }
-
-    /// The filter whose conditions for content are left to the receiver. Its events then treat all messages within the
-    /// scope of that filter as selected, and only [`Stamp::matches_filter`](crate::analysis::events::Stamp) differs.
-    fn deferred_filter(&self) -> Option<&Filter> {
-        None
     }
 
     /// Another sink that gets the same messages and connections.
@@ -104,6 +96,7 @@ pub(in crate::analysis) struct EventSink<'c, R> {
     pub events: Events<'c>,
     pub receiver: R,
     pub period: SelectedPeriod,
+    deferred: Option<DeferredFilter<'c>>,
 }
 
 impl<'c, R: EventReceiver> EventSink<'c, R> {
@@ -117,7 +110,17 @@ impl<'c, R: EventReceiver> EventSink<'c, R> {
         EventSink {
             events: Events::new(catalogue, patience, budget),
             receiver,
-            period: SelectedPeriod::new(filter, budget),
+            period: SelectedPeriod::new(filter),
+            deferred: None,
+        }
+    }
+
+    /// Creates a sink whose events select all messages of the filter's hosts and connections, at any time. Only
+    /// [`Stamp::matches_filter`](crate::analysis::events::Stamp) and `matches_content` depend on the other conditions.
+    pub fn deferring(catalogue: &'c Catalogue, filter: &Filter, budget: &Budget, receiver: R) -> Self {
+        EventSink {
+            deferred: DeferredFilter::of(filter, Basis::new(catalogue, budget)),
+            ..EventSink::new(catalogue, &filter.without_period(), Patience::All, budget, receiver)
         }
     }
 
@@ -128,9 +131,12 @@ impl<'c, R: EventReceiver> EventSink<'c, R> {
 
     fn add(&mut self, message: &Message<'_>, names: &TopicNames, matches_filter: bool) -> io::Result<()> {
         let is_selected =
-            self.receiver.deferred_filter().map_or(matches_filter, |filter| filter.has_in_scope(message));
+            self.deferred.as_ref().map_or(matches_filter, |filter| filter.has_in_scope(message));
         let place = self.period.see(message.first.time);
         let mut counting = self.events.counting(message, is_selected, matches_filter);
+        if !matches_filter && let Some(filter) = &self.deferred {
+            counting.matches_content = filter.matches_outside_period(message, names);
+        }
         let is_counted = is_selected && !counting.is_repeated;
         if !self.receiver.admits(message, names, is_counted) {
             return Ok(());
@@ -150,28 +156,12 @@ impl<'c, R: EventReceiver> EventSink<'c, R> {
     /// Applies the period to a message at this `place` in it. Returns whether the message is analyzed.
     #[inline]
     fn prepare(&mut self, message: &Message<'_>, names: &TopicNames, place: Ordering) -> bool {
-        let EventSink { events, receiver, period } = self;
-        if place == Ordering::Greater {
-            let Some(requested) = events.time_of_selected_request(message) else {
-                events.message_outside(message, names, receiver);
-                return false;
-            };
-            period.add_late(message, requested);
-            return true;
-        }
-        if place == Ordering::Less && !receiver.needs_past() {
-            events.join_midway(message, receiver);
-            if !period.keep(message) {
-                events.message_outside(message, names, receiver);
-            }
+        if place != Ordering::Greater {
+            Period::extend(&mut self.events.backlog.times, message.last.time);
+        } else if !self.events.has_selected_request(message) {
+            self.events.message_outside(message, names, &mut self.receiver);
             return false;
         }
-        for mut kept in period.take_kept() {
-            let kept = kept.message();
-            let counting = events.counting(&kept, false, false);
-            events.message(&kept, names, counting, receiver);
-        }
-        Period::extend(&mut events.backlog.times, message.last.time);
         true
     }
 
@@ -179,7 +169,7 @@ impl<'c, R: EventReceiver> EventSink<'c, R> {
     fn close(&mut self, connection: &ClosedConnection, is_wanted: bool) {
         let stage = |is_selected| if is_selected { Stage::Completed } else { Stage::Skipped };
         if self.period.is_limited() {
-            let (clipped, is_in_period) = self.period.clip(connection, self.receiver.needs_past());
+            let (clipped, is_in_period) = self.period.clip(connection);
             self.events.end(&clipped, stage(is_wanted && is_in_period), &mut self.receiver);
         } else {
             self.events.end(connection, stage(is_wanted), &mut self.receiver);
@@ -215,7 +205,7 @@ impl<R: EventReceiver> Sink for EventSink<'_, R> {
             names: Some(NeededNames { reach: Reach::Whole, is_for_skipped: true, is_for_rows: false }),
             // Only they show which part of the period the capture has.
             segments: self.receiver.needs_segments() || self.period.is_limited(),
-            skipped: self.receiver.deferred_filter().is_some(),
+            skipped: self.deferred.is_some(),
             legs: Some(LegUse::CountOnce),
             ..Needs::default()
         })
@@ -253,7 +243,7 @@ impl<R: EventReceiver> Sink for EventSink<'_, R> {
     fn see_gap(&mut self, gap: &Gap) {
         self.share(|companion| companion.see_gap(gap));
         self.receiver.gap(gap);
-        if !self.period.excludes_gap(gap, self.receiver.needs_past()) {
+        if !self.period.excludes_gap(gap) {
             self.events.gap(gap, &mut self.receiver);
         }
     }
@@ -274,11 +264,7 @@ impl<R: EventReceiver> Sink for EventSink<'_, R> {
 
     fn see_segment(&mut self, segment: &Segment<'_>) {
         self.share(|companion| companion.see_segment(segment));
-        let is_analyzed = match self.period.see(segment.time) {
-            Ordering::Less => self.receiver.needs_past(),
-            Ordering::Equal => true,
-            Ordering::Greater => false,
-        };
+        let is_analyzed = self.period.see(segment.time) != Ordering::Greater;
         if is_analyzed && self.receiver.needs_segments() {
             self.events.segment(segment, &mut self.receiver);
         }

@@ -181,8 +181,8 @@ impl Labeled<'_> {
     fn apply(mut self, cluster: &mut Cluster, ledger: &mut Ledger, labels: &mut Labels, emit: Observer<'_>) {
         let exchange = &mut *self.exchange;
         if let Some(response) = &mut exchange.response {
-            response.matches_filter |= exchange.request.matches_filter;
-            exchange.request.matches_filter = response.matches_filter;
+            response.matches_content |= exchange.request.matches_content;
+            exchange.request.matches_content = response.matches_content;
         }
         naming::give_keys(exchange, self.placement, labels, cluster);
         if self.stage == Stage::Requested {

@@ -58,6 +58,12 @@ pub(crate) fn write_statistics(
         }
         json.close(b'}')?;
     }
+    let whole = report.tables.iter().filter(|arranged| arranged.scope.is_some());
+    let whole = Vec::from_iter(whole.map(|arranged| Described::of(&arranged.table, catalogue).key));
+    if !whole.is_empty() {
+        json.key("wholeCapture")?;
+        serde_json::to_writer(json.value()?, &whole)?;
+    }
     if report.is_lower_bound {
         json.key("isLowerBound")?;
         json.bool(true)?;

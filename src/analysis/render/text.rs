@@ -56,7 +56,8 @@ pub(crate) fn write_tables(
         out.write_all(&title)?;
         if arranged.table.is_empty() {
             let is_lag = matches!(arranged.table, Statistics::Commits(_));
-            let reason = if is_lag { "the capture shows no successful commit of the group" } else { EMPTY };
+            let reason =
+                if is_lag { "the selected messages show no successful commit of the group" } else { EMPTY };
             writeln!(out, ": {reason}")?;
             continue;
         }

@@ -179,9 +179,8 @@ pub fn judge(
         account.flaws_are_shown();
     }
     // A gate with a mistyped filter must not pass.
-    let fails = args.fail_on.is_some_and(|limit| {
-        findings.is_of_nothing() || findings.list.iter().any(|finding| finding.severity >= limit.severity())
-    });
+    let fails =
+        args.fail_on.is_some_and(|limit| findings.is_of_nothing() || findings.reaches(limit.severity()));
     Ok((findings, if fails { Outcome::Malformed } else { outcome }))
 }
 

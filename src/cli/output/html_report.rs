@@ -142,7 +142,7 @@ pub fn write(
             (tables.finish(cluster, ledger, catalogue), charts.finish(choice.top, cluster, ledger), selected)
         });
     let printer = Printer::new(catalogue, Form::Html, Options::default(), Theme::plain());
-    let mut messages = match is_kept {
+    let messages = match is_kept {
         None => Messages::default(),
         Some(true) => {
             let wanted = Wanted {
@@ -160,7 +160,7 @@ pub fn write(
             messages
         }
     };
-    messages.is_filtered = filter != Filter::default();
+
     let title = if names.is_empty() { "capture".to_owned() } else { names.join(", ") };
     let report = Report {
         title: &title,

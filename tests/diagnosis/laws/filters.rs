@@ -31,7 +31,7 @@ fn a_finding_keeps_its_cause_and_only_shown_findings_fail() {
         kdissect(["check", "--fail-on", "error"]).args(filter).arg(input).run()
     };
     let of_producer = check(&["--client-id", "writer-5"]);
-    assert!(of_producer.text().starts_with("filter: --client-id writer-5\n"), "{}", of_producer.text());
+    assert!(of_producer.text().starts_with("filter: --client-id writer-5 ("), "{}", of_producer.text());
     assert!(of_producer.status == 1 && of_producer.text().contains("An unclean leader election."));
     let unrelated = check(&["--api", "InitProducerId,ApiVersions"]);
     assert!(unrelated.status == 0 && !unrelated.text().contains("log-truncated"), "{}", unrelated.text());

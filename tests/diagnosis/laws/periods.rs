@@ -1,5 +1,4 @@
-//! A period that omits nothing changes no finding. Any other has no finding outside of it, and gives healthy traffic no
-//! warning.
+//! A period only selects findings. It makes none, changes none, and keeps each finding that begins or ends in it.
 
 use fastrand::Rng;
 use serde_json::Value;
@@ -50,17 +49,25 @@ fn law(recording: &Recording, verdicts: Verdicts<'_>) {
     let mut ends = Vec::from_iter((0..2).filter_map(|_| random.choice(&listed)?["time"].as_str()));
     ends.sort_unstable();
     let [from, to] = ends[..] else { return };
-    let is_wrong = |finding: &&Value| {
-        finding["firstTime"].as_str().is_some_and(|first| first > to)
-            || finding["lastTime"].as_str().is_some_and(|last| last < from)
-            || recording.name.starts_with("healthy/") && finding["severity"] != "info"
-    };
     let within = findings(&capture, &["--from", from, "--to", to]);
-    verdicts(
-        &format!("{from} {to}"),
-        &recording.packets,
-        within.iter().filter(is_wrong).map(violation).collect(),
-    );
+    let is_within = |time: &Value| time.as_str().is_some_and(|time| (from..=to).contains(&time));
+    let is_counted =
+        |finding: &Value| within.iter().any(|one| is_same(one, finding) && one["isOutsidePeriod"].is_null());
+    let new = within.iter().filter(|finding| !whole.iter().any(|one| is_same(one, finding)));
+    let lost = whole.iter().filter(|finding| {
+        (is_within(&finding["firstTime"]) || is_within(&finding["lastTime"])) && !is_counted(finding)
+    });
+    verdicts(&format!("{from} {to}"), &recording.packets, new.chain(lost).map(violation).collect());
+}
+
+fn is_same(one: &Value, other: &Value) -> bool {
+    let keys = ["id", "severity", "subject", "detail", "count", "firstTime", "lastTime", "action"];
+    keys.iter().all(|key| one[key] == other[key]) && one["cause"]["id"] == other["cause"]["id"]
+}
+
+fn ids(capture: &[u8], filter: &str) -> Vec<String> {
+    let found = findings(capture, &Vec::from_iter(filter.split(' ')));
+    found.iter().map(|finding| finding["id"].as_str().unwrap().to_owned()).collect()
 }
 
 fn findings(capture: &[u8], filter: &[&str]) -> Vec<Value> {
@@ -115,7 +122,114 @@ fn a_late_response_is_the_outcome_of_its_request() {
         talk.now += 50;
         talk.answer(40_000, &produced(id, &[if id == 0 { 29 } else { 10 }]));
     }
-    let found = findings(&talk.file(), &["--to", "10ms"]);
-    assert_eq!(Vec::from_iter(found.iter().map(|finding| &finding["id"])), ["not-authorized"]);
-    assert!(found[0]["firstTime"].as_str().unwrap().starts_with("2023-11-14T22:13:20.004"), "{found:?}");
+    assert_eq!(ids(&talk.file(), "--to 10ms"), ["not-authorized"]);
+}
+
+/// A producer writes once a second for 40 s. `outcome` gives the delay in milliseconds and the error code of each write.
+fn writes(outcome: impl Fn(i32) -> (i64, i16)) -> Vec<u8> {
+    let mut talk = Conversation::default();
+    talk.connect(40_000);
+    for id in 0..40 {
+        let (delay, code) = outcome(id);
+        talk.send(40_000, &produce(id, -1, &["v"]));
+        talk.now += delay;
+        talk.answer(40_000, &produced(id, &[code]));
+        talk.now += 998;
+    }
+    talk.file()
+}
+
+#[test]
+fn a_wait_lasts_from_its_request_to_its_end() {
+    let capture = writes(|id| (if id == 10 { 8000 } else { 0 }, 0));
+    let whole = ids(&capture, "--from 0s");
+    assert!(!whole.is_empty());
+    // No message lies in these periods.
+    for filter in ["--from 13s --to 14s", "--from 13s --to 14s --api Produce"] {
+        assert_eq!(ids(&capture, filter), whole, "{filter}");
+    }
+    for filter in ["--to 8s", "--from 21s", "--from 13s --to 14s --api Fetch"] {
+        assert_eq!(ids(&capture, filter), [""; 0], "{filter}");
+    }
+}
+
+#[test]
+fn a_repeated_finding_needs_an_occurrence_in_the_period() {
+    let capture = writes(|id| (0, if id == 5 || id == 30 { 10 } else { 0 }));
+    assert_eq!(ids(&capture, "--from 10s --to 25s"), [""; 0]);
+    let late = findings(&capture, &["--from", "25s"]);
+    assert!(late.len() == 1 && late[0]["id"] == "records-too-large" && late[0]["count"] == 2, "{late:?}");
+}
+
+#[test]
+#[ignore = "takes seconds"]
+fn a_cause_outside_of_the_period_is_named_but_does_not_fail() {
+    let capture = std::fs::read(samples().join("walkthroughs/unclean_election.pcap.zst")).unwrap();
+    let mut causes = 0;
+    for from in ["22s", "29.5s", "32s"] {
+        let found = findings(&capture, &["--from", from]);
+        let (outside, within): (Vec<_>, Vec<_>) =
+            found.iter().partition(|one| one["isOutsidePeriod"] == true);
+        assert!(outside.iter().all(|cause| within.iter().any(|one| one["cause"]["id"] == cause["id"])));
+        let report = kdissect(["check", "--fail-on", "error", "--from", from, "-"]).run_with(&capture);
+        assert_eq!(report.status, i32::from(within.iter().any(|one| one["severity"] == "error")), "{from}");
+        assert_eq!(report.text().contains("lies outside the period"), !outside.is_empty(), "{from}");
+        causes += outside.len();
+    }
+    assert!(causes > 0);
+}
+
+/// The sum of the numbers that follow a word in a text, where they count records.
+fn records_after(word: &str, text: &str) -> u64 {
+    let figures =
+        text.split(word).skip(1).filter_map(|rest| rest.split_once(" record")?.0.parse::<u64>().ok());
+    figures.sum()
+}
+
+#[test]
+#[ignore = "takes seconds"]
+fn the_summary_the_map_and_the_table_of_topics_count_the_same_records() {
+    let mut totals = std::collections::BTreeSet::new();
+    for filter in [
+        "walkthroughs/stuck.pcap.zst --from 10s",
+        "walkthroughs/stuck.pcap.zst --to 9s",
+        "walkthroughs/stuck.pcap.zst --connection 8",
+        "captures/java_transactions.pcap --from 0s",
+        "captures/java_transactions.pcap --to 1s",
+        "captures/java_transactions.pcap --api Produce",
+        "captures/java_transactions.pcap --responses",
+        "captures/java_transactions.pcap --message 1-40",
+    ] {
+        let run = |command: &[&str]| kdissect(command).args(filter.split(' ')).current_dir(samples()).run();
+        let tables = run(&["stats", "--by", "topic", "--format", "json"]).json();
+        let sum = |key: &str| -> u64 {
+            tables["topics"].as_array().unwrap().iter().map(|row| row[key].as_u64().unwrap()).sum()
+        };
+        let page = run(&["check", "--format", "html"]).ok();
+        let part = |start: &str, end: &str| {
+            page.split_once(start).map_or("", |(_, rest)| rest.split_once(end).unwrap().0)
+        };
+        let (summary, map) =
+            (part("<section id=\"summary\"", "</section>"), part("id=\"map-data\"", "</table>"));
+        let in_table = [sum("producedRecords"), sum("fetchedRecords")];
+        assert_eq!(
+            [records_after("wrote ", summary), records_after("received ", summary)],
+            in_table,
+            "{filter}"
+        );
+        assert_eq!([records_after("wrote ", map), records_after("fetched ", map)], in_table, "{filter}");
+        totals.insert(in_table);
+    }
+    assert!(totals.len() > 3, "{totals:?}");
+}
+
+#[test]
+fn a_table_of_the_whole_capture_says_so() {
+    let capture = writes(|_| (0, 0));
+    for (line, is_labeled) in
+        [("ledger --from 5s", true), ("ledger --to 5s", false), ("topic --from 5s", false)]
+    {
+        let table = kdissect(["stats", "-", "--by"]).args(line.split(' ')).run_with(&capture).ok();
+        assert_eq!(table.contains("cover the whole capture"), is_labeled, "{table}");
+    }
 }

@@ -143,6 +143,7 @@ impl Conformance<'_> {
                 note(receivers, client);
             }
             evidence.add_time(place.time);
+            evidence.lasted(place.time, place.time);
             place.earlier.into_iter().flatten().chain(place.message).for_each(|number| evidence.cite(number));
         }
     }

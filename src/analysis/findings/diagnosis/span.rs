@@ -6,8 +6,9 @@ use super::incidents::IncidentPart;
 use super::{Key, Link, is_harmless, shows_harm};
 use crate::analysis::cluster::Cluster;
 use crate::analysis::coverage::View;
-use crate::analysis::findings::{Finding, Id, Severity};
+use crate::analysis::findings::{Evidence, Finding, Id, Severity, Subject};
 use crate::capture::{Duration, Period, Time, elapsed};
+use crate::query::Filter;
 
 /// The time for which a wrong configuration can have effects before it shows, such as until the next heartbeat.
 const UNNOTICED: Duration = Duration::from_secs(10);
@@ -21,6 +22,8 @@ pub struct Span {
     earliest_start: Option<Time>,
     latest_start: Option<Time>,
     end: Option<Time>,
+    /// The last time at which the capture shows a condition, if that is later than what has proven it.
+    confirmed: Option<Time>,
     is_standing: bool,
     is_configured: bool,
     /// The time before which a standing finding is known not to have been in effect.
@@ -74,6 +77,51 @@ impl Finding {
     pub(crate) fn lasts_until(&mut self, time: impl Into<Option<Time>>) -> &mut Finding {
         self.span.end = self.span.end.max(time.into());
         self
+    }
+
+    /// States that the capture still shows it at a time. That becomes its last time, but is of no use for finding causes.
+    pub(crate) fn confirmed_at(&mut self, time: impl Into<Option<Time>>) -> &mut Finding {
+        self.span.confirmed = self.span.confirmed.max(time.into());
+        self
+    }
+
+    /// Extends its times to the last confirmation, once its cause is known.
+    pub(in crate::analysis) fn add_confirmation(&mut self) {
+        self.evidence.extend_to(self.span.confirmed);
+    }
+
+    /// States a time throughout which clients waited or suffered from it, whatever the times of its messages.
+    pub(crate) fn lasted(
+        &mut self,
+        start: impl Into<Option<Time>>,
+        end: impl Into<Option<Time>>,
+    ) -> &mut Finding {
+        self.evidence.lasted(start, end);
+        self
+    }
+
+    /// States the times of other episodes, if it describes only the worst. A period that has one of them selects it.
+    pub(crate) fn recurred(&mut self, episodes: impl IntoIterator<Item = Evidence>) -> &mut Finding {
+        for Period { start, end } in episodes.into_iter().flat_map(|evidence| evidence.stretches()) {
+            self.evidence.lasted(start, end);
+        }
+        self
+    }
+
+    /// Whether it lasts into the period of a filter. That is unknown without times.
+    pub(in crate::analysis::findings) fn lasts_into(&self, filter: &Filter, cluster: &Cluster) -> bool {
+        if !filter.has_period() {
+            return true;
+        }
+        // The reader of frames has applied the filter.
+        let Some(capture) = cluster.times() else { return matches!(self.subject, Subject::File(_)) };
+        let touches = |times| filter.touches_period(times, capture.start);
+        let stretches = self.evidence.stretches();
+        if self.span.is_standing || stretches.is_empty() {
+            stretches.into_iter().reduce(Period::hull).is_none_or(touches)
+        } else {
+            stretches.into_iter().any(touches)
+        }
     }
 
     /// States that it is over at a time.

@@ -3,6 +3,7 @@
 use std::time::SystemTime;
 
 use crate::analysis::events::Stamp;
+use crate::analysis::intervals::Periods;
 use crate::capture::{Duration, Period, Time};
 
 /// The maximum number of messages that evidence names as examples. All are counted.
@@ -17,8 +18,10 @@ pub struct Evidence {
     pub messages: Vec<u64>,
     /// The times of the first and of the last one, if they are known.
     pub(crate) times: Option<Period>,
-    /// Whether a message that was counted matches the filter, even if it is not among the first.
-    pub(crate) matches_filter: bool,
+    /// The times in which it lasted, if those are not just `times`: it can have paused, or have been a wait.
+    pub(crate) occurrences: Option<Box<Periods>>,
+    /// Whether a message that was counted has the content that the filter selects, even if it is not among the first.
+    pub(crate) matches_content: bool,
 }
 
 impl Evidence {
@@ -41,7 +44,7 @@ impl Evidence {
     /// Adds a message.
     pub(in crate::analysis) fn add(&mut self, message: Stamp) {
         self.cite(message.number);
-        self.matches_filter |= message.matches_filter;
+        self.matches_content |= message.matches_content;
         self.add_time(message.time);
     }
 
@@ -58,6 +61,39 @@ impl Evidence {
     pub(in crate::analysis) fn add_time(&mut self, time: Option<Time>) {
         self.count += 1;
         self.extend_to(time);
+        if let Some(occurrences) = &mut self.occurrences {
+            occurrences.add(time);
+        }
+    }
+
+    /// Adds a message as an event. Unlike a condition, it does not last until the next one.
+    pub(in crate::analysis) fn add_occurrence(&mut self, message: Stamp) {
+        self.add(message);
+        self.lasted(message.time, message.time);
+    }
+
+    /// States the time in which what was just added has lasted, such as a wait from its request to its end. Evidence that
+    /// gets this for each occurrence knows the pauses between them.
+    pub(in crate::analysis) fn lasted(
+        &mut self,
+        start: impl Into<Option<Time>>,
+        end: impl Into<Option<Time>>,
+    ) {
+        let Some((start, times)) = start.into().zip(self.times) else { return };
+        let occurrences = self.occurrences.get_or_insert_with(|| periods_of([times]));
+        occurrences.add_period(Period::new(start, end.into().unwrap_or(start)));
+    }
+
+    /// The times in which it lasted, in order. Empty if it has no times.
+    pub(in crate::analysis) fn stretches(&self) -> Vec<Period> {
+        let Some(times) = self.times else { return Vec::new() };
+        let known = Vec::from_iter(self.occurrences.iter().flat_map(|occurrences| occurrences.iter()));
+        match known.iter().copied().reduce(Period::hull) {
+            Some(hull) if hull.hull(times) == hull => known,
+            // A rule has extended the times, so it is a condition.
+            Some(hull) => vec![hull.hull(times)],
+            None => vec![times],
+        }
     }
 
     /// Includes a time without counting it.
@@ -67,8 +103,13 @@ impl Evidence {
 
     /// Adds the evidence of a later time.
     pub(in crate::analysis) fn merge(&mut self, later: &Evidence) {
+        if self.times.is_none() {
+            self.occurrences.clone_from(&later.occurrences);
+        } else {
+            self.occurrences = Some(periods_of(self.stretches().into_iter().chain(later.stretches())));
+        }
         self.count += later.count;
-        self.matches_filter |= later.matches_filter;
+        self.matches_content |= later.matches_content;
         later.messages.iter().for_each(|number| self.cite(*number));
         self.times = self.times.into_iter().chain(later.times).reduce(Period::hull);
     }
@@ -91,6 +132,12 @@ impl Evidence {
         let seconds = self.duration().as_secs_f64();
         if seconds > 0.0 { self.count as f64 / seconds } else { 0.0 }
     }
+}
+
+fn periods_of(stretches: impl IntoIterator<Item = Period>) -> Box<Periods> {
+    let mut periods = Box::<Periods>::default();
+    stretches.into_iter().for_each(|stretch| periods.add_period(stretch));
+    periods
 }
 
 #[cfg(test)]

@@ -30,6 +30,8 @@ pub struct Findings {
     /// For captures from several hosts: the offsets of their clocks, and the delay and the loss between them.
     pub(crate) capture_points: Vec<String>,
     pub(crate) incomplete: Vec<Incomplete>,
+    /// Whether a period or conditions for content have selected among the findings.
+    pub(crate) is_selection: bool,
     /// The number of files of a log directory that were checked.
     pub(crate) files: u64,
     /// Whether all that is malformed in a capture is extra bytes that Kafka ignores.
@@ -61,6 +63,12 @@ impl Findings {
         self.list.iter().all(|found| {
             found.severity == Severity::Info && (found.is_aside || found.kind.harm == Harm::Risk)
         })
+    }
+
+    /// Whether a finding within the filter's period is at least this serious.
+    #[doc(hidden)]
+    pub fn reaches(&self, severity: Severity) -> bool {
+        self.list.iter().any(|finding| finding.severity >= severity && !finding.is_outside_period)
     }
 
     /// Whether no message and no file was checked, so that a lack of findings says nothing.
@@ -103,6 +111,8 @@ pub struct Finding {
     pub evidence: Evidence,
     /// The index of its root cause in [`Findings::list`], if it is a consequence.
     pub cause: Option<usize>,
+    /// Whether it lies outside of the filter's period, and is only listed as the cause of a finding within it.
+    pub is_outside_period: bool,
     /// The few words that stand for it in a list of consequences, if they say more than its title.
     pub(in crate::analysis) brief: Option<String>,
     /// The figure in those words. Of several consequences of one kind, that with the highest is shown.
@@ -156,6 +166,7 @@ impl Finding {
             action: kind.action.to_owned(),
             evidence,
             cause: None,
+            is_outside_period: false,
             series: None,
             record: None,
             is_unexplained: false,
@@ -253,8 +264,9 @@ impl Finding {
         }
     }
 
-    /// Writes the detail, once nothing more is added.
+    /// Writes the detail and the last time, once nothing more is added.
     pub(in crate::analysis) fn complete(&mut self) {
+        self.add_confirmation();
         self.detail = self.observations.join(" ");
         if let Some(cause) = &self.likely_cause {
             self.detail.push_str(" Likely cause: ");

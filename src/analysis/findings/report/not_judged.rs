@@ -6,7 +6,7 @@ use super::Report;
 use crate::analysis::events::Closed;
 use crate::analysis::findings::diagnosis::Key;
 use crate::analysis::names::{counted, listed, listed_with_and};
-use crate::capture::{CaptureNote, Duration, Period, TlsNote};
+use crate::capture::{CaptureNote, Duration, Endpoint, Period, TlsNote};
 
 /// Below this duration, nothing can be seen to last.
 const SHORT: Duration = Duration::from_secs(1);
@@ -70,8 +70,10 @@ impl NotJudged {
         }
     }
 
-    /// The parts as phrases. `messages` is the number of messages in captures.
-    pub fn phrases(&self, report: &Report<'_>, messages: u64) -> Vec<String> {
+    /// The parts as phrases. `messages` is the number of messages in captures. If the report `is_selection`, its
+    /// figures are labeled.
+    pub fn phrases(&self, report: &Report<'_>, messages: u64, is_selection: bool) -> Vec<String> {
+        let scope = if is_selection { ", in the whole capture" } else { "" };
         let encrypted = if self.lacks_secrets {
             "with TLS that the key log does not decrypt"
         } else if self.has_key_log {
@@ -87,7 +89,7 @@ impl NotJudged {
         ];
         let counts = counts.iter().filter(|(count, _)| *count > 0);
         let mut phrases: Vec<_> =
-            counts.map(|(count, rest)| format!("{} {rest}", counted(count, "connection"))).collect();
+            counts.map(|(count, rest)| format!("{} {rest}{scope}", counted(count, "connection"))).collect();
         if report.cluster.coverage().has_omissions() {
             phrases.push("the messages that a partial copy omits".to_owned());
         }
@@ -95,7 +97,7 @@ impl NotJudged {
         if !blackouts.is_empty() {
             let length: Duration = blackouts.iter().map(|blackout| blackout.duration()).sum();
             phrases.push(format!(
-                "{length} in which no packet was captured, because the capture was interrupted"
+                "{length} in which no packet was captured, because the capture was interrupted{scope}"
             ));
         }
         let keys = report.findings.iter().flat_map(|finding| &finding.keys);
@@ -105,6 +107,11 @@ impl NotJudged {
         let failed = listed(unreachable.filter(|endpoint| !judged.contains(endpoint)));
         if !failed.is_empty() {
             phrases.push(format!("failed connections to {failed} (use --port if that is a broker)"));
+        }
+        let failed =
+            listed(failed_handshakes_of_clients(report).into_iter().filter(|at| !judged.contains(at)));
+        if !failed.is_empty() {
+            phrases.push(format!("failed TLS handshakes with {failed} (use --port if that is a broker)"));
         }
         for mix_up in report.cluster.report_mix_ups(true) {
             phrases.push(format!("{mix_up} (raise --max-memory)"));
@@ -129,6 +136,18 @@ impl NotJudged {
         }
         phrases
     }
+}
+
+/// The ports of other services at which the hosts of Kafka clients have failed a TLS handshake.
+fn failed_handshakes_of_clients(report: &Report<'_>) -> BTreeSet<Endpoint> {
+    let failed = &report.cohorts.failed_elsewhere;
+    if failed.is_empty() {
+        return BTreeSet::new();
+    }
+    let hosts = BTreeSet::from_iter(report.cluster.clients().map(|client| client.address));
+    let of_clients =
+        failed.iter().filter(|((host, _), ())| hosts.contains(host) && report.may_name(Key::Host(*host)));
+    of_clients.map(|((_, endpoint), ())| endpoint).collect()
 }
 
 #[cfg(test)]

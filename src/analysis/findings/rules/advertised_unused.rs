@@ -68,6 +68,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             // The first requests are those of any bootstrap.
             report
                 .add(&KIND, client, evidence, detail)
+                .recurred(episodes.total())
                 .and(format!("The cluster advertised {advertised}."))
                 .may_begin_at(evidence.last())
                 .fact("advertised", &**advertised);

@@ -70,7 +70,7 @@ impl Observer for State {
         let waited = fetch.began - start;
         if waited >= WAITED.max(fetch.end - fetch.began) && began - fetch.end <= RIGHT_AFTER {
             self.found.update(exchange.client, |found| {
-                let longest = found.add(exchange.last(), &REPEATED);
+                let longest = found.add_wait(exchange.last(), start, began, &REPEATED);
                 *longest = waited.max(*longest);
             });
         }
@@ -85,7 +85,10 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for (client, episodes) in state.found.iter() {
         let Some(Episode { evidence, facts: longest, .. }) = episodes.worst() else { continue };
         let detail = format!("Requests were blocked for up to {longest} behind a long-polling Fetch.");
-        report.add(&KIND, client, evidence, detail).fact("longestMs", longest.as_millis());
+        report
+            .add(&KIND, client, evidence, detail)
+            .recurred(episodes.total())
+            .fact("longestMs", longest.as_millis());
     }
 }
 

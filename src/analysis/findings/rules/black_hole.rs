@@ -103,6 +103,7 @@ fn describe(outage: &Outage, drops: &[&DroppedData], silent: Option<Silent>, rep
     }
     if let Some(silent) = silent {
         finding.and(silent.sentence("The broker")).lasts_until(silent.back.or(end));
+        finding.lasted(finding.evidence.first(), silent.back.or(end));
         silent.add_context(finding);
         silent.add_outcome(finding);
     }
@@ -151,6 +152,7 @@ fn describe_cut_off(cut_off: &CutOff, report: &mut Report<'_>) {
             drops.iter().map(|dropped| i64::from(dropped.lost.retransmissions)).sum::<i64>(),
         )
         .disrupts()
+        .lasted(cut_off.period.start, until)
         .may_begin_at(cut_off.period.start + SECOND)
         .lasts_until(until);
     for sender in [Side::Client, Side::Broker] {
@@ -202,6 +204,7 @@ fn add_finding<'r>(drops: &[&DroppedData], report: &'r mut Report<'_>) -> &'r mu
         .fact("retransmissions", losses().map(|lost| i64::from(lost.retransmissions)).sum::<i64>())
         .may_begin_at(losses().filter_map(|lost| lost.certain).min())
         .lasts_until(losses().filter_map(|lost| lost.end).max())
+        .lasted(evidence.first(), losses().filter_map(|lost| lost.end).max().max(evidence.last()))
         .does_not_explain(OF_CUT_OFF_HOST)
         .episode((sender, smallest_if_large(drops).is_some()), evidence.duration().as_nanos())
 }

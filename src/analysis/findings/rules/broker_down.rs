@@ -142,6 +142,7 @@ fn describe(down: &Down<'_>, report: &mut Report<'_>) {
     let mut evidence = failed.attempts.clone();
     evidence.times = Some(down.period);
     evidence.extend_to(failed.back);
+    evidence.lasted(evidence.first(), evidence.last());
     if let Some(silence) = &outage.silence {
         evidence.messages.clone_from(&silence.requests.messages);
     }

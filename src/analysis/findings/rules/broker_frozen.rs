@@ -144,6 +144,7 @@ fn describe(outage: &Outage, pause: &Silence, context: &Context<'_>, report: &mu
     evidence.count += pause.undecrypted.all;
     evidence.extend_to(Some(start));
     evidence.extend_to(Some(end));
+    evidence.lasted(start, end);
     let name =
         outage.node.map_or_else(|| "The broker".to_owned(), |node| format!("Broker {} ({broker})", node.id));
     let finding = report

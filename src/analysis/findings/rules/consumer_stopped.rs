@@ -160,6 +160,7 @@ fn add(client: ClientKey, life: &Life, read: &TopicRead, novelty: Option<&Novelt
         .add(&KIND, client, &Evidence::of(response), detail)
         .in_brief(format!("Consumer stopped {activity} at offset {offset}"))
         .rate(Info, novelty.is_none() || life.committed.requests == 0)
+        .lasted(response.time, end)
         .lasts_until(end)
         .involves([Key::Partition(partition)])
         .involves(life.group.map(Key::Group))

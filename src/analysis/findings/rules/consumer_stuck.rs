@@ -219,6 +219,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let setback = report.failures_of(client).iter().find(|failure| sets_back(failure, &episode.evidence));
         let finding = report
             .add(&KIND, client, &episode.evidence, detail)
+            .recurred(loops.total())
             .in_brief(format!("Consumer stuck at offset {offset} of {name}"))
             .may_begin_at(episode.evidence.first().map(|first| first - round * 2))
             .involves([Key::Partition(partition)])

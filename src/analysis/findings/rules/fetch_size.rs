@@ -66,6 +66,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             format!("Batches of up to {size} bytes exceeded the per-partition fetch limit of {limit} bytes.");
         report
             .add(&KIND, client, evidence, detail)
+            .recurred(episodes.total())
             .in_brief(format!("Batches exceed the {limit}-byte fetch limit"))
             .episode((), *size)
             .fact("bytes", *size)

@@ -236,6 +236,7 @@ fn describe(state: &State, report: &mut Report<'_>, dropped: &[&Lost]) {
             Some(request) => evidence.add(request),
             None => evidence.add_time(Some(lost.sent)),
         }
+        evidence.lasted(lost.sent, lost.end);
     }
     let sign = main.iter().rev().find_map(|lost| lost.sign);
     if report.availability.last_answer(route.1) < evidence.first()

@@ -92,6 +92,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         };
         report
             .add(&KIND, client, &episode.evidence, detail)
+            .recurred(episodes.total())
             .lacks_cause(KIND.action)
             .may_begin_at(episode.evidence.last())
             .involves([Key::Group(member.group)])

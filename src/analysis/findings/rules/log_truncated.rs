@@ -182,7 +182,7 @@ fn judge(report: &mut Report<'_>, topic: TopicKey, reason: Reason, losses: &[Los
     let delivered = sum(|one| one.delivered.count());
     let mut evidence = Evidence::default();
     for loss in losses {
-        evidence.add(loss.truncation.shown);
+        evidence.add_occurrence(loss.truncation.shown);
         evidence.cite(loss.truncation.before.number);
     }
     let falls = losses.iter().map(|Loss { partition, truncation, .. }| {

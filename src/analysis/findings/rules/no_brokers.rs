@@ -62,6 +62,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             !episode.has_recovered() && report.cluster.coverage().is_complete_since(client, evidence.last());
         let finding = report
             .add(&KIND, client, evidence, format!("Metadata from {broker} listed no brokers."))
+            .recurred(episodes.total())
             .involves([Key::Broker(*broker)])
             .fact("broker", broker.to_string())
             .rate(Warning, !is_final || evidence.count == 1)

@@ -162,7 +162,7 @@ impl Observer for State {
             {
                 let time = request.time.zip(end.after).map(|(sent, time)| sent + Duration::from_nanos(time));
                 self.found.update(((exchange.from.address, exchange.broker), operation), |episodes| {
-                    let found = episodes.add(request, &CLOSED);
+                    let found = episodes.add_wait(request, request.time, time, &CLOSED);
                     if request.size > found.request.size {
                         found.request = request;
                         found.version = exchange.version;

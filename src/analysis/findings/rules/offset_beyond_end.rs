@@ -35,6 +35,8 @@ pub(super) struct Stranded {
     commit: Stamp,
     committed: i64,
     end: i64,
+    /// The last time that the log grew.
+    last_growth: Option<Time>,
 }
 
 /// The groups whose offsets keep them from the new records of a topic.
@@ -55,7 +57,7 @@ pub(super) fn stranded<'r>(report: &Report<'r>) -> Vec<Imbalance<'r, Stranded>> 
         (is_written_later && is_certain && !has_gone_back).then_some((
             account.key,
             (),
-            Stranded { commit, committed, end },
+            Stranded { commit, committed, end, last_growth: last_growth.time },
         ))
     };
     report.imbalances(ledger.accounts().filter_map(of_account)).into_iter().map(|((), found)| found).collect()
@@ -80,6 +82,7 @@ pub(super) fn report(report: &mut Report<'_>) {
             .add_imbalance(&KIND, &found, &evidence, sentence(&found, cluster))
             .and("Later writes got lower offsets, and the group did not fetch them.")
             .in_brief("Offsets beyond the end of the log")
+            .confirmed_at(found.parts.iter().filter_map(|(_, stranded)| stranded.last_growth).max())
             .fact("committed", found.parts[0].1.committed);
     }
 }

@@ -75,6 +75,8 @@ struct Sample {
     size: u32,
     /// The number of arrivals when its last key was read.
     arrivals: u64,
+    /// The time of the sender's last write, whether its keys were read or not.
+    last_write: Option<Time>,
 }
 
 /// A key, by its hashes in the order of [`KeyHash::ALL`].
@@ -111,6 +113,7 @@ impl Observer for State {
             else {
                 continue;
             };
+            sample.last_write = sample.last_write.max(request.time);
             if !sample.is_open(arrivals, connection) {
                 continue;
             }
@@ -293,11 +296,11 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let found = conflicts(&Vec::from_iter(&producers), report.cluster);
         let (moved, mismatched): (Vec<_>, Vec<_>) = found.into_iter().partition(|one| one.resized.is_some());
         for conflicts in [mismatched, moved].iter().filter(|all| all.len() >= CONFLICTS) {
-            add(conflicts, report);
+            add(conflicts, state, report);
         }
         by_topic.insert(report.cluster.canonical(of_topic[0].0.sender.topic), producers);
     }
-    joins::report(&by_topic, report);
+    joins::report(&by_topic, state, report);
 }
 
 fn evidence_of(conflicts: &[Conflict<'_>]) -> Evidence {
@@ -309,7 +312,15 @@ fn evidence_of(conflicts: &[Conflict<'_>]) -> Evidence {
     evidence
 }
 
-fn add(conflicts: &[Conflict<'_>], report: &mut Report<'_>) {
+impl State {
+    /// The last write of the producers that disagree. A sample only has the first sighting of each key.
+    fn last_write(&self, conflicts: &[Conflict<'_>]) -> Option<Time> {
+        let producers = conflicts.iter().flat_map(|conflict| conflict.pair);
+        producers.filter_map(|one| self.samples.get(one.sender)?.last_write).max()
+    }
+}
+
+fn add(conflicts: &[Conflict<'_>], state: &State, report: &mut Report<'_>) {
     let Conflict { pair, places, resized } = conflicts[0];
     let evidence = evidence_of(conflicts);
     let names = pair.map(|one| report.cluster.client_name(one.sender.client));
@@ -342,6 +353,7 @@ fn add(conflicts: &[Conflict<'_>], report: &mut Report<'_>) {
     } else {
         finding
             .because("The producers use different partitioners.", KIND.action.to_owned() + &changes)
+            .confirmed_at(state.last_write(conflicts))
             .configured();
     }
 }

@@ -198,7 +198,7 @@ impl State {
 
     fn add(&mut self, member: Polling, request: Stamp, is_stated: bool) {
         self.found.update((member.client, member.group), |found| {
-            found.evidence.add(request);
+            found.evidence.add_occurrence(request);
             found.interval_ms = member.interval_ms;
             found.returned = None;
             found.is_stated |= is_stated;

@@ -41,6 +41,7 @@ pub(super) struct State(Table<(ClientKey, ClusterKey), Reads>);
 struct Reads {
     rack: String,
     first: Stamp,
+    last: Option<Time>,
     /// The records that a leader in another rack gave it, although its own has an in-sync replica.
     distant: Evidence,
     example: PartitionKey,
@@ -59,6 +60,7 @@ impl Observer for State {
         let key = (exchange.client, exchange.cluster);
         let new = || (key, Reads { rack: short(&fetch.rack), first: exchange.request, ..Reads::default() });
         let Some(reads) = self.0.get_or_insert_with(&key, new) else { return };
+        reads.last = exchange.last().time;
         reads.was_redirected |= fetch.partitions.iter().any(|row| row.read_replica.is_some());
         let Some(broker) = cluster.node_key_at(exchange.broker) else { return };
         // The leader can have sent it to a follower before the capture began.
@@ -122,6 +124,7 @@ fn add_unknown_rack<'r>(
     let detail = format!("The consumer's rack is {}, but the brokers are in {}.", reads.rack, listed(racks));
     report
         .add(&KIND, client, &Evidence::of(reads.first), detail)
+        .confirmed_at(reads.last)
         .and("The consumer was never redirected to a follower.")
         .infer("The rack name matches no broker, so the consumer fetches from the leaders.")
 }
@@ -179,6 +182,7 @@ fn report_placements(report: &mut Report<'_>) {
             let (partitions, evidence) = topics.entry((partition.topic, rack)).or_default();
             partitions.push(partition);
             evidence.add(period.first);
+            evidence.extend_to(period.last.time);
         }
     }
     for ((topic, rack), (partitions, evidence)) in topics {

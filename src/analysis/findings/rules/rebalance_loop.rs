@@ -182,6 +182,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let detail = format!("Rebalanced {rebalances} times and reached generation {generation}.");
         let finding = report
             .add(&KIND, key, &episode.evidence, detail)
+            .recurred(group.rebalances.total())
             .in_brief(format!("Rebalance storm, {rebalances} rebalances"))
             .lacks_cause(KIND.action)
             .may_begin_at(episode.evidence.last())

@@ -71,7 +71,7 @@ fn find_unread_deletions(report: &Report<'_>) -> BTreeMap<TopicKey, Lost> {
     let Report { cluster, ledger, .. } = *report;
     let mut topics: BTreeMap<TopicKey, Lost> = BTreeMap::new();
     for (partition, log) in ledger.logs().filter(|(_, log)| log.is_selected) {
-        let (Some(start), Some([first, _])) =
+        let (Some(start), Some([first, last])) =
             (log.start.filter(|start| *start > log.arrived().start), log.growth)
         else {
             continue;
@@ -88,6 +88,7 @@ fn find_unread_deletions(report: &Report<'_>) -> BTreeMap<TopicKey, Lost> {
             let lost = topics.entry(partition.topic).or_default();
             lost.offsets = lost.offsets.saturating_add(offsets);
             lost.evidence.add(first);
+            lost.evidence.lasted(first.time, last.time);
             lost.partitions.push(partition);
             lost.producer = log.producer;
             lost.is_certain |= accounts().any(|account| {

@@ -266,6 +266,7 @@ fn report_late_sending(state: &State, report: &mut Report<'_>) {
         let written = report.profiles.written_by(client, partition.topic);
         let finding = report
             .add(&KIND, client, evidence, detail)
+            .recurred(episodes.total())
             .in_brief(format!("Records up to {} old when sent", facts.longest))
             .with_figure(facts.longest.as_nanos())
             .involves([Key::Topic(partition.topic)])
@@ -347,8 +348,11 @@ fn report_late_delivery(state: &State, report: &mut Report<'_>) {
                 )
             }
         };
+        let all =
+            found.parts.iter().filter_map(|(account, _)| state.delivered.get((account.key, stage))?.total());
         let finding = report
             .add_imbalance(&KIND, &found, evidence, detail)
+            .recurred(all)
             .in_brief(format!("Records delayed by up to {longest}"))
             .with_figure(longest.as_nanos())
             .fact("delayMs", longest.as_millis())

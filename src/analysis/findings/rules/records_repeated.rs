@@ -214,7 +214,7 @@ impl Observer for State {
                 if delivery.repeated > 0 && ledger.account(*key).exceptions().rival.is_some() =>
             {
                 self.repeats.update((*key, Cause::Rival), |repeats| {
-                    repeats.returns.add(exchange.last());
+                    repeats.returns.add_occurrence(exchange.last());
                     repeats.records += delivery.repeated;
                 });
             }

@@ -57,6 +57,7 @@ fn describe(stall: &Stall, report: &mut Report<'_>) {
     );
     let mut evidence = stall.requests.clone();
     evidence.extend_to(Some(period.end));
+    evidence.lasted(period.start, period.end);
     let end = report.end();
     let finding = report
         .add(&KIND, leader, &evidence, format!("At {name}, {waiting} waited for up to {longest}."))

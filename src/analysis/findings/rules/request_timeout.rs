@@ -127,7 +127,7 @@ impl Observer for State {
             .iter()
             .any(|flow| flow.retransmissions.times.is_some_and(|times| Some(times.end) > request.time));
         let add = |episodes: &mut Episodes<Abandoned>, threshold| {
-            let found = episodes.add(request, threshold);
+            let found = episodes.add_wait(request, request.time, closed.time(), threshold);
             *found = Abandoned {
                 asked,
                 waited,

@@ -338,7 +338,7 @@ impl Observer for State {
             self.found.update((exchange.client, sent.partition.topic), |found| {
                 note(&mut found.connections, twin.connection);
                 found.evidence.cite(twin.request);
-                found.evidence.add(exchange.request);
+                found.evidence.add_occurrence(exchange.request);
                 found.has_clear_retry |= !attempt.may_be_chance;
                 found.records += i64::from(twin.records);
                 found.has_other_failure |= !first.is_some_and(|first| first.has_timed_out(attempt.time));

@@ -161,7 +161,7 @@ impl State {
         if let Some(Reordered { evidence, .. }) = self.found.at_or((client, partition.topic), new) {
             evidence.cite(failed.request);
             evidence.cite(later.request);
-            evidence.add(request);
+            evidence.add_occurrence(request);
         }
     }
 }

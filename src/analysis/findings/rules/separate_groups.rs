@@ -58,8 +58,10 @@ pub(super) fn report(report: &mut Report<'_>) {
                 "Fetched {both} offsets of {} that another group also fetched.",
                 second.place(cluster)
             );
+            let last_fetch = second.parts.iter().filter_map(|(account, ())| account.last.time).max();
             report
                 .add_imbalance(&KIND, second, &Evidence::of_move(&start), detail)
+                .confirmed_at(last_fetch)
                 .and(format!("The groups have similar names: {names}."))
                 .infer("Each instance or run of one application generates its own group id.");
         }

@@ -178,6 +178,7 @@ impl State {
             && let Some(found) = self.found.at_or((exchange.client, group), new)
         {
             found.evidence.add(exchange.last());
+            found.evidence.lasted(exchange.request.time.map(|time| time - silence), exchange.last().time);
             let message = exchange.errors.iter().find_map(|error| error.message.as_deref());
             found.message = found.message.take().or(message.map(|text| shortened(text, MAX_MESSAGE)));
             found.silence = found.silence.max(silence);

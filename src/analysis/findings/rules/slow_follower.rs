@@ -143,7 +143,7 @@ impl Observer for State {
             self.stops.add_wait(late.node, late.host, times);
         }
         self.writes.update((exchange.broker, late.node), |episodes| {
-            let waits = episodes.add(exchange.last(), &WAITS);
+            let waits = episodes.add_wait(exchange.last(), exchange.request.time, times.end, &WAITS);
             waits.host = Some(late.host);
             waits.start.get_or_insert(times.start);
             waits.add(SlowWrite { partition, time: times.duration(), end: times.end, held: late.held });

@@ -239,7 +239,7 @@ impl Observer for State {
             return;
         }
         self.late.update(key, |episodes| {
-            let delays = episodes.add(exchange.last(), &LATE);
+            let delays = episodes.add_wait(exchange.last(), exchange.request.time, end, &LATE);
             delays.start = delays.start.or(Some(due));
             if delays.total < HICCUP {
                 delays.onset = exchange.last().time;

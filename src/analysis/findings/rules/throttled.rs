@@ -59,9 +59,10 @@ impl Observer for State {
         if exchange.throttle_ms > 0 {
             self.0.update((exchange.client, exchange.cluster), |episodes| {
                 let wait = Duration::from_millis(exchange.throttle_ms.into());
-                let throttled = episodes.add(exchange.last(), &THROTTLED);
+                let end = exchange.last().time.map(|time| time + wait);
+                let throttled = episodes.add_wait(exchange.last(), exchange.request.time, end, &THROTTLED);
                 throttled.start = throttled.start.or(exchange.request.time);
-                throttled.end = throttled.end.max(exchange.last().time.map(|time| time + wait));
+                throttled.end = throttled.end.max(end);
                 if exchange.throttle_ms > throttled.longest_ms {
                     throttled.longest_ms = exchange.throttle_ms;
                     throttled.api = exchange.api;

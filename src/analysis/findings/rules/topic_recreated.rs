@@ -131,7 +131,7 @@ impl State {
             if old != id
                 && let Some(change) = self.changes.at_or(topic, new)
             {
-                change.evidence.add(exchange.last());
+                change.evidence.add_occurrence(exchange.last());
             }
         }
     }

@@ -80,6 +80,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             // A transaction is normal until its producer should have ended it.
             .may_begin_at(end)
             .lasts_until(first.time.map(|time| time + timeout))
+            .lasted(first.time, first.time.map(|time| time + age.unwrap_or_default().max(timeout)).min(end))
             .involves(pending.map(|(group, _)| Key::Group(*group)))
             .involves(transaction.writer().map(Key::Client))
             .involves(transaction.first_offsets.iter().map(|(partition, _)| Key::Partition(*partition)))

@@ -72,7 +72,10 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         });
         let total = aborted.count + committed;
         let detail = format!("Aborted {} of {total} transactions.", aborted.count);
-        let finding = report.add(&KIND, id, aborted, detail).involves([Key::Client(*client)]);
+        let finding = report
+            .add(&KIND, id, aborted, detail)
+            .recurred(episodes.total())
+            .involves([Key::Client(*client)]);
         finding.in_brief(format!("{} of {total} transactions aborted", aborted.count));
         match error {
             Some(error) => finding

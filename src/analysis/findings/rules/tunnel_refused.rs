@@ -64,6 +64,7 @@ impl Observer for State {
                     return;
                 };
                 attempts.refused.add_time(refused.time);
+                attempts.refused.lasted(refused.time, refused.time);
                 attempts.is_for_broker |= refused.is_for_broker;
                 if *connection > attempts.last_refused {
                     attempts.last_refused = *connection;

@@ -41,6 +41,8 @@ pub(super) struct State {
 struct Reached {
     response: Stamp,
     broker: Endpoint,
+    /// The time of the last such response.
+    last: Option<Time>,
 }
 
 #[derive(Default)]
@@ -48,6 +50,7 @@ struct Use {
     /// The clients that asked for the topic by name.
     asked_by: Vec<ClientKey>,
     is_written: bool,
+    last_write: Option<Time>,
 }
 
 /// What a host has used two clusters for. The strongest sign of a mistake is the greatest value.
@@ -76,7 +79,10 @@ impl Observer for State {
             return;
         }
         let Exchange { client, cluster, broker, .. } = *exchange;
-        self.reached.at_or((client, cluster), || Reached { response: exchange.last(), broker });
+        let new = || Reached { response: exchange.last(), broker, last: None };
+        if let Some(reached) = self.reached.at_or((client, cluster), new) {
+            reached.last = exchange.last().time;
+        }
         if exchange.request.is_whole && !metadata.is_for_all_topics {
             for asked in &metadata.topics {
                 self.topics
@@ -87,8 +93,10 @@ impl Observer for State {
 
     fn produced(&mut self, exchange: &Exchange, produce: &Produce, _: &Cluster) {
         for same in produce.partitions.chunk_by(|a, b| a.partition.topic == b.partition.topic) {
-            self.topics
-                .update((exchange.from.address, same[0].partition.topic), |used| used.is_written = true);
+            self.topics.update((exchange.from.address, same[0].partition.topic), |used| {
+                used.is_written = true;
+                used.last_write = exchange.request.time;
+            });
         }
     }
 }
@@ -144,8 +152,12 @@ fn is_internal(topic: &str) -> bool {
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let cluster = report.cluster;
     let mut by_host = foldhash::HashMap::default();
+    let mut last_responses = foldhash::HashMap::<_, Option<Time>>::default();
     for ((client, scope), reached) in state.reached.iter() {
-        by_host.entry((cluster.client(client).address, scope)).or_insert(reached);
+        let key = (cluster.client(client).address, scope);
+        by_host.entry(key).or_insert(reached);
+        let last = last_responses.entry(key).or_default();
+        *last = reached.last.max(*last);
     }
     for ((host, scopes), mixed) in state.mixed(cluster) {
         let both =
@@ -158,6 +170,9 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let [first, second] = both
             .each_ref()
             .map(|(id, reached)| format!("The broker at {} belongs to cluster {id}.", reached.broker));
+        let last_response = scopes.iter().filter_map(|scope| *last_responses.get(&(host, *scope))?).max();
+        let topics = mixed.topics.into_iter().flatten();
+        let last_write = topics.filter_map(|topic| state.topics.get((host, topic))?.last_write).max();
         let subject =
             Subject::Client { id: mixed.client.map(|client| cluster.client_name(client)), address: host };
         let finding = report
@@ -166,6 +181,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             .and(second)
             .involves(mixed.client.map(Key::Client))
             .involves(mixed.topics.into_iter().flatten().map(Key::Topic))
+            .confirmed_at(last_response.max(last_write))
             .standing()
             .rate(Info, !mixed.is_written && !mixed.is_asked_by_one)
             .fact("clusterIds", Vec::from_iter(both.iter().map(|(id, _)| &**id)));

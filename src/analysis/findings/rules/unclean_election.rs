@@ -63,7 +63,7 @@ pub(super) fn report(report: &mut Report<'_>) {
         let mut evidence = Evidence::default();
         let mut parts = Vec::new();
         for (partition, change) in &elections {
-            evidence.add(change.new.first);
+            evidence.add_occurrence(change.new.first);
             evidence.cite(change.listing.unwrap_or(change.old).last.number);
             parts.push(describe(change, &cluster.partition_name(*partition)));
         }

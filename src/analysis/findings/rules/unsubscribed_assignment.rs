@@ -113,6 +113,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             )
             .involves(keys)
             .lasts_until(corrected.or(end))
+            .lasted(evidence.last(), corrected.or(end))
             .fact("clientId", client)
             .fact("topic", topic);
         if corrected.is_some() {

@@ -62,11 +62,13 @@ pub(super) fn report(report: &mut Report<'_>) {
             let writers = listed(writers.iter().map(|(client, _)| cluster.client_name(*client)));
             let other = cluster.topic_name(*other);
             let detail = format!("Received no records from topic {name}.");
+            let last_fetch = report.ledger.last_fetch(account);
             report
                 .add_imbalance(&KIND, &found, &Evidence::of(start.request), detail)
                 .and(format!("{noun} {writers} wrote {records} records to topic {other}."))
                 .and(format!("No consumer in the capture fetched from topic {other}."))
                 .infer("The topic name is misspelled in the producer or the consumer.")
+                .confirmed_at(last_fetch)
                 .fact("writtenTopic", other);
         }
     }

@@ -144,6 +144,20 @@ impl<T: Default> Episodes<T> {
         &mut episode.facts
     }
 
+    /// Adds a wait that a message shows. Returns the facts of its episode.
+    pub fn add_wait(
+        &mut self,
+        message: Stamp,
+        start: impl Into<Option<Time>>,
+        end: impl Into<Option<Time>>,
+        threshold: &Threshold,
+    ) -> &mut T {
+        let episode = self.add_time(message.time, threshold);
+        episode.evidence.cite(message.number);
+        episode.evidence.lasted(start, end.into().max(message.time));
+        &mut episode.facts
+    }
+
     /// Adds an occurrence that is not in a message. Returns its episode.
     pub fn add_time(&mut self, time: Option<Time>, threshold: &Threshold) -> &mut Episode<T> {
         if let Some(current) = &mut self.current {

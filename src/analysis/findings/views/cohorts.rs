@@ -21,6 +21,8 @@ pub struct Cohorts {
     all: Table<Traits, Cohort>,
     slow: Rows<(Route, PhaseKind), SlowPhases>,
     pub admissions: Admissions,
+    /// The routes to the usual ports of other services on which a TLS handshake has failed.
+    pub failed_elsewhere: Rows<Route, (), 0>,
 }
 
 /// What the connections of a cohort have in common.
@@ -93,6 +95,7 @@ impl Cohorts {
             all: budget.table(crate::analysis::findings::tools::rows::MISSING).with_value_heap(COHORT_MEMORY),
             slow: Rows::new(budget),
             admissions: Admissions::new(budget),
+            failed_elsewhere: Rows::new(budget),
         }
     }
 
@@ -103,6 +106,9 @@ impl Cohorts {
             || connection.is_kafka_port && connection.failure.is_none()
             || history.identity.has_tls == Some(true) && !is_other_service
             || matches!(history.fate, Fate::HelloUnanswered { .. } | Fate::Foreign(_));
+        if !may_be_kafka && is_selected && matches!(history.fate, Fate::HandshakeFailed { .. }) {
+            self.failed_elsewhere.set((connection.client.address, connection.broker), ());
+        }
         // The client's leg has the same fate, but a PROXY header is the relay's own.
         if !may_be_kafka || history.closed.legs.is_repeated && !connection.has_proxy_header {
             return;
@@ -204,6 +210,10 @@ impl Cohort {
             Some(message) => self.evidence.add(message),
             None => self.evidence.add_time(start),
         }
+        // The many that work need no record of their times.
+        if history.fate != Fate::Worked {
+            self.evidence.lasted(start, connection.ended_at());
+        }
         let last_data = history.closed.flows[0].last_data;
         let has_given_up = history.is_ended_by(Side::Client)
             && last_data.zip(history.closed.greeting.server_hello).is_some_and(|(last, hello)| last <= hello);
@@ -237,6 +247,7 @@ impl SlowPhases {
             history.closed.connection.first.time.map(|first| first + Duration::from_nanos(phase.start));
         let length = Duration::from_nanos(phase.length);
         self.evidence.add_time(start);
+        self.evidence.lasted(start, start.map(|start| start + length));
         self.last_end = self.last_end.max(start.map(|start| start + length));
         self.length += length;
         // A client that gives up has waited for the broker all the time.

@@ -37,8 +37,17 @@ pub struct Described<'t> {
 }
 
 impl ArrangedTable {
-    /// The line that names the rows which are only kept for their errors, if there are any.
+    /// The line below the table, on rows that are only kept for their errors and on figures beyond the selection.
     pub fn remark(&self, catalogue: &Catalogue) -> Option<String> {
+        let figures =
+            if matches!(self.table, Statistics::Groups(_)) { "members and lag" } else { "the figures" };
+        let scope =
+            self.scope.map(|scope| format!("{figures} cover {scope}, not only the selected messages"));
+        let remarks = Vec::from_iter(self.remark_on_errors(catalogue).into_iter().chain(scope));
+        (!remarks.is_empty()).then(|| remarks.join("; "))
+    }
+
+    fn remark_on_errors(&self, catalogue: &Catalogue) -> Option<String> {
         if self.for_errors.is_empty() {
             return None;
         }

@@ -21,6 +21,7 @@ struct Likeness<'f> {
     outage: Option<usize>,
     cause: Option<&'f str>,
     error_code: Option<i16>,
+    is_outside_period: bool,
     action: &'f str,
 }
 
@@ -47,6 +48,7 @@ pub(super) fn blocks(findings: &Findings) -> Vec<Block<'_>> {
                 finding.cause_text()
             },
             error_code: finding.span.refusal.map(|(_, code)| code),
+            is_outside_period: finding.is_outside_period,
             action: &finding.action,
         };
         let block = *by_likeness.entry(likeness).or_insert_with(|| {

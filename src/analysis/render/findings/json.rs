@@ -64,6 +64,7 @@ impl Serialize for Entries<'_> {
             reference: finding.kind.reference,
             facts: &finding.facts,
             cause: finding.cause.map(|index| Cause { id: self.0[index].kind.id, index }),
+            is_outside_period: finding.is_outside_period,
             command: self.1.commands.as_ref().and_then(|commands| commands.direct(finding)),
         }))
     }
@@ -90,6 +91,8 @@ struct JsonFinding<'f> {
     #[serde(serialize_with = "object")]
     facts: &'f [(&'f str, Fact)],
     cause: Option<Cause>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    is_outside_period: bool,
     command: Option<String>,
 }
 

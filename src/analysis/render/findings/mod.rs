@@ -29,6 +29,10 @@ pub const WORDING: Wording = Wording {
     },
 };
 
+/// What a report says of a cause that is only listed for its consequences.
+pub(super) const OUTSIDE_PERIOD: &str =
+    "This lies outside the period and does not count for --fail-on, but its consequences do.";
+
 /// How findings refer to their input.
 #[derive(Default)]
 pub struct Origin {
@@ -93,6 +97,15 @@ impl Timescale {
             // Connections can fail long before the first message.
             Some(start) => format!("{:.3} s", (time - start).as_secs_f64()),
         }
+    }
+}
+
+/// The words after a filter that only selects findings. Empty for any other.
+pub(super) fn selection_note(findings: &Findings) -> &'static str {
+    if findings.is_selection && !findings.list.is_empty() {
+        " (findings keep the severity, times and counts of the whole capture)"
+    } else {
+        ""
     }
 }
 

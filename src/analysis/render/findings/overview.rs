@@ -35,7 +35,9 @@ fn headline(blocks: &[&Block<'_>], findings: &Findings) -> String {
         }
     }
     let duration = match findings.duration {
-        Some(duration) if duration >= SECOND => format!("{:.0} s, ", duration.as_secs_f64()),
+        Some(duration) if duration >= SECOND && !findings.is_selection => {
+            format!("{:.0} s, ", duration.as_secs_f64())
+        }
         _ => String::new(),
     };
     let consequences = match findings.list.iter().filter(|finding| finding.cause.is_some()).count() {

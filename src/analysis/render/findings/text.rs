@@ -4,7 +4,7 @@ use std::io::{self, Write};
 
 use super::blocks::{Block, blocks, distinct, subjects};
 use super::wrapped::Text;
-use super::{Origin, checked, overview};
+use super::{OUTSIDE_PERIOD, Origin, checked, overview, selection_note};
 use crate::analysis::findings::{Evidence, Finding, Findings, Subject};
 use crate::render::theme::{Role, Theme};
 use crate::support::escape;
@@ -36,7 +36,7 @@ pub fn write(
     };
     let is_healthy = findings.is_healthy();
     if let Some(filter) = &origin.filter {
-        text.paragraph(&format!("filter: {filter}"), "");
+        text.paragraph(&format!("filter: {filter}{}", selection_note(findings)), "");
     }
     if is_healthy {
         text.line(&verdict(findings));
@@ -130,6 +130,9 @@ fn write_section(text: &mut Text<'_>, blocks: &[Block<'_>], findings: &Findings,
 fn write_block(text: &mut Text<'_>, block: &Block<'_>, earlier: &[Block<'_>], is_lower_bound: bool) {
     let finding = block.worst();
     let previous = earlier.last().map(Block::worst);
+    if finding.is_outside_period {
+        text.labeled("note", OUTSIDE_PERIOD);
+    }
     text.label("evidence");
     text.line("");
     for observation in &finding.observations {
@@ -277,6 +280,7 @@ mod tests {
             is_lower_bound: false,
             capture_points: Vec::new(),
             incomplete: Vec::new(),
+            is_selection: false,
             files: 0,
             is_only_padded: false,
             start: None,

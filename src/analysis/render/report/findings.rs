@@ -8,7 +8,7 @@ use super::time_axis::TimeAxis;
 use super::{Escaped, Report, folded, offsets, over_time};
 use crate::analysis::findings::{Finding, Subject};
 use crate::analysis::render::findings::html::evidence_and_cause;
-use crate::analysis::render::findings::{actions, checked, proof};
+use crate::analysis::render::findings::{OUTSIDE_PERIOD, actions, checked, proof};
 use crate::capture::Time;
 use crate::render::message::html::incomplete;
 
@@ -47,9 +47,6 @@ pub fn section(report: &Report<'_>, time: Option<&TimeAxis>) -> Markup {
                 }
             }
         }
-        @if report.evidence.is_filtered && !findings.list.is_empty() {
-            p.when { "The filter selects the findings. A finding can also count messages outside of it." }
-        }
         @for phrase in &findings.unexplained { p { "Unexplained: " (Escaped(phrase)) "." } }
         @for note in &findings.capture_points { p.when { "Captures: " (Escaped(note)) "." } }
         @for part in &findings.not_judged { p.when { "Not checked: " (part) "." } }
@@ -71,6 +68,7 @@ fn item(finding: &Finding, report: &Report<'_>) -> Markup {
                 }
                 ")"
             }
+            @if finding.is_outside_period { p.when { (OUTSIDE_PERIOD) } }
             (evidence_and_cause(finding))
             @if report.findings.has_own_action(finding) && finding.cause.is_some() {
                 p { strong { "Action:" } " " (Escaped(&finding.action)) }

@@ -20,7 +20,7 @@ use maud::{Markup, PreEscaped, html};
 
 use self::time_axis::TimeAxis;
 use super::columns::Described;
-use super::findings::{Origin, checked, proof};
+use super::findings::{Origin, checked, proof, selection_note};
 use crate::analysis::ArrangedTable;
 use crate::analysis::charts::ChartData;
 use crate::analysis::findings::Findings;
@@ -70,8 +70,6 @@ pub struct Messages {
     pub html: Vec<u8>,
     /// The cited messages that the report lacks.
     pub omitted: BTreeMap<Omission, BTreeSet<u64>>,
-    /// Whether the report has a filter.
-    pub is_filtered: bool,
     /// The paths at which links open, by message and by the fields of a proof.
     paths: BTreeMap<u64, BTreeMap<String, Option<String>>>,
 }
@@ -221,7 +219,7 @@ pub(crate) fn write_report(
         header {
             h1 { (Escaped(title)) }
             p.title { (about(findings, charts.times)) }
-            @if let Some(filter) = &report.origin.filter { p.title { "Filter: " code { (Escaped(filter)) } } }
+            @if let Some(filter) = &report.origin.filter { p.title { "Filter: " code { (Escaped(filter)) } (selection_note(findings)) } }
             nav aria-label="sections" { @for (id, name, _) in &sections { a href={ "#" (id) } { (name) } " " } }
         }
         main {

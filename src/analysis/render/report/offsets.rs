@@ -33,6 +33,7 @@ pub fn section(report: &Report<'_>, time: &TimeAxis) -> Markup {
         |some: &[&Progress]| html! { div.multiples { @for one in some { (figure(one, time, None)) } } };
     html! {
         h3 { "Offsets by partition" }
+        @if let Some(scope) = report.charts.offsets_scope { p.when { "The curves cover " (scope) ", not only the selected messages." } }
         (folded(&ranked, OPEN, "Other partitions", charts))
         @if all.len() > top { p.when { (all.len() - top) " more are not shown. Select them with --topic." } }
     }

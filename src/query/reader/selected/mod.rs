@@ -168,7 +168,7 @@ impl<'c> Selection<'c> {
             exchanges.is_for_rows = needs.rows || self.filter.query.as_ref().is_some_and(Query::is_for_rows);
         }
         if needs.skipped {
-            self.for_unanswered = Some(self.filter.scope());
+            self.for_unanswered = Some(self.filter.scope().without_period());
         }
         if needs.stops_early {
             self.last_wanted = self.filter.numbers.iter().map(|range| *range.end()).max();

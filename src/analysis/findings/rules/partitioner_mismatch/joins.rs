@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::super::prelude::*;
-use super::{CONFLICTS, Conflict, KIND, KeyedProducer, changes, conflicts, evidence_of};
+use super::{CONFLICTS, Conflict, KIND, KeyedProducer, State, changes, conflicts, evidence_of};
 use crate::analysis::applications::Application;
 
 /// The number of inputs of an application that are compared with each other. A mismatch in further ones is
@@ -11,7 +11,11 @@ use crate::analysis::applications::Application;
 const INPUTS: usize = 16;
 
 /// A join gives partition N of each topic to one task, which never sees the keys of another partition.
-pub(super) fn report(producers: &BTreeMap<TopicKey, Vec<KeyedProducer>>, report: &mut Report<'_>) {
+pub(super) fn report(
+    producers: &BTreeMap<TopicKey, Vec<KeyedProducer>>,
+    state: &State,
+    report: &mut Report<'_>,
+) {
     for application in report.applications.iter() {
         // What it writes itself has its own partitioner, often just to mend that of an input.
         let inputs =
@@ -19,7 +23,7 @@ pub(super) fn report(producers: &BTreeMap<TopicKey, Vec<KeyedProducer>>, report:
         let inputs: Vec<_> = inputs.take(INPUTS).collect();
         for (index, left) in inputs.iter().enumerate() {
             for right in &inputs[index + 1..] {
-                compare(left, right, application, report);
+                compare(left, right, application, state, report);
             }
         }
     }
@@ -29,6 +33,7 @@ fn compare(
     left: &[KeyedProducer],
     right: &[KeyedProducer],
     application: &Application,
+    state: &State,
     report: &mut Report<'_>,
 ) {
     let cluster = report.cluster;
@@ -78,6 +83,7 @@ fn compare(
             action,
         )
         .rate(Info, !application.is_streams || repartitions)
+        .confirmed_at(state.last_write(&split))
         .configured()
         .involves(pair.map(|one| Key::Topic(one.sender.topic)))
         .involves(pair.map(|one| Key::Client(one.sender.client)))

@@ -92,6 +92,7 @@ impl Attempts {
         self.relapses += u64::from(self.failure.success.take().is_some());
         self.failure.ending = Ending::Unknown;
         self.failure.evidence.add(response);
+        self.failure.evidence.lasted(exchange.request.time, response.time);
         self.failure.attempts += 1;
         self.failure.is_long = self.lasts(LONG);
     }
