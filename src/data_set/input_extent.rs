@@ -1,14 +1,16 @@
 //! How far an input of an export reaches, whatever its filters select. It says whether two exports can have the same
 //! rows, without a look at those.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashSet};
 use std::net::IpAddr;
 use std::ops::RangeInclusive;
 
 use serde::{Deserialize, Serialize};
 
 use crate::capture::{Endpoint, Message};
+use crate::protocol::codec::dates::nanoseconds;
 use crate::protocol::codec::record_batch::{batch_header, entry_start};
+use crate::protocol::decode::Frame;
 use crate::protocol::schema::Direction;
 use crate::query::rows::InputPiece;
 use crate::render::export::{id_of, id_of_segment, identifying_bytes};
@@ -35,8 +37,14 @@ pub(super) struct InputExtent {
     last_number: u64,
     pub first_mark: Option<MessageMark>,
     pub last_mark: Option<MessageMark>,
-    /// The number of messages or batches. Frames have no other extent.
+    /// The number of messages or batches.
     pub messages: u64,
+    /// The whole messages of frames, which have neither times nor offsets. Records of release 4.0 and earlier lack it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub frames: Option<FrameChecksum>,
+    /// The same with a last message that is truncated.
+    #[serde(skip)]
+    all_frames: FrameChecksum,
     /// In nanoseconds since 1970.
     times: Option<RangeInclusive<i64>>,
     /// Checksums of the addresses and ports of the brokers, since a filter can keep these out of the rows.
@@ -49,6 +57,13 @@ pub(super) struct InputExtent {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub(super) struct MessageMark {
     time: i64,
+    crc32: u32,
+}
+
+/// Stands for the first messages of a file of frames. Most clients begin with the same one.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Default, Debug, Serialize, Deserialize)]
+pub(super) struct FrameChecksum {
+    pub messages: u64,
     crc32: u32,
 }
 
@@ -106,6 +121,8 @@ impl InputExtent {
                     let broker =
                         if message.direction == Direction::Request { message.to } else { message.from };
                     self.brokers.insert(checksum_of(&[broker]).finalize());
+                } else {
+                    self.add_frame(message);
                 }
             }
             InputPiece::Batch { file, bytes, is_first } => {
@@ -124,13 +141,59 @@ impl InputExtent {
         }
     }
 
+    fn add_frame(&mut self, message: &Message<'_>) {
+        let before = self.all_frames;
+        let mut checksum = crc32fast::Hasher::new_with_initial(before.crc32);
+        checksum.update(message.frame.bytes);
+        self.all_frames = FrameChecksum { messages: before.messages + 1, crc32: checksum.finalize() };
+        // A file that is still being written can end within a message.
+        let Frame { bytes, sized } = message.frame;
+        let lacks_bytes = |(size, rest): (&[u8; 4], &[u8])| u32::from_be_bytes(*size) as usize > rest.len();
+        let is_truncated =
+            sized && message.not_kept == 0 && bytes.split_first_chunk().is_none_or(lacks_bytes);
+        self.frames = Some(if is_truncated { before } else { self.all_frames });
+    }
+
+    /// Whether it is a file of frames.
+    pub fn has_only_frames(&self) -> bool {
+        self.times.is_none() && self.segments.is_empty()
+    }
+
+    /// Its messages so far, as a start of the file.
+    pub fn start_of_frames(&self) -> FrameChecksum {
+        self.all_frames
+    }
+
+    /// The parts of its offsets or times that no earlier input has, in words.
+    pub fn ranges_beyond(&self, earlier: &[&InputExtent]) -> Vec<String> {
+        let mut parts = Vec::new();
+        for own in &self.segments {
+            let theirs = earlier.iter().flat_map(|input| &input.segments).filter(|one| own.may_repeat(one));
+            for part in uncovered(&own.offsets, theirs.map(|one| &one.offsets)) {
+                parts.push(format!("offsets {} to {}", part.start(), part.end()));
+            }
+        }
+        if let Some(own) = &self.times {
+            let text = |time: &i64| nanoseconds(*time).unwrap_or_default();
+            for part in uncovered(own, earlier.iter().filter_map(|input| input.times.as_ref())) {
+                parts.push(format!("the messages from {} to {}", text(part.start()), text(part.end())));
+            }
+        }
+        parts
+    }
+
+    /// Whether it begins with the same message or batch as another input.
+    pub fn shares_start(&self, other: &InputExtent) -> bool {
+        self.first_message == other.first_message
+    }
+
     pub fn shares_offsets(&self, other: &InputExtent) -> bool {
         self.segments.iter().any(|own| other.segments.iter().any(|theirs| own.may_repeat(theirs)))
     }
 
     /// Whether it begins or ends with a message with which another input does.
     pub fn shares_end(&self, other: &InputExtent) -> bool {
-        self.first_message == other.first_message || self.ends().any(|own| other.ends().any(|end| end == own))
+        self.shares_start(other) || self.ends().any(|own| other.ends().any(|end| end == own))
     }
 
     /// Whether it has traffic of a broker from the time of an earlier input, and does more than touch that. If it
@@ -149,13 +212,16 @@ impl InputExtent {
         is_close && !self.brokers.is_disjoint(&earlier.brokers)
     }
 
-    /// Whether it is an earlier input again, which may have grown.
-    pub fn includes(&self, earlier: &InputExtent) -> bool {
-        if self.first_message != earlier.first_message || self.messages < earlier.messages {
+    /// Whether it is an earlier input again, which may have grown. `starts` has checksums of its first frames.
+    pub fn includes(&self, earlier: &InputExtent, starts: &HashSet<FrameChecksum>) -> bool {
+        if !self.shares_start(earlier) || self.messages < earlier.messages {
             return false;
         }
         match (&self.times, &earlier.times) {
             (Some(own), Some(theirs)) => contains(own, theirs),
+            (None, None) if earlier.has_only_frames() => {
+                earlier.frames.is_some_and(|frames| frames.messages == 0 || starts.contains(&frames))
+            }
             (None, None) => earlier.segments.iter().all(|one| self.has_offsets(one)),
             _ => false,
         }
@@ -164,15 +230,7 @@ impl InputExtent {
     /// Whether its segments have some offsets without a gap between them.
     fn has_offsets(&self, wanted: &SegmentOffsets) -> bool {
         let own = self.segments.iter().filter(|segment| segment.partition == wanted.partition);
-        let mut own = Vec::from_iter(own.map(|segment| &segment.offsets));
-        own.sort_by_key(|offsets| offsets.start());
-        let mut next = *wanted.offsets.start();
-        for offsets in own {
-            if offsets.contains(&next) {
-                next = offsets.end().saturating_add(1);
-            }
-        }
-        next > *wanted.offsets.end()
+        uncovered(&wanted.offsets, own.map(|segment| &segment.offsets)).is_empty()
     }
 }
 
@@ -213,6 +271,28 @@ fn offsets_of(entry: &[u8]) -> Option<RangeInclusive<i64>> {
     let (_, (first, _)) = entry_start(entry).ok()?;
     let delta = batch_header(entry).map_or(0, |(_, header)| header.last_offset_delta.max(0));
     Some(first..=first.saturating_add(delta.into()))
+}
+
+/// The parts of a range that lie in none of some others.
+fn uncovered<'r>(
+    range: &RangeInclusive<i64>,
+    others: impl Iterator<Item = &'r RangeInclusive<i64>>,
+) -> Vec<RangeInclusive<i64>> {
+    let mut others = Vec::from_iter(others.filter(|other| meet(range, other)));
+    others.sort_by_key(|other| other.start());
+    let mut parts = Vec::new();
+    let mut next = *range.start();
+    for other in others {
+        if next < *other.start() {
+            parts.push(next..=other.start() - 1);
+        }
+        if other.end() >= range.end() {
+            return parts;
+        }
+        next = next.max(other.end() + 1);
+    }
+    parts.push(next..=*range.end());
+    parts
 }
 
 fn hull(one: &RangeInclusive<i64>, other: &RangeInclusive<i64>) -> RangeInclusive<i64> {

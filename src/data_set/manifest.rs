@@ -32,6 +32,9 @@ pub(super) struct Manifest {
     pub host: String,
     /// A hash, since a filter can quote what the rows do not show.
     pub options: String,
+    /// The same for the filters alone. Records of release 4.0 and earlier lack it.
+    #[serde(default)]
+    pub filters: String,
     /// The names of the inputs, without their directories.
     pub inputs: Vec<String>,
     /// All inputs together.

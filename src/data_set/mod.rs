@@ -71,6 +71,8 @@ pub struct Export {
     pub tables: Vec<Table>,
     /// The options that choose its rows and their values, as any text.
     pub options: String,
+    /// Those of them that leave out rows; empty if there are none.
+    pub filters: String,
     /// The names by which messages refer to its inputs.
     pub inputs: Vec<String>,
     /// The names of the captures or the inputs with frames, in the order of the reader. The parts of a file have one name.
@@ -88,6 +90,10 @@ impl Export {
 
     fn options_id(&self) -> String {
         id_of_options(&self.options)
+    }
+
+    fn filters_id(&self) -> String {
+        id_of_options(&self.filters)
     }
 
     /// The folder for the rows of a table at a time, in nanoseconds since 1970.

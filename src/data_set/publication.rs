@@ -92,7 +92,10 @@ impl Publication {
             InputPiece::Batch { .. } => None,
         };
         if is_first {
-            self.known = self.known_messages(&self.earlier()?);
+            let earlier = self.earlier()?;
+            self.known = self.known_messages(&earlier);
+            let extents = earlier.iter().flat_map(Manifest::input_extents);
+            self.inputs.frame_counts = extents.filter_map(|input| Some(input.frames?.messages)).collect();
         }
         let known = mark.and_then(|mark| self.known.get(&mark));
         if self.export.is_live && self.stop.is_none() {
@@ -271,6 +274,7 @@ impl Publication {
             format: self.export.format.extension().to_owned(),
             host: self.export.host_folder(),
             options: self.export.options_id(),
+            filters: self.export.filters_id(),
             inputs: self.export.inputs.clone(),
             extent: InputExtent::default(),
             input_extents: Vec::new(),

@@ -3,7 +3,7 @@
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::path::Path;
 
-use super::input_extent::{InputExtent, MessageMark, Overlap, Partition};
+use super::input_extent::{FrameChecksum, InputExtent, MessageMark, Overlap, Partition};
 use super::manifest::Manifest;
 use crate::query::rows::InputPiece;
 use crate::support::escape;
@@ -15,6 +15,8 @@ pub(super) struct RunInputs {
     pub whole: InputExtent,
     /// Whether a stream can still bring more.
     pub is_open: bool,
+    /// The numbers of whole messages in earlier files of frames.
+    pub frame_counts: HashSet<u64>,
     /// The names of the captures, or of the inputs with frames.
     sources: Vec<String>,
     /// Those that have a message or a batch.
@@ -30,12 +32,22 @@ struct RunInput {
     extent: InputExtent,
     /// Its messages with which an earlier input begins or ends.
     known: BTreeSet<MessageMark>,
+    /// The checksums of its first frames, for each of the [`RunInputs::frame_counts`].
+    starts: HashSet<FrameChecksum>,
+}
+
+impl RunInput {
+    fn includes(&self, earlier: &InputExtent) -> bool {
+        self.extent.includes(earlier, &self.starts)
+    }
 }
 
 /// An input that might repeat rows of an earlier one.
 #[derive(Clone, Copy)]
 pub(super) struct Conflict<'c> {
     pub name: &'c str,
+    /// Its place among the inputs.
+    pub index: usize,
     pub export: &'c Manifest,
     pub earlier: &'c InputExtent,
     pub overlap: Overlap,
@@ -73,9 +85,14 @@ impl RunInputs {
             }
         };
         self.whole.add(piece, mark);
-        self.each[index].extent.add(piece, mark);
+        let input = &mut self.each[index];
+        input.extent.add(piece, mark);
         if is_known {
-            self.each[index].known.extend(mark);
+            input.known.extend(mark);
+        }
+        let start = input.extent.start_of_frames();
+        if self.frame_counts.contains(&start.messages) {
+            input.starts.insert(start);
         }
     }
 
@@ -84,7 +101,7 @@ impl RunInputs {
         let mut conflicts = Vec::new();
         for earlier in export.input_extents() {
             for index in self.candidates(earlier) {
-                let RunInput { name, extent, known } = &self.each[index];
+                let RunInput { name, extent, known, .. } = &self.each[index];
                 let overlap = if extent.shares_offsets(earlier) {
                     Overlap::Offsets
                 } else if extent.shares_end(earlier) || earlier.ends().any(|end| known.contains(&end)) {
@@ -94,7 +111,7 @@ impl RunInputs {
                 } else {
                     continue;
                 };
-                conflicts.push(Conflict { name, export, earlier, overlap });
+                conflicts.push(Conflict { name, index, export, earlier, overlap });
             }
         }
         conflicts
@@ -103,16 +120,36 @@ impl RunInputs {
     /// Whether all inputs of an export are among these, as they were or grown.
     pub fn include(&self, export: &Manifest) -> bool {
         if export.input_extents.is_empty() {
-            return self.whole.includes(&export.extent);
+            return self.whole.includes(&export.extent, &HashSet::new());
         }
         // Several files of frames can begin alike, and each needs a counterpart of its own.
         let mut used = HashSet::new();
         export.input_extents.iter().all(|earlier| {
-            let fits = |index: &usize| !used.contains(index) && self.each[*index].extent.includes(earlier);
+            let fits = |index: &usize| !used.contains(index) && self.each[*index].includes(earlier);
             let fitting = self.candidates(earlier).into_iter().filter(fits);
             let shortest = fitting.min_by_key(|index| self.each[*index].extent.messages);
             shortest.is_some_and(|index| used.insert(index))
         })
+    }
+
+    /// The parts of an input that the earlier inputs in its conflicts lack or may lack, in words.
+    pub fn parts_beyond(&self, index: usize, earlier: &[&InputExtent]) -> Vec<String> {
+        let input = &self.each[index];
+        let extent = &input.extent;
+        if extent.has_only_frames() {
+            let included = earlier.iter().filter(|one| input.includes(one));
+            return match included.filter_map(|one| one.frames).map(|frames| frames.messages).max() {
+                Some(count) if Some(count) == extent.frames.map(|own| own.messages) => Vec::new(),
+                Some(count) => vec![format!("the messages after the first {count}")],
+                None => vec!["any messages that differ from the exported ones".to_owned()],
+            };
+        }
+        let mut parts = extent.ranges_beyond(earlier);
+        // Equal offsets can be those of another cluster, and equal times those of other connections.
+        if !earlier.iter().any(|one| extent.shares_start(one)) {
+            parts.push("any records that differ from the exported ones".to_owned());
+        }
+        parts
     }
 
     fn begin(&mut self, name: String, partition: Option<Partition>) -> usize {
@@ -122,7 +159,7 @@ impl RunInputs {
         extent.name = Path::new(&name).file_name().unwrap_or_default().to_string_lossy().into_owned();
         self.by_partition.entry(partition).or_default().push(index);
         self.by_name.insert(name.clone(), index);
-        self.each.push(RunInput { name, extent, known: BTreeSet::new() });
+        self.each.push(RunInput { name, extent, known: BTreeSet::new(), starts: HashSet::new() });
         index
     }
 

@@ -5,6 +5,8 @@ use std::fs;
 use std::ops::Range;
 use std::path::PathBuf;
 
+use kdissect::protocol::encode::record_values::{Batch, Record, Records, RecordsEntry};
+use kdissect::protocol::encode::records::encode;
 use serde_json::Value;
 
 use crate::common::conversation::{Conversation, produce};
@@ -60,6 +62,35 @@ impl DataSet {
     fn frames(&self, name: &str, ids: Range<i32>) {
         let frames = ids.flat_map(|id| produce(id, 0, &[&format!("frame-{id}")]));
         fs::write(self.path(name), Vec::from_iter(frames)).unwrap();
+    }
+
+    /// Writes a segment with a batch for each offset. The name ends with its base offset.
+    fn segment(&self, name: &str, offsets: Range<i64>) {
+        let (folder, base) = name.rsplit_once('/').unwrap();
+        let mut bytes = Vec::new();
+        for offset in offsets {
+            let record = Record {
+                value: Some(format!("{}-{offset}", &folder[folder.len() - 3..]).into()),
+                ..Record::default()
+            };
+            let batch = Batch {
+                base_offset: offset,
+                partition_leader_epoch: 0,
+                crc: None,
+                attributes: 0,
+                last_offset_delta: 0,
+                base_timestamp: 1000,
+                max_timestamp: 1000,
+                producer_id: -1,
+                producer_epoch: -1,
+                base_sequence: -1,
+                record_count: None,
+                records: Records::Values(vec![record]),
+            };
+            encode(&RecordsEntry::Batch(batch), &mut bytes).unwrap();
+        }
+        fs::create_dir_all(self.path(folder)).unwrap();
+        fs::write(self.path(&format!("{folder}/{base:0>20}.log")), bytes).unwrap();
     }
 
     /// An input such as `<a` comes through a pipe.
@@ -210,6 +241,56 @@ fn files_of_frames_are_known_one_by_one() {
         ("x y2 --replace", 0, 5),
         ("z", 0, 11),
     ]);
+}
+
+#[test]
+fn frames_replace_only_a_file_that_they_begin_with() {
+    let set = DataSet::new();
+    let frames =
+        |ids: &[i32]| Vec::from_iter(ids.iter().flat_map(|id| produce(*id, 0, &[&format!("f{id}")])));
+    let grown = frames(&[1, 2, 3]);
+    fs::write(set.path("monday"), &grown[..frames(&[1, 2]).len() + 20]).unwrap();
+    fs::write(set.path("tuesday"), frames(&[1, 7, 8, 9])).unwrap();
+    fs::write(set.path("grown"), grown).unwrap();
+    fs::write(set.path("longer"), frames(&[1, 2, 3, 4])).unwrap();
+    let said = set.expect(&[("monday", 1, 2), ("tuesday --replace", 2, 2), ("tuesday", 2, 2)]);
+    assert!(!said.contains("--replace"), "{said}");
+    set.expect(&[("grown --replace", 0, 3)]);
+
+    set.edit_records(|record| _ = record["inputExtents"][0].as_object_mut().unwrap().remove("frames"));
+    let said = set.expect(&[("grown --replace", 0, 3), ("longer --replace", 2, 3)]);
+    assert!(said.contains("without a checksum"), "{said}");
+}
+
+#[test]
+fn replacing_is_advised_only_if_no_filter_drops_exported_rows() {
+    let set = DataSet::new();
+    set.expect(&[("c --from 30m", 0, 2)]);
+    for (line, is_advised) in
+        [("c --to 30m", false), ("c2 --first 7", false), ("c2 --from 30m --exact-values", true), ("c", true)]
+    {
+        let said = set.expect(&[(line, 2, 2)]);
+        assert_eq!(said.contains("--replace"), is_advised, "{line}: {said}");
+        assert!(said.contains("a new directory"), "{said}");
+    }
+}
+
+#[test]
+fn advice_to_leave_out_an_input_says_what_that_loses() {
+    let set = DataSet::new();
+    let said = set.expect(&[("a c", 0, 8), ("a b", 2, 8)]);
+    assert!(said.contains("leave out") && !said.contains("loses"), "{said}");
+    let said = set.expect(&[("b c2", 2, 8)]);
+    assert!(said.contains("leaving out c2 loses what is not exported yet: the messages from "), "{said}");
+
+    let set = DataSet::new();
+    for (name, offsets) in
+        [("mon/t-0/0", 0..2), ("mon/t-0/2", 2..4), ("tue/t-0/2", 2..7), ("tue/t-0/7", 7..8)]
+    {
+        set.segment(name, offsets);
+    }
+    let said = set.expect(&[("mon/t-0", 0, 4), ("tue/t-0", 2, 4)]);
+    assert!(said.trim_end().ends_with("not exported yet: offsets 4 to 6"), "{said}");
 }
 
 #[test]

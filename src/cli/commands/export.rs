@@ -170,6 +170,7 @@ pub fn run(args: &ExportArgs, account: &RunAccount) -> Result<Outcome, Error> {
         // The reader looks into records only for a column that needs it.
         input.message_options.columns.extend(Names::new(catalogue).column("malformed", &mut Vec::new()));
     }
+    let has_filter = filter != Filter::default() || args.capture.filter.first.is_some();
     let is_strict = !args.whole_messages && filter != Filter::default();
     let selection = RowSelection {
         filter,
@@ -195,6 +196,11 @@ pub fn run(args: &ExportArgs, account: &RunAccount) -> Result<Outcome, Error> {
                 shape,
                 tables: tables.clone(),
                 options: options(args),
+                filters: if has_filter {
+                    format!("{} {}", args.capture.selection(), args.whole_messages)
+                } else {
+                    String::new()
+                },
                 inputs: input_names(&args.capture.files),
                 sources: source_names(&input, &args.capture.files),
                 replaces: args.replace,

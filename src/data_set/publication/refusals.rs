@@ -1,6 +1,6 @@
 //! The reasons for which an export is refused, each with the advice that works for it.
 
-use std::collections::{BTreeSet, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -10,6 +10,7 @@ use crate::data_set::manifest::Manifest;
 use crate::data_set::run_inputs::Conflict;
 use crate::data_set::{Export, about, stored};
 use crate::query::rows::Table;
+use crate::render::export::id_of_options;
 use crate::support::escape;
 
 impl Publication {
@@ -25,7 +26,7 @@ impl Publication {
             repeated.iter().any(|same| same.table == file.table.name() && self.has_rows(same))
         };
         let is_repeat = !files.is_empty() && files.iter().all(is_repeated);
-        let mut names = BTreeSet::new();
+        let mut all_conflicts = Vec::new();
         let mut replaceable = Vec::new();
         let mut cause = None;
         let mut can_replace = !files.is_empty();
@@ -36,7 +37,7 @@ impl Publication {
             if conflicts.is_empty() || !self.has_rows(other) {
                 continue;
             }
-            names.extend(conflicts.iter().map(|conflict| conflict.name));
+            all_conflicts.extend(&conflicts);
             if repeated.iter().any(|same| same.path == other.path) {
                 continue;
             }
@@ -52,19 +53,56 @@ impl Publication {
         if can_replace && self.export.replaces {
             return Ok(replaceable);
         }
+        let names = BTreeSet::from_iter(all_conflicts.iter().map(|conflict: &Conflict<'_>| conflict.name));
         let mut advice = Vec::new();
+        let mut losses = String::new();
         if names.len() < self.inputs.count() && self.refuse_misfits(files, &[], earlier).is_ok() {
             advice.push(if names.len() == 1 { "leave out that input" } else { "leave out those inputs" });
+            losses = self.losses(&all_conflicts, files);
         }
         advice.push("use a new directory");
-        if can_replace && self.refuse_misfits(files, &replaceable, earlier).is_ok() {
+        let keeps_rows =
+            self.export.filters.is_empty() || replaceable.iter().all(|other| self.has_filters_of(other));
+        if can_replace && keeps_rows && self.refuse_misfits(files, &replaceable, earlier).is_ok() {
             advice.push("pass --replace to delete the earlier export");
         }
         let reason = self.reason_for(&cause, if names.len() == 1 { "it" } else { cause.name });
         let names = escape::line(&Vec::from_iter(names).join(", ")).to_string();
-        let unreplaced = self.why_unreplaced(files);
+        let unreplaced = self.why_unreplaced(files, &cause);
         let advice = advice.join(", or ");
-        Err(io::Error::other(format!("rows could be doubled by {names}: {reason}{unreplaced}; {advice}")))
+        Err(io::Error::other(format!(
+            "rows could be doubled by {names}: {reason}{unreplaced}; {advice}{losses}"
+        )))
+    }
+
+    fn has_filters_of(&self, other: &Manifest) -> bool {
+        other.options == self.export.options_id() || other.filters == self.export.filters_id()
+    }
+
+    /// The part of a refusal that says what the data set will lack if the inputs with conflicts are left out.
+    fn losses(&self, conflicts: &[Conflict<'_>], files: &[NewFile]) -> String {
+        let mut by_input = BTreeMap::<usize, Vec<&Conflict<'_>>>::new();
+        for conflict in conflicts {
+            by_input.entry(conflict.index).or_default().push(conflict);
+        }
+        let tables = BTreeSet::from_iter(files.iter().map(|file| file.table.name()));
+        let unfiltered = id_of_options("");
+        let mut text = String::new();
+        for (index, own) in by_input {
+            let earlier = Vec::from_iter(own.iter().map(|conflict| conflict.earlier));
+            let mut parts = self.inputs.parts_beyond(index, &earlier);
+            if own.iter().any(|one| one.export.filters != unfiltered && !self.has_filters_of(one.export)) {
+                parts.push("any rows that the filters of the earlier export left out".to_owned());
+            }
+            for table in tables.iter().filter(|table| own.iter().all(|one| one.export.table != **table)) {
+                parts.push(format!("any rows of the table {table}"));
+            }
+            if !parts.is_empty() {
+                let name = escape::line(own[0].name);
+                text += &format!("; leaving out {name} loses what is not exported yet: {}", parts.join(", "));
+            }
+        }
+        text
     }
 
     pub(super) fn name_of(&self, other: &Manifest, input: &InputExtent) -> String {
@@ -84,15 +122,17 @@ impl Publication {
     }
 
     /// The part of a refusal that says why `--replace` has not helped.
-    fn why_unreplaced(&self, files: &[NewFile]) -> &'static str {
+    fn why_unreplaced(&self, files: &[NewFile], cause: &Conflict<'_>) -> &'static str {
         if !self.export.replaces {
             ""
         } else if self.export.is_live {
             "; a pipe replaces nothing"
         } else if files.is_empty() {
             "; nothing was replaced, since this export has no rows"
+        } else if cause.earlier.has_only_frames() && cause.earlier.frames.is_none() {
+            "; nothing was replaced, since an earlier release wrote that record without a checksum of the frames"
         } else {
-            "; nothing was replaced, since an input of that export is missing or has become shorter"
+            "; nothing was replaced, since an input of that export is missing, has changed or has become shorter"
         }
     }
 
