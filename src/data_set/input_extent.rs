@@ -67,7 +67,7 @@ pub(super) struct FrameChecksum {
     crc32: u32,
 }
 
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 struct SegmentOffsets {
     /// The topic and the partition, if the directory of the segment names them.
     partition: Option<Partition>,
@@ -154,6 +154,10 @@ impl InputExtent {
         self.frames = Some(if is_truncated { before } else { self.all_frames });
     }
 
+    pub fn has_segments(&self) -> bool {
+        !self.segments.is_empty()
+    }
+
     /// Whether it is a file of frames.
     pub fn has_only_frames(&self) -> bool {
         self.times.is_none() && self.segments.is_empty()
@@ -210,6 +214,16 @@ impl InputExtent {
         let overlap = end.saturating_sub(*own.start().max(theirs.start()));
         let is_close = overlap > MAX_OVERLAP || (is_within && !is_open);
         is_close && !self.brokers.is_disjoint(&earlier.brokers)
+    }
+
+    /// Whether it agrees with all that the record of an earlier input has.
+    pub fn matches(&self, earlier: &InputExtent) -> bool {
+        // Records of version 1 do not count batches.
+        self.shares_start(earlier)
+            && (self.messages == earlier.messages || self.has_segments())
+            && self.times == earlier.times
+            && self.segments == earlier.segments
+            && earlier.frames.is_none_or(|frames| Some(frames) == self.frames)
     }
 
     /// Whether it is an earlier input again, which may have grown. `starts` has checksums of its first frames.

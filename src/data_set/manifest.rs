@@ -15,6 +15,7 @@ use crate::support::text_file::has_extension;
 pub(super) const FOLDER: &str = "_exports";
 /// The version of the records that are written. Those of version 1 do not state it, and lack `inputExtents`.
 pub(super) const VERSION: u32 = 2;
+pub(super) const RELEASE: &str = env!("CARGO_PKG_VERSION");
 
 /// What one export has added to one table.
 #[derive(Debug, Serialize, Deserialize)]
@@ -22,6 +23,9 @@ pub(super) const VERSION: u32 = 2;
 pub(super) struct Manifest {
     #[serde(default)]
     pub version: u32,
+    /// The release that has written it. Records of release 4.0 and earlier lack it.
+    #[serde(default)]
+    pub release: String,
     /// Where it is stored.
     #[serde(skip)]
     pub path: PathBuf,

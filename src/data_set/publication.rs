@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 use super::input_extent::{InputExtent, MessageMark};
 use super::manifest::{self, FileContent, ListedFile, Manifest};
 use super::run_inputs::RunInputs;
-use super::{Export, about, stored};
+use super::{Export, FileFormat, about, stored};
 use crate::query::rows::{InputPiece, Table};
 use crate::support::output_file::{Access, PendingFile, is_temporary};
 
@@ -150,12 +150,20 @@ impl Publication {
     }
 
     /// Adds all files of an export, or none.
-    pub fn add_all(&mut self, files: Vec<NewFile>) -> io::Result<()> {
+    pub fn add_all(&mut self, mut files: Vec<NewFile>) -> io::Result<()> {
+        self.refuse_replicas()?;
         let _lock = self.lock();
         let earlier = self.earlier()?;
         let same_in = |table: &Table| earlier.iter().find(|other| self.is_same(*table, &files, other));
         let repeated = Vec::from_iter(self.export.tables.iter().filter_map(same_in));
         let replaced = self.judge(&files, &repeated, &earlier)?;
+        // A table that gets no file can have the columns of an earlier release.
+        for same in &repeated {
+            if self.has_all_files(same) {
+                files.retain(|file| file.table.name() != same.table);
+                self.changes.kept += same.files.len() as u64;
+            }
+        }
         self.refuse_misfits(&files, &replaced, &earlier)?;
         self.publish(files, &repeated, &replaced, &earlier).map_err(|error| {
             let has_new_files =
@@ -215,6 +223,10 @@ impl Publication {
         other.paths_in(&self.export.folder).any(|path| path.exists())
     }
 
+    fn has_all_files(&self, other: &Manifest) -> bool {
+        other.paths_in(&self.export.folder).all(|path| path.exists())
+    }
+
     fn known_messages(&self, earlier: &[Manifest]) -> BTreeMap<MessageMark, KnownMessage> {
         let mut known = BTreeMap::new();
         for other in earlier.iter().filter(|other| self.has_rows(other)) {
@@ -229,13 +241,34 @@ impl Publication {
         known
     }
 
-    /// Whether an export has written the same files to a table.
+    /// Whether this export repeats an earlier one in a table.
     fn is_same(&self, table: Table, files: &[NewFile], other: &Manifest) -> bool {
+        if other.table != table.name() || other.host != self.export.host_folder() {
+            return false;
+        }
         let new = files.iter().filter(|file| file.table == table).map(|file| file.content);
-        other.table == table.name()
-            && other.host == self.export.host_folder()
-            && other.files.iter().map(|file| file.content).eq(new)
-            && !self.inputs.conflicts(other, true).is_empty()
+        let old = other.files.iter().map(|file| file.content);
+        if old.clone().eq(new.clone()) {
+            return !self.inputs.conflicts(other, true).is_empty();
+        }
+        let is_completed =
+            self.has_all_files(other) || old.map(|file| file.rows).eq(new.map(|file| file.rows));
+        is_completed && self.differs_only_by_release(other)
+    }
+
+    /// Whether another release has exported the same inputs with the same options. Within one release, other bytes
+    /// mean that something has changed, such as a schema.
+    fn differs_only_by_release(&self, other: &Manifest) -> bool {
+        // Without a checksum, little but their names tells files of frames apart. Text has no version to excuse a difference.
+        let lacks_checksum = other.extent.has_only_frames() && other.extent.frames.is_none();
+        if lacks_checksum && (other.inputs != self.export.inputs || self.export.format != FileFormat::Parquet)
+        {
+            return false;
+        }
+        other.release != manifest::RELEASE
+            && other.options == self.export.options_id()
+            && self.inputs.whole.matches(&other.extent)
+            && !(self.export.replaces && self.inputs.include(other))
     }
 
     fn listed<'m>(&self, manifests: impl IntoIterator<Item = &'m Manifest>) -> HashSet<PathBuf> {
@@ -269,6 +302,7 @@ impl Publication {
         let path = self.export.folder.join(manifest::FOLDER).join(format!("{}-{id}.json", table.name()));
         Manifest {
             version: manifest::VERSION,
+            release: manifest::RELEASE.to_owned(),
             path: free_name(&path, &HashSet::new()),
             table: table.name().to_owned(),
             format: self.export.format.extension().to_owned(),

@@ -37,6 +37,16 @@ struct RunInput {
 }
 
 impl RunInput {
+    fn repeats(&self, other: &RunInput) -> bool {
+        // The records of a snapshot are numbered from 0, like those of the log beside it.
+        let is_of_same_log = || {
+            self.extent.partition().is_some()
+                && Path::new(&self.name).parent() == Path::new(&other.name).parent()
+                && !self.extent.shares_start(&other.extent)
+        };
+        self.extent.shares_offsets(&other.extent) && !is_of_same_log()
+    }
+
     fn includes(&self, earlier: &InputExtent) -> bool {
         self.extent.includes(earlier, &self.starts)
     }
@@ -98,6 +108,8 @@ impl RunInputs {
 
     /// The inputs that might repeat rows of an export.
     pub fn conflicts<'c>(&'c self, export: &'c Manifest, is_same_host: bool) -> Vec<Conflict<'c>> {
+        // A record of version 1 has no marks by which a message is recognized under another host name.
+        let compares_times = is_same_host || export.input_extents.is_empty();
         let mut conflicts = Vec::new();
         for earlier in export.input_extents() {
             for index in self.candidates(earlier) {
@@ -106,7 +118,7 @@ impl RunInputs {
                     Overlap::Offsets
                 } else if extent.shares_end(earlier) || earlier.ends().any(|end| known.contains(&end)) {
                     Overlap::Message
-                } else if is_same_host && extent.shares_time(earlier, self.is_open) {
+                } else if compares_times && extent.shares_time(earlier, self.is_open) {
                     Overlap::Time
                 } else {
                     continue;
@@ -115,6 +127,17 @@ impl RunInputs {
             }
         }
         conflicts
+    }
+
+    /// The names of two segments with the same offsets, such as those of two replicas.
+    pub fn find_replicas(&self) -> Option<[&str; 2]> {
+        for (index, input) in self.each.iter().enumerate().filter(|(_, input)| input.extent.has_segments()) {
+            let mut earlier = self.candidates(&input.extent).into_iter().filter(|other| *other < index);
+            if let Some(other) = earlier.find(|other| input.repeats(&self.each[*other])) {
+                return Some([&self.each[other].name, &input.name]);
+            }
+        }
+        None
     }
 
     /// Whether all inputs of an export are among these, as they were or grown.

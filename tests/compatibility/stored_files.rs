@@ -79,6 +79,26 @@ fn extend(data_set: &Path) {
     }
 }
 
+#[test]
+fn an_export_of_an_earlier_release_can_be_repeated() {
+    let releases = ["3.0.0-bdec66b1", "4.0.0-62d416f7"];
+    let exports = [
+        ("data_set", "parquet", "captures/java_errors.pcap"),
+        ("records_parquet", "parquet", "orders-0"),
+        ("records_csv", "csv", "orders-0"),
+    ];
+    for (release, (name, format, input)) in
+        releases.iter().flat_map(|release| exports.map(|one| (release, one)))
+    {
+        let folder = tempfile::tempdir().unwrap();
+        copy_directory(&stored(release).join(name), folder.path());
+        let before = files_below(folder.path());
+        let mut command = kdissect(["export", "--host-name", "sample", "--format", format, "-o"]);
+        let ran = command.arg(folder.path()).arg(samples().join(input)).run();
+        assert_eq!((ran.status, files_below(folder.path())), (0, before), "{release}/{name}: {}", ran.errors);
+    }
+}
+
 /// The addresses, client ids, topics and ids of all messages of a capture.
 fn names(capture: &Path) -> Vec<String> {
     let describe = |found: kdissect::CapturedMessage| {

@@ -294,6 +294,29 @@ fn advice_to_leave_out_an_input_says_what_that_loses() {
 }
 
 #[test]
+fn two_replicas_are_refused_in_one_command_too() {
+    let set = DataSet::new();
+    for (name, offsets) in
+        [("one/t-0/0", 0..4), ("one/t-0/4", 4..6), ("one/t-1/0", 0..4), ("two/t-0/2", 2..6)]
+    {
+        set.segment(name, offsets);
+    }
+    set.expect(&[("one/t-0 two/t-0", 2, 0), ("one/t-0 two/t-0 --replace", 2, 0), ("one/t-0 one/t-1", 0, 10)]);
+}
+
+#[test]
+fn other_bytes_are_a_repeat_only_after_an_upgrade() {
+    let set = DataSet::new();
+    set.expect(&[("a", 0, 4)]);
+    set.edit_records(|record| record["files"][0]["content"]["crc32"] = 0.into());
+    set.expect(&[("a", 2, 4)]);
+    set.edit_records(|record| record["release"] = "3.0.0".into());
+    set.expect(&[("a", 0, 4), ("a --exact-values", 2, 4), ("abc", 2, 4)]);
+    fs::remove_file(files_below(&set.path("set/records")).remove(0)).unwrap();
+    set.expect(&[("a", 0, 4)]);
+}
+
+#[test]
 fn records_without_a_version_go_by_their_spans_and_later_ones_are_refused() {
     let set = DataSet::new();
     set.expect(&[("a c", 0, 8)]);
@@ -302,7 +325,13 @@ fn records_without_a_version_go_by_their_spans_and_later_ones_are_refused() {
         let kept = ["firstMessage", "messages", "times", "segments"];
         record["extent"].as_object_mut().unwrap().retain(|key, _| kept.contains(&key.as_str()));
     });
-    set.expect(&[("a c", 0, 8), ("b", 2, 8), ("other --replace", 2, 8), ("a b --replace", 2, 8)]);
+    set.expect(&[
+        ("a c", 0, 8),
+        ("b", 2, 8),
+        ("b --host-name two", 2, 8),
+        ("other --replace", 2, 8),
+        ("a b --replace", 2, 8),
+    ]);
     set.expect(&[("abc --replace", 0, 12)]);
     set.edit_records(|record| record["version"] = 3.into());
     assert!(set.expect(&[("other", 2, 12)]).contains("a later release"));

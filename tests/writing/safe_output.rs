@@ -208,3 +208,27 @@ fn an_interrupted_run_leaves_nothing_behind() {
         assert!(!child.wait().unwrap().success() && folder.contents() == before, "{line}");
     }
 }
+
+#[test]
+fn a_view_replaces_the_same_view_but_no_dump() {
+    use crate::common::conversation::produce;
+    let folder = tempfile::tempdir().unwrap();
+    let hex = |id| String::from_iter(produce(id, 1, &["v"]).iter().map(|byte| format!("{byte:02x}"))) + "\n";
+    let write = |name: &str, text: &str| std::fs::write(folder.path().join(name), text).unwrap();
+    let read = || std::fs::read_to_string(folder.path().join("out.txt")).unwrap();
+    let run = |id, command: &[&str]| {
+        write("paste.txt", &hex(id));
+        kdissect(command).args(["paste.txt", "-o", "out.txt"]).current_dir(&folder).run().status
+    };
+    for view in ["annotated", "bytes", "page"] {
+        write("out.txt", "");
+        assert_eq!(run(1, &["--view", view]), 0);
+        let first = read();
+        assert!(run(2, &["--view", view]) == 0 && read() != first, "{view}");
+    }
+    assert_eq!(run(3, &["list"]), 2);
+    for dump in [hex(7), read() + &hex(7)] {
+        write("out.txt", &dump);
+        assert_eq!((run(3, &["--view", "page"]), read()), (2, dump));
+    }
+}

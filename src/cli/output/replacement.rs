@@ -101,6 +101,9 @@ impl ReplacementRules {
         if !self.has_raw_values && !is_text(&new) && !is_text(&old) {
             return Ok(());
         }
+        if view_in(&old).is_some_and(|view| view_in(&new) == Some(view)) {
+            return Ok(());
+        }
         // Nothing identifies a payload or a part of a message, but a list of values can be hex too.
         if has_kafka_bytes(&old) || (is_hex(&old) && !is_named_like_text) {
             return Err(refusal(
@@ -115,6 +118,33 @@ impl ReplacementRules {
         let extension = path.extension().unwrap_or_default();
         self.inputs.iter().any(|input| input.extension().unwrap_or_default().eq_ignore_ascii_case(extension))
     }
+}
+
+/// The views of messages that have their bytes, and so can be read back like a dump.
+#[derive(PartialEq, Eq)]
+enum TextView {
+    Page,
+    Annotated,
+}
+
+/// The view that this program has written into a file, unless someone has added a dump to it.
+fn view_in(head: &[u8]) -> Option<TextView> {
+    let text = String::from_utf8_lossy(head);
+    let is_dump = |line: &str| {
+        line.starts_with("00000000")
+            || line.starts_with("00 00")
+            || !line.contains(' ') && is_hex(line.as_bytes())
+    };
+    if text.lines().any(is_dump) {
+        return None;
+    }
+    // The title of a message follows its place in the input, or its error.
+    let first = text.lines().find(|line| !line.is_empty())?;
+    let is_title = |line: &str| line.contains(" on the wire") && line.contains(" byte");
+    let begins_view = is_title(first)
+        || ["-- ", "# -- ", "error: ", "# error: "].iter().any(|start| first.starts_with(start));
+    let title = text.lines().find(|line| is_title(line))?;
+    begins_view.then(|| if title.starts_with('#') { TextView::Annotated } else { TextView::Page })
 }
 
 /// Whether the start of a file has packets, messages or batches, in binary or in any notation.

@@ -75,6 +75,17 @@ impl Publication {
         )))
     }
 
+    /// Refuses inputs that repeat each other's offsets.
+    pub(super) fn refuse_replicas(&self) -> io::Result<()> {
+        let Some([first, second]) = self.inputs.find_replicas() else { return Ok(()) };
+        Err(io::Error::other(format!(
+            "rows could be doubled by {}: it has offsets of {}; export one replica of each partition, from a directory \
+             named TOPIC-PARTITION, or use a new directory for each replica",
+            escape::line(second),
+            escape::line(first)
+        )))
+    }
+
     fn has_filters_of(&self, other: &Manifest) -> bool {
         other.options == self.export.options_id() || other.filters == self.export.filters_id()
     }
