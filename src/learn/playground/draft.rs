@@ -6,13 +6,16 @@ use std::ops::Range;
 use serde::{Deserialize, Serialize};
 
 use super::catalogue;
-use super::secrets::{Byte, conceal_decompressed, mark, mark_typed, ranges_of, show_scram_syntax};
+use super::secrets::{
+    Byte, Mark, conceal_decompressed, is_valid, mark, mark_typed, mark_valid, ranges_of, show_scram_syntax,
+};
 use crate::inspect::explain::Explainer;
 use crate::inspect::mask::conceal;
 use crate::protocol::decode::{Decoder, Frame, FrameKind, Heading};
 use crate::protocol::layout::Kind;
 use crate::protocol::schema::Direction;
 use crate::protocol::tree::{Data, Limits, Tree};
+use crate::support::ranges::without;
 
 /// The maximum size of a frame in bytes. Each keystroke decodes and draws all of it.
 pub const MAX_FRAME: usize = 256 << 10;
@@ -30,6 +33,9 @@ pub struct Draft {
     pub reading: Reading,
     /// The hidden bytes, which [move with the edits](super::secrets).
     pub(super) secrets: Vec<Range<usize>>,
+    /// Those of them that a valid frame can show again.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) provisional: Vec<Range<usize>>,
 }
 
 /// What a frame is decoded as.
@@ -99,51 +105,67 @@ impl Draft {
         if tree.is_sound() {
             return Ok(Draft::opened(&bytes, reading, &tree));
         }
-        Ok(Draft { bytes, reading, secrets: Vec::new() })
+        Ok(Draft { bytes, reading, secrets: Vec::new(), provisional: Vec::new() })
     }
 
     /// A draft that has not been shown yet, with another reading. All that is in doubt stays hidden.
     pub(super) fn opened_as(&self, reading: Reading) -> Result<Draft, String> {
         let (tree, _) = decode(&self.bytes, reading, Doubt::Hides)?;
         let mut marked = self.marked();
-        mark(&mut marked, &tree.secret_ranges(&self.bytes));
+        mark(&mut marked, &tree.secret_ranges(&self.bytes), Mark::Lasting);
         Draft::edited(marked, reading)
     }
 
     /// The draft that hides what `tree` does.
     fn opened(bytes: &[u8], reading: Reading, tree: &Tree) -> Draft {
-        let mut marked = Byte::all(bytes, false);
-        mark(&mut marked, &tree.secret_ranges(bytes));
+        let mut marked = Byte::all(bytes, Mark::Shown);
+        mark(&mut marked, &tree.secret_ranges(bytes), Mark::Lasting);
         show_scram_syntax(&mut marked, tree);
-        Draft { bytes: bytes.to_vec(), reading, secrets: ranges_of(&marked) }
+        Draft::of_marked(&marked, reading)
+    }
+
+    fn of_marked(marked: &[Byte], reading: Reading) -> Draft {
+        let secrets = ranges_of(marked, Mark::Provisional);
+        let provisional = without(&secrets, &ranges_of(marked, Mark::Lasting));
+        Draft { bytes: Byte::values(marked), reading, secrets, provisional }
     }
 
     /// The draft that an edit has made.
     pub(super) fn edited(mut marked: Vec<Byte>, reading: Reading) -> Result<Draft, String> {
         let bytes = Byte::values(&marked);
         let (tree, heading) = decode(&bytes, reading, Doubt::Shows)?;
-        mark_typed(&mut marked, &tree, &heading);
+        if is_valid(&tree) {
+            let (concealed, _) = decode(&bytes, reading, Doubt::Hides)?;
+            mark_valid(&mut marked, &tree, &concealed.secret_ranges(&bytes));
+        } else {
+            mark_typed(&mut marked, &tree, &heading);
+        }
         show_scram_syntax(&mut marked, &tree);
-        Ok(Draft { bytes, reading, secrets: ranges_of(&marked) })
+        Ok(Draft::of_marked(&marked, reading))
     }
 
     /// The draft with a size field before its bytes.
     pub(super) fn with_size(&self) -> Result<Draft, String> {
-        let size = Byte::all(&(self.bytes.len() as u32).to_be_bytes(), false);
+        let size = Byte::all(&(self.bytes.len() as u32).to_be_bytes(), Mark::Shown);
         Draft::edited([size, self.marked()].concat(), self.reading)
     }
 
     pub(super) fn marked(&self) -> Vec<Byte> {
-        let mut marked = Byte::all(&self.bytes, false);
-        mark(&mut marked, &self.secrets);
+        let mut marked = Byte::all(&self.bytes, Mark::Shown);
+        mark(&mut marked, &self.secrets, Mark::Lasting);
+        for range in &self.provisional {
+            for byte in marked.iter_mut().take(range.end).skip(range.start) {
+                byte.mark = byte.mark.min(Mark::Provisional);
+            }
+        }
         marked
     }
 
     /// Decodes it.
     pub fn decode(&self) -> Result<Decoded<'_>, String> {
         let (mut tree, mut heading) = decode(&self.bytes, self.reading, Doubt::Shows)?;
-        let is_valid = |range: &Range<usize>| range.start < range.end && range.end <= self.bytes.len();
-        if !self.secrets.iter().all(is_valid) || !self.secrets.is_sorted_by(|a, b| a.end <= b.start) {
+        let is_within = |range: &Range<usize>| range.start < range.end && range.end <= self.bytes.len();
+        if !self.secrets.iter().all(is_within) || !self.secrets.is_sorted_by(|a, b| a.end <= b.start) {
             return Err("The secrets of the draft are not ranges of its bytes.".to_owned());
         }
         tree.hide_only(&self.bytes, self.secrets.clone());

@@ -9,8 +9,8 @@
 //! `bytes` is URL-safe base64. `length` comes before it, so that a link that was cut off is not taken for a frame
 //! that was. `token=client` and `token=broker` are SASL tokens without a header, `enveloped=KEY.VERSION` is the
 //! request in an envelope, and `unknown=frame` and `unknown=bytes` are unidentified bytes with and without a size field.
-//! `hidden=44-56.60-64` has the ranges of the secrets, which were replaced. If a link has no ranges, the secret fields of a
-//! valid frame are hidden, unless it has `hidden=none`.
+//! `hidden=44-56.60-64` has the ranges of the secrets, which were replaced. `hidden=none` says that there are none.
+//! The secret fields of a valid frame are hidden in any case.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -21,7 +21,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use serde::Serialize;
 
 use super::edit::reseal;
-use super::secrets::{Byte, range_of};
+use super::secrets::{Byte, Mark, range_of};
 use super::{Draft, Exercise, MAX_FRAME, Opened, Reading};
 use crate::protocol::codec::record_batch::has_valid_checksum;
 use crate::protocol::layout::Kind;
@@ -74,7 +74,7 @@ pub fn to_draft(draft: &Draft, tree: &Tree) -> Link {
         let ranges = draft.secrets.iter().map(|range| format!("{}-{}", range.start, range.end));
         fragment += &format!("&hidden={}", Vec::from_iter(ranges).join("."));
     } else if Draft::new(bytes.clone(), draft.reading).is_ok_and(|fresh| !fresh.secrets.is_empty()) {
-        // A typo in the name of a config makes its value look like a secret.
+        // A mistake in a payload makes its bytes look like a secret.
         fragment += "&hidden=none";
     }
     fragment += &format!("&length={}&bytes={}", bytes.len(), URL_SAFE_NO_PAD.encode(&bytes));
@@ -118,6 +118,8 @@ pub fn open(fragment: &str) -> Result<Opened, String> {
         Some("none") => opened.draft.secrets.clear(),
         Some(text) => opened.draft.secrets = hidden_ranges(text, length)?,
     }
+    // A link of an earlier release can have a secret that it does not list.
+    opened.draft = Draft::edited(opened.draft.marked(), reading)?;
     if hidden.is_some_and(|text| text != "none") {
         opened.notes.push(
             "The secrets of this frame were replaced with the letter A when its link was made.".to_owned(),
@@ -130,17 +132,17 @@ pub fn open(fragment: &str) -> Result<Opened, String> {
 fn without_secrets(draft: &Draft, tree: &Tree) -> (Vec<u8>, usize) {
     let marked = draft.marked();
     let mut bytes: Vec<u8> =
-        marked.iter().map(|byte| if byte.is_secret { FILLER } else { byte.value }).collect();
+        marked.iter().map(|byte| if byte.is_secret() { FILLER } else { byte.value }).collect();
     // A short secret could be guessed from the checksum of its batch.
     for batch in tree.nodes.iter().filter(|node| node.is_in_frame() && node.kind() == Kind::Batch) {
         let range = range_of(batch);
-        if Byte::any_secret(&marked[range.clone()])
+        if Byte::mark_of(&marked[range.clone()]) != Mark::Shown
             && has_valid_checksum(&draft.bytes[range.clone()]).is_some()
         {
             reseal(&mut bytes[range]);
         }
     }
-    (bytes, marked.iter().filter(|byte| byte.is_secret).count())
+    (bytes, marked.iter().filter(|byte| byte.is_secret()).count())
 }
 
 /// Reads the value of `hidden` in the link to a frame of `length` bytes.

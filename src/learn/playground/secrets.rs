@@ -1,7 +1,9 @@
 //! Which bytes of a draft are secret. `docs/reference/secrets.md` has the rule.
 //!
-//! That is decided once for each byte: when the frame is opened, or when the byte is typed. From then on, the mark
-//! only moves with its byte. A reload or a link overwrites what is marked, so a mistake must not add marks.
+//! A byte that is secret when the frame is opened, or that is typed as a secret, stays so, and its mark moves with it.
+//! Besides, each valid frame hides what the program hides in it. Those marks are provisional: the next valid frame decides
+//! anew, and a malformed one keeps them. A reload or a link overwrites what is marked, so a malformed frame marks only what
+//! is typed into it.
 
 use std::ops::Range;
 
@@ -11,14 +13,23 @@ use crate::protocol::decode::payload::{SaslPart, sasl_part};
 use crate::protocol::layout::{Kind, Node};
 use crate::protocol::schema::Secrecy;
 use crate::protocol::tree::{DiagnosticKind, Tree, bytes_of_number};
-use crate::support::ranges::{merged, overlaps, without};
+use crate::support::ranges::{merged, overlaps};
 
 /// A byte of a draft. Its secrecy moves with it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct Byte {
     pub value: u8,
-    pub is_secret: bool,
+    pub mark: Mark,
     pub source: Source,
+}
+
+/// For how long a byte is hidden.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(super) enum Mark {
+    Shown,
+    /// Until a valid frame shows it.
+    Provisional,
+    Lasting,
 }
 
 /// How a byte has come into the draft that an edit makes.
@@ -33,33 +44,38 @@ pub(super) enum Source {
 }
 
 impl Byte {
-    pub fn all(values: &[u8], is_secret: bool) -> Vec<Byte> {
-        values.iter().map(|value| Byte { value: *value, is_secret, source: Source::Kept }).collect()
+    pub fn all(values: &[u8], mark: Mark) -> Vec<Byte> {
+        values.iter().map(|value| Byte { value: *value, mark, source: Source::Kept }).collect()
     }
 
-    pub fn typed(values: &[u8], is_secret: bool) -> Vec<Byte> {
-        values.iter().map(|value| Byte { value: *value, is_secret, source: Source::Typed }).collect()
+    pub fn typed(values: &[u8], mark: Mark) -> Vec<Byte> {
+        values.iter().map(|value| Byte { value: *value, mark, source: Source::Typed }).collect()
     }
 
     pub fn values(bytes: &[Byte]) -> Vec<u8> {
         bytes.iter().map(|byte| byte.value).collect()
     }
 
-    pub fn any_secret(bytes: &[Byte]) -> bool {
-        bytes.iter().any(|byte| byte.is_secret)
+    /// The mark of what is derived from some bytes.
+    pub fn mark_of(bytes: &[Byte]) -> Mark {
+        bytes.iter().map(|byte| byte.mark).max().unwrap_or(Mark::Shown)
+    }
+
+    pub fn is_secret(self) -> bool {
+        self.mark != Mark::Shown
     }
 }
 
-/// Marks ranges as secret.
-pub(super) fn mark(bytes: &mut [Byte], ranges: &[Range<usize>]) {
+/// Gives ranges a mark, unless they have a stronger one.
+pub(super) fn mark(bytes: &mut [Byte], ranges: &[Range<usize>], mark: Mark) {
     for range in ranges {
-        bytes.iter_mut().take(range.end).skip(range.start).for_each(|byte| byte.is_secret = true);
+        bytes.iter_mut().take(range.end).skip(range.start).for_each(|byte| byte.mark = byte.mark.max(mark));
     }
 }
 
-/// The ranges of the secret bytes.
-pub(super) fn ranges_of(bytes: &[Byte]) -> Vec<Range<usize>> {
-    merged((0..bytes.len()).filter(|at| bytes[*at].is_secret).map(|at| at..at + 1))
+/// The ranges of the bytes that have at least a mark.
+pub(super) fn ranges_of(bytes: &[Byte], mark: Mark) -> Vec<Range<usize>> {
+    merged((0..bytes.len()).filter(|at| bytes[*at].mark >= mark).map(|at| at..at + 1))
 }
 
 /// Whether the fields of a frame are what they seem to be.
@@ -67,28 +83,41 @@ pub(super) fn is_valid(tree: &Tree) -> bool {
     tree.is_sound() && !tree.is_doubted() && tree.payload_misfits().is_empty()
 }
 
-/// Decides which of the new bytes are secret. `tree` has the marks of the decoder.
-pub(super) fn mark_typed(bytes: &mut [Byte], tree: &Tree, heading: &Heading) {
-    let frame = Byte::values(bytes);
-    let lengths = lengths(&frame, tree);
-    if is_valid(tree) {
-        // A config name with a typo is hidden elsewhere, but it is no field for a secret.
-        let is_name = |node: &&Node| tree.field_of(node).secrecy == Secrecy::IfNoConfigName;
-        let names = merged(tree.nodes.iter().filter(is_name).map(range_of));
-        let fields = without(&tree.secret_ranges(&frame), &names);
-        for (at, byte) in bytes.iter_mut().enumerate().filter(|(_, byte)| byte.source != Source::Kept) {
-            byte.is_secret &= !overlaps(&lengths, at..at + 1);
-            byte.is_secret |= overlaps(&fields, at..at + 1);
+/// Decides which bytes of a valid frame are secret. `hidden` has the ranges that the program hides.
+pub(super) fn mark_valid(bytes: &mut [Byte], tree: &Tree, hidden: &[Range<usize>]) {
+    let lengths = lengths(&Byte::values(bytes), tree);
+    let is_config =
+        |node: &&Node| matches!(tree.field_of(node).secrecy, Secrecy::IfConfigIs | Secrecy::IfNoConfigName);
+    let configs = merged(tree.nodes.iter().filter(is_config).map(range_of));
+    for (at, byte) in bytes.iter_mut().enumerate() {
+        let is_new = byte.source != Source::Kept;
+        let is_in = |ranges: &[Range<usize>]| overlaps(ranges, at..at + 1);
+        if is_new && is_in(&lengths) {
+            byte.mark = Mark::Shown;
         }
-        return;
+        byte.mark = match byte.mark {
+            Mark::Lasting => Mark::Lasting,
+            _ if !is_in(hidden) => Mark::Shown,
+            _ if is_in(&configs) => Mark::Provisional,
+            // It has only come to lie in a secret field, as after a change of the API.
+            Mark::Shown if !is_new => Mark::Provisional,
+            _ => Mark::Lasting,
+        };
     }
+}
+
+/// Decides which of the new bytes of a malformed frame may be secret. `tree` has the marks of the decoder.
+pub(super) fn mark_typed(bytes: &mut [Byte], tree: &Tree, heading: &Heading) {
+    let lengths = lengths(&Byte::values(bytes), tree);
     let Some(first) = first_place_for_secret(bytes, tree, heading) else { return };
     for at in first..bytes.len() {
         let is_text = !bytes[at].value.is_ascii_control() && bytes[at].value != 0xff;
         // Until its length is corrected, the new end of a secret passes for the length of the next field.
-        let continues_secret = at > 0 && bytes[at - 1].is_secret;
+        let continues_secret = at > 0 && bytes[at - 1].is_secret();
         let is_length = overlaps(&lengths, at..at + 1) && !continues_secret;
-        bytes[at].is_secret |= bytes[at].source == Source::Typed && is_text && !is_length;
+        if bytes[at].source == Source::Typed && is_text && !is_length {
+            bytes[at].mark = bytes[at].mark.max(Mark::Provisional);
+        }
     }
 }
 
@@ -99,9 +128,11 @@ pub(super) fn show_scram_syntax(bytes: &mut [Byte], tree: &Tree) {
         if matches!(part, Some(SaslPart::Proof | SaslPart::Verifier))
             && let [name, equals, .., last] = &mut bytes[range_of(node)]
         {
-            name.is_secret = false;
-            equals.is_secret = false;
-            last.is_secret &= last.value != b'=';
+            name.mark = Mark::Shown;
+            equals.mark = Mark::Shown;
+            if last.value == b'=' {
+                last.mark = Mark::Shown;
+            }
         }
     }
 }
@@ -146,7 +177,7 @@ fn lengths(frame: &[u8], tree: &Tree) -> Vec<Range<usize>> {
 fn first_place_for_secret(bytes: &[Byte], tree: &Tree, heading: &Heading) -> Option<usize> {
     let field =
         tree.nodes.iter().find(|node| node.is_in_frame() && tree.field_of(node).secrecy != Secrecy::None);
-    let secret = bytes.iter().position(|byte| byte.is_secret);
+    let secret = bytes.iter().position(|byte| byte.is_secret());
     if field.is_none() && secret.is_none() {
         // Decoding has stopped before such a field, so that can be anywhere in the rest.
         let can_have_one =

@@ -1,4 +1,4 @@
-//! The playground decides once what is secret: a mistake hides nothing, and a typed secret stays hidden.
+//! A valid frame hides what the program hides, a typed secret stays hidden, and a corrected mistake leaves nothing hidden.
 
 use kdissect::learn::playground::{Draft, Edit, frames, link};
 use kdissect::learn::render::playground::answer;
@@ -148,29 +148,80 @@ fn config(name: &str, text: &str) -> (Draft, [String; 2]) {
 }
 
 #[test]
-fn a_typo_in_a_config_name_hides_nothing() {
-    let (start, [name, _]) = config("cleanup.policy", "compact");
+fn a_corrected_config_name_shows_its_value_again() {
+    let (start, [name, text]) = config("cleanup.policy", "compact");
     for typo in ["cleanup.polcy", "cleanup policy", "cleanup.password"] {
-        let wrong = reloaded(&after(&start, value(&name, typo)));
-        assert!(!hides_anything(&wrong), "{typo}");
-        assert_eq!(after(&wrong, value(&name, "cleanup.policy")), start, "{typo}");
+        let wrong = after(&start, value(&name, typo));
+        assert!(hides_anything(&wrong), "{typo}");
+        let retyped = after(&after(&wrong, value(&text, "delete")), value(&text, "compact"));
+        for draft in [wrong, retyped] {
+            assert_eq!(reloaded(&after(&draft, value(&name, "cleanup.policy"))), start, "{typo}");
+        }
     }
     let at = find(&start, "policy").unwrap();
     for typo in [b'x', b' ', 0, 0xe9] {
-        let wrong = reloaded(&overwritten(&start, at, typo));
-        assert!(!hides_anything(&wrong), "{typo}");
-        assert_eq!(overwritten(&wrong, at, b'p'), start, "{typo}");
+        assert_eq!(overwritten(&overwritten(&start, at, typo), at, b'p'), start, "{typo}");
     }
 }
 
 #[test]
-fn what_is_typed_into_a_secret_field_stays_hidden() {
+fn only_a_typed_config_value_follows_its_name() {
+    let (opened, [name, text]) = config("ssl.key.password", "tiger-lily");
+    let hidden_after = |typed: &str| {
+        let renamed = after(&after(&opened, value(&text, typed)), value(&name, "cleanup.policy"));
+        let hidden = link_to(&renamed).hidden;
+        assert_eq!(link_to(&after(&renamed, Edit::Version { version: 0 })).hidden, hidden, "{typed}");
+        hidden
+    };
+    for secret in ["tiger-lily", "tiger-lily2", JWT] {
+        assert_eq!(hidden_after(secret), secret.len());
+    }
+    assert_eq!(hidden_after("compact"), 0);
+}
+
+#[test]
+fn in_no_order_of_edits_does_a_link_have_a_byte_that_the_program_hides() {
+    let mut random = fastrand::Rng::with_seed(crate::common::seed());
     let (start, [name, text]) = config("cleanup.policy", "compact");
-    assert!(!hides_anything(&after(&start, value(&text, "delete"))));
-    let typed = after(&after(&start, value(&name, "ssl.key.password")), value(&text, "tiger-lily"));
-    let renamed = after(&typed, value(&name, "cleanup.policy"));
-    for draft in [&typed, &renamed, &after(&renamed, Edit::Version { version: 0 })] {
-        assert!(find(draft, "tiger-lily").is_some() && link_to(draft).hidden == "tiger-lily".len());
+    let (mut hiding, mut showing) = (0, 0);
+    for _ in 0..12 {
+        let mut draft = start.clone();
+        for _ in 0..6 {
+            let names =
+                ["ssl.keystore.password", "cleanup.policy", "cleanup.polcy", "tiger lily", "retention.ms"];
+            let end = draft.bytes.len();
+            let edits = match random.u8(..8) {
+                0..3 => vec![value(&name, random.choice(names).unwrap())],
+                3..5 => vec![value(&text, random.choice(["tiger-lily", "compact", "1000"]).unwrap())],
+                5 => vec![Edit::Version { version: random.i16(0..2) }],
+                6 => vec![bytes(random.usize(end - 20..end), 1, "78")],
+                // The name changes while the frame is malformed.
+                _ => vec![bytes(end, 0, "00"), bytes(end - 20, 1, "79"), bytes(end, 1, "")],
+            };
+            for edit in edits {
+                draft = edit.apply(&draft).map_or(draft, |edited| edited.draft);
+            }
+            if !is_sound(&draft) {
+                continue;
+            }
+            let program = frames(&draft.bytes, "").unwrap().remove(0).draft;
+            let hidden = program.decode().unwrap().tree.secret_ranges(&draft.bytes);
+            let stored = reloaded(&draft);
+            assert!(hidden.iter().cloned().flatten().all(|at| stored.bytes[at] == b'A'), "{draft:?}");
+            // Nothing here is secret for another reason.
+            assert_eq!(link_to(&draft), link_to(&program), "{draft:?}");
+            *if hidden.is_empty() { &mut showing } else { &mut hiding } += 1;
+        }
+    }
+    assert!(hiding > 5 && showing > 5, "{hiding} {showing}");
+}
+
+#[test]
+fn a_password_stays_hidden_when_its_frame_breaks() {
+    let (start, [name, text]) = config("cleanup.policy", "compact");
+    let named = after(&after(&start, value(&text, "tiger-lily")), value(&name, "ssl.keystore.password"));
+    for draft in [overwritten(&named, 3, 0), overwritten(&named, 5, 0x7f), named] {
+        assert!(find(&draft, "tiger").is_some() && find(&reloaded(&draft), "tiger").is_none());
     }
 }
 

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 pub use form::Form;
 pub(super) use patch::{length_of, reseal};
 
-use super::secrets::{Byte, Source, is_valid};
+use super::secrets::{Byte, Mark, Source, is_valid};
 use super::{Decoded, Draft, Reading};
 use crate::inspect::matching::repair::Repaired;
 use crate::protocol::codec::hex;
@@ -97,14 +97,15 @@ impl Edited {
         let (written, rest) = marked.split_at(repaired.replaces.min(marked.len()));
         let edits = repaired.edits(&Byte::values(written));
         // What one edit takes from a secret, another one can insert.
-        let moves_secret = edits.iter().any(|[before, _]| Byte::any_secret(&written[before.clone()]));
+        let moved = edits.iter().map(|[before, _]| Byte::mark_of(&written[before.clone()])).max();
+        let moved = moved.unwrap_or(Mark::Shown);
         let mut bytes = Vec::new();
         let mut at = 0;
         for [before, after] in edits {
             bytes.extend(&written[at..before.start]);
             let new = &repaired.bytes[after];
             // As typed bytes, the lengths among them show again.
-            bytes.extend(if moves_secret { Byte::typed(new, true) } else { Byte::all(new, false) });
+            bytes.extend(if moved == Mark::Shown { Byte::all(new, moved) } else { Byte::typed(new, moved) });
             at = before.end;
         }
         bytes.extend(rest);
@@ -158,12 +159,16 @@ fn splice(draft: &Draft, at: usize, delete: usize, new: &[u8]) -> Result<Draft, 
     let mut bytes = draft.marked();
     let end = at.checked_add(delete).filter(|end| *end <= bytes.len());
     let end = end.ok_or_else(|| format!("The frame ends after {} bytes.", bytes.len()))?;
-    let is_in_secret = if delete > 0 {
-        Byte::any_secret(&bytes[at..end])
+    let mark = if ends_credential(&draft.bytes[..at], new) {
+        Mark::Lasting
+    } else if delete > 0 {
+        Byte::mark_of(&bytes[at..end])
+    } else if at > 0 && at < bytes.len() {
+        bytes[at - 1].mark.min(bytes[at].mark)
     } else {
-        at > 0 && matches!(bytes[at - 1..], [before, after, ..] if before.is_secret && after.is_secret)
+        Mark::Shown
     };
-    let mut typed = Byte::typed(new, is_in_secret || ends_credential(&draft.bytes[..at], new));
+    let mut typed = Byte::typed(new, mark);
     if delete == new.len() && is_valid(&draft.decode()?.tree) {
         typed.iter_mut().for_each(|byte| byte.source = Source::Overwritten);
     }

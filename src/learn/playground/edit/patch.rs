@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use crate::learn::playground::Decoded;
-use crate::learn::playground::secrets::{Byte, Source, range_of};
+use crate::learn::playground::secrets::{Byte, Mark, Source, range_of};
 use crate::protocol::codec::primitive::write_uvarint;
 use crate::protocol::codec::record_batch as batch;
 use crate::protocol::compression::Codec;
@@ -48,7 +48,7 @@ impl<'p> Patch<'p> {
         // Compressed data is secret as a whole, so decompressed bytes need no marks.
         self.frame
             .get(range.clone())
-            .map_or_else(|| Byte::all(self.old.data().slice(range), false), <[Byte]>::to_vec)
+            .map_or_else(|| Byte::all(self.old.data().slice(range), Mark::Shown), <[Byte]>::to_vec)
     }
 
     pub fn replace(&mut self, index: usize, bytes: Vec<Byte>) {
@@ -69,7 +69,7 @@ impl<'p> Patch<'p> {
         } else {
             bytes.extend(&value.to_be_bytes()[8usize.saturating_sub(node.len() as usize)..]);
         }
-        Byte::all(&bytes, Byte::any_secret(&self.bytes_of(index)))
+        Byte::all(&bytes, Byte::mark_of(&self.bytes_of(index)))
     }
 
     /// The new bytes of a node.
@@ -91,14 +91,10 @@ impl<'p> Patch<'p> {
                 self.spliced(buffer.start as usize..buffer.start as usize + buffer.bytes.len(), pieces)?;
             let codec = Codec::ALL.into_iter().find(|codec| codec.name() == buffer.codec).ok_or(DAMAGED)?;
             let packed = codec.compress(&Byte::values(&plain));
-            let is_secret = Byte::any_secret(&self.bytes_of(index)) || Byte::any_secret(&plain);
+            let mark = Byte::mark_of(&self.bytes_of(index)).max(Byte::mark_of(&plain));
             // What is typed into compressed records can be in a secret field.
             let is_typed = plain.iter().any(|byte| byte.source == Source::Typed);
-            return Ok(if is_typed {
-                Byte::typed(&packed, is_secret)
-            } else {
-                Byte::all(&packed, is_secret)
-            });
+            return Ok(if is_typed { Byte::typed(&packed, mark) } else { Byte::all(&packed, mark) });
         }
         let growth: i64 =
             pieces.iter().map(|(node, new)| new.len() as i64 - i64::from(tree.nodes[*node].len())).sum();

@@ -3,7 +3,7 @@
 use super::form::{child_of, count_of, is_null, is_nullable, list_of, step_of};
 use super::patch::Patch;
 use super::value::prefix;
-use crate::learn::playground::secrets::Byte;
+use crate::learn::playground::secrets::{Byte, Mark};
 use crate::protocol::encode::message::encode_value;
 use crate::protocol::layout::compiled::Step;
 use crate::protocol::layout::default::empty;
@@ -55,7 +55,7 @@ pub fn add(patch: &mut Patch<'_>, list: usize) -> Result<(), String> {
                     layout.arrays.get(usize::from(step.target)).ok_or("This field has no elements.")?;
                 encoded(layout, &array.element, &empty(layout, &array.element))?
             }
-            None => Byte::all(if is_batch { &EMPTY_RECORD } else { &EMPTY_HEADER }, false),
+            None => Byte::all(if is_batch { &EMPTY_RECORD } else { &EMPTY_HEADER }, Mark::Shown),
         };
         if let Some(last_delta) = child_of(tree, list, builtin::LAST_OFFSET_DELTA) {
             patch.set_number(last_delta, tree.nodes[last_delta].int(data).max(0));
@@ -98,5 +98,5 @@ pub fn remove(patch: &mut Patch<'_>, index: usize) -> Result<(), String> {
 fn encoded(layout: &Layout, step: &Step, value: &Value) -> Result<Vec<Byte>, String> {
     let mut bytes = Vec::new();
     encode_value(layout, step, value, &mut bytes).map_err(|error| error.to_string())?;
-    Ok(Byte::all(&bytes, false))
+    Ok(Byte::all(&bytes, Mark::Shown))
 }

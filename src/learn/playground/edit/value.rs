@@ -1,10 +1,11 @@
 //! Sets numbers, strings and bytes.
 
+use std::collections::HashSet;
 use std::ops::RangeInclusive;
 
 use super::form::{child_of, content_of, is_null, parent_of};
 use super::patch::{Patch, length_of};
-use crate::learn::playground::secrets::Byte;
+use crate::learn::playground::secrets::{Byte, Mark};
 use crate::protocol::codec::primitive::write_uvarint;
 use crate::protocol::compression::Compression;
 use crate::protocol::encode::records::varlong;
@@ -35,8 +36,8 @@ pub fn set_text(patch: &mut Patch<'_>, index: usize, text: &str) -> Result<(), S
             .to_vec(),
         _ => return set_integer(patch, index, integer(text, range_of(&node))?),
     };
-    let is_secret = Byte::any_secret(&patch.bytes_of(index));
-    patch.replace(index, Byte::all(&bytes, is_secret));
+    let mark = Byte::mark_of(&patch.bytes_of(index));
+    patch.replace(index, Byte::all(&bytes, mark));
     Ok(())
 }
 
@@ -51,12 +52,28 @@ pub fn set_content(patch: &mut Patch<'_>, index: usize, content: &[u8]) -> Resul
         Kind::Text | Kind::Raw => Vec::new(),
         _ => prefix(patch, index, Some(content.len()))?,
     };
-    // The secret is the new content as a whole if the old one had a secret in it.
-    let is_secret = Byte::any_secret(&patch.bytes_of(index))
-        || patch.old.tree.field_of(node).secrecy == Secrecy::Always
-        || Bindings::get().shapes().has_credential(content);
-    patch.replace(index, [prefix, Byte::typed(content, is_secret)].concat());
+    let replaced = patch.bytes_of(index);
+    let mark = match patch.old.tree.field_of(node).secrecy {
+        _ if Bindings::get().shapes().has_credential(content) => Mark::Lasting,
+        Secrecy::Always => Mark::Lasting,
+        Secrecy::IfConfigIs if !repeats_secret(content, &replaced) => {
+            Byte::mark_of(&replaced).min(Mark::Provisional)
+        }
+        // The secret is the new content as a whole if the old one had a secret in it.
+        _ => Byte::mark_of(&replaced),
+    };
+    patch.replace(index, [prefix, Byte::typed(content, mark)].concat());
     Ok(())
+}
+
+/// Whether new content has a piece of a lasting secret. The editor sends the whole value, even if one letter was changed.
+fn repeats_secret(content: &[u8], replaced: &[Byte]) -> bool {
+    const PIECE: usize = 4;
+    let secret =
+        Vec::from_iter(replaced.iter().filter(|byte| byte.mark == Mark::Lasting).map(|byte| byte.value));
+    let length = secret.len().clamp(1, PIECE);
+    let pieces = HashSet::<&[u8]>::from_iter(secret.windows(length));
+    content.windows(length).any(|piece| pieces.contains(piece))
 }
 
 /// The length prefix for a string, bytes, records or an array, in the encoding that it has. `None` is null.
@@ -79,7 +96,7 @@ pub fn prefix(patch: &Patch<'_>, index: usize, length: Option<usize>) -> Result<
         }
         _ => bytes.extend((length as i32).to_be_bytes()),
     }
-    Ok(Byte::all(&bytes, false))
+    Ok(Byte::all(&bytes, Mark::Shown))
 }
 
 fn range_of(node: &Node) -> RangeInclusive<i64> {
@@ -130,6 +147,6 @@ fn recompress(patch: &mut Patch<'_>, batch: usize, compression: Compression) -> 
         Compression::Unknown(number) => return Err(format!("There is no codec {number}.")),
     };
     parts.iter().for_each(|part| patch.replace(*part, Vec::new()));
-    patch.replace(first, Byte::all(&new, Byte::any_secret(&old)));
+    patch.replace(first, Byte::all(&new, Byte::mark_of(&old)));
     Ok(())
 }

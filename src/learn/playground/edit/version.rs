@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 
 use super::Edited;
-use crate::learn::playground::secrets::{Byte, mark};
+use crate::learn::playground::secrets::{Byte, Mark, mark};
 use crate::learn::playground::{Decoded, Draft, Reading, catalogue};
 use crate::protocol::encode::convert::{Converted, Losses, convert_message};
 use crate::protocol::layout::Kind;
@@ -31,7 +31,7 @@ pub fn convert(old: &Decoded<'_>, version: i16) -> Result<Edited, String> {
 
 /// The draft of converted bytes, in which the same fields are secret as before.
 fn with_secrets_of(old: &Decoded<'_>, bytes: &[u8], reading: Reading) -> Result<Draft, String> {
-    let mut marked = Byte::all(bytes, false);
+    let mut marked = Byte::all(bytes, Mark::Shown);
     let draft = Draft::edited(marked.clone(), reading)?;
     let new = draft.decode()?;
     if !new.tree.is_sound() {
@@ -42,11 +42,16 @@ fn with_secrets_of(old: &Decoded<'_>, bytes: &[u8], reading: Reading) -> Result<
     };
     let secret = paths_where(&|index| old.tree.nodes[index].is_secret());
     let with_secret = paths_where(&|index| old.tree.holds_secret(index));
+    let old_bytes = old.draft.marked();
+    let lasting = paths_where(&|index| {
+        old_bytes.get(old.range(index)).is_some_and(|bytes| Byte::mark_of(bytes) == Mark::Lasting)
+    });
     for (node, path) in new.tree.nodes.iter().zip(&new.paths) {
         // Compressed or undecoded data stands for the secrets in it.
         let hidden = if node.kind().is_container() { &secret } else { &with_secret };
         if node.kind() != Kind::Diagnostic && hidden.contains(path) {
-            mark(&mut marked, &[node.secret_content(new.data())]);
+            let kept = if lasting.contains(path) { Mark::Lasting } else { Mark::Provisional };
+            mark(&mut marked, &[node.secret_content(new.data())], kept);
         }
     }
     Draft::edited(marked, reading)
