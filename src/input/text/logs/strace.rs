@@ -44,7 +44,10 @@ pub(super) fn read(lines: &[Line<'_>]) -> Option<Traffic> {
     }
     let is_trace = !trace.files.is_empty() || calls.iter().any(|call| FIRST_CALLS.contains(&call.name));
     let dump_lines = lines.iter().filter(|line| DumpLine::of(&line.text).is_some()).map(|line| line.at);
-    is_trace.then(|| Traffic { dump_lines: dump_lines.collect(), ..trace.into_traffic(&orphans) })
+    // The whole log of a thread is no excerpt, even if it only writes to one pipe.
+    let is_excerpt = trace.files.len() == 1
+        && (trace.files[0].has_size || calls.first().is_none_or(|first| !FIRST_CALLS.contains(&first.name)));
+    is_trace.then(|| Traffic { dump_lines: dump_lines.collect(), ..trace.into_traffic(&orphans, is_excerpt) })
 }
 
 /// What a traced program did with its file descriptors.
@@ -258,7 +261,7 @@ impl Trace {
         Some(file)
     }
 
-    fn into_traffic(self, orphans: &[usize]) -> Traffic {
+    fn into_traffic(self, orphans: &[usize], is_excerpt: bool) -> Traffic {
         let Trace { files, events, damaged, .. } = self;
         let mut traffic = Traffic {
             sockets: files.iter().map(|file| Socket { local: file.local, remote: file.remote }).collect(),
@@ -267,7 +270,7 @@ impl Trace {
             ..Traffic::default()
         };
         orphans.iter().for_each(|line| traffic.skip_line(*line));
-        if files.len() == 1 {
+        if is_excerpt {
             traffic.set_excerpt();
         }
         traffic.events.retain_mut(|event| {
