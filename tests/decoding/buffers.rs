@@ -192,3 +192,15 @@ fn a_request_that_ends_within_its_client_id_is_named() {
     let unknown = hostile::request(200, 0, "stock-sync", b"");
     assert_eq!(diagnoses(&unknown[..16])[0].api, None);
 }
+
+#[test]
+fn a_size_field_that_counts_itself_does_not_take_in_padding() {
+    let valid = sample("end_txn_request_v4.bin");
+    let faulty = [&(valid.len() as u32).to_be_bytes(), &valid[4..]].concat();
+    let alone = diagnoses(&faulty);
+    assert!(alone[0].cause.as_ref().unwrap().contains("must not include itself"), "{alone:?}");
+    assert_eq!(diagnoses(&[faulty, zeros(100)].concat()), alone);
+
+    let extra = sized(&[&valid[4..], b"\0\0\0\x07"].concat());
+    assert_eq!(diagnoses(&[&extra[..], &zeros(100)].concat()), diagnoses(&extra));
+}

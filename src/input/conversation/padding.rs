@@ -116,7 +116,17 @@ impl Conversation {
         if self.takes_in_zeros(decoder, window, zeros_end, scope) {
             return Ok(None);
         }
+        let frames = Frame { bytes: &window.bytes[..end], sized: true };
+        let end = if self.size_counts_itself(catalogue, frames) { end - frames.header_at() } else { end };
         Ok(Some(Window { bytes: &window.bytes[..end], end: WindowEnd::Input, ..window }))
+    }
+
+    /// Whether a frame before padding has taken in as many zeros as its size field has bytes. Those would pass for
+    /// harmless extra bytes, although the receiver waits for them.
+    fn size_counts_itself(&self, catalogue: &Catalogue, frame: Frame<'_>) -> bool {
+        Frame::split(frame.bytes).1.is_empty()
+            && frame.bytes.ends_with(&[0; 4])
+            && self.named_fits(catalogue, frame).any(|fit| fit.end == End::Extra(4))
     }
 
     /// Whether the first message of a window goes on up to the offset `end` or beyond, whatever its size field says.
