@@ -108,3 +108,24 @@ fn marks_between_valid_frames_take_no_search_for_mistakes() {
     let ran = run("--view tree --docs none", &[1, 2, 3].map(request).concat());
     assert_eq!((ran.status, ran.text().matches("\"toy-client\"").count()), (1, 3), "{}", ran.text());
 }
+
+#[test]
+fn a_truncated_response_with_the_next_id_keeps_its_size_field() {
+    let whole = [fetched(11, &first_batch()), fetched(12, b"")].concat();
+    let last = sized(&[&13_i32.to_be_bytes()[..], &[0; 68]].concat());
+    for len in [12, 20] {
+        let ran = run("list", &[&whole, &last[..len]].concat());
+        assert_eq!(ran.status, 1, "{ran:?}");
+        assert!(!ran.text().contains("missing size field"), "{ran:?}");
+    }
+    assert_eq!(run("list", &whole).status, 0);
+}
+
+#[test]
+fn a_stream_with_a_malformed_start_and_a_truncated_end_is_no_file_of_batches() {
+    let batch = first_batch();
+    let malformed = sized(b"\0\0\0\x01\0\x23\x01\0\x12\0\0\0\x02\0\0\0\0");
+    let stream = [malformed, fetched(2, &batch), fetched(3, &batch), fetched(4, &batch)].concat();
+    let ran = run("list", &stream[..stream.len() - 20]);
+    assert!(ran.text().matches("← Fetch").count() >= 2 && !ran.text().contains("not a frame"), "{ran:?}");
+}

@@ -2,7 +2,7 @@
 
 use super::identify::{Delimited, Identity, MIN_NUMBERS_LEN};
 use super::split::{Body, Split, Window, WindowEnd, sizes_agree};
-use super::{Conversation, Decoded, Extent, Framing, Reason, Wanted};
+use super::{Conversation, Decoded, Extent, Framing, Reason, Wanted, response_id};
 use crate::inspect::mask::Exposed;
 use crate::inspect::matching::missing_start::MissingStart;
 use crate::inspect::matching::ranking::{Flaw, Ranking, Reading, Scope, SizeField, Subject, is_payload};
@@ -84,8 +84,31 @@ impl Conversation {
     ) -> Option<Ranking> {
         let stated = self.split(window.bytes).0;
         let is_last = scope.bytes().is_none() && window.end == WindowEnd::Input;
-        let widest = if is_last { Scope::Message(stated.bytes) } else { scope };
+        let widest = if self.is_in_chain(window.bytes) {
+            Scope::Frame
+        } else if is_last {
+            Scope::Message(stated.bytes)
+        } else {
+            scope
+        };
         self.identifier().rank_alone(decoder, stated, widest)
+    }
+
+    /// Whether bytes begin with the first of three responses with consecutive correlation ids, or with a truncated one
+    /// that has the next id.
+    fn is_in_chain(&self, bytes: &[u8]) -> bool {
+        let (first, rest) = Frame::split(bytes);
+        let Some(id) = response_id(first) else { return false };
+        if !first.is_whole() {
+            return self.progress.has_whole_frame
+                && first.has_plausible_size()
+                && self.pairing.last_response_id() == Some(id.wrapping_sub(1));
+        }
+        let (second, rest) = Frame::split(rest);
+        let third = Frame::split(rest).0;
+        second.is_whole()
+            && third.is_whole()
+            && [response_id(second), response_id(third)] == [Some(id.wrapping_add(1)), Some(id.wrapping_add(2))]
     }
 
     /// Decodes the start of a window as its `ranking` says. It may lack its size field, or be only a part of a message.

@@ -112,6 +112,11 @@ impl Pairing {
         self.pass_turn(request);
     }
 
+    /// The correlation id of the previous response.
+    pub fn last_response_id(&self) -> Option<i32> {
+        self.last_ids[Direction::Response as usize]
+    }
+
     /// Makes the next request due. This one stays open, in case a response with its id follows.
     pub fn pass_turn(&mut self, request: Pending) {
         self.answered_until = self.answered_until.max(request.number);
