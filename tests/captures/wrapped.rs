@@ -258,3 +258,13 @@ fn random_bytes_behind_a_known_api_key_are_no_message() {
         }
     }
 }
+
+#[test]
+fn a_pasted_packet_to_a_broker_is_a_request_whatever_else_it_is_valid_as() {
+    let short_count = sized(b"\0\x03\0\x01\0\0\0\x01\0\x09my-client\0\x01\0\x06orders");
+    assert_eq!(Judgements::of_file(&short_count).all[0].direction, Direction::Response);
+    let found = Judgements::of_pasted_packet(&short_count).all;
+    let found = Vec::from_iter(found.iter().map(|one| (one.direction, one.api, one.edits.len())));
+    // The count and the size field change.
+    assert_eq!(found, [(Request, Some((3, 1)), 2)]);
+}

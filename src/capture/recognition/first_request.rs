@@ -1,10 +1,11 @@
 //! The last chance of a connection: its first bytes get the diagnosis that they would get in a file. If that is a
 //! high-confidence repair of a request, they are from a Kafka client with a bug.
 
-use crate::capture::diagnosis::{Diagnosis, Hints};
+use crate::capture::diagnosis::Hints;
 use crate::input::conversation::Wanted;
 use crate::input::frame_stream::FrameStream;
 use crate::input::frames::Frames;
+use crate::protocol::api_keys::PRODUCE;
 use crate::protocol::decode::Decoder;
 use crate::protocol::decode::frame::other_format;
 use crate::protocol::layout::Catalogue;
@@ -70,11 +71,13 @@ impl FirstRequests {
             return false;
         }
         self.tries += 1;
-        // Most bytes fail as a request, and need not be compared with all responses.
-        for wanted in [Wanted::Requests, Wanted::Any] {
+        // Most bytes fail as a request, and need not be compared with all responses. A broker gets no responses, but
+        // the small numbers of other protocols pass for the header of a Produce request.
+        let is_request_only = for_broker && bytes.get(4..6) != Some(&PRODUCE.to_be_bytes());
+        let passes = if is_request_only { &[Wanted::Requests][..] } else { &[Wanted::Requests, Wanted::Any] };
+        for wanted in passes {
             let mut hints = Hints::within(steps);
-            let diagnosis = diagnose_request(&mut hints, catalogue, bytes, wanted);
-            if !diagnosis.as_ref().is_some_and(Diagnosis::is_confident) {
+            if !begins_with_request(&mut hints, catalogue, bytes, *wanted) {
                 self.is_limited |= hints.steps_left() == 0;
                 *steps_left -= (steps - hints.steps_left()).max(MIN_STEPS);
                 self.failed.push(checksum);
@@ -85,13 +88,8 @@ impl FirstRequests {
     }
 }
 
-/// The diagnosis of the first message of a file with these bytes, if that is a flawed request.
-fn diagnose_request(
-    hints: &mut Hints,
-    catalogue: &Catalogue,
-    bytes: &[u8],
-    wanted: Wanted,
-) -> Option<Diagnosis> {
+/// Whether a file with these bytes begins with a request that has a high-confidence repair.
+fn begins_with_request(hints: &mut Hints, catalogue: &Catalogue, bytes: &[u8], wanted: Wanted) -> bool {
     let mut decoder = Decoder::for_judging(catalogue);
     // Nothing is shown, and a mask would take a search of its own.
     decoder.limits.shows_secrets = true;
@@ -99,11 +97,12 @@ fn diagnose_request(
     let mut tree = Tree::new();
     let frames = Frames::new(wanted);
     let mut frames = if wanted == Wanted::Any { frames.with_parts() } else { frames };
-    let (found, _) = frames.read(&mut stream, &mut decoder, &mut tree).ok()??;
+    let Ok(Some((found, _))) = frames.read(&mut stream, &mut decoder, &mut tree) else { return false };
     if found.is_rest || found.heading.direction != Direction::Request {
-        return None;
+        return false;
     }
-    hints.diagnose_frame(catalogue, &found.suspect(&tree), found.is_unsized)
+    let diagnosis = hints.diagnose_frame(catalogue, &found.suspect(&tree), found.is_unsized);
+    diagnosis.is_some_and(|diagnosis| diagnosis.is_confident())
 }
 
 /// Whether a server's first bytes can be those of a broker. That closes the connection after a malformed request, or
