@@ -149,8 +149,11 @@ fn the_files_of_threads_are_read_together() {
     assert_eq!(list(&["trace.7", "trace.8"]).ok().matches("ApiVersions").count(), 2);
 
     // This thread wakes another one through a pipe.
-    std::fs::write(folder.path().join("trace.9"), "set_robust_list(0x7f00, 24) = 0\nwrite(6, \"\\1\", 1) = 1\n")
-        .unwrap();
+    std::fs::write(
+        folder.path().join("trace.9"),
+        "set_robust_list(0x7f00, 24) = 0\nwrite(6, \"\\1\", 1) = 1\n",
+    )
+    .unwrap();
     let checked = kdissect(["check", "trace.8", "trace.9"]).current_dir(folder.path()).run();
     assert!(checked.errors.contains("trace.9: note: this thread has no TCP socket data"), "{checked:?}");
     assert!(

@@ -108,7 +108,8 @@ impl Conversation {
         let third = Frame::split(rest).0;
         second.is_whole()
             && third.is_whole()
-            && [response_id(second), response_id(third)] == [Some(id.wrapping_add(1)), Some(id.wrapping_add(2))]
+            && [response_id(second), response_id(third)]
+                == [Some(id.wrapping_add(1)), Some(id.wrapping_add(2))]
     }
 
     /// Decodes the start of a window as its `ranking` says. It may lack its size field, or be only a part of a message.

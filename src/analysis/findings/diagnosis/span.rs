@@ -102,9 +102,7 @@ impl Finding {
 
     /// States the times of other episodes, if it describes only the worst. A period that has one of them selects it.
     pub(crate) fn recurred(&mut self, episodes: impl IntoIterator<Item = Evidence>) -> &mut Finding {
-        for Period { start, end } in episodes.into_iter().flat_map(|evidence| evidence.stretches()) {
-            self.evidence.lasted(start, end);
-        }
+        self.evidence.recurred(episodes);
         self
     }
 

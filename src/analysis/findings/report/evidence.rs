@@ -84,6 +84,13 @@ impl Evidence {
         occurrences.add_period(Period::new(start, end.into().unwrap_or(start)));
     }
 
+    /// Adds the times of other episodes, without counting them.
+    pub(in crate::analysis) fn recurred(&mut self, episodes: impl IntoIterator<Item = Evidence>) {
+        for Period { start, end } in episodes.into_iter().flat_map(|evidence| evidence.stretches()) {
+            self.lasted(start, end);
+        }
+    }
+
     /// The times in which it lasted, in order. Empty if it has no times.
     pub(in crate::analysis) fn stretches(&self) -> Vec<Period> {
         let Some(times) = self.times else { return Vec::new() };
@@ -151,5 +158,17 @@ mod tests {
         assert_eq!((evidence.rate(), evidence.duration()), (0.0, Duration::ZERO));
         evidence.add_time(Some(Time(500_000_000)));
         assert_eq!(evidence.rate(), 4.0);
+    }
+
+    #[test]
+    fn another_episode_adds_its_time_but_not_the_pause_or_a_count() {
+        let period = |start, end| {
+            Period::new(Time(0) + Duration::from_secs(start), Time(0) + Duration::from_secs(end))
+        };
+        let episode = |times| Evidence { count: 2, times: Some(times), ..Evidence::default() };
+        let mut worst = episode(period(10, 30));
+        worst.recurred([episode(period(60, 65))]);
+        assert_eq!(worst.stretches(), [period(10, 30), period(60, 65)]);
+        assert_eq!((worst.count, worst.times), (2, Some(period(10, 30))));
     }
 }

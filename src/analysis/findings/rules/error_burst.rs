@@ -111,6 +111,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let total = burst.evidence.count;
         report
             .add(&KIND, client, &burst.evidence, format!("Received {total} error responses: {codes}."))
+            .recurred(bursts.total())
             .and(format!("The first error was {}.", error_text(first)))
             .in_brief(format!("Burst of {total} error responses"))
             .with_figure(total)

@@ -67,7 +67,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             "The broker returned offset {last_offset} of {name} with the high watermark {high_watermark}."
         );
         breach
-            .report(&KIND, broker, evidence, detail, report)
+            .report(&KIND, broker, &evidence, detail, report)
             .and(format!("The high watermark was too low in {} responses in a row.", evidence.count))
             .involves([Key::Topic(partition.topic), Key::Partition(partition)])
             .standing()

@@ -101,7 +101,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     let skews = report.profiles.skews();
     let mut topics: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for (partition, written) in state.partitions.iter() {
-        topics.entry(partition.topic).or_default().push((partition, written.episodes.worst()));
+        topics.entry(partition.topic).or_default().push((partition, &written.episodes));
     }
     for (topic, written) in topics {
         let skew = skews.get(&topic);
@@ -121,17 +121,18 @@ fn report_dominant_key(skew: &Skew<'_>, [share, key]: [String; 2], report: &mut 
         .fact("partition", skew.partition.index);
 }
 
-/// One partition gets most bytes for long. `written` has each partition with data, and its longest such episode.
+/// One partition gets most bytes for long. `written` has each partition with data, and its episodes.
 fn report_uneven_bytes(
     topic: TopicKey,
-    written: &[(PartitionKey, Option<&Episode<u64>>)],
+    written: &[(PartitionKey, &Episodes<u64>)],
     skew: Option<&Skew<'_>>,
     report: &mut Report<'_>,
 ) {
     let cluster = report.cluster;
-    let mut episodes = written.iter().filter_map(|(partition, episode)| Some((*partition, (*episode)?)));
+    let mut episodes =
+        written.iter().filter_map(|(partition, all)| Some((*partition, all.worst()?, all.total())));
     // Partitions that take turns share the work.
-    let (Some((hot, episode)), None) = (episodes.next(), episodes.next()) else { return };
+    let (Some((hot, episode, total)), None) = (episodes.next(), episodes.next()) else { return };
     let share = 100.0 / (100.0 + episode.others_each());
     let leader = |index| cluster.replicas(PartitionKey { topic, index })?.leader;
     let is_captured = |index: &i32| {
@@ -150,6 +151,7 @@ fn report_uneven_bytes(
     );
     let finding = report
         .add(&KIND, topic, &episode.evidence, detail)
+        .recurred(total)
         .involves([Key::Partition(hot)])
         .fact("partition", hot.index);
     match skew.map(|skew| skew.written) {

@@ -67,7 +67,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
             "Metadata named node {leader} as the leader of {name}, but did not list it among the brokers."
         );
         breach
-            .report(&KIND, broker, evidence, detail, report)
+            .report(&KIND, broker, &evidence, detail, report)
             .fact("topic", cluster.topic_name(partition.topic))
             .fact("partition", partition.index)
             .fact("leader", leader);

@@ -254,7 +254,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let Some((wait, evidence)) = current.filter(|(_, evidence)| evidence.duration() >= STUCK) else {
             if let Some(ended) = waits.ended() {
                 let hang = state.find_hang(holders, &ended.facts, &ended.evidence, report);
-                let finding = add(partition, &ended.facts, &ended.evidence, report);
+                let finding = add(partition, &ended.facts, &ended.evidence, report).recurred(waits.total());
                 name_producer(finding, partition, &ended.facts, holders, cluster);
                 state_end(finding, hang, cluster);
             }
@@ -265,7 +265,8 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let candidates = holder.map_or(&open[..], std::slice::from_ref);
         let success = holder.and_then(|holder| report.success_of(holder.state.last_write?.client, &evidence));
         let hang = state.find_hang(holders, wait, &evidence, report);
-        let finding = add(partition, wait, &evidence, report).persists_despite(success);
+        let finding =
+            add(partition, wait, &evidence, report).recurred(waits.total()).persists_despite(success);
         name_producer(finding, partition, wait, holders, cluster);
         if cluster.last_stable_offset(partition).is_some_and(|stable| stable.value > wait.offset) {
             state_end(finding, hang, cluster);

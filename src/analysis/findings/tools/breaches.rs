@@ -96,11 +96,13 @@ impl<K: Copy + Eq + Hash, T: Default> RepeatedBreaches<K, T> {
     }
 
     /// The faults that were repeated. Two are enough if no correct response follows.
-    pub fn iter(&self) -> impl Iterator<Item = ((Endpoint, K), &Evidence, &Breach<T>)> {
+    pub fn iter(&self) -> impl Iterator<Item = ((Endpoint, K), Evidence, &Breach<T>)> {
         self.0.iter().filter_map(|(key, Series { episodes, .. })| {
             let episode =
                 episodes.current().filter(|current| current.evidence.count > 1).or(episodes.ended())?;
-            Some((key, &episode.evidence, &episode.facts))
+            let mut evidence = episode.evidence.clone();
+            evidence.recurred(episodes.total());
+            Some((key, evidence, &episode.facts))
         })
     }
 }
