@@ -84,7 +84,7 @@ fn a_report_says_which_cited_messages_it_lacks() {
         let ran = command.args(["--format=html", "captures/java_errors.pcap"]).current_dir(samples()).run();
         let reasons = Regex::new("These messages are left out because ([^:]*): [0-9]").unwrap();
         let reasons = Vec::from_iter(reasons.captures_iter(ran.text()).map(|found| found[1].to_owned()));
-        (reasons, ran.text().contains("can also count messages outside"))
+        (reasons, ran.text().contains("times and counts of the whole capture"))
     };
     assert_eq!(omitted("check"), (Vec::new(), false));
     assert_eq!(omitted("check --request"), (vec!["the filter does not select them".to_owned()], true));
