@@ -233,7 +233,9 @@ impl<'f> Extent<'f> {
         if request.api_key == PRODUCE {
             // A response with a small correlation id, one topic and the start of its name has the same bytes.
             let has_one_topic = self.frame.content()[4..].starts_with(&[0, 0, 0, 1]);
-            return request.is_known && !letters.is_empty() && !has_one_topic;
+            // So has a Metadata response that ends within the host name of its first broker.
+            let is_host = letters.iter().filter(|letter| **letter == b'.').count() > 1;
+            return request.is_known && !letters.is_empty() && !has_one_topic && !is_host;
         }
         // Clients probe with any version of ApiVersions.
         let has_version = request.is_known || request.api_key == API_VERSIONS;
