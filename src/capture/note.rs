@@ -409,7 +409,9 @@ impl CaptureNote {
     /// Whether the capture is malformed or truncated, or a packet exceeded a limit.
     pub fn is_error(&self) -> bool {
         match self {
-            CaptureNote::Skipped { reason, .. } => *reason == SkipReason::BadSize,
+            CaptureNote::Skipped { reason, .. } => {
+                matches!(reason, SkipReason::BadSize | SkipReason::Padding)
+            }
             CaptureNote::File { note, .. } => note.kind.is_error(),
             // The rest of this direction is not read.
             CaptureNote::Decryption { note, .. } => {
@@ -469,6 +471,7 @@ impl fmt::Display for CaptureNote {
                     SkipReason::Midway => "the capture starts in the middle of a message",
                     SkipReason::Gap => "the beginning of a message is missing",
                     SkipReason::BadSize => "invalid message size or header",
+                    SkipReason::Padding => "they are padding, zeros that belong to no frame",
                 };
                 write!(
                     f,

@@ -268,3 +268,23 @@ fn a_pasted_packet_to_a_broker_is_a_request_whatever_else_it_is_valid_as() {
     // The count and the size field change.
     assert_eq!(found, [(Request, Some((3, 1)), 2)]);
 }
+
+#[test]
+fn a_whole_buffer_is_a_request_and_padding() {
+    let mut random = fastrand::Rng::with_seed(common::seed());
+    for key in [1, 3, 12, 18] {
+        let frame = realistic::frame(catalogue(), Request, key, 3, common::seed()).unwrap().unwrap();
+        let alone = Judgements::of_file(&frame).all;
+        let zeros = random.usize(12..1000);
+        let buffer = [frame, vec![0; zeros]].concat();
+        assert_eq!(Judgements::of_pasted_packet(&buffer).all, alone, "{}", pairs(&buffer));
+        for wire in [connected(9092), Wire::joined(9092)] {
+            let wire = wire.client(&buffer).client(&buffer);
+            assert_eq!(Judgements::of_capture(&wire).all.len(), 2, "{}", pairs(&buffer));
+            let line = format!("skipped {zeros} bytes: they are padding");
+            assert_eq!(wire.read().notes.iter().filter(|note| note.to_string().contains(&line)).count(), 2);
+        }
+        let with_other_bytes = connected(9092).client(&[&buffer[..], b"\x9c\x01"].concat());
+        assert!(!with_other_bytes.read().notes.iter().any(|note| note.to_string().contains("padding")));
+    }
+}

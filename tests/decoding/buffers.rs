@@ -159,6 +159,29 @@ fn older_bytes_after_padding_answer_nothing() {
 }
 
 #[test]
+fn the_rest_of_an_older_message_is_skipped() {
+    let mut random = Rng::with_seed(1);
+    let older =
+        ["fetch_response_v11_records.bin", "fetch_request_v17.bin", "produce_request_v11.bin"].map(sample);
+    let newer =
+        ["metadata_request_v12.bin", "end_txn_request_v4.bin", "offset_fetch_response_v8.bin"].map(sample);
+    for frame in &newer {
+        for old in &older {
+            let rest = &old[random.usize(20..old.len() - 20)..];
+            let input = [frame, rest, &zeros(random.usize(64..900))].concat();
+            let found = pieces(&input, true);
+            assert_eq!(found[0], Piece::Valid(frame.len()), "{}", digits(&input));
+            assert!(found[1..].iter().all(|piece| matches!(piece, Piece::Skipped(_))), "{}", digits(&input));
+        }
+    }
+
+    // A header speaks for a message, also for a malformed one.
+    let faulty = with_mistake(&newer[1], &mut random);
+    let found = pieces(&[&newer[0][..], &faulty, &zeros(200)].concat(), true);
+    assert_eq!(found, [Piece::Valid(newer[0].len()), Piece::Malformed(faulty.len()), Piece::Skipped(200)]);
+}
+
+#[test]
 fn a_repair_that_invents_most_needs_a_reason() {
     let request = hostile::request(22, 0, "till", b"\xff\xff\0\0\xea\x60");
     let has_repair = |size: u8, id: u8| {

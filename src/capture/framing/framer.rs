@@ -13,6 +13,7 @@ use super::receiver::{
 };
 use super::search::{MAX_HEADER_LEN, MAX_SHOWN, Search, judge, size_field};
 use crate::capture::tcp::{Beginning, PacketRef};
+use crate::input::conversation::padding::count_zeros;
 use crate::input::conversation::split::WindowEnd;
 use crate::protocol::decode::Placement;
 
@@ -520,6 +521,7 @@ impl Framer {
                 let from = (search.from - start) as usize;
                 let shown = &bytes[from..bytes.len().min(from + MAX_SHOWN)];
                 search.first = shown.to_vec();
+                search.zeros = count_zeros(&bytes[from..], usize::MAX) as u64;
                 let mark = marks.partition_point(|(start, _)| *start <= from) - 1;
                 search.packet = Some(marks[mark].1);
                 search.start = start;
@@ -599,6 +601,12 @@ impl Framer {
 fn report_skipped<R: FrameReceiver>(search: &Search, length: u64, receiver: &mut R) {
     if let Some(packet) = search.packet.filter(|_| length > 0) {
         let first = &search.first[..search.first.len().min(length as usize)];
-        receiver.skipped(&Skipped { offset: search.from, length, first, packet, reason: search.reason });
+        receiver.skipped(&Skipped {
+            offset: search.from,
+            length,
+            first,
+            packet,
+            reason: search.reason_for(length),
+        });
     }
 }

@@ -108,6 +108,8 @@ pub enum SkipReason {
     Gap,
     /// A size field or the header after it is invalid.
     BadSize,
+    /// They are zeros after a frame, as in a buffer that was sent whole.
+    Padding,
 }
 
 /// Bytes that do not belong to a frame, up to the next frame, the next gap or the end of the stream.

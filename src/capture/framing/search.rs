@@ -3,6 +3,7 @@
 use super::framer::FrameLimits;
 use super::receiver::{Expected, FrameReceiver, Plausibility, SkipReason};
 use crate::capture::tcp::PacketRef;
+use crate::input::conversation::padding::{MIN_PADDING, count_zeros, is_surely_padding};
 use crate::protocol::codec::frame;
 
 /// The number of skipped bytes kept for display.
@@ -71,6 +72,8 @@ pub(super) struct Search {
     pub from: u64,
     /// The first bytes from there, for display.
     pub first: Vec<u8>,
+    /// The number of zeros that they begin with.
+    pub zeros: u64,
     /// The packet with the first of them.
     pub packet: Option<PacketRef>,
     /// The offset of the first buffered byte in the stream.
@@ -96,6 +99,7 @@ impl Search {
             reason,
             from,
             first: Vec::new(),
+            zeros: 0,
             packet: None,
             start: from,
             bytes: Vec::new(),
@@ -127,7 +131,17 @@ impl Search {
         self.start + self.bytes.len() as u64 - self.from
     }
 
+    /// The reason why the first `length` bytes were skipped.
+    pub fn reason_for(&self, length: u64) -> SkipReason {
+        let is_padding =
+            self.reason == SkipReason::BadSize && (MIN_PADDING as u64..=self.zeros).contains(&length);
+        if is_padding { SkipReason::Padding } else { self.reason }
+    }
+
     pub fn push(&mut self, bytes: &[u8], packet: PacketRef) {
+        if self.zeros == self.length() {
+            self.zeros += count_zeros(bytes, usize::MAX) as u64;
+        }
         self.forget();
         self.packet.get_or_insert(packet);
         let room = MAX_SHOWN - self.first.len();
@@ -298,6 +312,11 @@ impl Search {
                     (Some(false), _) => Candidate::None,
                     // The next message can be a response whose request was lost.
                     (Some(true), _) if next >= MIN_CONCLUSIVE => Candidate::Boundary,
+                    _ if judgment == Plausibility::Certain
+                        && bytes.get(next..).is_some_and(is_surely_padding) =>
+                    {
+                        Candidate::Boundary
+                    }
                     (_, Some(Plausibility::No)) => Candidate::None,
                     _ => Candidate::Boundary,
                 }

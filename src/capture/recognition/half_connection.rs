@@ -5,6 +5,7 @@ use std::collections::VecDeque;
 
 use super::weight::{self, BIT, OpenRequest};
 use crate::capture::framing::{Plausibility, boundary};
+use crate::input::conversation::padding::is_surely_padding;
 use crate::protocol::codec::frame::{self, request_header, response_header};
 use crate::protocol::decode::{Decoder, Frame};
 use crate::protocol::layout::Catalogue;
@@ -233,7 +234,10 @@ impl HalfConnection {
     pub fn start(&self, direction: Direction) -> Option<usize> {
         // Small numbers in the middle of a message look like frames, but fit nothing.
         let fits = |chain: &Chain| chain.has_frames() && chain.weights[direction as usize] > weight::MISFIT;
-        let is_good = |chain: &&Chain| !chain.is_broken && (chain.weight(direction) > 0 || fits(chain));
+        let is_good = |chain: &&Chain| match chain.is_broken {
+            true => chain.weight(direction) > 0 && is_surely_padding(&self.bytes[chain.at..]),
+            false => chain.weight(direction) > 0 || fits(chain),
+        };
         self.best(direction).filter(is_good).map(|chain| chain.start)
     }
 }

@@ -3,6 +3,7 @@
 //! | Step | Question |
 //! |---|---|
 //! | `padding` | Are zeros before or after the next frames a part of any message? |
+//! | `reused` | Are the bytes between a frame and padding left over from an older message? |
 //! | `split` | Where does the next message end, and who sent it? A valid frame skips this step. |
 //! | `skip`, `search`, `tries` | If the bytes are no message, where does the next frame begin? |
 //! | `identify`, `alone`, `tokens` | Which layout does it have? |
@@ -14,8 +15,9 @@
 mod alone;
 pub(crate) mod boundary;
 mod identify;
-mod padding;
+pub(crate) mod padding;
 mod pair;
+mod reused;
 mod search;
 mod skip;
 pub(crate) mod split;
@@ -364,6 +366,11 @@ impl Conversation {
             self.progress.upcoming = Upcoming::Unknown;
             let alone = Window { bytes: stated.bytes, end: WindowEnd::Input, ..window };
             return self.delimited(decoder, alone, self.scope_of(alone.bytes), tree);
+        }
+        if self.searches
+            && let Some(decoded) = self.in_reused_buffer(decoder, window, scope, tree)?
+        {
+            return Ok(decoded);
         }
         if let Some(frames) = self.before_padding(decoder, window, scope)? {
             let scope = if scope.bytes().is_some() { self.scope_of(frames.bytes) } else { Scope::Frame };

@@ -24,7 +24,7 @@ use crate::protocol::schema::Direction;
 use crate::protocol::tree::Tree;
 
 /// Fewer zeros are stray bytes, or a part of a message.
-pub(super) const MIN_PADDING: usize = 8;
+pub(crate) const MIN_PADDING: usize = 8;
 /// No message begins with this many zeros, and hardly any has them where a wrong size field leads.
 pub(super) const LONG_RUN: usize = 64;
 
@@ -33,8 +33,14 @@ pub(super) fn begins_with_zeros(bytes: &[u8]) -> bool {
     bytes.starts_with(&[0; MIN_PADDING])
 }
 
+/// Whether bytes are padding to their end, or begin with more zeros than there are between two records.
+pub(crate) fn is_surely_padding(bytes: &[u8]) -> bool {
+    let zeros = count_zeros(bytes, LONG_RUN);
+    zeros >= MIN_PADDING && (zeros == LONG_RUN || zeros == bytes.len())
+}
+
 /// The number of zeros that bytes begin with, up to `most`.
-pub(super) fn count_zeros(bytes: &[u8], most: usize) -> usize {
+pub(crate) fn count_zeros(bytes: &[u8], most: usize) -> usize {
     bytes.iter().take(most).take_while(|byte| **byte == 0).count()
 }
 
@@ -207,7 +213,7 @@ impl Conversation {
 }
 
 /// The offset at which the first size fields of some bytes lead to enough zeros for padding.
-fn end_before_zeros(bytes: &[u8]) -> Option<usize> {
+pub(super) fn end_before_zeros(bytes: &[u8]) -> Option<usize> {
     let mut rest = bytes;
     for _ in 0..CHAIN {
         let (frame, after) = Frame::split(rest);

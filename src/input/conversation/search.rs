@@ -12,7 +12,7 @@
 //! | a request with a confident diagnosis | the end of the input, zeros or a valid frame after it |
 
 use super::boundary::{self, Plausibility};
-use super::padding::{LONG_RUN, MIN_PADDING, begins_with_zeros, count_zeros};
+use super::padding::{MIN_PADDING, begins_with_zeros, is_surely_padding};
 use super::pair::Pairing;
 use super::split::{Api, Window, WindowEnd, sizes_agree};
 use super::tries::Tries;
@@ -238,9 +238,7 @@ impl<'s> FrameSearch<'s> {
 
     /// Whether bytes begin with the header of a request, or with more zeros than there are between two records.
     fn is_boundary(&self, rest: &[u8]) -> bool {
-        let zeros = count_zeros(rest, LONG_RUN);
-        zeros >= MIN_PADDING && (zeros == LONG_RUN || zeros == rest.len())
-            || boundary::request(self.catalogue, None, rest) == Plausibility::Certain
+        is_surely_padding(rest) || boundary::request(self.catalogue, None, rest) == Plausibility::Certain
     }
 
     /// Whether two frames and the start of the `rest` have consecutive correlation ids, and the first is some valid

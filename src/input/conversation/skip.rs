@@ -16,7 +16,7 @@ use crate::protocol::layout::Catalogue;
 use crate::protocol::tree::Tree;
 
 /// The number of bytes by which senders miscount a size.
-const MAX_MISCOUNT: u32 = 16;
+pub(super) const MAX_MISCOUNT: u32 = 16;
 /// Larger sizes are more often two small int16 values.
 const USUAL_SIZE: i32 = 1 << 16;
 /// The length of a size field and a correlation id.
@@ -29,7 +29,7 @@ pub enum Skipped {
     Before(FoundFrame),
     /// They are zeros before, between or after frames.
     Padding,
-    /// They follow padding, and no frame follows them.
+    /// They are older bytes of a buffer, and no frame follows them.
     Tail,
 }
 
@@ -118,7 +118,7 @@ impl Conversation {
     }
 
     /// Finds the first frame that begins at the offset `last` or before, and is not a value within a message.
-    fn next_frame(
+    pub(super) fn next_frame(
         &mut self,
         catalogue: &Catalogue,
         window: Window<'_>,

@@ -37,7 +37,9 @@ pub(crate) use parts::{bodies, is_payload};
 pub use reading::{EntryStart, Flaw, Reading, SizeField, Subject};
 
 use super::evidence::BIT;
-use super::{Candidate, names_client};
+use super::judge::filling_response;
+use super::{Candidate, Grade, names_client, request};
+use crate::protocol::codec::record_batch::has_valid_checksum;
 use crate::protocol::decode::Frame;
 use crate::protocol::decode::fragment::records_after_length;
 use crate::protocol::decode::frame::{MIN_RESPONSE_SIZE, bad_size};
@@ -231,6 +233,13 @@ pub fn as_segment(input: &[u8], catalogue: fn() -> &'static Catalogue) -> Option
                 "not a frame, but record batches after their length; offsets count from the first batch";
             (Some(note.to_owned()), records_after_length(input).is_some())
         }
+        // Only its checksum could speak for a message with a made-up start, against a valid frame.
+        EntryStart::Before(_)
+            if has_valid_checksum(&start.entries(input)) != Some(true)
+                && begins_with_valid_frame(catalogue(), input) =>
+        {
+            return None;
+        }
         EntryStart::Before(lacking) => {
             let what = format!("a batch or message without its first {lacking} bytes");
             (
@@ -242,6 +251,15 @@ pub fn as_segment(input: &[u8], catalogue: fn() -> &'static Catalogue) -> Option
     };
     let has_guessed_start = matches!(start, EntryStart::Before(_));
     Some(Segment { bytes: start.entries(input).into_owned(), note, is_field, has_guessed_start })
+}
+
+fn begins_with_valid_frame(catalogue: &Catalogue, input: &[u8]) -> bool {
+    let frame = Frame::split(input).0;
+    let mut fits = request(catalogue, frame)
+        .map(|found| found.fit)
+        .into_iter()
+        .chain(filling_response(catalogue, frame));
+    frame.is_whole() && fits.any(|fit| fit.grade == Grade::Sound && fit.is_significant())
 }
 
 /// Ranks the readings of bytes. There are none if they begin like another protocol or a file format.
