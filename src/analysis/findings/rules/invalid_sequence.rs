@@ -1,8 +1,11 @@
-//! Batches out of order or duplicated.
+//! Batches out of order, duplicated, or taken for duplicates.
+
+mod acknowledged;
 
 use super::prelude::*;
 use crate::analysis::findings::views::failures::{Ending, Failure};
-use crate::protocol::batches::{Batch, Producer};
+use crate::protocol::batches::Batch;
+use acknowledged::{Acknowledged, Stored};
 
 pub(super) static KIND: Kind = Kind {
     id: "invalid-sequence",
@@ -12,9 +15,11 @@ pub(super) static KIND: Kind = Kind {
         any_of: [
             "A batch is rejected with OUT_OF_ORDER_SEQUENCE_NUMBER, DUPLICATE_SEQUENCE_NUMBER or \
              UNKNOWN_PRODUCER_ID.",
+            "A batch is acknowledged with the producer, sequence number and offset of an earlier one, but has \
+             another checksum and other timestamps. The broker took it for a retry, and its records are lost.",
         ],
-        severity: "Error. Warning if the producer recovers. Info for brief, harmless rejections, such as \
-                   those of duplicate batches.",
+        severity: "Error. Warning if the producer recovers from a rejection. Info for brief, harmless \
+                   rejections, such as those of duplicate batches.",
     },
     why: "The broker expected another sequence number from this idempotent producer. A gap can mean lost \
           records.",
@@ -29,18 +34,50 @@ pub(super) static KIND: Kind = Kind {
         .with(&[Pair, Previous("Produce")]),
 };
 
+static REUSED: Kind = Kind {
+    title: "Records lost to a reused sequence number",
+    why: "The broker discards a retry but acknowledges it, so the application gets no error.",
+    action: "Fix the producer: for each partition, add the record count of each batch to baseSequence. Start again \
+             at 0 only with a new producer id or epoch.",
+    harm: Harm::Records,
+    role: Role::Independent,
+    proof: Proof::fields("baseSequence,producerId,producerEpoch,crc,baseTimestamp,BaseOffset")
+        .with(&[Pair])
+        .examples(2),
+    ..KIND
+};
+
 /// A broker remembers this many batches of a producer in each partition.
-const REMEMBERED: u32 = 5;
+const REMEMBERED: usize = 5;
 
 const AFTER_LOSS: &str = "Check for an unclean leader election, which loses acknowledged records.";
 
 pub(super) struct State {
     /// The last rejection of each producer and partition for a gap in the sequence numbers.
     rejections: Rows<(ClientKey, PartitionKey), Rejection, 0>,
-    /// The sequence number that follows the last acknowledged batch.
-    expected: Rows<(ClientKey, PartitionKey), (Producer, i32), 0>,
-    /// Where a broker has rejected that very number, and so lacks the acknowledged batch.
+    acknowledged: Acknowledged,
+    /// Where a broker has rejected the number that follows an acknowledged batch, and so lacks that batch.
     losses: Rows<(ClientKey, PartitionKey), (), 0>,
+    /// The first batch after which a rejected sequence number went up by one, although the batch had more records.
+    miscounts: Rows<(ClientKey, PartitionKey), Miscount, 0>,
+    reuses: Rows<(ClientKey, TopicKey), Reuse, 256>,
+}
+
+#[derive(Clone, Copy)]
+struct Miscount {
+    sequence: i32,
+    records: u32,
+}
+
+/// The new batches that a broker took for retries.
+struct Reuse {
+    evidence: Evidence,
+    records: u64,
+    /// The first batch that was taken for the original, and its partition.
+    original: Stored,
+    partition: PartitionKey,
+    /// The checksum of the last lost batch, so that a retry of it does not count again.
+    last_crc: Option<u32>,
 }
 
 struct Rejection {
@@ -71,7 +108,13 @@ impl Rejection {
 
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State { rejections: Rows::new(budget), expected: Rows::new(budget), losses: Rows::new(budget) }
+        State {
+            rejections: Rows::new(budget),
+            acknowledged: Acknowledged::new(budget),
+            losses: Rows::new(budget),
+            miscounts: Rows::new(budget),
+            reuses: Rows::new(budget),
+        }
     }
 
     fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Cluster) {
@@ -81,17 +124,21 @@ impl Observer for State {
             let Some(batch) = row.batch else { continue };
             let key = (client, row.partition);
             if row.status == Status::Succeeded {
+                if let Some(new) = Stored::of(exchange, &batch, row.base_offset)
+                    && let Some(original) = self.acknowledged.add(key, new)
+                    && !new.may_repeat(&original, batch.size)
+                    // The topics that the budget has no room for look like one.
+                    && row.partition.topic != TopicKey::OTHERS
+                {
+                    self.add_reuse(exchange, row.partition, original, &batch);
+                }
+            } else if row.status == Status::Refused(UNKNOWN_PRODUCER_ID) {
+                // Before KIP-360, a producer starts again at 0 in the same epoch, and so do the offsets of a new topic.
                 if let Some(producer) = batch.producer {
-                    self.expected
-                        .set(key, (producer, batch.base_sequence.wrapping_add_unsigned(batch.records)));
+                    self.acknowledged.forget(key, producer);
                 }
             } else if row.status == Status::Refused(OUT_OF_ORDER_SEQUENCE_NUMBER) {
-                if batch
-                    .producer
-                    .is_some_and(|own| self.expected.get(key) == Some(&(own, batch.base_sequence)))
-                {
-                    self.losses.at(key);
-                }
+                self.compare_rejected(key, &batch);
                 self.rejections.set(key, Rejection { broker, request, batch, held: None });
             } else if let Some(rejection) = self.rejections.get_mut(key)
                 && broker != rejection.broker
@@ -106,6 +153,38 @@ impl Observer for State {
 }
 
 impl State {
+    #[cold]
+    fn add_reuse(&mut self, exchange: &Exchange, partition: PartitionKey, original: Stored, lost: &Batch) {
+        let new = || Reuse { evidence: Evidence::default(), records: 0, original, partition, last_crc: None };
+        let Some(reuse) = self.reuses.at_or((exchange.client, partition.topic), new) else { return };
+        if reuse.last_crc.replace(lost.crc) != Some(lost.crc) {
+            reuse.evidence.cite(reuse.original.message);
+            reuse.evidence.add_occurrence(exchange.last());
+            reuse.records += u64::from(lost.records);
+        }
+    }
+
+    /// Compares a batch that was out of order with the batch before it.
+    #[cold]
+    fn compare_rejected(&mut self, key: (ClientKey, PartitionKey), batch: &Batch) {
+        let Some(producer) = batch.producer else { return };
+        let (sequence, records) = if let Some(last) = self.acknowledged.last(key, producer) {
+            if batch.base_sequence == following(last.sequence, last.records) {
+                self.losses.at(key);
+            }
+            (last.sequence, last.records)
+        } else if let Some(Rejection { batch: last, .. }) = self.rejections.get(key)
+            && last.producer == batch.producer
+        {
+            (last.base_sequence, last.records)
+        } else {
+            return;
+        };
+        if records > 1 && batch.base_sequence == following(sequence, 1) {
+            self.miscounts.at_or(key, || Miscount { sequence, records });
+        }
+    }
+
     /// The broker at which an earlier batch waited, if that explains the rejections in all partitions.
     fn held_at(&self, failure: &Failure, report: &Report<'_>) -> Option<Endpoint> {
         let brokers = failure
@@ -124,7 +203,47 @@ impl State {
     }
 }
 
+/// The sequence number after some records. It goes on at 0 after the highest int32.
+fn following(sequence: i32, records: u32) -> i32 {
+    sequence.wrapping_add_unsigned(records) & i32::MAX
+}
+
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
+    report_reuses(state, report);
+    report_rejections(state, report);
+}
+
+fn report_reuses(state: &State, report: &mut Report<'_>) {
+    let cluster = report.cluster;
+    for ((client, topic), Reuse { evidence, records, original, partition, .. }) in state.reuses.iter() {
+        let Stored { producer, sequence, offset: Some(offset), .. } = *original else { continue };
+        let name = short(cluster.topic_name(topic));
+        let symptom = format!(
+            "The broker acknowledged {} for topic {name} with the offsets of earlier records.",
+            counted(*records, "record")
+        );
+        report
+            .add(&REUSED, client, evidence, symptom)
+            .and(format!(
+                "Producer {} (epoch {}) sent sequence {sequence} to {} more than once, and got offset {offset} each time.",
+                producer.id,
+                producer.epoch,
+                short(&cluster.partition_name(*partition))
+            ))
+            .and("The batches differ in their checksums and their timestamps.")
+            .infer("The producer reuses sequence numbers, so the broker took new batches for retries and did not store them.")
+            .involves([Key::Topic(topic)])
+            .in_brief(format!("{} lost", counted(*records, "record")))
+            .with_figure(*records)
+            .with_toll(*records, "lost")
+            .fact("topic", name)
+            .fact("producerId", producer.id)
+            .fact("sequence", sequence)
+            .known("lostRecords", i64::try_from(*records).ok());
+    }
+}
+
+fn report_rejections(state: &State, report: &mut Report<'_>) {
     let coverage = report.cluster.coverage();
     let start = report.cluster.start();
     let mut others: foldhash::HashMap<_, Vec<&Failure>> = Default::default();
@@ -142,7 +261,24 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         let in_flight = report.profiles.of(failure.client).map_or(0, |profile| profile.life.most_in_flight);
         let held_at = state.held_at(failure, report);
         let action = if state.shows_loss(failure, report.cluster) { AFTER_LOSS } else { KIND.action };
+        let miscount = failure.partitions.iter().find_map(|key| state.miscounts.get((failure.client, *key)));
         let finding = report.add_failure(&KIND, failure);
+        if failure.code == OUT_OF_ORDER_SEQUENCE_NUMBER
+            && let Some(&Miscount { sequence, records }) = miscount
+        {
+            finding
+                .and(format!(
+                    "After a batch of {records} records with sequence {sequence}, the producer sent sequence {} instead of {}.",
+                    following(sequence, 1),
+                    following(sequence, records)
+                ))
+                .with_role(Role::Independent)
+                .because(
+                    "The producer increases the sequence number by one for each batch, instead of by one for each record.",
+                    REUSED.action,
+                );
+            continue;
+        }
         if failure.code == OUT_OF_ORDER_SEQUENCE_NUMBER
             && earlier.is_none()
             && let Some(broker) = held_at
@@ -179,7 +315,7 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
                     "Investigate the earlier batch's error.",
                 ),
             (_, None) => {
-                if in_flight > REMEMBERED {
+                if in_flight as usize > REMEMBERED {
                     finding.and(format!("The producer had up to {in_flight} requests in flight.")).advise(
                         format!(
                             "Keep max.in.flight.requests.per.connection at {REMEMBERED} or less, because \
@@ -274,5 +410,141 @@ mod tests {
             talk.action("invalid-sequence").contains("unclean")
         };
         assert_eq!([5, 6].map(blames_election), [true, false]);
+    }
+
+    /// A batch of an idempotent producer.
+    #[derive(Clone, Copy)]
+    struct Sent {
+        producer: i64,
+        epoch: i16,
+        sequence: i32,
+        count: usize,
+        /// The size of each value.
+        size: usize,
+        /// The age of its timestamps, in milliseconds.
+        age: i64,
+    }
+
+    const FIRST: Sent = Sent { producer: 7, epoch: 0, sequence: 0, count: 3, size: 1, age: 0 };
+
+    impl Sent {
+        /// Sends it, and answers with an offset or an error code.
+        fn send(self, talk: &mut Talk, port: u16, answer: Result<i64, i64>) {
+            let batch = records(self.count, self.size, |batch| {
+                batch.producer_id = self.producer;
+                batch.producer_epoch = self.epoch;
+                batch.base_sequence = self.sequence;
+                batch.base_timestamp -= self.age;
+                batch.max_timestamp -= self.age;
+            });
+            let id = talk.send_records(port, &[(RECORDS, batch)]);
+            let offset = int("Responses.PartitionResponses.BaseOffset", answer.unwrap_or(-1));
+            talk.confirm(port, id, &[offset, int(PRODUCE_ERROR, answer.err().unwrap_or(0))]);
+        }
+    }
+
+    fn lost_records(talk: Talk) -> u64 {
+        let reuses = talk.findings().into_iter().filter(|found| found.kind.title == super::REUSED.title);
+        reuses.map(|found| found.toll.unwrap().records).sum()
+    }
+
+    #[test]
+    fn only_other_records_with_the_same_sequence_and_offset_are_lost() {
+        let lost = |second: Sent, port, offset| {
+            let mut talk = checked();
+            FIRST.send(&mut talk, 50000, Ok(40));
+            second.send(&mut talk, port, Ok(offset));
+            lost_records(talk)
+        };
+        let other = Sent { size: 2, age: 5, ..FIRST };
+        assert_eq!([lost(other, 50000, 40), lost(other, 50001, 40), lost(other, 50000, 43)], [3, 3, 0]);
+        for harmless in
+            [FIRST, Sent { age: 0, ..other }, Sent { epoch: 1, ..other }, Sent { producer: 8, ..other }]
+        {
+            assert_eq!(lost(harmless, 50000, 40), 0);
+        }
+        let restamped = Sent { age: 5, ..FIRST };
+        assert_eq!([lost(restamped, 50000, 40), lost(restamped, 50001, 40)], [3, 0]);
+    }
+
+    #[test]
+    fn a_producer_that_the_broker_has_forgotten_starts_again() {
+        let mut talk = checked();
+        FIRST.send(&mut talk, 50000, Ok(0));
+        Sent { sequence: 3, size: 2, age: 5, ..FIRST }.send(&mut talk, 50000, Err(59));
+        Sent { size: 2, age: 5, ..FIRST }.send(&mut talk, 50000, Ok(0));
+        assert_eq!(lost_records(talk), 0);
+    }
+
+    /// Three producers share a client id. They retry, get new epochs and leaders, and the capture misses some batches.
+    #[test]
+    fn exactly_the_records_that_a_broker_discards_are_lost() {
+        let mut total = 0;
+        for seed in 0..12 {
+            let mut random = fastrand::Rng::with_seed(seed);
+            let has_bug = seed % 2 == 1;
+            let mut talk = checked();
+            talk.replicas((1, 0), &[1, 2, 3], &[1, 2, 3], &[]);
+            let mut next = [7, 8, 9].map(|producer| Sent { producer, sequence: i32::MAX - 9, ..FIRST });
+            // The batches that the broker remembers, with their offsets, if the capture has them.
+            let mut remembered: [Vec<Option<(Sent, i64)>>; 3] = Default::default();
+            let mut port = 50000;
+            let mut end = 100;
+            let mut discarded = 0;
+            for step in 1..60 {
+                let index = random.usize(..3);
+                let earlier = random.choice(remembered[index].iter().rev().take(5)).copied().flatten();
+                match (random.u8(..10), earlier) {
+                    (0, _) => {
+                        next[index].epoch += 1;
+                        next[index].sequence = 0;
+                        remembered[index].clear();
+                    }
+                    (1, _) => {
+                        next[index].send(&mut talk, port, Err(6));
+                        talk.broker = (random.u8(2..5), 9092);
+                        port += 1;
+                    }
+                    (2 | 3, Some((batch, offset))) => batch.send(&mut talk, port, Ok(offset)),
+                    (4, Some((batch, offset))) if has_bug => {
+                        Sent { size: step, age: 1000 + step as i64, ..batch }.send(
+                            &mut talk,
+                            port,
+                            Ok(offset),
+                        );
+                        discarded += batch.count as u64;
+                    }
+                    (choice, _) => {
+                        let batch = Sent { count: random.usize(1..4), age: 100 - step as i64, ..next[index] };
+                        if choice == 5 {
+                            remembered[index].push(None);
+                        } else {
+                            batch.send(&mut talk, port, Ok(end));
+                            remembered[index].push(Some((batch, end)));
+                        }
+                        next[index].sequence = super::following(batch.sequence, batch.count as u32);
+                        end += batch.count as i64;
+                    }
+                }
+            }
+            total += discarded;
+            assert_eq!(lost_records(talk), discarded, "seed {seed}");
+        }
+        assert!(total > 0);
+    }
+
+    #[test]
+    fn a_sequence_that_counts_batches_is_named() {
+        let is_named = |first: Sent, answer, sequence| {
+            let mut talk = checked();
+            first.send(&mut talk, 50000, answer);
+            Sent { sequence, ..FIRST }.send(&mut talk, 50000, Err(45));
+            talk.details().iter().any(|(_, detail)| detail.contains("by one for each batch"))
+        };
+        assert!(is_named(FIRST, Ok(0), 1) && is_named(FIRST, Err(45), 1));
+        assert!(is_named(Sent { sequence: i32::MAX, ..FIRST }, Ok(0), 0));
+        assert!(!is_named(FIRST, Ok(0), 3) && !is_named(FIRST, Ok(0), 4));
+        assert!(!is_named(Sent { count: 1, ..FIRST }, Ok(0), 1));
+        assert!(!is_named(Sent { epoch: 1, ..FIRST }, Ok(0), 1));
     }
 }
