@@ -161,7 +161,7 @@ pub struct Fetch {
     /// The node id of a follower; `None` for a consumer.
     pub replica: Option<i32>,
     /// Whether the request shows that its sender has no log, and so is a consumer.
-    pub(super) lacks_own_log: bool,
+    pub lacks_own_log: bool,
     /// Whether it is from a tool that may read beyond the high watermark, with the replica id -2.
     pub is_debugging: bool,
     pub is_share: bool,

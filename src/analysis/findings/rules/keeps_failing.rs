@@ -12,8 +12,10 @@ pub(super) static KIND: Kind = Kind {
             "A retriable error occurs three times over 3 s, and the client never recovers. Errors with \
              their own finding do not count.",
             "The client recovers, but only after 10 s or more.",
-            "An error that a client normally gets only once, such as MEMBER_ID_REQUIRED, occurs three times over \
+            "An error that a client normally gets only once, such as REBALANCE_IN_PROGRESS, occurs three times over \
              15 s. The client never recovers.",
+            "A client gets MEMBER_ID_REQUIRED three times, on one connection or over 1 s, and never joins with a \
+             member id.",
         ],
         severity: "Error. Warning if the operation finally succeeds, the outcome is unknown, or a member \
                    is repeatedly told to rejoin.",
@@ -37,6 +39,9 @@ pub(super) fn report(report: &mut Report<'_>) {
             }
             if failure.meaning == Meaning::Step {
                 finding.and("This error is normal once, but the client kept receiving it.");
+                if failure.code == MEMBER_ID_REQUIRED {
+                    finding.and("Each of these JoinGroup requests had an empty member id.");
+                }
                 // A busy member has until its rebalance timeout to join.
                 finding.rate(Warning, failure.code == REBALANCE_IN_PROGRESS);
             }
@@ -57,5 +62,22 @@ mod tests {
         };
         talk(1).assert_cause("keeps-failing", Error, "KAFKA_STORAGE_ERROR for topic orders");
         assert_eq!(talk(0).found(), []);
+    }
+
+    #[test]
+    fn a_member_id_must_be_used() {
+        let joins = |count, pause, ports: u16| {
+            checked().repeat(count, pause, |talk, number| {
+                talk.group(50000 + number % ports, ("JoinGroup", 5), &[], &[int("ErrorCode", 79)]);
+            })
+        };
+        joins(3, 0, 1).assert_cause("keeps-failing", Error, "had an empty member id");
+        joins(6, 300, 6).assert_cause("keeps-failing", Error, "had an empty member id");
+        assert_eq!(joins(2, 0, 1).found(), []);
+        assert_eq!(joins(6, 10, 6).found(), []);
+        // The coordinator holds the response until the rebalance ends.
+        let mut waiting = joins(6, 300, 6);
+        waiting.request(50005, "JoinGroup", 5, &[text("GroupId", "billing"), text("MemberId", "member-1")]);
+        assert_eq!(waiting.found(), []);
     }
 }

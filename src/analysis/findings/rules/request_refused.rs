@@ -18,6 +18,7 @@ pub(super) static KIND: Kind = Kind {
              TOPIC_ALREADY_EXISTS, or SECURITY_DISABLED for DescribeAcls, do not count.",
             "An admin operation gets a retriable error and is never retried, although the capture continues \
              for 10 s.",
+            "A consumer's Fetch request is rejected, and has a ReplicaId of 0 or more that Metadata does not list.",
         ],
         severity: "Error if the operation never succeeds. Info if it succeeds within 10 s or the error is \
                    harmless, as when deleting a missing topic. Otherwise a warning.",
@@ -26,7 +27,7 @@ pub(super) static KIND: Kind = Kind {
     action: "Look up the error code with `kdissect errors`.",
     reference: "Kafka protocol guide, error codes",
     explains: &[
-        (Link::Client, &[Id::ConnectionChurn, Id::ErrorBurst, Id::RestartLoop]),
+        (Link::Client, &[Id::ConnectionChurn, Id::ErrorBurst, Id::RestartLoop, Id::MetadataStorm]),
         (Link::Topic, &[Id::InvalidSequence]),
         (Link::Transaction, &[Id::TransactionsAborted]),
     ],
@@ -34,6 +35,14 @@ pub(super) static KIND: Kind = Kind {
     role: Role::Independent,
     codes: Codes::NONE,
     proof: Proof::EXCHANGE,
+};
+
+static FALSE_REPLICA: Kind = Kind {
+    title: "Consumer fetches with a replica id",
+    why: "The consumer gets no records, and neither retries nor new metadata change that.",
+    action: "Fix the client: a consumer must send -1 as its ReplicaId, in both Fetch and ListOffsets.",
+    proof: Proof::fields("ReplicaId,LogStartOffset,ErrorCode").with(&[Pair]),
+    ..KIND
 };
 
 /// The silence after which a client has given up a request.
@@ -49,13 +58,21 @@ fn report_final_errors(report: &mut Report<'_>) {
     for failure in
         report.failures.iter().filter(|failure| failure.meaning == Meaning::Final && !failure.has_own_rule())
     {
+        if let Some(id) = failure.false_replica {
+            report
+                .add_failure(&FALSE_REPLICA, failure)
+                .and(format!("The Fetch request had ReplicaId {id}, but Metadata lists no broker {id}."))
+                .infer("The client is a consumer, but the broker takes it for a follower because of its ReplicaId.")
+                .fact("replicaId", id);
+            continue;
+        }
         // Scripts delete what may be left of an earlier run.
         let is_gone = matches!(
             (&*report.catalogue.api_name(failure.api), failure.code),
             ("DeleteTopics", UNKNOWN_TOPIC_OR_PARTITION | UNKNOWN_TOPIC_ID)
                 | ("DeleteGroups", GROUP_ID_NOT_FOUND)
         );
-        let finding = add(report, &KIND, failure).rate(Info, is_gone);
+        let finding = add(report, &KIND, failure).rate(Info, is_gone).does_not_explain(&[Id::MetadataStorm]);
         if failure.code == INVALID_RECORD_STATE {
             // The lock of the records is gone, so the group gets them again.
             finding.severity = finding.severity.min(Warning);
@@ -77,6 +94,7 @@ fn report_abandoned_changes(report: &mut Report<'_>) {
             let may_be_done = failure.code == REQUEST_TIMED_OUT;
             add(report, &KIND, failure)
                 .and("The client did not retry.")
+                .does_not_explain(&[Id::MetadataStorm])
                 .rate(Warning, true)
                 .rate(Info, may_be_done);
         }
@@ -243,7 +261,8 @@ fn advice(failure: &Failure, mode: Option<ClusterMode>) -> Option<&'static str> 
             "Check the topic name, the partition number, and that this is the right cluster."
         }
         MEMBER_ID_REQUIRED => {
-            "Upgrade the client library, and check that the client is not restarting between attempts."
+            "Check that the client is not restarting between attempts. Otherwise, fix or upgrade its library: it \
+             must send the member id from the response in its next JoinGroup request."
         }
         REBALANCE_IN_PROGRESS if failure.api == HEARTBEAT => {
             "Poll more often. The member must rejoin the group, which most clients do on their next poll."
@@ -479,5 +498,31 @@ mod tests {
         };
         assert_eq!([finding(1, true), finding(9, true)], [(Info, false); 2]);
         assert_eq!(finding(9, false), (Error, true));
+    }
+
+    #[test]
+    fn a_consumer_with_a_replica_id_is_told_from_a_follower() {
+        let is_named = |topic: &str, replica: i64, log_start: i64, error: i64| {
+            let mut talk = checked();
+            talk.replicas((1, 0), &[1, 4], &[1], &[]);
+            let request = [
+                int("ReplicaId", replica),
+                text("Topics.Topic", topic),
+                int("Topics.Partitions.LogStartOffset", log_start),
+            ];
+            let response = [text("Responses.Topic", topic), int("Responses.Partitions.ErrorCode", error)];
+            let talk =
+                talk.repeat(6, 1000, |talk, _| talk.exchange(50000, ("Fetch", 12), 1, &request, &response));
+            let findings = talk.findings();
+            let is_named = findings.iter().any(|found| found.kind.title == super::FALSE_REPLICA.title);
+            let serious = findings.iter().filter(|found| found.severity > Info).count();
+            assert!(!is_named || serious == 1 && findings[0].severity == Error, "{findings:?}");
+            is_named
+        };
+        assert!([6, 75, 29].iter().all(|error| is_named("orders", 0, -1, *error)));
+        // Broker 2 is listed, and broker 4 has a replica.
+        assert!([-1, 2, 4].iter().all(|replica| !is_named("orders", *replica, -1, 6)));
+        assert!(!is_named("orders", 0, 0, 6) && !is_named("orders", 0, -1, 0));
+        assert!(!is_named("__cluster_metadata", 0, -1, 6));
     }
 }

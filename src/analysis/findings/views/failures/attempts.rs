@@ -8,9 +8,11 @@ use crate::analysis::cluster::Cluster;
 use crate::analysis::coverage::View;
 use crate::analysis::events::{Exchange, Produced, Stamp};
 use crate::analysis::processes::{Channel, Continuity, LastUse};
-use crate::capture::{Duration, elapsed};
+use crate::capture::{Duration, SECOND, elapsed};
 use crate::protocol::api_keys::METADATA;
-use crate::protocol::error_codes::{COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR, NOT_LEADER_OR_FOLLOWER};
+use crate::protocol::error_codes::{
+    COORDINATOR_NOT_AVAILABLE, MEMBER_ID_REQUIRED, NOT_COORDINATOR, NOT_LEADER_OR_FOLLOWER,
+};
 
 /// The attempts in a row, and their duration, from which on an operation keeps failing.
 const ATTEMPTS: u64 = 3;
@@ -27,6 +29,8 @@ pub(super) struct Attempts {
     last: Option<Attempt>,
     /// The time between attempts in which no success can be missing from the capture.
     observed: Duration,
+    /// The attempts within that time that followed a refusal on their own connection.
+    retries: u64,
     /// The number of times that a connection was refused again after another one had succeeded.
     relapses: u64,
     /// Whether the connection that was refused last has succeeded since.
@@ -41,7 +45,14 @@ struct Attempt {
 
 impl Attempts {
     pub fn new(failure: Failure) -> Attempts {
-        Attempts { failure, last: None, observed: Duration::ZERO, relapses: 0, has_recovered: false }
+        Attempts {
+            failure,
+            last: None,
+            observed: Duration::ZERO,
+            retries: 0,
+            relapses: 0,
+            has_recovered: false,
+        }
     }
 
     /// Whether a refusal belongs to this episode rather than to a new one.
@@ -85,6 +96,10 @@ impl Attempts {
                 && cluster.coverage().has_all_messages(view, last.response.time, response.time)
             {
                 self.observed += elapsed(last.response.time, response.time).unwrap_or_default();
+                self.retries += u64::from(
+                    last.used.channel.connection == exchange.connection
+                        && last.response.number < exchange.request.number,
+                );
             }
         }
         let used = LastUse { channel: Channel::of(exchange), newest_connection: newest };
@@ -149,7 +164,9 @@ impl Attempts {
         failure.success = None;
         failure.ending = if is_renamed || !goes_on && !is_observed {
             Ending::Unknown
-        } else if self.lasts(if failure.meaning == Meaning::Step { ENDLESS } else { PERSISTENT }) {
+        } else if self.ignores_member_id()
+            || self.lasts(if failure.meaning == Meaning::Step { ENDLESS } else { PERSISTENT })
+        {
             Ending::Persists
         } else if may_have_succeeded && failure.meaning != Meaning::Final {
             Ending::Unknown
@@ -157,6 +174,12 @@ impl Attempts {
             Ending::Open
         };
         failure
+    }
+
+    /// Whether a client keeps joining without the member id that it was given. Members that start together each get
+    /// this error once, on their own connections, and use their ids at once.
+    fn ignores_member_id(&self) -> bool {
+        self.failure.code == MEMBER_ID_REQUIRED && (self.retries + 1 >= ATTEMPTS || self.lasts(SECOND))
     }
 
     /// Whether enough attempts in a row failed for a time. Short episodes whose successes are missing do not add up.

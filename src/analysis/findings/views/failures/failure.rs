@@ -54,6 +54,8 @@ pub(in crate::analysis::findings) struct Failure {
     /// The broker's first explanation.
     pub message: Option<Explanation>,
     pub request: Request,
+    /// The replica id for which a consumer was rejected, since no broker has it.
+    pub false_replica: Option<i32>,
     pub evidence: Evidence,
     /// The records in the rejected batches, if the error is final. Retries would count the same ones again.
     pub records: u64,
@@ -103,6 +105,8 @@ pub(in crate::analysis::findings) struct Request {
     pub is_admin: bool,
     /// Whether it is the fetch of another broker.
     pub is_follower: bool,
+    /// The replica id of a fetch whose sender shows that it is a consumer.
+    pub(super) replica_of_consumer: Option<i32>,
     /// The records of a producer, and the timestamp of the first.
     pub sent: Option<Batches>,
     pub timestamp: Option<i64>,
@@ -197,6 +201,7 @@ impl Failure {
             partitions: BTreeSet::new(),
             message: None,
             request: Request { is_admin, ..Request::of(exchange, partition_of(error)) },
+            false_replica: None,
             evidence: Evidence::default(),
             attempts: 0,
             records: 0,

@@ -5,6 +5,7 @@
 
 mod attempts;
 mod failure;
+mod false_replicas;
 mod meaning;
 mod reporting;
 mod successes;
@@ -126,6 +127,7 @@ impl Failures {
             all.extend(episodes.iter().map(|attempts| attempts.at_end(unclear, cluster)));
         }
         all.retain(Failure::matters);
+        all.iter_mut().for_each(|failure| false_replicas::mark(failure, cluster));
         // Whether a client repeats a request after a final error makes no difference.
         let outcome = |failure: &Failure| match failure.meaning {
             Meaning::Final => failure.ending.min(Ending::Replaced),
@@ -170,6 +172,7 @@ impl Failures {
                 episodes.reserve_exact(1);
                 let mut failure = Failure::new(exchange, error, meaning, is_admin);
                 failure.earlier_success = earlier_success;
+                failure.request.replica_of_consumer = false_replicas::replica_of_consumer(exchange, cluster);
                 episodes.push(Attempts::new(failure));
                 episodes.len() - 1
             });

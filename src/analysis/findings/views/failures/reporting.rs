@@ -113,6 +113,7 @@ impl Failure {
     /// Whether the rule of a kind judges it.
     pub fn is_for(&self, kind: &Kind) -> bool {
         match kind.codes {
+            _ if self.false_replica.is_some() => false,
             Codes::All(codes) => codes.contains(&self.code),
             Codes::Retriable(codes) => codes.contains(&self.code) && self.meaning == Meaning::Retriable,
         }

@@ -303,6 +303,8 @@ def has_no_errors(claim: Claim) -> None:
 
 
 never("invalid-sequence", r"The producer's state has expired on the broker", "no run lasts that long")
+never("invalid-sequence", r"The producer (reuses sequence numbers,|increases the sequence) .*", "the clients count right")
+never("request-refused", r"The client is a consumer, but .*", "no consumer sends a replica id")
 never("unknown-topic", r"The topic with this id was deleted, .*", "the topic exists")
 never("unknown-topic", r"The topic was deleted|The topic existed earlier in the capture, .*", "the topic exists")
 never("unknown-topic", r"Create the topic|Correct the partition", "the topic exists", ACTIONS)
