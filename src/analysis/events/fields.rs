@@ -560,6 +560,9 @@ pub(super) static FIELDS: &[(&str, &[Use])] = &[
     ]),
 ];
 
+/// The layouts of the payloads that name the topics of a member.
+pub(super) const MEMBER_PAYLOADS: [&str; 2] = ["ConsumerProtocolSubscription", "ConsumerProtocolAssignment"];
+
 /// The user names in the first messages of PLAIN (RFC 4616) and SCRAM (RFC 5802).
 pub(super) const USER_NAMES: [&str; 2] = ["authcid", "username"];
 /// The field with a SASL token.

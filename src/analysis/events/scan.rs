@@ -13,7 +13,7 @@ use crate::protocol::codec::{primitive, text};
 use crate::protocol::decode::Decoder;
 use crate::protocol::decode::payload::sasl::{self, Part};
 use crate::protocol::layout::{Catalogue, Kind, Layout, LayoutId, Node};
-use crate::protocol::tree::{Data, Tree};
+use crate::protocol::tree::{Data, DiagnosticKind, Severity, Tree};
 
 /// A field or an element that is not null. A user's definitions can give it any type, so reading it as
 /// another one returns nothing.
@@ -120,6 +120,10 @@ impl<'c> Scanner<'c> {
                 | Kind::Struct => {}
                 Kind::Array => array_end = tree.end(index),
                 Kind::Records => next = tree.end(index).max(next),
+                Kind::Payload if has_broken_core(tree, index) => {
+                    next = tree.end(index).max(next);
+                    continue;
+                }
                 Kind::Header | Kind::Batch | Kind::Record => {
                     next = tree.end(index).max(next);
                     continue;
@@ -145,6 +149,21 @@ impl<'c> Scanner<'c> {
         let new = || (Arc::clone(layout), fields::resolve(layout));
         &self.resolved.entry(Arc::as_ptr(layout).addr()).or_insert_with(new).1
     }
+}
+
+/// Whether a subscription or an assignment cannot be decoded as far as its version 0 goes. Its list of topics is then
+/// incomplete or arbitrary. A mistake in later fields or in the user data leaves that list intact.
+fn has_broken_core(tree: &Tree, payload: usize) -> bool {
+    let end = tree.end(payload);
+    let start = tree.diagnostics.partition_point(|found| (found.node as usize) < payload);
+    tree.diagnostics[start..].iter().take_while(|found| (found.node as usize) < end).any(|found| {
+        found.kind.severity() == Severity::Malformed
+            && !matches!(found.kind, DiagnosticKind::Rest { .. })
+            && tree
+                .layout(found.layout)
+                .is_some_and(|layout| fields::MEMBER_PAYLOADS.contains(&&*layout.name))
+            && tree.field(found.layout, found.field).versions.contains(0)
+    })
 }
 
 /// Passes on the tree of each section of a message.

@@ -18,6 +18,7 @@ impl Conformance<'_> {
         client: ClientKey,
         counting: Counting,
     ) {
+        self.answers.add(message);
         if counting.is_selected {
             self.last = (message.number, client);
         } else if message.first_leg.is_none() {

@@ -1,7 +1,7 @@
 //! Counts the faults that have the same sender and kind, and makes one finding of them.
 
 use super::empty_ranges::VERSION_RANGE;
-use super::kinds::{DAMAGED, MALFORMED, PADDED};
+use super::kinds::{DAMAGED, MALFORMED, PADDED, REJECTIONS};
 use super::text::FaultText;
 use super::{Conformance, log_repair, payloads, relays};
 use crate::analysis::cluster::ClientKey;
@@ -139,6 +139,12 @@ impl Conformance<'_> {
         let FaultPlace { sender, api, direction, .. } = place;
         let key = FaultKey { sender, id: kind.id, severity, detail, api, direction };
         if let Some(Fault { evidence, receivers, .. }) = self.faults.at_or(key, new) {
+            if let (FaultSender::Client(..), FaultDetail::Rule(_), Some(request)) =
+                (sender, detail, place.message)
+                && evidence.count == 0
+            {
+                self.answers.wait_for(request);
+            }
             if let Some(client) = place.receiver {
                 note(receivers, client);
             }
@@ -192,6 +198,7 @@ impl Conformance<'_> {
         ) in self.faults.iter()
         {
             let rule = if let FaultDetail::Rule(id) = detail { Some(id) } else { None };
+            let mut details = text.details.clone();
             let finding = match sender {
                 _ if ignored.iter().any(|id| Some(&**id) == rule) => continue,
                 FaultSender::Client(client, broker) if detail == FaultDetail::LaterFields => {
@@ -219,12 +226,23 @@ impl Conformance<'_> {
                         _ => None,
                     };
                     let finding = report.add(kind, client, evidence, text.symptom.as_str());
-                    let codes = rule.map(|_| text.error_codes());
-                    if codes.as_ref().is_some_and(|codes| !codes.is_empty()) {
-                        finding.does_not_explain(&[Id::NoResponse, Id::SaslExpected]);
-                    } else if kind.id == MALFORMED.id {
+                    let mut codes = rule.map(|_| text.error_codes());
+                    if let Some(codes) = &mut codes
+                        && let Some(answer) =
+                            evidence.messages.first().and_then(|first| self.answers.get(*first))
+                    {
+                        if let Some(correction) = answer.correction(codes, severity < Severity::Error)
+                            && let Some(outcome) = details.get_mut(FaultText::OUTCOME)
+                        {
+                            *outcome = correction;
+                        }
+                        codes.extend(answer.general_code());
+                    }
+                    if kind.id == MALFORMED.id {
                         // Only a batch that it has received keeps a consumer at one offset.
                         finding.does_not_explain(&[Id::ConsumerStuck]);
+                    } else if codes.as_ref().is_none_or(Vec::is_empty) {
+                        finding.does_not_explain(REJECTIONS);
                     }
                     if let Some(lacking) = lacking
                         && rule == Some("magic")
@@ -260,7 +278,7 @@ impl Conformance<'_> {
                     }
                 }
             };
-            finding.observations.splice(1..1, text.details.iter().cloned());
+            finding.observations.splice(1..1, details);
             if let Some(cause) = &text.likely_cause {
                 finding.infer(cause.as_str());
             }

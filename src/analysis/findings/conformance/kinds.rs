@@ -17,6 +17,18 @@ const DISCONNECTS: &[Id] = &[
     Id::BrokerFrozen,
 ];
 
+/// The findings about the error codes with which Kafka answers some invalid values, and which have other causes too.
+pub(super) const REJECTIONS: &[Id] = &[
+    Id::InvalidTimestamp,
+    Id::NotAuthorized,
+    Id::UnsupportedVersion,
+    Id::ProducerFenced,
+    Id::NoCommonAssignor,
+    Id::OffsetOutOfRange,
+    Id::UnknownTopic,
+    Id::WrongBroker,
+];
+
 pub static MALFORMED: Kind = Kind {
     id: "malformed-message",
     severity: Severity::Error,
@@ -59,6 +71,10 @@ pub static OVERLONG: Kind = Kind {
     ..MALFORMED
 };
 
+/// A message with a malformed record batch. No definition describes batches, so other definitions cannot help.
+pub static MALFORMED_BATCH: Kind =
+    Kind { action: "Fix the code that encodes the record batch in the sender.", ..MALFORMED };
+
 /// A sound message with a payload that is not.
 pub static MALFORMED_PAYLOAD: Kind = Kind {
     why: "The broker forwards these bytes without parsing them. Other group members and tools such as \
@@ -81,7 +97,10 @@ pub static INVALID: Kind = Kind {
     why: "Retrying the same message does not help.",
     action: "Fix the field in the sender.",
     reference: "Kafka protocol guide",
-    explains: &[(Link::Client, &[Id::RequestRefused, Id::KeepsFailing, Id::NoResponse, Id::SaslExpected])],
+    explains: &[
+        (Link::Client, &[Id::RequestRefused, Id::KeepsFailing, Id::NoResponse, Id::SaslExpected]),
+        (Link::Client, REJECTIONS),
+    ],
     harm: Harm::Own,
     role: Role::Independent,
     codes: Codes::NONE,

@@ -8,6 +8,7 @@
 //! | `relays` | Finds the faults that a relay adds to what it passes on. |
 //! | `empty_ranges` | Names the APIs of which no version is offered. |
 //! | `faults` | Counts equal faults, and makes findings of them. |
+//! | `answers` | Keeps what brokers answered to invalid requests. |
 //! | `guesses` | Names the frames that pass only as a guess. |
 //! | `kinds`, `log_repair`, `text` | Explain the findings. |
 //!
@@ -22,6 +23,7 @@
 //!   consumer protocol (KIP-848) reads all of it. So a capture reports such a subscription only if the member
 //!   cannot join, or the group cannot be upgraded. In frames it is always reported.
 
+mod answers;
 mod captures;
 mod empty_ranges;
 mod faults;
@@ -39,6 +41,7 @@ mod trees;
 
 use std::collections::HashMap;
 
+use answers::Answers;
 use empty_ranges::EmptyRanges;
 use faults::{Fault, FaultKey, FaultSender, InputFile};
 use fetched_records::FetchedRecords;
@@ -77,6 +80,7 @@ pub struct Conformance<'c> {
     budget: Budget,
     wording: Wording,
     faults: Rows<FaultKey, Fault, 512>,
+    answers: Answers,
     fetched: FetchedRecords<ClientKey>,
     pairs: FramePairs<'c>,
     pub(super) relays: RelayFaults,
@@ -112,6 +116,7 @@ impl<'c> Conformance<'c> {
             budget: budget.clone(),
             wording,
             faults: Rows::new(budget),
+            answers: Answers::new(budget),
             fetched: FetchedRecords::new(),
             pairs: FramePairs::new(catalogue, budget),
             relays: RelayFaults::new(budget),

@@ -18,6 +18,9 @@ pub(super) struct FaultText {
 }
 
 impl FaultText {
+    /// The place of the outcome among the details of a violated rule. It follows what was found.
+    pub const OUTCOME: usize = 1;
+
     pub fn new(diagnostic: &Clauses, hint: Option<RepairHint>) -> FaultText {
         let mut observations = diagnostic.iter().map(sentence);
         let mut text = FaultText {

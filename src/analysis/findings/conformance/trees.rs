@@ -3,7 +3,7 @@
 use super::empty_ranges::VERSION_RANGE;
 use super::faults::{FaultDetail, FaultPlace, FaultSender};
 use super::fetched_records::has_faulty_produced_set;
-use super::kinds::{INVALID, MALFORMED, MALFORMED_PAYLOAD, OVERLONG, PADDED};
+use super::kinds::{INVALID, MALFORMED, MALFORMED_BATCH, MALFORMED_PAYLOAD, OVERLONG, PADDED};
 use super::text::FaultText;
 use super::{Conformance, payloads};
 use crate::analysis::cluster::ClientKey;
@@ -110,6 +110,7 @@ impl Conformance<'_> {
                 (Some(_), tree::DiagnosticKind::Trailing { .. }) if tree.only_trailing(&[]).is_some() => {
                     &OVERLONG
                 }
+                _ if *malformed == MALFORMED && is_in_batch(tree, first.node as usize) => &MALFORMED_BATCH,
                 _ => malformed,
             };
             let is_in_batch = !is_request

@@ -279,6 +279,12 @@ pub(super) fn can_explain(cause: &Finding, effect: &Finding) -> bool {
     {
         return false;
     }
+    // A request that gets an error code has no other effect.
+    if effect.span.refusal.is_none()
+        && cause.span.refused_with.as_ref().is_some_and(|codes| !codes.is_empty())
+    {
+        return false;
+    }
     if effect
         .evidence
         .first()

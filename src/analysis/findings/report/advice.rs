@@ -61,7 +61,13 @@ pub fn refer_to_causes(findings: &mut [Finding]) {
         // A client needs no advice on its reaction to a broker that breaks the protocol.
         let is_reaction = findings[cause].kind.explains.contains(&(Link::Client, REACTIONS));
         let yields = findings[index].yields_to_cause && !findings[index].outlives(&findings[cause]);
-        if yields || is_reaction {
+        // The usual causes of an error code do not apply if a mistake in the request explains it.
+        let is_provoked =
+            findings[cause].kind.is_among(&[Id::InvalidMessage]) && findings[index].span.refusal.is_some();
+        if is_provoked {
+            findings[index].likely_cause = None;
+        }
+        if yields || is_reaction || is_provoked {
             let id = findings[cause].kind.id;
             findings[index].advise(format!("Fix the cause first: see {id}."));
         }

@@ -136,4 +136,30 @@ mod tests {
         );
         assert_eq!(talk("orders").found(), []);
     }
+
+    #[test]
+    fn a_subscription_that_cannot_be_decoded_is_unknown() {
+        let is_reported = |subscription: &[u8]| {
+            let mut talk = checked();
+            let member = [text("MemberId", "member-1"), text("ProtocolType", "consumer")];
+            let with = |path, value| [&member[..], &[(path, value)]].concat();
+            let response = [member[0].clone(), ("Members", Value::Array(Vec::new()))];
+            talk.group(
+                50000,
+                ("JoinGroup", 5),
+                &with("Protocols.Metadata", Value::Bytes(subscription.to_vec())),
+                &response,
+            );
+            let assignment = Value::Bytes(b"\0\0\0\0\0\x01\0\x01b\0\0\0\x01\0\0\0\0\0\0\0\0".to_vec());
+            let request = with("Assignments", Value::Array(Vec::new()));
+            talk.group(50000, ("SyncGroup", 5), &request, &[member[1].clone(), ("Assignment", assignment)]);
+            talk.found().iter().any(|(id, _)| *id == "unsubscribed-assignment")
+        };
+        // It lacks only the fields of version 1.
+        assert!(is_reported(b"\0\x01\0\0\0\x01\0\x01a\0\0\0\0"));
+        // It has compact lengths, an int32 as its version, and a wrong length in its second topic.
+        assert!(!is_reported(b"\0\0\x02\x02b\0\0\0\0"));
+        assert!(!is_reported(b"\0\0\0\0\0\0\0\x01\0\x01b\0\0\0\0"));
+        assert!(!is_reported(b"\0\0\0\0\0\x02\0\x01a\x02b\0\0\0\0"));
+    }
 }
