@@ -18,8 +18,9 @@ pub struct Release {
 impl Release {
     /// The first release of librdkafka that writes record batches without an offer of Produce v3 and Fetch v4.
     pub const LIBRDKAFKA_ACCEPTS_LATER_VERSIONS: Release = Release { major: 2, minor: 11, patch: 1 };
-    /// The first release of franz-go that ignores its reset policy if it falls below the log start offset.
-    pub const FRANZ_GO_RESUMES_AT_LOG_START: Release = Release { major: 1, minor: 22, patch: 0 };
+    /// The first release of franz-go that ignores its reset policy if it falls below the log start offset while it
+    /// consumes. Before 1.22, it finds that offset by the timestamp of its last record.
+    pub const FRANZ_GO_RESUMES_AT_LOG_START: Release = Release { major: 1, minor: 15, patch: 3 };
 
     /// Reads `3.0`, `v1.62.0` or `4.4.0-SNAPSHOT` at the start of a text.
     pub fn parse(text: &str) -> Option<Release> {

@@ -3,6 +3,7 @@
 use super::prelude::*;
 use crate::analysis::cluster::ClusterMode;
 use crate::analysis::findings::Finding;
+use crate::analysis::findings::views::failures::Failure;
 
 pub(super) static KIND: Kind = Kind {
     id: "no-leader",
@@ -28,6 +29,10 @@ pub(super) static KIND: Kind = Kind {
 };
 
 static BROKER_DOWN: Kind = KIND.titled("Partition without a leader, as its broker is down");
+
+/// From this version of Metadata on, a live leader without the client's listener gets LISTENER_NOT_FOUND. In any
+/// version, it is missing from the list of brokers.
+const REPORTS_MISSING_LISTENER: i16 = 6;
 
 pub(super) fn report(report: &mut Report<'_>) {
     let cluster = report.cluster;
@@ -76,23 +81,40 @@ pub(super) fn report(report: &mut Report<'_>) {
             {
                 let node = cluster.node_of(partition, *id);
                 if !explain_replacement(finding, node, cluster) {
-                    explain_absence(finding, node, cluster);
+                    explain_absence(finding, failure, node, cluster);
                 }
             }
         }
     }
 }
 
-/// Says that the broker of a partition is down, if Metadata has left it out since the first error.
-fn explain_absence(finding: &mut Finding, node: NodeKey, cluster: &Cluster) {
+/// Says why the broker of a partition is missing, if Metadata has left it out since the first error.
+fn explain_absence(finding: &mut Finding, failure: &Failure, node: NodeKey, cluster: &Cluster) {
     let has_list =
         finding.evidence.messages.first().is_some_and(|first| cluster.has_list_since(node.cluster, *first));
-    if has_list && cluster.listed_nodes(node.cluster).all(|listed| listed != node) {
+    if !has_list || cluster.listed_nodes(node.cluster).any(|listed| listed == node) {
+        return;
+    }
+    let id = node.id;
+    finding
+        .and(format!("Broker {id} was missing from the broker list in Metadata."))
+        .fact("missingBroker", id);
+    if failure.api == METADATA && failure.request.version >= REPORTS_MISSING_LISTENER {
         finding.kind = &BROKER_DOWN;
-        finding
-            .and(format!("Broker {} was missing from the broker list in Metadata.", node.id))
-            .infer(format!("Broker {} is down, or cut off from the cluster.", node.id))
-            .fact("missingBroker", node.id);
+        finding.infer(format!("Broker {id} is down, or cut off from the cluster."));
+    } else {
+        let action = format!(
+            "Check whether broker {id} is running. If so, give it the same listeners as the other brokers, and \
+             check its connection to the controller. If not: {}",
+            finding.action
+        );
+        finding.because(
+            format!(
+                "Either broker {id} lacks the listener that this client uses, or it is offline. Before Metadata v6, \
+                 both get this error."
+            ),
+            action,
+        );
     }
 }
 
@@ -147,5 +169,25 @@ mod tests {
         };
         assert!(action(1001).starts_with("If broker 1001 really replaced"));
         assert!(action(4).starts_with("Start that broker"));
+    }
+
+    #[test]
+    fn an_old_version_does_not_tell_a_missing_listener_from_a_missing_broker() {
+        let finding = |version| {
+            let response = [
+                int("Brokers.NodeId", 1),
+                text("Topics.Name", "orders"),
+                int("Topics.Partitions.ErrorCode", 5),
+                int("Topics.Partitions.LeaderId", -1),
+                ints("Topics.Partitions.ReplicaNodes", &[3]),
+                ints("Topics.Partitions.IsrNodes", &[3]),
+            ];
+            let talk = checked()
+                .repeat(5, 1000, |talk, _| talk.exchange(50000, ("Metadata", version), 1, &[], &response));
+            let found = talk.findings().into_iter().find(|found| found.kind.id == "no-leader").unwrap();
+            format!("{}. {}", found.kind.title, found.detail)
+        };
+        assert!(finding(5).contains("lacks the listener") && !finding(5).contains("down"));
+        assert!(finding(6).contains("is down") && !finding(6).contains("listener"));
     }
 }

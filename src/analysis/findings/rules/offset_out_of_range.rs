@@ -44,6 +44,8 @@ struct Resets {
     /// The offsets that those before the latest skip, and whether they can skip more.
     skipped: OffsetRanges,
     lacks_target: bool,
+    /// Whether one of them can have come before the consumer's first record.
+    may_be_at_start: bool,
 }
 
 #[derive(Clone, Copy)]
@@ -94,7 +96,14 @@ impl Reset {
 
 impl Resets {
     fn new(latest: Reset) -> Resets {
-        Resets { latest, first: None, further: 0, skipped: OffsetRanges::default(), lacks_target: false }
+        Resets {
+            latest,
+            first: None,
+            further: 0,
+            skipped: OffsetRanges::default(),
+            lacks_target: false,
+            may_be_at_start: false,
+        }
     }
 
     fn add(&mut self, refused: Reset) {
@@ -148,6 +157,14 @@ impl Observer for State {
         }
     }
 
+    fn read(&mut self, exchange: &Exchange, _: &Fetch, fetched: &Fetched, account: &ReaderAccount) {
+        if fetched.status == Status::Refused(OFFSET_OUT_OF_RANGE)
+            && let Some(all) = self.0.get_mut((exchange.client, fetched.partition))
+        {
+            all.may_be_at_start |= account.tally.delivered == 0 || account.resumed == exchange.request.number;
+        }
+    }
+
     fn requested(&mut self, exchange: &Exchange, _: &[u8], cluster: &Cluster) {
         let Details::Fetch(fetch) = &exchange.details else { return };
         for fetched in &fetch.partitions {
@@ -163,23 +180,27 @@ impl Observer for State {
     }
 }
 
-/// What becomes of a consumer that has fallen below the log start offset.
-fn effect_of_reset(client: ClientKey, report: &Report<'_>) -> &'static str {
+/// What becomes of a consumer that has fallen below the log start offset. `resumes` is whether it had consumed from each
+/// partition, and is not seen to skip readable records.
+fn effect_of_reset(client: ClientKey, resumes: bool, report: &Report<'_>) -> String {
+    const BY_POLICY: &str = "Any skipped records at or after the log start offset can still be read. With \
+        auto.offset.reset=earliest, the consumer skips only the deleted records. With latest, it also skips all \
+        remaining records.";
     let is_old =
         report.release(client).is_some_and(|release| release < Release::FRANZ_GO_RESUMES_AT_LOG_START);
     match report.library(client) {
         Library::KafkaGo => {
-            "kafka-go continues at the log start offset, so it skips only the deleted records."
+            "kafka-go continues at the log start offset, so it skips only the deleted records.".to_owned()
         }
-        Library::FranzGo if !is_old => {
+        Library::FranzGo if !is_old && resumes => {
             "If franz-go falls behind while it consumes, it continues at the log start offset, so it skips only \
-             the deleted records."
+             the deleted records.".to_owned()
         }
-        _ => {
-            "Any skipped records at or after the log start offset can still be read. With \
-             auto.offset.reset=earliest, the consumer skips only the deleted records. With latest, it also skips \
-             all remaining records."
-        }
+        Library::FranzGo if !is_old => format!(
+            "franz-go follows its reset policy if it has not yet consumed from the partition, as when it starts from \
+             an old commit. {BY_POLICY}"
+        ),
+        _ => BY_POLICY.to_owned(),
     }
 }
 
@@ -188,7 +209,13 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
     for mut failure in combined(report.refused(&KIND)) {
         // A fetch that succeeds after a reset does not bring the records back.
         let ending = std::mem::replace(&mut failure.ending, Ending::Open);
-        let reset = effect_of_reset(failure.client, report);
+        let resumes = failure.partitions.iter().all(|key| {
+            let Some(all) = state.0.get((failure.client, *key)) else { return false };
+            // A log start offset that does not explain the error is outdated.
+            let start = ledger.log(*key).and_then(|log| log.start).filter(|start| *start > all.latest.from);
+            !all.may_be_at_start && all.latest.offset().zip(start).is_none_or(|(to, start)| to <= start)
+        });
+        let reset = effect_of_reset(failure.client, resumes, report);
         let finding = report.add_failure(&KIND, &failure);
         finding.severity = if ending == Ending::Persists { Error } else { Warning };
         finding.lacks_cause(KIND.action);
@@ -342,16 +369,18 @@ mod tests {
 
     #[test]
     fn a_reset_to_latest_is_no_risk_for_libraries_that_resume_at_the_log_start() {
-        let warns = |client_id| {
+        let warns = |client_id, has_consumed: bool| {
             let mut talk = checked();
             talk.client_id = client_id;
+            if has_consumed {
+                talk.fetch(2, 3, 51, &[]);
+            }
             talk.fetch(5, 0, -1, &[int("Responses.Partitions.ErrorCode", 1)]);
             talk.fetch(50, 1, 51, &[]);
             talk.action("offset-out-of-range").contains("With latest")
         };
-        assert_eq!(
-            ["rdkafka", "kgo", "a@b (github.com/segmentio/kafka-go)"].map(warns),
-            [true, false, false]
-        );
+        let clients = ["rdkafka", "kgo", "a@b (github.com/segmentio/kafka-go)"];
+        assert_eq!(clients.map(|id| warns(id, true)), [true, false, false]);
+        assert_eq!(clients.map(|id| warns(id, false)), [true, true, false]);
     }
 }

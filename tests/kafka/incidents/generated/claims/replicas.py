@@ -184,9 +184,13 @@ def has_replicas(claim: Claim) -> None:
 
 @says("no-leader", r"Broker {n:missingBroker} was missing from the broker list in Metadata")
 @says("no-leader", r"Broker {n:missingBroker} is down, or cut off from the cluster")
+@says("no-leader", r"Either broker {n:missingBroker} lacks the listener that this client uses, or it is offline")
 def lacks_broker(claim: Claim) -> None:
     during = claim.span.widened(KNOWN_SECONDS, 1)
     claim.blame(claim.truth.events(BROKER_FAULTS, during, claim.facts["missingBroker"]), "it was running")
+
+
+remark("no-leader", r"Before Metadata v6, both get this error")
 
 
 @says("no-leader", r"The last known ISR was {list:inSync}")
