@@ -1,5 +1,7 @@
 //! Rebalance storm.
 
+use std::collections::BTreeSet;
+
 use super::prelude::*;
 
 pub(super) static KIND: Kind = Kind {
@@ -60,7 +62,7 @@ struct Reason {
 const REASONS: [Reason; 4] = [
     Reason {
         cause: Cause::Returned,
-        text: "a member left and rejoined",
+        text: "a member left, or rejoined after leaving",
         likely_cause: Some("Members exceed their poll interval, or unsubscribe and resubscribe."),
         action: "Keep members subscribed, and process records within max.poll.interval.ms.",
     },
@@ -94,6 +96,27 @@ struct Group {
     last: Option<Time>,
     /// The first thing that happened since the last rebalance. Other members join again after it.
     cause: Option<Cause>,
+    /// The member whose leaving is that cause.
+    leaver: Option<MemberKey>,
+    departure: Option<Departure>,
+}
+
+/// The last rebalance, if a member's leaving caused it. It counts once the member returns, and so has not stopped.
+struct Departure {
+    member: MemberKey,
+    rebalance: Stamp,
+}
+
+impl Group {
+    /// Counts the rebalance that led to the current generation.
+    fn count(&mut self, rebalance: Stamp, cause: Option<Cause>, coordinator: Endpoint) {
+        self.coordinator = Some(coordinator);
+        let storm = self.rebalances.add(rebalance, &LOOP);
+        storm.last_generation = self.generation;
+        if let Some(cause) = cause {
+            storm.causes[cause as usize] += 1;
+        }
+    }
 }
 
 #[derive(Default)]
@@ -110,16 +133,27 @@ impl Observer for State {
 
     fn requested(&mut self, exchange: &Exchange, _: &[u8], cluster: &Cluster) {
         let Details::Membership(member) = &exchange.details else { return };
-        let Some(group) = exchange.group().and_then(|group| self.groups.at(group)) else { return };
+        let Some(key) = exchange.group() else { return };
+        let Some(group) = self.groups.at(key) else { return };
         let follows = !member.is_new
             && group.last.is_some()
-            && elapsed(group.last, exchange.request.time).is_none_or(|pause| pause <= FOLLOW_UP);
+            && elapsed(group.last, exchange.request.time).is_none_or(|pause| pause <= FOLLOW_UP)
+            && !changes_subscription(member, key, cluster);
         let cause = match (member.action, cluster.sender().map(|sender| sender.standing)) {
             (MemberAction::Joins, Some(Standing::Left)) => Cause::Returned,
             (MemberAction::Joins, Some(Standing::Joined | Standing::Removed)) if !follows => Cause::Rejoined,
             (MemberAction::Joins | MemberAction::Leaves, _) => Cause::Expected,
             _ => return,
         };
+        let sender = cluster.sender().map(|sender| sender.key);
+        if group.cause.is_none() && member.action == MemberAction::Leaves {
+            group.leaver = sender;
+        }
+        if cause == Cause::Returned
+            && let Some(departure) = group.departure.take_if(|departure| Some(departure.member) == sender)
+        {
+            group.count(departure.rebalance, Some(cause), exchange.broker);
+        }
         if group.cause.is_none() || cause == Cause::Returned {
             group.cause = Some(cause);
         }
@@ -162,16 +196,22 @@ impl Observer for State {
                     group.last,
                 ),
             };
+            group.departure =
+                group.leaver.take().map(|member| Departure { member, rebalance: exchange.last() });
             if is_unexpected {
-                group.coordinator = Some(exchange.broker);
-                let storm = group.rebalances.add(exchange.last(), &LOOP);
-                storm.last_generation = generation;
-                if let Some(cause) = cause {
-                    storm.causes[cause as usize] += 1;
-                }
+                group.departure = None;
+                group.count(exchange.last(), cause, exchange.broker);
             }
         }
     }
+}
+
+/// Whether a request names other topics than its member subscribed to before.
+fn changes_subscription(request: &Membership, group: GroupKey, cluster: &Cluster) -> bool {
+    let Some(new) = &request.member.subscription else { return false };
+    let known = cluster.group(group).and_then(|group| group.members.get(&request.member.id));
+    let Some(old) = known.and_then(|member| member.subscription.as_ref()) else { return false };
+    BTreeSet::from_iter(old) != BTreeSet::from_iter(new)
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
@@ -235,6 +275,26 @@ mod tests {
     }
 
     #[test]
+    fn a_join_with_other_topics_is_no_follow_up() {
+        let is_found = |subscriptions: [&[u8; 16]; 2]| {
+            let talk = checked().repeat(14, 1000, |talk, number| {
+                let topics = subscriptions[usize::from(number % 2)];
+                let subscription = Value::Bytes([&b"\0\0\0\0\0\x02"[..], topics, &[0; 4]].concat());
+                let member = text("MemberId", "member-1");
+                let request =
+                    [member.clone(), text("ProtocolType", "consumer"), ("Protocols.Metadata", subscription)];
+                let generation = int("GenerationId", i64::from(number) + 1);
+                let response = [member, generation, ("Members", Value::Array(Vec::new()))];
+                talk.group(50000, ("JoinGroup", 5), &request, &response);
+            });
+            talk.found().iter().any(|(id, _)| *id == "rebalance-loop")
+        };
+        let usual = b"\0\x06orders\0\x06quotes";
+        assert!(is_found([usual, b"\0\x06orders\0\x06export"]));
+        assert!(!is_found([usual, b"\0\x06quotes\0\x06orders"]));
+    }
+
+    #[test]
     fn members_that_start_and_stop_are_no_loop() {
         let found = |is_new_client: bool| {
             let mut talk = checked();
@@ -251,6 +311,22 @@ mod tests {
         };
         assert_eq!(found(true), []);
         assert_eq!(found(false), [("rebalance-loop", 11)]);
+    }
+
+    #[test]
+    fn leaving_counts_if_the_member_returns() {
+        let is_found = |is_new_client: bool| {
+            let talk = checked().repeat(8, 2500, |talk, round| {
+                let port = if is_new_client { 50001 + round } else { 50001 };
+                let generation = 2 * i64::from(round) + 2;
+                talk.group(port, ("JoinGroup", 5), &[], &[int("GenerationId", generation)]);
+                talk.wait(2500);
+                talk.group(port, ("LeaveGroup", 3), &[], &[]);
+                talk.join("member-1", generation + 1);
+            });
+            talk.found().iter().any(|(id, _)| *id == "rebalance-loop")
+        };
+        assert_eq!([false, true].map(is_found), [true, false]);
     }
 
     #[test]
