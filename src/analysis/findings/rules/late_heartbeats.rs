@@ -15,8 +15,8 @@ pub(super) static KIND: Kind = Kind {
         severity: "Warning in the first case, info in the second.",
     },
     why: "If a gap exceeds the session timeout, the coordinator removes the member and the group rebalances.",
-    action: "Check heartbeat.interval.ms, and look for client pauses. A longer session.timeout.ms leaves a \
-             dead member's partitions unread for longer.",
+    action: "Check heartbeat.interval.ms, and look for client pauses or processing that blocks heartbeats. A \
+             longer session.timeout.ms leaves a dead member's partitions unread for longer.",
     reference: "KIP-62 and KIP-735",
     explains: &[],
     harm: Harm::Own,
@@ -90,10 +90,16 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         } else {
             format!("Gaps between heartbeats exceeded 75% of the {limit_ms} ms session timeout.")
         };
+        // With the newer group protocols, clients have no settings for the interval and the timeout.
+        let action = if is_interval {
+            "Look for client pauses or processing that blocks heartbeats."
+        } else {
+            KIND.action
+        };
         report
             .add(&KIND, client, &episode.evidence, detail)
             .recurred(episodes.total())
-            .lacks_cause(KIND.action)
+            .lacks_cause(action)
             .may_begin_at(episode.evidence.last())
             .involves([Key::Group(member.group)])
             .involves(coordinator.map(Key::Broker))
@@ -117,6 +123,7 @@ mod tests {
             })
         };
         talk(20_000).assert_cause("late-heartbeats", Info, "three times the 5000 ms");
+        assert!(!talk(20_000).findings()[0].action.contains(".ms"));
         assert_eq!(talk(6000).found(), []);
     }
 
