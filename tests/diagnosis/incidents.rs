@@ -171,6 +171,48 @@ fn the_ledger_has_the_records_that_real_consumers_counted() {
     );
 }
 
+/// All findings of the incidents in `habits/`. The other recordings there are healthy.
+const HABITS: [(&str, &[&str]); 17] = [
+    ("batches_above_fetch_limit.java", &["fetch-size"]),
+    ("fetch_per_record.librdkafka", &["small-fetches"]),
+    ("handler_delays_heartbeats.kafkajs", &["late-heartbeats"]),
+    ("handler_hangs.librdkafka", &["commits-stopped"]),
+    ("long_heartbeat_interval.kafka-python", &["late-heartbeats"]),
+    ("nagle_in_tunnel.kafka-python", &["delayed-ack"]),
+    // The members fetch from the deleted topics. librdkafka's Metadata request for all topics has three extra bytes.
+    (
+        "pattern_matches_temporary_topics.librdkafka",
+        &["unknown-topic", "error-burst", "rebalance-loop", "malformed-message", "malformed-message"],
+    ),
+    ("pauses_consumer_protocol.java", &["late-heartbeats"]),
+    ("pipeline_transaction_per_record.librdkafka", &["small-transactions"]),
+    ("release_subscribes_twice.librdkafka", &["topic-dropped"]),
+    // After a rebalance, a member's OffsetForLeaderEpoch request waits behind its Fetch request.
+    ("resubscribes.java", &["rebalance-loop", "behind-fetch"]),
+    ("resubscribes_consumer_protocol.librdkafka", &["rebalance-loop", "records-late"]),
+    ("second_subscribe.java", &["topic-dropped"]),
+    ("second_subscribe_consumer_protocol.librdkafka", &["topic-dropped"]),
+    ("slow_member_returns.librdkafka", &["poll-interval-exceeded", "records-repeated", "rebalance-loop"]),
+    ("transaction_per_record.java", &["small-transactions"]),
+    ("worker_dies.java", &["commits-stopped"]),
+];
+
+#[test]
+#[ignore = "slow"]
+fn names_the_habits_of_applications_and_nothing_else() {
+    let mut incidents = BTreeMap::from(HABITS);
+    for (name, label) in labels() {
+        let Some(habit) = name.strip_prefix("habits/") else { continue };
+        let report = super::checked::report(&path(&name));
+        let findings = report["findings"].as_array().unwrap();
+        let ids = Vec::from_iter(findings.iter().map(|finding| finding["id"].as_str().unwrap()));
+        assert_eq!(ids, incidents.remove(habit).unwrap_or_default(), "{name}");
+        let facts = label.facts_of_the_whole();
+        assert!(facts.is_empty() || findings.iter().any(|finding| states(finding, &facts).is_ok()), "{name}");
+    }
+    assert!(incidents.is_empty(), "not recorded: {incidents:?}");
+}
+
 #[test]
 #[ignore = "slow"]
 fn healthy_workloads_have_no_warning() {

@@ -13,10 +13,22 @@ const DELAY: i64 = 5 * SECOND;
 const REST: i64 = 10 * SECOND;
 
 /// The incidents whose cause is lost, each with the evidence that is gone.
-const MISSES: [(&str, &str); 8] = [
+const MISSES: [(&str, &str); 17] = [
     ("connecting/advertised_localhost.aiokafka", "all messages; only refused connections are left"),
     ("connecting/advertised_refused.aiokafka", "the Metadata response with the address"),
     ("connecting/advertised_unanswered.kafka-python", "the Metadata response with the address"),
+    ("habits/handler_delays_heartbeats.kafkajs", "the JoinGroup request with the session timeout"),
+    ("habits/handler_hangs.librdkafka", "all commits"),
+    ("habits/long_heartbeat_interval.kafka-python", "the JoinGroup request with the session timeout"),
+    (
+        "habits/pattern_matches_temporary_topics.librdkafka",
+        "the first deleted topic; the storm is first then",
+    ),
+    ("habits/pauses_consumer_protocol.java", "all pauses but one"),
+    ("habits/release_subscribes_twice.librdkafka", "the fetches of the dropped topic"),
+    ("habits/second_subscribe.java", "the fetches of the dropped topic"),
+    ("habits/second_subscribe_consumer_protocol.librdkafka", "the fetches of the dropped topic"),
+    ("habits/worker_dies.java", "all commits"),
     ("silent/never_resumed.librdkafka", "the fetches of the partition before its pause"),
     ("slow/broker_fenced.aiokafka", "the requests that wait at the frozen broker"),
     ("slow/broker_fenced.librdkafka", "the requests that wait at the frozen broker"),

@@ -50,6 +50,15 @@ public class Remote {
                     throw new IllegalStateException(error.getCause());
                 }
             }
+            case "init" -> producer.initTransactions();
+            case "transact" -> {
+                producer.beginTransaction();
+                for (int index = 1; index < command.length; index++) {
+                    producer.send(new ProducerRecord<>(topic, command[index]));
+                }
+                producer.commitTransaction();
+            }
+            case "subscribe" -> consumer.subscribe(List.of(command).subList(1, command.length));
             case "poll" -> {
                 for (var record : consumer.poll(Duration.ofMillis(300))) {
                     return record.partition() + " " + record.offset();

@@ -105,6 +105,7 @@ class Broker:
 CLOSED = "127.0.0.99:9092"
 FILTERED = "127.0.0.98:9092"
 BALANCER = "127.0.0.40:9092"
+TUNNEL = "127.0.0.41:9092"
 
 SINGLE = Broker(
     "127.0.0.21",
@@ -113,6 +114,7 @@ SINGLE = Broker(
         "WRONG": Listener(9101, CLOSED),
         "FILTERED": Listener(9102, FILTERED),
         "LOCAL": Listener(9103, "localhost:9103"),
+        "TUNNELED": Listener(9104, TUNNEL),
         "TLS": Listener(9094, protocol="SSL"),
         "EXPIRED": Listener(9095, protocol="SSL"),
         "MUTUAL": Listener(9096, protocol="SSL"),

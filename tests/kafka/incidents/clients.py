@@ -210,6 +210,16 @@ class Remote:
         """Sends a record and waits for its acknowledgment."""
         return Position(*map(int, self._ask("deliver", key, value)))
 
+    def init_transactions(self) -> None:
+        """Only the Java client has this and the next two."""
+        self._ask("init")
+
+    def transact(self, *values: str) -> None:
+        self._ask("transact", *values)
+
+    def subscribe(self, topics: list[str]) -> None:
+        self._ask("subscribe", *topics)
+
     def poll(self) -> Position | None:
         answer = self._ask("poll")
         return Position(*map(int, answer)) if answer else None

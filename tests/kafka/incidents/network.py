@@ -121,6 +121,27 @@ class Relay:
                 pass
 
 
+def tunnel(address: str, target: str, no_delay: bool) -> None:
+    """Starts a port forwarder, which copies bytes as they come. Its connections to the target are not captured."""
+    server = socket.create_server(endpoint(address), reuse_port=True)
+
+    def copy(source: socket.socket, sink: socket.socket) -> None:
+        sink.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, no_delay)
+        with suppress(OSError):
+            while chunk := source.recv(1024):
+                sink.sendall(chunk)
+            sink.shutdown(socket.SHUT_WR)
+
+    def accept() -> None:
+        while True:
+            ends = server.accept()[0], socket.create_connection(endpoint(target))
+            for direction in (ends, ends[::-1]):
+                threading.Thread(target=copy, args=direction, daemon=True).start()
+
+    with unrecorded():
+        threading.Thread(target=accept, daemon=True).start()
+
+
 def read_frame(peer: socket.socket) -> bytes:
     size = peer.recv(4, socket.MSG_WAITALL)
     if not size:
