@@ -15,7 +15,7 @@ pub(super) struct Answers(Rows<u64, Option<Answer>, 0>);
 #[derive(Clone, Copy)]
 pub(super) enum Answer {
     Accepted,
-    /// The first error code of the response.
+    /// The first error code of the response. It can be about another topic or partition of the request.
     Rejected(i16),
 }
 
@@ -60,7 +60,9 @@ impl Answer {
         match self {
             _ if is_tolerated && self.general_code().is_none() => None,
             Answer::Rejected(code) if predicted.contains(&code) => None,
-            Answer::Rejected(code) => Some(format!("The broker answered {}.", error_text(code))),
+            Answer::Rejected(code) => {
+                Some(format!("The first error in the response is {}.", error_text(code)))
+            }
             Answer::Accepted => Some("This broker answered without an error.".to_owned()),
         }
     }
@@ -104,8 +106,8 @@ mod tests {
         for (answer, outcome, causes) in [
             (None, "Kafka answers INVALID_RECORD.", 1),
             (Some(87), "Kafka answers INVALID_RECORD.", 1),
-            (Some(-1), "The broker answered UNKNOWN_SERVER_ERROR.", 1),
-            (Some(29), "The broker answered TOPIC_AUTHORIZATION_FAILED.", 2),
+            (Some(-1), "The first error in the response is UNKNOWN_SERVER_ERROR.", 1),
+            (Some(29), "The first error in the response is TOPIC_AUTHORIZATION_FAILED.", 2),
             (Some(0), "This broker answered without an error.", 1),
         ] {
             let all = findings(&batch, answer);
