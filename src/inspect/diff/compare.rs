@@ -410,7 +410,8 @@ impl Comparer<'_> {
             return self.leave_out();
         }
         self.explained += 1;
-        let is_per_run = matches!(change, Change::Value(a, b) if differ_by_chance(&self.a, &self.b, [a, b]));
+        let is_per_run =
+            matches!(change, Change::Value(a, b) if differ_by_chance(&self.a, &self.b, [a, b], note));
         if is_per_run && self.ignores_per_run {
             self.found.ignored += 1;
             self.found.skipped.push(change);
