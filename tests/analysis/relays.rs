@@ -1,6 +1,7 @@
 //! Captures at a relay, and the ways in which it ends connections. The law for whole recordings is in
 //! `diagnosis/laws/relayed.rs`.
 
+mod account;
 mod audit;
 mod routine;
 
@@ -95,7 +96,7 @@ impl Script {
 
     fn packet(&mut self, ends: Ends, is_from_client: bool, mut segment: TcpSegment) {
         // Equal sequence numbers would make two connections one, before and after NAT.
-        let start = 1_000_000 * (self.packets.len() as u32 + 1);
+        let start = 1_000_000 * (self.packets.len() as u32 % 4000 + 1);
         let [of_client, of_server] = self.sequences.entry(ends).or_insert([start, start + 5000]);
         let [client, server] = ends.map(|end| end.parse::<SocketAddr>().unwrap());
         let (own, other) = if is_from_client { (of_client, of_server) } else { (of_server, of_client) };

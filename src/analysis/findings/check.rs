@@ -201,7 +201,11 @@ impl<'c, L: Listener> Check<'c, L> {
         let leftovers = focus::select(leftovers, filter, focus, cluster);
         let mut findings = Findings {
             not_judged,
-            unexplained: unexplained::lines(&leftovers, cluster),
+            unexplained: [
+                unexplained::lines(&leftovers, cluster),
+                Vec::from_iter(conformance.relays.unexplained()),
+            ]
+            .concat(),
             list: diagnose(list, &self.ignored),
             messages: messages + conformance.frames,
             is_lower_bound: !cluster.coverage().is_whole(View::CAPTURE),
@@ -246,7 +250,7 @@ impl<L: Listener> EventReceiver for Checked<'_, L> {
         }
         self.judge.event(event, cluster, ledger);
         if let Event::Closed(closed) | Event::Skipped(closed) = event {
-            self.conformance.relays.closed(closed);
+            self.conformance.close_leg(closed);
         }
     }
 
@@ -358,6 +362,9 @@ impl Judge {
             // The brokers behind a relay are up as long as they answer it.
             Event::Repeated(Event::Sent(sent)) => {
                 self.availability.sent(sent, self.waits.sent(sent), cluster)
+            }
+            Event::Repeated(Event::Completed(exchange, _)) if is_judged(exchange) => {
+                self.rules.relayed(exchange)
             }
             Event::Requested(exchange, frame) if is_judged(exchange) => {
                 self.rules.requested(exchange, frame, cluster)

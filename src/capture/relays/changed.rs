@@ -1,17 +1,18 @@
 //! The open requests that a relay may pass on with changes, so that they have no twin.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::net::IpAddr;
 
 use super::FirstLeg;
-use super::content::Content;
+use super::content::{Content, key_of};
 use super::recent::as_first_leg;
-use crate::capture::{Message, Time};
+use crate::capture::{Endpoint, Message, Time};
 
 /// The most requests that are followed, in all and on one connection.
 const MAX_OPEN: usize = 4096;
 const MAX_OF_CONNECTION: usize = 128;
-/// The number of new connections among which a first leg is looked for.
-const MAX_NEWCOMERS: usize = 16;
+/// The number of requests with one key that are looked at, on each side of a connection's number.
+const SEARCHED: usize = 24;
 
 #[derive(Clone, Copy)]
 pub struct OpenRequest {
@@ -20,6 +21,16 @@ pub struct OpenRequest {
     pub api: Option<i16>,
     pub content: Content,
     pub time: Option<Time>,
+    is_of_new_connection: bool,
+}
+
+/// What a request is looked up by, besides its API and the address of its receiver.
+#[derive(Clone, Copy)]
+pub enum Clue {
+    /// Its records, or else its body.
+    Content(Content),
+    /// Nothing more. Only the requests of new connections are found in this way.
+    Api,
 }
 
 /// The open requests of new connections, and of the possible first legs of relays that change messages.
@@ -27,37 +38,58 @@ pub struct OpenRequest {
 pub struct OpenRequests {
     /// By the numbers of the connection and of the request.
     open: BTreeMap<(u64, u64), OpenRequest>,
-    newcomers: VecDeque<FirstLeg>,
+    /// The same numbers, by the keys of their clues.
+    index: BTreeSet<(u64, (u64, u64))>,
+    /// The endpoints at which such relays are known to listen.
+    fronts: HashSet<Endpoint>,
 }
 
 impl OpenRequests {
-    pub fn add(&mut self, request: &Message<'_>, is_new_connection: bool) {
+    pub fn add_front(&mut self, front: Endpoint) {
+        self.fronts.insert(front);
+    }
+
+    pub fn is_front(&self, endpoint: Endpoint) -> bool {
+        self.fronts.contains(&endpoint)
+    }
+
+    pub fn add(&mut self, request: &Message<'_>, is_of_new_connection: bool) {
         let leg = as_first_leg(request);
         // Requests with acks=0 are never closed.
-        let oldest = self.on(leg.connection).rev().nth(MAX_OF_CONNECTION - 1).map(|oldest| oldest.number);
-        if let Some(oldest) = oldest {
-            self.close(leg.connection, oldest);
-        } else if self.open.len() == MAX_OPEN {
-            self.open.pop_first();
+        let mut oldest = self.on(leg.connection).rev().nth(MAX_OF_CONNECTION - 1);
+        if oldest.is_none() && self.open.len() == MAX_OPEN {
+            oldest = self.open.values().next();
+        }
+        if let Some(&OpenRequest { leg, number, .. }) = oldest {
+            self.close(leg.connection, number);
         }
         let (number, api, time) = (request.number, request.heading.api_key, request.last.time);
-        self.open.insert(
-            (leg.connection, number),
-            OpenRequest { number, leg, api, content: Content::of(request), time },
-        );
-        if is_new_connection && !self.newcomers.contains(&leg) {
-            self.newcomers.push_front(leg);
-            self.newcomers.truncate(MAX_NEWCOMERS);
-        }
+        let open =
+            OpenRequest { number, leg, api, content: Content::of(request), time, is_of_new_connection };
+        self.index.extend(open.keys().map(|key| (key, (leg.connection, number))));
+        self.open.insert((leg.connection, number), open);
     }
 
     pub fn close(&mut self, connection: u64, request: u64) {
-        self.open.remove(&(connection, request));
+        for key in self.open.remove(&(connection, request)).iter().flat_map(OpenRequest::keys) {
+            self.index.remove(&(key, (connection, request)));
+        }
     }
 
     /// Those of a connection, oldest first.
     pub fn on(&self, connection: u64) -> impl DoubleEndedIterator<Item = &OpenRequest> + Clone {
         self.open.range((connection, 0)..=(connection, u64::MAX)).map(|(_, request)| request)
+    }
+
+    /// Some requests to an address that share a clue, those of the connections with the numbers nearest to `near` first.
+    /// A relay opens a second leg right after the first one.
+    pub fn find(&self, receiver: IpAddr, api: Option<i16>, clue: Clue, near: u64) -> Vec<&OpenRequest> {
+        let key = clue.key(receiver, api);
+        let below = self.index.range((key, (0, 0))..(key, (near, 0))).rev().take(SEARCHED);
+        let above = self.index.range((key, (near, 0))..=(key, (u64::MAX, u64::MAX))).take(SEARCHED);
+        let mut found = Vec::from_iter(below.chain(above).filter_map(|(_, place)| self.open.get(place)));
+        found.sort_by_key(|open| open.leg.connection.abs_diff(near));
+        found
     }
 
     /// The connection from which a relay has a changed request: `likely` if it has one of that API, unless only another
@@ -69,15 +101,32 @@ impl OpenRequests {
         if own.any(|open| open.content.is_like(content)) {
             return Some(likely);
         }
-        let is_origin = |open: &&OpenRequest| {
-            let is_of_replica = open.leg.relay == likely.relay && open.content.client_id == content.client_id;
-            is_of_replica && open.api == api && open.content.is_like(content)
+        let of_replica = |clue| {
+            let is_of_replica = |open: &&OpenRequest| {
+                open.leg.relay == likely.relay
+                    && open.leg.connection != request.connection
+                    && open.content.client_id == content.client_id
+            };
+            let found = self.find(likely.relay.address, api, clue, likely.connection);
+            found.into_iter().find(is_of_replica).map(|open| open.leg)
         };
-        self.open.values().find(is_origin).map(|open| open.leg).or(has_api.then_some(likely))
+        of_replica(Clue::Content(content))
+            .or_else(|| if has_api { Some(likely) } else { of_replica(Clue::Api) })
     }
+}
 
-    /// The latest new connections, newest first.
-    pub fn newcomers(&self) -> impl Iterator<Item = FirstLeg> {
-        self.newcomers.iter().copied()
+impl OpenRequest {
+    fn keys(&self) -> impl Iterator<Item = u64> {
+        let clues = [Some(Clue::Content(self.content)), self.is_of_new_connection.then_some(Clue::Api)];
+        clues.into_iter().flatten().map(|clue| clue.key(self.leg.relay.address, self.api))
+    }
+}
+
+impl Clue {
+    fn key(self, receiver: IpAddr, api: Option<i16>) -> u64 {
+        match self {
+            Clue::Content(content) => key_of((receiver, api, content.records.unwrap_or(content.body))),
+            Clue::Api => key_of((receiver, api)),
+        }
     }
 }

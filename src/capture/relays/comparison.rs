@@ -42,6 +42,8 @@ pub struct Comparison {
     pub fitting: u32,
     /// Those of them that lie inside an equal exchange of the first leg, with both responses.
     nested: u32,
+    /// The exchanges that lie inside one of the first leg, whatever their responses say.
+    enclosed: u32,
     /// Those of the nested ones that replicas do not explain: no part of a bootstrap, and no third connection has them.
     distinctive: u32,
     /// The number of clients that have sent the request of the latest nested one, to the relay or to the backend.
@@ -99,6 +101,7 @@ impl Comparison {
             route,
             fitting: 0,
             nested: 0,
+            enclosed: 0,
             distinctive: 0,
             fleet: 1,
             has_same_write: false,
@@ -187,6 +190,7 @@ impl Comparison {
             inner.fingerprint.matches(Fingerprint::of(response))
                 || inner.content.is_some_and(|content| content.is_like(Content::of(response)))
         };
+        self.enclosed += u32::from(open.second_response.is_some());
         match open.second_response {
             Some(inner) if is_same(inner) => {
                 self.fitting += u32::from(!has_counted);
@@ -248,6 +252,12 @@ impl Comparison {
             || self.is_witness()
             || self.route.kind == RouteKind::Chained && is_flawless
             || (self.has_same_write || self.unanswered_writes >= FEW) && self.route.admits_changes()
+    }
+
+    /// Whether it is too short for a pair, but has been just like one.
+    pub fn is_suggestive(&self) -> bool {
+        let needed = if self.route.kind == RouteKind::Chained { 1 } else { FEW };
+        !self.route.is_like_replicas() && self.exceptions <= 0 && self.fitting > 0 && self.enclosed >= needed
     }
 
     /// Whether responses are still to come that can prove it. A producer can send many requests before the first one.

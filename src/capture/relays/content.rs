@@ -1,6 +1,6 @@
 //! What stays of a message if a relay changes its header or some fields.
 
-use std::hash::BuildHasher;
+use std::hash::{BuildHasher, Hash};
 use std::ops::Range;
 
 use foldhash::fast::FixedState;
@@ -67,6 +67,11 @@ impl Content {
     pub fn is_like(self, other: Content) -> bool {
         self.shared_with(other) <= Shared::Records
     }
+}
+
+/// A key by which requests are looked up.
+pub fn key_of(parts: impl Hash) -> u64 {
+    FixedState::default().hash_one(parts)
 }
 
 /// The bytes by which the first batch of each partition in a message is recognized later.

@@ -3,9 +3,14 @@
 //! Relays renumber correlation ids and send requests of their own. So the origin of a copy is the request with the most
 //! similar content, and an id only breaks ties.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 
 use super::content::{Content, Shared};
+use super::exchange::{Attempts, BrokerResponse, Exchange, Forwarded, Reply, Stage};
+use super::lookup::RequestPlace;
+use super::outcomes::Outcomes;
+use super::recent::as_first_leg;
+use super::unattributed::RequestTrace;
 use super::{FirstLeg, Relayed};
 use crate::capture::{Duration, Message, Time, elapsed};
 use crate::protocol::api_keys::{METADATA, PRODUCE};
@@ -19,64 +24,62 @@ const OVERTAKEN: u64 = 64;
 /// The most requests of a connection that wait to be passed on. Its second leg may have gone out of sight.
 const MAX_WAITING: usize = 4096;
 /// The time after which a relay that has not passed on a message is taken to have dropped it.
-const PATIENCE: Duration = Duration::from_secs(1);
-
-/// Receives what a relay has done, with the first leg and the number of the second.
-pub type Receiver<'r, T> = &'r mut dyn FnMut(FirstLeg, u64, Relayed<T>);
+pub const PATIENCE: Duration = Duration::from_secs(1);
 
 pub struct Exchanges<T> {
-    /// Its ends and the number of its second leg, once that has shown itself.
-    pub legs: Option<(FirstLeg, u64)>,
+    pub ends: Option<FirstLeg>,
+    /// The number of its latest second leg.
+    pub second: Option<u64>,
+    pub ending: Option<Ending>,
+    pub trace: RequestTrace,
     exchanges: VecDeque<Exchange<T>>,
+    /// The numbers of the unanswered requests of its second legs whose responses are for the relay itself.
+    own_requests: BTreeSet<u64>,
     responses: u64,
     /// The number of its requests so far, and the rank of the latest that was passed on.
     requests: u64,
     progress: u64,
     /// Whether messages of one leg have gone unseen since the last pair.
     pub is_doubtful: bool,
+    /// Whether its second leg has been mixed up with that of a replica.
+    pub is_mixed: bool,
     /// Whether the last pair had equal correlation ids.
     keeps_ids: bool,
 }
 
-/// A request of a first leg.
-struct Exchange<T> {
-    number: u64,
-    /// Its place among those of its connection, from 1.
-    rank: u64,
-    api: Option<i16>,
-    correlation_id: Option<i32>,
-    content: Content,
-    time: Option<Time>,
-    is_selected: bool,
-    expects_response: bool,
-    is_answered: bool,
-    /// Whether a request of the second leg can be its copy as well as that of another one.
-    is_uncertain: bool,
-    /// It is taken when the pair is reported.
-    request: Option<T>,
-    copy: Option<Forwarded<T>>,
+/// The end of a first leg.
+#[derive(Clone, Copy)]
+pub struct Ending {
+    pub time: Option<Time>,
+    pub is_by_relay: bool,
 }
 
-/// A request on a second leg.
-struct Forwarded<T> {
-    number: u64,
-    connection: u64,
-    content: Content,
-    time: Option<Time>,
-    has_failed: bool,
-    is_overtaken: bool,
-    /// Whether it was sent twice, so that the client can get either response.
-    is_repeated: bool,
-    /// It stays here for as long as a better copy can still come.
-    request: Option<T>,
-    response: Option<BrokerResponse<T>>,
+/// What a relay has done on some legs.
+pub struct Reported<T> {
+    pub first: FirstLeg,
+    pub second: Option<u64>,
+    pub found: Relayed<T>,
+    pub doubt: Option<Doubt>,
 }
 
-struct BrokerResponse<T> {
-    kept: T,
-    content: Content,
-    time: Option<Time>,
+/// The request of a report that is false if the request has a further copy.
+#[derive(Clone, Copy)]
+pub struct Doubt {
+    pub api: Option<i16>,
+    pub request: u64,
+    pub time: Option<Time>,
 }
+
+/// What is known about the origin of a request of a second leg.
+pub enum Attribution {
+    Known,
+    /// It has none on its first leg.
+    Added,
+    Uncertain,
+}
+
+/// The parts of an exchange that equal requests can swap.
+pub type Forwarding<T> = (Option<T>, Option<Box<Forwarded<T>>>);
 
 /// What speaks for a request of the first leg as the origin of one on the second. The least is the best.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -87,58 +90,27 @@ struct Origin {
     stage: Stage,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Stage {
-    Waiting,
-    /// The relay has sent the same for it before.
-    PassedOn,
-    /// It has sent something else for it.
-    PartlyPassedOn,
+impl<T> Reported<T> {
+    pub fn new(first: FirstLeg, second: Option<u64>, found: Relayed<T>) -> Reported<T> {
+        Reported { first, second, found, doubt: None }
+    }
 }
 
 impl<T> Default for Exchanges<T> {
     fn default() -> Self {
         Exchanges {
-            legs: None,
+            ends: None,
+            second: None,
+            ending: None,
+            trace: RequestTrace::default(),
             exchanges: VecDeque::new(),
+            own_requests: BTreeSet::new(),
             responses: 0,
             requests: 0,
             progress: 0,
             is_doubtful: false,
+            is_mixed: false,
             keeps_ids: false,
-        }
-    }
-}
-
-impl<T> Exchange<T> {
-    /// Takes its request and the copy, unless they have been reported.
-    fn take_pair(&mut self) -> Option<Relayed<T>> {
-        let copy = self.copy.as_mut()?;
-        let (sent, received) = (copy.request.take()?, self.request.take()?);
-        Some(Relayed::Passed {
-            received,
-            sent,
-            delay: elapsed(self.time, copy.time),
-            is_overtaken: copy.is_overtaken,
-        })
-    }
-
-    /// How a request of the second leg can come from it. `repeated` is the body of an earlier request of which the relay
-    /// has made the same.
-    fn origin_of(&self, content: Content, repeated: Option<u64>) -> Option<(Shared, Stage)> {
-        let shared = self.content.shared_with(content);
-        match &self.copy {
-            None if Some(self.content.body) == repeated => Some((Shared::Body, Stage::Waiting)),
-            None if shared < Shared::Nothing || !self.is_answered => Some((shared, Stage::Waiting)),
-            Some(earlier) if earlier.content.body == content.body => Some((Shared::Body, Stage::PassedOn)),
-            // The earlier one was the relay's own.
-            Some(earlier) if earlier.request.is_some() && shared == Shared::Body => {
-                Some((shared, Stage::Waiting))
-            }
-            Some(_) if !self.is_answered && self.expects_response => {
-                Some((Shared::Nothing, Stage::PartlyPassedOn))
-            }
-            _ => None,
         }
     }
 }
@@ -147,13 +119,24 @@ impl<T> Exchanges<T> {
     /// The memory that it usually takes besides itself, in bytes.
     pub const MEMORY: usize = RECENT * size_of::<Exchange<T>>();
 
-    pub fn add_request(&mut self, request: &Message<'_>, is_selected: bool, keep: impl FnOnce() -> T) {
+    pub fn add_request(
+        &mut self,
+        request: &Message<'_>,
+        is_to_relay: bool,
+        is_selected: bool,
+        keep: impl FnOnce() -> T,
+    ) {
         self.requests += 1;
+        self.ends.get_or_insert_with(|| as_first_leg(request));
+        self.trace.add(request.heading.api_key, request.number);
         // Most connections have no second leg, and following them would only cost time.
-        if self.legs.is_none() && (self.responses > RECENT as u64 || self.requests > BURST) {
-            self.exchanges = VecDeque::new();
+        if self.second.is_none() && (self.responses > RECENT as u64 || self.requests > BURST) {
             self.is_doubtful = true;
-            return;
+            if !is_to_relay {
+                self.exchanges = VecDeque::new();
+                return;
+            }
+            self.exchanges.drain(..self.exchanges.len().saturating_sub(RECENT));
         }
         if self.exchanges.len() == MAX_WAITING {
             self.exchanges.pop_front();
@@ -168,128 +151,201 @@ impl<T> Exchanges<T> {
             time: request.last.time,
             is_selected,
             expects_response: request.expects_response(),
-            is_answered: false,
+            reply: None,
             is_uncertain: false,
             request: Some(keep()),
             copy: None,
         });
     }
 
-    /// Adds a response to the client. `is_of_other_leg` says whether some content can be what a broker has sent for
-    /// another client, given whether this one has a response of the broker too.
+    /// Adds a response to the client. `may_be_from_elsewhere` says that its request can have an unknown copy.
     pub fn add_response(
         &mut self,
         response: &Message<'_>,
+        may_be_from_elsewhere: bool,
         is_selected: bool,
         keep: impl FnOnce() -> T,
-        is_of_other_leg: &dyn Fn(Content, bool) -> bool,
-        receiver: Receiver<'_, T>,
+        reports: &mut Vec<Reported<T>>,
     ) {
         let Some(index) = response.response_to.and_then(|request| self.index_of(request)) else { return };
-        let exchange = &mut self.exchanges[index];
-        exchange.is_answered = true;
         self.responses += 1;
-        exchange.is_selected |= is_selected;
-        if let Some((first, second)) = self.legs {
-            let requests = exchange.take_pair();
-            let responses = match &mut exchange.copy {
-                None => exchange.is_uncertain.then_some(Relayed::Unpaired),
-                Some(copy) => Some(copy.pair_response(response, keep, is_of_other_leg)),
-            };
-            let second = exchange.copy.as_ref().map_or(second, |copy| copy.connection);
-            if exchange.is_selected {
-                requests.into_iter().chain(responses).for_each(|found| receiver(first, second, found));
-            }
+        let exchange = &mut self.exchanges[index];
+        let mut outcomes = Outcomes::default();
+        if self.second.is_some() {
+            outcomes.add(response);
         }
-        self.settle(receiver);
+        exchange.reply =
+            Some(Reply { number: response.number, time: response.last.time, is_selected, outcomes });
+        exchange.is_selected |= is_selected;
+        exchange.is_uncertain |= may_be_from_elsewhere && exchange.copy.is_none();
+        if let (Some(first), Some(copy), true) = (self.ends, &exchange.copy, exchange.is_selected) {
+            let second = Some(copy.connection);
+            // A changed request without records can have been paired with the copy for a replica.
+            let is_copy_unsure = self.is_mixed && !exchange.content.is_like(copy.content);
+            let requests = exchange.take_pair();
+            let responses = exchange.pair_response(response, may_be_from_elsewhere || is_copy_unsure, keep);
+            reports.extend(
+                requests.into_iter().chain(responses).map(|found| Reported::new(first, second, found)),
+            );
+        }
+        self.settle(reports);
     }
 
     /// Its ends, if the request with this number has certainly not been passed on so far.
     pub fn has_kept(&self, request: u64) -> Option<FirstLeg> {
         let exchange = &self.exchanges[self.index_of(request)?];
-        let (first, _) = self.legs?;
-        (exchange.copy.is_none() && !exchange.is_uncertain && !self.is_doubtful).then_some(first)
+        let is_kept = self.second.is_some() && exchange.copy.is_none() && !exchange.is_uncertain;
+        if is_kept && !self.is_doubtful { self.ends } else { None }
+    }
+
+    /// The exchange of a request that has no response yet.
+    pub fn unanswered(&self, request: u64) -> Option<&Exchange<T>> {
+        Some(&self.exchanges[self.index_of(request)?]).filter(|exchange| !exchange.is_answered())
+    }
+
+    pub fn places(&self) -> impl Iterator<Item = RequestPlace> {
+        let connection = self.ends.map_or(0, |ends| ends.connection);
+        self.exchanges.iter().map(move |exchange| RequestPlace { number: exchange.number, connection })
+    }
+
+    /// Swaps the message and the copy of a request. Returns the attempts for which it then awaits a response.
+    pub fn swap_forwarding(&mut self, request: u64, other: &mut Forwarding<T>) -> Vec<(u64, u64)> {
+        let Some(index) = self.index_of(request) else { return Vec::new() };
+        let exchange = &mut self.exchanges[index];
+        std::mem::swap(&mut exchange.request, &mut other.0);
+        std::mem::swap(&mut exchange.copy, &mut other.1);
+        self.is_mixed = true;
+        let Some(copy) = &exchange.copy else { return Vec::new() };
+        self.second = self.second.or(Some(copy.connection));
+        self.progress = self.progress.max(exchange.rank);
+        copy.attempts.unanswered.clone()
     }
 
     fn index_of(&self, request: u64) -> Option<usize> {
         self.exchanges.binary_search_by_key(&request, |exchange| exchange.number).ok()
     }
 
-    /// Adds a request of the second leg.
+    /// Whether a request with the body or the records of a copy waits to be passed on.
+    pub fn waits_with(&self, copy: &Message<'_>, content: Content) -> bool {
+        let best = self.best_origins(copy, content);
+        best.is_some_and(|(origin, _)| origin.stage == Stage::Waiting && origin.shared <= Shared::Records)
+    }
+
+    /// Adds a request of the second leg. `has_rival` says that a replica waits with another request of its API.
     pub fn add_copy(
         &mut self,
         message: &Message<'_>,
+        content: Content,
+        has_rival: bool,
         is_selected: bool,
         sent: T,
-        report: &mut dyn FnMut(Relayed<T>),
-    ) {
-        let content = Content::of(message);
+        reports: &mut Vec<Reported<T>>,
+    ) -> Attribution {
+        let Some(first) = self.ends else { return Attribution::Uncertain };
+        self.second = Some(message.connection);
+        let reported = |found| Reported::new(first, Some(message.connection), found);
         let Some((origin, candidates)) = self.best_origins(message, content) else {
-            if is_selected {
-                report(if self.is_doubtful { Relayed::Unpaired } else { Relayed::Added(sent) });
+            if self.is_doubtful || has_rival {
+                return Attribution::Uncertain;
             }
-            return;
-        };
-        let index = candidates[0];
-        self.exchanges[index].is_selected |= is_selected;
-        let is_selected = self.exchanges[index].is_selected;
-        let mut report = |found| {
+            self.add_own_request(message);
             if is_selected {
-                report(found);
+                reports.push(reported(Relayed::Added(sent)));
             }
+            return Attribution::Added;
         };
         if self.is_ambiguous(origin, &candidates) {
             for candidate in candidates {
-                let exchange = &mut self.exchanges[candidate];
-                exchange.is_uncertain = true;
-                exchange.copy.take().into_iter().for_each(|_| report(Relayed::Unpaired));
+                self.exchanges[candidate].is_uncertain = true;
+                self.exchanges[candidate].copy = None;
             }
-            return report(Relayed::Unpaired);
+            return Attribution::Uncertain;
         }
-        let copy = Forwarded {
+        let index = candidates[0];
+        let is_overtaken = origin.shared < Shared::Times && self.is_overtaken(index, message.connection);
+        let mut copy = Box::new(Forwarded {
             number: message.number,
             connection: message.connection,
+            correlation_id: message.heading.correlation_id,
             content,
             time: message.last.time,
             has_failed: false,
-            is_overtaken: origin.shared < Shared::Times && self.is_overtaken(index, message.connection),
+            is_overtaken,
             is_repeated: false,
             request: None,
             response: None,
-        };
+            attempts: Attempts::default(),
+        });
         let exchange = &mut self.exchanges[index];
+        exchange.is_selected |= is_selected;
+        let mut found = Vec::new();
+        let mut replaced = None;
         match (origin.stage, &mut exchange.copy) {
-            (Stage::PassedOn, Some(earlier))
-                if !earlier.has_failed && earlier.connection == copy.connection =>
-            {
-                earlier.is_repeated = true;
-                report(Relayed::Twice { earlier: [exchange.number, earlier.number], sent });
-            }
-            (Stage::PassedOn, _) => {
-                exchange.take_pair().into_iter().for_each(&mut report);
-                exchange.copy = Some(copy);
-                report(Relayed::Resent(sent));
-            }
-            (Stage::PartlyPassedOn, _) => report(Relayed::Split(sent)),
-            (Stage::Waiting, _) => {
-                let own = exchange.copy.replace(Forwarded { request: Some(sent), ..copy });
-                own.and_then(|own| own.request).into_iter().for_each(|own| report(Relayed::Added(own)));
+            (Stage::Waiting, _) | (_, None) => {
+                copy.request = Some(sent);
+                replaced = exchange.copy.replace(copy);
+                found.extend(replaced.as_mut().and_then(|own| own.request.take()).map(Relayed::Added));
                 // The relay's own requests are neither writes nor malformed.
                 if origin.shared < Shared::Nothing || exchange.api == Some(PRODUCE) || message.is_malformed()
                 {
-                    exchange.take_pair().into_iter().for_each(&mut report);
-                }
-                self.progress = self.progress.max(exchange.rank);
-                self.keeps_ids = exchange.correlation_id == message.heading.correlation_id;
-                if std::mem::take(&mut self.is_doubtful) {
-                    self.exchanges.drain(..index);
+                    found.extend(exchange.take_pair());
                 }
             }
+            (Stage::PassedOn, Some(earlier)) if earlier.has_failed => {
+                copy.attempts = std::mem::take(&mut earlier.attempts);
+                found.extend(exchange.take_pair());
+                found.push(Relayed::Resent(sent));
+                replaced = exchange.copy.replace(copy);
+            }
+            (Stage::PassedOn, Some(earlier)) if earlier.connection == message.connection && !has_rival => {
+                earlier.is_repeated = true;
+                found.push(Relayed::Twice { earlier: [exchange.number, earlier.number], sent });
+            }
+            // It can be a broadcast, a retry after a timeout, or the request of a replica.
+            (Stage::PassedOn, Some(_)) => return Attribution::Uncertain,
+            (Stage::PartlyPassedOn, Some(_)) if self.is_mixed && has_rival => return Attribution::Uncertain,
+            (Stage::PartlyPassedOn, Some(_)) => found.push(Relayed::Split(sent)),
+        }
+        if exchange.is_selected {
+            reports.extend(found.into_iter().map(reported));
+        }
+        let mut is_own = false;
+        if let Some(copy) = &mut exchange.copy {
+            is_own = copy.number != message.number;
+            if message.expects_response() && copy.attempts.unanswered.len() < MAX_WAITING {
+                copy.attempts.unanswered.push((message.connection, message.number));
+            }
+        }
+        if origin.stage == Stage::Waiting {
+            self.progress = self.progress.max(exchange.rank);
+            self.keeps_ids = exchange.correlation_id == message.heading.correlation_id;
+            if std::mem::take(&mut self.is_doubtful) {
+                self.exchanges.drain(..index);
+            }
+        }
+        if is_own {
+            self.add_own_request(message);
+        }
+        match replaced.map(|replaced| (replaced.number, replaced.response)) {
+            Some((_, Some(response))) if response.is_selected => reports.push(reported(Relayed::Absorbed)),
+            Some((number, None)) => _ = self.own_requests.insert(number),
+            _ => {}
+        }
+        Attribution::Known
+    }
+
+    fn add_own_request(&mut self, request: &Message<'_>) {
+        if request.expects_response() {
+            self.own_requests.insert(request.number);
+        }
+        while self.own_requests.len() > MAX_WAITING {
+            self.own_requests.pop_first();
         }
     }
 
     /// Adds what a second leg had sent before it was known to be one.
-    pub fn add_earlier_copies(&mut self, earlier: Exchanges<T>, report: &mut dyn FnMut(Relayed<T>)) {
+    pub fn add_earlier_copies(&mut self, earlier: Exchanges<T>, reports: &mut Vec<Reported<T>>) {
+        let Some(first) = self.ends else { return };
         self.is_doubtful |= earlier.is_doubtful;
         for copy in earlier.exchanges {
             let mut may_have_origin = self.is_doubtful;
@@ -297,8 +353,11 @@ impl<T> Exchanges<T> {
                 exchange.is_uncertain = true;
                 may_have_origin = true;
             }
-            if let (Some(sent), true) = (copy.request, copy.is_selected) {
-                report(if may_have_origin { Relayed::Unpaired } else { Relayed::Added(sent) });
+            if let (Some(sent), true, false) = (copy.request, copy.is_selected, may_have_origin) {
+                reports.push(Reported::new(first, self.second, Relayed::Added(sent)));
+                if copy.reply.is_some_and(|reply| reply.is_selected) {
+                    reports.push(Reported::new(first, self.second, Relayed::Absorbed));
+                }
             }
         }
     }
@@ -326,7 +385,7 @@ impl<T> Exchanges<T> {
         let mut best: Option<(Origin, Vec<usize>)> = None;
         for (index, exchange) in self.exchanges.iter().enumerate() {
             // Only a write is still worth passing on once the client has its answer.
-            if exchange.api != api || exchange.is_answered && api != Some(PRODUCE) {
+            if exchange.api != api || exchange.is_answered() && api != Some(PRODUCE) {
                 continue;
             }
             let Some((shared, stage)) = exchange.origin_of(content, repeated) else { continue };
@@ -362,37 +421,79 @@ impl<T> Exchanges<T> {
         }
     }
 
+    /// Adds a broker's response. Returns the number of the client's request if that is to get it.
     pub fn add_response_to_copy(
         &mut self,
         response: &Message<'_>,
-        content: Content,
+        request: u64,
         is_selected: bool,
         keep: impl FnOnce() -> T,
-    ) {
-        let is_its = |exchange: &&mut Exchange<T>| {
-            exchange.copy.as_ref().map(|copy| copy.number) == response.response_to
+        reports: &mut Vec<Reported<T>>,
+    ) -> Option<u64> {
+        let first = self.ends?;
+        let mut report = |found| {
+            if is_selected {
+                reports.push(Reported::new(first, Some(response.connection), found));
+            }
         };
-        if let Some(Exchange { copy: Some(copy), is_selected: has_selected, .. }) =
-            self.exchanges.iter_mut().find(is_its)
-        {
-            *has_selected |= is_selected;
-            copy.has_failed = response.summary.error.is_some();
-            copy.response = Some(BrokerResponse { kept: keep(), content, time: response.last.time });
+        if self.own_requests.remove(&request) {
+            report(Relayed::Absorbed);
+        }
+        let attempt = (response.connection, request);
+        let is_its = |exchange: &&mut Exchange<T>| {
+            exchange.copy.as_ref().is_some_and(|copy| copy.attempts.unanswered.contains(&attempt))
+        };
+        let exchange = self.exchanges.iter_mut().find(is_its)?;
+        let copy = exchange.copy.as_mut()?;
+        copy.attempts.unanswered.retain(|other| *other != attempt);
+        copy.attempts.outcomes.add(response);
+        if copy.number != request {
+            return None;
+        }
+        copy.has_failed = response.summary.error.is_some();
+        if exchange.reply.is_some() {
+            report(Relayed::Superseded);
+            return None;
+        }
+        exchange.is_selected |= is_selected;
+        copy.response = Some(BrokerResponse {
+            kept: keep(),
+            content: Content::of(response),
+            time: response.last.time,
+            is_selected,
+            has_right_id: response.heading.correlation_id == copy.correlation_id,
+        });
+        Some(exchange.number)
+    }
+
+    /// Notes that the connection of a copy has ended without the response.
+    pub fn fail(&mut self, number: u64) {
+        let mut copies = self.exchanges.iter_mut().filter_map(|exchange| exchange.copy.as_mut());
+        if let Some(copy) = copies.find(|copy| copy.number == number) {
+            copy.has_failed = true;
         }
     }
 
     pub fn awaits_copy(&self) -> bool {
-        self.exchanges.iter().any(|exchange| exchange.copy.is_none() && !exchange.is_answered)
+        self.exchanges.iter().any(|exchange| exchange.copy.is_none() && !exchange.is_answered())
+    }
+
+    /// Whether some request has no response.
+    pub fn is_busy(&self) -> bool {
+        self.exchanges.iter().any(|exchange| !exchange.is_answered())
     }
 
     /// Lets go of the oldest exchanges, as far as nothing more can happen to them.
-    pub fn settle(&mut self, receiver: Receiver<'_, T>) {
+    pub fn settle(&mut self, reports: &mut Vec<Reported<T>>) {
         while self.exchanges.len() > RECENT {
             let progress = self.progress;
             let is_over = |exchange: &Exchange<T>| {
-                let is_done = match exchange.copy {
-                    Some(_) => exchange.is_answered || !exchange.expects_response,
-                    None => exchange.is_answered && (exchange.api != Some(PRODUCE) || exchange.is_uncertain),
+                let is_done = match &exchange.copy {
+                    Some(copy) if exchange.is_answered() => copy.attempts.unanswered.is_empty(),
+                    Some(_) => !exchange.expects_response,
+                    None => {
+                        exchange.is_answered() && (exchange.api != Some(PRODUCE) || exchange.is_uncertain)
+                    }
                 };
                 is_done || exchange.rank + OVERTAKEN < progress
             };
@@ -400,61 +501,67 @@ impl<T> Exchanges<T> {
                 return;
             }
             let oldest = self.exchanges.pop_front();
-            oldest.into_iter().for_each(|exchange| self.judge(exchange, true, receiver));
+            oldest.into_iter().for_each(|exchange| self.judge(exchange, true, reports));
         }
     }
 
-    pub fn end(mut self, time: Option<Time>, receiver: Receiver<'_, T>) {
+    /// Judges the remaining exchanges. `now` is the latest time that the capture has shown.
+    pub fn end(mut self, now: Option<Time>, reports: &mut Vec<Reported<T>>) {
+        let ending = self.ending.unwrap_or(Ending { time: now, is_by_relay: false });
+        // A client that leaves, as during a long poll, is no fault of the relay.
+        let has_waited = |since: Option<Time>| {
+            since <= ending.time && (ending.is_by_relay || elapsed(since, ending.time) >= Some(PATIENCE))
+        };
         let last_answered =
-            self.exchanges.iter().rfind(|exchange| exchange.is_answered).map_or(0, |last| last.rank);
+            self.exchanges.iter().rfind(|exchange| exchange.is_answered()).map_or(0, |last| last.rank);
+        // Responses keep the order of their requests, so one that the broker still owes holds up the later ones.
+        let mut is_held_up = false;
         for exchange in std::mem::take(&mut self.exchanges) {
-            let (overtaker, since) = match &exchange.copy {
-                Some(copy) => (last_answered, copy.response.as_ref().and_then(|response| response.time)),
-                None => (self.progress, exchange.time),
+            let is_overdue = match exchange.copy.as_ref().map(|copy| &copy.response) {
+                Some(Some(response)) => {
+                    exchange.rank < last_answered || !is_held_up && has_waited(response.time)
+                }
+                Some(None) => {
+                    is_held_up |= exchange.expects_response && exchange.rank > last_answered;
+                    false
+                }
+                None if exchange.rank < self.progress || has_waited(exchange.time) => true,
+                // A producer with acks=0 need not stay.
+                None => {
+                    let was_received = !ending.is_by_relay || exchange.time <= ending.time;
+                    !exchange.expects_response
+                        && was_received
+                        && elapsed(exchange.time, now) >= Some(PATIENCE)
+                }
             };
-            let is_overdue = exchange.rank < overtaker || elapsed(since, time) >= Some(PATIENCE);
-            self.judge(exchange, is_overdue, receiver);
+            self.judge(exchange, is_overdue, reports);
         }
     }
 
     /// Reports what is left of an exchange: a pair of requests, or a message that was not passed on.
-    fn judge(&self, mut exchange: Exchange<T>, is_overdue: bool, receiver: Receiver<'_, T>) {
-        let (Some((first, second)), true) = (self.legs, exchange.is_selected) else { return };
-        exchange.take_pair().into_iter().for_each(|found| receiver(first, second, found));
+    fn judge(&self, mut exchange: Exchange<T>, is_overdue: bool, reports: &mut Vec<Reported<T>>) {
+        let (Some(first), true) = (self.ends, exchange.is_selected) else { return };
+        let second = exchange.copy.as_ref().map(|copy| copy.connection).or(self.second);
+        let doubt = Some(Doubt { api: exchange.api, request: exchange.number, time: exchange.time });
+        let mut report = |found, doubt| reports.push(Reported { first, second, found, doubt });
+        exchange.take_pair().into_iter().for_each(|found| report(found, None));
         if self.is_doubtful || exchange.is_uncertain {
             return;
         }
-        let response = exchange.copy.and_then(|copy| copy.response).map(|response| response.kept);
-        let found = match (exchange.request, exchange.is_answered) {
-            (request, true) => request.map(Relayed::Answered),
-            (request, false) if is_overdue => request.or(response).map(Relayed::Dropped),
-            (_, false) => None,
-        };
-        found.into_iter().for_each(|found| receiver(first, second, found));
-    }
-}
-
-impl<T> Forwarded<T> {
-    /// Pairs the response that the client has got with that of the broker.
-    fn pair_response(
-        &mut self,
-        response: &Message<'_>,
-        keep: impl FnOnce() -> T,
-        is_of_other_leg: &dyn Fn(Content, bool) -> bool,
-    ) -> Relayed<T> {
-        let (content, own) = (Content::of(response), self.response.take());
-        let is_unchanged = own.as_ref().is_some_and(|own| own.content == content);
-        match own {
-            _ if !is_unchanged && (self.is_repeated || is_of_other_leg(content, own.is_some())) => {
-                Relayed::Unpaired
+        exchange.hidden_rejection().into_iter().for_each(|found| report(found, doubt));
+        // Unless its second leg is certain, another connection can have the copy.
+        let doubt = if self.is_mixed || second.is_none() { doubt } else { None };
+        let response = exchange.copy.and_then(|copy| copy.response);
+        match (exchange.request, exchange.reply, response) {
+            (Some(request), None, _) if is_overdue => report(Relayed::Dropped(request), doubt),
+            _ if second.is_none() => {}
+            (Some(request), Some(reply), _) => {
+                report(Relayed::Answered { request, has_selected_response: reply.is_selected }, doubt);
             }
-            Some(own) => Relayed::Passed {
-                received: own.kept,
-                sent: keep(),
-                delay: elapsed(own.time, response.last.time),
-                is_overtaken: false,
-            },
-            None => Relayed::Answered(keep()),
+            (Some(_), None, _) => report(Relayed::InTransit, None),
+            (None, None, Some(response)) if is_overdue => report(Relayed::Dropped(response.kept), None),
+            (None, None, Some(response)) if response.is_selected => report(Relayed::InTransit, None),
+            (None, _, _) => {}
         }
     }
 }

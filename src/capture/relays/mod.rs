@@ -20,21 +20,30 @@
 //! | `comparison` | How well do the exchanges of a connection fit into those of another one? |
 //! | `suspect` | Which first legs can a connection have, and is one of them sure enough? |
 //! | `pairing` | Which leg is each connection? |
-//! | `audit`, `exchanges` | What has the relay made of each message? |
+//! | `audit`, `exchanges`, `exchange` | What has the relay made of each message? |
+//! | `lookup` | Which client waits with this content? |
+//! | `unattributed` | Can a request that seems to have no copy have one elsewhere? |
+//! | `outcomes` | Has any attempt of a write succeeded? |
 
 mod audit;
 mod changed;
 mod comparison;
 mod content;
+mod exchange;
 mod exchanges;
+mod lookup;
+mod outcomes;
 mod pairing;
 mod recent;
 mod routes;
 mod servers;
 mod suspect;
+mod unattributed;
 
 pub use audit::{Audit, Relayed};
+pub(crate) use comparison::is_bootstrap;
 pub(crate) use content::{lasting_bytes, record_sets};
+pub use outcomes::Rejection;
 pub(crate) use pairing::Pairing;
 
 use super::Endpoint;

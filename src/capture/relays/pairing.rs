@@ -3,8 +3,9 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::net::IpAddr;
 
-use super::changed::OpenRequests;
+use super::changed::{Clue, OpenRequest, OpenRequests};
 use super::comparison::{Comparison, EXCEPTIONS, is_bootstrap, is_login};
+use super::content::Content;
 use super::recent::{Fingerprint, RecentMessage, RecentMessages, as_first_leg};
 use super::routes::{Caller, NO_ROOM, RelayRoute, Routes};
 use super::servers::Servers;
@@ -222,7 +223,10 @@ impl Pairing {
             self.connections.account().budget().report(NO_ROOM);
         }
         match purpose {
-            LegUse::CountOnce | LegUse::ClientOnly => self.routes.note_on_counts(),
+            LegUse::CountOnce | LegUse::ClientOnly => self
+                .routes
+                .note_on_counts()
+                .or_else(|| self.routes.note_on_doubts(|route| !self.servers.rule_out(route))),
             LegUse::KeepBoth => self.routes.note_on_rows(),
         }
     }
@@ -257,7 +261,7 @@ impl Pairing {
             is_from_relay: self.routes.is_relay(caller),
         };
         let is_new = connection.exchanges < NEW;
-        if is_new || connection.may_be_changed {
+        if is_new || connection.may_be_changed || self.open.is_front(request.to) {
             connection.last_followed = request.number;
             self.open.add(request, is_new);
         }
@@ -286,9 +290,12 @@ impl Pairing {
         if occasion.has_reason() {
             self.find_first_legs(request, fingerprint, occasion);
         }
-        if occasion.earlier < NEW.into()
-            && self.suspect(number).is_none_or(|suspect| !suspect.has_plausible_route())
-        {
+        let has_candidates = self.suspect(number).is_some_and(|suspect| suspect.has_plausible_route());
+        let is_new = occasion.earlier < NEW.into();
+        if request.summary.record_bytes > 0 && (is_new || has_candidates || occasion.is_early_write) {
+            self.find_origin_of_records(request, occasion);
+        }
+        if is_new && self.suspect(number).is_none_or(|suspect| !suspect.has_plausible_route()) {
             self.find_changed_first_legs(request, occasion);
         }
         let deadline = self.after(PATIENCE);
@@ -332,21 +339,54 @@ impl Pairing {
         }
     }
 
-    /// Begins the comparisons with the new connections that have just sent a request of the same API to its host.
-    fn find_changed_first_legs(&mut self, request: &Message<'_>, occasion: Occasion) {
+    /// Compares a connection with the one whose open request has the same records, and no longer with any other.
+    fn find_origin_of_records(&mut self, request: &Message<'_>, occasion: Occasion) {
         let own = as_first_leg(request);
-        let route_from = |first: FirstLeg| RelayRoute::new(first, Caller::of(own));
-        let fits = |first: &FirstLeg| {
-            route_from(*first).admits_changes()
-                && self.open.on(first.connection).any(|open| {
-                    open.api == request.heading.api_key
-                        && elapsed(open.time, request.last.time) <= Some(FORWARDING)
-                })
-                && !self.servers.rule_out(&route_from(*first))
-        };
-        for first in Vec::from_iter(self.open.newcomers().filter(fits).take(MAX_COMPARISONS)) {
-            self.consider(own.connection, first, route_from(first), occasion.earlier.min(EXCEPTIONS));
+        let [origin] = self.origins(request, Clue::Content(Content::of(request)))[..] else { return };
+        if let Some(suspect) = self.suspect(own.connection) {
+            let others = suspect.drop_others(origin.leg);
+            self.end_comparisons(own.connection, &others);
         }
+        let route = RelayRoute::new(origin.leg, Caller::of(own));
+        self.consider(own.connection, origin.leg, route, occasion.earlier.min(EXCEPTIONS));
+    }
+
+    /// Begins the comparisons with the connections that have just sent the content of a request to its host, or else
+    /// a request of the same API.
+    fn find_changed_first_legs(&mut self, request: &Message<'_>, occasion: Occasion) {
+        let (own, content) = (as_first_leg(request), Content::of(request));
+        let is_prompt = |open: &OpenRequest| elapsed(open.time, request.last.time) <= Some(FORWARDING);
+        // A relay may have to connect to its backend first.
+        let may_be_slow = occasion.earlier == 0 && self.routes.is_source(own.client.address);
+        let mut origins = self.origins(request, Clue::Content(content));
+        origins.retain(|open| may_be_slow || is_prompt(open));
+        if origins.is_empty() {
+            origins = self.origins(request, Clue::Api);
+            origins.retain(is_prompt);
+        }
+        origins.sort_by_key(|open| open.content.client_id != content.client_id);
+        // One more than can be compared makes it join their crowd.
+        for origin in origins.into_iter().take(MAX_COMPARISONS + 1) {
+            let route = RelayRoute::new(origin.leg, Caller::of(own));
+            self.consider(own.connection, origin.leg, route, occasion.earlier.min(EXCEPTIONS));
+        }
+    }
+
+    /// The open requests with a clue of which a relay that changes messages can have made this one.
+    fn origins(&self, request: &Message<'_>, clue: Clue) -> Vec<OpenRequest> {
+        let own = as_first_leg(request);
+        let find = |receiver| self.open.find(receiver, request.heading.api_key, clue, own.connection);
+        let mut found = find(own.client.address);
+        // A sidecar listens at the address of its broker.
+        if own.client.address.is_loopback() && own.relay.address != own.client.address {
+            found.extend(find(own.relay.address));
+        }
+        found.retain(|open| {
+            let route = RelayRoute::new(open.leg, Caller::of(own));
+            route.admits_changes() && !self.servers.rule_out(&route)
+        });
+        found.dedup_by_key(|open| open.leg.connection);
+        found.into_iter().copied().collect()
     }
 
     fn add_response(&mut self, row: usize, response: &Message<'_>, request: u64, api: i16) {
@@ -551,6 +591,9 @@ impl Pairing {
         }
         let Some(connection) = self.connections.get_mut(&number) else { return false };
         self.routes.add_pair(&pair, !connection.has_counted);
+        if pair.route.admits_changes() {
+            self.open.add_front(pair.route.front);
+        }
         if connection.has_counted && !std::mem::replace(&mut connection.is_undecided, true) {
             self.routes.add_undecided(pair.route.caller);
         }
@@ -566,6 +609,10 @@ impl Pairing {
             && !std::mem::replace(&mut connection.is_undecided, true)
         {
             self.routes.add_undecided(suspect.caller);
+            if let Some(comparison) = suspect.comparisons.iter().find(|comparison| comparison.is_suggestive())
+            {
+                self.routes.add_suggestive(comparison.route);
+            }
         }
     }
 

@@ -1,6 +1,6 @@
 //! The ways through relays: what their addresses say, and what all their connections have shown.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashSet};
 use std::net::IpAddr;
 
 use super::FirstLeg;
@@ -9,6 +9,9 @@ use crate::capture::Endpoint;
 use crate::support::budget::{Budget, HeapSize, Table};
 
 pub const NO_ROOM: &str = "relayed exchanges may have been counted twice";
+
+/// The number of connections that suggest a relay whose legs have no address in common.
+const MIN_SUGGESTIVE: u64 = 3;
 
 /// The way of connections through a relay.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -112,6 +115,9 @@ struct Calls {
     paired_in_time: u64,
     /// Those with messages that counted although they may be repeated.
     undecided: u64,
+    /// Those of the undecided ones that have been just like second legs, and the route of the first.
+    suggestive: u64,
+    suggested: Option<RelayRoute>,
     has_pair: bool,
     /// Whether one was decided early for lack of memory. Its evidence is then lost for the others too.
     has_early_decision: bool,
@@ -172,6 +178,13 @@ impl Routes {
     pub fn add_undecided(&mut self, caller: Caller) {
         if let Some(calls) = self.callers.get_mut(&caller) {
             calls.undecided += 1;
+        }
+    }
+
+    pub fn add_suggestive(&mut self, route: RelayRoute) {
+        if let Some(calls) = self.callers.get_mut(&route.caller) {
+            calls.suggestive += 1;
+            calls.suggested.get_or_insert(route);
         }
     }
 
@@ -260,7 +273,7 @@ impl Routes {
             1 => "1 connection,".to_owned(),
             count => format!("{count} connections, such as"),
         };
-        let exception = match self.callers.iter().map(|(_, calls)| calls.undecided()).sum::<u64>() {
+        let exception = match self.undecided() {
             0 => String::new(),
             1 => ", except on 1 undecided connection, whose exchanges may be counted twice".to_owned(),
             count => {
@@ -274,6 +287,42 @@ impl Routes {
             example.front,
             example.caller.backend
         ))
+    }
+
+    /// The note for a result in which no legs were paired, if some connections are probably second legs.
+    pub fn note_on_doubts(&self, is_possible: impl Fn(&RelayRoute) -> bool) -> Option<String> {
+        let doubts =
+            self.callers.iter().filter_map(|(_, calls)| Some((calls.likely_route()?, calls.suggestive)));
+        let doubts = Vec::from_iter(doubts.filter(|(route, _)| is_possible(route)));
+        let (example, _) = doubts.first()?;
+        let connections = match doubts.iter().map(|(_, count)| count).sum::<u64>() {
+            1 => "1 connection".to_owned(),
+            count => format!("{count} connections"),
+        };
+        Some(format!(
+            "a relay at {} may forward {connections} to {}, with too few exchanges to be sure; if so, these \
+             exchanges are counted twice",
+            example.front, example.caller.backend
+        ))
+    }
+
+    /// The number of connections of known relays whose exchanges may have been counted twice.
+    fn undecided(&self) -> u64 {
+        let undecided = self.callers.iter().map(|(_, calls)| calls.undecided()).sum::<u64>();
+        // Any unpaired connection from a relay can be the second leg of an unpaired one to it.
+        let routes =
+            || self.paired.iter().map(|(route, _)| route).filter(|route| route.front != route.caller.backend);
+        let fronts: HashSet<_> = routes().map(|route| route.front).collect();
+        let sources: HashSet<_> = routes().map(|route| route.caller.source).collect();
+        let backends: HashSet<_> = routes().map(|route| route.caller.backend).collect();
+        let first_legs = fronts.iter().filter_map(|front| self.unpaired.get(front)).sum::<u64>();
+        let of_relays = self
+            .callers
+            .iter()
+            .filter(|(caller, _)| sources.contains(&caller.source) && backends.contains(&caller.backend));
+        let second_legs = of_relays.map(|(_, calls)| calls.connections.saturating_sub(calls.paired_in_time));
+        let likely = self.callers.iter().filter(|(_, calls)| calls.likely_route().is_some());
+        undecided.max(first_legs.min(second_legs.sum())).max(likely.map(|(_, calls)| calls.suggestive).sum())
     }
 
     /// The note for rows that have both legs. `None` if there is no relay.
@@ -309,6 +358,14 @@ impl Routes {
 }
 
 impl Calls {
+    /// The route that its short connections suggest. Unless the addresses say the same, most of them must, since
+    /// replicas can send the same at the same time by chance.
+    fn likely_route(&self) -> Option<RelayRoute> {
+        let needed = if self.suggested?.admits_changes() { 1 } else { MIN_SUGGESTIVE };
+        let are_most = self.suggestive >= needed && self.suggestive * 2 > self.connections;
+        self.suggested.filter(|route| route.kind == RouteKind::Chained || are_most)
+    }
+
     /// The number of connections of a relay whose exchanges may have been counted twice.
     fn undecided(&self) -> u64 {
         // Before the proof of such a route, nothing was a reason to compare its connections.

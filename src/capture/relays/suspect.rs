@@ -80,7 +80,10 @@ impl Suspect {
             comparison.add_request(request, fingerprint, twin, open);
         }
         for crowd in &mut self.crowds {
-            match recent.leg_with_twin(request.connection, crowd.first, fingerprint) {
+            let twin = recent.leg_with_twin(request.connection, crowd.first, fingerprint).or_else(|| {
+                if crowd.route.admits_changes() { open.leg_with_origin(request, crowd.first) } else { None }
+            });
+            match twin {
                 Some(first) => {
                     crowd.first = first;
                     crowd.fitting += 1;
@@ -118,6 +121,13 @@ impl Suspect {
         self.comparisons
             .extract_if(.., |comparison| !comparison.is_possible() || servers.rule_out(&comparison.route))
             .collect()
+    }
+
+    /// Drops the first legs of relays that change messages, except for one, and returns the comparisons with them.
+    pub fn drop_others(&mut self, first: FirstLeg) -> Vec<Comparison> {
+        let is_other =
+            |comparison: &mut Comparison| comparison.first != first && comparison.route.admits_changes();
+        self.comparisons.extract_if(.., is_other).collect()
     }
 
     pub fn comparison(&mut self, first: u64) -> Option<&mut Comparison> {

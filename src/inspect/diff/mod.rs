@@ -12,7 +12,8 @@
 //! | `batches`, `records` | Are these the same records in other batches? |
 //! | `fetched` | Does a Fetch response have the records of a Produce request? |
 //! | `per_run` | Does a value differ between any two runs? |
-//! | `routine` | Is a change one that relays make routinely? |
+//! | `routine` | Is a change of a kind that relays make routinely? |
+//! | `mappings` | Does one mapping explain all names and addresses that a relay has changed? |
 //! | `similarity` | Which of many messages is most like this one? |
 //! | `conversations`, `turn` | Which messages of two conversations correspond? |
 //! | `derived` | Does a value only follow from others? |
@@ -32,6 +33,7 @@ mod fields;
 mod half;
 mod ignored;
 mod lists;
+mod mappings;
 mod path;
 mod per_run;
 mod records;
@@ -49,9 +51,10 @@ pub use conversations::{Move, Partners, pair_conversations};
 pub use damage::Mistakes;
 pub use encoding::{Encoding, EncodingDifference, Which};
 pub use fields::{length_child, wrong_length};
+pub use mappings::{Conflict, Mapped, MappedKind, MessageType, Occurrence, Uses, Verdict};
 pub use path::{LabeledPath, PathStep};
 pub use per_run::PER_RUN;
-pub use routine::{NameKind, Routine};
+pub use routine::{Passage, Routine};
 pub use similarity::{Similarity, ValueCounts};
 pub use turn::Turn;
 

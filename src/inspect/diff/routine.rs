@@ -1,115 +1,196 @@
 //! The changes that relays make routinely, as part of their job.
 
-use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::net::IpAddr;
 
 use super::content::{Plain, plain};
+use super::mappings::{Mapped, MappedKind, Mappings, MessageType, PairClass, Verdict};
 use super::{Change, Comparison, Side};
 use crate::protocol::api_keys::{API_VERSIONS, FIND_COORDINATOR};
 use crate::protocol::layout::compiled::Entity;
 use crate::protocol::layout::{Flags, Kind};
 use crate::protocol::schema::{Direction, Role};
+use crate::support::budget::Budget;
 
-/// The number of names at brokers that are remembered.
-const MAX_NAMES: usize = 10_000;
-
-/// The routine changes in the pairs so far. Texts are as the messages have them.
-#[derive(Default)]
+/// The changes of a routine kind in the pairs so far. Texts are as the messages have them.
 pub struct Routine {
     /// Whether correlation ids differ.
     pub renumbers: bool,
-    /// The addresses of brokers, each with one that the client got in its place.
-    pub addresses: BTreeSet<[String; 2]>,
-    /// The APIs whose responses had them.
-    pub apis_with_addresses: BTreeSet<i16>,
     /// The highest version of each API for the broker and for the client.
     pub highest_versions: BTreeMap<i16, [i64; 2]>,
     /// The same for the lowest version.
     pub lowest_versions: BTreeMap<i16, [i64; 2]>,
     /// The APIs of which the client is offered no version.
     pub removed_apis: BTreeSet<i16>,
-    /// The names that clients use, each with the one that the broker sees.
-    pub names: BTreeMap<NameKind, BTreeSet<[String; 2]>>,
-    /// The names in the requests that brokers have received.
-    names_at_broker: HashSet<(NameKind, String)>,
+    mappings: Mappings,
 }
 
-/// What a relay has renamed.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub enum NameKind {
-    /// A topic.
-    Topic,
-    /// A group.
-    Group,
-    /// A transactional id.
-    TransactionalId,
+/// The way of a message through a relay.
+#[derive(Clone, Copy)]
+pub struct Passage {
+    /// The address at which the relay listens.
+    pub relay: IpAddr,
+    /// The number of the message that it received.
+    pub number: u64,
+    /// Whether it is a response that has lost the correlation id of its request on the way.
+    pub has_wrong_id: bool,
 }
 
 impl Routine {
-    /// Takes the routine changes out of the comparison of what a relay has received with what it has sent.
-    pub fn take_from(&mut self, comparison: &mut Comparison, sides: [Side<'_>; 2]) {
-        comparison.differences.retain(|difference| !self.add(difference.change, sides));
+    /// Begins without pairs.
+    pub fn new(budget: &Budget) -> Routine {
+        Routine {
+            renumbers: false,
+            highest_versions: BTreeMap::new(),
+            lowest_versions: BTreeMap::new(),
+            removed_apis: BTreeSet::new(),
+            mappings: Mappings::new(budget),
+        }
+    }
+
+    /// Adds a well-formed message whose body a relay has passed on unchanged. Its records need not be decoded.
+    pub fn add_unchanged(&mut self, passage: Passage, message: Side<'_>) {
+        let values = self.unchanged_values(passage.relay, message, &HashMap::new());
+        self.add_values(passage, message, values, Some(PairClass::Equal));
+    }
+
+    /// Takes the changes of a routine kind out of the comparison of what a relay has received with what it has sent.
+    pub fn take_from(&mut self, passage: Passage, comparison: &mut Comparison, [a, b]: [Side<'_>; 2]) {
+        let was_equal = comparison.is_equal();
+        let changes = comparison.differences.iter().map(|difference| difference.change);
+        let changed = changes.chain(comparison.skipped.iter().copied()).filter_map(|change| match change {
+            Change::Value(x, _) | Change::OnlyA(x) => Some((x, a.tree.end(x))),
+            Change::Order(..) | Change::OnlyB(_) => None,
+        });
+        let is_sound = a.tree.is_sound() && b.tree.is_sound();
+        let mut values =
+            if is_sound { self.unchanged_values(passage.relay, a, &changed.collect()) } else { Vec::new() };
+        comparison.differences.retain(|difference| {
+            let value = self.changed_value(passage.relay, difference.change, [a, b]);
+            let is_routine = value.is_some() || self.add_setting(difference.change, [a, b]);
+            values.extend(value);
+            !is_routine
+        });
+        let mut class = None;
         if comparison.is_equal() {
             comparison.consequences.clear();
-        }
-    }
-
-    /// Notes the names in a message of a second leg. A relay that passes on a name and also replaces it does not rename.
-    pub fn see_at_broker(&mut self, message: Side<'_>) {
-        if message.heading.direction == Direction::Response || self.names_at_broker.len() >= MAX_NAMES {
-            return;
-        }
-        for (index, node) in message.tree.nodes.iter().enumerate() {
-            if node.kind() == Kind::String {
-                self.names_at_broker
-                    .extend(name_kind(message, index).and_then(|kind| Some((kind, text(message, index)?))));
+            if is_sound {
+                class = Some(if was_equal { PairClass::Equal } else { PairClass::Routine });
             }
         }
+        self.add_values(passage, a, values, class);
     }
 
-    /// Returns whether the change is routine.
-    fn add(&mut self, change: Change, [a, b]: [Side<'_>; 2]) -> bool {
-        let api = a.heading.api_key;
-        let is_response = a.heading.direction == Direction::Response;
-        let (x, y) = match change {
-            Change::Value(x, y) => (x, y),
-            Change::OnlyA(element) if api == Some(API_VERSIONS) => {
+    /// Judges the names and addresses of all pairs.
+    pub fn verdict(&self) -> Verdict<'_> {
+        self.mappings.verdict()
+    }
+
+    fn add_values(
+        &mut self,
+        passage: Passage,
+        message: Side<'_>,
+        mut values: Vec<Mapped>,
+        class: Option<PairClass>,
+    ) {
+        if passage.has_wrong_id {
+            let (relay, kind) = (passage.relay, MappedKind::CorrelationId);
+            values.push(Mapped { relay, kind, at_broker: String::new(), at_client: String::new() });
+        }
+        let message = MessageType { api: message.heading.api_key, is_response: is_response(message) };
+        self.mappings.add(values, message, passage.number, class);
+    }
+
+    /// The names and addresses of a message outside the `changed` nodes, which map to the ends of their subtrees.
+    fn unchanged_values(
+        &self,
+        relay: IpAddr,
+        message: Side<'_>,
+        changed: &HashMap<usize, usize>,
+    ) -> Vec<Mapped> {
+        let tree = message.tree;
+        let mut values = Vec::new();
+        let mut index = 0;
+        while let Some(node) = tree.nodes.get(index) {
+            let next = match (changed.get(&index), node.kind()) {
+                (Some(end), _) => *end,
+                // Brokers do not look into these, so they need not follow the mapping.
+                (None, Kind::Payload | Kind::Records) => tree.end(index),
+                (None, Kind::String) => {
+                    let has_other_port =
+                        || port_beside(message, index).is_some_and(|port| changed.contains_key(&port));
+                    if let Some((kind, text)) = self.value(relay, message, index)
+                        && !(kind == MappedKind::Address && has_other_port())
+                    {
+                        values.push(Mapped { relay, kind, at_broker: text.clone(), at_client: text });
+                    }
+                    index + 1
+                }
+                (None, _) => index + 1,
+            };
+            index = next.max(index + 1);
+        }
+        values
+    }
+
+    /// The name or the address that a change is about.
+    fn changed_value(&self, relay: IpAddr, change: Change, [a, b]: [Side<'_>; 2]) -> Option<Mapped> {
+        let Change::Value(x, y) = change else { return None };
+        let (kind, in_a) = self.value(relay, a, x)?;
+        let in_b = if kind == MappedKind::Address { address(b, y)? } else { text(b, y)? };
+        let (at_broker, at_client) = if is_response(a) { (in_a, in_b) } else { (in_b, in_a) };
+        Some(Mapped { relay, kind, at_broker, at_client })
+    }
+
+    /// The name in a node of a message that a relay has received, or the address that the node is a part of.
+    fn value(&self, relay: IpAddr, message: Side<'_>, index: usize) -> Option<(MappedKind, String)> {
+        let node = &message.tree.nodes[index];
+        let field = message.tree.field_of(node);
+        let is_key =
+            || &*field.name == "Key" || node.kind() == Kind::String && node.flags().contains(Flags::ELEMENT);
+        let kind = match field.entity {
+            Some(Entity::Topic) => MappedKind::Topic,
+            Some(Entity::Group) => MappedKind::Group,
+            _ if field.is_transactional_id => MappedKind::TransactionalId,
+            _ if is_response(message) && matches!(&*field.name, "Host" | "Port") => {
+                return Some((MappedKind::Address, address(message, index)?));
+            }
+            _ if message.heading.api_key == Some(FIND_COORDINATOR) && is_key() => {
+                // Only the request for a coordinator says which kind its key is of.
+                let is_transactional = if is_response(message) {
+                    self.mappings.has_at_broker(relay, MappedKind::TransactionalId, &text(message, index)?)
+                } else {
+                    message.tree.children(0).find_map(|part| number(message, part, "KeyType")) == Some(1)
+                };
+                if is_transactional { MappedKind::TransactionalId } else { MappedKind::Group }
+            }
+            _ => return None,
+        };
+        Some((kind, text(message, index)?))
+    }
+
+    /// Returns whether a change is one of a correlation id, or narrows the offer of APIs.
+    fn add_setting(&mut self, change: Change, [a, b]: [Side<'_>; 2]) -> bool {
+        let is_offer = a.heading.api_key == Some(API_VERSIONS);
+        match change {
+            Change::OnlyA(element) if is_offer => {
                 let Some(removed) = number(a, element, "ApiKey") else { return false };
                 self.removed_apis.insert(removed as i16);
-                return true;
-            }
-            _ => return false,
-        };
-        let field = a.tree.field_of(&a.tree.nodes[x]);
-        let parents = || a.tree.ancestors(x).next().zip(b.tree.ancestors(y).next());
-        match &*field.name {
-            _ if field.role == Some(Role::CorrelationId) => {
-                self.renumbers = true;
                 true
             }
-            "Host" | "Port" if is_response => parents().is_some_and(|(x, y)| {
-                let (Some(before), Some(after)) = (address(a, x), address(b, y)) else { return false };
-                self.addresses.insert([before, after]);
-                self.apis_with_addresses.extend(api);
-                true
-            }),
-            "MinVersion" | "MaxVersion" if api == Some(API_VERSIONS) => {
-                parents().and_then(|(x, y)| self.add_range(offer(a, x)?, offer(b, y)?)).is_some()
-            }
-            _ => {
-                let (Some(kind), Some(in_a), Some(in_b)) = (name_kind(a, x), text(a, x), text(b, y)) else {
-                    return false;
-                };
-                let names = if is_response { [in_b, in_a] } else { [in_a, in_b] };
-                if self.names_at_broker.contains(&(kind, names[0].clone())) {
+            Change::Value(x, y) => {
+                let field = a.tree.field_of(&a.tree.nodes[x]);
+                if field.role == Some(Role::CorrelationId) {
+                    self.renumbers = true;
+                    return true;
+                }
+                if !is_offer || !matches!(&*field.name, "MinVersion" | "MaxVersion") {
                     return false;
                 }
-                // Only the request for a coordinator says which kind its key is of.
-                let is_known = self.names.values().any(|known| known.contains(&names));
-                if !(is_known && api == Some(FIND_COORDINATOR)) {
-                    self.names.entry(kind).or_default().insert(names);
-                }
-                true
+                let parents = a.tree.ancestors(x).next().zip(b.tree.ancestors(y).next());
+                parents.and_then(|(x, y)| self.add_range(offer(a, x)?, offer(b, y)?)).is_some()
             }
+            _ => false,
         }
     }
 
@@ -152,28 +233,24 @@ fn offer(side: Side<'_>, element: usize) -> Option<Offer> {
     })
 }
 
-/// The host and the port in a structure, if a client can connect to them.
-fn address(side: Side<'_>, structure: usize) -> Option<String> {
+fn is_response(side: Side<'_>) -> bool {
+    side.heading.direction == Direction::Response
+}
+
+/// The host and the port of the structure that has a node, if a client can connect to a broker there.
+fn address(side: Side<'_>, index: usize) -> Option<String> {
+    let structure = side.tree.ancestors(index).next()?;
+    // That is the address of a Kafka Streams application.
+    if &*side.tree.field_of(&side.tree.nodes[structure]).name == "UserEndpoint" {
+        return None;
+    }
     let host = text(side, member(side, structure, "Host")?)?;
     let port = u16::try_from(number(side, structure, "Port")?).ok().filter(|port| *port > 0)?;
     Some(if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") })
 }
 
-fn name_kind(side: Side<'_>, index: usize) -> Option<NameKind> {
-    let node = &side.tree.nodes[index];
-    let field = side.tree.field_of(node);
-    let is_key =
-        &*field.name == "Key" || node.kind() == Kind::String && node.flags().contains(Flags::ELEMENT);
-    match field.entity {
-        Some(Entity::Topic) => Some(NameKind::Topic),
-        Some(Entity::Group) => Some(NameKind::Group),
-        _ if field.is_transactional_id => Some(NameKind::TransactionalId),
-        _ if side.heading.api_key == Some(FIND_COORDINATOR) && is_key => {
-            let key_type = side.tree.children(0).find_map(|part| number(side, part, "KeyType"));
-            Some(if key_type == Some(1) { NameKind::TransactionalId } else { NameKind::Group })
-        }
-        _ => None,
-    }
+fn port_beside(side: Side<'_>, host: usize) -> Option<usize> {
+    member(side, side.tree.ancestors(host).next()?, "Port")
 }
 
 fn member(side: Side<'_>, structure: usize, name: &str) -> Option<usize> {

@@ -140,6 +140,12 @@ impl Changes {
 }
 
 impl Occurrences {
+    pub fn of(count: usize, examples: &[u64]) -> Occurrences {
+        let mut found = Occurrences::default();
+        examples.iter().for_each(|number| found.add(*number));
+        Occurrences { count, has_more_numbers: count > found.numbers.len(), ..found }
+    }
+
     pub fn add(&mut self, number: u64) {
         self.count += 1;
         if let Err(place) = self.numbers.binary_search(&number) {

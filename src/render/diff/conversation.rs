@@ -38,6 +38,8 @@ pub struct Totals {
     pub differing: usize,
     /// Those of them that differ only in what a relay changes routinely.
     pub routine: usize,
+    /// The pairs that have no other flaw than an exception to a relay's mapping. They do not count as differing.
+    pub exceptions: usize,
     /// The messages that only a has, and those that only b has.
     pub unpaired: [usize; 2],
     /// The requests that have another place on their connection.
@@ -128,6 +130,11 @@ impl<'r> Report<'r> {
         self.remarks[place].found.add(number);
     }
 
+    /// Adds something that `count` messages of a have in common, with the numbers of some.
+    pub(super) fn add_counted_remark(&mut self, words: String, count: usize, examples: &[u64]) {
+        self.remarks.push(Remark { side: None, words, found: Occurrences::of(count, examples) });
+    }
+
     /// Whether it has nothing to write.
     pub fn is_empty(&self) -> bool {
         self.sections.is_empty() && self.remarks.is_empty()
@@ -215,8 +222,9 @@ impl Totals {
         let counted = |number: usize, noun: &str| string(|text| count(text, number as u64, noun));
         let pairs = counted(self.pairs, "pair");
         let kinds = [
-            (self.pairs - self.differing, "equal"),
+            (self.pairs - self.differing - self.exceptions, "equal"),
             (self.routine, "with routine changes"),
+            (self.exceptions, "with exceptions"),
             (self.differing - self.routine, "different"),
         ];
         let kinds =

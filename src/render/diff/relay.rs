@@ -3,21 +3,27 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
 
+use super::conversation::{Report, Totals};
 use super::lines::Lines;
 use crate::capture::{Endpoint, duration};
-use crate::inspect::diff::{Comparison, NameKind, Routine};
+use crate::inspect::diff::{
+    Comparison, Conflict, Mapped, MappedKind, MessageType, Occurrence, Routine, Verdict,
+};
 use crate::protocol::layout::Catalogue;
 use crate::query::about::plain;
 use crate::render::text::{count, string};
 use crate::render::theme::{Role, Theme};
+use crate::support::budget::Budget;
+use crate::support::escape;
 
 /// The number of endpoints, fields or kinds of messages that a line names.
 const NAMED: usize = 3;
 /// The number of lines for the changes that are not routine.
 const CHANGE_LINES: usize = 4;
+/// The number of exceptions that are described in detail.
+const DETAILED_EXCEPTIONS: usize = 50;
 
 /// What a relay has done.
-#[derive(Default)]
 pub struct RelaySummary {
     /// The endpoints at which it listens.
     pub fronts: BTreeSet<Endpoint>,
@@ -25,8 +31,10 @@ pub struct RelaySummary {
     pub brokers: BTreeSet<Endpoint>,
     /// The number of its clients' connections.
     pub connections: usize,
-    /// The number of messages that it has received.
-    pub messages: usize,
+    /// The number of messages on those.
+    pub messages: u64,
+    /// What has become of the messages on both legs.
+    pub counts: MessageCounts,
     /// Its routine changes.
     pub routine: Routine,
     /// The delays of requests and of responses, in nanoseconds.
@@ -36,6 +44,41 @@ pub struct RelaySummary {
     changes: BTreeMap<MessageKind, ChangedFields>,
     /// The numbers of messages without a partner, by the verb for their fate.
     fates: BTreeMap<&'static str, BTreeMap<MessageKind, u64>>,
+}
+
+/// The messages on both legs of a relay. Each is in exactly one of the figures.
+#[derive(Clone, Copy, Default)]
+pub struct MessageCounts {
+    /// Those that were compared with their partners.
+    pub paired: u64,
+    /// Those that the relay has not passed on.
+    pub dropped: u64,
+    /// The requests that it has sent besides those, and their responses.
+    pub added: u64,
+    /// The requests that it has answered itself, and their responses.
+    pub answered: u64,
+    /// All others.
+    pub uncompared: u64,
+}
+
+impl MessageCounts {
+    /// The number of all messages.
+    pub fn total(self) -> u64 {
+        self.paired + self.dropped + self.added + self.answered + self.uncompared
+    }
+
+    /// `60 paired, 6 dropped`.
+    fn text(self) -> String {
+        let figures = [
+            (self.paired, "paired"),
+            (self.dropped, "dropped"),
+            (self.added, "added"),
+            (self.answered, "answered by the relay"),
+            (self.uncompared, "not compared"),
+        ];
+        let figures = figures.iter().filter(|(number, _)| *number > 0);
+        Vec::from_iter(figures.map(|(number, words)| format!("{number} {words}"))).join(", ")
+    }
 }
 
 /// `Produce request`.
@@ -48,6 +91,38 @@ struct ChangedFields {
 }
 
 impl RelaySummary {
+    /// Begins without messages.
+    pub fn new(budget: &Budget) -> RelaySummary {
+        RelaySummary {
+            fronts: BTreeSet::new(),
+            brokers: BTreeSet::new(),
+            connections: 0,
+            messages: 0,
+            counts: MessageCounts::default(),
+            routine: Routine::new(budget),
+            delays: Default::default(),
+            omissions: Vec::new(),
+            changes: BTreeMap::new(),
+            fates: BTreeMap::new(),
+        }
+    }
+
+    /// Adds the exceptions to the relay's mappings to the details and to the totals, once all pairs are known.
+    pub fn report_exceptions(&self, report: &mut Report<'_>, totals: &mut Totals, catalogue: &Catalogue) {
+        let verdict = self.routine.verdict();
+        let routine_pairs = verdict.routine_pairs.min(totals.routine);
+        totals.exceptions = verdict.equal_pairs.min(totals.pairs - totals.differing) + routine_pairs;
+        totals.routine -= routine_pairs;
+        totals.differing -= routine_pairs;
+        for (Occurrence { value, uses, .. }, conflict) in verdict.exceptions.iter().take(DETAILED_EXCEPTIONS)
+        {
+            let kinds = some_of(uses.keys().map(|message| message_kind(*message, catalogue)));
+            let count = uses.values().map(|uses| uses.count as usize).sum();
+            let examples = Vec::from_iter(uses.values().flat_map(|uses| uses.examples.iter().copied()));
+            report.add_counted_remark(format!("{}: {kinds}", exception(value, *conflict)), count, &examples);
+        }
+    }
+
     /// Adds a pair with differences that are not routine.
     pub fn add_changes(&mut self, kind: MessageKind, comparison: &Comparison) {
         let changed = self.changes.entry(kind).or_default();
@@ -97,7 +172,12 @@ impl RelaySummary {
             lines.labeled(verb, &text);
         }
         for (verb, kinds) in &self.fates {
-            lines.labeled(verb, &some_of(kinds.iter().map(|(kind, number)| counted(*number, kind))));
+            let named = kinds.iter().take(NAMED).map(|(kind, number)| counted(*number, kind));
+            let mut text = Vec::from_iter(named).join(", ");
+            if kinds.len() > NAMED {
+                text += &format!(" and {}", counted(kinds.values().skip(NAMED).sum(), "other message"));
+            }
+            lines.labeled(verb, &text);
         }
         let changes = self.changes_by_fields();
         for (fields, kinds) in changes.iter().take(CHANGE_LINES) {
@@ -110,6 +190,9 @@ impl RelaySummary {
         }
         if let Some(delays) = self.delays() {
             lines.labeled("delays", &delays);
+        }
+        if self.counts.total() > self.counts.paired {
+            lines.labeled("messages", &self.counts.text());
         }
         for omission in &self.omissions {
             lines.sentence(Role::Note, &format!("  {omission}"));
@@ -137,8 +220,12 @@ impl RelaySummary {
             [&self.fronts, &self.brokers].map(|all| some_of(all.iter().map(Endpoint::to_string)));
         let noun = if self.brokers.len() == 1 { "broker" } else { "brokers" };
         let connections = counted(self.connections as u64, "connection");
-        let messages = counted(self.messages as u64, "message");
-        [format!("relay at {fronts} for {noun} {brokers}:"), format!("{connections}, {messages}")]
+        let messages = counted(self.messages, "message");
+        let all = self.counts.total();
+        [
+            format!("relay at {fronts} for {noun} {brokers}:"),
+            format!("{connections}, {messages} ({all} on both legs)"),
+        ]
     }
 }
 
@@ -147,26 +234,81 @@ fn routine_lines(routine: &Routine, catalogue: &Catalogue) -> Vec<(&'static str,
     if routine.renumbers {
         lines.push(("renumbers", "correlation ids".to_owned()));
     }
-    if !routine.addresses.is_empty() {
-        let apis = Vec::from_iter(routine.apis_with_addresses.iter().map(|api| catalogue.api_name(*api)));
-        lines.push((
-            "rewrites",
-            format!("{}, in {}", some_of(routine.addresses.iter().map(arrow)), apis.join(", ")),
-        ));
+    let verdict = routine.verdict();
+    let of_kind = |kind| verdict.routine.iter().filter(move |occurrence| occurrence.value.kind == kind);
+    let addresses = BTreeSet::from_iter(of_kind(MappedKind::Address).map(|address| arrow(address.value)));
+    if !addresses.is_empty() {
+        let uses = of_kind(MappedKind::Address).flat_map(|address| address.uses.keys());
+        let apis = BTreeSet::from_iter(uses.filter_map(|message| message.api));
+        let apis = Vec::from_iter(apis.into_iter().map(|api| catalogue.api_name(api)));
+        lines.push(("rewrites", format!("{}, in {}", some_of(addresses.into_iter()), apis.join(", "))));
     }
     let versions = versions(routine, catalogue);
     if !versions.is_empty() {
         lines.push(("caps", versions));
     }
-    for (kind, names) in &routine.names {
-        let noun = match kind {
-            NameKind::Topic => "topics",
-            NameKind::Group => "groups",
-            NameKind::TransactionalId => "transactional ids",
-        };
-        lines.push(("renames", format!("{noun}: {}", renamed(names))));
+    for kind in [MappedKind::Topic, MappedKind::Group, MappedKind::TransactionalId] {
+        let names = BTreeMap::from_iter(of_kind(kind).map(|name| (arrow(name.value), name.value.prefix())));
+        if !names.is_empty() {
+            lines.push(("renames", format!("{}s: {}", noun(kind), renamed(&names))));
+        }
+    }
+    if !verdict.exceptions.is_empty() {
+        lines.push(("except", exceptions(&verdict, catalogue)));
     }
     lines
+}
+
+/// `payments in 2 DeleteTopics requests; 10.0.0.1:9092 in 1 DescribeCluster response (below)`.
+fn exceptions(verdict: &Verdict<'_>, catalogue: &Catalogue) -> String {
+    let part = |(Occurrence { value, uses, .. }, _): &(Occurrence<'_>, Conflict<'_>)| {
+        let subject = match value.kind {
+            MappedKind::CorrelationId => "the correlation id".to_owned(),
+            _ if value.is_changed() => arrow(value),
+            _ => plain(&value.at_client),
+        };
+        let uses = uses.iter().map(|(message, uses)| counted(uses.count, &message_kind(*message, catalogue)));
+        format!("{subject} in {}", some_of(uses))
+    };
+    let mut parts = Vec::from_iter(verdict.exceptions.iter().take(NAMED).map(part));
+    if verdict.exceptions.len() > NAMED {
+        parts.push(format!("{} more", verdict.exceptions.len() - NAMED));
+    }
+    let place = if verdict.exceptions.len() > DETAILED_EXCEPTIONS {
+        format!("the first {DETAILED_EXCEPTIONS} below")
+    } else {
+        "below".to_owned()
+    };
+    format!("{} ({place})", parts.join("; "))
+}
+
+/// `topic payments is unchanged, but the usual prefix is acme-`.
+fn exception(value: &Mapped, conflict: Conflict<'_>) -> String {
+    let what =
+        if value.is_changed() { arrow(value) } else { format!("{} is unchanged", plain(&value.at_client)) };
+    let why = match conflict {
+        Conflict::NotRestored => return "the correlation id is not that of the client's request".to_owned(),
+        Conflict::MappedElsewhere(usual) if usual.is_changed() => format!("but elsewhere {}", arrow(usual)),
+        Conflict::MappedElsewhere(_) => "but elsewhere it is unchanged".to_owned(),
+        Conflict::LacksPrefix(prefix) => format!("but the usual prefix is {}", plain(prefix)),
+        Conflict::SameAs(other) => format!("but {} leads there too", plain(other)),
+    };
+    format!("{} {what}, {why}", noun(value.kind))
+}
+
+fn noun(kind: MappedKind) -> &'static str {
+    match kind {
+        MappedKind::Topic => "topic",
+        MappedKind::Group => "group",
+        MappedKind::TransactionalId => "transactional id",
+        MappedKind::Address => "address",
+        MappedKind::CorrelationId => "correlation id",
+    }
+}
+
+fn message_kind(message: MessageType, catalogue: &Catalogue) -> MessageKind {
+    let api = message.api.map_or("unknown".into(), |key| catalogue.api_name(key));
+    format!("{} {}", escape::line(&api), if message.is_response { "response" } else { "request" })
 }
 
 /// `Fetch 18 -> 17, Produce 13 -> 12; removes ShareFetch`. It names every API.
@@ -187,20 +329,24 @@ fn versions(routine: &Routine, catalogue: &Catalogue) -> String {
     Vec::from_iter(parts.map(|(lead, items)| format!("{lead}{}", items.join(", ")))).join("; ")
 }
 
-/// `orders -> acme-orders, and 2 more with this prefix`.
-fn renamed(names: &BTreeSet<[String; 2]>) -> String {
-    let prefixes =
-        BTreeSet::from_iter(names.iter().map(|[of_client, of_broker]| of_broker.strip_suffix(&**of_client)));
-    match names.first() {
-        Some(first) if names.len() > 1 && prefixes.len() == 1 && !prefixes.contains(&None) => {
-            format!("{}, and {} more with this prefix", arrow(first), names.len() - 1)
+/// `orders -> acme-orders, and 2 more with this prefix`. `names` has the prefix of each change.
+fn renamed(names: &BTreeMap<String, Option<&str>>) -> String {
+    match names.first_key_value() {
+        Some((first, prefix @ Some(_))) if names.len() > 1 && names.values().all(|other| other == prefix) => {
+            format!("{first}, and {} more with this prefix", names.len() - 1)
         }
-        _ => some_of(names.iter().map(arrow)),
+        _ => some_of(names.keys().cloned()),
     }
 }
 
-fn arrow([before, after]: &[String; 2]) -> String {
-    format!("{} -> {}", plain(before), plain(after))
+/// A change in the direction in which it matters: an address goes to the client, and a name to the broker.
+fn arrow(value: &Mapped) -> String {
+    let [at_client, at_broker] = [&value.at_client, &value.at_broker].map(|text| plain(text));
+    if value.kind == MappedKind::Address {
+        format!("{at_broker} -> {at_client}")
+    } else {
+        format!("{at_client} -> {at_broker}")
+    }
 }
 
 /// The first few items, and the number of the others.

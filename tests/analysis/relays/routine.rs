@@ -65,16 +65,26 @@ fn offer(ranges: &[[i16; 3]]) -> Value {
     json!({"apiKeys": Vec::from_iter(ranges.iter().map(range))})
 }
 
+impl Script {
+    fn offer(&mut self, for_client: &[[i16; 3]]) {
+        let of_broker = offer(&[[0, 3, 13], [1, 4, 18], [3, 0, 13], [78, 1, 1], [79, 1, 1]]);
+        self.relay(("ApiVersions", 2), 5, [json!({}), json!({})], [offer(for_client), of_broker]);
+    }
+}
+
 fn with_offer(for_client: &[[i16; 3]]) -> Script {
     let mut script = known_relay();
-    let of_broker = offer(&[[0, 3, 13], [1, 4, 18], [3, 0, 13], [78, 1, 1], [79, 1, 1]]);
-    script.relay(("ApiVersions", 2), 5, [json!({}), json!({})], [offer(for_client), of_broker]);
+    script.offer(for_client);
     script
 }
 
 #[test]
 fn routine_changes_get_one_line_each_and_no_details() {
-    let mut script = with_offer(&[[0, 3, 12], [1, 4, 17], [3, 0, 13], [78, 1, 0]]);
+    let mut script = Script::connected(&LEGS);
+    for id in 1..=4 {
+        script.write(id, ["orders", "acme-orders"].map(|topic| write_of(topic, &format!("order {id}"))));
+    }
+    script.offer(&[[0, 3, 12], [1, 4, 17], [3, 0, 13], [78, 1, 0]]);
     let brokers = |host: &str, port: u16| json!({"brokers": [{"nodeId": 1, "host": host, "port": port}]});
     script.relay(
         METADATA,
@@ -86,11 +96,11 @@ fn routine_changes_get_one_line_each_and_no_details() {
         script.write(id, [write_of(topic, "paid"), write_of(&format!("acme-{topic}"), "paid")]);
     }
     let text = script.output(&["diff"]);
-    let summary = "relay at 10.0.2.1:19092 for broker 10.0.1.1:9092: 1 connection, 16 messages \
+    let summary = "relay at 10.0.2.1:19092 for broker 10.0.1.1:9092: 1 connection, 16 messages (32 on both legs) \
         renumbers correlation ids \
         rewrites 10.0.1.1:9092 -> 10.0.2.1:19092, in Metadata \
         caps Produce 13 -> 12, Fetch 18 -> 17; removes ShareFetch, ShareAcknowledge \
-        renames topics: bills -> acme-bills, and 1 more with this prefix \
+        renames topics: bills -> acme-bills, and 2 more with this prefix \
         delays requests by 1.0 ms (p99 1.0 ms), responses by 1.0 ms (p99 1.0 ms) \
         16 pairs compared: 16 with routine changes";
     assert_eq!(text, summary);
@@ -120,7 +130,7 @@ fn a_request_of_the_relay_is_not_the_copy_of_the_one_that_waits() {
     let asking =
         |topic: &str, creates: bool| json!({"topics": [{"name": topic}], "allowAutoTopicCreation": creates});
     for (forwarded, expected) in
-        [("orders", "adds 1 Metadata request"), ("acme-orders", "not compared: 3 messages")]
+        [("orders", "adds 1 Metadata request"), ("acme-orders", "not compared: 6 messages")]
     {
         let mut script = known_relay();
         script.say(FIRST, Some("shop"), METADATA, 5, &asking("orders", true));
@@ -159,7 +169,7 @@ fn transformed_writes_with_several_partners_are_not_compared() {
     script.write(7, [(); 2].map(|()| write_of("orders", "last")));
     let text = script.output(&["diff"]);
     assert!(
-        text.contains("not compared: 1 message ") && !text.contains('~') && !text.contains("drop"),
+        text.contains("not compared: 3 messages ") && !text.contains('~') && !text.contains("drop"),
         "{text}"
     );
 }
@@ -300,7 +310,42 @@ fn writes_in_another_order_and_names_that_change_only_sometimes_are_not_routine(
     let mut script = known_relay();
     script.write(5, [write_of("orders", "paid"), write_of("payments", "paid")]);
     let text = script.output(&["diff"]);
-    assert!(text.contains(r#"~ Name = "orders" -> "payments""#) && !text.contains("renames"), "{text}");
+    assert!(
+        text.contains("except orders -> payments in 1 Produce request") && !text.contains("renames"),
+        "{text}"
+    );
+}
+
+#[test]
+fn an_alias_is_routine_unless_two_topics_share_it() {
+    for (other, is_merged) in [("bills", false), ("archive", true)] {
+        let mut script = known_relay();
+        script.write(5, [write_of("parcels", "sent"), write_of("archive", "sent")]);
+        script.write(6, [write_of("bills", "paid"), write_of(other, "paid")]);
+        let text = script.output(&["diff"]);
+        assert_eq!(text.contains("parcels -> archive, but bills leads there too"), is_merged, "{text}");
+        assert_eq!(text.contains("renames topics: parcels -> archive"), !is_merged, "{text}");
+        assert_eq!(script.output(&["check"]).contains("unexplained: the relay"), is_merged);
+    }
+}
+
+#[test]
+fn a_request_without_a_second_leg_is_dropped_unless_another_connection_can_have_it() {
+    for has_other_connection in [false, true] {
+        let (alone, other) = (["10.0.3.1:50001", FIRST[1]], ["10.0.2.1:40001", "10.0.1.2:9092"]);
+        let mut script = known_relay();
+        script.connect(alone);
+        script.say(alone, Some("till"), PRODUCE, 1, &write_of("orders", "lost"));
+        if has_other_connection {
+            script.milliseconds += 500;
+            script.connect(other);
+            script.say(other, Some("relay"), PRODUCE, 9, &write_of("orders", "LOST"));
+        }
+        script.close(alone);
+        let text = script.output(&["diff"]);
+        assert_eq!(text.contains("drops 1 Produce request"), !has_other_connection, "{text}");
+        assert_eq!(text.contains("not compared"), has_other_connection, "{text}");
+    }
 }
 
 #[test]
@@ -314,4 +359,5 @@ fn the_login_of_a_relay_is_added_also_late_in_a_capture() {
     (1..=4).for_each(|id| script.nested_write(LEGS, id));
     let text = script.output(&["diff"]);
     assert!(text.contains("adds 1 SaslHandshake request") && text.contains("8 equal"), "{text}");
+    assert!(script.output(&["check"]).contains("(password-unencrypted)"));
 }

@@ -63,6 +63,10 @@ pub(super) enum FaultDetail {
     Transaction,
     /// A relay has cleared the producer id of a batch.
     ProducerId,
+    /// A relay has acknowledged a write that the broker rejected.
+    HiddenRejection,
+    /// A relay has turned read_committed into read_uncommitted.
+    Isolation,
     /// It is about a write with acks=0.
     Unacknowledged,
     /// The error code of a response.
@@ -186,6 +190,9 @@ impl Conformance<'_> {
                 "{} old {entries} in preallocated indexes; Kafka leaves such entries after a truncation",
                 self.old_index_entries
             ));
+        }
+        if let Some(phrase) = self.relays.not_judged() {
+            report.not_judged(phrase);
         }
         if let Some(phrase) = self.guesses.phrase(self.catalogue) {
             report.not_judged(phrase);

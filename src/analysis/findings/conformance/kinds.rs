@@ -161,6 +161,8 @@ pub static RELAY_DAMAGE: Kind = Kind {
         any_of: [
             "A message is well-formed when it reaches a relay, and malformed when it leaves it.",
             "A relay clears the transactional flag or the producer id of a batch.",
+            "A relay acknowledges a write or a commit although the broker has rejected every attempt.",
+            "A relay turns read_committed into read_uncommitted.",
         ],
         severity: "Always an error.",
     },
@@ -214,8 +216,9 @@ pub static RELAY_DROP: Kind = Kind {
     title: "Relay drops messages",
     when: when! {
         any_of: [
-            "A relay neither passes on nor answers a request, or keeps a response from the client. It has had \
-             1 s and a connection to the broker, and the capture has no gap on either leg.",
+            "A relay neither passes on nor answers a request, or keeps a response from the client. It then closes \
+             the connection, or the client waits for 1 s. The capture has no gap on either leg, and the broker has \
+             not disconnected before a request could be passed on.",
         ],
         severity: "Always a warning.",
     },

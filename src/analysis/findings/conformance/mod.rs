@@ -6,6 +6,7 @@
 //! | `captures`, `frames`, `log_files` | Take the three sorts of input. |
 //! | `trees`, `payloads`, `fetched_records`, `frame_pairs` | Find the faults in a message, and word them. |
 //! | `relays` | Finds the faults that a relay adds to what it passes on. |
+//! | `relay_changes` | Counts what else a relay does beyond its routine. |
 //! | `empty_ranges` | Names the APIs of which no version is offered. |
 //! | `faults` | Counts equal faults, and makes findings of them. |
 //! | `answers` | Keeps what brokers answered to invalid requests. |
@@ -35,6 +36,7 @@ pub(super) mod kinds;
 mod log_files;
 mod log_repair;
 mod payloads;
+mod relay_changes;
 mod relays;
 mod text;
 mod trees;
@@ -83,7 +85,7 @@ pub struct Conformance<'c> {
     answers: Answers,
     fetched: FetchedRecords<ClientKey>,
     pairs: FramePairs<'c>,
-    pub(super) relays: RelayFaults,
+    pub(super) relays: RelayFaults<'c>,
     empty_ranges: EmptyRanges,
     /// The inputs that are not captures, as far as they have faults.
     inputs: Vec<InputFile>,
@@ -119,7 +121,7 @@ impl<'c> Conformance<'c> {
             answers: Answers::new(budget),
             fetched: FetchedRecords::new(),
             pairs: FramePairs::new(catalogue, budget),
-            relays: RelayFaults::new(budget),
+            relays: RelayFaults::new(catalogue, budget),
             empty_ranges: EmptyRanges::default(),
             inputs: Vec::new(),
             last: (0, ClientKey::OTHERS),

@@ -1,25 +1,29 @@
 //! The faults that a relay adds to what it passes on. Other changes are what relays are for.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use super::Conformance;
 use super::faults::{FaultDetail, FaultPlace, FaultSender};
 use super::kinds::{RELAY_DAMAGE, RELAY_DROP, RELAY_DUPLICATE, RELAY_LOWERS_ACKS};
+use super::relay_changes::{KeptFrame, Oddity, RelayChanges};
 use super::text::FaultText;
 use crate::analysis::cluster::{ClientKey, Cluster};
-use crate::analysis::events::Closed;
+use crate::analysis::events::{Closed, error_text};
 use crate::analysis::findings::Severity;
 use crate::analysis::findings::report::Report;
 use crate::analysis::findings::tools::rows::Rows;
+use crate::analysis::names::counted;
 use crate::capture::{
-    Audit, Endpoint, FirstLeg, Gap, Message, Relayed, SECOND, Time, elapsed, lasting_bytes, record_sets,
+    Audit, Endpoint, FirstLeg, Gap, Message, Relayed, SECOND, Side, Time, elapsed, is_bootstrap,
+    lasting_bytes, record_sets,
 };
+use crate::inspect::diff::Passage;
 use crate::protocol::api_keys::{
-    CREATE_PARTITIONS, CREATE_TOPICS, DELETE_RECORDS, DELETE_TOPICS, END_TXN, INIT_PRODUCER_ID, JOIN_GROUP,
-    OFFSET_COMMIT, PRODUCE, SHARE_ACKNOWLEDGE, TXN_OFFSET_COMMIT,
+    CREATE_PARTITIONS, CREATE_TOPICS, DELETE_RECORDS, DELETE_TOPICS, END_TXN, FETCH, INIT_PRODUCER_ID,
+    JOIN_GROUP, LIST_OFFSETS, OFFSET_COMMIT, PRODUCE, SHARE_ACKNOWLEDGE, TXN_OFFSET_COMMIT,
 };
 use crate::protocol::batches::batches;
-use crate::protocol::layout::Kind;
+use crate::protocol::layout::{Catalogue, Kind};
 use crate::protocol::schema::Direction;
 use crate::protocol::tree;
 use crate::support::budget::Budget;
@@ -38,21 +42,41 @@ const WRITES: [i16; 11] = [
     CREATE_PARTITIONS,
     SHARE_ACKNOWLEDGE,
 ];
-/// The number of dropped messages that are counted, and of refusals that are known to be a relay's own.
-const DROPPED: usize = 10_000;
+/// The number of reports that wait for the end of the capture, and of errors that are remembered.
+const REMEMBERED: usize = 10_000;
 /// The number of damaged batches that are recognized when they are fetched.
 const BATCHES: usize = 64;
 
-pub(in crate::analysis::findings) struct RelayFaults {
-    audit: Audit<Witness>,
+pub(in crate::analysis::findings) struct RelayFaults<'c> {
+    audit: Audit<Kept>,
+    changes: RelayChanges<'c>,
     /// The lasting bytes of batches that were damaged on their way to a broker, each with its relay.
     damaged: Vec<(Vec<u8>, Endpoint)>,
-    /// The messages that were not passed on, each with its legs. They count unless those turn out to have gaps.
-    dropped: Vec<(FirstLeg, u64, Witness)>,
-    /// The numbers of the responses with an error that the broker has not sent, each with its relay.
-    refusals: HashMap<u64, Endpoint>,
-    /// The times at which second legs have ended.
+    /// The reports that count unless their legs turn out to have gaps.
+    absences: Vec<AuditReport>,
+    /// The responses whose error was not in the broker's response to the same request, by their numbers.
+    refusals: HashMap<u64, Refusal>,
+    /// The error codes in all responses, each with its sender unless that is certainly a broker.
+    errors: HashSet<(Option<Endpoint>, i64)>,
+    fronts: HashSet<Endpoint>,
+    /// The times at which brokers have ended second legs.
     ends: Rows<u64, Time, 0>,
+}
+
+struct AuditReport {
+    first: FirstLeg,
+    second: Option<u64>,
+    found: Relayed<Kept>,
+}
+
+struct Refusal {
+    relay: Endpoint,
+    code: i64,
+}
+
+struct Kept {
+    witness: Witness,
+    frame: Option<Box<KeptFrame>>,
 }
 
 /// What is compared of a message on its two legs.
@@ -66,7 +90,9 @@ struct Witness {
     /// `None` if the capture lacks some of its bytes.
     is_malformed: Option<bool>,
     acks: Option<i64>,
-    has_error: bool,
+    isolation_level: Option<i64>,
+    error: Option<i64>,
+    has_records: bool,
     batches: BatchCounts,
 }
 
@@ -120,6 +146,14 @@ pub(super) fn harm_of(detail: FaultDetail) -> Option<(&'static str, &'static str
             "The batch is no longer idempotent, so a retry can duplicate or reorder its records.",
             KEEP_HEADER,
         )),
+        FaultDetail::HiddenRejection => Some((
+            "The client takes the write for done and does not retry, so acknowledged data is lost.",
+            "Fix the relay: it must pass on the broker's error unless a retry has succeeded.",
+        )),
+        FaultDetail::Isolation => Some((
+            "The consumer gets the records of aborted and open transactions, and cannot tell them from committed ones.",
+            "Fix the relay: it must forward IsolationLevel unchanged.",
+        )),
         FaultDetail::Unacknowledged => Some((
             "With acks=0, the client expects no response, so the records are lost unnoticed.",
             "Check the relay's log for why it did not pass on the write. With acks=all, the client learns of a refusal.",
@@ -128,30 +162,61 @@ pub(super) fn harm_of(detail: FaultDetail) -> Option<(&'static str, &'static str
     }
 }
 
-impl RelayFaults {
-    pub fn new(budget: &Budget) -> RelayFaults {
+impl<'c> RelayFaults<'c> {
+    pub fn new(catalogue: &'c Catalogue, budget: &Budget) -> Self {
         RelayFaults {
             audit: Audit::new(budget),
+            changes: RelayChanges::new(catalogue, budget),
             damaged: Vec::new(),
-            dropped: Vec::new(),
+            absences: Vec::new(),
             refusals: HashMap::new(),
+            errors: HashSet::new(),
+            fronts: HashSet::new(),
             ends: Rows::new(budget),
         }
     }
 
-    fn add_refusal(&mut self, response: u64, relay: Endpoint) {
-        if self.refusals.len() < DROPPED {
-            self.refusals.insert(response, relay);
+    /// Notes the errors of a response.
+    fn add_errors(&mut self, response: &Message<'_>, code: i64) {
+        if let Some(first) = self.audit.has_answered_alone(response) {
+            self.add_refusal(response.number, first.relay, code);
+        }
+        if self.errors.len() >= REMEMBERED {
+            return;
+        }
+        if response.first_leg.is_none() {
+            self.errors.insert((Some(response.from), code));
+            return;
+        }
+        // A relay that merges responses can put any of their errors first.
+        let tree = &*response.tree;
+        let codes =
+            tree.nodes.iter().filter(|node| node.kind() == Kind::Int && tree.field_of(node).is_error_code());
+        self.errors.extend(codes.map(|node| (None, node.int(tree.data(response.frame.bytes)))));
+    }
+
+    fn add_refusal(&mut self, response: u64, relay: Endpoint, code: i64) {
+        if self.refusals.len() < REMEMBERED {
+            self.refusals.insert(response, Refusal { relay, code });
         }
     }
 
-    /// Corrects the findings about errors that a relay has sent itself.
+    /// Corrects the findings about errors that a relay has sent, and no broker.
     pub fn take_blame(&self, report: &mut Report<'_>) {
+        let of_brokers =
+            self.errors.iter().filter(|(from, _)| from.is_none_or(|from| !self.fronts.contains(&from)));
+        let of_brokers: HashSet<i64> = of_brokers.map(|(_, code)| *code).collect();
+        let relay_of = |number: &u64| {
+            self.refusals
+                .get(number)
+                .filter(|refusal| !of_brokers.contains(&refusal.code))
+                .map(|refusal| refusal.relay)
+        };
         for finding in &mut report.findings {
             let cited = &finding.evidence.messages;
-            let Some(relay) = cited.first().and_then(|first| self.refusals.get(first)) else { continue };
+            let Some(relay) = cited.first().and_then(relay_of) else { continue };
             let is_about_error = finding.facts.iter().any(|(name, _)| *name == "error");
-            if is_about_error && cited.iter().all(|number| self.refusals.contains_key(number)) {
+            if is_about_error && cited.iter().all(|number| relay_of(number).is_some()) {
                 for observation in &mut finding.observations {
                     *observation = observation.replacen("The broker's error", "The relay's error", 1);
                 }
@@ -164,25 +229,62 @@ impl RelayFaults {
         }
     }
 
+    fn defer(&mut self, report: AuditReport) {
+        if self.absences.len() < REMEMBERED {
+            self.absences.push(report);
+        }
+    }
+
     pub fn gap(&mut self, gap: &Gap) {
         self.audit.add_gap(gap);
     }
 
-    pub fn closed(&mut self, closed: &Closed<'_>) {
-        if let Some((_, time)) = closed.legs.first.zip(closed.time()) {
-            self.ends.set(closed.connection.number, time);
-        }
-        self.audit.close(closed.connection, &mut keep_dropped(&mut self.dropped));
+    /// The line about what relays do beyond their routine, as far as no finding says it.
+    pub fn unexplained(&self) -> Option<String> {
+        self.changes.line()
+    }
+
+    pub(super) fn not_judged(&self) -> Option<String> {
+        let messages = self.changes.uncompared;
+        (messages > 0)
+            .then(|| format!("what a relay changes in {}, for lack of memory", counted(messages, "message")))
     }
 }
 
-fn keep_dropped(dropped: &mut Vec<(FirstLeg, u64, Witness)>) -> impl FnMut(FirstLeg, u64, Relayed<Witness>) {
-    |first, second, relayed| {
-        if let Relayed::Dropped(message) = relayed
-            && dropped.len() < DROPPED
-        {
-            dropped.push((first, second, message));
+fn collect(reports: &mut Vec<AuditReport>) -> impl FnMut(FirstLeg, Option<u64>, Relayed<Kept>) {
+    |first, second, found| reports.push(AuditReport { first, second, found })
+}
+
+impl Witness {
+    fn of(message: &Message<'_>, client: ClientKey, is_malformed: bool) -> Witness {
+        Witness {
+            number: message.number,
+            time: message.last.time,
+            api: message.heading.api_key,
+            direction: message.direction,
+            client,
+            is_malformed: (message.missing + message.not_kept == 0).then_some(is_malformed),
+            acks: setting(message, &[PRODUCE], "Acks"),
+            isolation_level: setting(message, &[FETCH, LIST_OFFSETS], "IsolationLevel"),
+            error: message.summary.error.as_ref().map(|error| error.code),
+            has_records: message.summary.record_bytes > 0,
+            batches: BatchCounts::of(message),
         }
+    }
+
+    fn place(&self, relay: Endpoint) -> FaultPlace {
+        FaultPlace {
+            message: Some(self.number),
+            time: self.time,
+            api: self.api,
+            receiver: Some(self.client),
+            ..FaultPlace::of(FaultSender::Relay(relay))
+        }
+    }
+
+    /// `Produce request`.
+    fn name(&self, catalogue: &Catalogue) -> String {
+        format!("{} {}", catalogue.api_name(self.api.unwrap_or(-1)), self.direction.word())
     }
 }
 
@@ -195,126 +297,201 @@ impl Conformance<'_> {
         is_selected: bool,
         is_malformed: bool,
     ) -> bool {
-        let witness = || Witness {
-            number: message.number,
-            time: message.last.time,
-            api: message.heading.api_key,
-            direction: message.direction,
-            client,
-            is_malformed: (message.missing + message.not_kept == 0).then_some(is_malformed),
-            acks: acks(message),
-            has_error: message.summary.error.is_some(),
-            batches: BatchCounts::of(message),
-        };
-        if message.summary.error.is_some()
-            && let Some(first) = self.relays.audit.has_answered_alone(message)
-        {
-            self.relays.add_refusal(message.number, first.relay);
+        if let Some(error) = &message.summary.error {
+            self.relays.add_errors(message, error.code);
         }
-        let mut found = None;
-        let RelayFaults { audit, dropped, .. } = &mut self.relays;
-        audit.add(message, is_selected, witness, &mut |first, second, relayed| match relayed {
-            // A pair that was held back has neither records nor a flaw.
-            Relayed::Passed { sent, .. } | Relayed::Twice { sent, .. } if sent.number == message.number => {
-                found = Some((first.relay, relayed));
-            }
-            _ => keep_dropped(dropped)(first, second, relayed),
-        });
-        let place = |relay: Endpoint, api| FaultPlace {
-            message: Some(message.number),
-            time: message.last.time,
-            api,
-            receiver: Some(client),
-            ..FaultPlace::of(FaultSender::Relay(relay))
+        let RelayFaults { audit, changes, fronts, .. } = &mut self.relays;
+        fronts.extend(message.first_leg.map(|first| first.relay));
+        let is_relayed = audit.is_relayed(message);
+        let keep = || Kept {
+            witness: Witness::of(message, client, is_malformed),
+            frame: changes.keep(message, is_relayed),
         };
-        let api = message.heading.api_key;
-        let name = || format!("{} {}", self.catalogue.api_name(api.unwrap_or(-1)), message.direction.word());
-        match found {
-            Some((relay, Relayed::Passed { received, sent, .. })) => {
-                let [before, after] = [received.number, sent.number];
-                let place = FaultPlace { earlier: [Some(before), None], ..place(relay, api) };
-                let is_damaged = (received.is_malformed, sent.is_malformed) == (Some(false), Some(true));
-                if is_damaged {
-                    let words = format!(
-                        "the relay damaged a {}: it is intact in message {before}, and malformed in message {after}",
-                        name()
-                    );
-                    self.add_damage(message, place, words);
-                    if message.direction == Direction::Request && self.relays.damaged.len() < BATCHES {
-                        self.relays
-                            .damaged
-                            .extend(lasting_bytes(message).map(|bytes| (bytes.to_vec(), relay)));
-                    }
-                }
-                if sent.has_error && !received.has_error {
-                    self.relays.add_refusal(after, relay);
-                }
-                if (received.is_malformed, sent.is_malformed) == (Some(false), Some(false))
-                    && let Some((detail, cleared)) = received.batches.cleared_in(sent.batches)
-                {
-                    let words = format!(
-                        "the relay cleared the {cleared} of a batch: a {} has it in message {before}, and not in message {after}",
-                        name()
-                    );
-                    self.add(place, &RELAY_DAMAGE, Severity::Error, detail, || words);
-                }
-                if let Some((asked, forwarded)) = received.acks.zip(sent.acks)
-                    && strength(forwarded) < strength(asked)
-                {
-                    self.add(place, &RELAY_LOWERS_ACKS, Severity::Error, FaultDetail::None, || {
-                        format!("the client asked for acks={asked} in message {before}, and the relay forwarded acks={forwarded} in message {after}")
-                    });
-                }
-                if is_damaged {
-                    return true;
-                }
-            }
-            Some((relay, Relayed::Twice { earlier: [request, copy], .. }))
-                if api.is_some_and(|api| WRITES.contains(&api)) =>
-            {
-                let severity =
-                    if message.summary.record_bytes > 0 { Severity::Error } else { Severity::Warning };
-                let words = format!(
-                    "the client sent a {} once, in message {request}, and the relay forwarded it twice, in messages {copy} and {}",
-                    name(),
-                    message.number
-                );
-                let place = FaultPlace { earlier: [Some(request), Some(copy)], ..place(relay, api) };
-                self.add(place, &RELAY_DUPLICATE, severity, FaultDetail::None, || words);
-            }
-            _ => {}
+        let mut reports = Vec::new();
+        audit.add(message, is_selected, keep, &mut collect(&mut reports));
+        let mut is_damaged = false;
+        for report in reports {
+            is_damaged |= self.add_report(report, Some(message));
         }
-        is_malformed && message.direction == Direction::Response && self.has_damaged_batch(message, client)
+        is_damaged
+            || is_malformed
+                && message.direction == Direction::Response
+                && self.has_damaged_batch(message, client)
     }
 
-    /// Adds the messages that relays have dropped, once the capture has shown its gaps.
+    pub(in crate::analysis::findings) fn close_leg(&mut self, closed: &Closed<'_>) {
+        let is_by_broker = closed.connection.end.is_some_and(|end| end.by == Side::Broker);
+        if let (Some(_), Some(time), true) = (closed.legs.first, closed.time(), is_by_broker) {
+            self.relays.ends.set(closed.connection.number, time);
+        }
+        let mut reports = Vec::new();
+        self.relays.audit.close(closed.connection, &mut collect(&mut reports));
+        for report in reports {
+            self.add_report(report, None);
+        }
+    }
+
+    /// Adds what relays have failed to do, once the capture has shown its gaps.
     pub(in crate::analysis::findings) fn finish_relays(&mut self, cluster: &Cluster) {
-        self.relays.audit.finish(&mut keep_dropped(&mut self.relays.dropped));
-        for (first, second, message) in std::mem::take(&mut self.relays.dropped) {
-            let Witness { number, time, api, direction, client, acks, .. } = message;
-            let is_covered = |leg: u64| cluster.coverage().has_all_messages(leg, None, None);
-            // A relay that has lost its broker cannot pass on anything, and other findings say so.
-            let had_broker =
-                self.relays.ends.get(second).is_none_or(|end| elapsed(time, *end) >= Some(SECOND));
-            if is_covered(first.connection) && is_covered(second) && had_broker {
-                let sender = FaultSender::Relay(first.relay);
-                let place = FaultPlace {
-                    message: Some(number),
-                    time,
-                    api,
-                    receiver: Some(client),
-                    ..FaultPlace::of(sender)
-                };
-                let name = format!("{} {}", self.catalogue.api_name(api.unwrap_or(-1)), direction.word());
+        let mut reports = Vec::new();
+        self.relays.audit.finish(&mut collect(&mut reports));
+        for report in reports {
+            self.add_report(report, None);
+        }
+        let is_covered = |leg: u64| cluster.coverage().has_all_messages(leg, None, None);
+        for report in std::mem::take(&mut self.relays.absences) {
+            if is_covered(report.first.connection) && report.second.is_none_or(is_covered) {
+                self.add_absence(report);
+            }
+        }
+    }
+
+    /// Returns whether the relay has made the `current` message malformed.
+    fn add_report(&mut self, mut report: AuditReport, current: Option<&Message<'_>>) -> bool {
+        let relay = report.first.relay;
+        match report.found {
+            Relayed::Passed { received, sent, is_overtaken, has_wrong_id, .. } => {
+                let [before, after] = [received.witness, sent.witness];
+                if let (None, Some(code)) = (before.error, after.error) {
+                    self.relays.add_refusal(after.number, relay, code);
+                }
+                if is_overtaken {
+                    self.relays.changes.add(Oddity::Reorders, relay, before.number);
+                }
+                let is_damaged = (before.is_malformed, after.is_malformed) == (Some(false), Some(true));
+                // A pair that was held back has no flaw.
+                let damaged = current.filter(|message| is_damaged && message.number == after.number);
+                if let Some(message) = damaged {
+                    self.add_damage(message, relay, [before, after]);
+                }
+                let has_fault = self.add_weakened(relay, [before, after]);
+                if before.is_malformed.is_some() && after.is_malformed.is_some() && damaged.is_none() {
+                    let passage = Passage { relay: relay.address, number: before.number, has_wrong_id };
+                    if self.relays.changes.add_pair(relay, passage, [received.frame, sent.frame])
+                        && !has_fault
+                    {
+                        self.relays.changes.add(Oddity::Changes, relay, before.number);
+                    }
+                }
+                return damaged.is_some();
+            }
+            Relayed::Twice { earlier, sent } => self.add_duplicate(relay, earlier, sent.witness),
+            // Many relays answer what a client begins with.
+            Relayed::Answered { ref request, .. } if request.witness.api.is_some_and(is_bootstrap) => {}
+            Relayed::Answered { request: ref mut kept, .. }
+            | Relayed::MadeUp(ref mut kept)
+            | Relayed::Dropped(ref mut kept) => {
+                kept.frame = None;
+                self.relays.defer(report);
+            }
+            Relayed::HidesRejection { .. } => self.relays.defer(report),
+            // These are what relays are for.
+            Relayed::Resent(_) | Relayed::Split(_) | Relayed::Added(_) => {}
+            Relayed::Absorbed | Relayed::Superseded | Relayed::InTransit => {}
+        }
+        false
+    }
+
+    /// Adds the guarantees that a relay has taken from a message. Returns whether there are any.
+    fn add_weakened(&mut self, relay: Endpoint, [received, sent]: [Witness; 2]) -> bool {
+        let [before, after] = [received.number, sent.number];
+        let place = FaultPlace { earlier: [Some(before), None], ..sent.place(relay) };
+        let catalogue = self.catalogue;
+        let is_intact = (received.is_malformed, sent.is_malformed) == (Some(false), Some(false));
+        let cleared = if is_intact { received.batches.cleared_in(sent.batches) } else { None };
+        if let Some((detail, cleared)) = cleared {
+            self.add(place, &RELAY_DAMAGE, Severity::Error, detail, || {
+                format!(
+                    "the relay cleared the {cleared} of a batch: a {} has it in message {before}, and not in message {after}",
+                    sent.name(catalogue)
+                )
+            });
+        }
+        // The versions without the field read uncommitted records.
+        let loses_isolation =
+            is_intact && received.isolation_level == Some(1) && sent.isolation_level != Some(1);
+        if loses_isolation {
+            self.add(place, &RELAY_DAMAGE, Severity::Error, FaultDetail::Isolation, || {
+                format!("the client asked for read_committed in message {before}, and the relay forwarded read_uncommitted in message {after}")
+            });
+        }
+        let lowered =
+            received.acks.zip(sent.acks).filter(|(asked, forwarded)| strength(*forwarded) < strength(*asked));
+        if let Some((asked, forwarded)) = lowered {
+            self.add(place, &RELAY_LOWERS_ACKS, Severity::Error, FaultDetail::None, || {
+                format!("the client asked for acks={asked} in message {before}, and the relay forwarded acks={forwarded} in message {after}")
+            });
+        }
+        cleared.is_some() || loses_isolation || lowered.is_some()
+    }
+
+    fn add_duplicate(&mut self, relay: Endpoint, [request, copy]: [u64; 2], sent: Witness) {
+        if !sent.api.is_some_and(|api| WRITES.contains(&api)) {
+            return self.relays.changes.add(Oddity::Repeats, relay, request);
+        }
+        let severity = if sent.has_records { Severity::Error } else { Severity::Warning };
+        let words = format!(
+            "the client sent a {} once, in message {request}, and the relay forwarded it twice, in messages {copy} and {}",
+            sent.name(self.catalogue),
+            sent.number
+        );
+        let place = FaultPlace { earlier: [Some(request), Some(copy)], ..sent.place(relay) };
+        self.add(place, &RELAY_DUPLICATE, severity, FaultDetail::None, || words);
+    }
+
+    fn add_absence(&mut self, AuditReport { first: FirstLeg { relay, .. }, second, found }: AuditReport) {
+        match found {
+            Relayed::Dropped(Kept { witness, .. }) => {
+                let Witness { number, time, direction, acks, .. } = witness;
+                // A relay that has lost its broker cannot pass on any request, and is not to blame for that.
+                let lost_at = second.and_then(|second| self.relays.ends.get(second));
+                if direction == Direction::Request
+                    && lost_at.is_some_and(|end| elapsed(time, *end) < Some(SECOND))
+                {
+                    return self.relays.changes.add(Oddity::Drops, relay, number);
+                }
+                let name = witness.name(self.catalogue);
                 let detail = if acks == Some(0) { FaultDetail::Unacknowledged } else { FaultDetail::None };
-                self.add(place, &RELAY_DROP, Severity::Warning, detail, || {
+                self.add(witness.place(relay), &RELAY_DROP, Severity::Warning, detail, || {
                     format!("the relay received a {name} in message {number}, and did not pass it on")
                 });
             }
+            Relayed::HidesRejection { api, rejection, acknowledgment, time } => {
+                let place = FaultPlace {
+                    message: Some(acknowledgment),
+                    earlier: [Some(rejection.response), None],
+                    time,
+                    api,
+                    ..FaultPlace::of(FaultSender::Relay(relay))
+                };
+                let name = self.catalogue.api_name(api.unwrap_or(-1));
+                self.add(place, &RELAY_DAMAGE, Severity::Error, FaultDetail::HiddenRejection, || {
+                    format!(
+                        "the broker rejected a {name} request with {} in message {}, and the relay acknowledged it in message {acknowledgment}",
+                        error_text(rejection.code),
+                        rejection.response
+                    )
+                });
+                self.relays.changes.explain_change();
+            }
+            Relayed::Answered { request: kept, .. } | Relayed::MadeUp(kept) => {
+                self.relays.changes.add(Oddity::Answers, relay, kept.witness.number);
+            }
+            _ => {}
         }
     }
 
-    fn add_damage(&mut self, message: &Message<'_>, place: FaultPlace, words: String) {
+    fn add_damage(&mut self, message: &Message<'_>, relay: Endpoint, [received, sent]: [Witness; 2]) {
+        let place = FaultPlace { earlier: [Some(received.number), None], ..sent.place(relay) };
+        let words = format!(
+            "the relay damaged a {}: it is intact in message {}, and malformed in message {}",
+            sent.name(self.catalogue),
+            received.number,
+            sent.number
+        );
+        if message.direction == Direction::Request && self.relays.damaged.len() < BATCHES {
+            self.relays.damaged.extend(lasting_bytes(message).map(|bytes| (bytes.to_vec(), relay)));
+        }
         let tree = &*message.tree;
         let error = tree.diagnostics.iter().find(|one| one.severity() == tree::Severity::Malformed);
         let error = error.and_then(|error| (self.wording.diagnostic)(tree, error.node as usize));
@@ -348,14 +525,14 @@ impl Conformance<'_> {
     }
 }
 
-/// The acks of a Produce request.
-fn acks(message: &Message<'_>) -> Option<i64> {
-    if message.heading.api_key != Some(PRODUCE) || message.direction != Direction::Request {
+/// The number in a field of a request of some APIs.
+fn setting(message: &Message<'_>, apis: &[i16], name: &str) -> Option<i64> {
+    if message.direction != Direction::Request || !apis.contains(&message.heading.api_key?) {
         return None;
     }
     let tree = &*message.tree;
     let node =
-        tree.nodes.iter().find(|node| node.kind() == Kind::Int && &*tree.field_of(node).name == "Acks")?;
+        tree.nodes.iter().find(|node| node.kind() == Kind::Int && &*tree.field_of(node).name == name)?;
     Some(node.int(tree.data(message.frame.bytes)))
 }
 

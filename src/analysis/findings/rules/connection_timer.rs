@@ -161,10 +161,26 @@ fn report_timer(report: &mut Report<'_>, EqualEnds { clock, time, ends }: &Equal
     if is_by_relay || is_by_backend {
         finding.and(super::no_response::who_closed_first(backends.first().copied()));
     }
+    // A consumer that reconnects begins its next long poll at once, so both clocks have about the same reading.
+    let is_silent_poll = |end: &&ConnectionEnding| {
+        end.unanswered.is_some_and(|lost| lost.api == FETCH) && end.idle.is_some_and(|idle| idle * 2 >= *time)
+    };
+    let cuts_silent_polls =
+        !is_written_late && ends.iter().filter(|end| is_silent_poll(end)).count() * 2 > ends.len();
     match (clock, waiting) {
         (Clock::Idle, _) if is_by_relay => finding.because(
             "An idle timeout in the relay.",
             "Raise the relay's idle timeout, or set connections.max.idle.ms on the client below it.",
+        ),
+        (Clock::Age, _) if is_by_relay && cuts_silent_polls => finding.because(
+            "An idle timeout in the relay that is shorter than a long poll, or a maximum connection age.",
+            "Raise the relay's idle timeout above the client's fetch.max.wait.ms, or lower that setting. Also check \
+             the relay's maximum connection age.",
+        ),
+        (Clock::Age, _) if cuts_silent_polls => finding.because(
+            "An idle timeout that is shorter than a long poll, or a maximum connection age.",
+            "Raise the idle timeout of any load balancer, proxy or firewall above the client's fetch.max.wait.ms, or \
+             lower that setting. Also look for a maximum connection age there.",
         ),
         (Clock::Age, _) if is_by_relay => {
             finding.because("The relay limits the connection age.", "Raise the relay's maximum connection age.")

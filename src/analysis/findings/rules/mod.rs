@@ -182,6 +182,9 @@ pub(super) trait Observer {
     /// A request of any API with its outcome. The following methods get those of their APIs afterwards.
     fn completed(&mut self, _: &Exchange, _: &Turn, _: &Cluster) {}
 
+    /// A request with its outcome that counts on the other leg of a relay. Only the key of its client is valid.
+    fn relayed(&mut self, _: &Exchange) {}
+
     /// A complete Metadata response.
     fn advertised(&mut self, _: &Exchange, _: &Metadata) {}
 
@@ -285,6 +288,7 @@ macro_rules! rules {
                 sent(sent: &Sent)
                 requested(exchange: &Exchange, frame: &[u8], cluster: &Cluster)
                 completed(exchange: &Exchange, turn: &Turn, cluster: &Cluster)
+                relayed(exchange: &Exchange)
                 advertised(exchange: &Exchange, metadata: &Metadata)
                 produced(exchange: &Exchange, produce: &Produce, cluster: &Cluster)
                 fetched(exchange: &Exchange, fetch: &Fetch, cluster: &Cluster)

@@ -28,28 +28,51 @@ const READABLE: [&str; 2] = ["PLAIN", "OAUTHBEARER"];
 pub(super) struct State {
     /// By client and mechanism.
     logins: Rows<(ClientKey, &'static str), Evidence>,
+    /// Those on the second legs of relays.
+    of_relays: Rows<(ClientKey, &'static str), RelayLogins>,
     /// Whether others are in a log that does not show TLS.
     has_unjudged: bool,
 }
 
+struct RelayLogins {
+    route: Route,
+    evidence: Evidence,
+}
+
 impl Observer for State {
     fn new(budget: &Budget) -> State {
-        State { logins: Rows::new(budget), has_unjudged: false }
+        State { logins: Rows::new(budget), of_relays: Rows::new(budget), has_unjudged: false }
     }
 
     fn completed(&mut self, exchange: &Exchange, _: &Turn, _: &Cluster) {
-        // If the mechanism is refused, the client does not send its credentials.
-        if let Details::Handshake(handshake) = &exchange.details
-            && !exchange.is_encrypted
-            && exchange.succeeded()
-            && let Some(mechanism) = READABLE.into_iter().find(|known| *known == handshake.mechanism)
-        {
+        if let Some(mechanism) = readable_mechanism(exchange) {
             self.has_unjudged |= exchange.may_be_encrypted;
             if !exchange.may_be_encrypted {
                 self.logins.update((exchange.client, mechanism), |evidence| evidence.add(exchange.last()));
             }
         }
     }
+
+    fn relayed(&mut self, exchange: &Exchange) {
+        let new =
+            || RelayLogins { route: (exchange.from.address, exchange.broker), evidence: Evidence::default() };
+        if let Some(mechanism) = readable_mechanism(exchange)
+            && !exchange.may_be_encrypted
+            && let Some(logins) = self.of_relays.at_or((exchange.client, mechanism), new)
+        {
+            logins.evidence.add(exchange.last());
+        }
+    }
+}
+
+/// The mechanism that a handshake without TLS has agreed on, if it is readable.
+fn readable_mechanism(exchange: &Exchange) -> Option<&'static str> {
+    let Details::Handshake(handshake) = &exchange.details else { return None };
+    // If the mechanism is refused, the client does not send its credentials.
+    if exchange.is_encrypted || !exchange.succeeded() {
+        return None;
+    }
+    READABLE.into_iter().find(|known| *known == handshake.mechanism)
 }
 
 pub(super) fn report(state: &State, report: &mut Report<'_>) {
@@ -60,6 +83,17 @@ pub(super) fn report(state: &State, report: &mut Report<'_>) {
         report
             .add(&KIND, client, evidence, format!("Used SASL/{mechanism} on a connection without TLS."))
             .fact("mechanism", mechanism);
+    }
+    // A relay that passes on the login of its client exposes nothing more.
+    for ((client, mechanism), logins) in
+        state.of_relays.iter().filter(|(key, _)| state.logins.get(*key).is_none())
+    {
+        let (relay, broker) = logins.route;
+        let symptom =
+            format!("The relay at {relay} used SASL/{mechanism} on a connection to {broker} without TLS.");
+        report.add(&KIND, client, &logins.evidence, symptom).fact("mechanism", mechanism).advise(
+            "Let the relay connect to a TLS listener of the broker. Then rotate the exposed credentials.",
+        );
     }
 }
 

@@ -11,7 +11,7 @@ use crate::cli::account::RunAccount;
 use crate::cli::exit::{Error, Outcome};
 use crate::cli::output::output_files::Yield;
 use crate::cli::terminal::streams::{say, written};
-use kdissect::inspect::diff::{Comparison, PER_RUN, Which};
+use kdissect::inspect::diff::{Comparison, PER_RUN, Passage, Which};
 use kdissect::protocol::decode::Decoder;
 use kdissect::render::Theme;
 use kdissect::render::diff::conversation::{Report, Totals, name_and_version, write_closing, write_sides};
@@ -77,14 +77,28 @@ impl<'c, 'd> Comparer<'c, 'd> {
         name_and_version(message.view(self.decoder.catalogue(), false))
     }
 
-    pub fn pair(&mut self, out: &mut dyn Write, mut a: Compared, mut b: Compared) -> io::Result<()> {
+    /// Compares two messages, and returns whether it could. `passage` is set if a relay has made b of a.
+    pub fn pair(
+        &mut self,
+        out: &mut dyn Write,
+        [mut a, mut b]: [Compared; 2],
+        passage: Option<Passage>,
+    ) -> io::Result<bool> {
         let (args, catalogue) = (self.args, self.decoder.catalogue());
+        // The other forms have no summary, so they show every change.
+        let passage = if args.form() == DiffForm::Changes { passage } else { None };
         self.has_guess |= a.is_guess() || b.is_guess();
         let has_same_bytes = a.has_bytes_of(&b, self.skips_correlation_ids);
         let wants_picture = args.form() == DiffForm::Picture && self.pictured.is_none();
         if has_same_bytes && a.was_sound && b.was_sound && self.unmatched.is_empty() && !wants_picture {
             self.totals.pairs += 1;
-            return Ok(());
+            if let Some((relay, passage)) = self.relay.as_mut().zip(passage) {
+                let decodes_records = std::mem::replace(&mut self.decoder.limits.records, false);
+                a.decode(self.decoder);
+                self.decoder.limits.records = decodes_records;
+                relay.routine.add_unchanged(passage, a.side());
+            }
+            return Ok(true);
         }
         self.decode(&mut a);
         self.decode(&mut b);
@@ -97,7 +111,8 @@ impl<'c, 'd> Comparer<'c, 'd> {
                     self.has_flaws = true;
                     self.causes.add(&a.name, vec![error]);
                     self.unpaired(out, Which::A, a, None)?;
-                    return self.unpaired(out, Which::B, b, None);
+                    self.unpaired(out, Which::B, b, None)?;
+                    return Ok(false);
                 }
             };
         self.totals.pairs += 1;
@@ -115,16 +130,12 @@ impl<'c, 'd> Comparer<'c, 'd> {
             self.causes.add(&message.name, causes);
         }
         self.totals.differing += usize::from(differs);
-        // The other forms have no summary, so they show every change.
-        if let Some(relay) = &mut self.relay
-            && differs
-            && args.form() == DiffForm::Changes
-        {
-            relay.routine.take_from(&mut comparison, [a.side(), b.side()]);
+        if let Some((relay, passage)) = self.relay.as_mut().zip(passage) {
+            relay.routine.take_from(passage, &mut comparison, [a.side(), b.side()]);
             // The fields of a malformed message are not all compared.
             if comparison.is_equal() && (a.is_sound() && b.is_sound() || a.has_bytes_of(&b, true)) {
-                self.totals.routine += 1;
-            } else {
+                self.totals.routine += usize::from(differs);
+            } else if differs {
                 relay.add_changes(a.kind(catalogue), &comparison);
             }
         }
@@ -134,7 +145,7 @@ impl<'c, 'd> Comparer<'c, 'd> {
         if wants_picture || args.form() == DiffForm::Picture && differs && self.totals.differing == 1 {
             self.pictured = Some(([a, b], comparison));
         }
-        Ok(())
+        Ok(true)
     }
 
     fn show(
@@ -205,6 +216,9 @@ impl<'c, 'd> Comparer<'c, 'd> {
         account: &RunAccount,
     ) -> Result<Outcome, Error> {
         let mut summary = self.relay.take();
+        if let Some(summary) = &summary {
+            summary.report_exceptions(&mut self.report, &mut self.totals, self.decoder.catalogue());
+        }
         let Comparer { args, theme, noun, report, totals, causes, pictured, .. } = self;
         let has_summary = summary.is_some() && args.form() == DiffForm::Changes;
         let is_text = matches!(args.form(), DiffForm::Changes | DiffForm::Annotated);
@@ -251,7 +265,9 @@ impl<'c, 'd> Comparer<'c, 'd> {
         if !has_summary {
             omissions.iter().for_each(say);
         }
-        let is_equal = totals.pairs > 0 && totals.differing + totals.moved == 0 && totals.unpaired == [0, 0];
+        let is_equal = totals.pairs > 0
+            && totals.differing + totals.exceptions + totals.moved == 0
+            && totals.unpaired == [0, 0];
         Ok(if is_equal && !self.has_flaws && omissions.is_empty() {
             Outcome::Fine
         } else {

@@ -143,7 +143,7 @@ fn compare(
             Aligned::OnlyB(y) => (None, b[y].take()),
         };
         match messages {
-            (Some(a), Some(b)) => comparer.pair(out, a, b)?,
+            (Some(a), Some(b)) => _ = comparer.pair(out, [a, b], None)?,
             (Some(a), None) => comparer.unpaired(out, Which::A, a, None)?,
             (None, Some(b)) => comparer.unpaired(out, Which::B, b, None)?,
             (None, None) => {}

@@ -2,9 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
+use std::net::IpAddr;
 
 use super::DiffArgs;
-use super::captures::{Copier, Gaps, side};
+use super::captures::{Copier, Gaps};
 use super::comparer::Comparer;
 use super::message::Compared;
 use crate::cli::account::RunAccount;
@@ -14,15 +15,15 @@ use crate::cli::inputs::capture_reader::read;
 use crate::cli::output::output_files::Yield;
 use crate::cli::terminal::streams::{say, written};
 use kdissect::capture::{
-    self, Audit, CaptureNote, ClosedConnection, Endpoint, FirstLeg, Gap, LegUse, NeededNames, Needs, Relayed,
-    TopicNames,
+    self, Audit, CaptureNote, ClosedConnection, Endpoint, FirstLeg, Gap, Identity, LegUse, NeededNames,
+    Needs, Relayed, TopicNames,
 };
-use kdissect::inspect::diff::Which;
+use kdissect::inspect::diff::{Passage, Which};
 use kdissect::protocol::decode::Decoder;
 use kdissect::protocol::layout::Catalogue;
 use kdissect::protocol::schema::Direction;
 use kdissect::render::diff::conversation::Report;
-use kdissect::render::diff::relay::RelaySummary;
+use kdissect::render::diff::relay::{MessageCounts, RelaySummary};
 use kdissect::render::text::{count, string};
 use kdissect::support::budget::{Account, Share};
 use kdissect::{CaptureInput, Note, Sink};
@@ -38,7 +39,7 @@ pub fn run(
     let mut out = args.output()?;
     let mut comparer =
         Comparer::new(args, &mut decoder, &theme, Report::of_relay(args.full_values, &theme), "message");
-    comparer.relay = Some(RelaySummary::default());
+    comparer.relay = Some(RelaySummary::new(budget::get()));
     let mut sink = RelaySink {
         audit: Audit::new(budget::get()),
         copier: Copier::new(&name, catalogue),
@@ -47,19 +48,22 @@ pub fn run(
             catalogue,
             out: &mut out,
             result: Ok(()),
-            counts: [0; 2],
-            uncompared: 0,
+            sides: [0; 2],
+            counts: MessageCounts::default(),
+            unselected: 0,
+            in_transit: 0,
             absences: Vec::new(),
+            first_legs: BTreeSet::new(),
         },
         gaps: Gaps::default(),
-        servers: BTreeMap::new(),
-        legs: BTreeSet::new(),
-        first_legs: BTreeSet::new(),
+        connections: BTreeMap::new(),
+        second_legs: BTreeSet::new(),
+        sources: BTreeSet::new(),
         account,
     };
     written(read(reader, vec![capture], &mut sink, account).1)?;
     sink.audit.finish(&mut |first, second, found| sink.tally.add(first, second, found));
-    if sink.legs.is_empty() {
+    if sink.second_legs.is_empty() {
         account.add_yield(Yield::Nothing);
         say(format!(
             "{name}: found no relay whose client and broker connections can be paired with certainty; to \
@@ -68,18 +72,15 @@ pub fn run(
         ));
         return Ok(Outcome::Malformed);
     }
-    let omissions = sink.omissions();
-    let RelaySink { mut tally, gaps, first_legs, .. } = sink;
-    for (legs, fate, kept) in std::mem::take(&mut tally.absences) {
-        if !legs.iter().any(|leg| gaps.are_in(*leg)) {
-            tally.unpaired(fate, kept);
+    for Absence { first, second, found } in std::mem::take(&mut sink.tally.absences) {
+        if !sink.gaps.are_in(first.connection) && !second.is_some_and(|second| sink.gaps.are_in(second)) {
+            sink.tally.first_legs.insert(first.connection);
+            sink.tally.count(first, found);
         }
     }
-    let [received, sent] = tally.counts;
-    let summary = tally.summary();
-    summary.connections = first_legs.len();
-    summary.messages = received;
-    summary.omissions.clone_from(&omissions);
+    let omissions = sink.close_account();
+    let tally = sink.tally;
+    let [received, sent] = tally.sides;
     let omissions = Vec::from_iter(omissions.iter().map(|omission| format!("{name}: {omission}")));
     written(tally.result)?;
     let sides = [("what the relay received", received), ("what it sent", sent)];
@@ -105,19 +106,40 @@ const ANSWERED: Fate = Fate { side: Which::A, verb: "answers", words: "answered,
 const PREMATURE: Fate =
     Fate { side: Which::B, verb: "makes up", words: "sent without a response of the broker" };
 
-/// A message that waits for its partner. `None` if it had no room.
-type Kept = Option<(Box<Compared>, Account)>;
+/// A message that waits for its partner.
+struct Kept {
+    is_selected: bool,
+    /// `None` if it had no room.
+    copy: Option<(Box<Compared>, Account)>,
+}
+
+/// A report that is true unless its legs turn out to have gaps.
+struct Absence {
+    first: FirstLeg,
+    second: Option<u64>,
+    found: Relayed<Kept>,
+}
+
+/// A connection with its numbers of selected messages.
+struct CountedConnection {
+    client: IpAddr,
+    server: Endpoint,
+    messages: u64,
+    /// The responses whose requests were sent before the capture began.
+    early_responses: u64,
+    /// The SASL tokens without a header.
+    tokens: u64,
+}
 
 struct RelaySink<'s, 'd> {
     audit: Audit<Kept>,
     copier: Copier<'s>,
     tally: Tally<'s, 'd>,
     gaps: Gaps,
-    /// The endpoint that each connection with messages leads to.
-    servers: BTreeMap<u64, Endpoint>,
-    /// The connections that are legs, and those of them that clients have opened.
-    legs: BTreeSet<u64>,
-    first_legs: BTreeSet<u64>,
+    connections: BTreeMap<u64, CountedConnection>,
+    second_legs: BTreeSet<u64>,
+    /// The addresses from which those come.
+    sources: BTreeSet<IpAddr>,
     account: &'s RunAccount,
 }
 
@@ -127,112 +149,197 @@ struct Tally<'t, 'd> {
     catalogue: &'t Catalogue,
     out: &'t mut (dyn Write + Send),
     result: io::Result<()>,
-    /// The numbers of messages that the relay has received and sent.
-    counts: [usize; 2],
-    /// The number of messages that it has sent, and whose partners were not kept or not captured.
-    uncompared: u64,
-    /// The messages that lack a partner unless their legs turn out to have gaps.
-    absences: Vec<([u64; 2], Fate, Kept)>,
+    /// The numbers of the shown messages that the relay has received and sent.
+    sides: [usize; 2],
+    counts: MessageCounts,
+    /// The number of the counted messages that the filter selects only through their partners.
+    unselected: u64,
+    in_transit: u64,
+    absences: Vec<Absence>,
+    first_legs: BTreeSet<u64>,
 }
 
 impl Tally<'_, '_> {
     fn summary(&mut self) -> &mut RelaySummary {
-        self.comparer.relay.get_or_insert_default()
+        self.comparer.relay.get_or_insert_with(|| RelaySummary::new(budget::get()))
     }
 
-    fn add(&mut self, first: FirstLeg, second: u64, found: Relayed<Kept>) {
-        let mut absent = |fate, kept| self.absences.push(([first.connection, second], fate, kept));
+    fn add(&mut self, first: FirstLeg, second: Option<u64>, found: Relayed<Kept>) {
+        if second.is_some() {
+            self.first_legs.insert(first.connection);
+        }
         match found {
-            Relayed::Passed { received: Some((mut a, _)), sent: Some((mut b, _)), delay, is_overtaken } => {
-                if is_overtaken && self.result.is_ok() {
-                    let kind = a.kind(self.catalogue);
-                    self.summary().add_fate("reorders", kind);
-                    let words = format!("passed on after a later write: {}", self.comparer.title(&mut a));
-                    self.result = self.comparer.moved(self.out, [&mut a, &mut b], words);
-                }
-                self.counts = self.counts.map(|count| count + 1);
+            Relayed::Passed { .. } | Relayed::Twice { .. } | Relayed::Resent(_) => self.count(first, found),
+            _ => self.absences.push(Absence { first, second, found }),
+        }
+    }
+
+    fn count(&mut self, first: FirstLeg, found: Relayed<Kept>) {
+        match found {
+            Relayed::Passed { received, sent, delay, is_overtaken, has_wrong_id } => {
+                let unselected = u64::from(!received.is_selected) + u64::from(!sent.is_selected);
+                let (Some((a, _)), Some((b, _))) = (received.copy, sent.copy) else { return };
+                self.unselected += unselected;
                 let delays =
                     &mut self.summary().delays[usize::from(a.owned.heading.direction == Direction::Response)];
                 delays.extend(delay.map(|delay| delay.as_nanos()));
+                let passage = Passage { relay: first.relay.address, number: a.number, has_wrong_id };
                 if self.result.is_ok() {
-                    self.result = self.comparer.pair(self.out, *a, *b);
+                    self.result = self.pair([*a, *b], passage, is_overtaken);
                 }
             }
-            Relayed::Passed { .. } | Relayed::Unpaired => self.uncompared += 1,
-            Relayed::Twice { sent, .. } => self.unpaired(TWICE, sent),
-            Relayed::Resent(sent) => self.unpaired(RESENT, sent),
-            Relayed::Split(sent) => absent(SPLIT, sent),
-            Relayed::Added(sent) => absent(ADDED, sent),
-            Relayed::Dropped(received) => absent(DROPPED, received),
-            Relayed::Answered(kept) => {
-                match kept.as_ref().map(|(message, _)| message.owned.heading.direction) {
-                    Some(Direction::Request) => absent(ANSWERED, kept),
-                    _ => absent(PREMATURE, kept),
-                }
+            Relayed::Twice { sent, .. } => self.counts.added += self.unpaired(TWICE, sent),
+            Relayed::Resent(sent) => self.counts.added += self.unpaired(RESENT, sent),
+            Relayed::Split(sent) => self.counts.added += self.unpaired(SPLIT, sent),
+            Relayed::Added(sent) => self.counts.added += self.unpaired(ADDED, sent),
+            Relayed::Absorbed => self.counts.added += 1,
+            Relayed::Answered { request, has_selected_response } => {
+                self.counts.answered += self.unpaired(ANSWERED, request) + u64::from(has_selected_response);
             }
+            Relayed::MadeUp(sent) => self.counts.answered += self.unpaired(PREMATURE, sent),
+            Relayed::Superseded => self.counts.answered += 1,
+            Relayed::Dropped(received) => self.counts.dropped += self.unpaired(DROPPED, received),
+            Relayed::InTransit => self.in_transit += 1,
+            // Its pair has the change.
+            Relayed::HidesRejection { .. } => {}
         }
     }
 
-    fn unpaired(&mut self, fate: Fate, kept: Kept) {
-        if let (Some((message, _)), Ok(())) = (kept, &self.result) {
-            self.counts[fate.side as usize] += 1;
-            let kind = message.kind(self.catalogue);
-            self.summary().add_fate(fate.verb, kind);
-            self.result = self.comparer.unpaired(self.out, fate.side, *message, Some(fate.words));
+    fn pair(
+        &mut self,
+        [mut a, mut b]: [Compared; 2],
+        passage: Passage,
+        is_overtaken: bool,
+    ) -> io::Result<()> {
+        if is_overtaken {
+            let kind = a.kind(self.catalogue);
+            self.summary().add_fate("reorders", kind);
+            let words = format!("passed on after a later write: {}", self.comparer.title(&mut a));
+            self.comparer.moved(self.out, [&mut a, &mut b], words)?;
         }
+        self.sides = self.sides.map(|count| count + 1);
+        if self.comparer.pair(self.out, [a, b], Some(passage))? {
+            self.counts.paired += 2;
+        }
+        Ok(())
+    }
+
+    /// Returns the number of messages that it has shown.
+    fn unpaired(&mut self, fate: Fate, kept: Kept) -> u64 {
+        let (Some((message, _)), Ok(())) = (kept.copy, &self.result) else { return 0 };
+        self.unselected += u64::from(!kept.is_selected);
+        self.sides[fate.side as usize] += 1;
+        let kind = message.kind(self.catalogue);
+        self.summary().add_fate(fate.verb, kind);
+        self.result = self.comparer.unpaired(self.out, fate.side, *message, Some(fate.words));
+        1
     }
 }
 
 impl RelaySink<'_, '_> {
     fn add(&mut self, message: &capture::Message<'_>, names: &TopicNames, is_selected: bool) {
         self.gaps.add_message(message);
-        self.servers.entry(message.connection).or_insert(message.ends()[1]);
+        let [client, server] = message.ends();
+        let connection = self.connections.entry(message.connection).or_insert(CountedConnection {
+            client: client.address,
+            server,
+            messages: 0,
+            early_responses: 0,
+            tokens: 0,
+        });
+        if is_selected {
+            connection.messages += 1;
+            match message.identity {
+                Identity::Token => connection.tokens += 1,
+                Identity::Unmatched(_) if !message.is_unsolicited => connection.early_responses += 1,
+                _ => {}
+            }
+        }
         if let Some(first) = message.first_leg {
-            self.legs.extend([first.connection, message.connection]);
-            self.first_legs.insert(first.connection);
+            self.second_legs.insert(message.connection);
+            self.sources.insert(client.address);
+            self.tally.first_legs.insert(first.connection);
             let summary = self.tally.summary();
             summary.fronts.insert(first.relay);
-            summary.brokers.insert(message.ends()[1]);
-            summary.routine.see_at_broker(side(message));
+            summary.brokers.insert(server);
         }
         let keep = || {
             let copy = self.copier.copy(message, names);
             let mut account =
                 budget::get().account(Share::Tables, "some messages of the relay are not compared");
-            account.take(copy.memory()).then(|| (Box::new(copy), account))
+            Kept { is_selected, copy: account.take(copy.memory()).then(|| (Box::new(copy), account)) }
         };
         self.audit.add(message, is_selected, keep, &mut |first, second, found| {
             self.tally.add(first, second, found)
         });
     }
 
-    fn omissions(&mut self) -> Vec<String> {
-        let mut lines = Vec::new();
-        let fronts = &self.tally.summary().fronts;
-        let is_alone =
-            |(number, server): &(&u64, &Endpoint)| fronts.contains(server) && !self.legs.contains(number);
-        let alone = Vec::from_iter(self.servers.iter().filter(is_alone));
-        if let Some((first, _)) = alone.first() {
-            let connections = string(|text| count(text, alone.len() as u64, "connection"));
-            lines.push(format!(
-                "not compared: {connections} to the relay for which no broker connection was identified, \
-                 starting with connection {first}"
-            ));
+    /// Counts all messages without a known fate as not compared. Returns the omissions that make the result incomplete.
+    fn close_account(&mut self) -> Vec<String> {
+        let summary = self.tally.summary();
+        let (fronts, brokers) = (summary.fronts.clone(), summary.brokers.clone());
+        let is_second = |number: &u64| self.second_legs.contains(number);
+        let of_clients = Vec::from_iter(self.connections.iter().filter(|(number, connection)| {
+            !is_second(number)
+                && (fronts.contains(&connection.server) || self.tally.first_legs.contains(number))
+        }));
+        let alone =
+            Vec::from_iter(of_clients.iter().filter(|(number, _)| !self.tally.first_legs.contains(number)));
+        let to_brokers = self.connections.iter().filter(|(number, connection)| {
+            let may_be_partner = !alone.is_empty()
+                && self.sources.contains(&connection.client)
+                && brokers.contains(&connection.server)
+                && !fronts.contains(&connection.server)
+                && !self.tally.first_legs.contains(number);
+            is_second(number) || may_be_partner
+        });
+        let all = Vec::from_iter(of_clients.iter().copied().chain(to_brokers));
+        let sum = |figure: fn(&CountedConnection) -> u64| all.iter().map(|(_, one)| figure(one)).sum::<u64>();
+        let mut counts = self.tally.counts;
+        counts.uncompared = (sum(|one| one.messages) + self.tally.unselected).saturating_sub(counts.total());
+        let in_transit = self.tally.in_transit + sum(|one| one.early_responses);
+        let tokens = sum(|one| one.tokens);
+        let uncertain = counts.uncompared.saturating_sub(in_transit + tokens);
+
+        let counted = |number: u64, noun: &str| string(|text| count(text, number, noun));
+        let mut omissions = Vec::new();
+        if uncertain > 0 {
+            let mut line = format!(
+                "not compared: {} that could not be paired with certainty",
+                counted(uncertain, "message")
+            );
+            if let Some((first, _)) = alone.first() {
+                line += &format!(
+                    "; no broker connection was identified for {} to the relay, starting with connection {first}",
+                    counted(alone.len() as u64, "connection")
+                );
+            }
+            omissions.push(line);
         }
-        if self.tally.uncompared > 0 {
-            let messages = string(|text| count(text, self.tally.uncompared, "message"));
-            lines.push(format!(
-                "not compared: {messages} of the relay that could not be paired with certainty"
-            ));
-        }
-        if self.legs.iter().any(|leg| self.gaps.are_in(*leg)) {
-            lines.push(
-                "some relayed connections have capture gaps, so their messages are not reported as dropped \
-                 or added"
+        if all.iter().any(|(number, _)| self.gaps.are_in(**number)) {
+            omissions.push(
+                "some relayed connections have capture gaps, so their messages without a partner are not compared"
                     .to_owned(),
             );
         }
-        lines
+        let mut lines = omissions.clone();
+        if in_transit > 0 {
+            let messages = counted(in_transit, "message");
+            lines.push(format!(
+                "not compared: {messages} in transit at the start or end of a connection or of the capture"
+            ));
+        }
+        if tokens > 0 {
+            lines.push(format!("not compared: {} without a header", counted(tokens, "SASL token")));
+        }
+        let (connections, messages) =
+            (of_clients.len(), of_clients.iter().map(|(_, one)| one.messages).sum());
+        let summary = self.tally.summary();
+        summary.connections = connections;
+        summary.messages = messages;
+        summary.counts = counts;
+        summary.omissions = lines;
+        omissions
     }
 }
 
